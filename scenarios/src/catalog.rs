@@ -1,18 +1,19 @@
 //! The scenarios that are compiled into the program.
 //!
-//! A new one is a file under `scenarios/catalog/` and one line in [`CATALOG`]. It ends with one to three `[[suggestion]]` tables,
-//! the first of which makes the change that its `try` text proposes.
+//! To add a scenario, create a file under `scenarios/catalog/` and add a line to [`CATALOG`]. The
+//! file must end with one to three `[[suggestion]]` tables. The first of them must make the change
+//! proposed in the scenario's `try` text.
 
 use std::fmt;
 
 use crate::file::{self, Scenario};
 
-/// A scenario of the catalog.
+/// A scenario in the catalog.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// Its name: `ddia/5-3`.
+    /// The scenario's name, such as `ddia/5-3`.
     pub name: &'static str,
-    /// Its file, as it was written.
+    /// The source text of the scenario file.
     pub text: &'static str,
 }
 
@@ -25,7 +26,7 @@ macro_rules! catalog {
     };
 }
 
-/// All scenarios, in the order in which a reader should meet them.
+/// All scenarios, in the recommended reading order.
 pub static CATALOG: &[Entry] = catalog![
     "ddia/5-2",
     "ddia/5-3",
@@ -159,7 +160,8 @@ pub static CATALOG: &[Entry] = catalog![
     "load/fan-out",
 ];
 
-/// The chapters of the course, each with its scenarios: whole folders, and figures of DDIA by name.
+/// The chapters of the course and their scenarios, which are listed either as whole folders or as
+/// individual DDIA figures.
 #[rustfmt::skip]
 const TOPICS: [(&str, &[&str]); 11] = [
     ("Replication lag", &["ddia/5-2", "ddia/5-3", "ddia/5-4", "ddia/5-5", "ddia/9-1", "lag", "race"]),
@@ -175,7 +177,7 @@ const TOPICS: [(&str, &[&str]); 11] = [
     ("Storage engines", &["storage"]),
 ];
 
-/// Every scenario with the title of its chapter in the course, chapter by chapter.
+/// Returns every scenario with the title of its course chapter, in chapter order.
 pub fn by_topic() -> impl Iterator<Item = (&'static str, &'static Entry)> {
     TOPICS.into_iter().flat_map(|(topic, members)| {
         let is_member = |entry: &&Entry| {
@@ -190,10 +192,10 @@ pub fn by_topic() -> impl Iterator<Item = (&'static str, &'static Entry)> {
 }
 
 impl Entry {
-    /// Reads the file.
+    /// Parses the scenario file.
     ///
     /// # Panics
-    /// When it is wrong, which a test of this crate rules out.
+    /// Panics if the file is invalid, which a test in this crate rules out.
     pub fn load(&self) -> Scenario {
         match file::parse(&format!("{}.toml", self.name), self.text) {
             Ok(scenario) => scenario,
@@ -202,12 +204,12 @@ impl Entry {
     }
 }
 
-/// The catalog has no scenario of this name.
+/// The error returned when the catalog has no scenario with the requested name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unknown {
-    /// The name that was asked for.
+    /// The requested name.
     pub name: String,
-    /// What was probably meant.
+    /// The name that was probably intended.
     pub suggestion: Option<&'static str>,
 }
 
@@ -227,10 +229,11 @@ impl fmt::Display for Unknown {
 
 impl std::error::Error for Unknown {}
 
-/// The scenario of this name.
+/// Returns the catalog entry with the given name.
 ///
 /// # Errors
-/// When there is none; the error suggests one with a similar name, or with the same last part.
+/// Returns an error if there is no such scenario. The error suggests a scenario with a similar name
+/// or the same last component.
 pub fn find(name: &str) -> Result<&'static Entry, Unknown> {
     let found = CATALOG.iter().find(|entry| entry.name == name);
     found.ok_or_else(|| Unknown {
@@ -239,10 +242,10 @@ pub fn find(name: &str) -> Result<&'static Entry, Unknown> {
     })
 }
 
-/// The scenario of this name, read.
+/// Finds and parses the scenario with the given name.
 ///
 /// # Errors
-/// As [`find`].
+/// Returns the same errors as [`find`].
 pub fn load(name: &str) -> Result<Scenario, Unknown> {
     find(name).map(Entry::load)
 }

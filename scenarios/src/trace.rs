@@ -1,145 +1,151 @@
-//! The events of a run as data: what trace files, timelines and space-time diagrams are made of.
+//! The events of a run as plain data, from which trace files, timelines and space-time diagrams are
+//! built.
 //!
-//! The world's own records are small and know their nodes by number; a session adds what it heard beside them (how
-//! long each handler took, how long each message waited for it) and hands out one [`TraceEvent`] after the other. It
-//! is a graph of causes: each event names the one it followed from, which always came before it.
+//! The world's own records are compact and identify nodes by number. A session adds its own
+//! observations, such as how long each handler took and how long each message waited, and yields
+//! one [`TraceEvent`] at a time. The events form a causal graph, in which each event names the
+//! earlier event that caused it.
 
 use seedbed_sim::{DropReason, EventId, FaultId, Instant, NodeId, RequestId, Span};
 
-/// One event.
+/// An event in a trace.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TraceEvent {
-    /// Which one; numbers run from 1, without gaps.
+    /// The event's ID. IDs are consecutive, starting at 1.
     pub event: EventId,
-    /// When. Events are in this order.
+    /// The time of the event. Events are in time order.
     pub at: Instant,
-    /// The event that caused it; [`EventId::OUTSIDE`] for none.
+    /// The event that caused this one, or [`EventId::OUTSIDE`] if there is none.
     pub cause: EventId,
-    /// The node it happened at; for a fault, the first that it touches.
+    /// The node at which the event happened. For a fault, this is the first node affected.
     pub node: NodeId,
-    /// The kind of what it is about, in the protocol's words: of a message, a timer, a request, a note or a fault.
+    /// The protocol's name for the kind of message, timer, request, note or fault involved.
     pub about: &'static str,
-    /// What happened.
+    /// The kind of event, with its details.
     pub what: What,
 }
 
-/// What happened.
+/// The kind of a trace event, with its details.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum What {
     /// The node began to boot.
     Boot {
-        /// How many-th life this is, from 0.
+        /// The node's incarnation number, starting at 0.
         life: u64,
-        /// How long it took, recovery included.
+        /// The time that the boot took, including recovery.
         took: Span,
     },
-    /// The node ordered a message to be sent.
+    /// The node sent a message.
     Send {
-        /// To whom.
+        /// The receiver.
         to: NodeId,
-        /// When it leaves: the place of the order in its handler.
+        /// The time at which the message leaves the node. This depends on how far into the handler
+        /// the message was sent.
         leaves_at: Instant,
     },
     /// The node began to handle a message.
     Deliver {
-        /// Who sent it.
+        /// The sender.
         from: NodeId,
-        /// Its size.
+        /// The size of the message, in bytes.
         size_bytes: u64,
-        /// When it had come to the node; until now it waited there for its turn.
+        /// The time at which the message reached the node. It waited in the inbox from then until
+        /// this event.
         arrived_at: Instant,
-        /// How long handling it took.
+        /// The time that the handler took.
         took: Span,
     },
     /// A message to the node was lost.
     Drop {
-        /// Who sent it.
+        /// The sender.
         from: NodeId,
-        /// Why.
+        /// The reason why the message was lost.
         reason: DropReason,
     },
-    /// A message was damaged on its way, and no checksum saw it.
+    /// A message was corrupted in transit, and no checksum detected the corruption.
     Damage {
         /// The sender.
         from: NodeId,
     },
-    /// A message to the node waits for a cut to be lifted.
+    /// A message to the node is being held until a cut is lifted.
     Hold {
-        /// Who sent it.
+        /// The sender.
         from: NodeId,
     },
-    /// A timer of the node fired.
+    /// One of the node's timers fired.
     Timer {
-        /// Which one of the node's.
+        /// The timer's number on this node.
         number: u64,
-        /// How long handling it took.
+        /// The time that the handler took.
         took: Span,
     },
-    /// A sync of the node's disk was completed.
+    /// A sync of the node's disk completed.
     Synced {
-        /// Which one of the node's.
+        /// The sync's ticket number on this node.
         ticket: u64,
-        /// How long handling it took.
+        /// The time that the handler took.
         took: Span,
     },
-    /// A user asked the node for something.
+    /// A user sent the node a request.
     Invoke {
-        /// Which request.
+        /// The ID of the request.
         request: RequestId,
     },
     /// The node began to handle a request.
     Request {
-        /// Which one.
+        /// The ID of the request.
         request: RequestId,
-        /// How long handling it took.
+        /// The time that the handler took.
         took: Span,
     },
     /// A request was answered.
     Reply {
-        /// Which one.
+        /// The ID of the request.
         request: RequestId,
-        /// How.
+        /// The outcome of the request.
         outcome: Ending,
     },
-    /// The node marked a meaning.
+    /// The node recorded a note.
     Note,
     /// The node crashed.
     Crash {
-        /// When: it may lie ahead, at the end of the handler it fell in.
+        /// The time at which the node stops. This may be later than the event, because a crash
+        /// during a handler takes effect at the end of that handler.
         dies_at: Instant,
     },
-    /// The node stopped itself.
+    /// The node halted.
     Halt {
-        /// When, as for a crash.
+        /// The time at which the node stops, as for a crash.
         dies_at: Instant,
     },
-    /// The node went on after a pause.
+    /// The node resumed after a pause.
     Resume,
     /// A fault began.
     Fault {
-        /// Which one.
+        /// The ID of the fault.
         fault: FaultId,
     },
     /// A fault ended.
     Lift {
-        /// Which one.
+        /// The ID of the fault.
         fault: FaultId,
     },
 }
 
-/// How a request was answered.
+/// The outcome of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ending {
-    /// It happened.
+    /// The operation took effect.
     Ok,
-    /// It surely did not.
+    /// The operation definitely did not take effect.
     Fail,
-    /// Nobody knows.
+    /// It is unknown whether the operation took effect.
     Info,
 }
 
 impl TraceEvent {
-    /// How long the node's handler for this event took; `None` where the event calls no handler.
+    /// Returns the time that the node's handler took for this event, or `None` if the event does
+    /// not invoke a handler.
     pub fn took(&self) -> Option<Span> {
         match self.what {
             What::Boot { took, .. }

@@ -1,4 +1,5 @@
-//! What else can be done with the runs of the catalog: judge their histories elsewhere, and shrink them.
+//! Tests that the histories of catalog runs can be exported and checked, and that the runs can be
+//! shrunk.
 
 use seedbed_scenarios::catalog;
 use seedbed_scenarios::file;
@@ -18,7 +19,7 @@ fn an_exported_history_is_judged_as_the_run_was() {
         let mut session = session::open("catalog.toml", scenario, Seed(1), Keep::Digest);
         session.run_to_end();
         let (history, report) = (session.history(), session.report());
-        // No judge of histories knows what statements and creations do to keys.
+        // History checkers do not know how statements and create operations affect keys.
         if history.first_beyond_keys().is_some() {
             continue;
         }
@@ -39,7 +40,7 @@ fn an_exported_history_is_judged_as_the_run_was() {
         };
         let mut compared = 0;
         for verdict in &report.verdicts {
-            // Terms and final contents do not stand in a history.
+            // A history includes neither the checks' parameters nor the replicas' final contents.
             let judge_of = checkers::find(&verdict.check).filter(|it| !it.sees_contents());
             let Some(judge_of) = judge_of else {
                 continue;

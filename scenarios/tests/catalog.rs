@@ -1,4 +1,4 @@
-//! The scenarios of the catalog come out as their files say, whatever the seed.
+//! Checks that the catalog's scenarios meet their expectations regardless of the seed.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use seedbed_sim::Seed;
 use crate::runs::{changed, finished, holds, run, text};
 
 pub(crate) const SEEDS: std::ops::RangeInclusive<u64> = 1..=200;
-/// Of scenarios with thousands of events each.
+/// The seeds for scenarios that have thousands of events.
 const LONG_SEEDS: std::ops::RangeInclusive<u64> = 1..=30;
 
 pub(crate) fn meets_its_expectations(name: &str) {
@@ -44,7 +44,8 @@ pub(crate) fn meets_its_expectations(name: &str) {
             "seedbed run {name} --seed {seed}\n{}",
             report.to_text()
         );
-        // Who asks a leader that is down, or a cluster in a storm, may never hear what became of it.
+        // A client may never learn the outcome of a request to a crashed leader or to a cluster
+        // with many faults.
         let may_lose_answers = [
             "disk/",
             "nemesis/",
@@ -339,7 +340,8 @@ fn a_follower_that_lags_on_purpose_has_what_was_deleted_by_mistake() {
 #[test]
 fn a_long_read_holds_a_follower_up_or_is_cancelled_and_with_a_snapshot_neither() {
     meets_its_expectations("lag/long-read");
-    // Without those two, nobody reads what is older than a message on its way, and all reports come to their end.
+    // When both long-read policies are replaced with snapshots, staleness is limited to the message
+    // delay, and every long read completes.
     let snapshots = text("lag/long-read")
         .replace("long_reads = \"hold-apply\"", "long_reads = \"snapshot\"")
         .replace("{ cancel_after = \"500ms\" }", "\"snapshot\"");
@@ -702,7 +704,8 @@ fn every_anomaly_of_the_catalog_names_its_culprit() {
                 entry.name, finding.guarantee, finding.summary
             );
             let Some(&culprit) = finding.operations.last() else {
-                // Replicas differ, or nothing is answered any more: nobody did it.
+                // No single operation is at fault when replicas diverge or the cluster stops
+                // responding.
                 continue;
             };
             let culprit = history.operation(culprit);

@@ -1,9 +1,9 @@
-//! Comparisons of designs whose difference is known.
+//! Tests that compare designs whose difference is known.
 
 use seedbed_scenarios::compare::*;
 use seedbed_scenarios::sweep::Seeds;
 
-/// A client writes and reads; nothing is left to chance but the delays.
+/// A scenario in which a client writes and reads, and only the delays are random.
 const FILE: &str = r#"schema = 1
 title = "Writes and reads"
 duration = "300ms"
@@ -29,7 +29,7 @@ fn setting(text: &str) -> Setting {
     text.parse().expect("a setting")
 }
 
-/// What the designs are that settings make, which are parted by blanks.
+/// Returns descriptions of the designs built from space-separated settings.
 fn made(settings: &str) -> Result<Vec<String>, String> {
     let settings: Vec<Setting> = settings.split(' ').map(setting).collect();
     let designs = designs("a.toml", FILE, &settings).map_err(|error| error.to_string())?;
@@ -51,7 +51,7 @@ fn compared_in(file: &str, settings: &[&str], seeds: &str) -> Comparison {
     Comparison::of("a.toml", seeds, &designs)
 }
 
-/// The means of all designs.
+/// Returns each design's mean for the measure with the given title.
 fn means(comparison: &Comparison, title: &str) -> Vec<f64> {
     let measure = comparison.measures.iter().find(|it| it.title == title);
     let measure = measure.unwrap_or_else(|| panic!("no {title}"));
@@ -137,7 +137,7 @@ fn a_majority_costs_writes_a_round_trip_and_reads_nothing() {
         .map(|it| it.title.as_str())
         .collect();
     assert!(titles.contains(&"read latency, p99") && titles.contains(&"convergence violations"));
-    // The other way round it is the other way round.
+    // Swapping the designs reverses the finding.
     let turned = compared(&["acknowledgement=majority,asynchronous"], "1..31");
     assert_eq!(finding(&turned, "write latency, p50", 1), Finding::Better);
 }
@@ -194,7 +194,8 @@ fn a_picture_is_well_formed_and_tells_itself_in_words() {
     assert!(described.contains("write latency, p50: A ") && described.contains("worse"));
 }
 
-/// 40 requests a second for 6 s; the leader dies after one, and nobody takes its place.
+/// A scenario with 40 requests per second for 6 s, in which the leader dies after one second and is
+/// not replaced.
 const BUSY: &str = r#"schema = 1
 title = "Most requests have to wait for a client"
 duration = "6s"
@@ -236,7 +237,7 @@ fn served_and_unserved_operations_are_all_that_was_asked_for() {
             "{told}"
         );
     }
-    // A run bounds the same number.
+    // A bound that is checked on a single run uses the same value.
     let text = BUSY.to_owned()
         + "[[expect]]\nmeasure = \"unserved-operations\"\nat_least = 190\nat_most = 240\n";
     let scenario =
@@ -250,7 +251,8 @@ fn served_and_unserved_operations_are_all_that_was_asked_for() {
     assert!(run.report().expectations_hold());
 }
 
-/// A follower misses a second of the log; how much of it is kept decides whether it needs a copy of everything.
+/// A scenario in which a follower misses one second's worth of log entries. The amount of log
+/// retained determines whether the follower needs a full copy.
 const KEPT: &str = r#"schema = 1
 title = "How much log to keep"
 duration = "3s"
@@ -326,7 +328,8 @@ fn what_the_file_bounds_is_compared() {
     );
 }
 
-/// A leader shows its writes at once, or when a majority has them: nothing takes longer for it that anybody could measure.
+/// A scenario in which a leader exposes its writes either immediately or once a majority has them.
+/// The choice has no measurable effect on latency.
 const SHOWN: &str = r#"schema = 1
 title = "Seen before it was confirmed"
 duration = "10s"
@@ -392,7 +395,8 @@ fn nanoseconds_make_no_design_worse() {
 
 #[test]
 fn what_matters_to_nobody_is_the_same_and_what_matters_is_not() {
-    // A link that is slower by 200 ns makes an operation of a few milliseconds slower by less than a thousandth.
+    // An extra 200 ns of link delay slows an operation of a few milliseconds by less than a
+    // thousandth.
     let file = FILE.replace(
         "delay = { distribution = \"exponential\", mean = \"1ms\", plus = \"200us\" }",
         "delay = \"1ms\"",

@@ -1,4 +1,5 @@
-//! The exercises that are graded by simulation: every solution passes, and every skeleton and wrong answer fails for its reason.
+//! Tests the exercises that are graded by simulation. Every solution must pass, and every skeleton
+//! and wrong answer must fail for the expected reason.
 
 use std::collections::BTreeSet;
 use std::fs;

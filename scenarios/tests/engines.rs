@@ -1,5 +1,5 @@
-//! Storage engines behind one protocol: what clients see hangs on the protocol, and not on how its replicas keep their
-//! data.
+//! Checks that the behaviour seen by clients depends on the protocol, and not on the replicas'
+//! storage engine.
 
 use seedbed_scenarios::catalog;
 use seedbed_scenarios::file;
@@ -7,13 +7,13 @@ use seedbed_scenarios::history::Operation;
 use seedbed_scenarios::session::{self, Keep};
 use seedbed_sim::Seed;
 
-/// A disk on which nothing takes any time, so that engines that read and write more are no slower.
+/// A disk with zero latency, so that engines that do more I/O are not slower.
 const INSTANT: &str = "disk = { read = \"0ns\", write = \"0ns\", sync = \"0ns\", read_per_kib = \"0ns\", \
                        write_per_kib = \"0ns\", sync_per_kib = \"0ns\" }";
 
 const ENGINES: [&str; 6] = ["memory", "log", "hash", "lsm", "btree", "cow"];
 
-/// What a client could write down of an operation.
+/// Describes an operation as its client observed it.
 fn seen(operation: &Operation) -> String {
     let done = operation.completed.as_ref();
     let done = done.map(|it| (&it.completion, it.at, &it.replica));
@@ -38,7 +38,7 @@ fn history(scenario: &str, engine: &str, seed: u64) -> Vec<String> {
 fn clients_see_the_same_whatever_the_engine_where_disks_take_no_time() {
     for scenario in ["lag/generated-load", "lag/crash-catch-up"] {
         for seed in 1..=10 {
-            // Memory forgets in a crash, which is to be seen.
+            // The memory engine loses its data in a crash, which clients can observe.
             let engines = match scenario {
                 "lag/crash-catch-up" => &ENGINES[1..],
                 _ => &ENGINES[..],

@@ -1,4 +1,5 @@
-//! `evict_after`: a synchronous multi-leader cluster continues without a silent leader.
+//! Tests of `evict_after`, which lets a synchronous multi-leader cluster continue without an
+//! unresponsive leader.
 
 use seedbed_scenarios::file;
 use seedbed_scenarios::history::Function;
@@ -51,7 +52,7 @@ fn writes_resume_while_a_leader_is_down_only_with_eviction() {
     }
 }
 
-/// With siblings, any two concurrent writes of a key are a conflict.
+/// The test uses siblings, so that any two concurrent writes to a key count as a conflict.
 #[test]
 fn no_leader_finds_a_conflict_in_a_storm() {
     let storm = r#"nemesis = [{ faults = ["crash", "crash-at-disk-operation", "pause", "cut", "partition", "delay", "loss", "clock-drift"], rate_per_minute = 120, lasts = { from = "100ms", to = "2s" }, at_most = 2 }]"#;

@@ -10,7 +10,7 @@ fn report(scenario: &str, seed: u64) -> Report {
     session::open(scenario, loaded, Seed(seed), Keep::Digest).outcome()
 }
 
-/// The leader crashes at 230 ms, and alone it has acknowledged a write.
+/// The leader crashes at 230 ms, after acknowledging a write that no other replica has.
 #[test]
 fn a_run_tells_what_its_failover_cost() {
     for seed in 1..=20 {
@@ -38,7 +38,7 @@ fn a_run_tells_what_its_failover_cost() {
     }
 }
 
-/// The leader that is cut off from 200 ms on takes a write in at about 207 ms that it can't acknowledge.
+/// The leader is cut off at 200 ms, and at about 207 ms accepts a write that it cannot acknowledge.
 #[test]
 fn with_a_majority_a_failover_loses_nothing_and_the_outage_begins_with_the_first_write_that_waits()
 {

@@ -1,4 +1,4 @@
-//! Faults that need to know the protocol, or that the protocol must get over.
+//! Tests of faults that depend on the protocol, or from which the protocol must recover.
 
 use seedbed_scenarios::file;
 use seedbed_scenarios::report::Report;
@@ -31,7 +31,7 @@ verdict = "holds"
     session::open("faults", scenario, Seed(3), Keep::Digest).report()
 }
 
-/// What the report says of the scenario's one fault.
+/// Returns the report's description of the scenario's only fault.
 fn told(report: &Report) -> &str {
     assert_eq!(report.faults.len(), 1);
     &report.faults[0].fault
@@ -46,8 +46,8 @@ fn the_leader_alone_is_whoever_leads_when_the_fault_begins() {
     assert!(report.expectations_hold());
 }
 
-/// A follower whose disk is gone has to get the whole log again, and a node that joins late gets all of it for the first
-/// time.
+/// A follower that has lost its disk must fetch the whole log again. A node that joins late must
+/// also fetch the whole log.
 #[test]
 fn a_follower_with_an_empty_disk_catches_up_from_the_beginning_of_the_log() {
     for fault in [
@@ -61,7 +61,8 @@ fn a_follower_with_an_empty_disk_catches_up_from_the_beginning_of_the_log() {
     }
 }
 
-/// The leader is the one who must not lose its disk: what it alone had, or what others still hope to get from it, is gone.
+/// The leader must not lose its disk. If it does, any entries that followers have not yet fetched
+/// are lost.
 #[test]
 fn a_leader_with_an_empty_disk_loses_what_it_acknowledged() {
     let report = report(

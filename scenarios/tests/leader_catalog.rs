@@ -1,4 +1,4 @@
-//! The multi-leader scenarios of the catalog come out as their files say, whatever the seed.
+//! Checks that the catalog's multi-leader scenarios meet their expectations regardless of the seed.
 
 use crate::catalog::meets_its_expectations;
 use crate::runs::{changed, holds, run};
@@ -101,7 +101,8 @@ fn a_calendar_on_three_devices_comes_out_as_expected() {
 #[test]
 fn a_set_that_merges_by_its_rule_is_durable() {
     let with = |settings| changed("leaders/calendar", "report_every = \"10m\"", settings);
-    // The laptop removes the appointment first, and the phone adds it again without knowing.
+    // The laptop removes the appointment first, and the phone adds it again without having seen the
+    // removal.
     let remove_wins = with("report_every = \"10m\"\nsets = \"remove-wins\"")
         .replace("at = \"180m\"", "at = \"90m\"");
     let mut leaderless = with("write = 1\nread = 1\nanti_entropy_every = \"10m\"")

@@ -1,4 +1,4 @@
-//! Which keys the operations of a load are about.
+//! Tests which keys a workload's operations access.
 
 use seedbed_sim::Seed;
 
@@ -6,7 +6,7 @@ use seedbed_scenarios::file;
 use seedbed_scenarios::history::{Completion, Function, Operation};
 use seedbed_scenarios::session::{self, Keep};
 
-/// The operations of one client that asks without pause, in order.
+/// Returns, in order, the operations of a single client that issues requests back to back.
 fn operations(keys: &str, mix: &str, seed: u64) -> Vec<Operation> {
     let text = format!(
         "schema = 1\ntitle = \"Keys\"\nduration = \"5s\"\n\
@@ -109,7 +109,8 @@ fn the_latest_keys_are_read_most_and_written_one_after_the_other() {
             reads += 1;
             latest += u64::from(age < 4);
         }
-        // Of 40 or more keys, Zipf's law gives the first four some 45 % at the least.
+        // With 40 or more keys, Zipf's law gives the first four keys at least about 45% of the
+        // reads.
         assert!(latest * 3 > reads && latest < reads, "{latest} of {reads}");
     }
 }

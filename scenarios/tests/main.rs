@@ -1,4 +1,5 @@
-//! Scenarios from outside: what they come to, and what is made of their runs. One binary, since each costs a link.
+//! Integration tests of scenarios, their outcomes and the analysis of their runs. They share one
+//! binary to save linking time.
 
 mod again;
 mod catalog;

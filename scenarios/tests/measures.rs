@@ -1,4 +1,4 @@
-//! Measures of whole runs.
+//! Tests of the measures taken over whole runs.
 
 use seedbed_sim::{Seed, Span};
 
@@ -6,7 +6,7 @@ use seedbed_scenarios::file;
 use seedbed_scenarios::report::Report;
 use seedbed_scenarios::session::{self, Keep};
 
-/// The report of a cluster whose leader is down from 2 s to 27 s.
+/// Returns the report for a cluster whose leader is down from 2 s to 27 s.
 fn report(cluster: &str, work: &str) -> Report {
     let text = format!(
         r#"schema = 1
@@ -33,7 +33,7 @@ node = "leader"
     session::open("outage.toml", scenario, Seed(1), Keep::Digest).report()
 }
 
-/// In milliseconds.
+/// Returns the length of the longest outage, in milliseconds.
 fn longest_outage(report: &Report) -> u64 {
     assert_eq!(report.availability.outages, 1, "{:?}", report.availability);
     Span::from_nanos(report.availability.longest_outage_ns).as_nanos() / 1_000_000
@@ -46,7 +46,8 @@ clients = 16
 rate_per_second = 40
 "#;
 
-/// 700 calls every 50 ms, of which most have to wait for those before them.
+/// The client makes 700 calls at intervals of 50 ms, and most of them have to wait for earlier
+/// calls.
 #[test]
 fn what_one_client_asks_for_queues_up_and_hides_no_outage() {
     let steps = r#"[[client]]
@@ -65,8 +66,9 @@ times = 700
     assert!((24_900..=26_000).contains(&longest), "{longest} ms");
 }
 
-/// All of them are busy, and more and more calls wait for one. Whoever asks again every second notices that the leader is back;
-/// whoever waits for half a minute is not served any sooner.
+/// All clients are busy, so a growing number of calls wait for a free client. Clients with a
+/// one-second timeout soon notice that the leader is back. Clients with a 30-second timeout are not
+/// served until it expires.
 #[test]
 fn an_outage_lasts_until_somebody_is_served_however_busy_clients_are() {
     for (patience, from, to) in [("1s", 24_000, 26_000), ("30s", 29_000, 30_100)] {
@@ -76,7 +78,7 @@ fn an_outage_lasts_until_somebody_is_served_however_busy_clients_are() {
     }
 }
 
-/// The run is over before the leader is back, and before any client has given up.
+/// The run ends before the leader returns and before any client times out.
 #[test]
 fn an_outage_to_the_end_counts_though_most_calls_never_begin() {
     let cluster = "replicas = 2\nclient_timeout = \"60s\"";

@@ -1,4 +1,4 @@
-//! What nemeses draw.
+//! Tests of the faults that nemeses generate.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -40,7 +40,8 @@ fn a_seed_draws_the_same_faults_again_and_another_seed_others() {
     assert_eq!(all.len(), 50);
 }
 
-/// 100 a minute for a minute: over 200 seeds the mean is within 2 of that (the standard error is 0.7).
+/// Checks that, at a rate of 100 faults per minute, the mean number of faults in one minute is 100
+/// ± 2 over 200 seeds. The standard error is 0.7.
 #[test]
 fn faults_come_at_the_rate_that_was_asked_for() {
     let scenario = scenario(
@@ -75,7 +76,7 @@ fn faults_keep_to_their_stretch_their_durations_and_their_number_at_a_time() {
         }
     }
     assert!(shortest >= Span::from_millis(50) && longest <= Span::from_secs(3));
-    // The whole range is used, and so is the room for two.
+    // The durations cover the whole range, and the limit of two concurrent faults is reached.
     assert!(shortest < Span::from_millis(60), "{shortest}");
     assert!(longest > Span::from_millis(2_500), "{longest}");
     assert_eq!(most, 2);
@@ -90,7 +91,8 @@ fn what_holds_to_the_end_of_the_run_is_left_to_the_healing() {
     assert_eq!(faults[0].until, None);
 }
 
-/// Each doubling is as likely as any other: of durations from 1 ms to 1,024 ms a tenth lies below 2 ms.
+/// Checks that each doubling is equally likely, so that a tenth of the durations from 1 ms to 1,024
+/// ms are below 2 ms.
 #[test]
 fn durations_span_magnitudes() {
     let scenario = scenario(
@@ -136,7 +138,8 @@ fn swarm_draws_which_kinds_are_on_and_the_rate_for_each_seed() {
     assert!(rates.len() > 100 && *rates.first().unwrap() < 8 && *rates.last().unwrap() > 300);
 }
 
-/// Every kind of fault can be drawn, and the world takes all that is drawn.
+/// Checks that every kind of fault can be generated, and that the world accepts every generated
+/// fault.
 #[test]
 fn every_kind_strikes_its_targets_only() {
     let two =
@@ -166,7 +169,7 @@ fn a_link_needs_two_ends() {
     assert_eq!(only(&scenario, 1).faults, []);
 }
 
-/// What is drawn is a plan like any other: written out, it gives the same run.
+/// Checks that writing out the generated faults as an ordinary plan gives the same run.
 #[test]
 fn a_run_with_its_nemesis_made_explicit_is_the_same_run() {
     let scenario = scenario(
@@ -186,7 +189,8 @@ fn a_run_with_its_nemesis_made_explicit_is_the_same_run() {
     }
 }
 
-/// Whoever adds a fault to the world's catalog adds it here too, or says why not.
+/// Checks that every fault in the simulator's catalogue has a nemesis kind. A new fault must be
+/// added here too, or explicitly exempted.
 #[test]
 fn nemeses_know_every_fault_of_the_catalog() {
     let known: BTreeSet<&str> = all_kinds().map(|kind| kind.name).collect();

@@ -1,4 +1,4 @@
-//! The leaderless scenarios of the catalog come out as their files say, whatever the seed.
+//! Checks that the catalog's leaderless scenarios meet their expectations regardless of the seed.
 
 use crate::catalog::meets_its_expectations;
 

@@ -1,4 +1,5 @@
-//! Leaderless settings behave like their counterparts in Cassandra and Riak, and operators' commands have their effects.
+//! Checks that leaderless settings behave like their counterparts in Cassandra and Riak, and that
+//! operator commands take effect.
 
 use seedbed_scenarios::file::{self, edit};
 use seedbed_scenarios::report::Report;
@@ -10,7 +11,7 @@ const SITES: &str = r#"node = [
   { name = "us-1", site = "us" }, { name = "us-2", site = "us" }, { name = "us-3", site = "us" },
 ]"#;
 
-/// A scenario with one client, `app`.
+/// Returns a scenario with one client, `app`.
 fn scenario(duration: &str, cluster: &str, steps: &[&str], rest: &str) -> String {
     let steps: Vec<String> = steps
         .iter()
@@ -44,7 +45,8 @@ fn with(text: &str, assignments: &[&str]) -> String {
     edited.unwrap_or_else(|errors| panic!("{errors}")).0
 }
 
-/// What each read returned; `None` if the key was absent. Every operation must succeed.
+/// Returns the result of each read, which is `None` if the key was absent. Every operation must
+/// succeed.
 fn reads(text: &str) -> Vec<Option<String>> {
     let session = finished(text, 1);
     let history = session.history();
@@ -75,7 +77,7 @@ fn error(text: &str) -> String {
         .to_string()
 }
 
-/// Both replicas of `x` are down during the write.
+/// Returns a scenario in which both replicas of `x` are down during the write.
 fn write_without_replicas() -> String {
     scenario(
         "20s",
@@ -144,7 +146,7 @@ fn the_hint_window_counts_from_the_failure_and_bounds_what_is_delivered() {
     let gossip = "gossip_every = '1m'";
     assert_eq!(delivered("1m", "220m", gossip), "first");
     assert_eq!(delivered("1m", "150m", gossip), "second");
-    // An earlier hint for the key does not carry the later write.
+    // An earlier hint for the key does not include the later write.
     assert_eq!(delivered("20m", "220m", gossip), "first");
     assert_eq!(delivered("20m", "220m", ""), "first");
     // Without gossip, the coordinator learns of the failure only from the write.
@@ -191,7 +193,7 @@ fn with_sloppy_quorums_a_tombstone_stays_until_every_replica_has_it() {
         ],
         &crashes(&["replica-2"], "2s", "20s"),
     );
-    // With three nodes there is no stand-in, and so no hint.
+    // With three nodes there is no stand-in replica, so no hint is stored.
     for assignments in [
         &[][..],
         &["replicas=3"],
@@ -208,7 +210,7 @@ fn with_sloppy_quorums_a_tombstone_stays_until_every_replica_has_it() {
     );
 }
 
-/// One of six replicas misses a write.
+/// Returns a scenario in which one of six replicas misses a write.
 fn missed_write(anti_entropy_every: &str) -> String {
     scenario(
         "30s",
@@ -318,7 +320,7 @@ fn a_run_does_not_end_before_a_change_that_waits_for_an_earlier_one() {
         "",
     );
     assert_eq!(final_verdicts(&text), [Some(true); 3]);
-    // A leader that has lost its disk must learn that its change is over.
+    // A leader that has lost its disk must still learn that the change it was leading has finished.
     let replaced = [
         "membership=[{ at = '100ms', join = 'replica-4' }]",
         "replication=[{ at = '200ms', copies = 4 }]",

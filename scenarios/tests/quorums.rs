@@ -1,11 +1,12 @@
-//! Leaderless scenarios come out as the figures of the book show them, and change as their files suggest.
+//! Checks that leaderless scenarios match the book's figures, and respond to changes as their files
+//! suggest.
 
 use seedbed_scenarios::view::Window;
 use seedbed_sim::Instant;
 
 use crate::runs::{changed, finished, holds, run, text};
 
-/// What each replica holds in the end, in the words of its versions.
+/// Returns the text of each replica's final versions.
 fn versions(text: &str, seed: u64) -> Vec<String> {
     let view = finished(text, seed).view(Window {
         logs: true,

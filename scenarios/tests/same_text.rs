@@ -1,10 +1,10 @@
-//! Two clients of a multi-leader cluster write the same value to one key.
+//! Tests in which two clients of a multi-leader cluster write the same value to one key.
 
 use seedbed_scenarios::checkers::CATALOG;
 
 use crate::runs::{finished, holds, run};
 
-/// Ann and Bob write `text` at the same time, and Ann reads it later.
+/// Returns a scenario in which Ann and Bob write `text` at the same time, and Ann reads it later.
 fn scenario(settings: &str, text: &str) -> String {
     format!(
         r#"schema = 1
@@ -62,7 +62,7 @@ fn no_check_finds_a_violation_in_a_repeated_value() {
     for check in CATALOG {
         let expectation = format!("[[expect]]\ncheck = '{}'\nverdict = 'holds'", check.name);
         let text = scenario(&expectation, "Todo");
-        // Some checks need terms.
+        // Some checks require parameters, so the scenario does not parse for those checks.
         if seedbed_scenarios::file::parse("t.toml", &text).is_ok() {
             assert_ne!(
                 holds(&run(&text, 1), check.name),

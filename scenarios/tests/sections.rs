@@ -1,4 +1,4 @@
-//! The tables and graphs of leaderless and multi-leader runs say what happened in them.
+//! Checks that the tables and graphs of leaderless and multi-leader runs reflect what happened.
 
 use seedbed_scenarios::session::{self, Keep, Session};
 use seedbed_scenarios::view::{ProtocolSection, SectionKind, TableView};
@@ -24,7 +24,8 @@ fn column<'a>(table: &'a TableView, title: &str) -> Vec<&'a str> {
     table.rows.iter().map(|it| &*it.cells[index].text).collect()
 }
 
-/// Three replicas, of which replica-1 coordinates a write at 10 ms and a read at 900 ms.
+/// Returns a scenario with three replicas, in which replica-1 coordinates a write at 10 ms and a
+/// read at 900 ms.
 fn write_and_read(settings: &str, faults: &str) -> String {
     format!(
         r#"schema = 1

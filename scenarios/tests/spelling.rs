@@ -1,4 +1,5 @@
-//! Errors suggest the right spelling for table headers, and for settings under the names that other systems use.
+//! Checks that error messages suggest the correct name for misspelt table headers, and for settings
+//! that use another system's name.
 
 use seedbed_scenarios::file::{self, edit};
 
@@ -10,7 +11,7 @@ fn scenario(protocol: &str, rest: &str) -> String {
     )
 }
 
-/// The help of each error.
+/// Returns the help text of each error.
 fn help(text: &str) -> Vec<String> {
     let errors = file::parse("t.toml", text).expect_err("a mistake");
     let diagnostics = errors.diagnostics().iter();

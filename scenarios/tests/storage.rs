@@ -1,11 +1,12 @@
-//! What a session shows of the engines that its replicas keep their keys in.
+//! Tests of what a session shows about its replicas' storage engines.
 
 use seedbed_scenarios::file;
 use seedbed_scenarios::session::{self, Keep, Session};
 use seedbed_scenarios::view::{ShapeView, StorageView, Window};
 use seedbed_sim::{Instant, NodeId, Seed, Span};
 
-/// A B-tree that leads, an LSM tree and a hash-indexed log that follow; the last one crashes and comes back.
+/// A scenario with a B-tree leader, an LSM tree follower and a hash-indexed log follower. The last
+/// of these crashes and restarts.
 const SCENARIO: &str = r#"
 schema = 1
 title = "Engines side by side"
@@ -96,7 +97,7 @@ fn storage_is_shown_of_the_replicas_that_are_asked_for_and_of_nobody_else() {
         shapes[..],
         [ShapeView::Bars(_), ShapeView::Tree(_)]
     ));
-    // A client has none, and shows none.
+    // A client has no storage engine, so none is shown.
     let client = Some(NodeId(3));
     let shown = storage(run.as_ref(), [client, hash]);
     assert_eq!(shown.len(), 1);
@@ -180,7 +181,7 @@ fn what_happens_inside_engines_is_told_with_its_time() {
             "the latest first: {events:?}"
         );
     }
-    // Going back, what has not happened yet is not told.
+    // After seeking backwards, later events are not reported.
     run.seek_time(at(1_050));
     let events = all(run.as_ref()).remove(2).events;
     assert!(events.iter().all(|event| event.at <= at(1_050)));

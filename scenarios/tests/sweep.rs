@@ -1,4 +1,4 @@
-//! Sweeps made of invented lines, and of real runs.
+//! Tests of sweeps, using both synthetic lines and real runs.
 
 use seedbed_sim::Seed;
 
@@ -14,7 +14,7 @@ fn header(seeds: &str, until: Until, shard: &str) -> Header {
     header
 }
 
-/// What came of a seed: an invented line that depends on the seed alone.
+/// Returns a synthetic result for a seed. Its line depends only on the seed.
 fn ran(seed: u64, failing: bool) -> Ran {
     let outcome = |bad| match bad {
         true => Outcome::Violated,
@@ -152,7 +152,8 @@ fn what_is_no_header_is_refused_in_words() {
     }
 }
 
-/// All orders in which four workers may bring ten seeds would be too many; these are the nasty ones.
+/// With four workers and ten seeds, there are too many completion orders to test them all, so this
+/// test uses the most awkward ones.
 #[test]
 fn lines_are_given_out_in_the_order_of_seeds_however_they_come() {
     let orders: [Vec<u64>; 4] = [
@@ -167,7 +168,7 @@ fn lines_are_given_out_in_the_order_of_seeds_however_they_come() {
                 let mut out = Order::new(seeds("1..11"), until);
                 let mut lines = Vec::new();
                 for seed in order {
-                    // A worker does not begin what is not wanted any more.
+                    // A worker does not start a seed that is no longer needed.
                     if *seed < out.end() {
                         out.put(ran(*seed, failing.contains(seed)));
                     }
@@ -188,7 +189,7 @@ fn lines_are_given_out_in_the_order_of_seeds_however_they_come() {
     }
 }
 
-/// A file's reader, after so many good lines.
+/// Returns a reader that has already consumed `lines` valid lines.
 fn reader(header: Header, lines: u64, failing: u64) -> Reader {
     let mut reader = Reader::new(header);
     for seed in (reader.next_seed()..).take(lines as usize) {
@@ -338,7 +339,7 @@ fn a_tally_counts_finds_the_first_and_the_shortest_and_says_how_sure_it_is() {
     let summary = tally(&[40, 90, 17]).summary();
     assert_eq!((summary.runs, summary.failing.count), (100, 3));
     assert_eq!(summary.first_failing, Some(17));
-    // Later seeds have fewer events here.
+    // In this test, later seeds have fewer events.
     let shortest = Shortest {
         events: 910,
         seed: 90,
@@ -471,7 +472,7 @@ fn a_panic_of_seedbed_itself_is_a_finding_and_the_sweep_goes_on() {
     assert_eq!(line.unmet, ["the run comes to its end"]);
 }
 
-/// Every run is another one each time: what nondeterminism would look like.
+/// Simulates nondeterminism by producing a different run each time a seed is opened.
 #[test]
 fn a_seed_that_gives_two_runs_fails_and_says_where_they_part() {
     let opened = std::sync::atomic::AtomicU64::new(0);

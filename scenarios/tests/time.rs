@@ -1,10 +1,11 @@
-//! A session goes as far as it is asked to, and no further.
+//! Checks that a session runs exactly as far as requested.
 
 use seedbed_scenarios::catalog;
 use seedbed_scenarios::session::{self, Injection, Keep};
 use seedbed_sim::{Fault, Instant, NodeId, Seed};
 
-/// A crash leaves timers and messages behind that come to nothing when they are due. What comes after them is not due yet.
+/// Checks that the timers and messages left by a crash, which are discarded when due, do not cause
+/// later events to run early.
 #[test]
 fn what_comes_to_nothing_draws_nothing_later_forward() {
     let scenario = catalog::load("lag/generated-load").expect("a scenario of the catalog");
@@ -25,7 +26,8 @@ fn what_comes_to_nothing_draws_nothing_later_forward() {
     }
 }
 
-/// Whoever looks for the next anomaly gets to the end of the run, if it takes the whole run to see one.
+/// Checks that a search for the next anomaly reaches the end of the run if the anomaly is
+/// detectable only there.
 #[test]
 fn an_anomaly_that_only_the_whole_run_shows_is_found_at_its_end() {
     let open = |name: &str| {

@@ -1,4 +1,4 @@
-//! Warnings about settings that have no effect.
+//! Tests of the warnings about settings that have no effect.
 
 use seedbed_scenarios::catalog::CATALOG;
 use seedbed_scenarios::file::{self, edit};
@@ -9,7 +9,7 @@ const LOAD: &str = r#"load = [{ name = "users", kind = "closed", clients = 3, th
 const NODES: &str = r#"node = [{ name = "a" }, { name = "b" }, { name = "c" }]"#;
 const MASTER: &str = r#"service = [{ name = "master", kind = "master", timeout = "500ms" }]"#;
 
-/// A short scenario with a load on three replicas, after some assignments.
+/// Returns a short scenario that runs a workload on three replicas, with `assignments` applied.
 fn scenario(protocol: &str, assignments: &[&str]) -> (String, file::Scenario) {
     let service = if protocol == "chain" { MASTER } else { "" };
     let text = format!(
@@ -24,7 +24,7 @@ fn warnings(protocol: &str, assignments: &[&str]) -> Vec<String> {
     file::warnings(&text, &scenario)
 }
 
-/// The digest of a run, and its history.
+/// Returns the digest and the history of a run.
 fn run(protocol: &str, assignments: &[&str]) -> (String, Vec<String>) {
     let run = session::open(
         "t",
@@ -43,7 +43,8 @@ const ONE_SITE: &[&str] = &[
 ];
 const CACHE: &[&str] = &["service=[{name='cache',kind='outside-store'}]"];
 
-/// A protocol, the rest of the configuration, the name in the warning, and an assignment that has no effect.
+/// The test cases. Each consists of a protocol, the rest of the configuration, the setting name
+/// expected in the warning, and an assignment that has no effect.
 #[rustfmt::skip]
 const UNUSED: &[(&str, &[&str], &str, &str)] = &[
     ("single-leader", &[], "rewound", "rewound=park"),
@@ -111,7 +112,8 @@ fn a_setting_that_is_reported_as_unused_leaves_the_digest_unchanged() {
     }
 }
 
-/// Changes carry their timestamps, so the digest differs although nothing compares them.
+/// Checks the history rather than the digest. Changes carry timestamps, so the digest differs even
+/// though no timestamps are compared.
 #[test]
 fn an_unused_clock_leaves_the_history_unchanged() {
     let changed = ["conflicts=siblings", "cluster.clock=lamport"];
@@ -128,10 +130,10 @@ fn a_setting_that_has_an_effect_is_not_reported() {
     let used: &[(&str, &[&str])] = &[
         ("single-leader", &["election={timeout='200ms'}", "rewound=park", "node.b.may_lead=false", "node.a.apply={takes='1ms'}"]),
         ("single-leader", &["retention={keep='slots'}", "setup=copy-files", "acknowledgement=all"]),
-        // One replica that inherits the setting uses it.
+        // The setting is used by one replica that inherits it.
         ("single-leader", &["cluster.apply={workers=4}", "node.c.apply={takes='1ms'}"]),
         ("single-leader", &["cluster.maintenance={every_entries=1}", "node.c.engine=lsm"]),
-        // It takes effect later.
+        // The setting takes effect after a later change.
         ("multi-leader", &["request_timeout=1s", "change=[{at='100ms',set=['detection=synchronous']}]"]),
         ("multi-leader", &["conflicts=siblings", "topology=ring"]),
         ("multi-leader", &["load.users.writes=increment", "counters=grow-only"]),

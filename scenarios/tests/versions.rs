@@ -7,7 +7,7 @@ use seedbed_sim::Seed;
 
 const HEADING_HEIGHT: f64 = 86.0;
 
-/// The arrows of DDIA's figure 5-14.
+/// Checks that the graph has the arrows of DDIA's figure 5-14.
 #[test]
 fn the_versions_of_the_cart_are_those_of_figure_5_14() {
     let scenario = catalog::load("ddia/5-13").expect("it is in the catalog");

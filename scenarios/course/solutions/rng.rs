@@ -1,4 +1,5 @@
-//! Seeded random numbers for the hidden checks, so that the same answer always gets the same verdict.
+//! Seeded random numbers for the hidden checks, so that the same answer always gets the same
+//! verdict.
 
 #![allow(dead_code, reason = "each exercise uses only some of the methods")]
 
@@ -10,7 +11,7 @@ impl Rng {
         Self(seed)
     }
 
-    /// A number from 0 up to, but not including, `bound`.
+    /// Returns a number from 0 up to, but not including, `bound`.
     pub fn below(&mut self, bound: usize) -> usize {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut bits = self.0;
@@ -19,12 +20,12 @@ impl Rng {
         ((bits ^ (bits >> 31)) % bound as u64) as usize
     }
 
-    /// A number from `low` to `high`, both included.
+    /// Returns a number from `low` to `high`, inclusive.
     pub fn between(&mut self, low: usize, high: usize) -> usize {
         low + self.below(high - low + 1)
     }
 
-    /// Returns `true` in `chance` of 100 cases.
+    /// Returns `true` with a probability of `chance` per cent.
     pub fn percent(&mut self, chance: usize) -> bool {
         self.below(100) < chance
     }

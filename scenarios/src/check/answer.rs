@@ -1,4 +1,4 @@
-//! What is answered, for people and for programs.
+//! The result of a check, in human-readable and machine-readable forms.
 
 use std::fmt;
 
@@ -11,42 +11,46 @@ use super::coverage::{self, Outcomes};
 use super::judges;
 use super::{Asked, Case, LADDER, SCHEMA, help};
 
-/// Whether it holds.
+/// The verdict on a guarantee.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Verdict {
-    /// It holds.
+    /// The guarantee holds.
     Holds,
-    /// Nobody can say.
+    /// The checker could not decide.
     Undecided,
-    /// It falls.
+    /// The guarantee is violated.
     Violated,
 }
 
-/// What is known of one guarantee.
+/// The result for one guarantee.
 #[derive(Clone, Debug, Serialize)]
 pub struct Rung {
-    /// Its name.
+    /// The guarantee's name.
     pub guarantee: &'static str,
-    /// On which terms it was judged, where it has any: `versions 2, time 50 ms`.
+    /// The parameters with which the guarantee was checked, if it has any, such as
+    /// `versions 2, time 50 ms`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub terms: Option<String>,
-    /// Whether it holds.
+    /// The verdict on the guarantee.
     pub verdict: Verdict,
-    /// The lines of the operations that prove that it falls, in order; else none.
+    /// The line numbers of the operations that prove the violation, in order. This is empty if
+    /// there is no violation.
     pub witness: Vec<u64>,
-    /// The line at which it fell: where the last of these operations returned what it must not, or where it began if it
-    /// never returned.
+    /// The line at which the guarantee was violated. This is the line on which the witness's last
+    /// operation returned an illegal result or, if that operation never returned, the line on which
+    /// it began.
     pub culprit: Option<u64>,
-    /// How many states its judge looked at.
+    /// The number of states that the checker explored.
     pub states: u64,
-    /// Why nobody can say; or which other guarantee settled this one, and why.
+    /// Explains why the verdict is undecided, or how it follows from the verdict on another
+    /// guarantee.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
-    /// What happened, a sentence a line, where it falls.
+    /// A description of the violation, if any, with one sentence per line.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub story: Vec<String>,
-    /// The proof.
+    /// The proof of the violation, if any.
     #[serde(skip)]
     pub proof: Option<Box<Witness>>,
 }
@@ -84,7 +88,7 @@ impl Rung {
 }
 
 impl fmt::Display for Rung {
-    /// `bounded-staleness (versions 2)`.
+    /// Formats the guarantee with its terms, as in `bounded-staleness (versions 2)`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.terms {
             Some(terms) => write!(f, "{} ({terms})", self.guarantee),
@@ -93,7 +97,8 @@ impl fmt::Display for Rung {
     }
 }
 
-/// Which other guarantee settled one whose own judge could not tell.
+/// Explains how the verdict follows from another guarantee, if this guarantee's own checker could
+/// not decide.
 fn settled_by(standing: &Standing) -> Option<String> {
     let by = standing.by?;
     Some(match &standing.finding {
@@ -102,7 +107,8 @@ fn settled_by(standing: &Standing) -> Option<String> {
     })
 }
 
-/// The lines of a witness, and that of its culprit.
+/// Returns the line numbers of a witness's operations, and the line at which the violation
+/// occurred.
 fn lines(case: &Case<'_>, proof: &Witness) -> (Vec<u64>, Option<u64>) {
     let history = &case.imported.history;
     let ends = |&id| [Some(history.invoked(id)), history.completed(id)];
@@ -120,7 +126,7 @@ fn lines(case: &Case<'_>, proof: &Witness) -> (Vec<u64>, Option<u64>) {
     )
 }
 
-/// What is answered.
+/// The result of checking a history.
 #[derive(Clone, Debug)]
 pub struct Answer {
     pub(super) file: String,
@@ -134,18 +140,18 @@ pub struct Answer {
     pub(super) coverage: Coverage,
 }
 
-/// How much of the file was used, and what it tested.
+/// A summary of how much of the file was used and what it tested.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct Coverage {
     pub(super) operations: Outcomes,
-    /// Why the history tests nothing.
+    /// The reason why the history tests nothing, or `None` if it does test something.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) untested: Option<&'static str>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     ignored_fields: Vec<String>,
 }
 
-/// The answer to a ladder, as JSON.
+/// The JSON form of the answer for the whole ladder.
 #[derive(Serialize)]
 struct Ladder<'a> {
     schema: u32,
@@ -160,7 +166,7 @@ struct Ladder<'a> {
     coverage: &'a Coverage,
 }
 
-/// The answer to one guarantee, as JSON.
+/// The JSON form of the answer for one guarantee.
 #[derive(Serialize)]
 struct One<'a> {
     schema: u32,
@@ -172,7 +178,7 @@ struct One<'a> {
     coverage: &'a Coverage,
 }
 
-/// The verdict on several guarantees.
+/// Returns the combined verdict on several guarantees.
 fn strongest(rungs: &[Rung]) -> Verdict {
     let verdicts = rungs.iter().map(|rung| rung.verdict);
     verdicts.max().unwrap_or(Verdict::Holds)
@@ -200,22 +206,25 @@ impl Answer {
         }
     }
 
-    /// Of a ladder: that it falls if anything in it does, and else that it is undecided if anything is.
+    /// Returns the overall verdict. It is violated if any guarantee is violated, and otherwise
+    /// undecided if any guarantee is undecided.
     pub fn verdict(&self) -> Verdict {
         strongest(&self.rungs)
     }
 
-    /// What may be wrong with how the history was written down or read, rather than with the store: sentences, or none.
+    /// Returns hints about possible problems with how the history was recorded or interpreted,
+    /// rather than with the store.
     pub fn help(&self) -> &[String] {
         &self.help
     }
 
-    /// What is known of each guarantee that was asked for, weaker ones first.
+    /// Returns the result for each requested guarantee, weakest first.
     pub fn rungs(&self) -> &[Rung] {
         &self.rungs
     }
 
-    /// One line of JSON, without its end; the book's page on checking says what stands in it.
+    /// Formats the answer as one line of JSON, without a trailing newline. The book's page on
+    /// checking documents the fields.
     pub fn to_json(&self) -> String {
         let text = match (self.asked, self.rungs.as_slice()) {
             (Asked::One(_), [rung]) => serde_json::to_string(&One {

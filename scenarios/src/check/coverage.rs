@@ -1,4 +1,5 @@
-//! How much a history tests. Any guarantee holds for a history in which nothing succeeded.
+//! Determines how much a history actually tests. If no operation succeeded, every guarantee holds
+//! trivially.
 
 use std::fmt;
 
@@ -10,12 +11,12 @@ use crate::history::{Function, History, Operation};
 
 use super::{Case, Rung, Verdict};
 
-/// The operations of a history, by outcome.
+/// The number of operations in a history with each outcome.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub(super) struct Outcomes {
     ok: usize,
     failed: usize,
-    /// Including those that never completed.
+    /// The number of operations with an unknown outcome, including those that never completed.
     unknown: usize,
 }
 
@@ -41,7 +42,7 @@ impl fmt::Display for Outcomes {
     }
 }
 
-/// Why the guarantees that hold were not put to any test, if that is so.
+/// Returns the reason why the satisfied guarantees were not really tested, or `None` if they were.
 pub(super) fn untested(case: &Case<'_>, rungs: &[Rung]) -> Option<&'static str> {
     let history = &case.imported.history;
     let is_violated = rungs.iter().any(|it| it.verdict == Verdict::Violated);
@@ -63,7 +64,8 @@ pub(super) fn untested(case: &Case<'_>, rungs: &[Rung]) -> Option<&'static str> 
         | Function::Enqueue(_) => false,
         _ => true,
     };
-    // The other guarantees are about final contents or about answers as such.
+    // Guarantees outside the lattice concern final contents or responses in general, rather than
+    // returned values.
     let is_about_results = holding.all(|it| is_in_lattice(it.guarantee));
     (is_about_results && !history.operations().any(|it| it.is_ok() && has_result(it)))
         .then_some("no read returned a value")

@@ -1,4 +1,5 @@
-//! What may be wrong with how a history was written down or read, rather than with the store.
+//! Hints about possible problems with how a history was recorded or interpreted, rather than with
+//! the store.
 
 use std::collections::BTreeSet;
 
@@ -9,10 +10,10 @@ use crate::history::{Function, KeyId, Operation, OperationId, Value};
 
 use super::{Case, Rung, Verdict, initial};
 
-/// More ignored fields than this are not named.
+/// The maximum number of ignored fields that are listed by name.
 const FIELDS_NAMED_MAX: usize = 8;
 
-/// Sentences that say what to look at, the likeliest cause first.
+/// Returns hints on what to investigate, with the most likely cause first.
 pub(super) fn of(case: &Case<'_>, rungs: &[Rung], verdict: Verdict) -> Vec<String> {
     let mut help = Vec::new();
     if let Some(mixed) = mixed_types(case) {
@@ -27,7 +28,7 @@ pub(super) fn of(case: &Case<'_>, rungs: &[Rung], verdict: Verdict) -> Vec<Strin
     help
 }
 
-/// The fields that were not read, any of which may have changed the verdict.
+/// Returns a hint that lists the ignored fields, any of which might have changed the verdict.
 fn ignored_fields(case: &Case<'_>) -> Option<String> {
     let fields = case.imported.ignored_fields();
     let mut names: Vec<String> = fields
@@ -55,7 +56,7 @@ fn ignored_fields(case: &Case<'_>) -> Option<String> {
     ))
 }
 
-/// Whether a guarantee holds if the history is read in another way.
+/// Returns whether a guarantee holds if the history is interpreted with different settings.
 pub(super) fn holds_with(case: &Case<'_>, guarantee: &str, setting: &Setting) -> bool {
     let question = Question {
         setting,
@@ -65,7 +66,8 @@ pub(super) fn holds_with(case: &Case<'_>, guarantee: &str, setting: &Setting) ->
     matches!(ruling, Some(Ok(ruling)) if ruling.finding == Finding::Holds)
 }
 
-/// Whether a queue does nothing wrong but that it keeps no order, which many do not promise.
+/// Returns a hint if a queue's only violation is returning elements out of order. Many queues do
+/// not guarantee order.
 fn only_out_of_order(case: &Case<'_>, rungs: &[Rung]) -> Option<String> {
     if case.setting.model != Model::Queue {
         return None;
@@ -110,14 +112,14 @@ impl MixedTypes {
     }
 }
 
-/// The first value that was read and never written, while another type of the same was. Clients of many stores return texts,
-/// whatever was written.
+/// Finds the first value that was read with a different type from the one it was written with. Many
+/// stores' clients return strings regardless of what was written.
 fn mixed_types(case: &Case<'_>) -> Option<MixedTypes> {
     let history = &case.imported.history;
     let operations = || history.operations().filter(|it| !it.is_fail());
     let written = || operations().flat_map(|it| put(it).into_iter().map(move |value| (it, value)));
     let seen = || operations().flat_map(|it| found(it).into_iter().map(move |value| (it, value)));
-    // Nearly all histories have values of one type, and need no more than this look.
+    // Nearly all histories use a single type of value, so this quick check is usually enough.
     let are_texts: BTreeSet<bool> = written()
         .chain(seen())
         .map(|(_, value)| matches!(value, Value::Text(_)))
@@ -140,7 +142,8 @@ fn mixed_types(case: &Case<'_>) -> Option<MixedTypes> {
     })
 }
 
-/// The same as another type: the text of a number or truth, and what a text spells.
+/// Returns the same value as a different type. Numbers and booleans become strings, and strings are
+/// parsed as numbers or booleans.
 fn twin(value: &Value) -> Option<Value> {
     match value {
         Value::Int(_) | Value::Bool(_) => Some(Value::from(value.to_string())),
@@ -154,7 +157,7 @@ fn twin(value: &Value) -> Option<Value> {
     }
 }
 
-/// What an update puts there: a value, an element, or several.
+/// Returns the values or elements that an update stores.
 fn put(operation: &Operation) -> Vec<&Value> {
     match &operation.function {
         Function::Append(value) | Function::Insert(value) | Function::Enqueue(value) => vec![value],
@@ -162,7 +165,7 @@ fn put(operation: &Operation) -> Vec<&Value> {
     }
 }
 
-/// What an operation found there or asks for.
+/// Returns the values that an operation found or looked for.
 fn found(operation: &Operation) -> Vec<&Value> {
     match &operation.function {
         Function::Read | Function::Dequeue => operation.returned().map(parts).unwrap_or_default(),
@@ -172,7 +175,7 @@ fn found(operation: &Operation) -> Vec<&Value> {
     }
 }
 
-/// The elements of a list, or the value itself.
+/// Returns the elements of a list, or the value itself if it is not a list.
 fn parts(value: &Value) -> Vec<&Value> {
     match value {
         Value::List(list) => list.iter().collect(),
@@ -180,7 +183,7 @@ fn parts(value: &Value) -> Vec<&Value> {
     }
 }
 
-/// The line on which an operation ended, or began if it never ended.
+/// Returns the line on which an operation ended, or on which it began if it never ended.
 pub(super) fn line_of_end(case: &Case<'_>, id: OperationId) -> usize {
     let history = &case.imported.history;
     let place = history.completed(id).unwrap_or_else(|| history.invoked(id));

@@ -1,4 +1,5 @@
-//! Hints about values that no successful write explains: initial values, and the values of failed writes.
+//! Hints about values that no successful write explains, such as initial values and the values of
+//! failed writes.
 
 use std::collections::BTreeMap;
 
@@ -9,10 +10,10 @@ use crate::history::{Function, History, Operation, OperationId, Place, Value};
 use super::help::{holds_with, line_of_end};
 use super::{Case, Rung, Verdict};
 
-/// The longest value that a hint repeats as an argument of `--initial`, in bytes.
+/// The maximum length in bytes of a value that a hint suggests as the argument of `--initial`.
 const ARGUMENT_BYTES_MAX: usize = 40;
 
-/// The hint about the first operation that found such a value.
+/// Returns a hint about the first operation that found an unexplained value.
 pub(super) fn hint(case: &Case<'_>, rungs: &[Rung], verdict: Verdict) -> Option<String> {
     let history = &case.imported.history;
     match (case.setting.initial_state, verdict) {
@@ -34,7 +35,8 @@ pub(super) fn hint(case: &Case<'_>, rungs: &[Rung], verdict: Verdict) -> Option<
         });
         return Some(format!("{found}, {when}: {advice}"));
     };
-    // Only a zero value is a likely initial value by chance. For others, `--initial` would hide the fault.
+    // A failed write's value is likely to equal the initial value by coincidence only if it is a
+    // zero value. For other values, suggesting `--initial` would hide the bug.
     let initial = is_zero(value)
         .then(|| holding_initial(case, rungs, value))
         .flatten()
@@ -46,7 +48,8 @@ pub(super) fn hint(case: &Case<'_>, rungs: &[Rung], verdict: Verdict) -> Option<
     ))
 }
 
-/// `--initial any` explains the value of a failed write as an initial value.
+/// Returns a warning if `--initial any` caused the value of a failed write to be accepted as an
+/// initial value.
 fn hidden_failed_write(case: &Case<'_>) -> Option<String> {
     let history = &case.imported.history;
     let (observer, value) = first_unexplained(case)?;
@@ -59,7 +62,7 @@ fn hidden_failed_write(case: &Case<'_>) -> Option<String> {
     ))
 }
 
-/// `line 2 found 4 in x`.
+/// Describes an observation, as in `line 2 found 4 in x`.
 fn found(case: &Case<'_>, observer: &Operation, value: &Value) -> String {
     format!(
         "line {} found {} in {}",
@@ -69,11 +72,12 @@ fn found(case: &Case<'_>, observer: &Operation, value: &Value) -> String {
     )
 }
 
-/// The first operation that found a value which no update can have left by then.
+/// Returns the first operation that found a value that no update could have produced by then.
 fn first_unexplained<'a>(case: &Case<'a>) -> Option<(&'a Operation, &'a Value)> {
     let (history, setting) = (&case.imported.history, case.setting);
     let is_register = matches!(setting.model, Model::Register | Model::CasRegister);
-    // A register depends on the writes of one value, and other objects on all updates of the key.
+    // A register's value is explained by writes of that value, whereas other objects depend on all
+    // updates to the key.
     let mut first_updates = BTreeMap::<_, Place>::new();
     for update in history
         .operations()
@@ -96,7 +100,8 @@ fn first_unexplained<'a>(case: &Case<'a>) -> Option<(&'a Operation, &'a Value)> 
             _ => None,
         }?;
         let key = history.key_id(operation.id);
-        // Other objects are empty at first, but a register that holds 0 is not absent.
+        // For objects other than registers, a zero value represents the empty initial state. A
+        // register that holds 0, however, is not absent.
         let is_initial = setting.initial.as_ref() == Some(value) || !is_register && is_zero(value);
         let is_supplied = |value| {
             let first = first_updates.get(&(key, value));
@@ -110,7 +115,7 @@ fn first_unexplained<'a>(case: &Case<'a>) -> Option<(&'a Operation, &'a Value)> 
     })
 }
 
-/// The last failed write of the value that began before `observer` ended.
+/// Returns the last failed write of `value` that began before `observer` ended.
 fn failed_write(history: &History, observer: &Operation, value: &Value) -> Option<OperationId> {
     let write = history.operations().rfind(|it| {
         let supplied = match &it.function {
@@ -125,7 +130,7 @@ fn failed_write(history: &History, observer: &Operation, value: &Value) -> Optio
     write.map(|it| it.id)
 }
 
-/// Says that the history holds with this initial value, if it does.
+/// Returns a suggestion to use `value` as the initial value, if the guarantees would then hold.
 fn holding_initial(case: &Case<'_>, rungs: &[Rung], value: &Value) -> Option<String> {
     let json = serde_json::to_string(value).ok()?;
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_.,[]\" ".contains(c);
@@ -146,7 +151,7 @@ fn holding_initial(case: &Case<'_>, rungs: &[Rung], value: &Value) -> Option<Str
         .then(|| format!("the history holds with `--initial {argument}`"))
 }
 
-/// Whether a value is the zero of its type.
+/// Returns whether a value is the zero value of its type.
 fn is_zero(value: &Value) -> bool {
     match value {
         Value::Text(text) => text.is_empty(),

@@ -1,4 +1,4 @@
-//! Who can be asked: the judges of all guarantees, and what those of the ladder make of each other.
+//! The checkers that can be requested, and the implications between those on the ladder.
 
 use crate::checkers::guarantee::{self, LATTICE, Standing};
 use crate::checkers::{CATALOG, CatalogEntry, JudgeKind, Question, Unsupported};
@@ -6,16 +6,16 @@ use crate::file::{alternatives, meant, quoted};
 
 use super::Rung;
 
-/// A judge, by the name of what it judges.
+/// A checker's entry in the catalog.
 pub type Judge = &'static CatalogEntry;
 
-/// All that can be asked for, weaker ones first.
+/// Iterates over all checkers that can be requested, weakest first.
 pub fn all() -> impl Iterator<Item = Judge> {
-    // Whether the system answers again is asked of a run, which a history is not.
+    // Liveness needs a running system to probe, so it cannot be checked from a history.
     CATALOG.iter().filter(|entry| entry.name != "liveness")
 }
 
-/// The judge of this name.
+/// Returns the checker with the given name.
 pub(super) fn find(name: &str) -> Result<Judge, String> {
     let names = || all().map(|judge| judge.name).chain([super::LADDER]);
     all().find(|judge| judge.name == name).ok_or_else(|| {
@@ -27,7 +27,7 @@ pub(super) fn find(name: &str) -> Result<Judge, String> {
     })
 }
 
-/// What one judge rules.
+/// Runs one checker.
 pub(super) fn ask(judge: Judge, question: &Question<'_>) -> Result<Standing, Unsupported> {
     let ruling = judge.judge(question)?;
     Ok(Standing {
@@ -38,21 +38,22 @@ pub(super) fn ask(judge: Judge, question: &Question<'_>) -> Result<Standing, Uns
     })
 }
 
-/// What the judges of the ladder rule, closed under what implies what.
+/// Runs the checkers on the ladder, and returns their results, including those that follow from
+/// implications between guarantees.
 pub(super) fn ladder(question: &Question<'_>) -> Result<Vec<Standing>, Unsupported> {
     let mut standings = guarantee::ladder(question)?;
     standings.retain(|standing| is_rung(standing.guarantee));
     Ok(standings)
 }
 
-/// On the ladder are those that imply or are implied, and what is asked of every run's end. The rest is asked for on terms
-/// of its own.
+/// Returns whether a checker is on the ladder, which consists of the guarantees in the lattice and
+/// the final-state checks. Other checkers are requested individually, with their own parameters.
 fn is_rung(entry: Judge) -> bool {
     let is_final = matches!(entry.kind, JudgeKind::Final(_)) && entry.name != "liveness";
     guarantee::is_in_lattice(entry.name) || is_final
 }
 
-/// What implies what among these guarantees: the stronger one first.
+/// Returns the implications among these guarantees, each with the stronger guarantee first.
 pub(super) fn implications(rungs: &[Rung]) -> Vec<[&'static str; 2]> {
     let is_there = |name: &str| rungs.iter().any(|rung| rung.guarantee == name);
     let pairs = LATTICE.iter().map(|it| [it.stronger, it.weaker]);

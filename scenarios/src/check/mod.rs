@@ -1,4 +1,4 @@
-//! A history judged: what `seedbed check` says of anybody's history.
+//! The implementation of `seedbed check`, which checks a history from any system.
 //!
 //! ```text
 //!   file ──► import ──► Imported ──┐
@@ -6,10 +6,11 @@
 //!   --final ──► FinalState ────────┘
 //! ```
 //!
-//! The judges are those of the [ladder](crate::checkers::guarantee); here is only what turns their rulings into an answer
-//! for a person or a program: places become lines of the file, a violation is cut down to its witness, and the verdict of
-//! a whole ladder is that it falls if anything in it does, and else is undecided if anything is. Where a file has no times,
-//! [nothing is judged by a bound in time](timeless).
+//! The checkers come from the [ladder](crate::checkers::guarantee). This module only turns their
+//! results into an answer for a person or a program. It converts history positions to line numbers,
+//! and reduces a violation to its witness. The overall verdict is "violated" if any guarantee is
+//! violated, and otherwise "undecided" if any guarantee is undecided. If a file has no times, [time
+//! bounds are not checked](timeless).
 
 mod answer;
 mod coverage;
@@ -32,26 +33,26 @@ pub use answer::{Answer, Rung, Verdict};
 pub use judges::{Judge, all as judges};
 pub use picture::picture;
 
-/// The version of the answer's JSON.
+/// The version of the answer's JSON format.
 pub const SCHEMA: u32 = 1;
 
-/// The name by which all guarantees are asked for.
+/// The name that requests all guarantees.
 pub const LADDER: &str = "ladder";
 
-/// What is asked.
+/// The guarantees to check.
 #[derive(Clone, Copy, Debug)]
 pub enum Asked {
-    /// Whether one guarantee holds.
+    /// A single guarantee.
     One(Judge),
-    /// Which of them all hold.
+    /// All guarantees on the ladder.
     Ladder,
 }
 
 impl Asked {
-    /// By name.
+    /// Looks up a guarantee, or the ladder, by name.
     ///
     /// # Errors
-    /// When there is no such guarantee; in words, with the nearest that there is.
+    /// Returns a message, which suggests the closest name, if there is no such guarantee.
     pub fn find(name: &str) -> Result<Self, String> {
         match name {
             LADDER => Ok(Self::Ladder),
@@ -59,7 +60,8 @@ impl Asked {
         }
     }
 
-    /// What is asked unless it is said: the strongest that the order of the history can show.
+    /// Returns the default guarantee, which is the strongest one that can be checked with the
+    /// history's ordering information.
     pub fn usual(order: Order) -> Self {
         let name = match order {
             Order::RealTime => "linearizable",
@@ -69,16 +71,16 @@ impl Asked {
     }
 }
 
-/// A history and how it is to be judged.
+/// A history and the settings for checking it.
 #[derive(Clone, Copy, Debug)]
 pub struct Case<'a> {
-    /// What the file is called.
+    /// The name of the file.
     pub file: &'a str,
-    /// What stands in it.
+    /// The imported contents of the file.
     pub imported: &'a Imported,
-    /// How it is to be read.
+    /// The settings for interpreting the history.
     pub setting: &'a Setting,
-    /// What the replicas held in the end, where that is known.
+    /// The final contents of the replicas, if they are known.
     pub finals: Option<&'a FinalState>,
 }
 
@@ -92,7 +94,7 @@ impl<'a> Case<'a> {
         }
     }
 
-    /// A file without times is told by its lines.
+    /// Returns the clock used in explanations. It uses line numbers if the file has no times.
     fn clock(&self) -> Clock<'a> {
         match self.imported.has_times {
             true => Clock::Times,
@@ -101,8 +103,9 @@ impl<'a> Case<'a> {
     }
 }
 
-/// The model that fits what clients do in a history: the first one whose functions are enough, or a register, whose judge
-/// says what is strange.
+/// Infers the model from a history's operations. Returns the first model that supports all their
+/// functions. If there is none, returns the register model, whose checker then reports the
+/// unsupported function.
 pub fn model_of(history: &History) -> Model {
     let of_keys = history
         .operations()
@@ -116,10 +119,11 @@ pub fn model_of(history: &History) -> Model {
     found.map_or(Model::Register, |entry| entry.model)
 }
 
-/// Judges a history.
+/// Checks a history.
 ///
 /// # Errors
-/// When it holds what its model does not know. That is bad input, and [`refusal`] tells it as such.
+/// Returns an error if the history contains something that its model does not support. This is
+/// invalid input, which [`refusal`] turns into a diagnostic.
 pub fn judge(case: &Case<'_>, asked: Asked) -> Result<Answer, Unsupported> {
     let setting = Setting {
         initial: case.imported.normal(case.setting.initial.clone()),
@@ -141,7 +145,8 @@ pub fn judge(case: &Case<'_>, asked: Asked) -> Result<Answer, Unsupported> {
     Ok(Answer::new(case, asked, rungs.collect()))
 }
 
-/// What a model does not know, as a mistake in the file. `line` is the text of its line, where it is at hand.
+/// Converts an unsupported operation to a diagnostic for the file. `line` is the text of the
+/// offending line, if available.
 pub fn refusal(case: &Case<'_>, unsupported: &Unsupported, line: Option<&str>) -> Diagnostic {
     let text = line.unwrap_or_default().trim_end();
     let start = text.len() - text.trim_start().len();

@@ -1,4 +1,4 @@
-//! A history that was judged, as a picture.
+//! Draws a checked history as a picture.
 
 use crate::draw::Theme;
 use crate::draw::timeline::{self, FaultMark, Moment, Timeline};
@@ -6,8 +6,8 @@ use crate::import;
 
 use super::{Answer, Case, Verdict};
 
-/// The timeline of the history, as an SVG document: around what proves that the strongest guarantee that fell did, if any
-/// fell, or else from the beginning.
+/// Returns the history's timeline as an SVG document. It shows the witness of the strongest
+/// violated guarantee, or the start of the history if none is violated.
 pub fn picture(case: &Case<'_>, answer: &Answer, theme: Theme) -> String {
     let fell = |rung: &&super::Rung| rung.verdict == Verdict::Violated && rung.proof.is_some();
     let rung = answer.rungs().iter().rfind(fell);
@@ -24,8 +24,8 @@ pub fn picture(case: &Case<'_>, answer: &Answer, theme: Theme) -> String {
     )
 }
 
-/// What began with a line that says `start…` holds until the next line that says `stop…` of the same; all else is a mark
-/// of a moment.
+/// Converts fault lines to marks. A line that begins with `start…` opens a period that ends at the
+/// next matching `stop…` line. Any other line marks a single moment.
 fn marks(lines: &[import::FaultMark]) -> Vec<FaultMark> {
     let moment = |mark: &import::FaultMark| Moment {
         place: mark.before,

@@ -1,4 +1,4 @@
-//! The answer as a person reads it.
+//! The human-readable form of the answer.
 
 use std::fmt::Write as _;
 
@@ -8,7 +8,7 @@ use super::judges::implications;
 use super::{Answer, Asked, Rung, Verdict};
 
 impl Answer {
-    /// Some lines, each with its end.
+    /// Formats the answer as text, in which every line ends with a newline.
     pub fn to_text(&self) -> String {
         let mut text = self.heading();
         match (self.asked, self.rungs.as_slice()) {
@@ -51,7 +51,7 @@ fn counted(count: usize, what: &str) -> String {
     format!("{count} {what}{plural}")
 }
 
-/// `holds`, `violated at line 12`, `undecided: …`.
+/// Describes a verdict, as in `holds`, `violated at line 12` or `undecided: …`.
 fn in_words(rung: &Rung) -> String {
     let reason = rung.reason.as_deref();
     match rung.verdict {
@@ -79,7 +79,8 @@ fn ladder(text: &mut String, rungs: &[Rung]) {
     for rung in rungs {
         let _ = writeln!(text, "{:width$}  {}", rung.guarantee, in_words(rung));
     }
-    // Whatever falls by itself is a story of its own; the weakest says the most.
+    // Each directly violated guarantee has its own explanation. Show the one for the weakest
+    // guarantee, because it is the most informative.
     let told = rungs
         .iter()
         .find(|rung| rung.verdict == Verdict::Violated && rung.reason.is_none());

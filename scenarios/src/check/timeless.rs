@@ -1,14 +1,16 @@
-//! Histories without times: they have an order, and nobody knows how long anything took.
+//! Checks histories without times, in which the order of events is known but their durations are
+//! not.
 //!
-//! A guarantee may have several bounds, such as versions and a time. What breaks one of the others falls whatever the time
-//! was; else a bound in time leaves it undecided.
+//! A guarantee may have several bounds, such as a number of versions and a time. Exceeding a bound
+//! other than the time bound is a violation regardless of timing. If no such bound is exceeded, a
+//! guarantee with a time bound is undecided.
 
 use crate::checkers::guarantee::Standing;
 use crate::checkers::{Finding, Question, Setting, Term, Terms, Unsupported, Witness};
 
 use super::judges::{self, Judge};
 
-/// What one judge rules of a history without times.
+/// Runs one checker on a history without times.
 pub(super) fn ask(judge: Judge, question: &Question<'_>) -> Result<Standing, Unsupported> {
     if !judge.terms.iter().any(is_time) {
         return judges::ask(judge, question);
@@ -46,7 +48,8 @@ pub(super) fn ask(judge: Judge, question: &Question<'_>) -> Result<Standing, Uns
     Ok(standing)
 }
 
-/// The judge of staleness says how old a value was, too.
+/// Rewrites a staleness proof to mention only versions. The checker also reports the value's age,
+/// which is meaningless without times.
 fn tell_versions_alone(proof: &mut Witness, most: u64) {
     let many = if most == 1 { "" } else { "s" };
     let why = format!(

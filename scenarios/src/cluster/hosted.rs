@@ -1,4 +1,5 @@
-//! What a protocol must bring to be run by a session, and how a scenario becomes a world of it.
+//! Defines the trait that a protocol must implement to run in a session, and builds the protocol's
+//! `World` from a scenario.
 
 use bytes::Bytes;
 use seedbed_protocols::inspect::{Inspect, LogStatus};
@@ -9,48 +10,53 @@ use super::RepairNote;
 use super::recorder::Recorder;
 use crate::file::model::Scenario;
 
-/// A protocol that sessions can run: a replicated key-value store whose clients are processes, and which lets itself
-/// be seen.
+/// A protocol that sessions can run. It must be a replicated key-value store whose clients are
+/// processes and whose state can be inspected.
 pub trait Hosted: Process<Request = kv::Request, Reply = kv::Reply> + Inspect {
-    /// A mistake that its replicas can be made to make, to check the checkers. The default is none.
+    /// A bug that can be planted in the replicas to test the checkers. The default value means no
+    /// bug.
     type Planted: Copy + Default + Send + Sync + 'static;
 
-    /// What each node is told at its boots, in the order of the scenario's node ids.
+    /// Returns the configuration that each node receives when it boots, ordered by node ID.
     fn configs(scenario: &Scenario, planted: Self::Planted) -> Vec<Self::Config>;
 
-    /// Whether two configurations are known to be equal. A timed change restarts the nodes for which they are not.
+    /// Returns whether two configurations are known to be equal. A scheduled configuration change
+    /// restarts every node for which this returns `false`.
     fn is_same_config(_: &Self::Config, _: &Self::Config) -> bool {
         false
     }
 
-    /// Where a note of the node `by` says that a leader is taken for gone, with which a failover begins: a replica of that
-    /// leader's partition.
+    /// If a note from node `by` reports that a leader is suspected of having failed, returns a
+    /// replica in that leader's partition. Such a note marks the start of a failover.
     fn suspects(_by: NodeId, _: &Self::Note) -> Option<NodeId> {
         None
     }
 
-    /// What the log on the disk of a replica is made of that is down; `None` where that can't be told.
+    /// Reads the log status from the disk of a replica that is down. Returns `None` if it cannot be
+    /// determined.
     fn log_on_disk(_: &mut SimDisk) -> Option<LogStatus> {
         None
     }
 
-    /// When its leader acknowledges, as the rest of a sentence that begins with it: `waits for a majority`. `names` are the
-    /// nodes'.
+    /// Describes when the leader acknowledges a write. The result is a phrase such as
+    /// `waits for a majority`, which completes a sentence about the leader. `names` holds the
+    /// nodes' names.
     fn acknowledges(_: &Scenario, _names: &[String]) -> String {
         String::new()
     }
 
-    /// The same while this replica leads: another may wait for others.
+    /// Describes when a particular leader acknowledges a write. Different leaders may wait for
+    /// different replicas.
     fn acknowledges_under(scenario: &Scenario, _leader: NodeId, names: &[String]) -> String {
         Self::acknowledges(scenario, names)
     }
 
-    /// Returns the replicas that must hold `key` at the time `at` since the start, if each key has
-    /// its own replicas. [`Span::MAX`] stands for the end of the run. The default, `None`, means
-    /// that all replicas of the key's partition hold it.
+    /// Returns the replicas that must hold `key` at time `at`, measured from the start of the run,
+    /// if each key has its own replicas. [`Span::MAX`] means the end of the run. The default,
+    /// `None`, means that all replicas of the key's partition hold the key.
     ///
-    /// `config` is the first replica's current configuration. `node` returns a running node; it
-    /// returns `None` for a node that is down, and on hosts other than the world.
+    /// `config` is the first replica's current configuration. `node` looks up a running node. It
+    /// returns `None` if the node is down or the host is not a `World`.
     fn replicas_of<'a>(
         _config: &Self::Config,
         _node: &dyn Fn(NodeId) -> Option<&'a Self>,
@@ -60,8 +66,8 @@ pub trait Hosted: Process<Request = kv::Request, Reply = kv::Reply> + Inspect {
         None
     }
 
-    /// The write with which the `liveness` check tests that the cluster answers again. The check then
-    /// reads the key of this write. `key` is a key that no other client uses.
+    /// Returns the write that the `liveness` check uses to test that the cluster has become
+    /// responsive again. The check then reads the key that was written. No other client uses `key`.
     fn liveness_write(key: Bytes) -> kv::Operation {
         kv::Operation::Put {
             value: key.clone(),
@@ -69,25 +75,27 @@ pub trait Hosted: Process<Request = kv::Request, Reply = kv::Reply> + Inspect {
         }
     }
 
-    /// A note as a line of a report's story: the rest of a sentence in the present tense that begins with the node's name, such as
-    /// `removes the tombstone of x`. Returns `None` for routine notes, which the story omits.
+    /// Formats a note for a report's narrative. The result is a present-tense phrase that follows
+    /// the node's name, such as `removes the tombstone of x`. Returns `None` for routine notes,
+    /// which the narrative omits.
     fn milestone(_: &Self::Note, _name: &dyn Fn(NodeId) -> String) -> Option<String> {
         None
     }
 
-    /// The meaning of a note about a hint or a tombstone. Returns `None` for all other notes.
+    /// Interprets a note about a hint or a tombstone. Returns `None` for all other notes.
     #[doc(hidden)]
     fn repair_note(_: &Self::Note) -> Option<RepairNote> {
         None
     }
 
-    /// The observer that builds its sections about past events, if it has any.
+    /// Returns the recorder that builds the protocol's sections about past events, or `None` if the
+    /// protocol has no such sections.
     #[doc(hidden)]
     fn recorder() -> Option<Box<dyn Recorder<Self>>> {
         None
     }
 
-    /// A note as one line for people; `names` are the nodes'.
+    /// Formats a note as one human-readable line. `names` holds the nodes' names.
     fn tell(note: &Self::Note, names: &[String]) -> String;
 }
 
@@ -100,13 +108,13 @@ pub(super) fn same_configs<P: Hosted>(old: &Scenario, new: &Scenario) -> Vec<boo
         .collect()
 }
 
-/// The replicas whose disks take what is drawn.
+/// Returns the replicas whose disks have random latencies.
 pub(crate) fn disk_times(scenario: &Scenario) -> impl Iterator<Item = (NodeId, &DiskTimes)> {
     let times = scenario.replicas.iter().map(|it| &it.disk_times);
     scenario.node_ids().zip(times).filter(|(_, it)| it.vary())
 }
 
-/// The nodes of a scenario, in the order of their ids.
+/// Returns the specifications of a scenario's nodes, ordered by ID.
 pub(crate) fn node_specs<P: Hosted>(scenario: &Scenario, planted: P::Planted) -> Vec<NodeSpec<P>> {
     let configs = P::configs(scenario, planted);
     assert_eq!(
@@ -120,13 +128,14 @@ pub(crate) fn node_specs<P: Hosted>(scenario: &Scenario, planted: P::Planted) ->
         .collect()
 }
 
-/// How long a handler of a service takes, besides its disk.
+/// The time that a service's handler takes, excluding disk time.
 const SERVICE_TIME: Span = Span::from_micros(20);
 
-/// How much may wait at a service.
+/// The capacity of a service's inbox.
 const SERVICE_INBOX: u32 = 1024;
 
-/// A client's machine is not what scenarios study: it handles what comes at once and has room for it.
+/// The capacity of a client's inbox. Scenarios do not study client machines, so clients handle
+/// events instantly and have a large inbox.
 const CLIENT_INBOX: u32 = 4096;
 
 fn node_spec<P: Hosted>(scenario: &Scenario, id: NodeId, config: P::Config) -> NodeSpec<P> {
@@ -141,7 +150,7 @@ fn node_spec<P: Hosted>(scenario: &Scenario, id: NodeId, config: P::Config) -> N
             clock,
             disk: replica.disk,
         },
-        // A machine as a replica has it by default.
+        // A service's machine uses the same default settings as a replica's.
         None if scenario.service(id).is_some() => NodeSpec {
             name,
             config,

@@ -9,9 +9,9 @@
 //! and the lab use [`Cluster`], so they are compiled once. The event loop stays generic and boxes
 //! nothing.
 //!
-//! The trait uses the history's terms. An operation is a [`Call`], which may be a transaction on
-//! several keys, and its result is a [`Response`]. [`requests`] translates both to and from the
-//! messages of a protocol's clients.
+//! The trait uses the same terminology as histories. An operation is a [`Call`], which may be a
+//! transaction on several keys, and its result is a [`Response`]. [`requests`] translates calls and
+//! responses to and from the messages that a protocol's clients use.
 
 mod hosted;
 pub(crate) mod recorder;
@@ -42,7 +42,7 @@ use crate::view::ProtocolSection;
 
 /// The nodes, network and disks of one run. Methods that cause events report them in a [`StepLog`].
 ///
-/// A method without documentation is the method of [`World`](seedbed_sim::World) with that name.
+/// Undocumented methods behave like the [`World`](seedbed_sim::World) method of the same name.
 pub(crate) trait Cluster: Send + Sync {
     /// Returns an independent copy.
     fn fork(&self) -> Box<dyn Cluster>;
@@ -58,14 +58,15 @@ pub(crate) trait Cluster: Send + Sync {
 
     // Invoking operations.
 
-    /// Gives an operation to a client. Exactly one [`Answer`] follows.
+    /// Submits an operation to a client. This always produces exactly one [`Answer`].
     fn invoke(&mut self, call: &Call<'_>, log: &mut StepLog) -> Invoked;
-    /// Gives a client the protocol's own test of liveness, on a key that no other client uses.
+    /// Asks a client to run the protocol's liveness probe on a key that no other client uses.
     fn probe(&mut self, probe: ProbeCall, log: &mut StepLog) -> RequestId;
 
     // Injecting faults.
 
-    /// Starts a fault. With `keep_draws`, it does not shift the random choices of later faults.
+    /// Injects a fault. If `keep_draws` is set, the fault does not affect the random choices made
+    /// for later faults.
     fn inject(
         &mut self,
         fault: Fault,
@@ -78,7 +79,8 @@ pub(crate) trait Cluster: Send + Sync {
 
     // Reconfiguring.
 
-    /// Applies the network of `new` at once. Each node reads its new configuration when it boots.
+    /// Applies the network settings of `new` immediately. Each node reads its new configuration
+    /// when it boots.
     fn reconfigure(&mut self, old: &Scenario, new: &Scenario);
     fn restart_process(&mut self, node: NodeId, cause: EventId, log: &mut StepLog);
 
@@ -106,30 +108,33 @@ pub(crate) trait Cluster: Send + Sync {
     fn log_status(&self, node: NodeId) -> Option<LogStatus>;
     /// See [`Hosted::replicas_of`].
     fn replicas_of(&self, key: &str, at: Span) -> Option<Vec<NodeId>>;
-    /// Describes when a write is acknowledged, at the replica `node` or else in general.
+    /// Describes when the replica `node` acknowledges a write. If `node` is `None`, describes the
+    /// general rule.
     fn acknowledges(&self, scenario: &Scenario, node: Option<NodeId>, names: &[String]) -> String;
 
     // Recording sections.
 
-    /// Whether the protocol has a [recorder] that is not running.
+    /// Returns whether the protocol has a [recorder] that is not running.
     fn can_start_recorder(&self) -> bool;
     /// Starts the protocol's recorder, if it has one. Call this before the first step.
     fn start_recorder(&mut self);
     /// Discards the recorder.
     fn stop_recorder(&mut self);
-    /// Passes the last step, which involved `nodes`, to the recorder. Returns its highlights.
+    /// Passes the last step, which involved `nodes`, to the recorder. Returns the step's
+    /// highlights.
     fn record(&mut self, run: RunContext<'_>, nodes: &[NodeId]) -> Vec<(&'static str, String)>;
     /// Returns the recorder's sections, with `key` as the selected key.
     fn recorded_sections(&self, run: RunContext<'_>, key: &str) -> Vec<ProtocolSection>;
 }
 
 impl dyn Cluster + '_ {
-    /// Whether each key has its own set of replicas.
+    /// Returns whether each key has its own set of replicas.
     pub(crate) fn places_keys(&self) -> bool {
         self.replicas_of("", Span::ZERO).is_some()
     }
 
-    /// Reads keys from a copy of a replica. Returns `None` if it is down or its disk fails.
+    /// Reads keys from a copy of a replica. Returns `None` if the replica is down or its disk
+    /// fails.
     pub(crate) fn read_values(&self, node: NodeId, keys: &[Bytes]) -> Option<Vec<StoredValue>> {
         let (mut process, mut disk) = self.copy_node(node)?;
         keys.iter()
@@ -144,7 +149,7 @@ impl Clone for Box<dyn Cluster> {
     }
 }
 
-/// A request that tests whether a cluster responds again.
+/// A request that tests whether a cluster has become responsive again.
 pub(crate) struct ProbeCall {
     pub(crate) client: NodeId,
     pub(crate) key: Bytes,
@@ -152,23 +157,23 @@ pub(crate) struct ProbeCall {
     pub(crate) path: PathKey,
 }
 
-/// The two phases of a test of liveness.
+/// The two phases of a liveness probe.
 #[derive(Clone, Copy)]
 pub(crate) enum ProbeAccess {
-    /// Perform [`Hosted::liveness_write`].
+    /// Performs [`Hosted::liveness_write`].
     Write,
-    /// Read the key that the write changed.
+    /// Reads the key that the write changed.
     Read,
 }
 
-/// A message that has been sent and has not arrived, without its contents.
+/// The metadata of a message that has been sent but has not arrived yet.
 #[derive(Clone, Copy)]
 pub(crate) struct InFlightMessage {
     pub(crate) from: NodeId,
     pub(crate) to: NodeId,
     pub(crate) kind: Kind,
     pub(crate) left_at: Instant,
-    /// [`Instant::NEVER`] while a partition holds the message.
+    /// The expected arrival time, or [`Instant::NEVER`] while a partition holds the message.
     pub(crate) arrives_at: Instant,
     pub(crate) sent_by: EventId,
 }
@@ -178,9 +183,10 @@ pub(crate) struct ClusterSpec<'a> {
     pub(crate) scenario: &'a Scenario,
     pub(crate) seed: Seed,
     pub(crate) trace: TraceLevel,
-    /// Whether to log the fate of each message.
+    /// Whether to log what happens to each message.
     pub(crate) logs_messages: bool,
-    /// A value of the protocol's `Planted` type. A value of any other type has no effect.
+    /// The bug to plant, as a value of the protocol's `Planted` type. A value of any other type has
+    /// no effect.
     pub(crate) planted: &'a dyn Any,
 }
 

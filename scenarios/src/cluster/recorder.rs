@@ -1,7 +1,8 @@
-//! Recorders: observers that follow a run from outside its nodes, so that a crash makes them forget nothing.
+//! Recorders, which observe a run from outside its nodes and therefore lose nothing in a crash.
 //!
-//! The trace says that a message was sent, but not what it contained. A recorder sees each step's messages and notes with their contents,
-//! keeps what its sections need, and is copied with every checkpoint. It changes nothing, so digests do not depend on it.
+//! The trace records that a message was sent, but not what it contained. A recorder sees each
+//! step's messages and notes with their contents, keeps what its sections need, and is copied with
+//! every checkpoint. It changes nothing, so it does not affect digests.
 
 use seedbed_sim::{DropReason, EventId, Instant, NodeId, NodeState, Process, World};
 
@@ -10,31 +11,33 @@ use crate::file::model::Scenario;
 use crate::history::History;
 use crate::view::ProtocolSection;
 
-/// Builds a family's sections from the events of a run. Not a stable interface.
+/// An observer that builds a protocol family's `ProtocolSection`s from the events of a run. This is
+/// not a stable interface.
 pub trait Recorder<P: Process>: Send + Sync {
-    /// Takes in one step, after which the run is in `state`. Returns its highlights, each as a title and a summary.
+    /// Records one step. `state` is the state of the run after the step. Returns the step's
+    /// highlights, each as a title and a summary.
     fn record(
         &mut self,
         step: &Step<'_, P>,
         state: &RunState<'_, P>,
     ) -> Vec<(&'static str, String)>;
 
-    /// The sections now, the most important first. `key` is the selected key.
+    /// Returns the current sections, most important first. `key` is the selected key.
     fn sections(&self, state: &RunState<'_, P>, key: &str) -> Vec<ProtocolSection>;
 
-    /// A copy.
+    /// Returns a copy of the recorder.
     fn fork(&self) -> Box<dyn Recorder<P>>;
 }
 
-/// What happened in one step.
+/// The events of one step.
 pub struct Step<'a, P: Process> {
-    /// In order.
+    /// The events, in order.
     pub(crate) events: &'a [Observed<P>],
     /// The nodes at which something happened.
     pub(crate) nodes: &'a [NodeId],
 }
 
-/// An event with its contents. Each message is identified by the event of its sending.
+/// An event with its contents. Each message is identified by its send event.
 pub(crate) enum Observed<P: Process> {
     Sent {
         send: EventId,
@@ -57,7 +60,7 @@ pub(crate) enum Observed<P: Process> {
     },
 }
 
-/// The parts of a run that a recorder needs and that a cluster does not hold.
+/// The information about a run that a recorder needs but cannot get from the cluster.
 #[derive(Clone, Copy)]
 pub(crate) struct RunContext<'a> {
     pub(crate) scenario: &'a Scenario,
@@ -69,7 +72,7 @@ pub(crate) struct RunContext<'a> {
 pub struct RunState<'a, P: Process> {
     pub(crate) now: Instant,
     pub(crate) scenario: &'a Scenario,
-    /// The first replica's configuration, which has the settings that are in effect.
+    /// The first replica's configuration, which holds the settings that are in effect.
     pub(crate) config: &'a P::Config,
     pub(crate) names: &'a [String],
     pub(crate) history: &'a History,
@@ -107,7 +110,7 @@ impl<'a, P: Process> RunState<'a, P> {
         self.world.node_state(node) == NodeState::Paused
     }
 
-    /// Whether a fault cuts the link from one node to another.
+    /// Returns whether a fault has cut the link from one node to another.
     pub(crate) fn is_cut(&self, from: NodeId, to: NodeId) -> bool {
         let mut faults = self.world.faults().iter();
         faults.any(|it| it.fault.cuts(from, to).is_some())

@@ -1,4 +1,4 @@
-//! The meaning of a protocol's notes about hints and tombstones, for explanations.
+//! Interprets a protocol's notes about hints and tombstones, for use in explanations.
 
 use bytes::Bytes;
 use seedbed_sim::NodeId;
@@ -10,12 +10,12 @@ pub struct RepairNote {
     pub(crate) action: RepairAction,
 }
 
-/// What a node did. The [`NodeId`] is the replica that a hint is for.
+/// The action that a node took. The [`NodeId`] identifies the replica that a hint is intended for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RepairAction {
     RemovedTombstone,
     KeptHint(NodeId),
-    /// The node refused a hint, or discarded one that it had kept.
+    /// The node rejected a hint, or discarded one that it had stored.
     DroppedHint(NodeId),
     DeliveredHint(NodeId),
 }

@@ -1,4 +1,4 @@
-//! Translates a history's operations to the requests of [`kv`], and the replies back.
+//! Translates a history's operations into [`kv`] requests, and translates the replies into results.
 //!
 //! Every host uses this translation, so a protocol's clients get the same requests on all of them.
 
@@ -18,17 +18,17 @@ pub(crate) struct Call<'a> {
     /// The key. For a transaction, this is the first key or table that it accesses.
     pub(crate) key: &'a Arc<str>,
     pub(crate) function: &'a Function,
-    /// The replica to ask, overriding the client's routing.
+    /// The replica to send the request to, overriding the client's routing.
     pub(crate) replica: Option<NodeId>,
-    /// The consistency level, overriding the cluster's.
+    /// The consistency level, which overrides the cluster's default.
     pub(crate) level: Option<kv::Level>,
-    /// How long a read keeps its replica busy; zero for an ordinary read.
+    /// How long a read keeps its replica busy. This is zero for an ordinary read.
     pub(crate) takes: Span,
-    /// The key from which the random fates of the request's messages are derived.
+    /// The `PathKey` that determines the network's random effects on the request's messages.
     pub(crate) path: PathKey,
 }
 
-/// The receipt for a [`Call`].
+/// The confirmation that a [`Call`] has been submitted.
 #[derive(Clone, Copy)]
 pub(crate) struct Invoked {
     pub(crate) request: RequestId,
@@ -97,7 +97,7 @@ impl Requests {
         }
     }
 
-    /// Remembers a call under the ID that its host gave the request.
+    /// Registers a call under the request ID that the host assigned.
     pub(crate) fn register(&mut self, id: RequestId, call: &Call<'_>) {
         self.open.push(OpenRequest {
             id,

@@ -12,25 +12,25 @@ pub(crate) struct StepLog {
     pub(crate) answers: Vec<Answer>,
     /// The nodes at which an event occurred.
     pub(crate) touched: Vec<NodeId>,
-    /// The first replica that a failure detector suspected, and the time.
+    /// The first replica that a failure detector suspected, and the time at which it was suspected.
     pub(crate) suspected: Option<(NodeId, Instant)>,
-    /// Whether a node switched another off, or power returned.
+    /// Whether a node powered off another node, or power was restored.
     pub(crate) has_switched: bool,
-    /// The notes that belong in the report's story.
+    /// The notes to include in the report's narrative.
     pub(crate) milestones: Vec<(Instant, NodeId, Box<dyn NoteText>)>,
     /// The nodes that stopped themselves.
     pub(crate) halted: Vec<(Instant, NodeId)>,
-    /// Collected only in runs that keep the whole trace.
+    /// Additional details about the events, collected only in runs that keep the full trace.
     pub(crate) details: Option<Details>,
     /// Every event of the step, if the caller supplied a list.
     pub(crate) events: Option<Vec<Heard>>,
 }
 
-/// Facts that the records of a whole trace have no room for.
+/// Additional information that does not fit in the records of a full trace.
 #[derive(Default)]
 pub(crate) struct Details {
     pub(crate) notes: Vec<(EventId, Box<dyn NoteText>)>,
-    /// The duration of each handler that took any time.
+    /// The duration of each handler, omitting those that took no time.
     pub(crate) took: Vec<(EventId, Span)>,
     /// The send event and the arrival time of each message that started to wait in an inbox.
     pub(crate) waits: Vec<(EventId, Instant)>,
@@ -38,7 +38,8 @@ pub(crate) struct Details {
     pub(crate) out: Vec<(EventId, EventId)>,
 }
 
-/// A protocol's note. It becomes text only after the step, when the nodes' labels are up to date.
+/// A protocol's note. It is formatted as text only after the step, when the nodes' labels are up to
+/// date.
 pub(crate) trait NoteText: Send + Sync {
     fn kind(&self) -> Kind;
     /// See [`Hosted::tell`](super::Hosted::tell).

@@ -8,10 +8,12 @@ use seedbed_protocols::kv::Content;
 
 use crate::history::{Function, Operation, Value};
 
-/// How far ahead an element is looked for in the previous list. A stale read lacks a few elements.
+/// The number of elements to look ahead in the previous list when searching for a match. A stale
+/// read is missing only a few elements.
 const LOOKAHEAD: usize = 8;
 
-/// Decodes the results of reads. Successive reads of a set or list return mostly the same elements, so they share their memory.
+/// A decoder for the results of reads. Successive reads of a set or list return mostly the same
+/// elements, so the results share their memory.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ReadValues {
     /// The last list that was read from each key.
@@ -19,7 +21,7 @@ pub(super) struct ReadValues {
 }
 
 impl ReadValues {
-    /// The same as [`value`], for a read of `key`.
+    /// Decodes the result of a read of `key` in the same way as [`value`].
     pub(super) fn decode(&mut self, key: &Arc<str>, bytes: &Bytes) -> Value {
         let Content::Elements(elements) = Content::from_bytes(bytes) else {
             return value(bytes);
@@ -44,7 +46,7 @@ fn text(bytes: &Bytes) -> Value {
     Value::from(&*String::from_utf8_lossy(bytes))
 }
 
-/// What bytes that a replica holds say. Several values that stand side by side, and the elements of a set, are a list.
+/// Decodes the bytes that a replica stores. Siblings and the elements of a set become a list.
 pub(crate) fn value(bytes: &Bytes) -> Value {
     match Content::from_bytes(bytes) {
         Content::Value(value) => text(&value),
@@ -55,7 +57,7 @@ pub(crate) fn value(bytes: &Bytes) -> Value {
     }
 }
 
-/// The key that an update changes. For a create, it ends with the assigned number.
+/// Returns the key that an update changes. For a create, the key ends with the assigned number.
 pub(crate) fn stored_key(update: &Operation) -> String {
     match (&update.function, update.returned()) {
         (Function::Create(_), Some(Value::Text(number))) => format!("{}/{number}", update.key),

@@ -1,4 +1,4 @@
-//! The one implementation of [`Cluster`]: a [`World`] of a protocol's nodes.
+//! The only implementation of [`Cluster`], which wraps a [`World`] of a protocol's nodes.
 
 use bytes::Bytes;
 use seedbed_protocols::inspect::{Inspect, LogStatus};
@@ -22,7 +22,7 @@ use crate::view::ProtocolSection;
 #[derive(Clone)]
 struct WorldCluster<P: Hosted> {
     world: World<P>,
-    /// The planted bug, which reconfigured nodes keep.
+    /// The planted bug. It stays in effect when nodes are reconfigured.
     planted: P::Planted,
     requests: Requests,
     recording: Option<Recording<P>>,
@@ -83,7 +83,8 @@ impl<P: Hosted> WorldCluster<P> {
     }
 }
 
-/// Implements methods of [`Cluster`] by the methods of [`World`] with the same signatures.
+/// Implements [`Cluster`] methods by forwarding them to the [`World`] methods with the same
+/// signatures.
 macro_rules! forward {
     ($(fn $name:ident($($argument:ident: $type:ty),*) -> $result:ty;)*) => {
         $(fn $name(&self, $($argument: $type),*) -> $result {
@@ -131,7 +132,8 @@ impl<P: Hosted> Cluster for WorldCluster<P> {
     fn invoke(&mut self, call: &Call<'_>, log: &mut StepLog) -> Invoked {
         let request = self.requests.encode(call);
         let (world, mut observer) = self.observed(log);
-        // This only queues the request, so no reply can precede its registration below.
+        // This only queues the request, so no reply can arrive before the request is registered
+        // below.
         let (request, by) = world.invoke(call.client, request, call.path, &mut observer);
         self.requests.register(request, call);
         let at = self.world.now();
@@ -282,7 +284,8 @@ impl<P: Hosted> Cluster for WorldCluster<P> {
     }
 }
 
-/// Writes the world's events to a [`StepLog`] and, with their contents, to the recorder's list.
+/// An observer that writes the world's events to a [`StepLog`]. It also passes the events and their
+/// contents to the recorder.
 struct LogObserver<'a, P: Hosted> {
     log: &'a mut StepLog,
     requests: &'a mut Requests,

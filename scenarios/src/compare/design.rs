@@ -1,4 +1,4 @@
-//! From settings with several values to designs.
+//! Expands settings with several values into designs.
 
 use std::str::FromStr;
 
@@ -9,15 +9,15 @@ use crate::file::settings::document::Action;
 use crate::file::settings::{self, Unknown};
 use crate::file::{Protocols, Scenario, ScenarioErrors};
 
-/// The most designs that one comparison has.
+/// The maximum number of designs in a comparison.
 pub const DESIGNS_MAX: usize = 12;
 
-/// A setting and the values to try: `cluster.heartbeat=20ms,50ms`.
+/// A setting and the values to try, such as `cluster.heartbeat=20ms,50ms`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Setting {
-    /// Its name, short or whole. A final `+` appends to an array.
+    /// The setting's short or full name. A trailing `+` appends to an array.
     pub name: String,
-    /// The values, each as TOML. An empty one removes the setting.
+    /// The values, each in TOML syntax. An empty value removes the setting.
     pub values: Vec<String>,
 }
 
@@ -43,7 +43,7 @@ impl FromStr for Setting {
     }
 }
 
-/// The parts between commas that stand in no brackets and no quotes.
+/// Splits text at the commas that are outside brackets and quotes.
 fn split(text: &str) -> Vec<&str> {
     let (mut parts, mut begin, mut depth) = (Vec::new(), 0, 0_usize);
     let (mut quote, mut is_escaped) = (None, false);
@@ -70,67 +70,69 @@ fn split(text: &str) -> Vec<&str> {
     parts
 }
 
-/// A setting as a design has it.
+/// The value that a design gives to a setting.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Chosen {
-    /// Its place in the file: `cluster.heartbeat`. It ends in `+` if the value was appended.
+    /// The setting's path in the file, such as `cluster.heartbeat`. It ends in `+` if the value was
+    /// appended.
     pub setting: String,
-    /// Its value, in TOML; empty if it was removed.
+    /// The value in TOML syntax, or an empty string if the setting was removed.
     pub value: String,
 }
 
-/// One of the things that are compared: a scenario with some settings changed.
+/// One of the alternatives in a comparison, which is a scenario with some settings changed.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Design {
-    /// What was changed; nothing where it is the file as it is.
+    /// The changed settings. This is empty for the unmodified file.
     pub chosen: Vec<Chosen>,
-    /// The text of its file.
+    /// The text of the design's scenario file.
     pub text: String,
-    /// What that says.
+    /// The parsed scenario.
     pub scenario: Scenario,
 }
 
-/// The letter that stands for a design, by its place in the list.
+/// Returns the letter that represents the design at `index`.
 pub fn letter(index: usize) -> char {
     char::from(b'A' + u8::try_from(index).expect("there are few designs"))
 }
 
-/// Why there is nothing to compare.
+/// An error that prevents the designs from being built.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DesignError {
-    /// A setting that there is not.
+    /// A setting does not exist.
     #[error(transparent)]
     Unknown(#[from] Unknown),
-    /// An assignment does not fit the place that it names.
+    /// An assignment is not valid for the path that it names.
     #[error("{0}")]
     Assignment(String),
-    /// The changed file is wrong.
+    /// The modified file is invalid.
     #[error(transparent)]
     Wrong(#[from] ScenarioErrors),
-    /// Too many of them.
+    /// There are too many designs.
     #[error("these settings make {0} designs, but the limit is {DESIGNS_MAX}")]
     TooMany(usize),
-    /// One value was wanted.
+    /// A setting has several values where only one is allowed.
     #[error("{0} has {1} values, but a file can hold only one")]
     Several(String, usize),
-    /// Two are one.
+    /// Two designs are the same scenario.
     #[error("{0} and {1} are the same scenario: {2}")]
     Same(char, char, String),
 }
 
-/// The designs that settings make of a scenario's file: every value of the one with every value of the others, the last
-/// setting changing fastest. Where each has one value only, the file as it is comes first, to be compared with.
+/// Returns a design for every combination of the settings' values, with the last setting varying
+/// fastest. If every setting has only one value, the unmodified file comes first as the baseline.
 ///
 /// # Errors
-/// When a setting is unknown, a changed file is wrong, or there are too many designs, or two that are the same.
+/// Returns an error if a setting is unknown, a modified file is invalid, there are too many
+/// designs, or two designs are identical.
 pub fn designs(name: &str, text: &str, wanted: &[Setting]) -> Result<Vec<Design>, DesignError> {
     designs_among(Protocols::BUILT_IN, name, text, wanted)
 }
 
-/// Like [`designs`], for a file that may name any of `protocols`.
+/// Behaves like [`designs`], but allows the file to name any of `protocols`.
 ///
 /// # Errors
-/// The same as for [`designs`].
+/// Returns the same errors as [`designs`].
 pub fn designs_among(
     protocols: Protocols,
     name: &str,
@@ -180,18 +182,19 @@ pub fn designs_among(
     Ok(designs)
 }
 
-/// A scenario's file with settings changed, each to one value.
+/// Returns a scenario with each of the given settings changed to a single value.
 ///
 /// # Errors
-/// When a setting is unknown or has several values, or the changed file is wrong.
+/// Returns an error if a setting is unknown or has several values, or if the modified file is
+/// invalid.
 pub fn changed(name: &str, text: &str, wanted: &[Setting]) -> Result<Design, DesignError> {
     changed_among(Protocols::BUILT_IN, name, text, wanted)
 }
 
-/// Like [`changed`], for a file that may name any of `protocols`.
+/// Behaves like [`changed`], but allows the file to name any of `protocols`.
 ///
 /// # Errors
-/// The same as for [`changed`].
+/// Returns the same errors as [`changed`].
 pub fn changed_among(
     protocols: Protocols,
     name: &str,
@@ -250,7 +253,7 @@ impl From<EditError> for DesignError {
 }
 
 impl std::fmt::Display for Chosen {
-    /// `cluster.heartbeat = "20ms"`
+    /// Formats the setting as an assignment, such as `cluster.heartbeat = "20ms"`.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self.setting.strip_suffix('+') {
             Some(array) => write!(f, "{array} += {}", self.value),

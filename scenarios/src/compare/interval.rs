@@ -1,26 +1,29 @@
-//! How sure a mean is: its 95 % interval by the bootstrap.
+//! Bootstrap 95 % confidence intervals for a mean.
 //!
-//! Draw as many numbers from the sample as it has, with repetition, and take their mean; do that 2,000 times. How these means are
-//! spread around the sample's own shows how that is spread around the truth, whatever the distribution is. Means of skewed
-//! samples (a rare loss, a long outage) lean to one side; the **BCa** interval (bias-corrected and accelerated) shifts its
-//! ends for that: Efron, *Better Bootstrap Confidence Intervals*, JASA 82(397), 1987; Efron and Tibshirani, *An Introduction to
-//! the Bootstrap*, 1993, section 14.3.
+//! The bootstrap resamples the sample with replacement, at its original size, and takes the mean,
+//! 2,000 times. The spread of these means around the sample mean estimates the spread of the sample
+//! mean around the true mean, for any distribution. The means of skewed samples, such as those with
+//! a rare loss or a long outage, are skewed too. The **BCa** (bias-corrected and accelerated)
+//! interval shifts its endpoints to correct for this. See Efron, *Better Bootstrap Confidence
+//! Intervals*, JASA 82(397), 1987, and Efron and Tibshirani, *An Introduction to the Bootstrap*,
+//! 1993, section 14.3.
 //!
-//! The draws come from a [stream](Stream) with a name of its own, sums are whole numbers, and what else there is to compute is
-//! `libm`'s: one sample has one interval, on every platform.
+//! Resampling uses its own named [stream](Stream), sums are integers, and all other calculations
+//! use `libm`. A sample therefore has the same interval on every platform.
 
 use seedbed_sim::{Seed, Stream};
 
-/// How many means are drawn.
+/// The number of resamples.
 const RESAMPLES: usize = 2_000;
 
-/// What lies outside the interval at each end.
+/// The probability mass in each tail outside the interval.
 const TAIL: f64 = 0.025;
 
-/// The 95 % interval of the mean of a sample. `name` names the stream that it is drawn from.
+/// Returns the 95 % confidence interval for the mean of a sample. `name` names the random stream
+/// used for resampling.
 ///
 /// # Panics
-/// When the sample is empty.
+/// Panics if the sample is empty.
 pub(super) fn interval(sample: &[i64], name: &str) -> (f64, f64) {
     let count = sample.len();
     let sum = sum(sample.iter());
@@ -47,11 +50,12 @@ fn sum<'a>(numbers: impl Iterator<Item = &'a i64>) -> i128 {
     numbers.map(|one| i128::from(*one)).sum()
 }
 
-/// To which side the drawn means lean.
+/// The BCa correction for the skew of the resampled means.
 struct Lean {
-    /// How far the sample's own mean is from their middle, in standard deviations.
+    /// The distance of the sample mean from the median of the resampled means, in standard
+    /// deviations.
     bias: f64,
-    /// How fast the standard deviation changes with the truth.
+    /// The rate at which the standard deviation changes with the true mean.
     acceleration: f64,
 }
 
@@ -59,7 +63,8 @@ impl Lean {
     fn new(sample: &[i64], mean: f64, sums: &[i128], sum: i128) -> Self {
         let below = sums.partition_point(|one| *one < sum);
         let up_to = sums.partition_point(|one| *one <= sum);
-        // Half of those that are the same count as below it, and none is at an end for certain.
+        // Count half of the ties as being below the sample mean. The fraction is also clamped so
+        // that it is never exactly 0 or 1.
         let share = (below + up_to) as f64 / (2 * sums.len()) as f64;
         let least = 0.5 / sums.len() as f64;
         let (mut squares, mut cubes) = (0.0, 0.0);
@@ -74,19 +79,20 @@ impl Lean {
         }
     }
 
-    /// The share of drawn means to look up in the place of `share`.
+    /// Returns the corrected quantile of the resampled means to use instead of `share`.
     fn shift(&self, share: f64) -> f64 {
         let off = self.bias + quantile(share);
         below(self.bias + off / (1.0 - self.acceleration * off))
     }
 }
 
-/// The share of a normal distribution below so many standard deviations.
+/// Returns the standard normal cumulative distribution function at `deviations`.
 fn below(deviations: f64) -> f64 {
     0.5 * libm::erfc(-deviations / std::f64::consts::SQRT_2)
 }
 
-/// How many standard deviations a share of a normal distribution lies below. By halves, since it is asked for a few times only.
+/// Returns the standard normal quantile for `share`. It uses bisection, since it is called only a
+/// few times.
 fn quantile(share: f64) -> f64 {
     let (mut low, mut high) = (-10.0, 10.0);
     for _ in 0..64 {
@@ -128,7 +134,8 @@ mod tests {
         assert!((moved_high - high - 1_000.0).abs() < 1e-9);
     }
 
-    /// How many of 100 intervals hold the true mean, for samples of 40 from a distribution.
+    /// Returns the percentage of intervals that contain the true mean, using samples of size 40
+    /// from a distribution.
     fn coverage(name: &str, truth: f64, mut draw: impl FnMut(&mut Stream) -> i64) -> f64 {
         const TRIALS: usize = 400;
         let mut stream = Stream::named(Seed(11), name);
@@ -140,7 +147,7 @@ mod tests {
         100.0 * holds.count() as f64 / TRIALS as f64
     }
 
-    /// A uniform number above 0 and at most 1.
+    /// Returns a uniform random number that is greater than 0 and at most 1.
     fn uniform(stream: &mut Stream) -> f64 {
         (stream.below(1 << 32) + 1) as f64 / (1_u64 << 32) as f64
     }

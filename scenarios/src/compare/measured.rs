@@ -1,4 +1,4 @@
-//! What is compared, and how it is taken of a run.
+//! The measures that are compared, and how they are computed from a run.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -10,28 +10,29 @@ use crate::bounds::{self, MeasureEntry, Measured, Subject};
 use crate::file::Scenario;
 use crate::session::{self, Keep};
 
-/// Which way is better.
+/// Whether lower or higher values of a measure are better.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Better {
-    /// The less, the better.
+    /// Lower values are better.
     Less,
-    /// The more, the better.
+    /// Higher values are better.
     More,
 }
 
 /// A measure that is compared.
 #[derive(Clone, Debug)]
 pub(super) struct Compared {
-    /// What it is called.
+    /// The measure's display name.
     pub(super) title: String,
     pub(super) entry: &'static MeasureEntry,
     pub(super) subject: Subject,
     pub(super) better: Better,
 }
 
-/// What a person chooses by, whatever the scenario is: first what is lost, then who is served, how soon, how fresh, and at what
-/// cost. Each has its title, its name in [`bounds::CATALOG`], and the operations that it is of.
+/// The measures that are compared for every scenario, in order: data loss, availability, latency,
+/// staleness and cost. Each has a title, a name in [`bounds::CATALOG`], and the kind of operation
+/// to which it applies.
 const ALWAYS: &[(&str, &str, Option<&str>)] = &[
     ("lost writes", "acknowledged-writes-lost", None),
     ("words kept", "words-kept", None),
@@ -56,7 +57,7 @@ const ALWAYS: &[(&str, &str, Option<&str>)] = &[
 const WRITE: Option<&str> = Some("write");
 const READ: Option<&str> = Some("read");
 
-/// The measures of which more is better. All others are of what goes wrong, or of what something costs.
+/// The measures for which higher is better. All others measure failures or costs.
 const THE_MORE_THE_BETTER: &[&str] = &[
     "operations",
     "words-kept",
@@ -66,7 +67,8 @@ const THE_MORE_THE_BETTER: &[&str] = &[
     "fill",
 ];
 
-/// What is measured of a scenario: what always is, and what its own `[[expect]]` bound.
+/// Returns the measures to compare for a scenario. These are the standard measures, plus any that
+/// the scenario's `[[expect]]` entries set bounds on.
 pub(super) fn compared(scenario: &Scenario) -> Vec<Compared> {
     let mut all: Vec<Compared> = Vec::new();
     for (title, measure, function) in ALWAYS {
@@ -112,28 +114,31 @@ impl Compared {
         }
     }
 
-    /// Whether both are one measure, whatever it is called.
+    /// Returns whether `self` and `other` measure the same quantity for the same subject,
+    /// regardless of their titles.
     pub(super) fn is_of_the_same(&self, other: &Self) -> bool {
         self.entry.name == other.entry.name && self.subject == other.subject
     }
 }
 
-/// What came of one design at one seed.
+/// The results of one design at one seed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Ran {
-    /// What was measured, in the order in which its scenario is [`compared`]; `None` where there was nothing to measure.
+    /// The value of each measure, in the order returned by [`compared`], or `None` if there was
+    /// nothing to measure.
     pub(super) numbers: Vec<Option<u64>>,
-    /// How many operations never began.
+    /// The number of operations that never started.
     pub(super) never_begun: u64,
-    /// Whether each guarantee fell, by its name; `None` where it could not be judged.
+    /// Each guarantee's name and whether it was violated, or `None` if it could not be checked.
     pub(super) fell: Vec<(String, Option<bool>)>,
-    /// Why the run broke off, if it did. Then nothing was measured.
+    /// The reason why the run was aborted, if it was. An aborted run has no measurements.
     pub(super) broke_off: Option<String>,
 }
 
-/// Runs a design at a seed. `name` is the scenario's.
+/// Runs a design at one seed. `name` is the scenario's name.
 pub fn run(name: &str, design: &Design, seed: u64) -> Ran {
-    // A panic of a program in the world ends its run; one of Seedbed itself is told in the same way.
+    // A panic in a simulated process aborts its run. A panic in Seedbed itself is reported in the
+    // same way.
     let ran = catch_unwind(AssertUnwindSafe(|| run_unguarded(name, design, seed)));
     ran.unwrap_or_else(|_| broken_off("Seedbed has a bug and panicked".to_owned()))
 }

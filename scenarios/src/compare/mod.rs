@@ -1,34 +1,41 @@
-//! Comparisons: one scenario under several settings, at the same seeds.
+//! Comparisons, which run one scenario with several settings at the same seeds.
 //!
-//! Who chooses a design asks what it costs and what it saves, for their own delays and faults. A comparison runs one
-//! scenario under each [`Design`] at each seed, takes the same measures of all runs, and says how they differ.
+//! Choosing a design means knowing its costs and benefits under one's own delays and faults. A
+//! comparison runs a scenario with each [`Design`] at each seed, takes the same measures of every
+//! run, and reports how they differ.
 //!
 //! ```text
-//!   scenario file + settings ──► designs A, B, C …          the first is the baseline: the others are held against it
+//!   scenario file + settings ──► designs A, B, C …          the first is the baseline for the others
 //!                                   │ × seeds
 //!                                   ▼
-//!                                 Ran: a number for each measure (a name of `bounds`), and which guarantees fell
+//!                                 Ran: a value for each measure (named in `bounds`), and the violated guarantees
 //!                                   │ B - A at seed 1, at seed 2 …
 //!                                   ▼
 //!                               Comparison: means, differences with their 95 % intervals ──► text, JSON, SVG
 //! ```
 //!
-//! **Paired by seed.** At one seed all designs meet the same delays, the same load and the same drawn faults, as far as the
-//! settings leave them the same (what is drawn hangs on names and paths, not on the order of draws). So a difference is taken
-//! at each seed, and luck that all designs share falls out of it.
+//! **Runs are paired by seed.** At a given seed, all designs experience the same delays, load and
+//! random faults, except where the settings change them. This works because random values depend on
+//! names and paths rather than on the order of sampling. Differences are therefore computed per
+//! seed, which cancels out the randomness that all designs share.
 //!
-//! **A difference is said to be one** where all of its [interval] matters to somebody, and where at least
-//! [`DIFFERING_MIN`] seeds differ. What would not show in a number of three digits does not matter, nor does a microsecond of an
-//! operation, or a millisecond of an outage: where the whole interval is as small as that, designs are the same. With 20 measures and
-//! nothing to find, one of them passes for a difference by chance all the same: that is what 95 % means.
+//! **A difference is reported** only if its entire [interval] is practically significant, and the
+//! results differ for at least [`DIFFERING_MIN`] seeds. A difference is negligible if it would not
+//! show in three significant digits, or is below a microsecond for an operation or a millisecond
+//! for an outage. If the whole interval is that small, the designs are reported as the same. Even
+//! so, because these are 95 % intervals, one in 20 measures is expected to show a difference by
+//! chance when there is no real difference.
 //!
-//! **What is asked for is compared.** Some measures are taken always; the others are those that the scenario itself bounds.
-//! Served and unserved operations are together what clients were asked to do, those included that never began.
+//! **The scenario chooses the measures.** Some measures are always taken, and the rest are those
+//! for which the scenario sets bounds. The served and unserved operations add up to all the
+//! operations submitted to clients, including those that never started.
 //!
-//! **What can't be measured is absent**, never 0: no read, no latency of reads. A pair counts where both runs have the number.
+//! **A value that cannot be measured is absent**, never 0. For example, a run without reads has no
+//! read latency. A pair of runs counts only if both have the value.
 //!
-//! Real systems are compared so by YCSB, by `pgbench` and by Jepsen's authors by hand: one run each, on machines that differ from
-//! minute to minute. Here the world is the same to the nanosecond but for what was changed.
+//! YCSB, `pgbench` and Jepsen's authors compare real systems by hand, with one run each, on
+//! machines whose behaviour varies from minute to minute. Here, the world is identical to the
+//! nanosecond except for the changed settings.
 
 mod design;
 mod interval;
@@ -46,6 +53,7 @@ pub use result::{
     Comparison, DIFFERING_MIN, DesignReport, Difference, Finding, Measure, MeasureReport, Of,
 };
 
-/// The most seeds. An interval gets narrower by the root of their number: whoever needs more of them is after something so rare
-/// that a [sweep](crate::sweep) of one design finds it better.
+/// The maximum number of seeds. An interval narrows only with the square root of the number of
+/// seeds. If an effect needs more seeds than this, it is so rare that a [sweep](crate::sweep) of
+/// one design is a better way to find it.
 pub const SEEDS_MAX: u64 = 10_000;

@@ -1,4 +1,4 @@
-//! What a comparison found.
+//! The results of a comparison.
 
 use serde::Serialize;
 
@@ -9,137 +9,145 @@ use crate::bounds::{Subject, Unit};
 use crate::measures::grouped;
 use crate::sweep::Seeds;
 
-/// The version of the JSON form.
+/// The version of the JSON format.
 const SCHEMA: u32 = 1;
 
-/// Where fewer seeds differ, nothing is said to be better or worse. If chance alone decided which of two designs came off worse at a
-/// seed, five of five would fall to the same side in one of 16 comparisons, six of six in one of 32 (the sign test).
+/// The minimum number of seeds at which two designs must differ before one is called better or
+/// worse. The threshold comes from the sign test. If chance alone decided which design was worse at
+/// each seed, five seeds would all agree with probability 1/16, and six with probability 1/32.
 pub const DIFFERING_MIN: u64 = 6;
 
-/// With fewer seeds than this, intervals are rough.
+/// The minimum number of seeds for reliable confidence intervals. With fewer seeds, the intervals
+/// are only rough.
 const SEEDS_FEW: u64 = 20;
 
-/// A difference of less than so many parts of the first design's number makes none: numbers are told with three digits, and it
-/// would show in none of them.
+/// A difference is negligible if it is less than the first design's value divided by this number.
+/// Values are shown with three digits, so such a difference would not be visible.
 const PARTS_THAT_COUNT: f64 = 1_000.0;
 
-/// Nor does a time of an operation that differs by less than this: no client's clock would tell the two apart.
+/// The smallest significant difference in an operation's latency. No client's clock could detect a
+/// smaller one.
 const LATENCY_NEGLIGIBLE_NS: f64 = 1e3;
 
-/// Nor any other time, of an outage, of a lag, of a start, that differs by less than this: what lasts for so short a time is over
-/// before a single operation is.
+/// The smallest significant difference in any other duration, such as an outage, replication lag or
+/// startup time. Anything shorter is over before a single operation completes.
 const TIME_NEGLIGIBLE_NS: f64 = 1e6;
 
-/// What a comparison found.
+/// The results of a comparison.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Comparison {
-    /// The version of this form: 1.
+    /// The version of the JSON format, which is 1.
     pub schema: u32,
-    /// The scenario's name in the catalog, or its file.
+    /// The scenario's name in the catalogue, or its file name.
     pub scenario: String,
     /// The seeds at which every design was run.
     pub seeds: Seeds,
-    /// The designs; the others are compared with the first.
+    /// The designs. The first is the baseline for the others.
     pub designs: Vec<DesignReport>,
-    /// What was measured. Measures that no run has are left out.
+    /// The measures, omitting those for which no run has a value.
     pub measures: Vec<Measure>,
-    /// What a reader should know before trusting the numbers.
+    /// Caveats that a reader should know before trusting the numbers.
     pub warnings: Vec<String>,
 }
 
-/// A design.
+/// The description of a design in a comparison's results.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct DesignReport {
-    /// The letter that stands for it.
+    /// The letter that represents the design.
     pub letter: char,
-    /// What was changed in the scenario's file; nothing where it is as it is.
+    /// The settings changed in the scenario's file. This is empty for the unmodified file.
     pub settings: Vec<Chosen>,
-    /// At how many seeds its run broke off. They count for nothing.
+    /// The number of seeds at which the design's run was aborted. Those runs are excluded from the
+    /// results.
     pub broke_off: u64,
 }
 
-/// What a measure is of.
+/// The quantity that a measure reports.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Of {
-    /// A number of a run, by its name among the measures that scenarios can bound.
+    /// One of the measures that scenarios can bound.
     Measure {
-        /// Its name: `latency-p99`.
+        /// The measure's name, such as `latency-p99`.
         name: String,
-        /// The operations that it is of: `write`; null where it is of all of them, of a replica, or of the run.
+        /// The kind of operation measured, such as `write`. This is null if the measure applies to
+        /// all operations, a replica or the run.
         operation: Option<String>,
-        /// The replica that it is of; left out where it is of none.
+        /// The replica measured. This is omitted if the measure does not apply to a replica.
         #[serde(skip_serializing_if = "Option::is_none")]
         node: Option<String>,
-        /// The load whose operations alone it is of; left out where it is of none.
+        /// The workload whose operations are measured. This is omitted if the measure is not
+        /// restricted to one workload.
         #[serde(skip_serializing_if = "Option::is_none")]
         load: Option<String>,
     },
-    /// The share of runs in which a guarantee falls, by the name of its checker.
+    /// The fraction of runs in which a guarantee is violated. The guarantee is identified by its
+    /// checker's name.
     Falls(String),
 }
 
-/// One measure of all designs.
+/// The results of one measure for all designs.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Measure {
-    /// What people call it.
+    /// The measure's human-readable name.
     pub title: String,
-    /// What it is of.
+    /// The quantity measured.
     pub of: Of,
-    /// What its numbers count: `ns`, `bytes`, `ones`, or `share` (from 0 to 1).
+    /// The unit of the values, which is `ns`, `bytes`, `ones`, or `share` (from 0 to 1).
     pub unit: &'static str,
-    /// Which way is better.
+    /// Whether higher or lower values of the measure are better.
     pub better: Better,
-    /// In the order of the designs.
+    /// The result for each design, in order.
     pub designs: Vec<MeasureReport>,
 }
 
-/// One measure of one design.
+/// The result of one measure for one design.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct MeasureReport {
-    /// In how many runs it could be measured.
+    /// The number of runs that have a value for the measure.
     pub runs: u64,
-    /// Its mean over these; null where there are none.
+    /// The mean over those runs, or null if there are none.
     pub mean: Option<f64>,
-    /// How it differs from the first design's; null for that itself, and where no seed has both.
+    /// The difference from the first design. This is null for the first design itself, and also if
+    /// there is no seed at which both designs have a value.
     pub difference: Option<Difference>,
 }
 
-/// How much more a design has than the first, at the same seeds.
+/// The amount by which a design's value exceeds the first design's, at the same seeds.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Difference {
-    /// On average.
+    /// The mean difference.
     pub mean: f64,
-    /// The lower end of its 95 % interval.
+    /// The lower end of the 95 % confidence interval.
     pub low: f64,
-    /// The upper end.
+    /// The upper end of the 95 % confidence interval.
     pub high: f64,
-    /// At how many seeds both have the number.
+    /// The number of seeds at which both designs have a value.
     pub seeds: u64,
-    /// At how many of them the numbers differ.
+    /// The number of those seeds at which the values differ.
     pub differing: u64,
-    /// A difference up to this, to either side, is as good as none.
+    /// The largest difference, in either direction, that counts as negligible.
     pub negligible: f64,
-    /// What can be said of it.
+    /// The conclusion drawn from the difference.
     pub finding: Finding,
 }
 
-/// What can be said of a difference.
+/// The conclusion drawn from a difference.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Finding {
-    /// It is better than the first.
+    /// The design is better than the first.
     Better,
-    /// It is worse.
+    /// The design is worse than the first.
     Worse,
-    /// It is the same: at every seed, or but for a difference that is negligible.
+    /// The designs are equal at every seed, or differ only negligibly.
     Same,
-    /// These seeds don't prove a difference that matters.
+    /// The results at these seeds do not show a significant difference.
     Open,
 }
 
 impl Comparison {
-    /// Runs every design at every seed, one after the other, and compares.
+    /// Runs every design at every seed sequentially, and compares the results.
     pub fn of(scenario: &str, seeds: Seeds, designs: &[Design]) -> Self {
         let runs = |design| {
             (seeds.from..seeds.to)
@@ -150,10 +158,11 @@ impl Comparison {
         Self::new(scenario, seeds, designs, &ran)
     }
 
-    /// Compares what came of designs, for each a list with every seed's run in their order.
+    /// Compares the results of the designs. `ran` has one list per design, containing one run per
+    /// seed, in seed order.
     ///
     /// # Panics
-    /// When a list has not as many runs as there are seeds.
+    /// Panics if a list does not have exactly one run per seed.
     pub fn new(scenario: &str, seeds: Seeds, designs: &[Design], ran: &[Vec<Ran>]) -> Self {
         assert_eq!(designs.len(), ran.len(), "every design was run");
         assert!(ran.iter().all(|runs| runs.len() as u64 == seeds.count()));
@@ -245,23 +254,24 @@ impl Comparison {
         self.warnings = warnings;
     }
 
-    /// Whether every run came to its end.
+    /// Returns whether every run completed.
     pub fn is_whole(&self) -> bool {
         self.designs.iter().all(|design| design.broke_off == 0)
     }
 
-    /// As one line of JSON, without a line end.
+    /// Formats the comparison as one line of JSON, without a trailing newline.
     pub fn to_json(&self) -> String {
         serde_json::to_string(self).expect("a comparison holds only numbers, strings and lists")
     }
 
-    /// For people: at most 80 columns, no colours, ends with a line end.
+    /// Formats the comparison as human-readable text, at most 80 columns wide, without colours and
+    /// with a trailing newline.
     pub fn to_text(&self) -> String {
         text::render(self)
     }
 }
 
-/// All that is measured of any design, in the order in which it is first met.
+/// Returns the distinct measures of all designs, in order of first appearance.
 fn all_of(measured: &[Vec<Compared>]) -> Vec<&Compared> {
     let mut all: Vec<&Compared> = Vec::new();
     for one in measured.iter().flatten() {
@@ -272,7 +282,7 @@ fn all_of(measured: &[Vec<Compared>]) -> Vec<&Compared> {
     all
 }
 
-/// All that any run was judged by, in the order in which it was first met.
+/// Returns the names of the guarantees checked in any run, in order of first appearance.
 fn guarantees(ran: &[Vec<Ran>]) -> Vec<String> {
     let mut names: Vec<String> = Vec::new();
     for (name, _) in ran.iter().flatten().flat_map(|run| &run.fell) {
@@ -283,15 +293,15 @@ fn guarantees(ran: &[Vec<Ran>]) -> Vec<String> {
     names
 }
 
-/// What a measure is, before it is taken.
+/// The definition of a measure, without its values.
 struct Title {
     title: String,
     of: Of,
     unit: &'static str,
-    /// What a whole number of it is in its unit.
+    /// The factor that converts a raw integer value to the measure's unit.
     scale: f64,
     better: Better,
-    /// Up to so much, in whole numbers, is as good as nothing.
+    /// The largest negligible difference, as a raw value.
     negligible: f64,
 }
 
@@ -302,7 +312,7 @@ impl Title {
             Unit::Count => ("ones", 1.0),
             Unit::Bytes => ("bytes", 1.0),
             Unit::Time => ("ns", 1.0),
-            // Only what is a share of something is called so; the others are so many for each.
+            // Only fractions of a whole are labelled as shares. Other ratios are a count per item.
             Unit::Ratio if SHARES.contains(&name) => ("share", 1e-3),
             Unit::Ratio => ("ones", 1e-3),
         };
@@ -348,11 +358,11 @@ impl Title {
     }
 }
 
-/// The measures that are a share of something.
+/// The measures that are fractions of a whole.
 const SHARES: &[&str] = &["stale-reads", "bloom-false-positives", "fill"];
 
 impl Measure {
-    /// `number` takes it of a run of a design.
+    /// Computes a measure for all designs. `number` extracts its value from one run of a design.
     fn new(title: Title, ran: &[Vec<Ran>], number: impl Fn(usize, &Ran) -> Option<u64>) -> Self {
         let of_design = |(design, runs): (usize, &Vec<Ran>)| {
             let numbers = runs.iter().map(|run| number(design, run));
@@ -367,7 +377,8 @@ impl Measure {
                 .fold((0_u64, 0_u128), |(runs, sum), it| {
                     (runs + 1, sum + u128::from(*it))
                 });
-            // The same for all designs, so that those which are alike are told alike.
+            // All designs use the same random stream, so that identical designs get identical
+            // confidence intervals.
             let stream = format!("compare/{}", title.title);
             let difference = (index > 0)
                 .then(|| Difference::new(&numbers[0], own, &title, &stream))
@@ -388,7 +399,7 @@ impl Measure {
         }
     }
 
-    /// Whether all designs have the same, or as good as that.
+    /// Returns whether all designs have the same value, or differ only negligibly.
     pub(crate) fn is_same(&self) -> bool {
         let others = &self.designs[1..];
         let is_same = |it: &MeasureReport| {
@@ -412,7 +423,8 @@ impl Difference {
         let first: i128 = pairs.iter().map(|(first, _)| first).sum();
         let first = first as f64 / pairs.len().max(1) as f64;
         let negligible = title.negligible.max(first / PARTS_THAT_COUNT);
-        // No measure comes near the ends of the range; what did would be held there.
+        // No measure comes near the limits of `i64`, but an out-of-range difference would be
+        // clamped.
         let more = pairs.into_iter().map(|(first, own)| {
             let more = i128::from(own) - first;
             more.clamp(i64::MIN.into(), i64::MAX.into()) as i64

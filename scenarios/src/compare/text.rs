@@ -1,4 +1,5 @@
-//! A comparison for people, in 80 columns: the first design beside two others at a time.
+//! Formats a comparison as human-readable text, 80 columns wide. Each table shows the first design
+//! next to two others.
 //!
 //! ```text
 //!                                        A                  B                  C
@@ -11,13 +12,13 @@ use super::{Comparison, Finding, Measure, MeasureReport};
 use crate::measures::grouped;
 use crate::report::text::{line, measure_title, paragraph_within, section, shorten, width};
 
-/// Lines are at most so wide.
+/// The maximum width of a line.
 const COLUMNS: usize = 80;
-/// The titles of measures.
+/// The width of the column of measure titles.
 const TITLE: usize = 22;
-/// One design.
+/// The width of each design's column.
 const COLUMN: usize = 19;
-/// So many designs stand beside the first.
+/// The number of designs that fit next to the first design.
 const BESIDE: usize = (COLUMNS - TITLE) / COLUMN - 1;
 
 pub(super) fn render(comparison: &Comparison) -> String {
@@ -93,7 +94,7 @@ fn table(out: &mut String, comparison: &Comparison, measures: &[&Measure], besid
     }
 }
 
-/// A measure: as many lines as its title takes, and at least two.
+/// Writes the row for a measure. The row has as many lines as its title needs, and at least two.
 fn row(out: &mut String, measure: &Measure, columns: &[usize]) {
     let titles = broken(measure_title(&measure.title));
     let reports = columns.iter().map(|index| &measure.designs[*index]);
@@ -131,13 +132,13 @@ fn below(unit: &str, report: &MeasureReport) -> String {
     }
 }
 
-/// A title in lines that leave a blank before the first column, broken behind blanks and hyphens.
+/// Wraps a title at spaces and hyphens, leaving at least one space before the first column.
 fn broken(title: &str) -> Vec<String> {
     let mut lines = vec![String::new()];
     for part in title.split_inclusive([' ', '-']) {
         let last = lines.last_mut().expect("there is a line");
         if !last.is_empty() && width(last) + width(part.trim_end()) >= TITLE {
-            // What hangs belongs to the line above.
+            // The indentation marks the line as a continuation.
             lines.push("  ".to_owned());
         }
         let last = lines.last_mut().expect("there is a line");
@@ -146,7 +147,7 @@ fn broken(title: &str) -> Vec<String> {
     lines
 }
 
-/// What somebody remembers who has to choose.
+/// Writes a summary of the measures on which each design is better or worse than the first.
 fn in_short(out: &mut String, comparison: &Comparison) {
     section(out, "Summary, compared with A");
     for (index, it) in comparison.designs.iter().enumerate().skip(1) {

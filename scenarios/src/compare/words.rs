@@ -1,14 +1,14 @@
-//! Numbers as people read them: three digits that count, and a unit that fits.
+//! Formats numbers with three significant digits and a suitable unit.
 
 use seedbed_sim::Span;
 
 use super::{Chosen, Comparison, Difference, Finding, Measure};
 use crate::measures::grouped;
 
-/// A unit that numbers are told in, and how many of the measure's own it holds.
+/// A display unit, consisting of its size (in the measure's base unit) and its name.
 struct Scale(f64, &'static str);
 
-/// The unit for numbers up to `largest`.
+/// Returns the display unit for numbers up to `largest`.
 fn scale(unit: &str, largest: f64) -> Scale {
     let steps: &[Scale] = match unit {
         "ns" if largest >= Span::LONG.as_nanos() as f64 => &[
@@ -35,7 +35,7 @@ fn scale(unit: &str, largest: f64) -> Scale {
     Scale(*size, name)
 }
 
-/// A number with three digits that count: `1,234`, `123`, `12.3`, `1.23`, `0.123`.
+/// Formats a number with three significant digits, as in `1,234`, `123`, `12.3`, `1.23` or `0.123`.
 fn digits(number: f64) -> String {
     let size = number.abs();
     if size >= 999.5 {
@@ -51,13 +51,13 @@ fn digits(number: f64) -> String {
     format!("{number:.places$}")
 }
 
-/// `2.41 ms`.
+/// Formats a number with its unit, as in `2.41 ms`.
 pub(crate) fn amount(unit: &str, number: f64) -> String {
     let Scale(size, name) = scale(unit, number.abs());
     format!("{}{name}", digits(number / size))
 }
 
-/// The interval of a difference: `+1.97 to +2.03 ms`.
+/// Formats the interval of a difference, as in `+1.97 to +2.03 ms`.
 pub(crate) fn range(unit: &str, difference: &Difference) -> String {
     let (low, high) = (difference.low, difference.high);
     let Scale(size, name) = scale(unit, low.abs().max(high.abs()));
@@ -77,7 +77,7 @@ pub(crate) fn range(unit: &str, difference: &Difference) -> String {
     }
 }
 
-/// What a finding is called, where it says which is better.
+/// Returns `better` or `worse`, or an empty string if the finding favours neither design.
 pub(crate) fn finding(finding: Finding) -> &'static str {
     match finding {
         Finding::Better => "better",
@@ -86,7 +86,7 @@ pub(crate) fn finding(finding: Finding) -> &'static str {
     }
 }
 
-/// What a design is, in a line.
+/// Describes a design in one line.
 pub(crate) fn design(settings: &[Chosen]) -> String {
     let settings: Vec<String> = settings.iter().map(Chosen::to_string).collect();
     match settings.is_empty() {
@@ -95,7 +95,7 @@ pub(crate) fn design(settings: &[Chosen]) -> String {
     }
 }
 
-/// What a design is better at, or worse, than the first.
+/// Returns the measures on which a design has the `wanted` finding, relative to the first design.
 pub(crate) fn with(comparison: &Comparison, design: usize, wanted: Finding) -> Vec<&Measure> {
     let is_so = |measure: &&Measure| {
         let difference = measure.designs[design].difference;

@@ -1,24 +1,27 @@
-//! Build exercises: finish a Rust skeleton. The program compiles and runs the hidden tests; this module supplies their source and
-//! turns their output into a grade.
+//! Exercises of the *build* kind, in which the learner completes a Rust skeleton. The program
+//! compiles and runs the hidden tests. This module supplies their source and turns their output
+//! into a grade.
 
 use super::{Exercise, Grade, Status};
 use crate::report::text::{paragraph, shorten};
 
-/// The learner's `Cargo.toml`. The empty `[workspace]` lets the crate build inside another workspace.
+/// The learner's `Cargo.toml`. The empty `[workspace]` lets the crate build inside another
+/// workspace.
 pub(super) const MANIFEST: &str =
     "[package]\nname = \"exercise\"\nversion = \"0.1.0\"\nedition = \"2024\"\n\n[workspace]\n";
 
 pub(super) const RULES: &str = "Keep all your code in `src/lib.rs` and use only the standard library. `cargo test` runs the visible\n\
                                 tests. The check runs hidden ones.\n";
 
-/// The root of the hidden test crate, among the [`test_files`].
+/// The name of the root file of the hidden test crate, which is one of the [`test_files`].
 pub const TEST_ROOT: &str = "checks.rs";
 
-/// How much of the compiler's or a test's output a story quotes.
+/// The maximum number of lines of compiler or test output that are quoted in the feedback.
 const LINES_MAX: usize = 40;
 const LINE_CHARS_MAX: usize = 1_000;
 
-/// The hidden tests of a build exercise: each file's name and contents. They use the answer as the crate `exercise`.
+/// Returns the name and contents of each hidden test file of a build exercise. The tests import the
+/// answer as the crate `exercise`.
 pub fn test_files(exercise: &Exercise) -> [(&'static str, &'static str); 2] {
     [
         (TEST_ROOT, exercise.rules),
@@ -26,7 +29,7 @@ pub fn test_files(exercise: &Exercise) -> [(&'static str, &'static str); 2] {
     ]
 }
 
-/// The grade of an answer that the compiler rejected.
+/// Returns the grade for an answer that the compiler rejected.
 pub fn compile_error(reason: &str, output: &str) -> Grade {
     let lines: Vec<_> = output
         .lines()
@@ -36,9 +39,10 @@ pub fn compile_error(reason: &str, output: &str) -> Grade {
     Grade::invalid(&format!("{reason}\n{}", lines.join("\n")))
 }
 
-/// Grades an answer by what the test harness printed.
+/// Grades an answer from the output of the test harness.
 pub fn grade_output(output: &str) -> Grade {
-    // The exit status is not enough: an answer can end the process with status 0 before any test has finished.
+    // The exit status is not enough, because an answer can end the process with status 0 before any
+    // test has finished.
     let Some(summary) = output
         .lines()
         .rev()
@@ -84,7 +88,7 @@ pub fn grade_output(output: &str) -> Grade {
     }
 }
 
-/// A failed test, without the thread id, which differs from run to run.
+/// A failed test. The thread ID is omitted because it differs from run to run.
 struct Failure<'a> {
     test: &'a str,
     location: &'a str,

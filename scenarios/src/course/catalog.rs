@@ -45,7 +45,8 @@ macro_rules! exercise {
     };
 }
 
-/// All exercises. An exercise's number is its position, from 1, and is part of the name of each learner's folder.
+/// All exercises. An exercise's number is its position in this list, starting at 1, and is part of
+/// the name of the learner's folder.
 pub static EXERCISES: &[Exercise] = &[
     exercise!(Predict, "faults", "lost-reply"),
     exercise!(Configure, "faults", "client-timeout"),
@@ -98,7 +99,7 @@ pub static EXERCISES: &[Exercise] = &[
     exercise!(Build, "leaderless", "read-repair"),
 ];
 
-/// No exercise has this number or name.
+/// The error returned when no exercise has the given number or name.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("there is no exercise {given}; {help}")]
 pub struct UnknownExercise {
@@ -109,7 +110,7 @@ pub struct UnknownExercise {
 /// Finds an exercise by its number, its slug or the name of its folder.
 ///
 /// # Errors
-/// If there is none. The error suggests a similar name.
+/// Returns an error if there is no such exercise. The error suggests a similar name.
 pub fn lookup(given: &str) -> Result<&'static Exercise, UnknownExercise> {
     let name = given.trim_end_matches(['/', '\\']);
     EXERCISES
@@ -127,7 +128,8 @@ pub fn lookup(given: &str) -> Result<&'static Exercise, UnknownExercise> {
         })
 }
 
-/// The exercises of a topic as Markdown for the book, or `None` if there is no such topic.
+/// Lists the exercises of a topic as Markdown for the book, or returns `None` if there is no such
+/// topic.
 pub fn markdown(topic: &str) -> Option<String> {
     let exercises: Vec<_> = EXERCISES.iter().filter(|it| it.topic == topic).collect();
     let first = exercises.first()?.number();

@@ -1,7 +1,9 @@
-//! Configure exercises: change some settings until the scenario meets its expectations at every hidden seed.
+//! Exercises of the *configure* kind, in which the learner changes settings until the scenario
+//! meets its expectations at every hidden seed.
 //!
-//! The goal and the budget are the scenario's own `[[expect]]` tables, so `seedbed run` and `seedbed sweep` show them too.
-//! `rules.toml` has `editable` (the settings that may change), `seeds` (how many) and optionally `replicas_max`.
+//! The goal and the budget are the scenario's own `[[expect]]` tables, so `seedbed run` and
+//! `seedbed sweep` show them too. `rules.toml` contains `editable` (the settings that may change),
+//! `seeds` (the number of seeds) and, optionally, `replicas_max`.
 
 use super::exercise::{count, strings};
 use super::simulation::FinishedRun;
@@ -54,7 +56,7 @@ pub(super) fn grade(
     ))
 }
 
-/// The rules in Markdown.
+/// Describes the exercise's rules in Markdown.
 pub(super) fn describe(exercise: &Exercise) -> String {
     let rules = rules(exercise);
     let scenario =

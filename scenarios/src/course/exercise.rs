@@ -1,4 +1,4 @@
-//! One exercise: its texts, the files that a learner starts with, and the entry to grading.
+//! A single exercise, with its texts, its starting files and the entry point for grading.
 
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -6,60 +6,60 @@ use super::simulation::{Simulation, Variant, with_settings};
 use super::{EXERCISES, Grade, build, configure, find, predict};
 use crate::file::{self, reader::Table};
 
-/// An exercise of the course.
+/// An exercise in the course.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Exercise {
-    /// Its name, such as `lost-reply`.
+    /// The exercise's short name, such as `lost-reply`.
     pub slug: &'static str,
-    /// The chapter that it belongs to.
+    /// The chapter that the exercise belongs to.
     pub topic: &'static str,
-    /// What the learner has to do.
+    /// The kind of task that the learner has to do.
     pub kind: Kind,
     /// A solution, in the form that [`answer_with`](Self::answer_with) takes.
     pub solution: &'static str,
-    /// Why the solution is right, in Markdown.
+    /// An explanation of why the solution is correct, in Markdown.
     pub explanation: &'static str,
     pub(super) task: &'static str,
     pub(super) hints: &'static str,
-    /// The scenario, or the Rust skeleton.
+    /// The starting scenario or, for a build exercise, the Rust skeleton.
     pub(super) given: &'static str,
-    /// `rules.toml`, or the hidden tests.
+    /// The contents of `rules.toml` or, for a build exercise, the hidden tests.
     pub(super) rules: &'static str,
 }
 
-/// What the learner has to do.
+/// The kind of task that an exercise sets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// Say what a scenario will do.
+    /// Predict what a scenario will do.
     Predict,
     /// Change settings until a scenario meets its expectations.
     Configure,
-    /// Write the steps that expose a planted bug.
+    /// Write the steps that expose an injected bug.
     Find,
-    /// Finish a Rust skeleton.
+    /// Complete a Rust skeleton.
     Build,
 }
 
 /// The file that a learner has edited.
 #[derive(Clone, Copy, Debug)]
 pub struct Answer<'a> {
-    /// The file's name in messages.
+    /// The file name to show in messages.
     pub file: &'a str,
-    /// Its contents.
+    /// The contents of the file.
     pub text: &'a str,
 }
 
-/// How far grading has come.
+/// The progress of grading, counted in runs.
 #[derive(Clone, Copy, Debug)]
 pub struct RunCount {
-    /// Finished runs.
+    /// The number of finished runs.
     pub done: usize,
-    /// The most runs that grading will take.
+    /// The maximum number of runs that grading will take.
     pub total: usize,
 }
 
 impl Kind {
-    /// Its name, in lower case.
+    /// Returns the name of the kind, in lower case.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Predict => "predict",
@@ -69,7 +69,7 @@ impl Kind {
         }
     }
 
-    /// The file that the learner edits, relative to the exercise's folder.
+    /// Returns the path of the file that the learner edits, relative to the exercise's folder.
     pub const fn answer_file(self) -> &'static str {
         match self {
             Self::Predict => "answer.toml",
@@ -80,14 +80,15 @@ impl Kind {
 }
 
 impl Answer<'_> {
-    /// A hash of the text, to notice that an answer has changed since it was graded.
+    /// Returns a hash of the text, which is used to detect that an answer has changed since it was
+    /// graded.
     pub fn digest(&self) -> String {
         format!("{:016x}", xxh3_64(self.text.as_bytes()))
     }
 }
 
 impl Exercise {
-    /// Its number, from 1.
+    /// Returns the exercise's number, starting at 1.
     pub fn number(&self) -> usize {
         1 + EXERCISES
             .iter()
@@ -95,12 +96,12 @@ impl Exercise {
             .count()
     }
 
-    /// The name of its folder, such as `01-lost-reply`.
+    /// Returns the name of the exercise's folder, such as `01-lost-reply`.
     pub fn folder(&self) -> String {
         format!("{:02}-{}", self.number(), self.slug)
     }
 
-    /// Its title.
+    /// Returns the exercise's title.
     pub fn title(&self) -> &'static str {
         self.task
             .lines()
@@ -109,7 +110,7 @@ impl Exercise {
             .trim_start_matches("# ")
     }
 
-    /// The first paragraph of the task, on one line.
+    /// Returns the first paragraph of the task as a single line.
     pub fn summary(&self) -> String {
         paragraphs(self.task)
             .into_iter()
@@ -118,7 +119,7 @@ impl Exercise {
             .replace('\n', " ")
     }
 
-    /// The task in Markdown, followed by the rules that the grader applies.
+    /// Returns the task in Markdown, followed by the rules that the grader applies.
     pub fn instructions(&self) -> String {
         let rules = match self.kind {
             Kind::Predict => predict::describe(self),
@@ -129,12 +130,12 @@ impl Exercise {
         format!("{}\n\n{rules}", self.task.trim_end())
     }
 
-    /// The hints. Each gives away more than the one before.
+    /// Returns the hints. Each hint gives away more than the previous one.
     pub fn hints(&self) -> Vec<String> {
         paragraphs(self.hints)
     }
 
-    /// The answer file before the learner has edited it.
+    /// Returns the initial contents of the answer file.
     pub fn skeleton(&self) -> String {
         match self.kind {
             Kind::Predict => predict::answer_sheet(self),
@@ -142,7 +143,8 @@ impl Exercise {
         }
     }
 
-    /// The files that a learner starts with: each path within the exercise's folder, and its contents.
+    /// Returns the files that a learner starts with, as pairs of a path within the exercise's
+    /// folder and the file's contents.
     pub fn files(&self) -> Vec<(&'static str, String)> {
         let mut files = vec![("README.md", self.instructions())];
         match self.kind {
@@ -154,11 +156,12 @@ impl Exercise {
         files
     }
 
-    /// Makes a complete answer file from the short form in which solutions are stored. That is lines of `setting = value` for a
-    /// configure exercise, the tables to append for a find exercise, and the whole file otherwise.
+    /// Builds a complete answer file from the short form in which solutions are stored. The short
+    /// form consists of `setting = value` lines for a configure exercise, the tables to append for
+    /// a find exercise, and the whole file otherwise.
     ///
     /// # Panics
-    /// If a line names no setting of the scenario or has no valid value.
+    /// Panics if a line does not name a setting of the scenario or does not have a valid value.
     pub fn answer_with(&self, short: &str) -> String {
         match self.kind {
             Kind::Configure => with_settings(self.given, short.lines()),
@@ -167,8 +170,8 @@ impl Exercise {
         }
     }
 
-    /// Grades an answer by simulation, and calls `progress` before each run. Returns `None` for a [`build`] exercise, which needs a
-    /// compiler.
+    /// Grades an answer by simulation, and calls `progress` before each run. Returns `None` for a
+    /// [`build`] exercise, which needs a compiler.
     pub fn grade(&self, answer: Answer<'_>, progress: &dyn Fn(RunCount)) -> Option<Grade> {
         let (Ok(grade) | Err(grade)) = match self.kind {
             Kind::Predict => predict::grade(self, answer, progress),
@@ -179,10 +182,12 @@ impl Exercise {
         Some(grade)
     }
 
-    /// What the grader runs for this answer. The exercise's limits do not apply, so that a learner can experiment.
+    /// Returns the simulation that the grader runs for this answer. The exercise's limits do not
+    /// apply, so that a learner can experiment.
     ///
     /// # Errors
-    /// If the answer is not a valid scenario, or the exercise has no such variant.
+    /// Returns an error if the answer is not a valid scenario, or if the exercise has no such
+    /// variant.
     pub fn simulation(
         &self,
         answer: Answer<'_>,
@@ -203,12 +208,14 @@ impl Exercise {
         }
     }
 
-    /// The seeds at which answers are graded. They are far from the small ones that a learner tries.
+    /// Returns the seeds used to grade answers. They are much larger than the seeds that a learner
+    /// is likely to try.
     pub(super) fn hidden_seeds(&self, count: usize) -> impl Iterator<Item = u64> + use<> {
         (100_000 + xxh3_64(self.slug.as_bytes()) % 800_000..).take(count)
     }
 
-    /// Reads `rules.toml`. Tests read that of every exercise, so a mistake in it is a bug.
+    /// Parses `rules.toml`. The tests parse this file for every exercise, so an error in it is a
+    /// bug.
     pub(super) fn read_rules<T>(&self, read: impl FnOnce(&Table<'_>) -> Option<T>) -> T {
         file::parse_with(self.slug, self.rules, "the rules", |table| {
             let rules = read(&table);
@@ -219,7 +226,7 @@ impl Exercise {
     }
 }
 
-/// An optional array of strings in `rules.toml`.
+/// Reads an optional array of strings from `rules.toml`.
 pub(super) fn strings(table: &Table<'_>, field: &'static str) -> Vec<String> {
     table.or(field, Vec::new(), |value| {
         value
@@ -230,7 +237,7 @@ pub(super) fn strings(table: &Table<'_>, field: &'static str) -> Vec<String> {
     })
 }
 
-/// A required positive number in `rules.toml`.
+/// Reads a required positive number from `rules.toml`.
 pub(super) fn count(table: &Table<'_>, field: &'static str) -> Option<usize> {
     Some(table.required(field, "a number")?.small(1..=1_000)? as usize)
 }

@@ -1,8 +1,10 @@
-//! Find exercises: write the steps that expose a planted bug.
+//! Exercises of the *find* kind, in which the learner writes the steps that expose an injected bug.
 //!
-//! An answer is a regression test. The guarantee in the scenario's one `[[expect]]` must hold at every hidden seed without the
-//! bug, and be violated at one or more with it. Loads and nemeses are not allowed, since they would do the searching.
-//! `rules.toml` has `bug` (a name from [`bugs::CATALOG`]), `steps_max`, and `par` (the number of steps in the solution).
+//! An answer is a regression test. The guarantee in the scenario's only `[[expect]]` table must
+//! hold at every hidden seed without the bug, and must be violated at one or more seeds with it.
+//! Workloads and nemeses are not allowed, because they would do the searching for the learner.
+//! `rules.toml` contains `bug` (a name from [`bugs::CATALOG`]), `steps_max` and `par` (the number
+//! of steps in the solution).
 
 use super::exercise::count;
 use super::simulation::FinishedRun;
@@ -93,7 +95,7 @@ pub(super) fn grade(
     Err(conclude(&buggy.run(first_seed)?, Status::Failed, reason))
 }
 
-/// The rules in Markdown.
+/// Describes the exercise's rules in Markdown.
 pub(super) fn describe(exercise: &Exercise) -> String {
     let Rules { steps_max, par, .. } = rules(exercise);
     let check = guarantee(

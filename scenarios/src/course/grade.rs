@@ -9,15 +9,15 @@ use crate::report::text::paragraph;
 /// The result of grading one answer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Grade {
-    /// Whether it passed.
+    /// Whether the answer passed.
     pub status: Status,
-    /// Why, on one line.
+    /// A one-line reason for the status.
     pub reason: String,
-    /// What happened, ready to print. May be empty.
+    /// A printable account of what happened. May be empty.
     pub story: String,
-    /// The run that the story is about.
+    /// The run that `story` describes.
     pub replay: Option<Replay>,
-    /// The number of steps in a passing answer to a find exercise.
+    /// The number of steps in a passing answer to a *find* exercise.
     pub steps: Option<usize>,
 }
 
@@ -25,13 +25,13 @@ pub struct Grade {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Status {
-    /// It is right.
+    /// The answer is correct.
     Passed,
-    /// It is wrong or unfinished.
+    /// The answer is wrong or incomplete.
     Failed,
-    /// It cannot be read or compiled, or it changes something that the exercise fixes.
+    /// The answer cannot be read or compiled, or it changes something that the exercise has locked.
     Invalid,
-    /// It exceeded a limit on time, memory or output.
+    /// The answer exceeded a limit on time, memory or output.
     OverLimit,
     /// There is no answer file.
     Missing,
@@ -40,16 +40,17 @@ pub enum Status {
 /// A moment in one of the grader's runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Replay {
-    /// Which of the exercise's simulations ran.
+    /// The variant of the exercise's simulation that was run.
     pub variant: Variant,
-    /// The seed.
+    /// The seed of the run.
     pub seed: u64,
-    /// The virtual time, rounded up so that the event in question has happened.
+    /// The virtual time in milliseconds, rounded up so that the event of interest has already
+    /// happened.
     pub at_ms: u64,
 }
 
 impl Status {
-    /// Its name in tables and JSON.
+    /// Returns the name of the status, as used in tables and JSON.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Passed => "passed",
@@ -62,7 +63,7 @@ impl Status {
 }
 
 impl Grade {
-    /// A grade without a story.
+    /// Creates a grade with no account of what happened.
     pub fn new(status: Status, reason: impl Into<String>) -> Self {
         Self {
             status,
@@ -73,7 +74,7 @@ impl Grade {
         }
     }
 
-    /// An invalid answer, from an error message whose first line is its summary.
+    /// Creates the grade for an invalid answer from an error message whose first line is a summary.
     pub fn invalid(message: &str) -> Self {
         let (reason, story) = message.split_once('\n').unwrap_or((message, ""));
         Self {
@@ -82,7 +83,7 @@ impl Grade {
         }
     }
 
-    /// The reason and the story, for a learner.
+    /// Formats the reason and the account of what happened, for display to the learner.
     pub fn to_text(&self) -> String {
         let mut text = String::new();
         if self.status == Status::Invalid {

@@ -1,6 +1,8 @@
-//! Everything in an exercise's scenario is locked unless the exercise says that it may change.
+//! Checks that an answer changes only the parts of the scenario that the exercise marks as
+//! editable.
 //!
-//! The files are compared as TOML trees, so comments, spacing and the order of fields do not matter.
+//! The files are compared as TOML trees, so comments, spacing and the order of fields do not
+//! matter.
 
 use std::ops::Range;
 
@@ -11,7 +13,8 @@ use super::{Answer, Grade};
 use crate::file::diagnostic::{Origin, Problem};
 use crate::file::{self, Scenario, alternatives};
 
-/// Parses an answer, which may differ from the scenario `given` only at or below the paths in `editable`.
+/// Parses an answer, which may differ from the scenario `given` only at or below the paths in
+/// `editable`.
 pub(super) fn parse(given: &str, answer: Answer<'_>, editable: &[&str]) -> Result<Scenario, Grade> {
     let scenario = file::parse(answer.file, answer.text)?;
     let old = DeTable::parse(given).expect("the exercise's scenario is TOML");
@@ -98,7 +101,8 @@ impl Comparison<'_> {
     }
 }
 
-/// An entry of an array is addressed as `--set` does: by its name, or else by its number.
+/// Returns the name by which `--set` addresses an array entry. This is the entry's `name` field if
+/// it has one, and its number otherwise.
 fn entry_name(entry: &DeValue<'_>, index: usize) -> String {
     entry
         .as_table()

@@ -1,4 +1,4 @@
-//! The course: exercises, and how an answer is graded.
+//! The exercises of the course, and the code that grades answers.
 //!
 //! | kind | the learner edits | the answer passes if |
 //! |---|---|---|
@@ -7,13 +7,15 @@
 //! | [`find`] | the steps and faults in `scenario.toml` | a guarantee is violated with a planted bug and holds without it |
 //! | [`build`] | `src/lib.rs` | the hidden tests pass |
 //!
-//! Grading is a pure function from the text of an answer to a [`Grade`]. Seeds depend only on the exercise, and a run is limited
-//! by its number of events, so the same answer always gets the same grade. The grader never reads a solution. Files, progress and
-//! the Rust compiler are the program's job.
+//! Grading is a pure function from the text of an answer to a [`Grade`]. Seeds depend only on the
+//! exercise, and a run is limited by its number of events, so the same answer always gets the same
+//! grade. The grader never reads a solution. The `seedbed` program handles files, progress and the
+//! Rust compiler.
 //!
 //! # Adding an exercise
 //!
-//! Add these files under `scenarios/course/`, and a line at the end of [`EXERCISES`], so that existing numbers do not change:
+//! Add the following files under `scenarios/course/`. Then add a line to [`EXERCISES`], at the end
+//! so that existing numbers do not change.
 //!
 //! ```text
 //! exercises/SLUG/task.md          "# Title", then the task
@@ -25,7 +27,8 @@
 //!                wrong.toml       [[wrong]] tables: an `answer`, and what the learner must be `told`
 //! ```
 //!
-//! A build exercise has `skeleton.rs`, `solution.rs`, `checks.rs` and `wrong/NAME.toml` instead of the TOML files.
+//! A build exercise has `skeleton.rs`, `solution.rs`, `checks.rs` and `wrong/NAME.toml` instead of
+//! the TOML files.
 
 pub mod build;
 mod catalog;

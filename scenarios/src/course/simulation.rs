@@ -1,4 +1,5 @@
-//! What the grader runs. A replay opens the same [`Simulation`], so it is the same run.
+//! The simulations that the grader runs. A replay opens the same [`Simulation`], so it reproduces
+//! the graded run.
 
 use seedbed_sim::Seed;
 use serde::{Deserialize, Serialize};
@@ -10,21 +11,23 @@ use crate::file::Scenario;
 use crate::file::settings::{self, Settings};
 use crate::session::{self, Keep, Session};
 
-/// The most events in one graded run. Unlike a limit in seconds, it is the same on every machine.
+/// The maximum number of events in a graded run. Unlike a time limit, this limit is the same on
+/// every machine.
 const EVENTS_MAX: u64 = 300_000;
 
 /// One of the simulations of an exercise.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Variant {
-    /// The scenario, with the planted bug if the exercise has one.
+    /// The scenario, with the injected bug if the exercise has one.
     Main,
-    /// The scenario of a find exercise on the correct implementation.
+    /// The scenario of a *find* exercise, run on the correct implementation.
     WithoutBug,
-    /// The scenario of a predict exercise as this question changes it. Questions count from 1.
+    /// The scenario of a *predict* exercise, as modified by the given question. Questions are
+    /// numbered from 1.
     Question(usize),
 }
 
-/// A scenario of an exercise, possibly with a planted bug.
+/// An exercise's scenario, possibly with an injected bug.
 #[derive(Clone, Debug)]
 pub struct Simulation {
     name: String,
@@ -33,7 +36,7 @@ pub struct Simulation {
     bug: Option<Bug>,
 }
 
-/// A simulation that has run to its end.
+/// A simulation that has run to completion.
 pub(super) struct FinishedRun {
     pub(super) session: Box<dyn Session>,
     variant: Variant,
@@ -57,27 +60,28 @@ impl Simulation {
         }
     }
 
-    /// Its name in reports and in the lab.
+    /// Returns the name that identifies the simulation in reports and in the lab.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// Its scenario.
+    /// Returns the simulation's scenario.
     pub fn scenario(&self) -> &Scenario {
         &self.scenario
     }
 
-    /// Whether it runs with a planted bug, which no scenario file can ask for.
+    /// Returns whether the simulation runs with an injected bug. A scenario file cannot request
+    /// such a bug.
     pub fn has_bug(&self) -> bool {
         self.bug.is_some()
     }
 
-    /// Opens a run at its beginning.
+    /// Opens a session at the start of the run.
     pub fn open(&self, seed: u64, keep: Keep) -> Box<dyn Session> {
         self.open_changed(self.scenario.clone(), seed, keep)
     }
 
-    /// Opens a changed scenario with the same planted bug.
+    /// Opens a session for a modified scenario, with the same injected bug.
     pub fn open_changed(&self, mut scenario: Scenario, seed: u64, keep: Keep) -> Box<dyn Session> {
         match self.bug {
             Some(Bug::Replication(planted)) => {
@@ -93,7 +97,8 @@ impl Simulation {
         session::open(&self.name, scenario, Seed(seed), keep)
     }
 
-    /// Runs to the end. A run that does not get there decides the grade.
+    /// Runs the simulation to completion. If the run does not finish, returns the resulting grade
+    /// as the error.
     pub(super) fn run(&self, seed: u64) -> Result<FinishedRun, Grade> {
         let mut run = FinishedRun {
             session: self.open(seed, Keep::Digest),
@@ -120,7 +125,7 @@ impl Simulation {
 }
 
 impl FinishedRun {
-    /// A grade that points to this run.
+    /// Returns a grade that refers to this run.
     pub(super) fn grade(&self, status: Status, reason: String, story: Story) -> Grade {
         Grade {
             replay: Some(Replay {
@@ -134,7 +139,8 @@ impl FinishedRun {
     }
 }
 
-/// The text of a scenario with settings changed. Each change is `setting = value` and comes from the course's own files.
+/// Applies changes to the text of a scenario. Each change has the form `setting = value` and comes
+/// from the course's own files.
 pub(super) fn with_settings<'a>(text: &str, changes: impl Iterator<Item = &'a str>) -> String {
     let known = Settings::of(text);
     changes.fold(text.to_owned(), |text, change| {

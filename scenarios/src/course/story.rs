@@ -1,4 +1,4 @@
-//! What happened in a graded run, and the moment worth looking at.
+//! Describes what happened in a graded run, and picks the moment that is most worth examining.
 
 use seedbed_sim::{Instant, Span};
 
@@ -17,7 +17,8 @@ pub(super) struct Story {
 }
 
 impl Story {
-    /// The checker's account of a violation, or the timeline if the guarantee was not violated.
+    /// Returns the checker's account of a violation, or the timeline if the guarantee was not
+    /// violated.
     pub(super) fn of_check(session: &dyn Session, check: &str) -> Self {
         let report = session.report();
         let violation = report.verdicts.iter().find(|it| it.check == check);
@@ -33,7 +34,7 @@ impl Story {
         for line in story {
             paragraph(&mut text, "  ", line);
         }
-        // A checker sees only what clients saw, so its story lacks the causes.
+        // A checker sees only what clients saw, so its account does not include the causes.
         let causes: Vec<_> = report
             .faults
             .iter()
@@ -50,7 +51,7 @@ impl Story {
         }
     }
 
-    /// The timeline, opened at whatever best explains why a bound was missed.
+    /// Returns the timeline, focused on the event that best explains why a bound was missed.
     pub(super) fn of_bound(session: &dyn Session, bound: &Bound) -> Self {
         let mut story = match bound.measure {
             "unserved-operations" => {
@@ -65,7 +66,7 @@ impl Story {
         story
     }
 
-    /// The timeline, opened at the slowest operation if operations were measured.
+    /// Returns the timeline, focused on the slowest operation if operations were measured.
     pub(super) fn of_measure(session: &dyn Session, subject: &Subject) -> Self {
         let Subject::Operations { function, load } = subject else {
             return Self::timeline(session);
@@ -87,12 +88,12 @@ impl Story {
         story
     }
 
-    /// The faults, failovers and operations of a run, in order.
+    /// Lists the faults, failovers and operations of a run in chronological order.
     pub(super) fn timeline(session: &dyn Session) -> Self {
         Self::around(session, None, "")
     }
 
-    /// The timeline, with one operation marked by `label`.
+    /// Returns the timeline, with the `focus` operation marked by `label`.
     pub(super) fn around(session: &dyn Session, focus: Option<&Operation>, label: &str) -> Self {
         let report = session.outcome();
         let operations = session.operations();
@@ -192,7 +193,8 @@ fn describe(operation: &Operation, labels: &NodeLabels) -> String {
     )
 }
 
-/// A time in milliseconds with one decimal; in a long run, in minutes, hours and days.
+/// Formats a time in milliseconds with one decimal place or, if the time is large, in minutes,
+/// hours and days.
 fn time(ms: f64) -> String {
     let span = Span::from_micros((ms * 10.0).round() as u64 * 100);
     if span < Span::LONG {

@@ -1,8 +1,9 @@
-//! What belongs to what: from the graph of causes, which operation each event goes back to.
+//! Uses the causal graph to attribute each event to the operation that caused it.
 //!
-//! Every event names one cause, so following causes from an event leads to one beginning: an operation of a client, or
-//! a boot. What a replica's timer sets off belongs to no operation, even if an operation had set the timer; a client's
-//! timers are its retries, and belong to what is retried.
+//! Every event has exactly one cause, so following the causes from any event leads to a single
+//! origin, which is either a client operation or a boot. Events triggered by a replica's timer
+//! belong to no operation, even if an operation set the timer. A client's timers trigger its
+//! retries, so they belong to the operation that is being retried.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,20 +15,21 @@ use crate::session::Session;
 use crate::trace::What;
 use crate::view::AnomalyView;
 
-/// For each event, what it goes back to.
+/// The operation from which each event originates.
 #[derive(Debug)]
 pub(super) struct Causes {
-    /// By event, from 1: the number of the operation, or [`NOBODY`].
+    /// The operation number for each event, or [`NOBODY`]. Events are numbered from 1.
     operations: Vec<u32>,
-    /// The clients, by the events of their invocations.
+    /// The client node for each invocation event.
     clients: BTreeMap<EventId, NodeId>,
     /// The operations of the witness.
     witness: BTreeSet<u32>,
-    /// The events between their invocations and their answers.
+    /// The events on the causal paths from the invocations of the witness's operations to their
+    /// responses.
     answers: BTreeSet<EventId>,
 }
 
-/// In the place of an operation's number.
+/// The placeholder operation number for an event that belongs to no operation.
 const NOBODY: u32 = u32::MAX;
 
 impl Causes {
@@ -77,18 +79,18 @@ impl Causes {
         causes
     }
 
-    /// The client that an operation was asked of.
+    /// Returns the client that invoked an operation.
     pub(super) fn client(&self, operation: &Operation) -> Option<NodeId> {
         self.clients.get(&operation.invoked_by).copied()
     }
 
-    /// The operation that an event goes back to, by its number.
+    /// Returns the number of the operation from which an event originates.
     pub(super) fn operation(&self, event: EventId) -> Option<u32> {
         let operation = self.operations[event.0 as usize];
         (operation != NOBODY).then_some(operation)
     }
 
-    /// What an event has to do with the story.
+    /// Returns how an event relates to the violation that is being illustrated.
     pub(super) fn part(&self, event: EventId) -> Part {
         match self.operation(event) {
             None => Part::Background,

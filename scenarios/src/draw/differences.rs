@@ -1,4 +1,5 @@
-//! Differences between designs as dots and whiskers: which is better than the first, at what, and how sure that is.
+//! Draws the differences between designs as a dot-and-whisker plot. The plot shows on which
+//! measures each design beats the first, and how certain each result is.
 //!
 //! ```text
 //!                              worse than A │ better than A
@@ -7,8 +8,10 @@
 //!   stale reads          B                  │     ├─●─┤       2.1 % (-3.1 to -2.2 %)  better
 //! ```
 //!
-//! Better is to the right for every measure, whether less of it is better or more. Each measure has a scale of its own, since
-//! milliseconds and lost writes have none in common. A full dot is a difference, a hollow one may be none.
+//! Better results are always to the right, whether lower or higher values of the measure are
+//! better. Each measure has its own scale, because units such as milliseconds and lost writes are
+//! not comparable. A filled dot marks a real difference, and a hollow dot marks a difference that
+//! may be zero.
 
 use super::Theme;
 use super::canvas::{Anchor, Canvas, Point, wrap};
@@ -17,19 +20,19 @@ use super::picture::{MARGIN, WIDE};
 use crate::compare::words::{amount, design, finding, range};
 use crate::compare::{Better, Comparison, Difference, Finding, Measure};
 
-/// From one design to the next.
+/// The vertical distance from one design to the next.
 const PITCH: f64 = 20.0;
-/// Between measures.
+/// The vertical gap between measures.
 const GAP: f64 = 12.0;
-/// Where no difference is.
+/// The x coordinate that represents a difference of zero.
 const ZERO: f64 = 590.0;
-/// How far whiskers reach from there.
+/// The maximum distance that a whisker extends from `ZERO`.
 const REACH: f64 = 230.0;
-/// Where the numbers stand.
+/// The x coordinate of the column of numbers.
 const NUMBERS: f64 = ZERO + REACH + 24.0;
 
 impl Comparison {
-    /// A picture of what differs, as an SVG document.
+    /// Draws the differences between the designs as an SVG document.
     pub fn to_svg(&self, theme: Theme) -> String {
         let title = format!("{}: {} designs", self.scenario, self.designs.len());
         let words = format!(
@@ -65,7 +68,7 @@ impl Comparison {
         Picture::new(&title, description, y + 8.0, canvas).svg(theme)
     }
 
-    /// The picture in words, for those who can't see it.
+    /// Describes the picture for screen readers.
     fn described(&self, measures: &[&Measure]) -> String {
         let mut words = String::new();
         for measure in measures {
@@ -83,7 +86,7 @@ impl Comparison {
     }
 }
 
-/// What the letters stand for; returns where the rest begins.
+/// Draws the legend that explains the designs' letters. Returns the y coordinate below it.
 fn legend(canvas: &mut Canvas, comparison: &Comparison) -> f64 {
     let mut y = 80.0;
     for it in &comparison.designs {
@@ -102,7 +105,8 @@ fn legend(canvas: &mut Canvas, comparison: &Comparison) -> f64 {
     y + 18.0
 }
 
-/// One measure, a line for each design but the first; returns where the next begins.
+/// Draws one measure, with a line for each design except the first. Returns the y coordinate of the
+/// next row.
 fn row(canvas: &mut Canvas, comparison: &Comparison, measure: &Measure, top: f64) -> f64 {
     let rule = top;
     let end = |x| Point { x, y: rule };
@@ -142,11 +146,11 @@ fn row(canvas: &mut Canvas, comparison: &Comparison, measure: &Measure, top: f64
         canvas.end_line();
         y += PITCH;
     }
-    // The first design's own number stands below the title.
+    // Leave room for the first design's value below the title.
     y.max(first + 16.0 + PITCH) - PITCH + GAP
 }
 
-/// A dot where the difference is, and a line as far as it may go.
+/// Draws a dot at the estimated difference, and a line that spans its interval.
 fn whiskers(canvas: &mut Canvas, better: Better, it: &Difference, furthest: f64, y: f64) {
     let side = match better {
         Better::Less => -1.0,

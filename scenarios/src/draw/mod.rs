@@ -1,42 +1,46 @@
-//! Space-time diagrams: who told whom what, and when.
+//! Space-time diagrams, which show the messages that nodes exchanged over time.
 //!
-//! A node is a line on which time goes to the right; a message is an arrow from its sender's line to its receiver's (Lamport,
-//! *Time, Clocks, and the Ordering of Events in a Distributed System*, CACM 21(7), 1978, figure 1, turned on its side as
-//! in DDIA). One looks at the slant of an arrow to see how long a message took, and at what lies left of what to see what
-//! anybody could have known.
+//! Each node is a horizontal line, with time running to the right. Each message is an arrow from
+//! the sender's line to the receiver's (Lamport, *Time, Clocks, and the Ordering of Events in a
+//! Distributed System*, CACM 21(7), 1978, figure 1, turned on its side as in DDIA). The slope of an
+//! arrow shows how long the message took. The left-to-right order of events shows what each node
+//! could have known.
 //!
 //! ```text
 //!             10 ms                 15 ms
-//!   browser ───[ write 5 = 1 → ok ]──────①[ read 5 → nothing ]──     bars: operations, from the question to the answer
+//!   browser ───[ write 5 = 1 → ok ]──────①[ read 5 → nothing ]──     bars: operations, from request to response
 //!                \            ↗                \          ↗          numbers: the operations that prove an anomaly
-//!   leader  ──────▪──────────▪──────────────────\────────/───────    boxes: a handler at work
+//!   leader  ──────▪──────────▪──────────────────\────────/───────    boxes: running handlers
 //!                             \ ╌ ╌ ╌ ╌ ╌ ╌ ╌ ╌ ╌\╌ ╌ ╌ /╌ ╌ ╌      dashed: arrives after the window
 //!   follower ────────────────────────────────────▪────▪──────────
 //! ```
 //!
-//! # How a picture comes about
+//! # How a picture is made
 //!
-//! [`choose`] finds the window; `scene` gathers its facts from the session and, by the graph of causes, what belongs to
-//! which operation (`causes`); `picture` draws
-//! everything at its place (`places`, on the time axis of `scale`), as far as there is room (`thin`). What comes of it is a [`Picture`], shapes as data
-//! (`canvas`) whose looks stand in one list (`style`): `page` writes it as SVG, and the program paints it as PNG.
-//! The modules from `picture` on need no session, and are in [`seedbed_view::draw`].
+//! [`choose`] selects the time window. `scene` gathers the facts in that window from the session,
+//! and `causes` uses the causal graph to attribute events to operations. `picture` draws each item
+//! at its position (`places`, on the time axis from `scale`), as far as space allows (`thin`). The
+//! result is a [`Picture`], which stores shapes as data (`canvas`) and takes their appearance from
+//! a single list (`style`). `page` writes the picture as SVG, and the program renders it as PNG.
+//! `picture` and the modules listed after it need no session, and are in [`seedbed_view::draw`].
 //!
-//! # What it promises
+//! # Guarantees
 //!
-//! - The same run, window and theme give the same bytes, on every platform: places are computed with the four operations
-//!   and the square root, which IEEE 754 fixes to the last bit.
-//! - It reads on light and dark pages ([`Theme::Auto`]), holds no script and no reference to anything outside, and has a
-//!   title and a description for those who can't see it.
-//! - A busy window stays readable, and nothing is left out silently: labels that have no room are counted, background
-//!   messages go first, then the messages of all but every n-th operation; never those of the witness, and never one
-//!   that was lost. A line below the picture says what is missing.
+//! - The same run, window and theme produce the same bytes on every platform. Positions are
+//!   computed using only the four basic arithmetic operations and the square root, which IEEE 754
+//!   specifies exactly.
+//! - A picture is legible on both light and dark pages ([`Theme::Auto`]). It contains no scripts or
+//!   external references, and has a title and a description for screen readers.
+//! - A busy window stays readable, and nothing is omitted silently. Labels that do not fit are
+//!   counted. Background messages are omitted first, followed by the messages of all but every n-th
+//!   operation. The witness's messages and lost messages are never omitted. A line below the
+//!   picture states what is missing.
 //!
-//! Besides there are pictures of a history alone ([`timeline`]), of the versions of a key ([`versions`]), and of what only some families
-//! of protocols have, such as logs that can part, at one moment ([`sections()`]).
+//! Other pictures show a history on its own ([`timeline`]), the versions of a key ([`versions`]),
+//! and protocol-specific state at a single moment, such as diverging logs ([`sections()`]).
 //!
-//! Real tracing tools draw spans of processes under each other and guess at the order of clocks. Here there is one clock,
-//! and arrows may be taken literally.
+//! Real tracing tools stack the spans of processes and have to guess how their clocks relate. The
+//! simulator has a single clock, so the arrows are exact.
 
 mod causes;
 mod differences;
@@ -59,18 +63,20 @@ pub use window::{Around, DrawError, Frame, choose};
 use crate::session::Session;
 use crate::view::{AnomalyView, SectionKind, View, Window};
 
-/// A window, and the guarantee whose fall the picture tells of.
+/// The time window of a picture, and the violation that the picture illustrates.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Chosen {
-    /// It begins here.
+    /// The start of the window.
     pub from: Instant,
-    /// And ends here; later than `from`.
+    /// The end of the window, which is later than `from`.
     pub to: Instant,
-    /// What is told; the first that fell in the window unless one was asked for.
+    /// The violation to illustrate. This is the first one in the window, unless a specific
+    /// violation was requested.
     pub focus: Option<Arc<AnomalyView>>,
 }
 
-/// The sections of a run, its replicated logs among them, as they are where the session stands, as an SVG document.
+/// Draws the sections of a run, including its replicated logs, at the session's current position.
+/// Returns an SVG document.
 pub fn sections(session: &dyn Session, theme: Theme) -> String {
     picture_of_sections(session).svg(theme)
 }
@@ -81,34 +87,34 @@ pub fn logs(session: &dyn Session, theme: Theme) -> String {
     sections(session, theme)
 }
 
-/// The same as a [`Picture`].
+/// Draws the sections of a run at the session's current position, as a [`Picture`].
 pub fn picture_of_sections(session: &dyn Session) -> Picture {
     let view = session.view(Window::plain(session.now(), session.now()));
     sections::picture(&view, &session.protocol_sections(None))
 }
 
-/// The sections of a view that was asked for them.
+/// Draws the sections of a view. The view must have been requested with its sections.
 pub fn sections_of(view: &View) -> Picture {
     let sections: Vec<_> = view.sections.iter().cloned().map(Into::into).collect();
     sections::picture(view, &sections)
 }
 
-/// The space-time diagram of a run that keeps everything, as an SVG document.
+/// Draws the space-time diagram of a fully recorded run as an SVG document.
 ///
 /// # Errors
-/// When the frame does not fit the run.
+/// Returns an error if the requested `Frame` is not valid for this run.
 pub fn svg(session: &dyn Session, frame: Frame, theme: Theme) -> Result<String, DrawError> {
     Ok(picture_of_run(session, frame)?.svg(theme))
 }
 
-/// The same as a [`Picture`].
+/// Draws the space-time diagram of a fully recorded run as a [`Picture`].
 ///
 /// # Errors
-/// When the frame does not fit the run.
+/// Returns an error if the requested `Frame` is not valid for this run.
 pub fn picture_of_run(session: &dyn Session, frame: Frame) -> Result<Picture, DrawError> {
     let Chosen { from, to, focus } = choose(session, frame)?;
     let scene = scene::gather(session, (from, to), focus);
-    // Times that were asked for are drawn to scale.
+    // An explicitly requested time range is drawn to scale.
     let scale = match frame {
         Frame::Between { .. } => Scale::linear(&scene),
         _ => Scale::fitted(&scene),

@@ -14,7 +14,7 @@ use crate::session::{NodeLabels, Session};
 use crate::trace::What;
 use crate::view::{AnomalyView, NodeView, View, Window};
 
-/// More lanes than this have no room.
+/// The maximum number of lanes that fit in a picture.
 const LANES_MAX: usize = 24;
 
 impl Labels for NodeLabels {
@@ -23,7 +23,7 @@ impl Labels for NodeLabels {
     }
 }
 
-/// The facts of a run between two instants. `focus` is the guarantee to tell of.
+/// Collects the facts of a run between two instants. `focus` is the violation to explain.
 pub(super) fn gather(
     session: &dyn Session,
     (from, to): (Instant, Instant),
@@ -75,8 +75,8 @@ pub(super) fn gather(
     scene
 }
 
-/// Services and clients first, then replicas, each in the scenario's order. Where there are too many, those go that have least to
-/// do with the window.
+/// Chooses the lanes, with services and clients first and then replicas, each in the scenario's
+/// order. If there are too many nodes, those least relevant to the window are dropped.
 fn choose_lanes(
     scene: &mut Scene,
     session: &dyn Session,
@@ -105,7 +105,7 @@ fn choose_lanes(
     };
     let mut ranked: Vec<&NodeView> = view.nodes.iter().collect();
     ranked.sort_by_key(|node| rank(node));
-    // A client that does nothing here tells nothing; a replica that does nothing may be what is wrong.
+    // An idle client tells the reader nothing, but an idle replica may be the cause of the problem.
     ranked.retain(|node| node.is_replica || busy.contains_key(&node.id));
     scene.lanes_left_out = ranked.len().saturating_sub(LANES_MAX);
     ranked.truncate(LANES_MAX);
@@ -127,7 +127,7 @@ fn add_events(
     causes: &Causes,
 ) {
     let mut sends: BTreeMap<EventId, (NodeId, NodeId, Instant, &'static str)> = BTreeMap::new();
-    // A message that is duplicated ends more than once.
+    // A duplicated message can be delivered or lost more than once.
     let mut ended: BTreeSet<EventId> = BTreeSet::new();
     let mut down: BTreeMap<NodeId, Instant> = BTreeMap::new();
     for event in session.events() {
@@ -216,7 +216,7 @@ fn add_message(
         to,
         about,
         left_at,
-        // A message that was lost before it left has gone nowhere.
+        // A message that was lost before leaving its sender ends at its departure time.
         end_at: end_at.max(left_at),
         end,
         part: causes.part(send),
@@ -300,7 +300,7 @@ fn add_faults(scene: &mut Scene, view: &View, lane_of: &BTreeMap<NodeId, usize>)
     }
 }
 
-/// The lanes of the nodes that a fault is about, from the top.
+/// Returns the lanes of the nodes that a fault involves, from top to bottom.
 fn lanes_of(fault: &Fault, lane_of: &BTreeMap<NodeId, usize>) -> Vec<usize> {
     let nodes = fault.nodes();
     let lanes: BTreeSet<usize> = nodes
@@ -310,7 +310,7 @@ fn lanes_of(fault: &Fault, lane_of: &BTreeMap<NodeId, usize>) -> Vec<usize> {
     lanes.into_iter().collect()
 }
 
-/// An operation in a few words.
+/// Describes an operation in a few words.
 fn told(operation: &Operation, labels: &NodeLabels) -> String {
     let key = short(&operation.key);
     let function = &operation.function;
@@ -338,12 +338,12 @@ fn told(operation: &Operation, labels: &NodeLabels) -> String {
     }
 }
 
-/// A value in quotes.
+/// Returns a value in quotes, truncated if it is long.
 fn quote(value: &str) -> String {
     format!("\"{}\"", short(value))
 }
 
-/// A key or value, cut where it is long.
+/// Escapes a key or value, and truncates it if it is long.
 fn short(text: &str) -> String {
     const CHARS_MAX: usize = 18;
     let plain: String = text.chars().flat_map(char::escape_debug).collect();

@@ -1,6 +1,7 @@
 //! Timelines of histories, in which each process is a lane and each operation is a bar.
 //!
-//! [`seedbed_view::draw::timeline`] explains and draws them. This module adds the timeline of a run.
+//! [`seedbed_view::draw::timeline`] documents and draws these timelines. This module adds the
+//! timeline of a run.
 
 use seedbed_sim::Instant;
 pub use seedbed_view::draw::timeline::{FaultMark, Moment, Timeline, svg};
@@ -11,11 +12,12 @@ use crate::checkers::{Clock, Witness};
 use crate::session::Session;
 use crate::view::Window;
 
-/// The timeline of a run's history, as an SVG document: around its anomaly of this number, from 1, or else around the first
-/// one that has operations, if there is any.
+/// Renders the timeline of a run's history as an SVG document. It is centred on anomaly number
+/// `wanted` (starting at 1) or, by default, on the first anomaly that has operations, if there is
+/// one.
 ///
 /// # Errors
-/// When there are not so many anomalies.
+/// Returns an error if the run has no anomaly with this number.
 pub fn of_run(
     session: &dyn Session,
     title: &str,
@@ -25,10 +27,10 @@ pub fn of_run(
     Ok(picture_of_run(session, title, wanted)?.svg(theme))
 }
 
-/// The same as a [`Picture`].
+/// Draws the timeline of a run's history as a [`Picture`].
 ///
 /// # Errors
-/// When there are not so many anomalies.
+/// Returns an error if the run has no anomaly with this number.
 pub fn picture_of_run(
     session: &dyn Session,
     title: &str,
@@ -63,7 +65,7 @@ pub fn picture_of_run(
     Ok(picture(&timeline))
 }
 
-/// The faults of a run as marks on its history.
+/// Converts a run's faults to marks on its history.
 fn faults_of_run(session: &dyn Session) -> Vec<FaultMark> {
     let window = Window::plain(session.now(), session.now());
     let history = session.history();

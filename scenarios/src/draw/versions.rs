@@ -1,4 +1,5 @@
-//! The versions of a key as a graph of causes: which write replaced which, as in DDIA's figure 5-14.
+//! A causal graph of a key's versions that shows which write replaced which, as in DDIA's figure
+//! 5-14.
 //!
 //! ```text
 //!   milk ───► milk, flour ────────┐
@@ -6,9 +7,10 @@
 //!   eggs ─────────┴─► eggs, milk, ham
 //! ```
 //!
-//! A write replaces what its client had read of the key, or written, when it began. Values without a way between them were written
-//! concurrently, and stay beside each other until somebody who has read both writes again. That follows from the history alone: no
-//! replica is asked.
+//! A write replaces the values of the key that its client had read or written before the write
+//! began. Values with no path between them were written concurrently. They coexist until a client
+//! reads both values and then writes again. The graph is derived from the history alone, without
+//! consulting any replica.
 
 use super::canvas::Canvas;
 use super::page::{Picture, heading};
@@ -18,12 +20,13 @@ use crate::families::recorders::writes::{bare_graph, writes_in_history};
 use crate::history::{History, Place};
 use crate::view::GraphView;
 
-/// More versions than this would be no picture.
+/// The maximum number of versions that fit in a picture.
 const VERSIONS_MAX: usize = 40;
 
 const TOP: f64 = 86.0;
 
-/// The picture; `None` where nobody wrote the key, or too often.
+/// Draws the version graph of `key`. Returns `None` if the key was never written or has too many
+/// versions.
 pub fn picture(history: &History, key: &str, title: &str) -> Option<Picture> {
     let writes = writes_in_history(history, key, Place(0));
     if !(1..=VERSIONS_MAX).contains(&writes.len()) {

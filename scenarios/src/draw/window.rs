@@ -1,4 +1,4 @@
-//! Which part of a run to draw.
+//! The selection of the part of a run to draw.
 
 use std::str::FromStr;
 use std::sync::Arc;
@@ -10,27 +10,27 @@ use crate::session::Session;
 use crate::trace::What;
 use crate::view::{AnomalyView, FaultView, Window};
 
-/// Which part of a run is asked for.
+/// A selection of the part of a run to draw.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Frame {
-    /// Around the first anomaly, or the whole run where there is none.
+    /// The window around the first anomaly, or the whole run if there is none.
     #[default]
     Telling,
-    /// From one instant to another; the beginning and the end of the run where they are left out.
+    /// The window between two instants.
     Between {
-        /// From here.
+        /// The start of the window, or `None` for the start of the run.
         from: Option<Instant>,
-        /// To here.
+        /// The end of the window, or `None` for the end of the run.
         to: Option<Instant>,
     },
-    /// Around something that happened.
+    /// The window around an anomaly or a fault.
     Around(Around),
 }
 
-/// What a window can be around, counted from 1.
+/// An event that a window can be centred on. Numbers start at 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Around {
-    /// The n-th guarantee that fell.
+    /// The n-th violated guarantee.
     Anomaly(usize),
     /// The n-th fault.
     Fault(usize),
@@ -39,7 +39,7 @@ pub enum Around {
 impl FromStr for Around {
     type Err = String;
 
-    /// Reads `anomaly`, `anomaly:2`, `fault` or `fault:2`.
+    /// Parses `anomaly`, `anomaly:2`, `fault` or `fault:2`.
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let wrong = || {
             "expected anomaly or fault, optionally with a number from 1, such as anomaly:2"
@@ -55,39 +55,39 @@ impl FromStr for Around {
     }
 }
 
-/// Why there is nothing to draw.
+/// The reason why a picture cannot be drawn.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DrawError {
     /// The window ends before it begins, or is empty.
     #[error("the window ends at {to}, which is not after its start at {from}")]
     Reversed {
-        /// It would begin here.
+        /// The requested start of the window.
         from: Instant,
-        /// And end here.
+        /// The requested end of the window.
         to: Instant,
     },
-    /// The run is over by then.
+    /// The window begins after the run has ended.
     #[error("the window begins at {from}, but the run ends at {ended_at}")]
     AfterTheEnd {
-        /// It would begin here.
+        /// The requested start of the window.
         from: Instant,
         /// The end of the run.
         ended_at: Instant,
     },
-    /// There are not so many anomalies.
+    /// The run has no anomaly with the requested number.
     #[error("anomaly {wanted} was requested, but {} in this run", count_of(*.found, "anomaly", "anomalies"))]
     NoSuchAnomaly {
-        /// Which one was asked for.
+        /// The requested number.
         wanted: usize,
-        /// How many there are.
+        /// The number of anomalies in the run.
         found: usize,
     },
-    /// There are not so many faults.
+    /// The run has no fault with the requested number.
     #[error("fault {wanted} was requested, but {} in this run", count_of(*.found, "fault", "faults"))]
     NoSuchFault {
-        /// Which one was asked for.
+        /// The requested number.
         wanted: usize,
-        /// How many there are.
+        /// The number of such events in the run.
         found: usize,
     },
 }
@@ -100,10 +100,10 @@ fn count_of(count: usize, one: &str, many: &str) -> String {
     }
 }
 
-/// The part of a run that a frame means.
+/// Resolves a frame to a window of the run.
 ///
 /// # Errors
-/// When it does not fit the run.
+/// Returns an error if the requested `Frame` is not valid for this run.
 pub fn choose(session: &dyn Session, frame: Frame) -> Result<Chosen, DrawError> {
     let findings = session.findings();
     let ended_at = session.now();
@@ -168,7 +168,8 @@ fn begun_faults(session: &dyn Session) -> Vec<FaultView> {
     faults.filter(|fault| fault.id.is_some()).collect()
 }
 
-/// The operations of the witness, a little around them, and what they set off as far as that is not much further.
+/// Returns a window that covers the witness's operations with a small margin. It also covers any
+/// messages that they caused and that arrive soon afterwards.
 fn around_anomaly(session: &dyn Session, finding: &Arc<AnomalyView>) -> Chosen {
     let operations = session.operations();
     let witness: Vec<_> = finding
@@ -193,7 +194,8 @@ fn around_anomaly(session: &dyn Session, finding: &Arc<AnomalyView>) -> Chosen {
     with_margins(session, (begin, end), Some(Arc::clone(finding)))
 }
 
-/// When the last message that goes back to one of these events arrives, of those that arrive between two instants.
+/// Returns the latest time between `after` and `reach` at which a message caused by one of the
+/// `invoked` events arrives.
 fn last_arrival(
     session: &dyn Session,
     invoked: &[EventId],
@@ -216,7 +218,7 @@ fn last_arrival(
     last
 }
 
-/// A fault from its begin to its end, and what comes of it for a while after.
+/// Returns a window that covers a fault from start to end, and a short time afterwards.
 fn around_fault(session: &dyn Session, fault: &FaultView) -> Chosen {
     let until = fault.to.filter(|_| !fault.active).unwrap_or(session.now());
     let length = until.since(fault.from).as_nanos().max(1_000_000);
@@ -224,7 +226,7 @@ fn around_fault(session: &dyn Session, fault: &FaultView) -> Chosen {
     with_margins(session, (fault.from, end), None)
 }
 
-/// With a little around it, within the run.
+/// Adds a small margin to an interval, without extending beyond the run.
 fn with_margins(
     session: &dyn Session,
     (begin, end): (Instant, Instant),

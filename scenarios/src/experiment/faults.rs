@@ -1,4 +1,4 @@
-//! Injects and lifts faults.
+//! Changes that inject and lift faults.
 
 use seedbed_sim::{Fault, FaultId, Instant};
 
@@ -16,7 +16,7 @@ impl BranchPoint<'_> {
         if faults.is_empty() {
             return Err("there is no fault to inject".to_owned());
         }
-        // Only the run knows whether a fault is possible in its current state.
+        // Only the run can determine whether a fault is possible in the current state.
         for fault in faults {
             self.run.inject(Injection::Inject(fault.clone()))?;
         }

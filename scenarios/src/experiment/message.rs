@@ -1,4 +1,4 @@
-//! Holds, drops or delivers a message in flight.
+//! Changes that hold, drop or deliver a message in flight.
 
 use seedbed_sim::{Instant, Kind, LinkKind, MessageAction};
 
@@ -8,7 +8,8 @@ use crate::session::changes::describe_interception;
 use crate::view::MessageView;
 
 impl BranchPoint<'_> {
-    /// `seen` lists the messages as the user saw them, which may have been before the last events of this instant.
+    /// Applies `action` to the message at `index` in `seen`. `seen` lists the messages as the user
+    /// saw them, so it may not reflect the last events of this instant.
     pub(super) fn intercept(
         self,
         seen: &[MessageView],
@@ -58,7 +59,7 @@ impl BranchPoint<'_> {
                     .count() as u32,
             })
         };
-        // A connection delivers in order, so the messages ahead come along.
+        // A connection delivers in order, so the messages ahead of this message are delivered too.
         let first = if is_delivery && is_connection {
             0
         } else {

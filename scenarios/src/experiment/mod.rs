@@ -1,8 +1,9 @@
-//! Experiments: change one thing in a run, and compare the outcomes.
+//! Experiments, which change one thing in a run and compare the outcomes.
 //!
-//! Every branch of an experiment is a scenario file, a [`Variant`]. A [`Change`] edits the file's text and keeps its comments. The
-//! caller then replays the new variant to the moment of the change. A run depends only on its text and its seed, so a saved
-//! branch replays to the same digest.
+//! Every branch of an experiment is a scenario file, a [`Variant`]. A [`Change`] edits the file's
+//! text and keeps its comments. The caller then replays the new variant to the moment of the
+//! change. A run depends only on its text and its seed, so a saved branch replays to the same
+//! digest.
 //!
 //! | change | edit |
 //! |---|---|
@@ -15,9 +16,10 @@
 //!
 //! # The past does not change
 //!
-//! Except for [`Change::Set`], the new run repeats every event up to and including the current instant. What a file plans precedes
-//! the other events of its instant, so a change takes effect one nanosecond from now, or at time zero before the first step. A
-//! file cannot plan anything after its `duration`, so timed changes are refused while the cluster settles.
+//! Except with [`Change::Set`], the new run repeats every event up to and including the current
+//! instant. Events planned in a file precede the other events of the same instant, so a change
+//! takes effect one nanosecond from now, or at time zero before the first step. A file cannot plan
+//! anything after its `duration`, so timed changes are rejected while the cluster settles.
 
 mod faults;
 mod message;
@@ -58,10 +60,10 @@ pub struct Variant {
     nodes: &'static [Nodes],
 }
 
-/// One thing to change in a run.
+/// A single change to a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Change {
-    /// Applies assignments, `PATH=VALUE`, from the start of the run.
+    /// Applies `PATH=VALUE` assignments from the start of the run.
     Set(Vec<String>),
     /// Applies assignments from this moment on.
     SetFromNow(Vec<String>),
@@ -71,16 +73,17 @@ pub enum Change {
     Lift(Vec<FaultId>),
     /// Acts on a message in flight.
     Message {
-        /// Its index in [`View::in_flight`].
+        /// The message's index in [`View::in_flight`].
         index: usize,
-        /// What to do with it.
+        /// The action to apply to the message.
         action: MessageAction,
     },
     /// Starts an operation.
     Operation {
-        /// A scripted client, or a client of a load.
+        /// The client that performs the operation. It is either a scripted client or a workload
+        /// client.
         client: NodeId,
-        /// Such as `get k` or `put k some value`; see [`operation_examples`].
+        /// The command, such as `get k` or `put k some value`. See [`operation_examples`].
         command: String,
     },
 }
@@ -88,11 +91,13 @@ pub enum Change {
 /// The result of a change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Applied {
-    /// The scenario with the change.
+    /// The scenario with the change applied.
     pub variant: Variant,
-    /// The change in one line: `routing = leader`, `crash follower-1 at 20 ms`.
+    /// A one-line description of the change, such as `routing = leader` or
+    /// `crash follower-1 at 20 ms`.
     pub description: String,
-    /// Where to [seek](Session::seek_time) to see it in effect; `None` for [`Change::Set`].
+    /// The time to [seek](Session::seek_time) to in order to see the change in effect, or `None`
+    /// for [`Change::Set`].
     pub at: Option<Instant>,
 }
 
@@ -105,18 +110,19 @@ impl PartialEq for Variant {
 impl Eq for Variant {}
 
 impl Variant {
-    /// Reads a scenario. `name` is its name in the catalog, or its file.
+    /// Parses a scenario. `name` is its name in the catalogue or its file name.
     ///
     /// # Errors
-    /// The same as for [`file::parse`].
+    /// Returns the same errors as [`file::parse`].
     pub fn parse(name: &str, text: &str) -> Result<Self, ScenarioErrors> {
         Self::parse_among(Protocols::BUILT_IN, name, text)
     }
 
-    /// Reads a scenario that may name any of `protocols`, as may the variants derived from it.
+    /// Parses a scenario that may use any of `protocols`. Variants derived from it may use the same
+    /// protocols.
     ///
     /// # Errors
-    /// The same as for [`file::parse`].
+    /// Returns the same errors as [`file::parse`].
     pub fn parse_among(
         protocols: Protocols,
         name: &str,
@@ -145,27 +151,27 @@ impl Variant {
         })
     }
 
-    /// The name of the scenario that it derives from.
+    /// Returns the name of the scenario from which this variant derives.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// The scenario file, with all changes.
+    /// Returns the text of the scenario file, including all changes.
     pub fn text(&self) -> &str {
         &self.text
     }
 
-    /// What the text says.
+    /// Returns the parsed scenario.
     pub fn scenario(&self) -> &Scenario {
         &self.scenario
     }
 
-    /// The protocols that its text may name.
+    /// Returns the protocols that the scenario file may use.
     pub fn protocols(&self) -> Protocols {
         self.protocols
     }
 
-    /// A run of this variant, at its start.
+    /// Opens a new run of this variant.
     pub fn open(&self, seed: Seed, keep: Keep) -> Box<dyn Session> {
         self.open_changed(self.scenario().clone(), seed, keep)
     }
@@ -180,10 +186,11 @@ impl Variant {
         session::open_with_nodes(self.nodes, &self.name, scenario, seed, keep, &())
     }
 
-    /// Derives a variant with one more change. `run` is a run of this variant, at the moment of the change.
+    /// Derives a variant with one more change. `run` is a run of this variant, positioned at the
+    /// moment of the change.
     ///
     /// # Errors
-    /// Why the change is not possible, in one line.
+    /// Returns a one-line reason if the change is not possible.
     pub fn apply(&self, change: &Change, run: &dyn Session) -> Result<Applied, String> {
         let point = || BranchPoint::new(self, run);
         match change {
@@ -204,7 +211,7 @@ impl Variant {
         }
     }
 
-    /// Applies assignments, `PATH=VALUE`, from the start of the run.
+    /// Returns a variant with `PATH=VALUE` assignments applied from the start of the run.
     ///
     /// # Errors
     /// The same as for [`edit::apply`], and if the program lacks the nodes of the new protocol.
@@ -231,7 +238,8 @@ impl Variant {
         })
     }
 
-    /// The scenario's suggestions that would change nothing, because their settings already have those values.
+    /// Returns the scenario's suggestions that would change nothing, because their settings already
+    /// have those values.
     pub fn redundant_suggestions(&self) -> Vec<Suggestion> {
         let is_redundant = |it: &&Suggestion| {
             self.with_settings(&it.set)
@@ -249,7 +257,7 @@ impl Variant {
         self.with_settings(assignments).map_err(|it| it.summary())
     }
 
-    /// A remark, if a timed change later sets one of these settings again.
+    /// Returns a remark if a later timed change overrides one of these settings.
     fn overridden(&self, assignments: &[String]) -> Option<String> {
         let settings = LazyCell::new(|| Settings::among(self.protocols, &self.text));
         let path = |assignment: &String| {
@@ -305,7 +313,8 @@ impl Variant {
     }
 }
 
-/// A sentence for each timed change that has found nothing to act on, such as a message that another change has since moved.
+/// Returns a description of each timed change that had nothing to act on, for example because
+/// another change has since moved the message that it targeted.
 pub fn ineffective_changes(run: &dyn Session) -> &[String] {
     run.evidence().map_or(&[], |it| it.change_warnings())
 }
@@ -316,7 +325,7 @@ struct BranchPoint<'a> {
     /// The run, after every event that precedes the change.
     run: Box<dyn Session>,
     view: View,
-    /// The time of the change, since the start of the run.
+    /// The time of the change, measured from the start of the run.
     at: Span,
 }
 
@@ -360,7 +369,8 @@ impl<'a> BranchPoint<'a> {
         )
     }
 
-    /// The description is `what`, the time, and the `remark` if there is one.
+    /// Builds the result of a change. Its description consists of `what`, the time and the optional
+    /// `remark`.
     fn applied(&self, variant: Variant, what: &str, remark: Option<String>) -> Applied {
         let remark = remark.map(|it| format!(" ({it})")).unwrap_or_default();
         let time = self.view.now.since(Instant::ZERO);
@@ -376,7 +386,8 @@ fn plain_view(run: &dyn Session) -> View {
     run.view(Window::plain(run.now(), run.now()))
 }
 
-/// Up to three items, or the first two and how many more there are.
+/// Formats a list of up to three items in full. A longer list is abbreviated to its first two items
+/// and a count of the rest.
 fn short_list(items: &[String]) -> String {
     match items {
         [first, second, rest @ ..] if rest.len() > 1 => {

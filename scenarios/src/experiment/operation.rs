@@ -1,4 +1,4 @@
-//! Turns a typed command, such as `put k some value`, into a scripted step.
+//! Conversion of a typed command, such as `put k some value`, into a scripted step.
 
 use seedbed_sim::NodeId;
 
@@ -12,7 +12,7 @@ use crate::session::first_key;
 /// A kind of operation.
 struct Verb {
     name: &'static str,
-    /// The fields of the step that its arguments fill.
+    /// The fields of the step that the verb's arguments fill.
     fields: &'static [&'static str],
     needs: Option<Ability>,
     meaning: &'static str,
@@ -33,9 +33,11 @@ const VERBS: &[Verb] = &[
     Verb { name: "execute", fields: &["statement"], needs: Some(Ability::Statements), meaning: "run SQL statements" },
 ];
 
-/// A valid command for each kind of operation that the scenario supports, and what it does.
+/// Returns an example command and a description for each kind of operation that the scenario
+/// supports.
 ///
-/// Arguments are separated by spaces, and may be in double quotes. A value or a statement is the rest of the line.
+/// Arguments are separated by spaces, and may be in double quotes. A value or a statement extends
+/// to the end of the line.
 pub fn operation_examples(scenario: &Scenario) -> Vec<(String, String)> {
     let is_plain = |key: &str| {
         !key.is_empty() && !key.contains(['{', '"', '\\']) && !key.contains(char::is_control)
@@ -82,7 +84,7 @@ pub fn operation_examples(scenario: &Scenario) -> Vec<(String, String)> {
     supported(scenario).map(example).collect()
 }
 
-/// The operations that the protocol has, and that the models of the scenario's checks know.
+/// Returns the operations that both the protocol and the models of the scenario's checks support.
 fn supported(scenario: &Scenario) -> impl Iterator<Item = &'static Verb> {
     let family = scenario.cluster.protocol.family();
     VERBS.iter().filter(move |verb| {
@@ -173,7 +175,7 @@ fn write_command(table: &mut Table, scenario: &Scenario, command: &str) -> Resul
     }
 }
 
-/// The first argument, and the rest of the line.
+/// Splits a line into its first argument and the rest.
 fn split_argument(line: &str) -> Result<(&str, &str), &'static str> {
     let (first, rest) = match line.strip_prefix('"') {
         Some(inside) => inside.split_once('"').ok_or("a closing quote is missing")?,

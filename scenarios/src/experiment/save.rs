@@ -1,4 +1,4 @@
-//! Saves a variant as a scenario file that passes at its seed.
+//! Saves a variant as a scenario file whose expectations are met at the run's seed.
 
 use toml_edit::DocumentMut;
 
@@ -11,17 +11,19 @@ use crate::report::{Report, run_command};
 use crate::session::Session;
 use crate::visible;
 
-/// How the first and the last line of a header begin.
+/// The prefix of a header's first line. `HEADER_END` is the prefix of its last line.
 const HEADER_START: &str = "# Saved from ";
 const HEADER_END: &str = "# Replay: ";
-/// How a change in a header begins.
+/// The prefix of each change listed in a header.
 const BULLET: &str = "#   - ";
 
 impl Variant {
-    /// The text to save as `path`. `finished` is a finished run of this variant, and `changes` describe what led to it.
+    /// Returns the text to save as `path`. `finished` is a finished run of this variant, and
+    /// `changes` describes the changes that led to it.
     ///
-    /// A header lists the changes, the seed, the digest and the replay command. Expectations that the run does not meet are
-    /// updated to its outcome, or removed if it has none. Suggestions that fail or change nothing are removed.
+    /// A header lists the changes, the seed, the digest and the replay command. Each expectation
+    /// that the run does not meet is updated to match the actual outcome, or is removed if there is
+    /// no outcome. Suggestions that fail or change nothing are removed.
     pub fn to_file(&self, path: &str, finished: &dyn Session, changes: &[String]) -> String {
         let report = finished.outcome();
         let mut saved = self.clone();
@@ -29,10 +31,11 @@ impl Variant {
             self.suggestion_edits(),
             self.expectation_edits(finished, &report),
         ] {
-            // The run must be saved even if its file cannot be tidied, for example because it would exceed a limit.
+            // The run must be saved even if its file cannot be tidied, for example because it would
+            // exceed a limit.
             saved = saved.edit(&edits).unwrap_or(saved);
         }
-        // Added lines end in LF, so a file with CRLF would have both.
+        // Added lines end in LF, so a CRLF file would otherwise have mixed line endings.
         if let Ok(uniform) = saved.with_text(&saved.text.replace("\r\n", "\n"))
             && uniform.scenario == saved.scenario
         {
@@ -70,11 +73,12 @@ impl Variant {
         format!("{header}{HEADER_END}{}\n\n{body}", visible::line(&command))
     }
 
-    /// The last table comes first, so that a removal does not renumber the others.
+    /// Returns the edits that remove stale suggestions. The last table is edited first, so that a
+    /// removal does not renumber the others.
     fn suggestion_edits(&self) -> Vec<String> {
         let applies = |set: &[String]| self.edit(set).is_ok_and(|it| it.scenario != self.scenario);
         let suggestions = self.scenario.suggestions.iter().enumerate().rev();
-        // `try` proposes the first suggestion in prose.
+        // The `try` field describes the first suggestion in prose.
         let is_try_stale = !self.scenario.try_next.is_empty()
             && self
                 .scenario
@@ -88,7 +92,8 @@ impl Variant {
             .collect()
     }
 
-    /// The last table comes first, as above.
+    /// Returns the edits that update unmet expectations. The last table is edited first, so that a
+    /// removal does not renumber the others.
     fn expectation_edits(&self, finished: &dyn Session, report: &Report) -> Vec<String> {
         let document: DocumentMut = self.text.parse().unwrap_or_default();
         // The file mixes checks and bounds. The report lists the checks first.
@@ -133,7 +138,8 @@ impl Variant {
     }
 }
 
-/// The end of an assignment that moves the exceeded limit of a bound to the measured value; `None` if there is no value.
+/// Returns the suffix of an assignment that changes a bound's violated limit to the measured value,
+/// or `None` if there is no measured value.
 fn widen(bound: &Bound, finished: &dyn Session) -> Option<String> {
     let measure = |subject| finished.measure(&[(bound.entry(), subject)]).ok()?[0];
     let mut value = measure(bound.subject.clone())?;
@@ -147,7 +153,8 @@ fn widen(bound: &Bound, finished: &dyn Session) -> Option<String> {
     Some(format!(".{field}={}", limit(bound, value)))
 }
 
-/// The header of an earlier save, whose digest no longer holds, and the rest of the text.
+/// Splits a text into the header from an earlier save, whose digest is no longer valid, and the
+/// remainder.
 fn split_header(text: &str) -> (&str, &str) {
     let text = text.trim_start_matches('\u{feff}');
     if text.starts_with(HEADER_START)

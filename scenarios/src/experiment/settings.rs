@@ -1,4 +1,4 @@
-//! Changes settings in the middle of a run.
+//! Changes to settings in the middle of a run.
 
 use seedbed_sim::{Seed, Span};
 
@@ -11,12 +11,13 @@ use crate::session::Keep;
 use crate::session::changes::{describe_assignments, reconfigured_nodes};
 use crate::view::NodeState;
 
-/// Assignments, by how they take effect.
+/// Assignments, grouped by how they take effect.
 #[derive(Default)]
 struct Edits {
-    /// Those of the cluster, its nodes and the network, which become a `[[change]]`.
+    /// The assignments to the cluster, its nodes and the network, which become a `[[change]]`.
     timed: Vec<String>,
-    /// Those of steps, faults, loads and the like, which have their own times and are edited in place.
+    /// The assignments to steps, faults, workloads and other items that have their own times. These
+    /// items are edited in place.
     direct: Vec<String>,
 }
 
@@ -48,7 +49,8 @@ impl BranchPoint<'_> {
         Ok(self.applied(variant, &what, remark))
     }
 
-    /// Sorts assignments by their effect on the settings in force. Assignments that are valid only together stay together.
+    /// Classifies assignments by their effect on the current settings. Assignments that are valid
+    /// only in combination stay together.
     fn classify(&self, assignments: &[String]) -> Result<Edits, String> {
         let mut current = self.variant.with_text(&base_text(self.variant.text()))?;
         for change in self
@@ -64,7 +66,7 @@ impl BranchPoint<'_> {
         }
         let (mut edits, mut group) = (Edits::default(), Vec::new());
         for (index, assignment) in assignments.iter().enumerate() {
-            // The settings in force have no `[[change]]` tables.
+            // The current settings have no `[[change]]` tables.
             if edits_changes(assignment) {
                 edits.direct.push(assignment.clone());
                 continue;
@@ -93,7 +95,7 @@ impl BranchPoint<'_> {
         replay.digest() == self.run.digest() && self.at < variant.scenario().duration
     }
 
-    /// Which nodes the change restarts, in words.
+    /// Describes which nodes the change restarts, if any.
     fn restarts(&self, variant: &Variant) -> Option<String> {
         let scenario = variant.scenario();
         let old = scenario.configuration_at(self.view.now);

@@ -1,22 +1,25 @@
-//! The trace in Chrome's Trace Event Format, for [Perfetto](https://ui.perfetto.dev) and `chrome://tracing`.
+//! Exports the trace in Chrome's Trace Event Format, for [Perfetto](https://ui.perfetto.dev) and
+//! `chrome://tracing`.
 //!
 //! ```text
-//!   process "world"        overlapping slices: faults · instants: guarantees that fall
-//!   process "leader"       thread "handlers"    slices, one a handler, as long as it took
-//!                          thread "notes"       instants: what it noted, lost, and suffered
-//!                          thread "life"        slices while it is down
+//!   process "world"        overlapping slices: faults · instants: violated guarantees
+//!   process "leader"       thread "handlers"    one slice per handler, for its duration
+//!                          thread "notes"       instants: notes, lost messages and other mishaps
+//!                          thread "life"        slices while the node is down
 //!   process "browser"      thread "handlers"
-//!                          thread "operations"  slices from the invocation to the answer
+//!                          thread "operations"  slices from invocation to response
 //! ```
 //!
-//! A message is a flow (an arrow) from the handler that sent it to the one that handled it. The format wants each flow to
-//! end, so a message that was lost is an instant at its receiver instead. Notes are instants too. They have a thread of their own,
-//! since Perfetto takes an instant for a slice without a length, and lets an arrow begin at the topmost slice of its moment.
+//! A message is a flow (an arrow) from the handler that sent it to the handler that received it.
+//! The format requires every flow to end, so a lost message is shown as an instant at its receiver
+//! instead. Notes are also instants. They have their own thread, because Perfetto treats an instant
+//! as a zero-length slice, and starts an arrow at the topmost slice at that moment.
 //!
-//! The rules of the format that this keeps (Duca and Sinclair, *Trace Event Format*, 2016): timestamps in microseconds,
-//! in order; complete slices with a duration that is not negative and that nest on their thread; each flow with one start
-//! and one end, in that order; every process and thread named by metadata. Thread numbers are unique among all
-//! processes, since Perfetto takes them for the system's.
+//! The output follows the rules of the format (Duca and Sinclair, *Trace Event Format*, 2016).
+//! Timestamps are in microseconds and in order. Complete slices have non-negative durations and
+//! nest properly on their thread. Each flow has one start followed by one end. Every process and
+//! thread is named by metadata. Thread numbers are unique across all processes, because Perfetto
+//! treats them as operating system thread IDs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -31,7 +34,8 @@ use crate::session::Session;
 use crate::trace::{TraceEvent, What};
 use crate::view::{AnomalyView, View};
 
-/// The process of the world itself. Nodes follow; 0 would be the operating system's idle process.
+/// The process ID of the simulated world itself. Nodes take the subsequent IDs. ID 0 is avoided
+/// because it denotes the operating system's idle process.
 const WORLD: u64 = 1;
 
 /// The threads of a process.
@@ -43,13 +47,13 @@ enum Thread {
     Notes = 4,
 }
 
-/// One event of the format.
+/// An event in the Trace Event Format.
 #[derive(Serialize)]
 struct Event {
     name: String,
     cat: &'static str,
     ph: &'static str,
-    /// Microseconds.
+    /// The timestamp, in microseconds.
     ts: f64,
     #[serde(skip_serializing_if = "Option::is_none")]
     dur: Option<f64>,
@@ -57,21 +61,22 @@ struct Event {
     tid: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     id: Option<u64>,
-    /// How far an instant reaches: its thread, its process, or everything.
+    /// The scope of an instant event, which is its thread, its process or the whole trace.
     #[serde(skip_serializing_if = "Option::is_none")]
     s: Option<&'static str>,
-    /// The end of a flow binds to the slice around it.
+    /// The binding point, which attaches the end of a flow to the enclosing slice.
     #[serde(skip_serializing_if = "Option::is_none")]
     bp: Option<&'static str>,
     #[serde(skip_serializing_if = "Value::is_null")]
     args: Value,
 }
 
-/// Where an event stands among those of its instant: after what it binds to. First the number of the trace event, then
-/// slices before what lies on them.
+/// The sort key that puts an event after the slice that it binds to. Events at the same instant are
+/// ordered by trace event number. If that is also equal, a slice comes before the events attached
+/// to it.
 type Place = (u64, u64, u8);
 
-/// A run's trace so far as the lines of one JSON document, without their line ends.
+/// Returns the run's trace so far as the lines of one JSON document, without line endings.
 pub fn lines(session: &dyn Session) -> impl Iterator<Item = String> {
     let view = whole(session);
     let head = json!({
@@ -92,7 +97,8 @@ pub fn lines(session: &dyn Session) -> impl Iterator<Item = String> {
         .chain(std::iter::once("]}".to_owned()))
 }
 
-/// Virtual nanoseconds as microseconds; three decimals hold them exactly for the first hundred days.
+/// Converts virtual nanoseconds to microseconds. The result is exact to three decimal places for
+/// the first hundred days.
 fn micros(nanos: u64) -> f64 {
     nanos as f64 / 1_000.0
 }
@@ -101,11 +107,11 @@ struct Collector<'a> {
     session: &'a dyn Session,
     view: &'a View,
     events: Vec<(Place, Event)>,
-    /// The sends whose messages are on their way: who sent them, by which handler, and when they leave.
+    /// The messages in flight, each with its sender, the sending handler and its departure time.
     sends: BTreeMap<EventId, (NodeId, EventId, Instant)>,
-    /// Since when nodes are down.
+    /// The nodes that are down, with the time at which each went down.
     down: BTreeMap<NodeId, (Instant, EventId, &'static str)>,
-    /// Clients, by the events of their invocations.
+    /// The client node of each invocation event.
     clients: BTreeMap<EventId, NodeId>,
 }
 
@@ -213,7 +219,7 @@ impl<'a> Collector<'a> {
         }
     }
 
-    /// A slice for a handler.
+    /// Adds a slice for a handler.
     fn add_handler(&mut self, event: &TraceEvent, name: String, took: Span, text: &str) {
         let mut args = json!({"event": event.event.0, "cause": event.cause.0, "text": text});
         if let What::Deliver { arrived_at, .. } = event.what
@@ -229,7 +235,7 @@ impl<'a> Collector<'a> {
         self.push((event.at.as_nanos(), event.event.0, 0), slice);
     }
 
-    /// An arrow from the handler that sent a message to this one, which handles it.
+    /// Adds an arrow from the handler that sent a message to the handler that receives it.
     fn add_flow(&mut self, event: &TraceEvent) {
         let Some(&(sender, handler, leaves_at)) = self.sends.get(&event.cause) else {
             return;
@@ -273,7 +279,7 @@ impl<'a> Collector<'a> {
         self.push((since.as_nanos(), event.0, 0), slice);
     }
 
-    /// A slice from a client's invocation to its answer.
+    /// Adds a slice from a client's invocation to its response.
     fn add_operation(
         &mut self,
         operation: &Operation,
@@ -321,7 +327,7 @@ impl<'a> Collector<'a> {
         self.push(place, slice);
     }
 
-    /// Asynchronous slices, since faults may overlap as they like.
+    /// Adds the faults as asynchronous slices, since faults can overlap arbitrarily.
     fn add_faults(&mut self) {
         let view = self.view;
         for fault in &view.faults {
@@ -352,7 +358,7 @@ impl<'a> Collector<'a> {
         self.push((finding.at.as_nanos(), u64::MAX, 2), instant);
     }
 
-    /// The names of processes and threads, and their order.
+    /// Returns the metadata events that give the names and order of processes and threads.
     fn metadata(&self) -> Vec<Event> {
         let used: BTreeSet<u64> = self.events.iter().map(|(_, event)| event.tid).collect();
         let mut events = process_metadata(WORLD, WORLD * 10, 0, "world");
@@ -382,7 +388,7 @@ impl<'a> Collector<'a> {
     }
 }
 
-/// The guarantees that each operation is a witness against.
+/// Maps each operation in a witness to the guarantees whose violation it helps to prove.
 fn guarantees(findings: &[Arc<AnomalyView>]) -> BTreeMap<OperationId, BTreeSet<&str>> {
     let mut proves: BTreeMap<OperationId, BTreeSet<&str>> = BTreeMap::new();
     for finding in findings {
@@ -404,7 +410,8 @@ fn thread(node: NodeId, thread: Thread) -> u64 {
     process(node) * 10 + thread as u64
 }
 
-/// An event on a thread of a node: a complete slice, unless it is changed.
+/// Creates an event on one of a node's threads. It is a complete slice unless the caller overrides
+/// that.
 fn at_node(node: NodeId, on: Thread, name: String, cat: &'static str, at: Instant) -> Event {
     Event {
         name,
@@ -421,7 +428,7 @@ fn at_node(node: NodeId, on: Thread, name: String, cat: &'static str, at: Instan
     }
 }
 
-/// An event of the world.
+/// Creates an event in the world's process.
 fn at_world(name: String, cat: &'static str, at: Instant) -> Event {
     Event {
         pid: WORLD,

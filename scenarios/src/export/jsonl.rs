@@ -1,16 +1,17 @@
-//! The trace as JSON Lines: a header, then a line for each event.
+//! Exports the trace as JSON Lines, with a header followed by one line per event.
 //!
 //! ```json
 //! {"format":"seedbed-trace","schema":2,"scenario":"ddia/5-3","title":"…","seed":1,"digest":"…","events":192,"ended_at_ns":1000000000,"nodes":[{"name":"leader","role":"leader","site":""},…]}
 //! {"event":12,"at_ns":10000000,"cause":11,"node":"browser","kind":"send","about":"put","peer":"leader","leaves_at_ns":10000000,"text":"browser sends put to leader"}
 //! ```
 //!
-//! Every line names its event, its instant, its cause (0: the world outside the run), its node (null for faults, which
-//! are the world's own) and its `kind`. Which other fields a line has depends on its kind alone; the table is
-//! `book/src/trace.schema.json`, a JSON Schema. `text` says it in words, for people: programs should not read it, since it
-//! may change without a new version of the schema.
+//! Every line gives the event's number, time, cause, node and `kind`. A cause of 0 means that the
+//! event came from outside the run. The node is null for faults, which belong to the world. The
+//! other fields depend only on the kind, as specified by the JSON Schema in
+//! `book/src/trace.schema.json`. `text` is a human-readable description. Programs should not parse
+//! it, because it may change without a new schema version.
 //!
-//! Versions: 1 had no fields but those of every line. 2 is this one.
+//! The current schema version is 2. Version 1 had only the fields that are common to every line.
 
 #![allow(
     deprecated,
@@ -30,12 +31,12 @@ use crate::session::Session;
 use crate::trace::{TraceEvent, What};
 use crate::view::{NodeView, View};
 
-/// What the header calls the format.
+/// The name of the format in the header.
 pub const FORMAT: &str = "seedbed-trace";
 /// The version of the schema.
 pub const SCHEMA: u32 = 2;
 
-/// The lines of a run's trace so far, without their line ends.
+/// Returns the lines of the run's trace so far, without line endings.
 pub fn lines(session: &dyn Session) -> impl Iterator<Item = String> + '_ {
     let view = whole(session);
     let header = header(session, &view);
@@ -119,7 +120,7 @@ fn line(nodes: &[NodeView], event: &TraceEvent, text: String) -> Line {
         What::Fault { fault } => (line.kind, line.fault) = (Kind::Fault, Some(fault.0.into())),
         What::Lift { fault } => (line.kind, line.fault) = (Kind::Lift, Some(fault.0.into())),
     }
-    // Faults happen to the world, and not at a node.
+    // Faults belong to the world rather than to a node.
     line.node = line.node.filter(|_| line.fault.is_none());
     line
 }

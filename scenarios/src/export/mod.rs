@@ -1,20 +1,25 @@
-//! A run's trace for other programs.
+//! Export of a run's trace for other programs.
 //!
-//! Two forms of the same events, each with what stands beside the records (see [`crate::trace`]):
+//! There are two formats. Both contain the same events, along with the information that accompanies
+//! the records (see [`crate::trace`]):
 //!
-//! - [`jsonl`]: **JSON Lines**, a header and then a line for each event. It is complete, and can be read with `jq`,
-//!   `grep` or a data frame. Its schema has a version, and a JSON Schema file in the book.
-//! - [`chrome`]: the **Trace Event Format** of Chrome's profiler, which [Perfetto](https://ui.perfetto.dev) opens: a
-//!   process for each node, slices for its handlers and operations, arrows for messages.
+//! - [`jsonl`]: **JSON Lines**, with a header followed by one line per event. It is complete, and
+//!   can be read with `jq`, `grep` or a data frame. Its schema is versioned, and the book includes
+//!   a JSON Schema file for it.
+//! - [`chrome`]: the **Trace Event Format** of Chrome's profiler, which
+//!   [Perfetto](https://ui.perfetto.dev) can open. It has a process for each node, slices for
+//!   handlers and operations, and arrows for messages.
 //!
-//! Both are made of strings: writing files is somebody else's business.
+//! Both exporters produce strings, and leave writing files to the caller.
 //!
-//! Invariants: the same run gives the same bytes. An event's cause is an event before it, or 0 for the world outside the
-//! run. Instants are virtual nanoseconds since the world began (Chrome's form wants microseconds; they carry three
-//! decimals, so nothing is lost).
+//! The same run always produces the same bytes. An event's cause is either an earlier event or 0,
+//! which stands for a cause outside the run. Instants are virtual nanoseconds since the start of
+//! the simulation. Chrome's format requires microseconds, so it uses three decimals and loses no
+//! precision.
 //!
-//! Tracing of real systems (OpenTelemetry, Jaeger) has spans that name their parent, and clocks that disagree. Here the
-//! causes are exact, because the world itself delivers every message, and there is one clock.
+//! In traces of real systems (OpenTelemetry, Jaeger), spans name their parents and clocks disagree.
+//! Here there is a single clock, and causes are exact because the simulator itself delivers every
+//! message.
 
 pub mod chrome;
 pub mod jsonl;
@@ -24,12 +29,12 @@ use seedbed_sim::{Instant, NodeId};
 use crate::session::Session;
 use crate::view::{NodeView, View, Window};
 
-/// What there is to see of a run, from its beginning on.
+/// Returns a view of the whole run so far.
 fn whole(session: &dyn Session) -> View {
     session.view(Window::plain(Instant::ZERO, session.now()))
 }
 
-/// A node's name.
+/// Returns a node's name.
 fn name(nodes: &[NodeView], id: NodeId) -> &str {
     &nodes[id.index()].name
 }

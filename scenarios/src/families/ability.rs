@@ -1,33 +1,34 @@
-//! The optional features of protocols, and the refusal of a file that needs a missing one.
+//! The optional features of protocols. A file is rejected if it needs a feature that its protocol
+//! lacks.
 
 use super::{CATALOG, Family, Protocol};
 
-/// What not every family can do.
+/// A feature that only some families support.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Ability {
-    /// Clients say where they read.
+    /// Clients choose the replica that they read from.
     Routing,
-    /// And may have a [guard](Guard).
+    /// Clients can use a [guard](Guard) for their reads.
     Guards,
-    /// Each replica has some of the keys.
+    /// Each replica holds a subset of the keys.
     Partitions,
-    /// A follower follows another.
+    /// A follower can replicate from another follower.
     Upstreams,
-    /// A replica may be kept from leading.
+    /// A replica can be barred from becoming leader.
     MayLead,
-    /// Followers apply late, or side by side.
+    /// Followers can apply writes after a delay, or in parallel.
     LateApply,
-    /// A read may take a replica long.
+    /// A read can occupy a replica for a long time.
     LongReads,
-    /// The store gives numbers to keys.
+    /// The store generates numbers for keys.
     Numbers,
     /// Operations can be transactions on several keys or tables.
     Statements,
     /// Keys may hold counters, sets and lists.
     DataTypes,
-    /// Requests say how many replicas must answer.
+    /// Requests specify how many replicas must respond.
     Levels,
-    /// A write can depend on what the key holds.
+    /// A write can be conditional on the key's current value.
     CompareAndSet,
 }
 
@@ -58,7 +59,8 @@ impl dyn Family + '_ {
     }
 }
 
-/// Which protocols can do it, for people: `` `single-leader` ``, `` `a` or `b` ``.
+/// Returns a human-readable list of the protocols that have an ability, such as
+/// `` `single-leader` `` or `` `a` or `b` ``.
 pub(crate) fn who_can(ability: Ability) -> String {
     let can = |standard: &fn() -> Protocol| standard().family().refuses(ability).is_none();
     let able = CATALOG.iter().filter(|(_, standard)| can(standard));

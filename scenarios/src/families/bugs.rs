@@ -1,20 +1,21 @@
-//! The planted bugs that exercises of the course can name. A scenario file cannot ask for one.
+//! The injected bugs that course exercises can refer to by name. A scenario file cannot request
+//! one.
 
 use std::any::Any;
 
 use seedbed_protocols::replication::{chain, leaderless, multi_leader, single_leader, tables};
 use seedbed_protocols::storage;
 
-/// A planted bug.
+/// A deliberately injected bug.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Bug {
-    /// In a replication protocol: a value of that protocol's `Planted` type.
+    /// A bug in a replication protocol, given as a value of that protocol's `Planted` type.
     Replication(&'static (dyn Any + Send + Sync)),
-    /// In the storage engine of every replica.
+    /// A bug in the storage engine of every replica.
     Storage(storage::Planted),
 }
 
-/// The bugs by name.
+/// The bugs and their names.
 #[rustfmt::skip]
 pub(crate) const CATALOG: &[(&str, Bug)] = &[
     ("ack-before-sync", Bug::Replication(&single_leader::Planted::AckBeforeSync)),

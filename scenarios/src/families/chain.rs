@@ -1,5 +1,6 @@
-//! What is said of chain replication: in `[cluster]` who answers reads, `reads = "tail"` or `{ kind = "relaxed", versions = 1 }`, and
-//! of the `[[service]]` that is the master, how long it waits.
+//! The scenario settings for chain replication. `[cluster]` specifies which replicas serve reads,
+//! with `reads = "tail"` or `{ kind = "relaxed", versions = 1 }`. The master's `[[service]]`
+//! specifies its timeout.
 
 use seedbed_protocols::inspect::Role;
 use seedbed_protocols::replication::chain::{Config, Message, Note, Planted, Reads, SETTINGS};
@@ -18,23 +19,24 @@ use crate::file::write::text;
 pub(super) use seedbed_protocols::replication::chain::Node;
 pub use seedbed_protocols::replication::chain::Settings;
 
-/// Who says which replicas are in a chain.
+/// The settings of the master, which determines the members of a chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Master {
-    /// How long a replica must be silent before it is taken out.
+    /// The time for which a replica must be silent before it is removed from the chain.
     pub timeout: Span,
-    /// For how long after a report a replica may answer reads; shorter than the timeout.
+    /// How long after a report a replica may continue to serve reads. The lease is shorter than the
+    /// timeout.
     pub lease: Span,
 }
 
 impl Master {
-    /// The lease that goes with a timeout where a file does not say: four fifths of it.
+    /// Returns the default lease for a timeout, which is four fifths of the timeout.
     pub fn standard_lease(timeout: Span) -> Span {
         Span::from_nanos(timeout.as_nanos() / 5 * 4)
     }
 }
 
-/// As it is where a file says nothing.
+/// Returns the default settings.
 pub(super) fn standard() -> Settings {
     Settings::new(0)
 }
@@ -160,7 +162,7 @@ fn is_master(service: &Service) -> bool {
     matches!(service.kind, ServiceKind::Master(_))
 }
 
-/// A chain needs somebody to say who is in it.
+/// Checks that a chain has a master to determine its members.
 pub(super) fn check_master(root: &Table<'_>, cluster: Option<&Cluster>, services: &[Service]) {
     let is_chain = cluster.is_some_and(|it| matches!(it.protocol, Protocol::Chain(_)));
     if is_chain && !services.iter().any(is_master) {
@@ -169,7 +171,7 @@ pub(super) fn check_master(root: &Table<'_>, cluster: Option<&Cluster>, services
     }
 }
 
-/// The master of a chain, and its node.
+/// Returns the node ID and settings of a chain's master.
 fn master(scenario: &Scenario) -> (NodeId, Master) {
     let masters = |id| match scenario.service(id)?.kind {
         ServiceKind::Master(master) => Some((id, master)),

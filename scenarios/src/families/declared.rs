@@ -1,4 +1,5 @@
-//! Settings that a protocol has [declared](seedbed_protocols::settings): read from files, written to them, and made simpler.
+//! Reads, writes and simplifies the settings that a protocol has
+//! [declared](seedbed_protocols::settings).
 
 use seedbed_protocols::settings::{Form, Setting};
 
@@ -10,7 +11,7 @@ use crate::file::reference::code;
 use crate::file::reference::descriptions::FieldDoc;
 use crate::file::write::text;
 
-/// Reads all that a table says of them. What takes more than a value to say is for the family to read.
+/// Reads the declared settings from a table. Structured settings are left for the family to read.
 pub(crate) fn read<O: Clone>(table: &Table<'_>, settings: &'static [Setting<O>], options: &mut O) {
     for setting in settings {
         table.describe(|| document(setting, options));
@@ -22,7 +23,8 @@ pub(crate) fn read<O: Clone>(table: &Table<'_>, settings: &'static [Setting<O>],
     }
 }
 
-/// The setting as a plain field, without the settings that go with it. A structured one is none.
+/// Converts a setting to a plain field, omitting its sub-settings. Returns `None` for a structured
+/// setting.
 fn field<O>(setting: &Setting<O>) -> Option<Field<O>> {
     let Setting { name, about, .. } = *setting;
     Some(match setting.form {
@@ -44,12 +46,12 @@ fn field<O>(setting: &Setting<O>) -> Option<Field<O>> {
     })
 }
 
-/// Adapts a setter that also accepts the absence of a value.
+/// Adapts a setter that takes an `Option` so that it takes a plain value.
 fn required<O, T>(set: fn(&mut O, Option<T>)) -> impl Fn(&mut O, T) + Copy {
     move |options, value| set(options, Some(value))
 }
 
-/// The description and default of a setting that has not been read into `options` yet.
+/// Returns the description and default of a setting that has not yet been read into `options`.
 fn document<O: Clone>(setting: &Setting<O>, options: &O) -> FieldDoc {
     let default = match setting.form {
         Form::Structured { default, .. } => Some(default.to_owned()),
@@ -86,7 +88,8 @@ fn read_one<O: Clone>(value: &Value<'_>, setting: &Setting<O>, plain: &Field<O>,
     }
 }
 
-/// Writes those that are not as in `standard`. `structured` writes what takes more than a value to say, by its name.
+/// Writes the settings that differ from `standard`. `structured` formats a structured setting,
+/// given its name.
 pub(crate) fn write<O: Clone>(
     table: &mut text::Table,
     settings: &'static [Setting<O>],
@@ -101,13 +104,14 @@ pub(crate) fn write<O: Clone>(
     }
 }
 
-/// The value in TOML; `None` where its family has to write it.
+/// Formats a setting's value as TOML, or returns `None` if its family must format it.
 fn written<O: Clone>(setting: &Setting<O>, options: &O) -> Option<String> {
     let value = (field(setting)?.write)(options)?;
     let Form::Word { get, set, with, .. } = setting.form else {
         return Some(value);
     };
-    // What goes with a word is compared with what it is where that word is chosen and nothing else is said.
+    // A choice's sub-settings are compared with the defaults that apply when only that choice is
+    // given.
     let mut plain = options.clone();
     set(&mut plain, get(options));
     let more = with.iter().filter(|it| !it.is_alike(options, &plain));

@@ -1,8 +1,9 @@
-//! A built-in protocol with settings that its own type cannot hold.
+//! A built-in protocol with extra settings that do not fit in its usual settings type.
 //!
-//! [`Protocol`] and the protocols' settings are public types that callers match and construct, so none of them can grow. A cluster whose
-//! file uses further settings is therefore held in the opaque variant [`Protocol::External`]. It runs the same nodes as any other
-//! cluster of its protocol, on every host.
+//! [`Protocol`] and the protocols' settings are public types that callers match on and construct,
+//! so they cannot be extended. A cluster whose file uses additional settings is therefore stored in
+//! the opaque variant [`Protocol::External`]. It runs the same nodes as any other cluster of its
+//! protocol, on every host.
 
 use std::any::Any;
 use std::borrow::Cow;
@@ -28,26 +29,26 @@ pub(super) trait Data: Clone + Debug + PartialEq + Send + Sync + 'static {}
 
 impl<T: Clone + Debug + PartialEq + Send + Sync + 'static> Data for T {}
 
-/// The further settings of a protocol. The default means that a file gives none.
+/// The additional settings of a protocol. The default value means that the file specifies none.
 pub(super) trait Extension: Data + Default {
     /// The protocol's own settings.
     type Base: Family + Data;
 
-    /// The declarations of the further settings.
+    /// The declarations of the additional settings.
     const SETTINGS: &'static [Setting<Self>];
-    /// How many things [`Family::simplify`] can simplify in the base.
+    /// The number of simplifications that [`Family::simplify`] offers for the base settings.
     const BASE_SIMPLIFICATIONS: usize;
 
-    /// The protocol with its default settings.
+    /// Returns the protocol with its default settings.
     fn standard() -> Protocol;
 
-    /// The settings in the protocol's own variant of [`Protocol`].
+    /// Returns the settings stored in the protocol's own variant of [`Protocol`].
     fn base(protocol: &Protocol) -> Option<&Self::Base>;
 
-    /// See [`Family::fixed_setting`]; it covers the base too.
+    /// See [`Family::fixed_setting`]. This method also covers the base settings.
     fn fixed_setting(&self, base: &Self::Base, new: &Protocol) -> Option<&'static str>;
 
-    /// Writes the further settings.
+    /// Writes the additional settings.
     fn write(&self, table: &mut text::Table, scenario: &Scenario);
 
     /// See [`Family::copies_max`].
@@ -65,7 +66,8 @@ pub(super) struct Extended<E: Extension> {
     pub(super) extensions: E,
 }
 
-// Settings are never changed through a shared reference. Only a conflict handler that is a closure hides this from the compiler.
+// Settings are never modified through a shared reference. The compiler cannot verify this only
+// because a conflict handler can be a closure.
 impl<E: Extension> UnwindSafe for Extended<E> {}
 impl<E: Extension> RefUnwindSafe for Extended<E> {}
 
@@ -82,7 +84,7 @@ impl<E: Extension> Extended<E> {
         })
     }
 
-    /// The settings and extensions of a protocol, if it is the one that `E` extends.
+    /// Returns the settings and extensions of a protocol, if it is the protocol that `E` extends.
     pub(super) fn parts(protocol: &Protocol) -> Option<(&E::Base, Cow<'_, E>)> {
         match protocol {
             Protocol::External(external) => {
@@ -112,7 +114,8 @@ impl<E: Extension> ErasedFamily for Extended<E> {
     }
 }
 
-/// Implements methods of [`Family`] by those of the settings. Where these get a scenario, they find the extensions in it.
+/// Implements methods of [`Family`] by delegating to the base settings. Methods that receive a
+/// scenario find the extensions there.
 macro_rules! delegate {
     ($(fn $name:ident($($argument:ident: $type:ty),*) $(-> $result:ty)?;)*) => {
         $(fn $name(&self, $($argument: $type),*) $(-> $result)? {

@@ -1,7 +1,8 @@
 //! Protocols that are defined in other crates.
 //!
-//! The list of families is closed, so one entry stands for all external protocols. It hides the
-//! protocol's types behind a trait object, which reads its settings and starts its clusters.
+//! The list of families is closed, so one entry stands for all external protocols. That entry hides
+//! a protocol's types behind a trait object, which reads the protocol's settings and starts its
+//! clusters.
 
 use std::any::Any;
 use std::fmt::Debug;
@@ -18,32 +19,32 @@ use crate::file::cluster::Members;
 use crate::file::model::Scenario;
 use crate::file::{Protocols, REPLICAS_MAX, reader, write::text};
 
-/// What scenario files need to know about a protocol of your own.
+/// The trait that lets scenario files use a protocol of your own.
 ///
 /// Call `seedbed::cli::main_with` from your `main` to get the whole `seedbed` program for it. To
 /// use it as a library, read a file with [`parse_for`](crate::file::parse_for) and run it like any
 /// other scenario. The book's chapter "A protocol of your own" has a complete example.
 pub trait ExternalProtocol: Hosted {
-    /// Its own settings, or `()` if it has none.
+    /// The protocol's settings, or `()` if it has none.
     type Settings: Clone + Debug + Default + PartialEq + Send + Sync + UnwindSafe + RefUnwindSafe;
 
     /// The value of `protocol` in `[cluster]`.
     const NAME: &'static str;
     /// The shell command that starts your program. Printed replay commands begin with it.
     const PROGRAM: &'static str = "cargo run -q --";
-    /// How many replicas a file may ask for.
+    /// The range of replica counts that a file may specify.
     const REPLICAS: RangeInclusive<usize> = 1..=REPLICAS_MAX;
-    /// The fields that it adds to `[cluster]`. `Form::Structured` is not supported.
+    /// The fields that the protocol adds to `[cluster]`. `Form::Structured` is not supported.
     const SETTINGS: &'static [Setting<Self::Settings>] = &[];
     /// The kinds of message that `[[message]]` and `crash-after-send` may name.
     const MESSAGE_KINDS: &'static [&'static str] = &[];
     /// The kinds of note that `crash-after-note` may name.
     const NOTE_KINDS: &'static [&'static str] = &[];
 
-    /// The settings that `scenario` gives it, for use in [`Hosted::configs`].
+    /// Returns the protocol's settings in `scenario`, for use in [`Hosted::configs`].
     ///
     /// # Panics
-    /// If the scenario was read for another protocol.
+    /// Panics if the scenario was read for another protocol.
     fn settings(scenario: &Scenario) -> &Self::Settings {
         let settings = match &scenario.cluster.protocol {
             Protocol::External(external) => external.settings::<Self>(),
@@ -53,14 +54,14 @@ pub trait ExternalProtocol: Hosted {
     }
 }
 
-/// An [`ExternalProtocol`] and its settings, as a scenario holds them.
+/// An [`ExternalProtocol`] and its settings, as stored in a scenario.
 pub struct External {
     pub(super) name: &'static str,
     pub(super) family: Box<dyn ErasedFamily>,
 }
 
 impl External {
-    /// `P` with its default settings.
+    /// Returns the protocol `P` with its default settings.
     pub(crate) fn standard<P: ExternalProtocol>() -> Protocol {
         Protocol::External(Self {
             name: P::NAME,
@@ -102,8 +103,8 @@ impl Debug for External {
     }
 }
 
-/// The operations that depend on the protocol's types. The marker traits are those that a
-/// [`Scenario`] has with any other protocol.
+/// The operations that depend on the protocol's types. The marker traits are the ones that a
+/// [`Scenario`] implements when it uses any other protocol.
 pub(super) trait ErasedFamily:
     Family + Any + Send + Sync + UnwindSafe + RefUnwindSafe
 {
@@ -120,7 +121,8 @@ pub(super) trait ErasedFamily:
         Protocols::BUILT_IN
     }
 
-    /// The built-in protocol whose nodes it runs, if it only adds settings to one.
+    /// If this family only adds settings to a built-in protocol, returns that protocol, whose nodes
+    /// the family runs.
     fn built_in(&self) -> Option<Protocol> {
         None
     }
@@ -152,7 +154,7 @@ impl<P: ExternalProtocol> ErasedFamily for FamilyOf<P> {
 
 impl<P: ExternalProtocol> Family for FamilyOf<P> {
     fn abilities(&self) -> &'static [Ability] {
-        // These arrive in requests, which the process can refuse by itself.
+        // These features are used in requests, which the process can reject itself.
         &[Ability::DataTypes, Ability::CompareAndSet]
     }
 
@@ -175,7 +177,7 @@ impl<P: ExternalProtocol> Family for FamilyOf<P> {
     fn read(&mut self, table: &reader::Table<'_>, members: &Members<'_, '_>) {
         declared::read(table, P::SETTINGS, &mut self.0);
         let count = members.replicas.len();
-        // A cluster without replicas has been reported already.
+        // A cluster without replicas has already been reported as an error.
         if count > 0 && !P::REPLICAS.contains(&count) {
             let expected = match P::REPLICAS.into_inner() {
                 (min, max) if min == max => format!("exactly {min}"),

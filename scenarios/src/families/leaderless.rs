@@ -1,4 +1,4 @@
-//! Leaderless replication as scenarios have it.
+//! Scenario support for leaderless replication.
 
 mod extended;
 mod extensions;
@@ -31,15 +31,16 @@ use crate::history::SetMerge;
 pub(super) use seedbed_protocols::replication::leaderless::Node;
 pub use seedbed_protocols::replication::leaderless::Settings;
 
-/// The most changes of the members.
+/// The maximum number of membership changes.
 const CHANGES_MAX: usize = 100;
 
-/// The defaults.
+/// Returns the default settings.
 pub(super) fn standard() -> Settings {
     Settings::new(0)
 }
 
-/// A cluster in which writes spread by quorums alone: clients ask all `copies` replicas, nothing is repaired, and nobody asks twice.
+/// Returns a protocol in which writes spread only through quorums. Clients contact all `copies`
+/// replicas, and there are no repairs or retries.
 pub(crate) fn quorums_alone(copies: u32, timeout: Span) -> Protocol {
     Protocol::Leaderless(Settings {
         copies,
@@ -52,7 +53,7 @@ pub(crate) fn quorums_alone(copies: u32, timeout: Span) -> Protocol {
     })
 }
 
-/// The settings and extensions for the nodes of a leaderless scenario.
+/// Returns the settings and extensions for the nodes of a leaderless scenario.
 fn configured(scenario: &Scenario) -> (Settings, Extensions) {
     let (settings, extensions) =
         extended::parts(&scenario.cluster.protocol).expect("a leaderless scenario");
@@ -77,7 +78,8 @@ fn with_sites(settings: &Settings, replicas: &[Replica]) -> Settings {
     }
 }
 
-/// Sites are numbered in the order in which replicas name them.
+/// Returns the names of the sites, which are numbered in order of first appearance among the
+/// replicas.
 fn site_names(replicas: &[Replica]) -> Vec<&str> {
     let mut sites: Vec<&str> = Vec::new();
     for replica in replicas {
@@ -88,7 +90,7 @@ fn site_names(replicas: &[Replica]) -> Vec<&str> {
     sites
 }
 
-/// The number of a site. One without replicas gets the next.
+/// Returns the number of a site. A site without replicas gets the next unused number.
 fn site_number(names: &[&str], site: &str) -> u32 {
     names
         .iter()
@@ -315,7 +317,7 @@ fn read_changes(
     }
     let replicas = members.replicas;
     let all_members = members_of(&all, replicas.len());
-    // Each cluster has a ring.
+    // Each cluster has its own ring.
     let is_empty = |site: &str| {
         let is_here = |index: usize| !cluster_per_site || replicas[index].site == site;
         let has_member =

@@ -1,7 +1,9 @@
-//! The notes of each protocol that belong in a report's story, and their wording there.
+//! Selects the notes of each protocol that belong in a report's narrative, and provides their
+//! wording.
 //!
-//! A story is told in the present tense, to a reader who has not seen the trace. Each function returns the rest of a sentence
-//! that begins with the node's name, or `None` for a routine note.
+//! The narrative is written in the present tense, for a reader who has not seen the trace. Each
+//! function returns the rest of a sentence that begins with the node's name, or `None` for a
+//! routine note.
 
 use bytes::Bytes;
 use seedbed_protocols::replication::{chain, leaderless, multi_leader, single_leader, tables};

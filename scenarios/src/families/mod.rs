@@ -1,11 +1,14 @@
-//! The families of protocols: all that scenarios know of each, and the one list of them.
+//! The protocol families and the single list of all families. A family holds everything that
+//! scenarios need to know about one protocol.
 //!
-//! A cluster runs one protocol. Scenario files, sessions, the second host, shrinking and warnings do the same for all of them, and
-//! where protocols differ they ask the [`Family`]: what its settings are, which replica takes the writes, what it does not know. So
-//! a new protocol is its folder here and one line of the list below; outside of this folder nobody names one.
+//! A cluster runs one protocol. Scenario files, sessions, the second host, shrinking and warnings
+//! treat all protocols alike. Where protocols differ, they query the [`Family`] for its settings,
+//! the replica that accepts writes, and the features that it does not support. Adding a protocol
+//! therefore takes a folder here and one line in the list below. No code outside this folder names
+//! a protocol.
 //!
-//! What only tests need has its condition behind its line. A family is proved by the tests that all families go through
-//! (`tui/tests/program/families.rs`).
+//! A family that only tests need has a `cfg` condition at the end of its line. Every family must
+//! pass the common tests in `tui/tests/program/families.rs`.
 //!
 //! ```text
 //!   families! { single_leader, chain, tables, leaderless, multi_leader }
@@ -15,12 +18,18 @@
 //!        └─► Nodes            how a session starts its cluster
 //! ```
 //!
-//! - **Settings** are declared beside the protocol, [once](seedbed_protocols::settings), and read, written and put back to their
-//!   defaults from there ([`declared`]). What takes more than a value to say has a reader and a writer in the family's folder.
-//! - **Abilities** ([`Ability`]): a family lists the abilities that it has. A file that needs any other is refused, with a reason.
-//! - **Unused settings** ([`unused`]): a setting that is valid but has no effect gets a warning, and the file still runs.
-//! - **Services** ([`services`]): nodes that are neither replicas nor clients belong to a family too.
-//! - **External protocols** ([`ExternalProtocol`]) are defined in other crates, and need no line in the list.
+//! - **Settings** are declared [once](seedbed_protocols::settings), next to the protocol. Those
+//!   declarations are used to read and write the settings and to reset them to their defaults
+//!   ([`declared`]). A setting that consists of more than a single value has a reader and a writer
+//!   in the family's folder.
+//! - **Abilities** ([`Ability`]): a family lists the abilities that it has. A file that needs any
+//!   other ability is rejected, with a reason.
+//! - **Unused settings** ([`unused`]): a setting that is valid but has no effect gets a warning,
+//!   and the file still runs.
+//! - **Services** ([`services`]): nodes that are neither replicas nor clients belong to a family
+//!   too.
+//! - **External protocols** ([`ExternalProtocol`]) are defined in other crates, and need no line in
+//!   the list.
 
 // The families are declared here and not by `families!`, because rustfmt does not look into macros.
 mod chain;
@@ -83,11 +92,12 @@ macro_rules! families {
         #[derive(Clone, Debug, PartialEq)]
         pub enum Protocol {
             $($(#[$about])* $(#[cfg($cfg)])? $variant($module::Settings),)+
-            /// A protocol that another crate defines, or a built-in one with settings that its own variant cannot hold.
+            /// A protocol defined in another crate, or a built-in protocol with extra settings that
+            /// do not fit in its usual variant.
             External(External),
         }
 
-        /// The protocols as they are by default, by the names that files use.
+        /// The protocols and their default settings, keyed by the names used in scenario files.
         pub(crate) const CATALOG: &Catalog =
             &[$($(#[cfg($cfg)])? ($name, || Protocol::$variant($module::standard()))),+];
 
@@ -97,7 +107,7 @@ macro_rules! families {
         }),+];
 
         impl Protocol {
-            /// Its name in files.
+            /// Returns the protocol's name in scenario files.
             pub const fn name(&self) -> &'static str {
                 match self {
                     $($(#[cfg($cfg)])? Self::$variant(_) => $name,)+
@@ -105,7 +115,7 @@ macro_rules! families {
                 }
             }
 
-            /// What there is to ask of it.
+            /// Returns the protocol's family.
             pub(crate) fn family(&self) -> &dyn Family {
                 match self {
                     $($(#[cfg($cfg)])? Self::$variant(settings) => settings,)+
@@ -113,7 +123,7 @@ macro_rules! families {
                 }
             }
 
-            /// The same, to be changed.
+            /// Returns a mutable reference to the protocol's family.
             pub(crate) fn family_mut(&mut self) -> &mut dyn Family {
                 match self {
                     $($(#[cfg($cfg)])? Self::$variant(settings) => settings,)+
@@ -121,17 +131,17 @@ macro_rules! families {
                 }
             }
 
-            /// The kinds of its messages, by which files name them.
+            /// Returns the names that scenario files use for the protocol's message kinds.
             pub fn message_kinds(&self) -> &'static [&'static str] {
                 self.family().message_kinds()
             }
 
-            /// The kinds of its notes, by which faults name them.
+            /// Returns the names that faults use for the protocol's note kinds.
             pub fn note_kinds(&self) -> &'static [&'static str] {
                 self.family().note_kinds()
             }
 
-            /// Calls whoever is generic over nodes with those of this protocol.
+            /// Invokes `caller` with this protocol's node type.
             pub(crate) fn on_nodes<C: OnNodes>(&self, caller: C) -> C::Output {
                 match self {
                     $($(#[cfg($cfg)])? Self::$variant(_) => caller.call::<$module::Node>(),)+
@@ -146,29 +156,29 @@ macro_rules! families {
 }
 
 families! {
-    /// `single-leader`: one replica takes the writes, and the others follow it.
+    /// `single-leader`: one replica accepts writes, and the others follow it.
     "single-leader" SingleLeader single_leader,
-    /// `chain`: writes go from one replica to the next.
+    /// `chain`: writes pass from each replica to the next.
     "chain" Chain chain,
-    /// `tables`: rows and statements, shipped from one leader as its log holds them.
+    /// `tables`: a single leader ships rows or statements, depending on its log format.
     "tables" Tables tables,
-    /// `leaderless`: every replica accepts writes, and quorums answer.
+    /// `leaderless`: every replica accepts writes, and requests are answered by quorums.
     "leaderless" Leaderless leaderless,
-    /// `multi-leader`: several replicas accept writes, and send them to each other afterwards.
+    /// `multi-leader`: several replicas accept writes, and exchange them afterwards.
     "multi-leader" MultiLeader multi_leader,
-    /// `echo`: for tests.
+    /// `echo`: a minimal protocol for tests.
     "echo" Echo echo if feature = "echo",
 }
 
-/// Something that is generic over the nodes of a protocol.
+/// An operation that is generic over a protocol's node type.
 pub(crate) trait OnNodes {
-    /// What comes of it.
+    /// The result of the operation.
     type Output;
 
-    /// Does it.
+    /// Performs the operation for the node type `P`.
     fn call<P: Hosted>(self) -> Self::Output;
 
-    /// Does it for a protocol whose node type this crate cannot name.
+    /// Performs the operation for a protocol whose node type this crate cannot name.
     fn call_external(self) -> Self::Output;
 }
 
@@ -180,126 +190,140 @@ fn leader_or_follower(index: usize) -> String {
     }
 }
 
-/// What a family of protocols brings to scenarios. It is implemented by its settings.
+/// The interface between a protocol family and scenarios. The family's settings type implements it.
 pub(crate) trait Family {
     /// The optional features that the protocol supports.
     fn abilities(&self) -> &'static [Ability];
 
-    /// Explains why the protocol lacks an ability. By default, the refusal only names the ability.
+    /// Explains why the protocol lacks an ability. By default, the error message only names the
+    /// ability.
     fn why_not(&self, _: Ability) -> Option<&'static str> {
         None
     }
 
     /// Parses a transaction, for families with [`Ability::Statements`]. Returns the keys or tables
-    /// that it accesses; the history files the operation under the first.
+    /// that the transaction accesses. The history records the operation under the first of them.
     ///
     /// # Errors
-    /// A noun phrase that describes the syntax error.
+    /// Returns a noun phrase that describes the syntax error.
     fn transaction_keys(&self, _text: &str) -> Result<Vec<String>, String> {
         Ok(Vec::new())
     }
 
-    /// The kinds of its messages, by which files name them.
+    /// Returns the names that scenario files use for the protocol's message kinds.
     fn message_kinds(&self) -> &'static [&'static str];
 
-    /// The kinds of its notes, by which faults name them.
+    /// Returns the names that faults use for the protocol's note kinds.
     fn note_kinds(&self) -> &'static [&'static str];
 
-    /// What replicas are called of which a file only says how many there are.
+    /// Returns the default name of a replica, for files that give only the number of replicas.
     fn numbered_name(&self, index: usize) -> String {
         format!("replica-{}", index + 1)
     }
 
-    /// The replica that takes the writes at first.
+    /// Returns the replica that initially accepts writes.
     fn leader(&self) -> NodeId {
         NodeId(0)
     }
 
-    /// The most replicas that a key has, which bounds the levels of requests; `None` without levels.
+    /// Returns the maximum number of replicas of a key, which is the upper limit for consistency
+    /// levels. Returns `None` if the protocol has no consistency levels.
     fn copies_max(&self, _: &[Replica]) -> Option<u32> {
         None
     }
 
-    /// Whether every replica of a key is meant to get each acknowledged write in the end. If not, a write is durable while some replica has it.
+    /// Returns whether every replica of a key should eventually receive each acknowledged write. If
+    /// not, a write is durable as long as some replica has it.
     fn promises_every_replica(&self) -> bool {
         true
     }
 
-    /// How long periodic repair takes to compare each replica with its peers; `None` if there is no such repair.
+    /// Returns the time that periodic repair takes to compare each replica with its peers, or
+    /// `None` if there is no periodic repair.
     fn repair_round(&self, _: &Scenario) -> Option<Span> {
         None
     }
 
-    /// Whether replicas choose another leader by themselves.
+    /// Returns whether the replicas elect a new leader on their own.
     fn elects(&self) -> bool {
         false
     }
 
-    /// How replicas merge a concurrent insertion and removal in a set; `None` if updates take effect in real-time order.
+    /// Returns the rule for merging a concurrent insertion and removal in a set, or `None` if
+    /// updates take effect in real-time order.
     fn set_merge(&self) -> Option<SetMerge> {
         None
     }
 
-    /// Why replicas can hold values that nobody wrote; `None`: they can't.
+    /// Returns the reason why replicas can hold values that no client wrote, or `None` if they
+    /// cannot.
     fn makes_values(&self) -> Option<&'static str> {
         None
     }
 
-    /// Whether two steps may write the same value to one key. Checks that need unique values then reach no verdict.
+    /// Returns whether two steps may write the same value to one key. Checks that need unique
+    /// values then reach no verdict.
     fn allows_repeated_values(&self) -> bool {
         false
     }
 
-    /// Whether anything waits for a majority of the replicas, or for all.
+    /// Returns whether the protocol ever waits for a majority of the replicas, or for all of them.
     fn counts_replicas(&self) -> bool {
         false
     }
 
-    /// The part of a replica that is down and can't be asked; `None`: what it is as the scenario begins.
+    /// Returns the role to report for a replica that is down and cannot be inspected, or `None` to
+    /// use its initial role.
     fn role_when_down(&self) -> Option<Role> {
         None
     }
 
-    /// Which replicas are configured to send writes to which, at a time since the start.
+    /// Returns the configured replication topology at a given time since the start.
     fn wiring(&self, scenario: &Scenario, _at: Span) -> Wiring {
         Wiring::tree(scenario)
     }
 
-    /// The kinds of messages that an idle cluster keeps sending. The live diagram hides them unless an operation caused them.
+    /// Returns the kinds of messages that an idle cluster keeps sending. The live diagram hides
+    /// them unless an operation caused them.
     fn periodic_kinds(&self) -> &'static [&'static str] {
         &["heartbeat"]
     }
 
-    /// Which followers follow others.
+    /// Returns the followers that replicate from other followers.
     fn upstreams(&self) -> &[Upstream] {
         &[]
     }
 
-    /// A setting that differs in `new` and that a running cluster cannot change, with the reason: `its …, because …`.
+    /// If `new` changes a setting that cannot change in a running cluster, describes that setting
+    /// in the form `its …, because …`.
     fn fixed_setting(&self, _new: &Protocol) -> Option<&'static str> {
         None
     }
 
-    /// Adds the settings that have no effect in `scenario`, whether or not its file gives them.
+    /// Adds the settings that have no effect in `scenario`, whether or not the scenario file
+    /// specifies them.
     fn unused_settings(&self, _scenario: &Scenario, _unused: &mut UnusedSettings) {}
 
     /// Reads the settings from `[cluster]`.
     fn read(&mut self, table: &reader::Table<'_>, members: &Members<'_, '_>);
 
-    /// Reads the settings that this type cannot hold, after the others. If the file uses any, returns the protocol that replaces this one.
+    /// Reads the settings that this type cannot hold, after all other settings. If the file uses
+    /// any of them, returns the protocol that replaces this one.
     fn read_extended(&self, _: &reader::Table<'_>, _: &Members<'_, '_>) -> Option<Protocol> {
         None
     }
 
-    /// Writes those that are not as by default. `first` is the first replica that the file has.
+    /// Writes the settings that differ from their defaults. `first` is the first replica in the
+    /// file.
     fn write(&self, table: &mut text::Table, scenario: &Scenario, first: NodeId);
 
-    /// Makes something simpler, the greatest first: whether that changed anything; `None`: there are not so many things.
+    /// Applies simplification `number`. Larger simplifications have lower numbers. Returns whether
+    /// anything changed, or `None` if `number` is out of range.
     fn simplify(&mut self, number: usize) -> Option<bool>;
 
-    /// Leaves out of the settings what does not decide what the cluster promises: sizes, and how long things take.
+    /// Resets the settings that do not affect the cluster's guarantees, namely sizes and durations.
     fn leave_out_sizes(&mut self);
 
-    /// Forgets what it says of a replica that is to go.
+    /// Removes all references to a replica that is about to be removed.
     fn forget(&mut self, _: NodeId) {}
 }

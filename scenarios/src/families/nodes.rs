@@ -2,8 +2,9 @@
 //!
 //! A program contains the code of a protocol's nodes only if it can reach their [`Nodes`].
 //! [`session::open`](crate::session::open) reaches all of them. The lab in a web page names a few,
-//! and opens its sessions through [`Variant::from_catalog`](crate::experiment::Variant::from_catalog),
-//! so the linker drops the others. Nothing that reads scenario files may refer to [`Nodes::ALL`].
+//! and opens its sessions through
+//! [`Variant::from_catalog`](crate::experiment::Variant::from_catalog), so the linker drops the
+//! others. Nothing that reads scenario files may refer to [`Nodes::ALL`].
 
 use super::{NODES, Protocol};
 use crate::cluster::NodeType;
@@ -19,7 +20,8 @@ impl Nodes {
     /// The nodes of all built-in protocols.
     pub const ALL: &'static [Self] = NODES;
 
-    /// The nodes of the protocol with this name. Call it in a constant, so that no others are linked.
+    /// The nodes of the protocol with this name. Call it in a constant, so that no others are
+    /// linked.
     ///
     /// # Panics
     /// If no built-in protocol has that name.

@@ -1,7 +1,8 @@
-//! Reads `[[service]]`: nodes that are neither replicas nor clients.
+//! Reads `[[service]]` tables, which define nodes that are neither replicas nor clients.
 //!
-//! A new kind is a variant of [`ServiceKind`] with its settings, a line of [`KINDS`], a function that reads them, a line of [`write`](write())
-//! and one of [`simplify`].
+//! A new kind of service needs a variant of [`ServiceKind`] with its settings, an entry in
+//! [`KINDS`], a function that reads the settings, and a match arm in each of [`write`](write()) and
+//! [`simplify`].
 
 use seedbed_protocols::replication::single_leader::{ARBITER, Arbitration};
 use seedbed_sim::Span;
@@ -21,29 +22,29 @@ pub use chain::Master;
 #[deprecated(note = "use `seedbed_protocols::replication::chain::Reads`")]
 pub type ChainReads = seedbed_protocols::replication::chain::Reads;
 
-/// What a service does.
+/// The kind of a service, with its settings.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ServiceKind {
-    /// `arbiter`: watches the leader, and appoints another when it is silent.
+    /// `arbiter`: monitors the leader, and appoints a new one if it stops responding.
     Arbiter(Arbitration),
-    /// `master`: says which replicas are in a chain.
+    /// `master`: determines which replicas are in a chain.
     Master(Master),
-    /// `token-store`: keeps how far the devices of each user have seen.
+    /// `token-store`: records the latest position that each user's devices have seen.
     TokenStore,
-    /// `outside-store`: is written to by whoever leads.
+    /// `outside-store`: an external store to which the leader writes.
     OutsideStore {
-        /// Whether it refuses what a past leader writes.
+        /// Whether the store rejects writes from a former leader.
         fencing: bool,
     },
 }
 
 impl ServiceKind {
-    /// Whether it decides who leads.
+    /// Returns whether the service appoints the leader.
     pub const fn appoints(&self) -> bool {
         matches!(self, Self::Arbiter(_))
     }
 
-    /// Its name in files.
+    /// Returns the kind's name in scenario files.
     pub const fn name(&self) -> &'static str {
         match self {
             Self::Arbiter(_) => "arbiter",
@@ -69,7 +70,7 @@ const KINDS: &[(&str, KindName)] = &[
     ("outside-store", KindName::OutsideStore),
 ];
 
-/// Reads the services, which come right after the replicas.
+/// Reads the services, whose node IDs directly follow those of the replicas.
 pub(crate) fn read_services(
     root: &Table<'_>,
     replica_count: usize,
@@ -137,10 +138,11 @@ pub(crate) fn read_services(
             _ => None,
         };
         if known.is_some() {
-            // Else nobody knows which other fields there are.
+            // The set of valid fields is known only if the kind of service is known.
             table.finish();
         }
-        // What can't be read keeps its place, so that those after it have their numbers; the file is refused anyway.
+        // An unreadable service gets a placeholder, so that later nodes keep their IDs. The file is
+        // rejected in any case.
         let standard = ServiceKind::Arbiter(Arbitration::after(Span::MAX));
         services.push(Service {
             name,
@@ -153,7 +155,7 @@ pub(crate) fn read_services(
     services
 }
 
-/// Clients that share their tokens need a store of them.
+/// Checks that there is a token store if any client shares its tokens.
 pub(crate) fn check_stores(root: &Table<'_>, services: &[Service], clients: &[Client]) {
     let shares = clients.iter().any(|client| client.routing.is_shared());
     if shares && !services.iter().any(|it| it.kind == ServiceKind::TokenStore) {
@@ -317,11 +319,12 @@ pub(crate) fn write(service: &Service) -> text::Table {
     table
 }
 
-/// Makes something of a service simpler, the greatest first: whether that changed anything; `None`: there are not so many things.
+/// Applies simplification `number` to a service. Larger simplifications have lower numbers. Returns
+/// whether anything changed, or `None` if `number` is out of range.
 pub(crate) fn simplify(kind: &mut ServiceKind, number: usize) -> Option<bool> {
     match kind {
         ServiceKind::Arbiter(arbiter) => {
-            // How long it waits is no matter of taste.
+            // Skip the timeout, which is essential and is not simplified.
             let setting = ARBITER.get(number + 1)?;
             Some(setting.take_over(arbiter, &Arbitration::after(arbiter.timeout)))
         }

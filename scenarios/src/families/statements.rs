@@ -1,15 +1,15 @@
-//! Reads the transactions of steps and loads. Their syntax belongs to the protocol's family.
+//! Reads the transactions in steps and workloads. Their syntax is defined by the protocol's family.
 
 use super::{Ability, Protocol, who_can};
 use crate::file::TEXT_BYTES_MAX;
 use crate::file::reader::{Table, Value};
 
-/// The most statements of a load.
+/// The maximum number of statements in a workload.
 const LOAD_STATEMENTS_MAX: usize = 100;
 
-/// What stands in a load's statement for the number of a key.
+/// The placeholder for a key number in a workload's statement.
 const KEY: &str = "{key}";
-/// And for a text that no other operation has.
+/// The placeholder for a string that is unique to the operation.
 const VALUE: &str = "{value}";
 
 /// Reads the statement of a step.
@@ -20,7 +20,7 @@ pub(crate) fn read_statement(table: &Table<'_>, protocol: Option<&Protocol>) -> 
     is_valid(&value, protocol, text).then(|| text.to_owned())
 }
 
-/// Reads the statements of a load.
+/// Reads the statements of a workload.
 pub(crate) fn read_statements(
     value: &Value<'_>,
     protocol: Option<&Protocol>,
@@ -42,12 +42,13 @@ pub(crate) fn read_statements(
     Some(all)
 }
 
-/// A statement of a load for one operation.
+/// Fills in the placeholders in a workload's statement for one operation.
 pub(crate) fn filled_in(text: &str, key: u64, value: &str) -> String {
     text.replace(KEY, &key.to_string()).replace(VALUE, value)
 }
 
-/// Returns the first key or table of a valid transaction, under which the history files it.
+/// Returns the first key or table of a valid transaction. The history records the transaction under
+/// this key.
 pub(crate) fn first_key(protocol: &Protocol, text: &str) -> String {
     let keys = protocol.family().transaction_keys(text);
     keys.into_iter().flatten().next().unwrap_or_default()

@@ -1,4 +1,4 @@
-//! The protocol `tables`, and statements in steps and loads.
+//! Scenario support for the `tables` protocol, and for statements in steps and workloads.
 //!
 //! ```toml
 //! [cluster]
@@ -14,8 +14,8 @@
 //! statements = ["INSERT INTO orders (item) VALUES ('{value}')", "DELETE FROM orders WHERE id = {key}"]
 //! ```
 //!
-//! In a load's statements `{key}` is the number of a key, chosen as `keys` says, and `{value}` a text that no other operation
-//! has.
+//! In a workload's statements, `{key}` is replaced by a key number chosen according to `keys`, and
+//! `{value}` by a string that is unique to the operation.
 
 use seedbed_protocols::replication::tables::statement::{Statement, parse};
 use seedbed_protocols::replication::tables::{
@@ -33,7 +33,7 @@ use crate::file::write::text;
 pub(super) use seedbed_protocols::replication::tables::Node;
 pub use seedbed_protocols::replication::tables::Settings;
 
-/// As it is where a file says nothing.
+/// Returns the default settings.
 pub(super) fn standard() -> Settings {
     Settings::new(0, LogKind::default())
 }
@@ -98,7 +98,7 @@ impl Family for Settings {
             leader: first,
             ..standard()
         };
-        // The leader is all that takes more than a value to say.
+        // The leader is the only structured setting.
         let leader = |_: &str| text::quoted(scenario.name(self.leader));
         declared::write(table, SETTINGS, (self, &standard), leader);
     }

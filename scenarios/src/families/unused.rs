@@ -1,8 +1,9 @@
 //! Settings that have no effect in a scenario, such as `texts` where no text is merged.
 //!
-//! A family lists them in [`Family::unused_settings`](super::Family::unused_settings), whether or not the file gives them.
-//! [`file::warnings`](crate::file::warnings) reports those that it does give. A rule must hold at every seed: it may look at the
-//! configuration and the workload, but not at a run.
+//! A family lists such settings in [`Family::unused_settings`](super::Family::unused_settings),
+//! whether or not the file specifies them. [`file::warnings`](crate::file::warnings) reports those
+//! that the file does specify. A rule must hold at every seed, so it may inspect the configuration
+//! and the workload, but not a run.
 
 use seedbed_protocols::storage::EngineKind;
 use seedbed_protocols::storage::lsm::Compression;
@@ -14,11 +15,11 @@ use crate::history::Function;
 /// A setting that has no effect.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct UnusedSetting {
-    /// The replica or service that it belongs to; `None` for a setting of the whole cluster.
+    /// The replica or service to which the setting belongs, or `None` for a cluster-wide setting.
     pub(crate) node: Option<NodeId>,
-    /// Its name, with a dot before a field of a table: `apply.workers`.
+    /// The setting's name. A field of a table uses a dotted name, such as `apply.workers`.
     pub(crate) name: &'static str,
-    /// Completes the sentence "`name` has no effect, because …".
+    /// The text that completes the sentence "`name` has no effect, because …".
     pub(crate) reason: &'static str,
 }
 
@@ -27,7 +28,8 @@ pub(crate) struct UnusedSetting {
 pub(crate) struct UnusedSettings(Vec<UnusedSetting>);
 
 impl UnusedSettings {
-    /// Applies the rules of the scenario's family, and those of its engines.
+    /// Finds the unused settings by applying the rules of the scenario's family and of its storage
+    /// engines.
     pub(crate) fn of(scenario: &Scenario) -> Self {
         let mut unused = Self::default();
         let family = scenario.cluster.protocol.family();
@@ -36,7 +38,7 @@ impl UnusedSettings {
         unused
     }
 
-    /// Adds a setting of `[cluster]`.
+    /// Adds a `[cluster]` setting.
     pub(super) fn add(&mut self, name: &'static str, reason: &'static str) {
         let node = None;
         self.0.push(UnusedSetting { node, name, reason });
@@ -48,7 +50,7 @@ impl UnusedSettings {
         self.0.push(UnusedSetting { node, name, reason });
     }
 
-    /// Adds a setting that each replica has.
+    /// Adds a setting for every replica.
     pub(super) fn add_at_replicas(
         &mut self,
         scenario: &Scenario,
@@ -60,7 +62,8 @@ impl UnusedSettings {
         }
     }
 
-    /// The settings, in the order in which they were added. One can occur twice, with different reasons.
+    /// Returns the settings in the order in which they were added. A setting can occur twice, with
+    /// different reasons.
     pub(crate) fn into_vec(self) -> Vec<UnusedSetting> {
         self.0
     }
@@ -87,13 +90,14 @@ impl UnusedSettings {
     }
 }
 
-/// Whether a step or a load may perform an operation that `matches`. The values in a load's operations are empty.
+/// Returns whether any step or workload may perform an operation that satisfies `matches`. Workload
+/// operations are tested with empty values.
 pub(super) fn performs(scenario: &Scenario, matches: impl Fn(&Function) -> bool) -> bool {
     let in_load = |load: &Load| {
         let (write, delete) = match load.writes {
             Writes::Put => (Function::Write("".into()), Function::Delete),
             Writes::Add => (Function::Insert("".into()), Function::Remove("".into())),
-            // These have no operation that deletes.
+            // These kinds of writes have no delete operation.
             Writes::Increment => (Function::Add(1), Function::Add(1)),
             Writes::Append => (Function::Append("".into()), Function::Append("".into())),
             Writes::Type => (Function::Write("".into()), Function::Write("".into())),

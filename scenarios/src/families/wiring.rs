@@ -1,22 +1,24 @@
-//! Which replica sends writes to which, for the picture of the cluster.
+//! The replication topology, which is used to draw the cluster.
 
 use seedbed_sim::NodeId;
 
 use crate::file::model::Scenario;
 use crate::view::ClusterShape;
 
-/// With more replicas than this, links between all pairs would hide everything else.
+/// The maximum number of replicas for which all pairs are linked. In a larger cluster, the links
+/// would hide everything else.
 pub(super) const MESH_MAX: usize = 6;
 
 /// The replication topology that a scenario configures.
 pub(crate) struct Wiring {
     pub(crate) shape: ClusterShape,
-    /// Senders and their receivers.
+    /// The links, as pairs of a sender and a receiver.
     pub(crate) links: Vec<(NodeId, NodeId)>,
 }
 
 impl Wiring {
-    /// Each follower is linked to its upstream, or else to the first leader of its partition.
+    /// Links each follower to its upstream or, if it has none, to the initial leader of its
+    /// partition.
     pub(super) fn tree(scenario: &Scenario) -> Self {
         let upstreams = scenario.cluster.protocol.family().upstreams();
         let mut links = Vec::new();
@@ -35,7 +37,7 @@ impl Wiring {
         }
     }
 
-    /// Each replica is linked to the next.
+    /// Links each replica to the next.
     pub(super) fn chain(scenario: &Scenario) -> Self {
         let successors = 1..scenario.replicas.len() as u32;
         Self {
@@ -44,7 +46,8 @@ impl Wiring {
         }
     }
 
-    /// Any replica may send to any other. In a large cluster, only neighbours on the circle are listed.
+    /// Links every replica to every other. In a large cluster, only neighbours on the circle are
+    /// linked.
     pub(super) fn mesh(replicas: &[NodeId]) -> Self {
         let count = replicas.len();
         let reach = if count > MESH_MAX { 1 } else { count / 2 };

@@ -1,5 +1,7 @@
-//! How followers apply what is durable in their logs: `apply = { takes = "2ms", workers = 4 }`, or `{ delay = "1h" }`; and what becomes of
-//! that while somebody reads for long: `{ long_reads = "hold-apply" }`, or `{ long_reads = { cancel_after = "1s" } }`.
+//! Reads the settings for how followers apply durable log entries, as in
+//! `apply = { takes = "2ms", workers = 4 }` or `{ delay = "1h" }`. The settings also control what
+//! happens during a long read, as in `{ long_reads = "hold-apply" }` or
+//! `{ long_reads = { cancel_after = "1s" } }`.
 
 use seedbed_sim::Span;
 
@@ -8,13 +10,13 @@ use super::model::{Apply, LongReads, Order};
 use super::reader::Value;
 use super::write::{inline, text};
 
-/// The most workers.
+/// The maximum number of apply workers.
 const WORKERS_MAX: u32 = 1_024;
 
-/// The orders, by the names that files use.
+/// The apply orders, by their names in scenario files.
 const ORDERS: &[(&str, Order)] = &[("log", Order::Log), ("done", Order::Done)];
 
-/// Those that are words, by the names that files use.
+/// The long-read policies that are written as a single word, by their names in scenario files.
 const LONG_READS: &[(&str, LongReads)] = &[
     ("snapshot", LongReads::Snapshot),
     ("hold-apply", LongReads::HoldApply),
@@ -38,7 +40,7 @@ pub(super) fn apply_fields() -> Fields<Apply> {
     })
 }
 
-/// Reads it. What it leaves out is as `standard` has it.
+/// Reads an `apply` table, taking any omitted fields from `standard`.
 pub(super) fn read(value: &Value<'_>, standard: Apply) -> Option<Apply> {
     let table = value.table("how entries are applied")?;
     let mut apply = standard;

@@ -10,12 +10,12 @@ use super::synonyms::meant;
 use crate::bounds::{self, Bound, MeasureEntry, Measured, Subject, Unit};
 use crate::measures::Access;
 
-/// Counts, and thousandths, are at most so large.
+/// The maximum value of a bound, which is either a count or a number expressed in thousandths.
 const NUMBER_MAX: u64 = 1_000_000_000_000_000;
 
 const FUNCTIONS: &[(&str, &str)] = &[("read", "read"), ("write", "write"), ("delete", "delete")];
 
-/// Reads the bound of a measure, which `measure` names; and whether there is such a measure.
+/// Reads the bound on the measure named by `measure`. Also returns whether that measure exists.
 pub(super) fn read_bound(
     table: &Table<'_>,
     measure: &Value<'_>,
@@ -80,7 +80,8 @@ fn read_bound_of(
     })
 }
 
-/// The measure of this name. There are too many to list them all, unless nothing comes near.
+/// Looks up a measure by name. There are many measures, so the error lists them all only if none
+/// has a similar name.
 fn read_measure(value: &Value<'_>) -> Option<&'static MeasureEntry> {
     let name = value.name()?;
     let found = bounds::find(name);
@@ -123,7 +124,7 @@ fn read_subject(
     }
 }
 
-/// The `operation` of an expectation about availability.
+/// Reads the `operation` field of an expectation about availability.
 pub(super) fn read_access(table: &Table<'_>) -> Option<Access> {
     let accesses = [("read", Access::Reads), ("write", Access::Writes)];
     table.or("operation", None, |value| value.one_of(&accesses).map(Some))

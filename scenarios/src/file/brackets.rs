@@ -1,6 +1,8 @@
-//! Help for a table header with the wrong number of brackets: `[step]` for `[[step]]`, and `[[cluster]]` for `[cluster]`.
+//! Suggests a fix for a table header with the wrong number of brackets, such as `[step]` for
+//! `[[step]]` or `[[cluster]]` for `[cluster]`.
 //!
-//! The reader sees a tree, in which a header looks like an inline value. So this help is added afterwards, from the text.
+//! The reader sees only a tree, in which a header is indistinguishable from an inline value. The
+//! suggestion is therefore added afterwards, based on the source text.
 
 use toml::de::{DeTable, DeValue};
 
@@ -9,7 +11,7 @@ use super::{Diagnostic, Protocols};
 /// The message for a key or a header that occurs twice.
 pub(super) const DUPLICATE: &str = "this is given twice";
 
-/// The right header, if `diagnostic` is about a wrong one.
+/// Suggests the correct header if `diagnostic` was caused by a wrong one.
 pub(super) fn help(protocols: Protocols, text: &str, diagnostic: &Diagnostic) -> Option<String> {
     let before = text.get(..diagnostic.span.start)?;
     let line_start = before.rfind('\n').map_or(0, |at| at + 1);
@@ -18,7 +20,8 @@ pub(super) fn help(protocols: Protocols, text: &str, diagnostic: &Diagnostic) ->
     let name = name.split_once(']')?.0.trim();
     let as_array = format!("did you mean `[[{name}]]`?");
     if diagnostic.message == DUPLICATE {
-        // The parser stops at the second header. The text before it shows whether the first one should be an array.
+        // The parser stops at the second header. The text before it shows whether the first one
+        // should be an array.
         let earlier = &text[..line_start];
         let errors = super::parse_among(protocols, "", earlier).err();
         let mut mistakes = errors.iter().flat_map(super::ScenarioErrors::diagnostics);
@@ -39,7 +42,7 @@ pub(super) fn help(protocols: Protocols, text: &str, diagnostic: &Diagnostic) ->
     wants_table.then(|| format!("did you mean `[{name}]`?"))
 }
 
-/// Whether `text` has an array at a dotted name.
+/// Returns whether `text` has an array at the given dotted name.
 fn is_array(text: &str, name: &str) -> bool {
     let Ok(tree) = DeTable::parse(text) else {
         return false;

@@ -15,7 +15,8 @@ use crate::families::{Ability, Catalog};
 
 const INBOX_MAX: u32 = 1_000_000;
 
-/// The plain fields that `[cluster]` sets for all replicas, and a `[[node]]` for one.
+/// Returns the plain fields that `[cluster]` sets for all replicas and that a `[[node]]` table sets
+/// for one replica.
 pub(crate) fn replica_fields() -> Fields<Replica> {
     fields!(Replica {
         /// How long each handler takes, excluding disk time.
@@ -26,7 +27,7 @@ pub(crate) fn replica_fields() -> Fields<Replica> {
     })
 }
 
-/// The plain fields that only a `[[node]]` can set.
+/// Returns the plain fields that only a `[[node]]` table can set.
 pub(crate) fn node_fields() -> Fields<Replica> {
     fields!(Replica {
         /// Whether it can become the leader. If not, it still votes, confirms writes and serves
@@ -44,13 +45,14 @@ pub(super) fn clock_fields() -> Fields<ClockConfig> {
     })
 }
 
-/// What `[[client]]` and `[[load]]` take over where they don't say otherwise.
+/// The defaults that `[[client]]` and `[[load]]` tables inherit.
 pub(crate) struct ClientDefaults {
     pub(crate) routing: Routing,
     replica_count: usize,
-    /// Why the protocol does not let clients say where they read.
+    /// The reason why clients cannot choose which replica to read from, or `None` if the protocol
+    /// allows it.
     no_routing: Option<&'static str>,
-    /// Why it lets nobody keep a guard.
+    /// The reason why guarded routing is unsupported, or `None` if the protocol supports it.
     no_guards: Option<&'static str>,
 }
 
@@ -75,7 +77,7 @@ impl ClientDefaults {
     }
 }
 
-/// Reads the cluster and its replicas. The cluster is `None` where its protocol can't be read.
+/// Reads the cluster and its replicas. The cluster is `None` if its protocol cannot be read.
 pub(super) fn read(
     root: &Table<'_>,
     protocols: &Catalog,
@@ -88,7 +90,7 @@ pub(super) fn read(
     let nodes = root.tables("node", "a node", REPLICAS_MAX);
     let Some(table) = table else {
         names.lost_one();
-        // What partitions say makes no sense without replicas.
+        // Partitions are meaningless without replicas, so skip them.
         root.optional("partition");
         let defaults = ClientDefaults {
             routing: Routing::Leader,
@@ -143,7 +145,8 @@ pub(super) fn read(
         if let Some(extended) = protocol.family().read_extended(&table, &members) {
             *protocol = extended;
         }
-        // Else nobody knows which settings there are.
+        // Unknown fields can be reported only if the protocol is known, because it determines which
+        // settings exist.
         table.finish();
     }
     let cluster = protocol.map(|protocol| Cluster {
@@ -154,18 +157,18 @@ pub(super) fn read(
     (cluster, replicas, defaults)
 }
 
-/// What the settings of a protocol may be about.
+/// The parts of a scenario that a protocol's settings may refer to.
 pub(crate) struct Members<'a, 'v> {
     pub(crate) names: &'a Names,
     pub(crate) replicas: &'a [Replica],
     pub(crate) partitions: &'a [Partition],
     pub(crate) places: &'a PlaceFields<'v>,
-    /// How long the scenario runs.
+    /// The duration of the scenario.
     pub(crate) duration: Span,
 }
 
 impl Members<'_, '_> {
-    /// Reads who takes the writes; `first` does where nothing is said.
+    /// Reads the `leader` field, which defaults to `first`.
     pub(crate) fn read_leader(&self, table: &Table<'_>, first: NodeId) -> NodeId {
         table.or("leader", first, |value| {
             if value.is_array() {
@@ -177,17 +180,19 @@ impl Members<'_, '_> {
     }
 }
 
-/// What nodes say of their place among the others: read once all of them have names.
+/// The node fields that describe a node's role relative to other nodes. They are read after all
+/// nodes have been named.
 #[derive(Default)]
 pub(crate) struct PlaceFields<'a> {
-    /// Whom they follow.
+    /// The `upstream` fields, each of which names the replica that a node follows.
     pub(crate) upstreams: Vec<(NodeId, Value<'a>)>,
-    /// That they must not lead.
+    /// The fields that forbid a node to lead.
     pub(crate) never_lead: Vec<(NodeId, Value<'a>)>,
 }
 
 impl PlaceFields<'_> {
-    /// Reports those that make no sense, and why.
+    /// Reports the `upstream` and `may_lead` fields as invalid here. Each kind of field is reported
+    /// only if the corresponding argument gives a reason.
     fn refuse(&self, upstream: Option<&str>, may_lead: Option<&str>) {
         for (fields, why) in [(&self.upstreams, upstream), (&self.never_lead, may_lead)] {
             if let Some(why) = why {
@@ -234,12 +239,12 @@ fn read_sites(table: &Table<'_>, names: &mut Names) {
     }
 }
 
-/// What every replica is like, but for what its own table says.
+/// Reads the defaults for all replicas, which a replica's own table may override.
 fn read_template(table: &Table<'_>) -> Replica {
     refined(table, &Replica::standard())
 }
 
-/// A replica as its table says, or as `template` where it does not.
+/// Reads a replica from its table, taking any omitted fields from `template`.
 fn refined(table: &Table<'_>, template: &Replica) -> Replica {
     let disk = table.or("disk", Disk::of(template), |value| {
         disk_fields().read_table(value, "a disk", &Disk::of(template))
@@ -286,7 +291,7 @@ fn read_nodes<'a>(
     tables.into_iter().enumerate().map(read).collect()
 }
 
-/// `replicas = 3`: replicas without further qualities.
+/// Reads the `replicas = 3` form, which creates numbered replicas with no individual settings.
 fn numbered_replicas(
     value: &Value<'_>,
     template: &Replica,
@@ -308,7 +313,7 @@ fn numbered_replicas(
     replicas
 }
 
-/// Reads the scripted clients, which come after `before` other nodes.
+/// Reads the scripted clients. Their IDs follow those of the first `before` nodes.
 pub(crate) fn read_clients(
     root: &Table<'_>,
     before: usize,
@@ -349,7 +354,7 @@ pub(crate) fn read_name(table: &Table<'_>, named: Named, names: &mut Names) -> S
     }
 }
 
-/// Reads the site of a node or a load; empty where it has none.
+/// Reads the site of a node or a workload, or returns an empty string if it has none.
 pub(crate) fn read_site(table: &Table<'_>, names: &Names) -> String {
     table.or("site", String::new(), |value| names.site(value))
 }
@@ -360,7 +365,7 @@ pub(crate) fn read_clock(table: &Table<'_>) -> ClockConfig {
     })
 }
 
-/// Reads how much faster a clock runs: it may neither stand still nor run backwards.
+/// Reads a clock's drift in parts per million. The clock must not stand still or run backwards.
 pub(crate) fn read_drift_ppm(value: &Value<'_>) -> Option<i32> {
     value.signed_small(-999_999..=1_000_000)
 }

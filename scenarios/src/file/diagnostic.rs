@@ -1,4 +1,4 @@
-//! The mistakes in a scenario file, and the grammar that its reader records while looking for them.
+//! The errors in a scenario file, and the grammar that the reader records while checking for them.
 
 use std::cell::{Cell, RefCell};
 use std::fmt;
@@ -9,10 +9,10 @@ pub(crate) use seedbed_text::diagnostic::{Origin, Problem};
 
 use super::reference::descriptions::FieldDoc;
 
-/// No more problems than this are told of one file; the rest are counted.
+/// The maximum number of errors that are reported for one file. Further errors are only counted.
 pub const DIAGNOSTICS_MAX: usize = 100;
 
-/// Everything that is wrong with a scenario file, in the order of the file; at least one thing.
+/// All the errors in a scenario file, in file order. There is always at least one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ScenarioErrors {
     diagnostics: Vec<Diagnostic>,
@@ -20,12 +20,12 @@ pub struct ScenarioErrors {
 }
 
 impl ScenarioErrors {
-    /// The mistakes, at most [`DIAGNOSTICS_MAX`]; never empty.
+    /// Returns the diagnostics. There is at least one, and there are at most [`DIAGNOSTICS_MAX`].
     pub fn diagnostics(&self) -> &[Diagnostic] {
         &self.diagnostics
     }
 
-    /// Gives help to the mistakes that have none.
+    /// Adds help text to the diagnostics that have none.
     pub(super) fn with_default_help(
         mut self,
         help: &dyn Fn(&Diagnostic) -> Option<String>,
@@ -36,12 +36,12 @@ impl ScenarioErrors {
         self
     }
 
-    /// How many mistakes there are beyond those that are told.
+    /// Returns the number of additional errors that were counted but not reported.
     pub fn untold(&self) -> usize {
         self.untold
     }
 
-    /// The same as it prints, with ANSI colours.
+    /// Formats the diagnostic as `Display` does, but with ANSI colours.
     pub fn coloured(&self) -> String {
         self.join(Diagnostic::coloured)
     }
@@ -63,62 +63,65 @@ impl fmt::Display for ScenarioErrors {
 
 impl std::error::Error for ScenarioErrors {}
 
-/// Gathers mistakes, so that a person sees all of them at once.
+/// A collector of errors, which lets the user see all of them at once.
 #[derive(Debug, Default)]
 pub(crate) struct Problems {
     list: RefCell<Vec<Problem>>,
     untold: Cell<usize>,
-    /// What files may say, where somebody wants to know.
+    /// The grammar recorded while reading, if recording is enabled.
     grammar: Option<RefCell<Grammar>>,
 }
 
-/// What a value may be.
+/// A form that a value may take.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Shape {
     /// One of these words.
     Words(Vec<&'static str>),
-    /// Any text.
+    /// Any string.
     Text,
-    /// A text that is a duration.
+    /// A string that holds a duration.
     Duration,
-    /// A whole number, from the first to the second.
+    /// An integer between the two bounds, inclusive.
     Integer(i128, i128),
     /// Any number.
     Number,
     /// `true` or `false`.
     Flag,
-    /// A table of this name.
+    /// A table with this name.
     Table(&'static str),
-    /// A text, of which this one is none, so that nobody knows more of it.
+    /// A string of unknown form. The reader tested for a string, but this value was not one.
     OtherText,
-    /// A table, of which this one is none.
+    /// A table of unknown form. The reader tested for a table, but this value was not one.
     OtherTable,
 }
 
-/// What a file may say, as its reader has asked for it.
+/// The grammar of a file, inferred from the fields and value types that the reader requested.
 #[derive(Debug, Default)]
 pub(crate) struct Grammar {
-    /// The fields that each table may have, by its place in the text, in the order in which tables were read.
+    /// The fields that each table may have, keyed by the table's span, in the order in which the
+    /// tables were read.
     pub(super) fields: Vec<(Range<usize>, Vec<&'static str>)>,
-    /// Fields that must be there, by the places of their tables.
+    /// The required fields, keyed by the span of their table.
     pub(super) required: Vec<(Range<usize>, &'static str)>,
-    /// Fields that say what kind of table it is, and so which others it may have, by the places of their tables.
+    /// The fields that select a table's kind, and therefore its other fields, keyed by the span of
+    /// their table.
     pub(super) kinds: Vec<(Range<usize>, &'static str)>,
-    /// The declared settings, by the places of their tables.
+    /// The declared settings, keyed by the span of their table.
     pub(super) settings: Vec<(Range<usize>, FieldDoc)>,
-    /// What values may be, by their places.
+    /// The forms that each value may take, keyed by the value's span.
     pub(super) shapes: Vec<(Range<usize>, Shape)>,
-    /// The values that are names, and what they name.
+    /// The spans of the values that are names, each with the kind of entity that it refers to.
     pub(super) references: Vec<(Range<usize>, &'static str)>,
-    /// The values of fields that do not go with the rest of the file.
+    /// The spans of the values whose fields are incompatible with the rest of the file.
     pub(super) misplaced: Vec<Range<usize>>,
-    /// The catalogs of words that fields were read with, and the word that each holds.
+    /// For each field that was read as a keyword, the field's name, the allowed keywords and the
+    /// keyword that was given.
     #[cfg(test)]
     pub(super) words: Vec<(&'static str, Vec<&'static str>, String)>,
 }
 
 impl Problems {
-    /// Notes besides what the file may say.
+    /// Creates a collector that also records the file's grammar.
     pub(super) fn and_grammar() -> Self {
         Self {
             grammar: Some(RefCell::default()),
@@ -126,19 +129,20 @@ impl Problems {
         }
     }
 
-    /// Notes something of what the file may say.
+    /// Records a fact about the grammar, if recording is enabled.
     pub(super) fn note(&self, note: impl FnOnce(&mut Grammar)) {
         if let Some(grammar) = &self.grammar {
             note(&mut grammar.borrow_mut());
         }
     }
 
-    /// What was noted.
+    /// Returns the recorded grammar.
     pub(super) fn into_grammar(self) -> Grammar {
         self.grammar.map(RefCell::into_inner).unwrap_or_default()
     }
 
-    /// Notes a mistake. It is described only when there is room for it.
+    /// Records an error. `describe` is called only if the limit on reported errors has not been
+    /// reached.
     pub(super) fn report(&self, describe: impl FnOnce() -> Problem) {
         if self.list.borrow().len() < DIAGNOSTICS_MAX {
             let problem = describe();
@@ -153,7 +157,7 @@ impl Problems {
     }
 
     /// # Panics
-    /// When there was no mistake.
+    /// Panics if no error was recorded.
     pub(super) fn into_errors(self, file: &str, text: &str) -> ScenarioErrors {
         let mut list = self.list.into_inner();
         assert!(!list.is_empty(), "errors are made of problems");

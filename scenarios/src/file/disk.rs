@@ -1,4 +1,5 @@
-//! The `disk` of a replica: what its operations take, what fits, and what a crash leaves.
+//! A replica's `disk` settings, which specify the disk's latencies, its capacity and which data
+//! survives a crash.
 
 use seedbed_sim::{
     CrashPolicy, DiskConfig, DiskTimes, Distribution, FailedSync, Shape, Span, Syncs,
@@ -17,10 +18,10 @@ const FAILED_SYNCS: &[(&str, FailedSync)] = &[
     ("reverts", FailedSync::Reverts),
 ];
 
-/// The smallest disk: on a smaller one no replica can make its files.
+/// The minimum disk size. A replica cannot create its files on a smaller disk.
 const BYTES_MIN: u64 = 4_096;
 
-/// A disk, and which of its latencies vary.
+/// A disk configuration, with the distributions of any latencies that vary.
 #[derive(Clone, PartialEq)]
 pub(super) struct Disk {
     pub(super) config: DiskConfig,
@@ -75,7 +76,9 @@ pub(super) fn disk_fields() -> Fields<Disk> {
     }, written_first: read write sync read_per_kib write_per_kib sync_per_kib capacity_bytes)
 }
 
-/// What a kind of operation takes: a duration, or a distribution, beside which the duration is `usual` and plays no part.
+/// Returns the form for the latency of one kind of operation, which is either a duration or a
+/// distribution. If it is a distribution, the accompanying duration is set to `usual` and is not
+/// used.
 fn latency(usual: Span) -> Form<(Span, Option<Distribution>)> {
     let read = move |value: &Value<'_>| {
         if !value.is_table() {

@@ -1,4 +1,4 @@
-//! Reads a `[[fault]]` of a disk.
+//! Reads a `[[fault]]` table that describes a disk fault.
 
 use seedbed_sim::{
     Chance, CrashPolicy, DiskFault, DiskFaultKind, Fault, FilePattern, NodeId, SlowOperations,
@@ -6,15 +6,15 @@ use seedbed_sim::{
 
 use super::reader::{Table, Value};
 
-/// The longest pattern of file names: no file's name is longer.
+/// The maximum length of a file name pattern, which is also the maximum length of a file name.
 const PATTERN_BYTES_MAX: usize = 255;
 const ROTTEN_BITS_MAX: u32 = 10_000;
 const PERCENT_MAX: u32 = 10_000_000;
 
-/// Reads what a kind of fault says besides its node and its files.
+/// A function that reads the fields of one kind of disk fault, other than its node and its files.
 pub(super) type ReadDiskFault = fn(&Table<'_>) -> Option<DiskFaultKind>;
 
-/// The kinds, by their names in files.
+/// The kinds of disk fault, by their names in scenario files.
 pub(super) const DISK_FAULTS: &[(&str, ReadDiskFault)] = &[
     ("disk-crash-state", |it| {
         let policy = it.word("crash", CrashPolicy::CATALOG);
@@ -55,7 +55,7 @@ pub(super) const DISK_FAULTS: &[(&str, ReadDiskFault)] = &[
     }),
 ];
 
-/// Reads what strikes some operations and not others.
+/// Reads a fault that affects each operation with some probability.
 fn by_chance(table: &Table<'_>, kind: fn(Chance) -> DiskFaultKind) -> Option<DiskFaultKind> {
     let count = |value: &Value<'_>| value.small(1..=u32::MAX);
     Some(kind(Chance {
@@ -73,7 +73,7 @@ fn slow(table: &Table<'_>, operations: SlowOperations) -> Option<DiskFaultKind> 
     })
 }
 
-/// Reads a fault of the disk of a node, which was read.
+/// Reads a disk fault for a node that has already been read.
 pub(super) fn read_disk_fault(
     table: &Table<'_>,
     read: ReadDiskFault,

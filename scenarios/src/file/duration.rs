@@ -1,9 +1,9 @@
-//! Durations as people write them: `5ms`, `1.5 s`, `3h`.
+//! Parses durations such as `5ms`, `1.5 s` and `3h`.
 
-/// The longest duration that a scenario file may speak of: 30 days, in nanoseconds.
+/// The maximum duration in a scenario file, which is 30 days, in nanoseconds.
 pub(super) const DURATION_NANOS_MAX: u64 = 30 * 24 * 60 * 60 * 1_000_000_000;
 
-/// What a duration looks like, for messages.
+/// A description of the duration syntax, for error messages.
 pub(super) const DURATION_SHAPE: &str =
     "a duration such as \"5ms\", with one of the units ns, us, ms, s, m, h, d";
 
@@ -19,13 +19,13 @@ const UNITS: &[(&str, u64)] = &[
     ("d", 86_400_000_000_000),
 ];
 
-/// A regular expression that matches every duration, for the JSON Schema.
+/// Returns a regular expression that matches every duration, for the JSON Schema.
 pub(super) fn pattern() -> String {
     let units: Vec<&str> = UNITS.iter().map(|(name, _)| *name).collect();
     format!(r"^[+-]?[0-9_]+(\.[0-9_]+)?\s*({})$", units.join("|"))
 }
 
-/// What people write for a unit that is none.
+/// Common but unsupported unit names, each with the correct name.
 const OTHER_NAMES: &[(&str, &str)] = &[
     ("usec", "us"),
     ("micros", "us"),
@@ -47,7 +47,8 @@ const OTHER_NAMES: &[(&str, &str)] = &[
     ("days", "d"),
 ];
 
-/// Why a text is no duration, in words that go on from the text: "… has no unit".
+/// The reason why a string is not a valid duration. The text is worded to follow the string in a
+/// message, as in "… has no unit".
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct NotADuration {
     pub(crate) why: String,
@@ -63,7 +64,7 @@ impl NotADuration {
     }
 }
 
-/// The nanoseconds of a duration, which may have a sign, exactly.
+/// Parses an optionally signed duration into an exact number of nanoseconds.
 pub(crate) fn parse_nanos(text: &str) -> Result<i64, NotADuration> {
     let (sign, unsigned) = match text.strip_prefix(['-', '+']) {
         Some(rest) if text.starts_with('-') => (-1, rest),
@@ -120,7 +121,8 @@ fn scaled(number: &str, unit_nanos: u64) -> Result<u64, NotADuration> {
     if whole.is_empty() || fraction.is_empty() || fraction.contains('.') {
         return Err(malformed());
     }
-    // No unit has more than sixteen decimals' worth of nanoseconds; zeros at the end say nothing.
+    // No unit needs more than sixteen decimal places to express nanoseconds. Trailing zeros are not
+    // significant.
     let fraction = fraction.trim_end_matches('0');
     let too_fine = || NotADuration::because("is finer than a nanosecond");
     let decimals = u32::try_from(fraction.len()).map_err(|_| too_fine())?;

@@ -1,6 +1,7 @@
-//! On what a replica keeps its data, and how: `engine` and `maintenance`.
+//! The `engine` and `maintenance` settings, which select a replica's storage engine and schedule
+//! its background work.
 //!
-//! Engines say themselves which settings they have, with their bounds; see [`Setting`].
+//! Each engine declares its own settings and their bounds. See [`Setting`].
 
 use seedbed_protocols::storage::{
     self, EngineKind, EngineOptions, EngineSetup, Maintenance, Setting, SettingForm,
@@ -11,13 +12,13 @@ use super::reader::{Table, Value};
 use super::reference::descriptions::FieldDoc;
 use super::write::{inline, text};
 
-/// The most entries between two slices of background work, or two checkpoints.
+/// The maximum number of entries between two slices of background work or between two checkpoints.
 pub(crate) const ENTRIES_MAX: u64 = 1_000_000_000;
 
-/// The most bytes of a slice.
+/// The maximum size of a slice of background work, in bytes.
 const SLICE_BYTES_MAX: u64 = 1 << 40;
 
-/// Reads the storage of a replica, or takes over that of `template`, each field as a whole.
+/// Reads a replica's storage settings. Each omitted field is copied as a whole from `template`.
 pub(super) fn read_storage(table: &Table<'_>, template: &EngineSetup) -> EngineSetup {
     let standard = (template.engine, template.options.clone());
     let (engine, options) = table.or("engine", standard, read_engine);
@@ -50,13 +51,13 @@ fn read_engine(value: &Value<'_>) -> Option<(EngineKind, EngineOptions)> {
     Some((kind, options))
 }
 
-/// The engines, by the names that files use.
+/// Returns the engines, by their names in scenario files.
 fn engines() -> Vec<(&'static str, EngineKind)> {
     let all = storage::CATALOG.iter();
     all.map(|entry| (entry.name, entry.kind)).collect()
 }
 
-/// The description and default of a setting. `all` are the settings of its engine.
+/// Returns the description and default of a setting. `all` holds all the settings of its engine.
 fn document(setting: &Setting, all: &[Setting]) -> FieldDoc {
     let mut options = EngineOptions::default();
     let mut condition = String::new();
@@ -109,7 +110,7 @@ pub(super) fn maintenance_fields() -> Fields<Maintenance> {
     })
 }
 
-/// Writes the engine and its maintenance, if they differ from those of `template`.
+/// Writes the engine and maintenance settings, if they differ from those of `template`.
 pub(super) fn write_storage(
     table: &mut text::Table,
     storage: &EngineSetup,

@@ -1,4 +1,4 @@
-//! Reads what a `[[fault]]` does, and to whom.
+//! Reads the effect and the target of a `[[fault]]` table.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ use super::network::{Ends, read_distribution, read_ends, read_queue_bytes, read_
 use super::reader::{Table, Value};
 use super::{FAULT_LINKS_MAX, partition};
 
-/// How a kind of fault is read.
+/// The reader for one kind of fault.
 #[derive(Clone, Copy)]
 pub(super) enum FaultKind {
     Disk(ReadDiskFault),
@@ -21,8 +21,8 @@ pub(super) enum FaultKind {
 
 type ReadFault = fn(&mut Reading<'_, '_>) -> Option<Fault>;
 
-/// The faults, by the names that files use; those of disks are elsewhere. Each asks for all its fields before it gives up, so
-/// that whatever is wrong is told at once.
+/// The readers for all faults except disk faults, by their names in scenario files. Each reader
+/// requests all of its fields before failing, so that all errors are reported at once.
 const FAULTS: &[(&str, ReadFault)] = &[
     ("crash", |it| Some(Fault::Crash { node: it.node()? })),
     ("crash-at-disk-operation", |it| {
@@ -149,7 +149,7 @@ const FAULTS: &[(&str, ReadFault)] = &[
     ("join", |it| Some(Fault::Leave { node: it.node()? })),
 ];
 
-/// Every kind, by its name in files.
+/// Returns every kind of fault, with its name in scenario files.
 pub(super) fn kinds() -> Vec<(&'static str, FaultKind)> {
     let others = FAULTS
         .iter()
@@ -159,7 +159,7 @@ pub(super) fn kinds() -> Vec<(&'static str, FaultKind)> {
     others.chain(of_disks).collect()
 }
 
-/// Reads one fault; several where it is about several links.
+/// Reads a fault table. A table that covers several links produces one fault per link.
 pub(super) fn read_fault(
     table: &Table<'_>,
     kind: FaultKind,
@@ -184,14 +184,15 @@ pub(super) fn read_fault(
     Some(links.map(|link| on_link(&fault, link)).collect())
 }
 
-/// The table of a fault, and what its fields may speak of.
+/// The state used while reading a fault, consisting of its table and the context that its fields
+/// may refer to.
 pub(super) struct Reading<'r, 'a> {
     table: &'r Table<'a>,
     names: &'r Names,
     protocol: Option<&'r Protocol>,
-    /// How many links the faults of the file may still be about.
+    /// The number of further links that the file's faults may affect.
     links_left: &'r mut usize,
-    /// The links that this one is about.
+    /// The links that this fault affects.
     links: Vec<LinkTarget>,
 }
 
@@ -209,12 +210,13 @@ impl<'a> Reading<'_, 'a> {
         self.field("node", "the name of a node", |it| self.names.node(it))
     }
 
-    /// A node that has a disk: clients have none.
+    /// Reads the name of a node that has a disk, which excludes clients.
     fn replica(&self) -> Option<NodeId> {
         self.field("node", "the name of a replica", |it| self.names.replica(it))
     }
 
-    /// The first of the links, which stands for all of them: [`read_fault`] makes a fault of each.
+    /// Reads the fault's links and returns the first as a placeholder. [`read_fault`] later creates
+    /// a fault for each link.
     fn link(&mut self) -> Option<LinkTarget> {
         self.links = read_links(self.table, self.names, self.links_left)?;
         self.links.first().copied()
@@ -224,7 +226,7 @@ impl<'a> Reading<'_, 'a> {
         self.field(field, shape, Value::positive_duration)
     }
 
-    /// By how much a clock is wrong, in nanoseconds.
+    /// Reads a clock offset in nanoseconds.
     fn shift(&self, field: &'static str) -> Option<i64> {
         self.field(field, "such as \"-3ms\"", Value::signed_duration_nanos)
     }
@@ -240,12 +242,13 @@ impl<'a> Reading<'_, 'a> {
             .or("in_flight", InFlight::Lost, |value| value.one_of(IN_FLIGHT))
     }
 
-    /// How many-th it is.
+    /// Reads the `number` field, an ordinal that defaults to 1.
     fn number(&self) -> u32 {
         self.table.or("number", 1, read_ordinal)
     }
 
-    /// A kind of message or note, by name; any where the file does not say.
+    /// Reads a kind of message or note by name. If the field is omitted, returns `None`, which
+    /// matches any kind.
     fn kind(
         &self,
         field: &'static str,
@@ -258,7 +261,7 @@ impl<'a> Reading<'_, 'a> {
     }
 }
 
-/// Reads how many-th something is.
+/// Reads an ordinal number, starting at 1.
 fn read_ordinal(value: &Value<'_>) -> Option<u32> {
     value.small(1..=u32::MAX)
 }
@@ -267,7 +270,7 @@ fn read_chance(value: &Value<'_>) -> Option<u32> {
     value.small(1..=1_000_000)
 }
 
-/// Reads the links that a fault is about, each once.
+/// Reads the links that a fault affects, without duplicates.
 fn read_links(table: &Table<'_>, names: &Names, links_left: &mut usize) -> Option<Vec<LinkTarget>> {
     let (from, to, direction) = match read_ends(table, names)? {
         Ends::Between(one, other) => (one, other, Direction::Both),
@@ -286,7 +289,7 @@ fn read_links(table: &Table<'_>, names: &Names, links_left: &mut usize) -> Optio
     Some(all_links(&from, &to, direction))
 }
 
-/// The links between two places, each once and in their order.
+/// Returns the links between two sets of nodes, sorted and without duplicates.
 pub(super) fn all_links(from: &[NodeId], to: &[NodeId], direction: Direction) -> Vec<LinkTarget> {
     let mut links = BTreeSet::new();
     for &a in from {
@@ -303,7 +306,7 @@ pub(super) fn all_links(from: &[NodeId], to: &[NodeId], direction: Direction) ->
     links.into_iter().map(target).collect()
 }
 
-/// The same fault on another link.
+/// Returns a copy of a fault that applies to another link.
 pub(super) fn on_link(fault: &Fault, on: LinkTarget) -> Fault {
     let mut fault = fault.clone();
     if let Some(link) = fault.link_mut() {

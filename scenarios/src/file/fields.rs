@@ -1,4 +1,5 @@
-//! Plain fields, each declared once: its name, form, description and location in the model.
+//! Plain fields. A single declaration gives each field's name, form, description and location in
+//! the model.
 //!
 //! ```text
 //!   fields!(…) beside a table's reader ─┐            ┌─► reader, and so `--set` and timed changes
@@ -7,8 +8,8 @@
 //! ```
 //!
 //! To add a field, add it to the model's struct with its default, and declare it at the end of its
-//! table's [`fields!`]. A test also asks for an example in `examples/`. Rules that involve several
-//! fields, or the rest of the file, belong to the table's reader.
+//! table's [`fields!`]. A test also requires an example of the field in `examples/`. Rules that
+//! involve several fields, or the rest of the file, belong in the table's reader.
 
 use std::ops::RangeInclusive;
 
@@ -22,8 +23,8 @@ use super::write::{inline, text};
 /// Declares the [`Fields`] of a model type, in the order in which they are read.
 ///
 /// Each entry is `name: form => location`, optionally followed by other fields of [`Field`]. The
-/// location is a path in the model, or `(get, set)` as [`Field::new`] takes them. The doc comment
-/// is the description that users see.
+/// location is either a path in the model or a `(get, set)` pair in the form that [`Field::new`]
+/// accepts. The doc comment is the description that users see.
 macro_rules! fields {
     ($model:ty { $(
         $(#[doc = $about:literal])+
@@ -49,18 +50,19 @@ macro_rules! fields {
 }
 pub(crate) use fields;
 
-/// Names of fields, with their values in TOML.
+/// A list of field names, each with its value in TOML syntax.
 pub(crate) type Written = Vec<(&'static str, String)>;
 
-/// The declared fields of a table, over a model of type `M`.
+/// The declared fields of a table, which map to a model of type `M`.
 pub(crate) struct Fields<M> {
     pub(crate) list: Vec<Field<M>>,
-    /// These are written before the others. A sweep's `scenario_hash` depends on this order.
+    /// The fields that are written before all others. A sweep's `scenario_hash` depends on this
+    /// order.
     pub(crate) written_first: &'static [&'static str],
 }
 
 impl<M: Clone + 'static> Fields<M> {
-    /// Reads the fields that `table` has into `model`.
+    /// Reads the fields that are present in `table` into `model`.
     pub(crate) fn read(&self, table: &Table<'_>, model: &mut M) {
         for field in &self.list {
             if let Some(value) = table.optional(field.name) {
@@ -69,7 +71,8 @@ impl<M: Clone + 'static> Fields<M> {
         }
     }
 
-    /// Reads a table that has no other fields. `what` is its name in messages.
+    /// Reads a table that contains only these declared fields. `what` is the table's name in error
+    /// messages.
     pub(crate) fn read_table(&self, value: &Value<'_>, what: &'static str, base: &M) -> Option<M> {
         let (table, mut model) = (value.table(what)?, base.clone());
         self.read(&table, &mut model);
@@ -77,14 +80,14 @@ impl<M: Clone + 'static> Fields<M> {
         Some(model)
     }
 
-    /// The names and TOML values that turn `base` into `model` when they are read.
+    /// Returns the field names and TOML values that, when read, turn `base` into `model`.
     pub(crate) fn changes(&self, model: &M, base: &M) -> Written {
-        // One field can change the default of a later one, so this replays what the reader does.
+        // One field can change the default of a later one, so replay the reader's steps in order.
         let mut replayed = base.clone();
         self.write(model, |field| (field.copy)(model, &mut replayed))
     }
 
-    /// The names and TOML values of the selected fields that have a value.
+    /// Returns the name and TOML value of each selected field that has a value.
     pub(crate) fn write(&self, model: &M, mut select: impl FnMut(&Field<M>) -> bool) -> Written {
         let selected = self.list.iter().filter(|field| select(field));
         let mut written: Written = selected
@@ -94,19 +97,19 @@ impl<M: Clone + 'static> Fields<M> {
         written
     }
 
-    /// The documentation of each field, with the defaults that `standard` has.
+    /// Returns the documentation of each field, taking the defaults from `standard`.
     pub(crate) fn docs(&self, standard: &M) -> Vec<FieldDoc> {
         self.list.iter().map(|it| it.doc(standard)).collect()
     }
 }
 
-/// A sort key that puts the names in `first` before all others.
+/// Returns a sort key that puts the names in `first` before all others.
 pub(super) fn rank(first: &[&str], name: &str) -> usize {
     let index = first.iter().position(|it| *it == name);
     index.unwrap_or(first.len())
 }
 
-/// A word alone, or a table with that word as its `kind` if settings go with it.
+/// Formats a keyword on its own or, if it has settings, as a table with the keyword as its `kind`.
 pub(crate) fn word_or_table(word: String, mut settings: Written) -> String {
     if settings.is_empty() {
         return word;
@@ -124,21 +127,25 @@ type Parser<T> = Box<dyn Fn(&Value<'_>) -> Option<T>>;
 pub(crate) struct Field<M> {
     pub(crate) name: &'static str,
     pub(crate) about: &'static str,
-    /// The default to document if the standard model has no value: TOML in backticks, or a phrase.
+    /// The default to show in the documentation if the standard model has no value. It is either
+    /// TOML in backticks or a phrase.
     pub(crate) default: Option<String>,
-    /// What the reference shows instead of the inferred type.
+    /// The text that the reference documentation shows instead of the inferred type.
     pub(crate) values: Option<String>,
-    /// If set, it is an error to give the field where it is meaningless, for this reason.
+    /// The reason to report if the field is given where it is meaningless. If this is `None`,
+    /// giving the field there is not an error.
     pub(crate) refusal: Option<String>,
     pub(crate) set: Reader<M>,
-    /// Returns the value in TOML, if it has one.
+    /// Returns the field's value in TOML syntax, if the field has a value.
     pub(crate) write: Writer<M>,
-    /// Copies the value from the first model to the second, and returns whether that changed it.
+    /// Copies the field's value from the first model to the second, and returns whether the second
+    /// model changed.
     pub(crate) copy: Copier<M>,
 }
 
 impl<M: 'static> Field<M> {
-    /// `get` returns `None` if other fields make this one meaningless. It is then not written.
+    /// Creates a field. `get` returns `None` if other fields make this field meaningless, in which
+    /// case it is not written.
     pub(crate) fn new<T: PartialEq + 'static>(
         name: &'static str,
         about: &'static str,
@@ -161,7 +168,7 @@ impl<M: 'static> Field<M> {
         }
     }
 
-    /// Reads `value` into `model`. A wrong value is reported and leaves the model unchanged.
+    /// Reads `value` into `model`. An invalid value is reported and leaves the model unchanged.
     pub(crate) fn read(&self, value: &Value<'_>, model: &mut M) {
         match &self.refusal {
             Some(why) if (self.write)(model).is_none() => value.out_of_place(why),
@@ -169,7 +176,7 @@ impl<M: 'static> Field<M> {
         }
     }
 
-    /// The documentation, with the default that `standard` has.
+    /// Returns the field's documentation, taking the default from `standard`.
     pub(crate) fn doc(&self, standard: &M) -> FieldDoc {
         let default = (self.write)(standard).as_deref().map(code);
         let about = self.about.trim().trim_end_matches('.');
@@ -180,7 +187,7 @@ impl<M: 'static> Field<M> {
     }
 }
 
-/// How values of type `T` are read and written, including their bounds.
+/// The rules for reading and writing values of type `T`, including their bounds.
 pub(crate) struct Form<T> {
     read: Parser<T>,
     write: Writer<T>,
@@ -197,7 +204,8 @@ impl<T: 'static> Form<T> {
         }
     }
 
-    /// The same form for a value that is `None` unless a file gives it.
+    /// Converts this form into one for an optional value, which is `None` unless the file specifies
+    /// it.
     pub(crate) fn optional(self) -> Form<Option<T>> {
         Form {
             read: Box::new(move |value| (self.read)(value).map(Some)),
@@ -206,7 +214,7 @@ impl<T: 'static> Form<T> {
     }
 }
 
-/// A whole number in a range.
+/// Reads an integer within `range`.
 pub(crate) fn integer<T>(range: RangeInclusive<T>) -> Form<T>
 where
     T: Copy + Into<u64> + TryFrom<u64> + ToString + 'static,
@@ -218,22 +226,22 @@ where
     )
 }
 
-/// A duration of zero or more.
+/// Returns the form for a non-negative duration.
 pub(crate) fn duration() -> Form<Span> {
     Form::new(|value| value.duration(), |span| text::duration(*span))
 }
 
-/// A duration above zero.
+/// Returns the form for a positive duration.
 pub(crate) fn positive_duration() -> Form<Span> {
     Form::new(|it| it.positive_duration(), |span| text::duration(*span))
 }
 
-/// `true` or `false`.
+/// Returns the form for a boolean.
 pub(crate) fn flag() -> Form<bool> {
     Form::new(|value| value.boolean(), bool::to_string)
 }
 
-/// One of the words of a catalog.
+/// Returns the form for one of the keywords in `catalog`.
 pub(crate) fn word<T: Copy + PartialEq + 'static>(catalog: &[(&'static str, T)]) -> Form<T> {
     let (accepted, written) = (catalog.to_vec(), catalog.to_vec());
     Form::new(
@@ -242,7 +250,7 @@ pub(crate) fn word<T: Copy + PartialEq + 'static>(catalog: &[(&'static str, T)])
     )
 }
 
-/// Makes a catalog in which each word stands for its index.
+/// Builds a catalog that maps each keyword to its index.
 pub(crate) fn indexed(words: &[&'static str]) -> Vec<(&'static str, usize)> {
     words.iter().copied().zip(0..).collect()
 }

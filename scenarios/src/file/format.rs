@@ -1,10 +1,12 @@
-//! A model of the file format: its tables, their fields, and the values that those accept.
+//! A model of the file format, which describes its tables, their fields and the values that the
+//! fields accept.
 //!
-//! The model is inferred, not written by hand. The reader reveals what a table may contain by asking for it, and what a value may be
-//! by how it reads it ([`Grammar`]). So the model is what the reader asks for in files that use everything: the catalog, and the
-//! examples in this folder. A test checks that these contain every table, field and word.
+//! The model is inferred rather than written by hand. The reader's requests reveal which fields a
+//! table may contain and which forms a value may take ([`Grammar`]). The model is built by
+//! recording those requests for a set of files that use every feature, namely the catalog and the
+//! examples in this folder. A test checks that these files contain every table, field and word.
 //!
-//! The JSON Schema and the book's reference tables are both generated from it.
+//! The JSON Schema and the book's reference tables are both generated from this model.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -17,7 +19,7 @@ use super::reference::descriptions::FieldDoc;
 use crate::catalog::CATALOG;
 use crate::families;
 
-/// Files with what the catalog has no example of.
+/// Example files that cover the features that no catalog scenario uses.
 pub(super) const EXAMPLES: &[(&str, &str)] = &[
     ("chain.toml", include_str!("examples/chain.toml")),
     ("changes.toml", include_str!("examples/changes.toml")),
@@ -35,43 +37,45 @@ pub(super) const EXAMPLES: &[(&str, &str)] = &[
     ("work.toml", include_str!("examples/work.toml")),
 ];
 
-/// What the reader calls the whole file.
+/// The reader's name for the root table.
 pub(super) const ROOT: &str = "the scenario";
 
 /// Everything that a file may contain.
 #[derive(Default)]
 pub(super) struct Format {
-    /// By the reader's name for them. Tables of one name have the same fields wherever they appear.
+    /// The tables, keyed by the reader's name for them. Tables with the same name have the same
+    /// fields wherever they appear.
     pub(super) tables: BTreeMap<&'static str, TableNode>,
 }
 
-/// What a table may contain.
+/// The allowed contents of a table.
 #[derive(Clone, Debug, Default)]
 pub(super) struct TableNode {
     pub(super) fields: BTreeMap<String, ValueNode>,
-    /// The fields that every such table requires; `None` if the file chooses the names of its fields.
+    /// The fields that every such table requires, or `None` if the file chooses the field names.
     pub(super) required: Option<BTreeSet<&'static str>>,
-    /// By the field that selects the kind of table, and that field's value.
+    /// The variants of this table, keyed by the name and value of the field that selects the
+    /// variant.
     pub(super) kinds: BTreeMap<(&'static str, String), Kind>,
 }
 
-/// What goes with one kind of a table.
+/// The fields and settings that belong to one kind of table.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Kind {
     pub(super) fields: BTreeSet<&'static str>,
     pub(super) required: BTreeSet<&'static str>,
     /// The values seen in tables of this kind.
     pub(super) values: BTreeMap<String, ValueNode>,
-    /// The settings that it declares, in their order.
+    /// The settings that this kind declares, in declaration order.
     pub(super) settings: Vec<FieldDoc>,
 }
 
 /// The values that a field accepts.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ValueNode {
-    /// In the order in which they were first seen.
+    /// The accepted forms, in the order in which they were first seen.
     shapes: Vec<Shape>,
-    /// Its items, if it can be an array.
+    /// The accepted items, if the value can be an array.
     pub(super) items: Option<Box<ValueNode>>,
 }
 
@@ -86,7 +90,8 @@ impl Format {
             let tree = DeTable::parse(text).expect("an example is TOML");
             format.add(ROOT, tree.get_ref(), &(0..0), &asked);
         }
-        // These words depend on the protocol, and not every protocol has an example of each field.
+        // These keywords depend on the protocol, and not every protocol has an example of each
+        // field.
         for (_, standard) in families::CATALOG {
             let protocol = standard();
             format.allow("a message", "kind", protocol.message_kinds());
@@ -110,7 +115,7 @@ impl Format {
         }
     }
 
-    /// Adds a table of a file, and what the reader asked of it.
+    /// Adds a table from a file, together with the reader's requests for it.
     fn add(
         &mut self,
         name: &'static str,
@@ -155,7 +160,7 @@ impl Format {
                 }
             }
             DeValue::Array(items) => {
-                // An array of tables has the same place as its first table.
+                // An array of tables has the same span as its first table.
                 node.shapes.retain(|it| !matches!(it, Shape::Table(_)));
                 let mut all = ValueNode::default();
                 for item in items {
@@ -181,7 +186,7 @@ impl TableNode {
             .find_map(|((_, it), kind)| (it == word).then_some(kind))
     }
 
-    /// Adds what the reader asked of one table, and returns that table's key in `kinds`.
+    /// Adds the reader's requests for one table, and returns that table's key in `kinds`.
     fn add(&mut self, table: &DeTable<'_>, known: &TableGrammar) -> Option<(&'static str, String)> {
         for field in &known.fields {
             self.fields.entry((*field).to_owned()).or_default();
@@ -213,7 +218,8 @@ impl TableNode {
 }
 
 impl ValueNode {
-    /// Its shapes, without the vague ones that a more precise shape covers.
+    /// Returns the forms that the value may take, omitting any general form for which a more
+    /// specific one is known.
     pub(super) fn known_shapes(&self) -> impl Iterator<Item = &Shape> {
         let is_text = |it: &Shape| matches!(it, Shape::Words(_) | Shape::Text | Shape::Duration);
         self.shapes.iter().filter(move |shape| match shape {
@@ -223,7 +229,7 @@ impl ValueNode {
         })
     }
 
-    /// The words that it can be.
+    /// Returns the words that the value accepts.
     pub(super) fn words(&self) -> impl Iterator<Item = &'static str> {
         self.shapes
             .iter()
@@ -246,7 +252,7 @@ impl ValueNode {
     }
 }
 
-/// What a reader asked for in one file, by place.
+/// The reader's requests for one file, indexed by span.
 #[derive(Default)]
 pub(super) struct FileGrammar {
     pub(super) references: BTreeMap<(usize, usize), &'static str>,
@@ -259,7 +265,7 @@ pub(super) struct FileGrammar {
 pub(super) struct TableGrammar {
     pub(super) fields: Vec<&'static str>,
     pub(super) required: Vec<&'static str>,
-    /// The first field that holds a word which says what kind of table it is.
+    /// The first field whose value selects the kind of table.
     pub(super) kind: Option<&'static str>,
     pub(super) settings: Vec<FieldDoc>,
 }

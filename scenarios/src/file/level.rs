@@ -1,15 +1,15 @@
-//! Reads how many replicas must answer a request.
+//! Reads request levels, which specify how many replicas must respond to a request.
 
 use super::model::{Protocol, Replica, RequestLevel};
 use super::reader::{Table, Value};
 use crate::families::Ability;
 
-/// Which levels the steps and loads of a cluster may have.
+/// The rules for which request levels a cluster's steps and workloads may use.
 #[derive(Clone, Copy)]
 pub(super) struct LevelRules {
-    /// Why the protocol has no levels.
+    /// The reason why request levels are unsupported, or `None` if the protocol supports them.
     refusal: Option<&'static str>,
-    /// The most replicas that a key has.
+    /// The maximum number of replicas of a key.
     copies: Option<u32>,
 }
 
@@ -22,7 +22,7 @@ impl LevelRules {
         }
     }
 
-    /// Reads the `level` of a step or a load.
+    /// Reads the `level` of a step or a workload.
     pub(super) fn read(self, table: &Table<'_>) -> Option<RequestLevel> {
         let value = table.optional("level")?;
         if let Some(why) = self.refusal {
@@ -34,7 +34,8 @@ impl LevelRules {
     }
 }
 
-/// Reports a level that needs more replicas than a key has. A cluster without copies has been reported already.
+/// Reports a level that needs more replicas than a key has. A cluster with zero copies is skipped,
+/// because that error has already been reported.
 pub(crate) fn check_level(value: &Value<'_>, level: RequestLevel, copies: u32) {
     if let Some(needed) = level.fixed_count().filter(|it| copies > 0 && *it > copies) {
         let message = format!("needs {needed} replicas, but a key has only {copies}");

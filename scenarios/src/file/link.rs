@@ -10,10 +10,10 @@ use super::write::{distribution, text};
 
 const KINDS: &[(&str, LinkKind)] = &[("fifo", LinkKind::Fifo), ("datagram", LinkKind::Datagram)];
 
-/// How long a message is held back where a file does not say.
+/// The default time for which a reordered message is held back.
 const REORDER_BY: Span = Span::from_millis(10);
 
-/// The link of a file without `[network]`.
+/// Returns the default link, which is used if a file has no `[network]` table.
 pub(super) fn standard() -> LinkSpec {
     LinkSpec::fifo(Distribution::fixed(Span::from_millis(1)).expect("within what is allowed"))
 }
@@ -82,7 +82,7 @@ fn set_reordering(link: &mut LinkSpec, per_million: u32) {
     link.impairments.reorder_per_million = per_million;
 }
 
-/// Bytes per second, or `None` for `unlimited`.
+/// Returns the form for a bandwidth in bytes per second, where `None` means `unlimited`.
 fn bandwidth() -> Form<Option<u64>> {
     Form::new(
         |value| {

@@ -1,4 +1,4 @@
-//! Reads `[[load]]`: the operations that are generated.
+//! Reads `[[load]]` tables, which describe generated operations.
 
 use std::mem::discriminant;
 
@@ -31,7 +31,7 @@ const SPACINGS: &[(&str, Spacing)] = &[
     ("even", Spacing::Even),
 ];
 
-/// Each as it is where a file says no more: with YCSB's exponent.
+/// The key distributions with their default parameters. The default exponent is the same as YCSB's.
 const KEY_DISTRIBUTIONS: &[(&str, Popularity)] = &[
     ("uniform", Popularity::Uniform),
     ("zipf", Popularity::Zipf { exponent: 0.99 }),
@@ -62,7 +62,8 @@ const VALUE_BYTES_MAX: u32 = 64 * 1024;
 
 const PREFIX_BYTES_MAX: usize = 64;
 
-/// The shares of a load's operations. A load with `statements` has none.
+/// Returns the fields that set a workload's mix of operations. A workload with `statements` has no
+/// such fields.
 pub(super) fn mix_fields() -> Fields<Load> {
     fields!(Load {
         /// The share of reads.
@@ -75,7 +76,7 @@ pub(super) fn mix_fields() -> Fields<Load> {
     })
 }
 
-/// The plain fields that every load has.
+/// Returns the plain fields that every workload has.
 pub(super) fn load_fields() -> Fields<Load> {
     fields!(Load {
         /// The length of written values. They are padded with dots, which reports and the lab do
@@ -110,7 +111,8 @@ pub(super) fn key_fields() -> Fields<Keys> {
     }, written_first: count)
 }
 
-/// A load with the defaults of its plain fields, which depend on whether it has `statements`.
+/// Returns a workload whose plain fields have their default values. The defaults depend on whether
+/// it has `statements`.
 pub(super) fn standard(statements: Vec<String>) -> Load {
     Load {
         name: String::new(),
@@ -135,7 +137,8 @@ pub(super) fn standard(statements: Vec<String>) -> Load {
     }
 }
 
-/// Reads the loads, and puts their clients after those that are there. `before` other nodes come before all clients.
+/// Reads the workloads, and appends their clients to the existing ones. `before` is the number of
+/// nodes that precede all clients.
 pub(super) fn read_loads(
     root: &Table<'_>,
     duration: Span,
@@ -164,7 +167,7 @@ pub(super) fn read_loads(
         });
         load_fields().read(&table, &mut load);
         let Some(kind) = kind else {
-            // Nobody knows which other fields there are.
+            // Without the kind, it is unknown which other fields are valid.
             continue;
         };
         let (arrivals, operations) = read_arrivals(&table, kind, start, end, load.value_bytes);
@@ -182,7 +185,7 @@ pub(super) fn read_loads(
     loads
 }
 
-/// Reads a load's name, and makes its clients.
+/// Reads a workload's name and creates its clients.
 fn read_load_clients(
     table: &Table<'_>,
     load: usize,
@@ -247,7 +250,7 @@ fn read_stretch(table: &Table<'_>, duration: Span) -> (Span, Span) {
     (start, end)
 }
 
-/// Reads when something ends that began at `start`.
+/// Reads the end time of a period that begins at `start`.
 pub(super) fn read_end(value: &Value<'_>, start: Span, duration: Span) -> Option<Span> {
     let end = value.duration()?;
     if end <= start {
@@ -291,7 +294,7 @@ fn read_mix(table: &Table<'_>, load: &mut Load) {
     }
 }
 
-/// Reads what writes do to their keys.
+/// Reads the kind of update that a workload's writes perform.
 fn read_writes(
     value: &Value<'_>,
     protocol: Option<&Protocol>,
@@ -312,7 +315,8 @@ fn read_writes(
     Some(writes)
 }
 
-/// The distribution as its word alone gives it, with the default exponent.
+/// Returns the keys' kind of distribution with the default exponent, as if only its name had been
+/// given.
 fn listed_distribution(keys: &Keys) -> Option<Popularity> {
     let mut listed = KEY_DISTRIBUTIONS.iter().map(|(_, it)| *it);
     listed.find(|it| discriminant(it) == discriminant(&keys.distribution))
@@ -329,7 +333,7 @@ fn read_exponent(value: &Value<'_>) -> Option<f64> {
     Some(exponent)
 }
 
-/// Reads when operations begin, and how many there may be.
+/// Reads a workload's arrival pattern and its maximum number of operations.
 fn read_arrivals(
     table: &Table<'_>,
     kind: LoadKind,
@@ -355,7 +359,7 @@ fn read_arrivals(
                 .unwrap_or(1);
             let nanos = u128::from(end.saturating_sub(start).as_nanos());
             let planned = u128::from(rate_per_second) * nanos / 1_000_000_000;
-            // Where nobody knows when it ends, nobody knows how many there are.
+            // If the end time is unknown, so is the number of operations.
             if let (Some(rate), None) = (rate, stated)
                 && end != Span::MAX
                 && planned > u128::from(operations_max)

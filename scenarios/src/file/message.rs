@@ -1,4 +1,4 @@
-//! Reads `[[message]]`: what becomes of single messages, named by what they are.
+//! Reads `[[message]]` tables, which identify individual messages and specify what happens to them.
 
 use std::collections::BTreeSet;
 
@@ -24,7 +24,8 @@ const FATES: &[(&str, FateName)] = &[
     ("duplicate", FateName::Duplicate),
 ];
 
-/// Reads the schedule. `protocol` says which kinds of messages there are; where it could not be read, nobody knows.
+/// Reads the message schedule. `protocol` determines which kinds of message exist, and is `None` if
+/// it could not be read.
 pub(super) fn read_messages(
     root: &Table<'_>,
     protocol: Option<&Protocol>,

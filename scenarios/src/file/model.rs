@@ -1,10 +1,12 @@
-//! What a scenario file says, once it has been checked: plain data that a world is built from.
+//! The validated contents of a scenario file, as plain data from which a simulation is built.
 //!
-//! Every name has become a [`NodeId`], every default is filled in, and what the file's documentation forbids can't be
-//! found here: a reader of this model needs no checks of its own.
+//! Every name has been resolved to a [`NodeId`], every default has been filled in, and everything
+//! that the file format forbids has been rejected. Code that reads this model needs no checks of
+//! its own.
 //!
-//! Nodes are numbered as the world describes them: first the replicas, in the file's order, then the services, then the clients. Clients are
-//! the scripted ones, in the file's order, then those of each load in turn.
+//! Nodes are numbered as in the simulation: first the replicas in file order, then the services,
+//! then the clients. Scripted clients come first, in file order, followed by the clients of each
+//! workload.
 
 use std::fmt;
 use std::ops::Range;
@@ -31,55 +33,60 @@ use crate::history::Function;
 use crate::nemesis::Nemesis;
 use crate::workload::Popularity;
 
-/// A whole scenario.
+/// A complete scenario.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Scenario {
-    /// One line, for lists.
+    /// A one-line title, for use in lists.
     pub title: String,
-    /// Where it comes from: `DDIA chapter 5, figure 5-3`. Empty where the file does not say.
+    /// The scenario's source, such as `DDIA chapter 5, figure 5-3`. Empty if the file does not
+    /// specify one.
     pub chapter: String,
-    /// What a person should have understood after watching it.
+    /// The lesson that the scenario teaches.
     pub teaches: String,
-    /// What to change in the file (or in the interface) to see it come out differently. May be empty.
+    /// Advice on what to change, in the file or the interface, to get a different outcome. May be
+    /// empty.
     pub try_next: String,
     /// Changes that the lab offers, the most instructive first. They do not affect the run.
     pub suggestions: Vec<Suggestion>,
-    /// How long the scenario itself runs. Then faults are lifted, no more operations begin, and the cluster settles.
+    /// The length of the scenario. After this time, faults are lifted, no more operations start,
+    /// and the cluster settles.
     pub duration: Span,
-    /// The most that healing and settling may take before convergence is given up as not judged.
+    /// The time limit for healing and settling. If it is exceeded, convergence is reported as not
+    /// checked.
     pub settle: Span,
-    /// How the cluster works.
+    /// The cluster's configuration.
     pub cluster: Cluster,
-    /// The replicas; never empty. `replicas[i]` is `NodeId(i)`.
+    /// The replicas, of which there is at least one. `replicas[i]` is `NodeId(i)`.
     pub replicas: Vec<Replica>,
     /// Nodes that are neither replicas nor clients. `services[i]` is `NodeId(replicas.len() + i)`.
     pub services: Vec<Service>,
-    /// The clients, whose ids come after those: see [`client_id`](Self::client_id).
+    /// The clients, whose IDs follow those of the services. See [`client_id`](Self::client_id).
     pub clients: Vec<Client>,
-    /// How nodes reach each other.
+    /// The network that connects the nodes.
     pub network: NetworkSpec,
-    /// Scripted operations, in the file's order, which need not be the order of time.
+    /// The scripted operations in file order, which need not be chronological.
     pub steps: Vec<Step>,
-    /// Generated operations.
+    /// The workloads, which generate operations.
     pub loads: Vec<Load>,
-    /// When other replicas are to lead, as planned.
+    /// The planned changes of leader.
     pub switchovers: Vec<Switchover>,
-    /// What goes wrong, and when, in the file's order.
+    /// The scheduled faults, in file order.
     pub faults: Vec<TimedFault>,
-    /// What becomes of single messages, in the place of what their links draw.
+    /// The specified outcomes of individual messages, which override the random behaviour of their
+    /// links.
     pub messages: Vec<ScheduledMessage>,
-    /// Changes to the running cluster, in order of time.
+    /// Changes to the running cluster, in chronological order.
     pub changes: Vec<TimedChange>,
-    /// What goes wrong by chance, drawn from the seed.
+    /// The generators of random faults, which are driven by the seed.
     pub nemeses: Vec<Nemesis>,
-    /// What should come out.
+    /// The expected verdicts.
     pub expectations: Vec<Expectation>,
-    /// And in numbers.
+    /// The expected bounds on numeric results.
     pub bounds: Vec<Bound>,
 }
 
 impl Scenario {
-    /// A cluster with which nothing happens for a century.
+    /// Creates an empty scenario for `cluster` that lasts a century.
     pub(crate) fn plain(cluster: Cluster) -> Self {
         let at_once = Distribution::fixed(Span::ZERO).expect("no time at all");
         Self {
@@ -107,18 +114,20 @@ impl Scenario {
         }
     }
 
-    /// The replica that takes the writes at first, of the first partition where there are several.
+    /// Returns the initial leader. If there are several partitions, this is the leader of the
+    /// first.
     pub fn leader(&self) -> NodeId {
         self.cluster.protocol.family().leader()
     }
 
-    /// Whether a replica takes the writes at first, all or those of its partition.
+    /// Returns whether a replica is the initial leader of the cluster or of its partition.
     pub fn leads_first(&self, id: NodeId) -> bool {
         let partitions = &self.cluster.partitions;
         id == self.leader() || partitions.iter().any(|it| it.replicas.first() == Some(&id))
     }
 
-    /// The replicas of each partition; of all there are, where there are none.
+    /// Returns the replicas of each partition. Without partitions, all replicas form a single
+    /// group.
     pub fn groups(&self) -> Vec<Vec<NodeId>> {
         match self.cluster.partitions.as_slice() {
             [] => vec![(0..self.replicas.len()).map(node_id).collect()],
@@ -126,7 +135,7 @@ impl Scenario {
         }
     }
 
-    /// All that should come out, in words.
+    /// Returns a description of each expectation and bound.
     pub fn expected(&self) -> Vec<String> {
         let checks = self.expectations.iter().map(ToString::to_string);
         checks
@@ -134,7 +143,7 @@ impl Scenario {
             .collect()
     }
 
-    /// How many nodes there are, clients included.
+    /// Returns the number of nodes, including clients.
     pub fn node_count(&self) -> usize {
         self.before_clients() + self.clients.len()
     }
@@ -143,39 +152,39 @@ impl Scenario {
         self.replicas.len() + self.services.len()
     }
 
-    /// All nodes, in the order of their ids.
+    /// Returns the IDs of all nodes, in ascending order.
     pub fn node_ids(&self) -> impl Iterator<Item = NodeId> + use<> {
         (0..self.node_count()).map(node_id)
     }
 
-    /// The id of client number `index`.
+    /// Returns the ID of the client at `index`.
     pub fn client_id(&self, index: usize) -> NodeId {
         node_id(self.before_clients() + index)
     }
 
-    /// Which client this is, as an index of [`clients`](Self::clients); `None` for another node.
+    /// Returns the node's index in [`clients`](Self::clients), or `None` if it is not a client.
     pub fn client_index(&self, id: NodeId) -> Option<usize> {
         let index = id.index().checked_sub(self.before_clients())?;
         Some(index).filter(|index| *index < self.clients.len())
     }
 
-    /// The replica with this id; `None` for another node.
+    /// Returns the replica with the given ID, or `None` if the node is not a replica.
     pub fn replica(&self, id: NodeId) -> Option<&Replica> {
         self.replicas.get(id.index())
     }
 
-    /// The service with this id; `None` for another node.
+    /// Returns the service with the given ID, or `None` if the node is not a service.
     pub fn service(&self, id: NodeId) -> Option<&Service> {
         self.services
             .get(id.index().checked_sub(self.replicas.len())?)
     }
 
-    /// The client with this id; `None` for another node.
+    /// Returns the client with the given ID, or `None` if the node is not a client.
     pub fn client(&self, id: NodeId) -> Option<&Client> {
         self.clients.get(self.client_index(id)?)
     }
 
-    /// What all nodes have: a name, a site, a clock.
+    /// Returns the name, site and clock of any node.
     fn node(&self, id: NodeId) -> (&str, &str, ClockConfig) {
         if let Some(Replica {
             name, site, clock, ..
@@ -193,32 +202,32 @@ impl Scenario {
         (&client.name, &client.site, client.clock)
     }
 
-    /// A node's name.
+    /// Returns a node's name.
     ///
     /// # Panics
-    /// When the scenario has no such node.
+    /// Panics if the scenario has no such node.
     pub fn name(&self, id: NodeId) -> &str {
         self.node(id).0
     }
 
-    /// A node's site; empty where it has none.
+    /// Returns a node's site, or an empty string if it has none.
     ///
     /// # Panics
-    /// When the scenario has no such node.
+    /// Panics if the scenario has no such node.
     pub fn site(&self, id: NodeId) -> &str {
         self.node(id).1
     }
 
-    /// A node's clock.
+    /// Returns a node's clock configuration.
     ///
     /// # Panics
-    /// When the scenario has no such node.
+    /// Panics if the scenario has no such node.
     pub fn clock(&self, id: NodeId) -> ClockConfig {
         self.node(id).2
     }
 }
 
-/// The id of the node with this index. Files hold far fewer than 2³² nodes.
+/// Converts an index to a node ID. Files contain far fewer than 2³² nodes.
 pub(crate) fn node_id(index: usize) -> NodeId {
     NodeId(u32::try_from(index).expect("scenario files bound the number of nodes"))
 }
@@ -226,50 +235,52 @@ pub(crate) fn node_id(index: usize) -> NodeId {
 /// A change to a scenario that is worth trying.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Suggestion {
-    /// A short imperative: `Read from the leader`.
+    /// A short title in the imperative, such as `Read from the leader`.
     pub title: String,
-    /// The assignments, as [`edit::apply`](super::edit::apply) takes them; never empty.
+    /// The assignments, in the form that [`edit::apply`](super::edit::apply) accepts. Never empty.
     pub set: Vec<String>,
 }
 
-/// How the cluster works.
+/// The configuration of a cluster.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Cluster {
     /// The replication protocol and its settings.
     pub protocol: Protocol,
-    /// How long a client waits for an answer before it books the operation as *info*.
+    /// The time that a client waits for a response before recording the operation's outcome as
+    /// unknown (*info*).
     pub client_timeout: Span,
-    /// Which replicas are there for which keys, in the order of the keys; empty where all are there for all of them.
+    /// The partitions, in key order. Empty if every replica is responsible for all keys.
     pub partitions: Vec<Partition>,
 }
 
-/// One replica.
+/// The configuration of a replica.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Replica {
-    /// Its name; no other node or site has it.
+    /// The replica's name, which is unique among nodes and sites.
     pub name: String,
-    /// Its site; empty where it has none.
+    /// The replica's site, or an empty string if it has none.
     pub site: String,
-    /// Its storage engine with its settings, and when that does its background work.
+    /// The replica's storage engine, with its settings and its schedule for background work.
     pub storage: EngineSetup,
-    /// Its clock.
+    /// The replica's clock.
     pub clock: ClockConfig,
-    /// Its disk.
+    /// The replica's disk.
     pub disk: DiskConfig,
-    /// Which latencies of its disk vary.
+    /// The disk latencies that vary.
     pub disk_times: DiskTimes,
-    /// How long each of its handlers takes, besides what its disk takes.
+    /// The time that each of the replica's handlers takes, excluding disk time.
     pub service_time: Span,
-    /// How many messages and requests may wait at it, at least 1; what comes beyond is dropped.
+    /// The number of messages and requests that the inbox can hold, which is at least 1. Any excess
+    /// is dropped.
     pub inbox: u32,
-    /// How it applies what is durable in its log, where it follows.
+    /// The policy for applying durable log entries when the replica is a follower.
     pub apply: Apply,
-    /// Whether it may come to lead, where the leader may change.
+    /// Whether the replica may become leader, if the leader can change.
     pub may_lead: bool,
 }
 
 impl Replica {
-    /// A replica of a file that says nothing about it.
+    /// Returns a replica with the default settings.
     pub(crate) fn standard() -> Self {
         Self {
             name: String::new(),
@@ -286,125 +297,134 @@ impl Replica {
     }
 }
 
-/// A node that is neither a replica nor a client: it watches over them, or does them a service.
+/// A node that is neither a replica nor a client, but monitors them or provides a service to them.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Service {
-    /// Its name; no other node or site has it.
+    /// The service's name, which is unique among nodes and sites.
     pub name: String,
-    /// Its site; empty where it has none.
+    /// The service's site, or an empty string if it has none.
     pub site: String,
-    /// Its clock.
+    /// The service's clock.
     pub clock: ClockConfig,
-    /// What it does.
+    /// The kind of service.
     pub kind: ServiceKind,
 }
 
-/// One client: a process of one user on one device, on a node of its own. It has one operation open at a time, and it is
-/// one session as the session guarantees mean it.
+/// A client, which represents one user's process on one device and runs on its own node. It has at
+/// most one pending operation, and counts as one session for the session guarantees.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Client {
-    /// Its name; no other node or site has it.
+    /// The replica's name, which is unique among nodes and sites.
     pub name: String,
-    /// The user, by name; a user with several devices has several clients.
+    /// The name of the user. A user with several devices has several clients.
     pub user: String,
-    /// Its site; empty where it has none.
+    /// The replica's site, or an empty string if it has none.
     pub site: String,
-    /// Where it reads.
+    /// The strategy for routing the client's reads.
     pub routing: Routing,
-    /// Its clock.
+    /// The replica's clock.
     pub clock: ClockConfig,
-    /// The load that it works for, as an index of [`Scenario::loads`]; `None` for a scripted client.
+    /// The client's workload, as an index into [`Scenario::loads`], or `None` for a scripted
+    /// client.
     pub load: Option<usize>,
 }
 
-/// One scripted operation.
+/// A scripted operation.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Step {
-    /// Its name, for steps that wait for it; empty where it has none.
+    /// The name by which other steps can wait for this step, or an empty string if it has none.
     pub name: String,
-    /// When it is meant to begin. A client has one operation open at a time: while its earlier one is open, the step
-    /// waits, and latency counts from when it was meant to begin.
+    /// The intended start time. A client has at most one pending operation, so the step waits for
+    /// the client's previous operation to finish. Latency is measured from the intended start time.
     pub when: When,
-    /// The client that does it.
+    /// The client that performs the step.
     pub client: NodeId,
-    /// What it does. No two steps write the same value to one key, unless the protocol allows it.
+    /// The operation to perform. No two steps write the same value to the same key, unless the
+    /// protocol allows it.
     pub function: Function,
-    /// The key, in which `{NAME}` stands for the number that the step of this name has got.
+    /// The key. Any `{NAME}` in it is replaced by the number that was generated for the step with
+    /// that name.
     pub key: String,
-    /// The replica or outside store to ask, whatever the client's routing says.
+    /// The replica or external store to contact, overriding the client's routing.
     pub replica: Option<NodeId>,
-    /// How many replicas must answer; `None`: as the cluster is configured.
+    /// The number of replicas that must respond, or `None` to use the cluster's setting.
     pub level: Option<RequestLevel>,
-    /// Of a read: how long a replica is at it, as with a report or a backup. None: no longer than it has to.
+    /// The time that a replica spends on a long read, such as a report or a backup. Zero means that
+    /// the read takes no extra time.
     pub takes: Span,
 }
 
-/// When a scripted step is meant to begin.
+/// The intended start time of a scripted step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum When {
-    /// So long after the beginning of the run.
+    /// A fixed time after the start of the run.
     At(Span),
-    /// So long after another step has ended, however it ended.
+    /// A delay after another step has ended, whatever its outcome.
     After {
-        /// The other step, as an index of [`Scenario::steps`]; always below that of the step that waits.
+        /// The other step, as an index into [`Scenario::steps`]. It is always lower than the index
+        /// of the waiting step.
         step: usize,
-        /// How long after.
+        /// The delay after the other step ends.
         delay: Span,
     },
 }
 
-/// Generated operations.
+/// A generator of operations.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Load {
-    /// Its name. Its clients are called `NAME-1`, `NAME-2` and so on.
+    /// The workload's name. Its clients are called `NAME-1`, `NAME-2` and so on.
     pub name: String,
-    /// Its clients, as indexes of [`Scenario::clients`]; never empty.
+    /// The workload's clients, as indexes into [`Scenario::clients`]. Never empty.
     pub clients: Range<usize>,
-    /// When operations begin.
+    /// The arrival process of the operations.
     pub arrivals: Arrivals,
-    /// From when on, since the beginning of the run.
+    /// The time at which the workload starts, relative to the start of the run.
     pub start: Span,
-    /// No operation begins at or after this; never past the scenario's duration.
+    /// The time from which no more operations start. It never exceeds the scenario's duration.
     pub end: Span,
-    /// No more than so many operations begin. Where the file does not say, it is the most that a load may have.
+    /// The maximum number of operations to start. It defaults to the largest number allowed for a
+    /// workload.
     pub operations: u64,
-    /// Which keys.
+    /// The keys that the workload uses.
     pub keys: Keys,
-    /// Of a hundred operations, how many are reads.
+    /// The percentage of operations that are reads.
     pub reads_percent: u32,
-    /// Of a hundred operations, how many are deletes; the rest are writes. Of sets they take out the element that was put in last.
+    /// The percentage of operations that are deletes. The remaining operations are writes. On a
+    /// set, a delete removes the most recently inserted element.
     pub deletes_percent: u32,
-    /// Of a hundred reads, how many ask for a key that nobody writes: one of the keys with a dot behind it, so that it lies
-    /// between two that are written.
+    /// The percentage of reads that request a key that is never written. Such a key is a normal key
+    /// followed by a dot, so it sorts between two written keys.
     pub missing_percent: u32,
-    /// How many replicas must answer; `None`: as the cluster is configured.
+    /// The number of replicas that must respond, or `None` to use the cluster's setting.
     pub level: Option<RequestLevel>,
-    /// What writes do to their keys.
+    /// The kind of write that the workload performs.
     pub writes: Writes,
-    /// How long each written value is, at the least, in bytes: values are the load's name and a number, so that they are
-    /// unique, and are filled up to this length with dots.
+    /// The minimum length of a written value, in bytes. Each value consists of the workload's name
+    /// and a number, which make it unique, and is padded to this length with dots.
     pub value_bytes: u32,
-    /// Statements that are executed in turn, in the place of reads, writes and deletes; empty where those are done.
+    /// Statements to execute in rotation instead of reads, writes and deletes. Empty if the
+    /// workload performs those operations.
     pub statements: Vec<String>,
 }
 
-/// What the writes of a load do to their keys.
+/// The kind of write that a workload performs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Writes {
-    /// `put`: set them.
+    /// `put`: sets the key's value.
     Put,
-    /// `increment`: add 1.
+    /// `increment`: adds 1 to the key's value.
     Increment,
-    /// `add`: put an element into the set that they hold.
+    /// `add`: inserts an element into the key's set.
     Add,
-    /// `append`: put an element at the end of the list that they hold.
+    /// `append`: appends an element to the key's list.
     Append,
-    /// `type`: add a word to the text that they hold, as a client has read it or written it last. It writes the whole text, and reads it before the first time.
+    /// `type`: adds a word to the version of the key's text that the client last read or wrote. The
+    /// client writes the whole text, and reads it before its first write.
     Type,
 }
 
 impl Writes {
-    /// The name of their function in histories.
+    /// Returns the name of the corresponding function in histories.
     pub(super) const fn function(self) -> &'static str {
         match self {
             Self::Put | Self::Type => "write",
@@ -415,84 +435,88 @@ impl Writes {
     }
 }
 
-/// When generated operations begin.
+/// The arrival process of a workload's operations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Arrivals {
-    /// `open`: at a rate of their own, however slow the answers are. An operation takes a client that is free; where
-    /// none is, it waits for one, and its latency counts from when it was meant to begin.
+    /// `open`: operations arrive at a set rate, however slow the responses are. Each operation uses
+    /// a free client, or waits for one. Its latency is measured from its intended start time.
     Open {
-        /// How many a second, for the whole load; at least 1.
+        /// The number of operations per second for the whole workload, which is at least 1.
         rate_per_second: u32,
-        /// How they are spaced.
+        /// The spacing of the arrivals.
         spacing: Spacing,
     },
-    /// `closed`: each client begins its next operation so long after its last one ended.
+    /// `closed`: each client starts its next operation a fixed time after its previous one ends.
     Closed {
-        /// How long.
+        /// The think time between a client's operations.
         think: Span,
     },
 }
 
-/// How the arrivals of an open load are spaced.
+/// The spacing of arrivals in an open-loop workload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Spacing {
-    /// `exponential`: as independent users come (a Poisson process).
+    /// `exponential`: arrivals form a Poisson process, as with independent users.
     Exponential,
-    /// `even`: at equal distances.
+    /// `even`: arrivals occur at equal intervals.
     Even,
 }
 
-/// Which keys a load speaks of: those numbered from 0 to `count - 1`, each with a prefix.
+/// The keys that a workload uses. Each consists of a prefix and a number from 0 to `count - 1`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Keys {
-    /// What each key begins with.
+    /// The prefix of every key.
     pub prefix: String,
-    /// How many there are, at least 1.
+    /// The number of keys, which is at least 1.
     pub count: u32,
-    /// How often each is used.
+    /// The distribution from which keys are chosen.
     pub distribution: Popularity,
-    /// How their numbers are spelt.
+    /// The format of the key numbers.
     pub spelling: Spelling,
 }
 
-/// How the number of a key is spelt, which says what lies next to what: keys are kept in the order of their texts.
+/// The format of a key's number. Keys are sorted as strings, so the format determines which keys
+/// are adjacent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Spelling {
-    /// `plain`: `7`.
+    /// `plain`: an unpadded decimal number, such as `7`.
     Plain,
-    /// `ordered`: with zeros before it, so that keys stand in the order of their numbers: `0000000000000007`.
+    /// `ordered`: a zero-padded number, such as `0000000000000007`, so that keys sort in numerical
+    /// order.
     Ordered,
-    /// `hashed`: as 16 hexadecimal digits in no order.
+    /// `hashed`: a hash of the number, as 16 hexadecimal digits.
     Hashed,
 }
 
 /// A fault on the timeline.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TimedFault {
-    /// When it begins, since the beginning of the run.
+    /// The time at which the fault begins, relative to the start of the run.
     pub at: Span,
-    /// When it is lifted, later than `at`; `None`: when the scenario's own run ends and the cluster heals.
+    /// The time at which the fault is lifted, which is later than `at`. If this is `None`, the
+    /// fault lasts until the scenario ends and the cluster heals.
     pub until: Option<Span>,
-    /// The faults that begin together. There are several where a `between` or `from`/`to` names sites, which hold many
-    /// links; never empty.
+    /// The faults that begin together. There are several if `between` or `from`/`to` names sites,
+    /// which cover many links. Never empty.
     pub faults: Vec<Fault>,
-    /// Whether later random partitions are drawn as if these faults had not happened.
+    /// Whether later random partitions are sampled as if these faults had not happened.
     pub keep_draws: bool,
 }
 
-/// What should come out of one check.
+/// The expected result of one check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Expectation {
-    /// The check, by its name in the [catalog of checkers](crate::checkers::CATALOG).
+    /// The name of the check in the [catalog of checkers](crate::checkers::CATALOG).
     pub check: &'static str,
-    /// On what terms.
+    /// The parameters of the check.
     pub terms: Terms,
-    /// What it should say.
+    /// The expected verdict.
     pub verdict: ExpectedVerdict,
 }
 
 impl fmt::Display for Expectation {
-    /// `read-your-writes-in-real-time is violated`, `bounded-staleness (versions 2) holds`.
+    /// Formats the expectation, such as `read-your-writes-in-real-time is violated` or
+    /// `bounded-staleness (versions 2) holds`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let verb = match self.verdict {
             ExpectedVerdict::Holds => "holds",
@@ -502,12 +526,12 @@ impl fmt::Display for Expectation {
     }
 }
 
-/// What a check should say.
+/// The verdict that a check is expected to return.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ExpectedVerdict {
-    /// `holds`.
+    /// `holds`: the guarantee is expected to hold.
     Holds,
-    /// `violated`.
+    /// `violated`: the guarantee is expected to be violated.
     Violated,
 }
 

@@ -1,4 +1,4 @@
-//! Who and what a scenario file speaks of: nodes and sites, by name.
+//! Resolves the names of nodes and sites in a scenario file.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -8,16 +8,16 @@ use seedbed_sim::NodeId;
 use super::near::{alternatives, nearest, quoted};
 use super::reader::Value;
 
-/// What a name stands for.
+/// The entity to which a name refers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Named {
     Site,
     Replica(NodeId),
     Service(NodeId),
-    /// A service that users can ask.
+    /// A service to which clients can send requests.
     OutsideStore(NodeId),
     Client(NodeId),
-    /// A client that belongs to a load; a step must `borrow` it.
+    /// A workload client. A step must set `borrow` to use it.
     LoadClient(NodeId),
 }
 
@@ -44,19 +44,21 @@ impl Named {
     }
 }
 
-/// All names of a file. Nodes and sites share one set of names, so that a link can name either.
+/// All names in a file. Nodes and sites share one namespace, so that a link can name either.
 #[derive(Debug, Default)]
 pub(crate) struct Names {
     by_name: BTreeMap<String, Named>,
     members: BTreeMap<String, Vec<NodeId>>,
-    /// Whether some name could not be read, so that one who refers to it is not to blame.
+    /// Whether some name could not be read. References to unknown names are then not reported as
+    /// errors.
     incomplete: bool,
-    /// Whether some node's site could not be read, so that no site can be called empty.
+    /// Whether some node's site could not be read. In that case, no site is reported as being
+    /// empty.
     strays: Cell<bool>,
 }
 
 impl Names {
-    /// Gives a name to something. `value` is where the file does so.
+    /// Declares a name. `value` is the declaration's location in the file.
     pub(crate) fn declare(&mut self, name: &str, named: Named, value: &Value<'_>) {
         if let Some(earlier) = self.by_name.get(name) {
             let message = format!(
@@ -71,7 +73,8 @@ impl Names {
         self.by_name.insert(name.to_owned(), named);
     }
 
-    /// Gives a name to something that the file does not name itself; `false` when it is taken.
+    /// Declares a name that does not appear in the file. Returns `false` if the name is already
+    /// taken.
     pub(crate) fn declare_silently(&mut self, name: &str, named: Named) -> bool {
         let free = !self.by_name.contains_key(name);
         if free {
@@ -80,26 +83,26 @@ impl Names {
         free
     }
 
-    /// Notes that a node has no name because the file's is wrong.
+    /// Records that a node has no name because its name in the file is invalid.
     pub(crate) fn lost_one(&mut self) {
         self.incomplete = true;
     }
 
-    /// Puts a node into its site.
+    /// Adds a node to its site.
     pub(crate) fn settle(&mut self, id: NodeId, site: &str) {
         if !site.is_empty() {
             self.members.entry(site.to_owned()).or_default().push(id);
         }
     }
 
-    /// All nodes, in their order.
+    /// Returns all nodes, ordered by ID.
     pub(crate) fn nodes(&self) -> Vec<NodeId> {
         let mut nodes: Vec<NodeId> = self.by_name.values().filter_map(|it| it.node()).collect();
         nodes.sort_unstable();
         nodes
     }
 
-    /// All replicas, in their order.
+    /// Returns all replicas, ordered by ID.
     pub(crate) fn replicas(&self) -> Vec<NodeId> {
         let replica = |named: &Named| match named {
             Named::Replica(id) => Some(*id),
@@ -110,14 +113,14 @@ impl Names {
         replicas
     }
 
-    /// The name of a node, if it has one.
+    /// Returns the name of a node, if it has one.
     pub(crate) fn name_of(&self, id: NodeId) -> Option<&str> {
         let mut all = self.by_name.iter();
         let found = all.find(|(_, named)| named.node() == Some(id));
         found.map(|(name, _)| name.as_str())
     }
 
-    /// The nodes of a site; none where it is empty or there is no such site.
+    /// Returns the nodes of a site. The result is empty if the site has no nodes or does not exist.
     pub(crate) fn members(&self, site: &str) -> &[NodeId] {
         self.members.get(site).map_or(&[], Vec::as_slice)
     }
@@ -135,7 +138,7 @@ impl Names {
         })
     }
 
-    /// Reads the name of somebody whom users can ask: a replica, or an outside store.
+    /// Reads the name of a node that accepts client requests: a replica or an external store.
     pub(crate) fn asked(&self, value: &Value<'_>) -> Option<NodeId> {
         self.find(value, "replica", |named| match named {
             Named::Replica(id) | Named::OutsideStore(id) => Some(id),
@@ -151,7 +154,7 @@ impl Names {
         })
     }
 
-    /// Reads the name of a scripted client, or of a client of a load.
+    /// Reads the name of a scripted client or a workload client.
     pub(crate) fn any_client(&self, value: &Value<'_>) -> Option<NodeId> {
         self.find(value, "client", |named| match named {
             Named::Client(id) | Named::LoadClient(id) => Some(id),
@@ -171,7 +174,7 @@ impl Names {
         }
     }
 
-    /// Reads the name of a node or a site; gives the nodes there.
+    /// Reads the name of a node or a site, and returns the nodes that it covers.
     pub(crate) fn place(&self, value: &Value<'_>) -> Option<Vec<NodeId>> {
         let named = self.find(value, "node or site", Some)?;
         if let Some(id) = named.node() {

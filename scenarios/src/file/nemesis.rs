@@ -1,4 +1,4 @@
-//! Reads `[[nemesis]]`: faults that are drawn from the seed.
+//! Reads `[[nemesis]]` tables, which generate random faults from the seed.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -15,7 +15,7 @@ use crate::nemesis::{Kind, Nemesis, all_kinds};
 
 const PER_MINUTE_MAX: u32 = 60_000;
 
-/// What stands for all kinds of fault.
+/// The keyword that selects all kinds of fault.
 const ALL: &str = "all";
 
 /// Reads the nemeses of a file whose first `replica_count` nodes are replicas.
@@ -70,7 +70,8 @@ pub(super) fn read_nemeses(
     all
 }
 
-/// Refuses a nemesis that would do too much. Where nobody knows how long it works, it is another mistake that counts.
+/// Rejects a nemesis that would start too many faults. If the nemesis's duration is unknown because
+/// of another error, only that other error is reported.
 fn check_count(table: &Table<'_>, per_minute: u32, works_for: Span) {
     let minutes_in_nanos = u128::from(Span::from_secs(60).as_nanos());
     let count = u128::from(per_minute) * u128::from(works_for.as_nanos()) / minutes_in_nanos;
@@ -83,7 +84,7 @@ fn check_count(table: &Table<'_>, per_minute: u32, works_for: Span) {
     }
 }
 
-/// The name that nemesis number `index` has where its file gives it none.
+/// Returns the default name of the nemesis at `index`.
 pub(super) fn default_name(index: usize) -> String {
     format!("nemesis-{}", index + 1)
 }
@@ -157,7 +158,7 @@ fn read_span(value: &Value<'_>) -> Option<Span> {
     value.positive_duration()
 }
 
-/// Reads a number, or a range of them: `{ from = 1, to = 10 }`.
+/// Reads a number, or a range such as `{ from = 1, to = 10 }`.
 fn read_range<T: PartialOrd + Copy + std::fmt::Display>(
     value: &Value<'_>,
     read: impl Fn(&Value<'_>) -> Option<T>,

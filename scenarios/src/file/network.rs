@@ -8,7 +8,8 @@ use super::names::Names;
 use super::reader::{Table, Value};
 use super::{LINKS_MAX, ScenarioErrors, link, settings, sites, syntax_problem};
 
-/// Makes a distribution of what its table says; `None` where a parameter is missing or wrong.
+/// A function that builds a distribution from its table. It returns `None` if a parameter is
+/// missing or invalid.
 type ReadShape = fn(&Table<'_>) -> Option<Result<Distribution, DistributionError>>;
 
 const SHAPES: &[(&str, ReadShape)] = &[
@@ -49,9 +50,9 @@ fn factor(table: &Table<'_>, field: &'static str) -> Option<f64> {
 const MIXTURE_PARTS_MAX: usize = 100;
 const TABLE_POINTS_MAX: usize = 1_000;
 
-/// How many bytes may wait before a link of limited rate where a file does not say.
+/// The default queue size of a rate-limited link, in bytes.
 pub(super) const QUEUE_BYTES: u64 = 64 * 1024;
-/// The greatest rate and the longest queue.
+/// The maximum rate and the maximum queue size.
 pub(super) const BYTES_MAX: u64 = 1_000_000_000_000;
 
 /// Reads all links.
@@ -98,7 +99,7 @@ pub(super) fn read(root: &Table<'_>, names: &Names) -> NetworkSpec {
     NetworkSpec { default, rules }
 }
 
-/// Which links a table speaks of.
+/// The links to which a table applies.
 pub(super) enum Ends {
     /// `between`: both directions.
     Between(Vec<NodeId>, Vec<NodeId>),
@@ -167,22 +168,22 @@ fn is_one_node(one: &[NodeId], other: &[NodeId]) -> bool {
     one.len() == 1 && one == other
 }
 
-/// Reads how many bytes pass in a second.
+/// Reads a rate in bytes per second.
 pub(super) fn read_rate(value: &Value<'_>) -> Option<u64> {
     value.integer(1..=BYTES_MAX)
 }
 
-/// Reads how many bytes may wait.
+/// Reads the queue size in bytes.
 pub(super) fn read_queue_bytes(table: &Table<'_>) -> u64 {
     table.or("queue_bytes", QUEUE_BYTES, |value| {
         value.integer(0..=BYTES_MAX)
     })
 }
 
-/// Reads a distribution that was typed for `option`, in TOML; a duration needs no quotes.
+/// Reads a distribution that was given in TOML syntax for `option`. A duration needs no quotes.
 ///
 /// # Errors
-/// Everything that is wrong with it, as of a file.
+/// Returns every problem with the value, in the same form as for a file.
 pub(crate) fn distribution_of(
     option: &'static str,
     typed: &str,
@@ -191,7 +192,7 @@ pub(crate) fn distribution_of(
     let value = match settings::read_value(typed) {
         Ok(value) => value,
         Err(_) if typed.trim().is_empty() => "\"\"".to_owned(),
-        // What is wrong with it is told with its place when it is parsed again.
+        // The error is reported with its location when the text is parsed again.
         Err(_) => typed.to_owned(),
     };
     let text = format!("{option} = {value}\n");
@@ -212,7 +213,7 @@ pub(crate) fn distribution_of(
     }
 }
 
-/// Reads a distribution: a duration, which never varies, or a table.
+/// Reads a distribution, which is either a fixed duration or a table.
 pub(super) fn read_distribution(value: &Value<'_>) -> Option<Distribution> {
     if !value.is_table() {
         if !value.is_text() {
@@ -230,12 +231,12 @@ pub(super) fn read_distribution(value: &Value<'_>) -> Option<Distribution> {
     distribution
 }
 
-/// Reads what the table of a distribution says, all but `plus`.
+/// Reads every field of a distribution's table except `plus`.
 fn read_shape(value: &Value<'_>, table: &Table<'_>) -> Option<Distribution> {
     table.depends_on("distribution");
     let shape = table.required_word("distribution", SHAPES)?;
-    // A parameter that is missing or wrong is reported by its own reader; any value that makes a distribution will do
-    // in its place.
+    // A missing or invalid parameter is reported by its own reader, so any valid distribution can
+    // serve as a placeholder.
     let read = shape.one_of(SHAPES)?;
     match read(table) {
         Some(made) => checked(value, table, made),
@@ -243,7 +244,7 @@ fn read_shape(value: &Value<'_>, table: &Table<'_>) -> Option<Distribution> {
     }
 }
 
-/// Reads the parts of a mixture: distributions, each with a weight.
+/// Reads the components of a mixture, each of which is a distribution with a weight.
 fn read_parts(table: &Table<'_>) -> Option<Vec<(u32, Distribution)>> {
     let of = table.required("of", "an array of distributions, each with a `weight`")?;
     let items = of.items("distributions, each with a `weight`", MIXTURE_PARTS_MAX)?;
@@ -251,7 +252,7 @@ fn read_parts(table: &Table<'_>) -> Option<Vec<(u32, Distribution)>> {
     parts.into_iter().collect()
 }
 
-/// Reads the points of a table: `[99.9, "80ms"]`.
+/// Reads the points of a tabulated distribution, such as `[99.9, "80ms"]`.
 fn read_points(table: &Table<'_>) -> Option<Vec<(u32, Span)>> {
     const SHAPE: &str = "pairs such as [99.9, \"80ms\"]";
     let points = table.required("points", SHAPE)?;
@@ -294,7 +295,7 @@ fn read_point(value: &Value<'_>) -> Option<(u32, Span)> {
         });
         return None;
     }
-    // Rounded to a millionth; the cast is of a number between 0 and a million.
+    // Round to the nearest millionth. The value being cast is between 0 and a million.
     Some(((share * 10_000.0 + 0.5) as u32, span?))
 }
 
@@ -313,7 +314,7 @@ fn both<A, B>(a: Option<A>, b: Option<B>) -> Option<(A, B)> {
     a.zip(b)
 }
 
-/// The distribution; or the field of its table that is to blame for there being none.
+/// Returns the distribution or, if it is invalid, reports the error at the field responsible.
 fn checked(
     value: &Value<'_>,
     table: &Table<'_>,

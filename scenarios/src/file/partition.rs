@@ -1,4 +1,5 @@
-//! Reads who can't reach whom: sides, a shape by its name, a site, or any relation by hand.
+//! Reads network partitions, which are given as sides, a named shape, a site, or an explicit list
+//! of blocked links.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +10,7 @@ use super::names::Names;
 use super::near::quoted;
 use super::reader::{Table, Value};
 
-/// In which order the nodes of a shape are taken: as listed, or drawn.
+/// The ways in which nodes can be ordered for a partition shape: as listed, or at random.
 pub(super) const ORDERS: &[(&str, bool)] = &[("listed", false), ("random", true)];
 
 /// Reads a partition.
@@ -66,7 +67,8 @@ fn site_members(value: &Value<'_>, names: &Names) -> Option<Vec<NodeId>> {
     names.place(value)
 }
 
-/// Reads whom a fault of a whole site strikes: the replicas of `site`, or `nodes`.
+/// Reads the nodes that a site-wide fault affects, which are the replicas of `site` or those listed
+/// in `nodes`.
 pub(super) fn read_site_or_nodes(table: &Table<'_>, names: &Names) -> Option<Vec<NodeId>> {
     let Some(site) = table.optional("site") else {
         let Some(nodes) = table.optional("nodes") else {
@@ -93,7 +95,7 @@ pub(super) fn read_site_or_nodes(table: &Table<'_>, names: &Names) -> Option<Vec
     (!there.is_empty()).then_some(there)
 }
 
-/// Reads nodes and sites, each node once, in their order.
+/// Reads a list of nodes and sites, and returns the nodes in order without duplicates.
 fn read_places(value: &Value<'_>, names: &Names) -> Option<Vec<NodeId>> {
     let mut seen = BTreeSet::new();
     let mut nodes = Vec::new();
@@ -112,7 +114,8 @@ fn read_places(value: &Value<'_>, names: &Names) -> Option<Vec<NodeId>> {
     Some(nodes)
 }
 
-/// The name of a shape in files, where those who are chosen are the leaders of the moment.
+/// Returns the name of a shape in scenario files. `Chosen` is called `leaders` there, because the
+/// chosen nodes are the current leaders.
 pub(super) fn shape_name(shape: PartitionShape) -> &'static str {
     match shape {
         PartitionShape::Chosen => "leaders",
@@ -126,7 +129,7 @@ fn read_shape(
     names: &Names,
     in_flight: InFlight,
 ) -> Option<Fault> {
-    // Halves that are drawn have a name of their own, since nothing else is asked for as often.
+    // Random halves have their own name, because they are the most commonly used shape.
     let mut shapes: Vec<(&'static str, (PartitionShape, bool))> = Vec::new();
     shapes.extend(
         PartitionShape::ALL
@@ -166,7 +169,7 @@ fn read_shape(
     })
 }
 
-/// Reads a relation by hand: `[{ from = ["a"], to = ["b", "c"] }]`.
+/// Reads an explicit list of blocked links, such as `[{ from = ["a"], to = ["b", "c"] }]`.
 fn read_barriers(value: &Value<'_>, names: &Names) -> Option<Vec<Barrier>> {
     const SHAPE: &str = "tables such as { from = [\"a\"], to = [\"b\", \"c\"] }";
     let items = value.items(SHAPE, SITES_MAX)?;
@@ -192,7 +195,7 @@ fn read_barrier(value: &Value<'_>, names: &Names) -> Option<Barrier> {
     })
 }
 
-/// Reads the sides of a partition: at least two, and no node on more than one.
+/// Reads the sides of a partition. There must be at least two, and no node may be on more than one.
 fn read_sides(value: &Value<'_>, names: &Names) -> Option<Vec<Vec<NodeId>>> {
     let items = value.items("sides, each an array of nodes or sites", SITES_MAX)?;
     if items.len() < 2 {

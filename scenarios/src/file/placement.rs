@@ -1,4 +1,4 @@
-//! Reads `[[partition]]`: which replicas are there for which keys.
+//! Reads `[[partition]]` tables, which assign ranges of keys to replicas.
 
 use seedbed_sim::NodeId;
 
@@ -7,19 +7,22 @@ use super::near::quoted;
 use super::reader::{Table, Value};
 use super::{KEY_BYTES_MAX, REPLICAS_MAX};
 
-/// Replicas with a leader and a log of their own, and the keys that they are there for: those from `from` on, up to where the
-/// next partition begins. (Keys are split by ranges, as in HBase and CockroachDB, and no replica is in two partitions.)
+/// A group of replicas with its own leader and log, which serves the keys from `from` up to the
+/// start of the next partition. Keys are split by range, as in HBase and CockroachDB. No replica
+/// belongs to two partitions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Partition {
-    /// Its name; no other partition has it.
+    /// The partition's name, which is unique among partitions.
     pub name: String,
-    /// The first of its keys; empty for the first partition, which begins with the first of all keys.
+    /// The partition's first key. This is empty for the first partition, which starts at the lowest
+    /// key.
     pub from: String,
-    /// Its replicas, never empty. The first takes the writes, or is to be elected first.
+    /// The partition's replicas, of which there is at least one. The first is the initial leader,
+    /// or the first to be elected.
     pub replicas: Vec<NodeId>,
 }
 
-/// Reads the partitions, in the order of their keys. None: all replicas are there for all keys.
+/// Reads the partitions in key order. If there are none, every replica is responsible for all keys.
 pub(super) fn read(root: &Table<'_>, names: &Names) -> Vec<Partition> {
     let mut partitions: Vec<Partition> = Vec::new();
     for table in root.tables("partition", "a partition", REPLICAS_MAX) {
@@ -35,7 +38,7 @@ pub(super) fn read(root: &Table<'_>, names: &Names) -> Vec<Partition> {
             replicas: replicas.unwrap_or_default(),
         });
     }
-    // A replica that could not be read may be anywhere.
+    // A replica whose name could not be read might belong to any partition.
     let are_all_read = partitions.iter().all(|it| !it.replicas.is_empty());
     if are_all_read && !partitions.is_empty() {
         let is_placed = |id: &NodeId| partitions.iter().any(|it| it.replicas.contains(id));
@@ -60,7 +63,7 @@ fn read_name(value: &Value<'_>, before: &[Partition]) -> Option<String> {
     Some(name.to_owned())
 }
 
-/// Where its keys begin: behind where those of the partition before do.
+/// Reads a partition's first key, which must sort after that of the previous partition.
 fn read_from(table: &Table<'_>, before: Option<&Partition>) -> String {
     let Some(before) = before else {
         if let Some(value) = table.optional("from") {

@@ -6,10 +6,12 @@ use crate::families::{CATALOG, External, ExternalProtocol, Protocol};
 /// A protocol's name in files, and the function that returns its default settings.
 type Entry = (&'static str, fn() -> Protocol);
 
-/// The protocols that a program knows: the built-in ones, and at most one [`ExternalProtocol`].
+/// The protocols that a program supports, which are the built-in ones and at most one
+/// [`ExternalProtocol`].
 ///
-/// Editing, comparing and shrinking a scenario all read its text again. They take this value, or
-/// get it from the scenario with [`Protocols::of`], so no protocol has to be registered globally.
+/// Editing, comparing and shrinking a scenario all parse its text again. These operations either
+/// take a `Protocols` argument or get one from the scenario with [`Protocols::of`], so no protocol
+/// has to be registered globally.
 #[derive(Clone, Copy, Debug)]
 pub struct Protocols {
     external: Option<Entry>,
@@ -25,7 +27,8 @@ impl Protocols {
         program: crate::report::PROGRAM,
     };
 
-    /// The built-in protocols and `P`. If `P` has the name of a built-in protocol, it replaces it.
+    /// Returns the built-in protocols plus `P`. If `P` has the same name as a built-in protocol,
+    /// `P` replaces that protocol.
     pub fn with<P: ExternalProtocol>() -> Self {
         Self {
             external: Some((P::NAME, External::standard::<P>)),
@@ -34,7 +37,7 @@ impl Protocols {
         }
     }
 
-    /// `P` without the built-in protocols.
+    /// Returns a set that contains only `P`, without the built-in protocols.
     pub(crate) fn only<P: ExternalProtocol>() -> Self {
         Self {
             has_built_in: false,
@@ -50,12 +53,12 @@ impl Protocols {
         }
     }
 
-    /// The shell command that starts the program with these protocols.
+    /// Returns the shell command that starts the program with these protocols.
     pub fn program(self) -> &'static str {
         self.program
     }
 
-    /// Each protocol's name and default settings.
+    /// Returns each protocol's name and default settings.
     pub(crate) fn catalog(self) -> Vec<Entry> {
         let is_replaced = |name| self.external.is_some_and(|(external, _)| external == name);
         let built_in = CATALOG

@@ -1,7 +1,8 @@
-//! Reads a TOML tree whose every key and value knows its place, and gathers what is wrong with it.
+//! Reads a TOML tree in which every key and value has a source location, and collects all errors.
 //!
-//! Derived deserializers stop at the first mistake, and lose the place inside tagged enums. Here each value is asked for
-//! what it should be; what it is not becomes a [`Problem`], and the answer is `None`, so that reading goes on.
+//! Derived deserializers stop at the first error, and lose the location inside tagged enums. Here,
+//! the caller requests each value as its expected type. A mismatch is recorded as a [`Problem`] and
+//! the method returns `None`, so that reading can continue.
 
 use std::cell::RefCell;
 use std::ops::{Range, RangeInclusive};
@@ -18,25 +19,26 @@ use super::near::{alternatives, either, quoted};
 use super::reference::descriptions::FieldDoc;
 use super::synonyms::meant;
 
-/// A table of the file. Which fields it may have is what it was asked for until [`finish`](Table::finish).
+/// A table in the file. Its valid fields are those that were requested before the call to
+/// [`finish`](Table::finish).
 ///
-/// What it lacks is told when it is dropped, wherever its reading ends: no reader can return too early for that.
+/// Missing fields are reported when the table is dropped, so an early return cannot skip them.
 pub(crate) struct Table<'a> {
-    /// For messages: `the scenario`, `a step`.
+    /// The table's name in error messages, such as `the scenario` or `a step`.
     what: &'static str,
-    /// The header.
+    /// The location of the table's header.
     span: Range<usize>,
     fields: &'a DeTable<'a>,
     problems: &'a Problems,
     asked: RefCell<Vec<&'static str>>,
     lacking: RefCell<Vec<Lacking>>,
-    /// Whether it was asked for all the fields that it may have, so that others are mistakes.
+    /// Whether all valid fields have been requested, so that any other field is an error.
     is_finished: bool,
 }
 
-/// Something that a table must say and does not.
+/// A required field that is missing from a table.
 struct Lacking {
-    /// The fields that could say it.
+    /// The alternative fields, any one of which would satisfy the requirement.
     any_of: Vec<&'static str>,
     message: String,
     expected: String,
@@ -60,18 +62,18 @@ impl<'a> Table<'a> {
         }
     }
 
-    /// Where the table's header is.
+    /// Returns the location of the table's header.
     pub(crate) fn span(&self) -> Range<usize> {
         self.span.clone()
     }
 
-    /// Notes a mistake that is about the table as a whole.
+    /// Reports an error that concerns the whole table.
     pub(crate) fn report(&self, describe: impl FnOnce(Problem) -> Problem, message: &str) {
         self.problems
             .report(|| describe(Problem::new(self.span(), message)));
     }
 
-    /// A field, if it is there.
+    /// Returns a field, if it is present.
     pub(crate) fn optional(&self, field: &'static str) -> Option<Value<'a>> {
         if !self.asked.borrow().contains(&field) {
             self.asked.borrow_mut().push(field);
@@ -85,23 +87,23 @@ impl<'a> Table<'a> {
         })
     }
 
-    /// Whether a field holds this text. That does not count as asking for it.
+    /// Returns whether a field holds the given string. This does not mark the field as requested.
     pub(crate) fn says(&self, field: &str, text: &str) -> bool {
         let value = self.fields.get(field).map(Spanned::get_ref);
         value.and_then(DeValue::as_str) == Some(text)
     }
 
-    /// Whether a field is there. That does not count as asking for it.
+    /// Returns whether a field is present. This does not mark the field as requested.
     pub(crate) fn has(&self, field: &str) -> bool {
         self.fields.contains_key(field)
     }
 
-    /// A field that must be there; `shape` says what it should hold.
+    /// Returns a required field. `shape` describes its expected value.
     pub(crate) fn required(&self, field: &'static str, shape: &str) -> Option<Value<'a>> {
         self.required_as(field, || format!("`{field}`, {shape}"))
     }
 
-    /// A field that must be there and hold one of a catalog of words.
+    /// Returns a required field whose value must be one of the keywords in `catalog`.
     pub(crate) fn required_word<T>(
         &self,
         field: &'static str,
@@ -116,13 +118,14 @@ impl<'a> Table<'a> {
             .note(|grammar| grammar.settings.push((self.span(), setting())));
     }
 
-    /// Says that the word in a field decides which others there are.
+    /// Records that the keyword in a field determines which other fields are valid.
     pub(crate) fn depends_on(&self, field: &'static str) {
         self.problems
             .note(|grammar| grammar.kinds.push((self.span(), field)));
     }
 
-    /// What kind of table it is, by a word that must be there and decides which other fields there are.
+    /// Reads the table's kind from a required keyword, which determines which other fields are
+    /// valid.
     pub(crate) fn kind<T: Copy>(
         &self,
         field: &'static str,
@@ -132,7 +135,7 @@ impl<'a> Table<'a> {
         self.word(field, catalog)
     }
 
-    /// What a word stands for that must be there.
+    /// Reads a required keyword and returns its value in `catalog`.
     pub(crate) fn word<T: Copy>(
         &self,
         field: &'static str,
@@ -156,7 +159,7 @@ impl<'a> Table<'a> {
         value
     }
 
-    /// Notes that the table does not say something that one of these fields could say.
+    /// Records that the table must have one of the given fields but has none.
     pub(crate) fn lacks(&self, any_of: &[&'static str], message: &str, expected: &str) {
         let mut lacking = self.lacking.borrow_mut();
         if lacking.iter().all(|it| it.any_of != any_of) {
@@ -168,7 +171,7 @@ impl<'a> Table<'a> {
         }
     }
 
-    /// What `read` makes of a field, or `default` where the field is absent or wrong.
+    /// Reads a field with `read`, or returns `default` if the field is absent or invalid.
     pub(crate) fn or<T>(
         &self,
         field: &'static str,
@@ -179,7 +182,7 @@ impl<'a> Table<'a> {
         value.and_then(|value| read(&value)).unwrap_or(default)
     }
 
-    /// The tables of an array of tables, `[[field]]`; none where it is absent.
+    /// Returns the tables of the array `[[field]]`. The result is empty if the array is absent.
     pub(crate) fn tables(
         &self,
         field: &'static str,
@@ -194,24 +197,25 @@ impl<'a> Table<'a> {
                 "is a single table, but must be an array of tables",
                 |problem| problem.expected(format!("`[[{field}]]`, with two brackets")),
             );
-            // It is read all the same, so that tables that refer to it are not blamed too.
+            // Read the table anyway, so that references to it do not cause further errors.
             return array.table(what).into_iter().collect();
         }
         let items = array.items("tables", count_max).unwrap_or_default();
         items.iter().filter_map(|item| item.table(what)).collect()
     }
 
-    /// Ends the reading of a table that was asked for all the fields that it may have: any other is a mistake.
+    /// Declares that all valid fields have been requested, so that any other field is an error.
     pub(crate) fn finish(mut self) {
         self.is_finished = true;
     }
 
-    /// Reports a field that nobody asked for. Where it is a required one that is misspelt, that is one mistake, not two.
+    /// Reports a field that was never requested. A misspelt required field is reported as one error
+    /// rather than two.
     fn check_stray(&self, name: &str, span: Range<usize>, lacking: &mut Vec<Lacking>) {
         let missing = lacking.iter().flat_map(|it| it.any_of.iter().copied());
         let missing = meant(name, missing);
         if missing.is_none() && !self.is_finished {
-            // Nobody knows whether it has such a field.
+            // The table was not fully read, so the field might be valid.
             return;
         }
         let asked = self.asked.borrow();
@@ -230,7 +234,7 @@ impl<'a> Table<'a> {
 }
 
 impl Drop for Table<'_> {
-    /// Reports what the table lacks and, where it was finished, the fields that nobody asked for.
+    /// Reports missing fields and, if the table was finished, unknown fields.
     fn drop(&mut self) {
         if self.is_finished {
             self.problems.note(|grammar| {
@@ -253,8 +257,8 @@ impl Drop for Table<'_> {
     }
 }
 
-/// A field with the first of the words that it may hold, and the others: `` `do = "get"`, or "put" or "delete" ``. In quotes nobody
-/// takes them for fields.
+/// Formats a field with its possible keywords, such as `` `do = "get"`, or "put" or "delete" ``.
+/// The keywords are quoted so that they are not mistaken for fields.
 fn assignment<'a>(field: &str, words: impl IntoIterator<Item = &'a str>) -> String {
     let words = words.into_iter().map(|word| format!("\"{word}\""));
     let words: Vec<String> = words.collect();
@@ -265,7 +269,7 @@ fn assignment<'a>(field: &str, words: impl IntoIterator<Item = &'a str>) -> Stri
     }
 }
 
-/// A value of the file, and the field that it belongs to.
+/// A value in the file, and the field to which it belongs.
 pub(crate) struct Value<'a> {
     field: &'static str,
     key_span: Range<usize>,
@@ -274,12 +278,12 @@ pub(crate) struct Value<'a> {
 }
 
 impl<'a> Value<'a> {
-    /// Where the value is.
+    /// Returns the location of the value.
     pub(crate) fn span(&self) -> Range<usize> {
         self.value.span()
     }
 
-    /// Notes a mistake that makes sense only in another place, and is none here: `field` and why.
+    /// Reports that the field is not valid in this context, and gives the reason.
     pub(crate) fn out_of_place(&self, why: &str) {
         self.problems
             .note(|grammar| grammar.misplaced.push(self.span()));
@@ -291,7 +295,7 @@ impl<'a> Value<'a> {
         });
     }
 
-    /// Notes that the value is wrong: its field, then `message`.
+    /// Reports an invalid value. The error text is the field's name followed by `message`.
     pub(crate) fn wrong(&self, message: &str, describe: impl FnOnce(Problem) -> Problem) {
         self.problems.report(|| {
             let message = format!("`{}` {message}", self.field);
@@ -299,19 +303,19 @@ impl<'a> Value<'a> {
         });
     }
 
-    /// Notes that the value is of another type than it should be.
+    /// Reports that the value has the wrong type.
     pub(crate) fn wrong_type(&self, expected: &str) {
         let found = describe(self.value.get_ref());
         self.wrong(&format!("is {found}"), |problem| problem.expected(expected));
     }
 
-    /// Notes what the value may be.
+    /// Records one of the forms that the value may take.
     fn can_be(&self, shape: impl FnOnce() -> Shape) {
         self.problems
             .note(|grammar| grammar.shapes.push((self.span(), shape())));
     }
 
-    /// Notes that the value is the name of a `what`, such as a replica.
+    /// Records that the value names an entity of the kind `what`, such as a replica.
     pub(super) fn refers_to(&self, what: &'static str) {
         self.problems
             .note(|grammar| grammar.references.push((self.span(), what)));
@@ -337,7 +341,7 @@ impl<'a> Value<'a> {
         self.value.get_ref().is_array()
     }
 
-    /// Any text of at most `bytes_max` bytes.
+    /// Reads a string of at most `bytes_max` bytes.
     pub(crate) fn text(&self, bytes_max: usize) -> Option<&'a str> {
         self.can_be(|| Shape::Text);
         let Some(text) = self.value.get_ref().as_str() else {
@@ -353,7 +357,7 @@ impl<'a> Value<'a> {
         Some(text)
     }
 
-    /// A text that says something.
+    /// Reads a string that is not blank.
     pub(crate) fn sentence(&self, bytes_max: usize) -> Option<&'a str> {
         let text = self.text(bytes_max)?.trim();
         if text.is_empty() {
@@ -363,7 +367,7 @@ impl<'a> Value<'a> {
         Some(text)
     }
 
-    /// The name of something, for others to refer to.
+    /// Reads a name by which other parts of the file can refer to an item.
     pub(crate) fn name(&self) -> Option<&'a str> {
         const NAME_BYTES_MAX: usize = 64;
         let name = self.text(NAME_BYTES_MAX)?;
@@ -377,7 +381,7 @@ impl<'a> Value<'a> {
         Some(name)
     }
 
-    /// `true` or `false`.
+    /// Reads `true` or `false`.
     pub(crate) fn boolean(&self) -> Option<bool> {
         self.can_be(|| Shape::Flag);
         let DeValue::Boolean(value) = self.value.get_ref() else {
@@ -387,7 +391,7 @@ impl<'a> Value<'a> {
         Some(*value)
     }
 
-    /// How many replicas must answer: their number, or the name of a level.
+    /// Reads the number of replicas that must respond, given as a number or as the name of a level.
     pub(crate) fn level(&self) -> Option<RequestLevel> {
         let most = u32::try_from(REPLICAS_MAX).expect("a small number");
         self.can_be(|| Shape::Integer(1, i128::from(most)));
@@ -403,20 +407,20 @@ impl<'a> Value<'a> {
         self.small(1..=most).map(RequestLevel::replicas)
     }
 
-    /// A whole number in a range.
+    /// Reads an integer within `range`.
     pub(crate) fn integer(&self, range: RangeInclusive<u64>) -> Option<u64> {
         let signed = i128::from(*range.start())..=i128::from(*range.end());
         let integer = self.signed(&signed)?;
         Some(u64::try_from(integer).expect("the range is one of u64"))
     }
 
-    /// A whole number that fits 32 bits, in a range.
+    /// Reads an unsigned 32-bit integer within `range`.
     pub(crate) fn small(&self, range: RangeInclusive<u32>) -> Option<u32> {
         let integer = self.integer(u64::from(*range.start())..=u64::from(*range.end()))?;
         Some(u32::try_from(integer).expect("the range is one of u32"))
     }
 
-    /// A whole number that may be negative, in a range.
+    /// Reads a signed integer within `range`.
     pub(crate) fn signed_small(&self, range: RangeInclusive<i32>) -> Option<i32> {
         let integer = self.signed(&(i128::from(*range.start())..=i128::from(*range.end())))?;
         Some(i32::try_from(integer).expect("the range is one of i32"))
@@ -443,7 +447,7 @@ impl<'a> Value<'a> {
         in_range
     }
 
-    /// A number, which need not be whole.
+    /// Reads an integer or a floating-point number.
     pub(crate) fn number(&self) -> Option<f64> {
         self.can_be(|| Shape::Number);
         let text = match self.value.get_ref() {
@@ -463,7 +467,7 @@ impl<'a> Value<'a> {
         number
     }
 
-    /// A duration of at least zero.
+    /// Reads a non-negative duration.
     pub(crate) fn duration(&self) -> Option<Span> {
         let nanos = self.signed_duration_nanos()?;
         let Ok(nanos) = u64::try_from(nanos) else {
@@ -475,7 +479,7 @@ impl<'a> Value<'a> {
         Some(Span::from_nanos(nanos))
     }
 
-    /// A duration above zero.
+    /// Reads a positive duration.
     pub(crate) fn positive_duration(&self) -> Option<Span> {
         let span = self.duration()?;
         if span == Span::ZERO {
@@ -487,7 +491,7 @@ impl<'a> Value<'a> {
         Some(span)
     }
 
-    /// A duration that may be negative, in nanoseconds.
+    /// Reads a possibly negative duration, in nanoseconds.
     pub(crate) fn signed_duration_nanos(&self) -> Option<i64> {
         self.can_be(|| Shape::Duration);
         let Some(text) = self.value.get_ref().as_str() else {
@@ -509,7 +513,7 @@ impl<'a> Value<'a> {
         }
     }
 
-    /// One of a catalog of words.
+    /// Reads one of the keywords in `catalog`.
     pub(crate) fn one_of<T: Copy>(&self, catalog: &[(&'static str, T)]) -> Option<T> {
         let names = || catalog.iter().map(|(name, _)| *name);
         self.can_be(|| Shape::Words(names().collect()));
@@ -536,7 +540,7 @@ impl<'a> Value<'a> {
         found.map(|(_, value)| *value)
     }
 
-    /// An array of at most `count_max` values.
+    /// Reads an array of at most `count_max` values.
     pub(crate) fn items(&self, of: &str, count_max: usize) -> Option<Vec<Value<'a>>> {
         let Some(array) = self.value.get_ref().as_array() else {
             self.wrong_type(&format!("an array of {of}"));
@@ -557,7 +561,7 @@ impl<'a> Value<'a> {
         Some(array.iter().map(item).collect())
     }
 
-    /// A table; `what` is its name in messages.
+    /// Reads a table. `what` is its name in error messages.
     pub(crate) fn table(&self, what: &'static str) -> Option<Table<'a>> {
         let Some(fields) = self.value.get_ref().as_table() else {
             self.wrong_type("a table");
@@ -568,7 +572,7 @@ impl<'a> Value<'a> {
     }
 }
 
-/// A value as it was found, for a message: `the integer 5`.
+/// Describes a value for an error message, such as `the integer 5`.
 fn describe(value: &DeValue<'_>) -> String {
     match value {
         DeValue::String(text) => format!("the string {}", quoted(text)),

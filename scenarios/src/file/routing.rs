@@ -1,11 +1,12 @@
-//! Where a client reads: `"any-follower"`, or `{ strategy = "token", followers = "sticky", patience = "50ms" }`.
+//! Reads a client's routing, such as `"any-follower"` or `{ strategy = "token", followers =
+//! "sticky", patience = "50ms" }`.
 
 use seedbed_sim::Span;
 
 use super::model::{Choice, Guard, Guarded, Routing};
 use super::reader::{Table, Value};
 
-/// The strategies by the names that files use, each as it is where its settings are left out.
+/// The strategies with their default settings, by the names used in scenario files.
 const STRATEGIES: &[(&str, Routing)] = &[
     ("leader", Routing::Leader),
     ("any-follower", Routing::AnyFollower),
@@ -41,7 +42,7 @@ const fn guarded(guard: Guard) -> Routing {
     })
 }
 
-/// The strategy of a routing, by the name that files use, with the settings that it has where they are left out.
+/// Returns the name and the default settings of the strategy that `routing` uses.
 pub(super) fn strategy(routing: Routing) -> (&'static str, Routing) {
     let kind = |routing: &Routing| match routing {
         Routing::Leader => 0,
@@ -63,7 +64,7 @@ pub(super) fn strategy(routing: Routing) -> (&'static str, Routing) {
     *found.expect("every strategy has a name")
 }
 
-/// Reads it, for a cluster with so many replicas.
+/// Reads a routing setting for a cluster with `replica_count` replicas.
 pub(super) fn read(value: &Value<'_>, replica_count: usize) -> Option<Routing> {
     let routing = match value.is_table() {
         true => read_table(value.table("a routing")?)?,
@@ -96,7 +97,7 @@ fn read_table(table: Table<'_>) -> Option<Routing> {
     };
     let guard = read_guard(&table, standard.guard);
     let followers = match standard.guard {
-        // Their names say which followers.
+        // The names of these strategies already determine the choice of followers.
         Guard::Nothing => standard.followers,
         _ => table.or("followers", standard.followers, |it| it.one_of(FOLLOWERS)),
     };

@@ -1,9 +1,11 @@
-//! The JSON Schema of scenario files, with which editors complete fields, explain them and mark mistakes.
+//! The JSON Schema of scenario files, which editors use to complete fields, show their
+//! documentation and flag errors.
 //!
 //! It is generated from the [`Format`], with the same descriptions as the book's reference tables.
 //!
-//! A schema knows less than the reader. It says which fields go with which `kind`, which are required, and what type and bounds
-//! their values have. Only the reader reports unknown names, and values that conflict with each other.
+//! The schema checks less than the reader does. It specifies the fields that each `kind` allows,
+//! the required fields, and the types and bounds of their values. Only the reader reports unknown
+//! names and conflicting values.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +18,7 @@ use super::reference::descriptions::{Descriptions, FieldDoc};
 
 const DEFINITIONS: &str = "#/definitions/";
 
-/// The schema, as JSON.
+/// Returns the schema as JSON.
 pub fn schema() -> String {
     let (format, descriptions) = (Format::infer(), Descriptions::load());
     let definitions = format.tables.iter().map(|(name, table)| {
@@ -36,7 +38,8 @@ pub fn schema() -> String {
     serde_json::to_string_pretty(&schema).expect("it is plain data") + "\n"
 }
 
-/// Gives each table the description of the fields that hold it, if they agree. taplo shows that one for a table's header.
+/// Copies to each table the description of the fields that contain it, provided that those
+/// descriptions agree. taplo shows this description for the table's header.
 fn describe_tables(definitions: &mut Map<String, Json>) {
     let mut by_table: BTreeMap<String, Vec<Json>> = BTreeMap::new();
     let tables = definitions
@@ -59,7 +62,8 @@ fn describe_tables(definitions: &mut Map<String, Json>) {
     }
 }
 
-/// A name that needs no percent-encoding in a reference, which taplo does not decode.
+/// Returns a name that needs no percent-encoding in a reference, because taplo does not decode
+/// percent-encoding.
 fn definition_name(table: &str) -> String {
     table.replace(' ', "-")
 }
@@ -76,7 +80,8 @@ fn table_schema(name: &str, table: &TableNode, descriptions: &Descriptions) -> J
         let description = describe_setting(table, field)
             .or_else(|| descriptions.field(name, field).map(describe))
             .unwrap_or_default();
-        // Validators ignore a description beside a `$ref`, which is harmless. Wrapping the `$ref` in an `allOf` overflows taplo's stack.
+        // Validators ignore a description beside a `$ref`, which is harmless. Wrapping the `$ref`
+        // in an `allOf` overflows taplo's stack.
         let mut schema = value_schema(value);
         schema["description"] = match schema["description"].as_str() {
             Some(shape) => format!("{description}\n\nExpected: {shape}.").into(),
@@ -100,14 +105,15 @@ fn table_schema(name: &str, table: &TableNode, descriptions: &Descriptions) -> J
             "then": { "propertyNames": { "enum": kind.fields }, "required": kind.required },
         }));
     }
-    // taplo completes no field of a table that has an `allOf` itself.
+    // taplo does not complete the fields of a table that has its own `allOf`.
     for (field, rules) in rules_by_field {
         schema["dependencies"][field] = json!({ "allOf": rules });
     }
     schema
 }
 
-/// Describes a field that every kind which has it declares as a setting: once if they agree, otherwise kind by kind.
+/// Returns the description of a field that is declared as a setting in every kind of table that has
+/// it. If the descriptions differ, each kind gets its own paragraph.
 fn describe_setting(table: &TableNode, field: &str) -> Option<String> {
     let mut by_kind = Vec::new();
     for ((_, word), kind) in &table.kinds {
@@ -153,7 +159,7 @@ fn shape_schema(shape: &Shape) -> Json {
             json!({ "type": "string", "pattern": duration::pattern(), "description": DURATION_SHAPE })
         }
         Shape::Integer(min, max) => {
-            // There are no larger numbers in TOML.
+            // TOML cannot represent larger integers.
             let [min, max] = [min, max].map(|it| i64::try_from(*it).unwrap_or(i64::MAX));
             json!({ "type": "integer", "minimum": min, "maximum": max })
         }

@@ -1,4 +1,4 @@
-//! Reads `[[step]]`: the operations that a scenario writes down one by one.
+//! Reads `[[step]]` tables, which list a scenario's scripted operations.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,7 +14,7 @@ use crate::families::statements::{first_key, read_statement};
 use crate::families::{Ability, Family, who_can};
 use crate::history::Function;
 
-/// What a step can do, and the function of histories that it is.
+/// The verbs that a step can use, each with the corresponding function name in histories.
 pub(crate) const VERBS: &[(&str, &str)] = &[
     ("get", "read"),
     ("put", "write"),
@@ -28,10 +28,10 @@ pub(crate) const VERBS: &[(&str, &str)] = &[
     ("compare-and-set", "cas"),
 ];
 
-/// The step before, in the file's order.
+/// The name that refers to the previous step in file order.
 const PREVIOUS: &str = "previous";
 
-/// Reads the scripted steps; one that is repeated becomes many.
+/// Reads the scripted steps, expanding each repeated step into several.
 pub(super) fn read_steps(
     root: &Table<'_>,
     duration: Span,
@@ -57,28 +57,29 @@ pub(super) fn read_steps(
         }
         let is_known = script.read_step(&table, names);
         if is_known {
-            // Else nobody knows which other fields there are.
+            // The set of valid fields is known only if the step's verb is known.
             table.finish();
         }
     }
     script.steps
 }
 
-/// What is known of the script while it is read.
+/// The state accumulated while the script is read.
 struct Script<'a, 'b> {
     duration: Span,
     protocol: Option<&'b Protocol>,
     levels: LevelRules,
     loads: &'b [Load],
-    /// Which step a name means: of a repeated one, the last.
+    /// The index of the step to which each name refers. For a repeated step, this is the last
+    /// repetition.
     labels: BTreeMap<String, usize>,
-    /// Keys and the values that were written to them.
+    /// The pairs of key and value that have been written so far.
     written: BTreeSet<(&'a str, &'a str)>,
     steps: Vec<Step>,
 }
 
 impl<'a> Script<'a, '_> {
-    /// Reads a step, and says whether it is known what it does.
+    /// Reads a step, and returns whether its verb is known.
     fn read_step(&mut self, table: &Table<'a>, names: &Names) -> bool {
         let when = self.read_when(table);
         let client = table.required("client", "the name of a [[client]]");
@@ -92,7 +93,7 @@ impl<'a> Script<'a, '_> {
         });
         let verb = table.kind("do", VERBS);
         let key = match verb {
-            // It is about a table, as the statement says.
+            // A statement names a table instead of a key.
             Some("execute") => None,
             None if table.has("statement") => None,
             _ => table.required("key", "a quoted string"),
@@ -124,7 +125,7 @@ impl<'a> Script<'a, '_> {
         });
         let (times, every) = self.read_repetition(table, when, function.as_ref());
         let name = self.read_name(table, times);
-        // Where something is wrong, the step still counts, so that those after it are not blamed.
+        // An invalid step is still added, so that later steps do not cause further errors.
         let step = Step {
             name,
             when,
@@ -150,13 +151,13 @@ impl<'a> Script<'a, '_> {
         verb.is_some()
     }
 
-    /// Whether the protocol can't do something.
+    /// Returns whether the protocol lacks an ability.
     fn refuses(&self, ability: Ability) -> bool {
         let family = self.protocol.map(Protocol::family);
         family.is_some_and(|it| it.refuses(ability).is_some())
     }
 
-    /// Reads how long a replica is at a read.
+    /// Reads the time that a replica spends on a read.
     fn read_takes(&self, value: &Value<'_>, function: Option<&Function>) -> Option<Span> {
         if !matches!(function, None | Some(Function::Read)) {
             value.out_of_place("only a get can be a long read");
@@ -181,7 +182,7 @@ impl<'a> Script<'a, '_> {
         })
     }
 
-    /// Reads how often a step is done, and at what distance.
+    /// Reads the number of repetitions of a step, and the interval between them.
     fn read_repetition(
         &self,
         table: &Table<'_>,
@@ -267,7 +268,7 @@ impl<'a> Script<'a, '_> {
         found
     }
 
-    /// What stands in braces in a key is the name of a step that creates something.
+    /// Checks that each name in braces in a key refers to a `create` step.
     fn check_numbers(&self, value: &Value<'_>, key: &str) {
         let creates = |name: &str| {
             let step = self.labels.get(name).map(|index| &self.steps[*index]);
@@ -296,7 +297,7 @@ impl<'a> Script<'a, '_> {
         }
     }
 
-    /// Reads what a step does, by the name of its function.
+    /// Reads a step's operation, given the name of its function.
     fn read_function(
         &mut self,
         table: &Table<'a>,
@@ -321,7 +322,7 @@ impl<'a> Script<'a, '_> {
         }
     }
 
-    /// Reads what sets a whole value.
+    /// Reads an operation that sets a whole value.
     fn read_write(
         &mut self,
         table: &Table<'a>,
@@ -378,7 +379,7 @@ impl<'a> Script<'a, '_> {
         Some(Function::Create(text.into()))
     }
 
-    /// Reads what changes a part of what a key holds.
+    /// Reads an operation that updates part of a key's value.
     fn read_data_type_update(&self, table: &Table<'a>, name: &str) -> Option<Function> {
         let field = table.optional("do").expect("it was just read");
         refuse_data_types(&field, self.protocol);
@@ -396,7 +397,8 @@ impl<'a> Script<'a, '_> {
     }
 }
 
-/// Counters, sets and lists need a protocol that merges concurrent updates.
+/// Reports an error if the protocol does not support counters, sets and lists, which require
+/// concurrent updates to be merged.
 pub(super) fn refuse_data_types(value: &Value<'_>, protocol: Option<&Protocol>) {
     let family = protocol.map(Protocol::family);
     if let Some(why) = family.and_then(|it| it.refuses(Ability::DataTypes)) {
@@ -404,7 +406,7 @@ pub(super) fn refuse_data_types(value: &Value<'_>, protocol: Option<&Protocol>) 
     }
 }
 
-/// Reads an instant of the run, which must come before its end.
+/// Reads a point in time, which must be before the end of the run.
 pub(crate) fn read_moment(value: &Value<'_>, duration: Span) -> Option<Span> {
     let moment = value.duration()?;
     if moment >= duration {
@@ -416,7 +418,8 @@ pub(crate) fn read_moment(value: &Value<'_>, duration: Span) -> Option<Span> {
     Some(moment)
 }
 
-/// The load that may write this value: each makes `NAME-0`, `NAME-1` and so on, filled up with dots.
+/// Returns the workload that might write this value. Each workload generates `NAME-0`, `NAME-1` and
+/// so on, padded with dots.
 fn generator_of<'b>(value: &str, loads: &'b [Load]) -> Option<&'b str> {
     let is_made_by = |load: &&Load| {
         let number = value.strip_prefix(&load.name);

@@ -1,8 +1,8 @@
-//! Sites and the delays between them: presets of real places, and matrices by hand.
+//! Sites and the delays between them, given as presets of real locations or as explicit matrices.
 //!
-//! A site is a place with a name: a rack, a data centre, a region. Between sites messages take longer than within one, and
-//! the way there need not be the way back. A **matrix** says how long each takes; a **preset** is a matrix with its sites, as
-//! it was measured:
+//! A site is a named location, such as a rack, a data centre or a region. Messages take longer
+//! between sites than within a site, and the two directions can differ. A **matrix** gives the
+//! delay for each direction. A **preset** is a measured matrix together with its sites:
 //!
 //! | preset | sites | round trips |
 //! |---|---|---|
@@ -10,11 +10,13 @@
 //! | `three-zones` | `zone-b`, `zone-c`, `zone-d` | 0.55 ms in a zone, 1.08 to 3.57 ms between them |
 //! | `five-regions` | `virginia`, `california`, `ireland`, `tokyo`, `sydney` | 0.55 ms in a region, 84.5 to 346.2 ms between them |
 //!
-//! The figures are the mean round trips between instances of Amazon EC2 that Bailis et al. published (*Highly Available
-//! Transactions: Virtues and Limitations*, VLDB 2014, table 1: within the zone us-east-b, between zones of us-east, and
-//! between regions). One way is half of a round trip here, which the network itself does not promise. The paper gives means
-//! and no table of quantiles, so the spread is ours: 95 % of the way is fixed, and the rest is log-normal with a sigma of
-//! 0.5. Such figures drift over the years by some per cent; what they teach does not.
+//! The figures are the mean round-trip times between Amazon EC2 instances published by Bailis et
+//! al. (*Highly Available Transactions: Virtues and Limitations*, VLDB 2014, table 1: within the
+//! zone us-east-b, between zones of us-east, and between regions). The one-way delay is taken to be
+//! half of the round trip, although real networks do not guarantee this. The paper gives means but
+//! no quantiles, so the variation is our own model: 95 % of the delay is fixed, and the rest is
+//! log-normal with a sigma of 0.5. Such figures drift by a few per cent over the years, which does
+//! not affect the lessons.
 
 use std::collections::BTreeSet;
 
@@ -25,13 +27,14 @@ use super::names::{Named, Names};
 use super::network::read_distribution;
 use super::reader::{Table, Value};
 
-/// Places that were measured.
+/// A set of sites with measured delays.
 pub(super) struct Preset {
     name: &'static str,
     sites: &'static [&'static str],
     /// The mean round trip within a site, in microseconds.
     within_micros: u64,
-    /// The mean round trips between sites, in microseconds: for each site those to the sites before it.
+    /// The mean round trips between sites, in microseconds. Each site's row lists its round trips
+    /// to the preceding sites.
     between_micros: &'static [&'static [u64]],
 }
 
@@ -62,7 +65,8 @@ const PRESETS: &[Preset] = &[
     },
 ];
 
-/// One way of a mean round trip: mostly the way itself, and a little that varies.
+/// Returns the one-way delay for a mean round trip. Most of the delay is fixed, and a small part is
+/// random.
 fn one_way(round_trip_micros: u64) -> Distribution {
     let half_nanos = round_trip_micros * 500;
     let varying = Span::from_nanos(half_nanos / 20);
@@ -80,7 +84,7 @@ impl Preset {
         }
     }
 
-    /// How long messages take where nothing else is said.
+    /// Returns the delay within a site, which is also the default delay.
     pub(super) fn within(&self) -> Distribution {
         one_way(self.within_micros)
     }
@@ -100,14 +104,15 @@ impl Preset {
     }
 }
 
-/// How long messages take from each site (a row) to each site (a column).
+/// The delays from each site (a row) to each site (a column).
 pub(super) struct Matrix {
     sites: Vec<String>,
     delays: Vec<Vec<Distribution>>,
 }
 
 impl Matrix {
-    /// The links between the nodes of the sites, which are as `standard` but for the delay.
+    /// Returns the rules for the links between the sites' nodes. They differ from `standard` only
+    /// in their delay.
     pub(super) fn rules(&self, standard: &LinkSpec, names: &Names) -> Vec<LinkRule> {
         let mut rules = Vec::new();
         let mut add = |from: usize, to: usize| {
@@ -146,7 +151,7 @@ fn preset_of<'a>(root: &Table<'a>) -> Option<Value<'a>> {
     network.table("the network")?.optional("preset")
 }
 
-/// Gives the sites of a preset their names, so that nodes can stand there.
+/// Declares the names of a preset's sites, so that nodes can be placed in them.
 pub(super) fn declare(root: &Table<'_>, names: &mut Names) {
     let presets: Vec<(&'static str, &Preset)> = PRESETS.iter().map(|it| (it.name, it)).collect();
     let preset = preset_of(root);
@@ -154,19 +159,20 @@ pub(super) fn declare(root: &Table<'_>, names: &mut Names) {
         return;
     };
     for site in preset.sites {
-        // They are the first names of all.
+        // These are the first names to be declared, so they cannot conflict.
         names.declare_silently(site, Named::Site);
     }
 }
 
-/// Reads `preset`; that it is unknown has been said by [`declare`].
+/// Reads `preset`. An unknown preset has already been reported by [`declare`].
 pub(super) fn read_preset(table: &Table<'_>) -> Option<&'static Preset> {
     let preset = table.optional("preset")?;
     let name = preset.is_text().then(|| preset.text(usize::MAX))??;
     PRESETS.iter().find(|preset| preset.name == name)
 }
 
-/// Reads a matrix: sites that the file has named, and a row for each with the way to each.
+/// Reads a delay matrix, which lists sites declared in the file and gives a row of delays for each
+/// site.
 pub(super) fn read_matrix(table: &Table<'_>, names: &Names) -> Option<Matrix> {
     let value = table.optional("matrix")?;
     let table = value.table("a matrix of delays")?;

@@ -1,6 +1,7 @@
-//! Reads `[[suggestion]]`: changes that the lab offers, one key each.
+//! Reads `[[suggestion]]` tables, which define changes that the lab applies with a single key.
 //!
-//! Only the syntax of an assignment is checked here. A file stays valid after an edit removes what a suggestion refers to.
+//! Only the syntax of an assignment is checked here, so a file stays valid even if an edit removes
+//! something that a suggestion refers to.
 
 use super::edit::{Assignment, EditError};
 use super::model::Suggestion;

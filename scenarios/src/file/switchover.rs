@@ -1,4 +1,4 @@
-//! Reads `[[switchover]]`: when another replica is to lead, as planned.
+//! Reads `[[switchover]]` tables, which schedule planned changes of leader.
 
 use seedbed_sim::Span;
 

@@ -1,4 +1,5 @@
-//! Reads when faults begin and end, and `[[expect]]`: what should come of them.
+//! Reads the start and end times of faults, and the `[[expect]]` tables that state a scenario's
+//! expected results.
 
 use seedbed_sim::Span;
 use toml::de::DeTable;
@@ -19,10 +20,11 @@ use crate::checkers::models::{self, ModelEntry};
 use crate::checkers::{self, CatalogEntry, Level, Model, Term, Terms};
 use crate::measures::Access;
 
-/// No more expectations than this.
+/// The maximum number of expectations.
 const EXPECTATIONS_MAX: usize = 1_000;
 
-/// Counts that checks are asked about are at most so large, as TOML's numbers allow and readers can tell apart.
+/// The maximum count in the parameters of a check. It is small enough for TOML to represent and for
+/// readers to distinguish.
 const COUNTS_MAX: u64 = 1_000_000_000_000;
 
 const VERDICTS: &[(&str, ExpectedVerdict)] = &[
@@ -30,7 +32,7 @@ const VERDICTS: &[(&str, ExpectedVerdict)] = &[
     ("violated", ExpectedVerdict::Violated),
 ];
 
-/// Reads the faults.
+/// Reads the `[[fault]]` tables.
 pub(super) fn read_faults(
     root: &Table<'_>,
     duration: Span,
@@ -47,7 +49,7 @@ pub(super) fn read_faults(
         let until = table.optional("until");
         let until = until.and_then(|value| read_until(&value, at, duration));
         let Some(kind) = table.kind("kind", &kinds) else {
-            // Nobody knows which other fields there are.
+            // Without the kind, it is unknown which other fields are valid.
             continue;
         };
         let faults = read_fault(&table, kind, (names, protocol), &mut links_left);
@@ -66,7 +68,8 @@ pub(super) fn read_faults(
     all
 }
 
-/// When a fault holds. One that lets a node join is that node's absence until then.
+/// Returns the period in which a fault is active. A `join` fault is modelled as the node's absence
+/// until the time at which it joins.
 fn joins_at(table: &Table<'_>, at: Span, until: Option<Span>) -> (Span, Option<Span>) {
     if !table.says("kind", "join") {
         return (at, until);
@@ -104,7 +107,7 @@ fn read_until(value: &Value<'_>, at: Span, duration: Span) -> Option<Span> {
     Some(until)
 }
 
-/// Reads what the scenario expects.
+/// Reads the scenario's expectations.
 pub(super) fn read_expectations(
     root: &Table<'_>,
     doings: &[Doing],
@@ -117,7 +120,7 @@ pub(super) fn read_expectations(
         if let Some(measure) = table.optional("measure") {
             let (bound, is_known) = read_bound(&table, &measure, names, loads);
             bounds.extend(bound);
-            // With an unknown measure nobody knows which fields there are.
+            // If the measure is unknown, so are the valid fields.
             if is_known {
                 table.finish();
             }
@@ -138,7 +141,7 @@ pub(super) fn read_expectations(
         let entry = check.as_ref().and_then(read_check);
         let verdict = table.word("verdict", VERDICTS);
         let (Some(check), Some(entry)) = (check, entry) else {
-            // Nobody knows which other fields there are.
+            // Without the fault's kind, it is unknown which other fields are valid.
             continue;
         };
         table.depends_on("check");
@@ -164,13 +167,14 @@ pub(super) fn read_expectations(
     (all, bounds)
 }
 
-/// The variant of a check that `operation` selects, if the check has variants.
+/// Returns the variant of a check that the `operation` field selects, if the check has variants.
 fn read_restriction(table: &Table<'_>, entry: &CatalogEntry) -> Option<&'static CatalogEntry> {
     entry.restricted_to(Access::Reads)?;
     entry.restricted_to(read_access(table)?)
 }
 
-/// The check of this name. There are too many to list them all, unless nothing comes near.
+/// Looks up a check by name. There are many checks, so the error lists them all only if none has a
+/// similar name.
 fn read_check(value: &Value<'_>) -> Option<&'static CatalogEntry> {
     let name = value.name()?;
     let found = checkers::find(name);
@@ -187,7 +191,8 @@ fn read_check(value: &Value<'_>) -> Option<&'static CatalogEntry> {
     found
 }
 
-/// Reads the terms of a check from elsewhere than a scenario: pairs of a name and a value, a number or a text.
+/// Reads the parameters of a check from name-value pairs rather than from a scenario. Each value is
+/// a number or a string.
 pub(super) fn terms_of(
     entry: &CatalogEntry,
     given: &[(String, String)],
@@ -215,7 +220,7 @@ pub(super) fn terms_of(
     }
 }
 
-/// A name as a key of a table: bare where it can be.
+/// Formats a name as a TOML key, quoting it only if necessary.
 fn key(name: &str) -> String {
     let is_bare = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
     match !name.is_empty() && name.chars().all(is_bare) {
@@ -224,7 +229,7 @@ fn key(name: &str) -> String {
     }
 }
 
-/// The terms that a check knows.
+/// Reads the parameters that a check supports.
 fn read_terms(table: &Table<'_>, entry: &CatalogEntry, doings: &[Doing]) -> Terms {
     let mut terms = Terms::default();
     for term in entry.terms {
@@ -246,16 +251,16 @@ fn read_terms(table: &Table<'_>, entry: &CatalogEntry, doings: &[Doing]) -> Term
     terms
 }
 
-/// Something that the scenario's clients do, and who does it first.
+/// A function that the scenario's clients perform, and the first step or workload that performs it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Doing {
-    /// By its name in histories: `read`, `write` or `delete`.
+    /// The function's name in histories, such as `read`, `write` or `delete`.
     pub(super) function: &'static str,
-    /// `a step`, ``the load `shoppers` ``.
+    /// A description of the step or workload, such as `a step` or ``the load `shoppers` ``.
     pub(super) who: String,
 }
 
-/// All that clients do in scripts and loads, each once.
+/// Returns the distinct functions that clients perform in scripts and workloads.
 pub(super) fn doings(steps: &[Step], loads: &[Load]) -> Vec<Doing> {
     let mut all: Vec<Doing> = Vec::new();
     let mut add = |function: &'static str, who: &dyn Fn() -> String| {
@@ -291,7 +296,7 @@ pub(super) fn doings(steps: &[Step], loads: &[Load]) -> Vec<Doing> {
     all
 }
 
-/// A model that knows everything that clients do.
+/// Reads a model, and checks that it supports every function that the clients perform.
 fn read_model(value: &Value<'_>, doings: &[Doing]) -> Option<Model> {
     let catalog: Vec<(&'static str, &ModelEntry)> = models::CATALOG
         .iter()

@@ -1,7 +1,8 @@
-//! Warnings about a valid file: settings that it gives and that have no effect.
+//! Warns about settings that a valid file specifies but that have no effect.
 //!
-//! A [`Scenario`] has its defaults filled in, so only the text shows which settings a person chose. The families decide which
-//! settings have no effect (`families/unused.rs`).
+//! A [`Scenario`] has its defaults filled in, so only the file's text shows which settings the
+//! author chose. Each protocol family determines which of its settings have no effect
+//! (`families/unused.rs`).
 
 use std::collections::BTreeSet;
 
@@ -11,7 +12,8 @@ use toml::de::{DeTable, DeValue};
 use super::model::{ChangeAction, Scenario};
 use crate::families::unused::{UnusedSetting, UnusedSettings};
 
-/// A sentence for each setting that `text` gives and that has no effect. `scenario` is what `text` was parsed to.
+/// Returns a warning for each setting that `text` specifies but that has no effect. `scenario` must
+/// be the result of parsing `text`.
 ///
 /// A setting is not reported if a `[[change]]` makes it take effect later.
 pub fn warnings(text: &str, scenario: &Scenario) -> Vec<String> {
@@ -47,10 +49,11 @@ pub fn warnings(text: &str, scenario: &Scenario) -> Vec<String> {
     reported.into_iter().map(sentence).collect()
 }
 
-/// The settings that have no effect at the start, or after any timed change.
+/// Returns the settings that have no effect either at the start or after any timed change.
 fn unused_throughout(scenario: &Scenario) -> Vec<UnusedSetting> {
     let mut unused = UnusedSettings::of(scenario).into_vec();
-    // A configuration has no steps, and rules need them.
+    // The rules need the scenario's steps, but a configuration has none, so apply each
+    // configuration to a copy of the scenario.
     let mut changed = None;
     for change in &scenario.changes {
         let ChangeAction::Set {
@@ -91,7 +94,7 @@ impl<'a> File<'a> {
         }
     }
 
-    /// The `[[node]]` or `[[service]]` of a node.
+    /// Returns the `[[node]]` or `[[service]]` table of a node.
     fn table_of(&self, node: NodeId) -> Option<&'a DeValue<'a>> {
         let (tables, index) = match node.index().checked_sub(self.replica_count) {
             Some(index) => (self.services, index),
@@ -100,7 +103,8 @@ impl<'a> File<'a> {
         Some(tables?.as_array()?.get(index)?.get_ref())
     }
 
-    /// Whether a node takes a setting from `[cluster]`. A `[[node]]` overrides `apply` field by field, and other tables whole.
+    /// Returns whether a node inherits a setting from `[cluster]`. A `[[node]]` overrides `apply`
+    /// field by field, but replaces other tables as a whole.
     fn inherits(&self, node: NodeId, name: &str) -> bool {
         let overriding = match table_name(name) {
             "apply" => name,
@@ -109,7 +113,7 @@ impl<'a> File<'a> {
         node.index() < self.replica_count && !gives(self.table_of(node), overriding)
     }
 
-    /// Whether a setting in `[cluster]` has no effect at any replica that takes it from there.
+    /// Returns whether a setting in `[cluster]` has no effect on any replica that inherits it.
     fn is_unused_by_all_heirs(&self, name: &str, unused: &[UnusedSetting]) -> bool {
         let named = unused.iter().filter(|it| it.name == name);
         let unused_at: BTreeSet<NodeId> = named.filter_map(|it| it.node).collect();
@@ -122,12 +126,13 @@ impl<'a> File<'a> {
     }
 }
 
-/// `apply`, for `apply.workers` and for `apply` itself.
+/// Returns the first component of a dotted name, such as `apply` for both `apply.workers` and
+/// `apply`.
 fn table_name(name: &str) -> &str {
     name.split_once('.').map_or(name, |(table, _)| table)
 }
 
-/// Whether a table has a value at a dotted name.
+/// Returns whether a table has a value at the given dotted name.
 fn gives(table: Option<&DeValue<'_>>, name: &str) -> bool {
     let mut value = table;
     for key in name.split('.') {

@@ -1,28 +1,33 @@
-//! Nemeses: faults that nobody planned, drawn from the seed.
+//! Nemeses, which generate unplanned faults from the seed.
 //!
-//! A person plans the faults he can think of. What breaks a protocol is mostly a coincidence that nobody thought of: a
-//! crash in the middle of a catch-up, while another link is slow. A *nemesis* (the name is Jepsen's) draws such faults:
-//! how often, how long, which, and where.
+//! People plan the faults that they can think of. What breaks a protocol is usually an unforeseen
+//! coincidence, such as a crash in the middle of a catch-up while another link is slow. A *nemesis*
+//! (Jepsen's term) generates such faults at random, choosing their frequency, duration, kind and
+//! target.
 //!
 //! ```text
-//!   [[nemesis]] ── seed ──► on in this seed? how hard? ──► faults on the timeline ──► the run
+//!   [[nemesis]] ── seed ──► enabled? how severe?       ──► faults on the timeline ──► the run
 //!     kinds, targets,           (swarm)                    the same type as those
-//!     rate, durations                                      a file or a person makes
+//!     rate, durations                                      from a file or a person
 //! ```
 //!
-//! - **All is drawn before the run begins**, from a stream named by the nemesis, and is a part of the run's plan from then
-//!   on: it can be looked at ahead of time, written into a file and taken away one by one. What the run does has no
-//!   influence on it, so that two designs meet the same faults at one seed.
-//! - **Swarm.** A nemesis that always does everything seldom does one thing for long enough: crashes hide what slow links
-//!   would show. With `swarm` each seed draws which of its kinds are on, each with a chance of one half; and where rate or
-//!   durations are ranges, the rate is drawn once for each seed. So some seeds only pause, some only partition, and many
-//!   do both (Groce and others, *Swarm Testing*, ISSTA 2012).
-//! - **Ranges span magnitudes**: a rate, or a duration, is drawn so that each doubling is as likely as any other.
-//! - **Safety, then liveness.** Nemeses work within the scenario's duration, and what they did is lifted at its end, with
-//!   all other faults; then the cluster has to come to rest, and to answer, within the scenario's bound.
+//! - **All faults are generated before the run begins**, from a stream named after the nemesis.
+//!   They then become part of the run's plan, so they can be inspected in advance, written to a
+//!   file and removed one by one. The run has no influence on them, so two designs face the same
+//!   faults at the same seed.
+//! - **Swarm.** A nemesis that always does everything rarely does any one thing for long enough.
+//!   For example, crashes hide bugs that slow links would expose. With `swarm`, each seed enables
+//!   each kind with a probability of one half. If the rate is a range, it is sampled once per seed.
+//!   Some seeds therefore only pause, some only partition, and many do both (Groce et al., *Swarm
+//!   Testing*, ISSTA 2012).
+//! - **Ranges span orders of magnitude.** A rate or a duration is sampled so that each doubling is
+//!   equally likely.
+//! - **Safety, then liveness.** Nemeses act only within the scenario's duration. At its end, their
+//!   faults are lifted along with all others. The cluster must then settle and respond within the
+//!   scenario's bound.
 //!
-//! A protocol keeps its promises within a budget of faults only: `at_most` bounds how many of a nemesis' faults hold at a
-//! time, its targets say where they strike.
+//! A protocol keeps its guarantees only within a budget of faults. `at_most` limits how many of a
+//! nemesis's faults are active at once, and its targets limit where they occur.
 
 mod kinds;
 
@@ -36,49 +41,51 @@ use crate::file::FAULTS_MAX;
 use crate::file::model::{Scenario, TimedFault};
 use kinds::Ground;
 
-/// A generator of faults, as a scenario asks for it.
+/// A fault generator, as configured in a scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Nemesis {
-    /// Its name, which its draws are named by.
+    /// The name of the nemesis, which also names its random streams.
     pub name: String,
-    /// What it does; never empty.
+    /// The kinds of fault that the nemesis generates. The list is never empty.
     pub kinds: Vec<&'static Kind>,
-    /// Where: the nodes that it strikes, and between which it strikes links; never empty.
+    /// The nodes that the nemesis targets, along with the links between them. The list is never
+    /// empty.
     pub targets: Vec<NodeId>,
-    /// From when on, since the beginning of the run.
+    /// The time at which the nemesis starts, measured from the start of the run.
     pub start: Span,
-    /// None of its faults begins at or after this.
+    /// The time at which the nemesis stops. None of its faults begins at or after this time.
     pub end: Span,
-    /// How many of its faults begin in a minute, on average; drawn once for a seed.
+    /// The range for the average number of faults that begin per minute, sampled once per seed.
     pub per_minute: RangeInclusive<u32>,
-    /// How long each lasts; drawn for each.
+    /// The range for a fault's duration, sampled separately for each fault.
     pub lasts: RangeInclusive<Span>,
-    /// How many of them hold at a time, at the most.
+    /// The maximum number of this nemesis's faults that are active at once.
     pub at_most: u32,
-    /// Whether each seed draws which of its kinds are on.
+    /// Whether each seed enables only a random subset of the kinds.
     pub swarm: bool,
 }
 
-/// What a nemesis does in one seed.
+/// The faults that a nemesis generates for one seed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Drawn {
-    /// The nemesis, by name.
+    /// The name of the nemesis.
     pub name: String,
-    /// The kinds that are on.
+    /// The enabled kinds.
     pub kinds: Vec<&'static Kind>,
-    /// How many of its faults begin in a minute, on average.
+    /// The average number of faults that begin per minute.
     pub per_minute: u32,
-    /// Its faults, in the order in which they begin.
+    /// The generated faults, in order of start time.
     pub faults: Vec<TimedFault>,
 }
 
-/// What the nemeses of a scenario do at a seed.
+/// Generates the faults of all of a scenario's nemeses for `seed`.
 pub fn draw(scenario: &Scenario, seed: Seed) -> Vec<Drawn> {
     let draw = |nemesis| draw_one(scenario, nemesis, seed);
     scenario.nemeses.iter().map(draw).collect()
 }
 
-/// The scenario with what its nemeses do on its timeline, and without the nemeses: it runs alike.
+/// Returns an equivalent scenario in which the nemeses are replaced by the faults that they
+/// generated.
 #[must_use]
 pub fn made_explicit(mut scenario: Scenario, drawn: &[Drawn]) -> Scenario {
     scenario.nemeses.clear();
@@ -87,8 +94,9 @@ pub fn made_explicit(mut scenario: Scenario, drawn: &[Drawn]) -> Scenario {
     scenario
 }
 
-/// A fault of this kind for a person who has chosen a node; a single node or a link's end that is struck is that one,
-/// and how hard is drawn. The same `number` proposes the same fault again. `None` where the kind can't strike there.
+/// Proposes a fault of this kind for a node that the user has chosen. `node` becomes the target, or
+/// one end of the target link, and the severity is random. The same `number` always gives the same
+/// fault. Returns `None` if this kind of fault cannot affect that node.
 pub fn propose(
     scenario: &Scenario,
     seed: Seed,
@@ -121,7 +129,8 @@ fn draw_one(scenario: &Scenario, nemesis: &Nemesis, seed: Seed) -> Drawn {
     let mut occurrences = 0_u64;
     let mut at = nemesis.start + stream.sample(&gaps);
     while at < nemesis.end && drawn.faults.len() < FAULTS_MAX {
-        // Each has a stream of its own, so that what one draws does not shift what others do.
+        // Each fault has its own random stream, so that sampling it does not affect the values
+        // sampled for other faults.
         occurrences += 1;
         let mut of_this = Stream::named(seed, &format!("nemesis/{}/{occurrences}", nemesis.name));
         holding.retain(|until| *until > at);
@@ -147,7 +156,8 @@ fn draw_one(scenario: &Scenario, nemesis: &Nemesis, seed: Seed) -> Drawn {
     drawn
 }
 
-/// The kinds that are on in this seed: with swarm each with a chance of one half, and one of them at least.
+/// Returns the kinds of fault that are enabled for this seed. With swarm testing, each kind is
+/// enabled with a probability of one half, but at least one kind is always enabled.
 fn kinds_of_this_seed(nemesis: &Nemesis, stream: &mut Stream) -> Vec<&'static Kind> {
     if !nemesis.swarm {
         return nemesis.kinds.clone();
@@ -162,13 +172,14 @@ fn kinds_of_this_seed(nemesis: &Nemesis, stream: &mut Stream) -> Vec<&'static Ki
     kinds
 }
 
-/// A number from `low` to `high`, both included, so that each doubling is as likely as any other; two draws. A `low` of
-/// zero counts as one for that.
+/// Samples a number from `low` to `high` inclusive, so that each doubling (such as 2 to 4, or 4
+/// to 8) is equally likely. Consumes two random numbers. A `low` of zero is treated as one when
+/// counting doublings.
 fn by_magnitude(stream: &mut Stream, low: u64, high: u64) -> u64 {
     let base = low.max(1);
     let doublings = (high.max(base) / base).ilog2();
     let from = base << stream.below(u64::from(doublings) + 1);
-    // The last doubling may reach beyond, and is cut.
+    // The last doubling may extend beyond `high`, so it is truncated.
     let to = from.saturating_mul(2).saturating_sub(1).min(high.max(from));
     let draw = u128::from(stream.next_u64());
     let width = u128::from(to - from) + 1;

@@ -1,41 +1,41 @@
-//! What was drawn of one quantity, in order.
+//! The sorted samples of one quantity.
 
 use hdrhistogram::Histogram;
 use seedbed_sim::Span;
 
-/// Nanoseconds, each counted with an error of half a unit in their third digit at most.
+/// A histogram of nanoseconds, with an error of at most half a unit in the third significant digit.
 pub(super) type Counts = Histogram<u32>;
 
 const DIGITS: u8 = 3;
 
-/// Counts of nothing yet, which grow with what is counted.
+/// Creates an empty histogram that grows as needed.
 pub(super) fn counts() -> Counts {
     Histogram::new(DIGITS).expect("a number of digits")
 }
 
-/// A sample as its cumulative distribution.
+/// The cumulative distribution of a sample.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Cumulative {
     steps: Vec<Step>,
     count: u64,
 }
 
-/// Values that were counted as one.
+/// A histogram bucket, whose values are counted as equal.
 #[derive(Clone, Debug, PartialEq)]
 struct Step {
     lowest: u64,
     middle: u64,
-    /// How many values are in this step or below.
+    /// The number of values in this bucket and all lower buckets.
     up_to: u64,
 }
 
 impl Cumulative {
-    /// How many values there are.
+    /// Returns the number of values.
     pub(super) fn count(&self) -> u64 {
         self.count
     }
 
-    /// How many of them are at most `span`.
+    /// Returns the number of values that are at most `span`.
     pub(super) fn count_within(&self, span: Span) -> u64 {
         let after = self
             .steps
@@ -43,10 +43,10 @@ impl Cumulative {
         after.checked_sub(1).map_or(0, |at| self.steps[at].up_to)
     }
 
-    /// The value of a rank, from 1 for the smallest, in three digits.
+    /// Returns the value at `rank`, where 1 is the smallest, to three significant digits.
     ///
     /// # Panics
-    /// When there are not so many.
+    /// Panics if there are fewer than `rank` values.
     pub(super) fn at_rank(&self, rank: u64) -> Span {
         let at = self.steps.partition_point(|step| step.up_to < rank);
         three_digits(Span::from_nanos(self.steps[at].middle))
@@ -69,8 +69,8 @@ impl From<&Counts> for Cumulative {
     }
 }
 
-/// Rounds to three digits, which gives back every value that has no more, whatever values it was
-/// counted with.
+/// Rounds to three significant digits. This recovers any value with at most three digits exactly,
+/// whichever bucket it was counted in.
 pub(super) fn three_digits(span: Span) -> Span {
     let nanos = span.as_nanos();
     let digits = nanos.checked_ilog10().map_or(1, |log| log + 1);

@@ -1,5 +1,5 @@
-//! The same reads and writes with a real protocol: the replicas of a leaderless cluster answer them in the simulator, over links on
-//! which messages take as long as the model draws.
+//! Runs the model's reads and writes on a real protocol. A simulated leaderless cluster serves them
+//! over links with the model's latency distributions.
 //!
 //! ```text
 //!   writer ── store (W) ──► replicas ── stored (A) ──► acknowledged
@@ -7,10 +7,12 @@
 //!                                                        └─ after t ──► reader 2 …
 //! ```
 //!
-//! Each write has a key of its own, so a read that does not find it is stale. Nothing else brings a write to a replica: there is no read
-//! repair, no hint and no anti-entropy, as in the model. A read that began late, since the one before it had not ended, is left out.
+//! Each write uses its own key, so a read that does not find the key is stale. As in the model,
+//! there is no read repair, hinted handoff or anti-entropy to spread a write. A read that began
+//! late because the previous read had not finished is excluded.
 //!
-//! An [`Experiment`] is cut into batches, each a scenario of its own, so that threads can share them.
+//! An [`Experiment`] is split into batches, each a separate scenario, so that they can run on
+//! several threads.
 
 use seedbed_protocols::storage::EngineKind;
 use seedbed_sim::{
@@ -26,52 +28,54 @@ use crate::file::model::{Client, Cluster, Replica, RequestLevel, Scenario, Step,
 use crate::history::{Completion, Function, Operation};
 use crate::session::{self, Keep};
 
-/// How many writes have one scenario.
+/// The number of writes in one scenario.
 const BATCH_WRITES: u64 = 500;
 
-/// Clients are there before the first operation.
+/// The time of the first operation, which leaves time for the clients to start.
 const BEGINS_AT: Span = Span::from_secs(1);
 
-/// The most writes for each quorum.
+/// The maximum number of writes per quorum.
 pub const WRITES_MAX: u64 = 1_000_000;
 
-/// What is to be measured: the quorums of a [`Report`], and reads at some of its times.
+/// A plan for measuring the quorums in a [`Report`], using reads at some of the delays that the
+/// report lists.
 pub struct Experiment {
     inputs: Inputs,
     writes: u64,
-    /// How long after a write's acknowledgement reads begin, for each quorum.
+    /// For each quorum, the delays between a write's acknowledgement and the start of the
+    /// corresponding reads.
     delays: Vec<Vec<Span>>,
 }
 
-/// What came of a batch.
+/// The results of one batch.
 pub struct Batch {
     quorum: usize,
     outcomes: Outcomes,
 }
 
-/// What was measured of a quorum so far.
+/// The measurements collected so far for one quorum.
 struct Outcomes {
     reads: Counts,
     writes: Counts,
-    /// For each delay, how many reads were fresh, and how many there were.
+    /// The number of fresh reads and the total number of reads, for each delay.
     fresh: Vec<(u64, u64)>,
 }
 
-/// What was measured of a quorum.
+/// The measured results for one quorum.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Measurement {
-    /// How many reads were fresh that began so long after the acknowledgement.
+    /// The fraction of fresh reads at each delay after the acknowledgement.
     pub fresh: Vec<(Span, Probability)>,
-    /// The latency of reads.
+    /// The percentiles of read latency.
     pub reads: Vec<Percentile>,
-    /// The latency of writes.
+    /// The percentiles of write latency.
     pub writes: Vec<Percentile>,
-    /// How many writes there were.
+    /// The number of writes.
     pub count: u64,
 }
 
 impl Experiment {
-    /// So many writes for each quorum of a report.
+    /// Creates an experiment with `writes` writes for each quorum of `report`.
     pub fn new(report: &Report, writes: u64) -> Self {
         Self {
             inputs: report.inputs.clone(),
@@ -80,7 +84,7 @@ impl Experiment {
         }
     }
 
-    /// How many writes there are, for all quorums together.
+    /// Returns the total number of writes across all quorums.
     pub fn writes(&self) -> u64 {
         self.writes * self.delays.len() as u64
     }
@@ -89,12 +93,12 @@ impl Experiment {
         self.writes.div_ceil(BATCH_WRITES)
     }
 
-    /// In how many batches they come.
+    /// Returns the number of batches.
     pub fn batches(&self) -> u64 {
         self.batches_per_quorum() * self.delays.len() as u64
     }
 
-    /// How many writes are in a batch, counted from 0.
+    /// Returns the number of writes in `batch`. Batches are numbered from 0.
     pub fn batch_writes(&self, batch: u64) -> u64 {
         let before = batch % self.batches_per_quorum() * BATCH_WRITES;
         BATCH_WRITES.min(self.writes - before)
@@ -113,10 +117,10 @@ impl Experiment {
         Batch { quorum, outcomes }
     }
 
-    /// The report, with what was measured beside what was predicted.
+    /// Adds the measurements to `report`, alongside its predictions.
     ///
     /// # Panics
-    /// When these are not all batches.
+    /// Panics if any batch is missing from `batches`.
     pub fn add_to(&self, report: &mut Report, batches: Vec<Batch>) {
         let delays = self.delays.iter();
         let mut all: Vec<Outcomes> = delays.map(|it| Outcomes::new(it.len())).collect();
@@ -140,7 +144,7 @@ impl Experiment {
         let (delays, quorum) = (&self.delays[quorum], quorums.as_slice()[quorum]);
         let site_count = places.counts().len();
         let site = |number: usize| format!("site-{}", number + 1);
-        // In each site a writer, and a reader for each delay.
+        // Each site has one writer, and one reader for each delay.
         let roles: Vec<String> = std::iter::once("writer".to_owned())
             .chain((0..delays.len()).map(|delay| delay.to_string()))
             .collect();
@@ -202,7 +206,8 @@ impl Experiment {
         }
     }
 
-    /// The links between the clients of each site and the replicas of each site: one way for writes and another for reads.
+    /// Builds the links between each site's clients and each site's replicas, with separate
+    /// latencies for writes and reads.
     fn network(&self, quorum: Quorum, roles: usize) -> NetworkSpec {
         let Inputs {
             latencies, sites, ..
@@ -243,10 +248,11 @@ impl Experiment {
     }
 }
 
-/// Longer than any operation takes: each of its messages may take an hour, and as long to another site.
+/// A timeout that exceeds the duration of any operation. Each message may take an hour, plus
+/// another hour to reach a different site.
 const TIMEOUT: Span = Span::from_secs(5 * 3_600);
 
-/// The times at which reads begin: those that people see.
+/// Returns the delays at which reads begin, which are the times that the text report shows.
 fn delays(prediction: &Prediction) -> Vec<Span> {
     let late = prediction.visible_after.iter().map(|it| it.value);
     let mut all: Vec<Span> = prediction
@@ -287,7 +293,7 @@ impl Outcomes {
             unreachable!("nothing fails here");
         };
         let took = at.since(operation.invoked_at).as_nanos();
-        // The user of a reader is the number of its delay.
+        // A reader's user name is the index of its delay.
         let Ok(delay) = operation.user.parse::<usize>() else {
             count(&mut self.writes, took);
             return;

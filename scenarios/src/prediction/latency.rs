@@ -1,4 +1,4 @@
-//! How long messages take.
+//! Message latencies.
 
 use std::fmt;
 use std::sync::Arc;
@@ -10,44 +10,44 @@ use super::cumulative::three_digits;
 use crate::file::{self, Diagnostic, ScenarioErrors};
 use crate::measures::grouped;
 
-/// How long the four messages of the model take.
+/// The latencies of the model's four messages.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Latencies {
-    /// W: a write on its way to a replica, until a read would find it there.
+    /// W, the time from sending a write until a read at the replica would find it.
     pub write: Latency,
-    /// A: the replica's acknowledgement on its way back.
+    /// A, the latency of the replica's acknowledgement.
     pub ack: Latency,
-    /// R: a read on its way to a replica.
+    /// R, the latency of a read request to a replica.
     pub read: Latency,
-    /// S: the replica's response on its way back.
+    /// S, the latency of the replica's response.
     pub response: Latency,
 }
 
-/// By how many points of a table measured latencies are told.
+/// The number of intervals in the quantile table that represents measured latencies.
 const POINTS: u32 = 1_000;
 
-/// How long one kind of message takes.
+/// The latency of one kind of message.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Latency {
-    /// By a distribution.
+    /// A latency that follows a distribution.
     Distribution(Distribution),
-    /// As one of these that were measured, each as likely, from the shortest to the longest; there
-    /// is at least one.
+    /// A latency chosen uniformly from measured values. The list is sorted in ascending order and
+    /// is never empty.
     Measured(Arc<[Span]>),
 }
 
 impl Latency {
-    /// Reads a distribution as scenario files have it, `{ distribution = "exponential", mean =
-    /// "5ms" }`, or a duration, which needs no quotes. `option` is what messages call it: an option
-    /// of the command line.
+    /// Parses a distribution in scenario file syntax, such as
+    /// `{ distribution = "exponential", mean = "5ms" }`, or an unquoted duration. `option` is the
+    /// command-line option to name in error messages.
     ///
     /// # Errors
-    /// Everything that is wrong with it.
+    /// Returns all problems found in the text.
     pub fn parse(option: &'static str, typed: &str) -> Result<Self, ScenarioErrors> {
         file::distribution_of(option, typed).map(Self::Distribution)
     }
 
-    /// As links have it.
+    /// Converts the latency to a distribution that links can use.
     pub(super) fn distribution(&self) -> Distribution {
         match self {
             Self::Distribution(distribution) => distribution.clone(),
@@ -59,16 +59,17 @@ impl Latency {
         }
     }
 
-    /// Reads a file of measured latencies as [`LatencyFile::read`] does, and drops the note on how it was interpreted.
+    /// Reads a file of measured latencies as [`LatencyFile::read`] does, but discards the note on
+    /// how it was interpreted.
     ///
     /// # Errors
-    /// The first mistake, with its place.
+    /// Returns the first error, with its location.
     pub fn from_file(file: &str, bytes: &[u8]) -> Result<Self, Box<Diagnostic>> {
         LatencyFile::read(file, bytes).map(|read| read.latency)
     }
 }
 
-/// Prints in words: `exponential, mean 5 ms`.
+/// Describes the latency in words, such as `exponential, mean 5 ms`.
 impl fmt::Display for Latency {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (median, high) = match self {
@@ -87,7 +88,7 @@ impl fmt::Display for Latency {
     }
 }
 
-/// Whether it is one of many points, which would fill a page.
+/// Returns whether the distribution is a table, whose points would fill a page if printed.
 fn is_table(distribution: &Distribution) -> bool {
     matches!(distribution.shape(), Shape::Table(_))
 }

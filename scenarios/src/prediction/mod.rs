@@ -1,11 +1,12 @@
-//! Probabilistically bounded staleness: how likely a read from some of the replicas returns the
-//! latest write, and how soon after it.
+//! Probabilistically bounded staleness, which predicts how likely a read from a subset of the
+//! replicas is to return the latest write, and how soon.
 //!
 //! With `n` replicas, where a write waits for `w` of them and a read for `r`, a read is certain to
-//! return the latest write only if `r + w > n`. Many systems wait for fewer, since that is faster,
-//! and most of their reads are fresh nevertheless. How many are depends on how long messages take.
-//! The model is **WARS**, of Bailis et al., *Probabilistically Bounded Staleness for Practical
-//! Partial Quorums*, PVLDB 5(8), 2012, named after its four messages:
+//! return the latest write only if `r + w > n`. Many systems wait for fewer replicas because that
+//! is faster, and most of their reads are still fresh. The exact fraction depends on message
+//! latencies. This module uses the **WARS** model of Bailis et al., *Probabilistically Bounded
+//! Staleness for Practical Partial Quorums*, PVLDB 5(8), 2012, which is named after its four
+//! messages:
 //!
 //! ```text
 //!                 writer                  replica i                  reader
@@ -17,34 +18,35 @@
 //!                                                      after r answers ├  read returns
 //! ```
 //!
-//! The writer and the reader each ask all `n` replicas, and each message takes a time drawn from
-//! the [distribution](Latencies) of its kind. Of the first `r` replicas that answer the read, one
-//! must have had the write when the read arrived: `W ≤ commit + t + R`. If none had, the read is
-//! stale. So one simulated pair of operations gives the least `t` from which the read is fresh, for
-//! every `r` and `w` at once, and a million pairs give its distribution. The same draws serve all
-//! quorums: one that waits for more replicas is never more often stale.
+//! The writer and the reader each contact all `n` replicas, and each message's latency is sampled
+//! from the [distribution](Latencies) for its kind. The read is fresh if at least one of the first
+//! `r` replicas to respond had the write when the read arrived, that is, if `W ≤ commit + t + R`.
+//! Otherwise it is stale. One simulated pair of operations thus gives the smallest `t` at which the
+//! read is fresh, for every `r` and `w` at once, and a million pairs give the distribution of `t`.
+//! All quorums use the same samples, so a quorum that waits for more replicas is never stale more
+//! often.
 //!
-//! [`Model::simulate`] draws one batch of operations from streams of its own, and what batches find
-//! can be added up in any order, so that any number of threads gives the same [`Report`].
+//! [`Model::simulate`] samples each batch of operations from separate streams, and the results of
+//! batches can be added in any order. Any number of threads therefore gives the same [`Report`].
 //!
-//! # How exact it is
+//! # Accuracy
 //!
-//! Probabilities have a 95 % interval (Wilson's), and so have percentiles (by their ranks in the
-//! sample). Times have three digits.
+//! Probabilities have a 95% Wilson interval, and percentiles have a 95% interval based on their
+//! ranks in the sample. Times have three significant digits.
 //!
-//! # What the model leaves out
+//! # What the model omits
 //!
-//! - **Read repair, hinted handoff and anti-entropy**, which spread a write further while the model
-//!   waits for its first message.
-//! - **Failures**: every message arrives and every replica answers.
-//! - **Queues**: a replica under load answers everything late at the same time; here each message
-//!   is drawn by itself, and a slow replica is no slower the next time.
-//! - **Reads that ask only `r` replicas**, as Cassandra's do. They can't choose the fastest
-//!   answers.
-//! - **Writes at the same time** as the one that is read.
+//! - **Read repair, hinted handoff and anti-entropy.** These can spread a write to a replica before
+//!   the original message arrives.
+//! - **Failures.** Every message arrives and every replica responds.
+//! - **Queueing.** A loaded replica delays all of its responses at once. Here each latency is
+//!   independent, so a replica that was slow once is no more likely to be slow again.
+//! - **Reads that contact only `r` replicas**, as in Cassandra. Such reads cannot pick the fastest
+//!   responses.
+//! - **Writes that are concurrent** with the write being read.
 //!
-//! An [`Experiment`] asks the replicas of a real protocol on the same assumptions, so that the model can be checked.
-//! [Scenarios](crate::file) run protocols with faults and queues.
+//! To validate the model, an [`Experiment`] runs the replicas of a real protocol under the same
+//! assumptions. [Scenarios](crate::file) run protocols with faults and queues.
 
 mod cumulative;
 mod experiment;

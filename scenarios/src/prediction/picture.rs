@@ -1,4 +1,4 @@
-//! A report as a picture: how many reads are stale, by how long after a write they begin.
+//! A chart of a report, which plots the fraction of stale reads against the time since the write.
 
 use seedbed_sim::Span;
 
@@ -6,17 +6,18 @@ use super::{Measurement, Prediction, Quorums, Report};
 use crate::draw::Theme;
 use crate::draw::charts::{Charts, Panel};
 
-/// The most lines of one chart.
+/// The maximum number of lines in one chart.
 const LINES_MAX: usize = 4;
-/// Where more reads than these are fresh at once, a line would lie on the axis.
+/// The freshness threshold for omitting a line. If a larger fraction of reads is fresh immediately,
+/// the line would lie on the axis.
 const FRESH_MAX: f64 = 0.9995;
-/// Into how many parts a line is cut.
+/// The number of segments in a line.
 const STEPS: u64 = 120;
-/// An interval that is narrower than this share of the highest value would only make the line
-/// thicker.
+/// The minimum width of a confidence interval that is drawn, as a fraction of the highest value. A
+/// narrower interval would only thicken the line.
 const VISIBLE: f64 = 0.02;
 
-/// The points of a line: time in the unit of the axis, and percent.
+/// The points of a line. Each point is a time (in the axis's unit) and a percentage.
 type Line = Vec<(f64, f64)>;
 
 /// The horizontal axis.
@@ -27,7 +28,7 @@ struct Axis {
 }
 
 impl Axis {
-    /// As far as what is drawn has almost fallen to zero.
+    /// Creates an axis that extends until all lines have almost reached zero.
     fn new<'a>(predictions: impl Iterator<Item = &'a Prediction>) -> Self {
         let end = predictions.map(Prediction::almost_fresh_after).max();
         let end = end.filter(|end| *end > Span::ZERO);
@@ -46,7 +47,7 @@ impl Axis {
         }
     }
 
-    /// A line of what `percent` says of each time.
+    /// Returns the line that plots `percent` over time.
     fn line(&self, percent: impl Fn(Span) -> f64) -> Line {
         let times = (0..=STEPS).map(|step| self.end.as_nanos() * step / STEPS);
         times
@@ -59,7 +60,7 @@ impl Axis {
 }
 
 impl Report {
-    /// An SVG document.
+    /// Renders the report as an SVG document.
     pub fn to_svg(&self, theme: Theme) -> String {
         match self.inputs.quorums {
             Quorums::One(_) => one(&self.predictions[0], self.measured.first(), theme),
@@ -69,7 +70,7 @@ impl Report {
     }
 }
 
-/// The share of stale reads that was simulated, in percent, as far as the axis goes.
+/// Returns the simulated percentage of stale reads, up to the end of the axis.
 fn simulated(axis: &Axis, measured: &Measurement) -> Line {
     let points = measured
         .fresh
@@ -83,7 +84,8 @@ fn simulated(axis: &Axis, measured: &Measurement) -> Line {
 }
 
 impl Report {
-    /// A chart for each quorum that has stale reads, with what was predicted and what was simulated.
+    /// Draws a chart for each quorum that has stale reads, comparing the prediction with the
+    /// simulation.
     fn charts_beside(&self, theme: Theme) -> String {
         let quorums = self.predictions.iter().zip(&self.measured);
         let is_drawn = |it: &Prediction| it.fresh(Span::ZERO).value <= FRESH_MAX;
@@ -152,7 +154,7 @@ fn one(it: &Prediction, measured: Option<&Measurement>, theme: Theme) -> String 
     charts.svg(theme)
 }
 
-/// A chart for each number that reads wait for, with a line for each that writes wait for.
+/// Draws a chart for each value of `r`, with a line for each value of `w`.
 fn all(predictions: &[Prediction], theme: Theme) -> String {
     let n = predictions[0].quorum.n();
     let is_drawn = |it: &&Prediction| {
@@ -163,8 +165,7 @@ fn all(predictions: &[Prediction], theme: Theme) -> String {
     let drawn: Vec<&Prediction> = predictions.iter().filter(is_drawn).collect();
     let axis = Axis::new(drawn.iter().copied());
     let charts = drawn.chunk_by(|one, other| one.quorum.r() == other.quorum.r());
-    // The more writes wait for, the fewer reads are stale, so that the first chart has all lines
-    // that there are.
+    // Larger quorums have fewer stale reads, so the first chart contains every line.
     let names = 1..=charts.clone().map(<[_]>::len).max().unwrap_or(0);
     let names: Vec<String> = names.map(|w| format!("w = {w}")).collect();
     let titles = charts

@@ -1,9 +1,10 @@
-//! How many replicas operations wait for.
+//! Quorums, which specify how many replicas an operation waits for.
 
-/// The most replicas that a prediction is made for: five data centres with three each.
+/// The maximum number of replicas in a prediction, which allows five data centres with three
+/// replicas each.
 pub const REPLICAS_MAX: usize = 15;
 
-/// How many of the replicas a read and a write wait for.
+/// The numbers of replicas that a read and a write wait for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Quorum {
     n: usize,
@@ -11,29 +12,29 @@ pub struct Quorum {
     w: usize,
 }
 
-/// Why numbers make no quorum.
+/// The reason why the given parameters do not form a valid quorum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum QuorumError {
     /// There are too many replicas, or none.
     #[error("n is {0}, expected from 1 to {REPLICAS_MAX} replicas")]
     Replicas(usize),
-    /// An operation would wait for nobody, or for more replicas than there are.
+    /// An operation would wait for no replicas, or for more replicas than exist.
     #[error("{name} is {got}, expected from 1 to {n}, since n is {n}")]
     Waits {
-        /// `r` or `w`.
+        /// The name of the parameter, which is `r` or `w`.
         name: char,
-        /// What it is.
+        /// The invalid value.
         got: usize,
-        /// How many replicas there are.
+        /// The number of replicas.
         n: usize,
     },
 }
 
 impl Quorum {
-    /// Of `n` replicas, a read waits for `r` and a write for `w`.
+    /// Creates a quorum of `n` replicas in which a read waits for `r` and a write waits for `w`.
     ///
     /// # Errors
-    /// When `n` is 0 or above [`REPLICAS_MAX`], or another is 0 or above `n`.
+    /// Returns an error if `n` is 0 or above [`REPLICAS_MAX`], or if `r` or `w` is 0 or above `n`.
     pub fn new(n: usize, r: usize, w: usize) -> Result<Self, QuorumError> {
         if !(1..=REPLICAS_MAX).contains(&n) {
             return Err(QuorumError::Replicas(n));
@@ -46,42 +47,43 @@ impl Quorum {
         Ok(Self { n, r, w })
     }
 
-    /// Every quorum of `n` replicas, by `r` and then by `w`.
+    /// Returns every quorum of `n` replicas, sorted by `r` and then by `w`.
     ///
     /// # Errors
-    /// When `n` is 0 or above [`REPLICAS_MAX`].
+    /// Returns an error if `n` is 0 or above [`REPLICAS_MAX`].
     pub fn all(n: usize) -> Result<Vec<Self>, QuorumError> {
         Self::new(n, 1, 1)?;
         let of_read = |r| (1..=n).map(move |w| Self { n, r, w });
         Ok((1..=n).flat_map(of_read).collect())
     }
 
-    /// How many replicas there are.
+    /// Returns the number of replicas.
     pub fn n(self) -> usize {
         self.n
     }
 
-    /// How many of them a read waits for.
+    /// Returns the number of replicas that a read waits for.
     pub fn r(self) -> usize {
         self.r
     }
 
-    /// How many of them a write waits for.
+    /// Returns the number of replicas that a write waits for.
     pub fn w(self) -> usize {
         self.w
     }
 
-    /// Whether each read shares a replica with each write, so that no read is stale: `r + w > n`.
+    /// Returns whether `r + w > n`, so that every read overlaps every write and no read is stale.
     pub fn is_strict(self) -> bool {
         self.r + self.w > self.n
     }
 
-    /// The probability that a read returns one of the newest `versions`, if a write never reaches
-    /// more than the `w` replicas that it waited for: 1 − (C(n−w, r) / C(n, r))^`versions`,
-    /// whatever the latencies are. In a system that goes on to spread its writes it is higher.
+    /// Returns the probability that a read returns one of the newest `versions` versions, assuming
+    /// that a write reaches only the `w` replicas that it waited for. This is 1 − (C(n−w, r) / C(n,
+    /// r))^`versions`, regardless of latencies. The probability is higher in a system that keeps
+    /// propagating its writes.
     pub fn within_versions(self, versions: u32) -> f64 {
-        // The share of read quorums that miss a write, factor by factor; one is zero if there is
-        // none.
+        // Compute the fraction of read quorums that miss a write, one factor at a time. If no read
+        // quorum can miss the write, one of the factors is zero.
         let missed = (0..self.r).map(|i| {
             let without_write = (self.n - self.w).saturating_sub(i);
             without_write as f64 / (self.n - i) as f64

@@ -1,5 +1,5 @@
-//! What a simulation says: probabilities and percentiles, each with its 95 % interval, and all of
-//! it as JSON.
+//! The results of a simulation, as probabilities and percentiles with 95% confidence intervals, and
+//! their JSON form.
 
 use std::collections::BTreeMap;
 
@@ -11,13 +11,13 @@ use super::simulation::Inputs;
 use super::{Measurement, Quorum, Quorums, Tally};
 use crate::sweep::{Z, wilson};
 
-/// The version of the JSON form.
+/// The version of the JSON format.
 pub const SCHEMA: u32 = 1;
 
-/// A share of all operations that a percentile is about.
+/// The level of a percentile, as a fraction of all operations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Level {
-    /// In percent, as people write it: `99.9`.
+    /// The level as a human-readable percentage, such as `99.9`.
     pub percent: &'static str,
     per_million: u32,
 }
@@ -29,14 +29,14 @@ const fn level(percent: &'static str, per_million: u32) -> Level {
     }
 }
 
-/// How many of all reads are to be fresh.
+/// The percentile levels reported for the time until reads are fresh.
 pub(super) const FRESH_LEVELS: [Level; 3] = [
     level("99", 990_000),
     level("99.9", 999_000),
     level("99.99", 999_900),
 ];
 
-/// How many of all operations are to be done.
+/// The levels at which latencies are reported.
 pub(super) const LATENCY_LEVELS: [Level; 5] = [
     level("50", 500_000),
     level("90", 900_000),
@@ -45,60 +45,64 @@ pub(super) const LATENCY_LEVELS: [Level; 5] = [
     level("99.9", 999_000),
 ];
 
-/// The numbers of versions for which JSON has k-staleness.
+/// The numbers of versions for which the JSON report gives k-staleness.
 const VERSIONS: [u32; 5] = [1, 2, 3, 5, 10];
 
-/// The leading digits of the times at which JSON has the probability, in tenths.
+/// The multipliers, in tenths, that are combined with powers of ten to give the times at which the
+/// JSON report lists the probability.
 const FINE: [u64; 8] = [10, 15, 20, 30, 40, 50, 60, 80];
-/// The leading digits of those that people read.
+/// The multipliers, in tenths, that are combined with powers of ten to give the times in the text
+/// report.
 const COARSE: [u64; 3] = [10, 20, 50];
 
-/// A probability, and between which two it is with a confidence of 95 %.
+/// A probability with its 95% confidence interval.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Probability {
-    /// The share in the sample.
+    /// The fraction observed in the sample.
     pub value: f64,
-    /// The lower end.
+    /// The lower end of the interval.
     pub low: f64,
-    /// The upper end.
+    /// The upper end of the interval.
     pub high: f64,
 }
 
-/// A percentile, and between which two times it is with a confidence of 95 %.
+/// A percentile with its 95% confidence interval.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Percentile {
-    /// Of which level.
+    /// The percentile's level.
     pub level: Level,
-    /// In the sample.
+    /// The value observed in the sample.
     pub value: Span,
-    /// The lower end.
+    /// The lower end of the interval.
     pub low: Span,
-    /// The upper end; `None` where the sample is too small to have one.
+    /// The upper end of the interval, or `None` if the sample is too small to give one.
     pub high: Option<Span>,
 }
 
-/// What is predicted for a quorum.
+/// The prediction for one quorum.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Prediction {
-    /// Which one.
+    /// The quorum that the prediction is for.
     pub quorum: Quorum,
-    /// How long after a write's commit 99, 99.9 and 99.99 % of reads return it.
+    /// The times after a write's commit at which 99%, 99.9% and 99.99% of reads return it.
     pub visible_after: Vec<Percentile>,
-    /// The latency of reads: the percentiles 50, 90, 95, 99 and 99.9.
+    /// The 50th, 90th, 95th, 99th and 99.9th percentiles of read latency.
     pub reads: Vec<Percentile>,
-    /// The same of writes.
+    /// The 50th, 90th, 95th, 99th and 99.9th percentiles of write latency.
     pub writes: Vec<Percentile>,
-    /// How long after the commit each read begins to return it.
+    /// The distribution of the delay between a write's commit and the moment from which reads
+    /// return that write.
     sample: Cumulative,
 }
 
-/// The predictions for all quorums that were asked for.
+/// The predictions for all requested quorums.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Report {
     pub(super) inputs: Inputs,
-    /// In the order of the quorums.
+    /// The predictions, in the same order as the quorums.
     pub predictions: Vec<Prediction>,
-    /// What an [`Experiment`](super::Experiment) has measured of the same quorums; empty without one.
+    /// The results of measuring the same quorums in an [`Experiment`](super::Experiment). The list
+    /// is empty if no experiment was run.
     pub measured: Vec<Measurement>,
 }
 
@@ -134,7 +138,7 @@ impl Report {
         }
     }
 
-    /// For programs, on one line.
+    /// Returns the report as a single line of JSON.
     pub fn to_json(&self) -> String {
         let measured = self.measured.iter().map(Some);
         let measured = measured.chain(std::iter::repeat(None));
@@ -188,11 +192,11 @@ impl Report {
 }
 
 impl Prediction {
-    /// The probability that a read returns the latest write, if it begins so long after the write's
-    /// commit.
+    /// Returns the probability that a read returns the latest write. `after` is the time between
+    /// the write's commit and the start of the read.
     pub fn fresh(&self, after: Span) -> Probability {
         let probability = probability(self.sample.count_within(after), self.sample.count());
-        // That these are always fresh is no estimate.
+        // Strict quorums are always fresh, so there is no uncertainty.
         let low = match self.quorum.is_strict() {
             true => probability.value,
             false => probability.low,
@@ -200,11 +204,11 @@ impl Prediction {
         Probability { low, ..probability }
     }
 
-    /// The times of a table: 0, and round ones from where the probability has begun to rise until
-    /// `last` is reached.
+    /// Returns the times to list in a table. The first is 0, and the rest are round numbers that
+    /// cover the period from when the probability starts to rise until `last`.
     fn round_times(&self, tenths: &[u64], last: Span) -> Vec<Span> {
         let mut times = vec![Span::ZERO];
-        // Where one in ten of those that are stale at first has become fresh.
+        // Start where one in ten of the initially stale reads has become fresh.
         if let Some(first) = self.fresh_of_stale(10) {
             let round: Vec<Span> = round_spans(tenths).collect();
             let from = round.partition_point(|time| *time <= first);
@@ -214,7 +218,8 @@ impl Prediction {
         times
     }
 
-    /// The same for people, until 99 % are fresh; the rest they see by its percentiles.
+    /// Returns the times for the text report, up to the point where 99% of reads are fresh. The
+    /// percentiles cover the rest.
     pub(super) fn times_for_people(&self) -> Vec<Span> {
         let most = self.visible_after[0].value;
         let mut times = self.round_times(&COARSE, most);
@@ -222,15 +227,16 @@ impl Prediction {
         times
     }
 
-    /// A round time after which almost none of the reads are stale that are so at first; zero where
-    /// none is.
+    /// Returns a round-number time by which almost all initially stale reads are fresh, or zero if
+    /// no read is stale.
     pub(super) fn almost_fresh_after(&self) -> Span {
         let last = self.fresh_of_stale(98);
         let round = last.and_then(|last| round_spans(&FINE).find(|round| *round >= last));
         round.unwrap_or(Span::ZERO)
     }
 
-    /// When so many percent of the reads are fresh that are stale at first, if any is.
+    /// Returns the time by which `percent` percent of the initially stale reads are fresh, or
+    /// `None` if no read is stale.
     fn fresh_of_stale(&self, percent: u64) -> Option<Span> {
         let (count, fresh) = (self.sample.count(), self.sample.count_within(Span::ZERO));
         let rank = fresh + ((count - fresh) * percent).div_ceil(100);
@@ -238,27 +244,29 @@ impl Prediction {
     }
 }
 
-/// These tenths of all powers of ten, in nanoseconds, up to more than an hour.
+/// Returns each of `tenths` multiplied by each power of ten, in nanoseconds, up to more than an
+/// hour.
 fn round_spans(tenths: &[u64]) -> impl Iterator<Item = Span> {
     let powers = (0..12).map(|power| 10_u64.pow(power));
     let round = powers.flat_map(move |power| tenths.iter().map(move |tenth| tenth * power));
     round.map(Span::from_nanos)
 }
 
-/// A share with its interval. The usual ± would not hold near 0 and 1, where most of these are.
+/// Returns a fraction with its Wilson interval. The usual symmetric interval is invalid near 0 and
+/// 1, where most of these values lie.
 pub(super) fn probability(successes: u64, count: u64) -> Probability {
     let value = successes as f64 / count as f64;
     let (low, high) = wilson(value, count as f64);
     Probability {
         value,
-        // Rounding must not take the value out of its interval.
+        // Rounding must not push the value outside its interval.
         low: low.clamp(0.0, value),
         high: high.clamp(value, 1.0),
     }
 }
 
-/// Percentiles with intervals that hold whatever the distribution is: how many of a sample are
-/// below its true percentile is binomial, and here taken for normal.
+/// Returns percentiles with distribution-free confidence intervals. The number of samples below a
+/// true percentile is binomial, and is approximated here as normal.
 pub(super) fn percentiles(sample: &Cumulative, levels: &[Level]) -> Vec<Percentile> {
     let count = sample.count();
     let percentile = |level: &Level| {
@@ -276,7 +284,7 @@ pub(super) fn percentiles(sample: &Cumulative, levels: &[Level]) -> Vec<Percenti
     levels.iter().map(percentile).collect()
 }
 
-/// A percentile that is zero for certain.
+/// Returns a percentile that is known to be zero.
 fn at_once(level: Level) -> Percentile {
     Percentile {
         level,
@@ -286,7 +294,8 @@ fn at_once(level: Level) -> Percentile {
     }
 }
 
-/// Eight decimals are more than the largest sample has.
+/// Rounds a probability to eight decimals, which is more precision than the largest sample
+/// provides.
 fn rounded(probability: f64) -> f64 {
     (probability * 1e8).round() / 1e8
 }
@@ -306,29 +315,29 @@ fn intervals(percentiles: &[Percentile]) -> BTreeMap<&'static str, (f64, Option<
     percentiles.iter().map(interval).collect()
 }
 
-/// Several quorums as JSON.
+/// The JSON form of the predictions for several quorums.
 #[derive(Serialize)]
 struct ReportJson {
     schema: u32,
     quorums: Vec<PredictionJson>,
 }
 
-/// One of them.
+/// The JSON form of the prediction for one quorum.
 #[derive(Serialize)]
 struct PredictionJson {
     schema: u32,
     n: usize,
     r: usize,
     w: usize,
-    /// Milliseconds after the commit, and the probability.
+    /// Pairs of a time after the commit, in milliseconds, and the probability of a fresh read.
     p_fresh: Vec<(f64, f64)>,
-    /// The same, and both ends of its interval.
+    /// The time after the commit in milliseconds, with both ends of the probability's interval.
     p_fresh_interval: Vec<(f64, f64, f64)>,
     t_visibility_ms: BTreeMap<&'static str, f64>,
     t_visibility_interval_ms: BTreeMap<&'static str, (f64, Option<f64>)>,
     read_ms: BTreeMap<&'static str, f64>,
     write_ms: BTreeMap<&'static str, f64>,
-    /// The probability of one of so many newest versions.
+    /// The probability that a read returns one of the k newest versions, for each k.
     k_staleness: BTreeMap<u32, f64>,
     samples: u64,
     seed: u64,
@@ -338,14 +347,14 @@ struct PredictionJson {
     simulated: Option<SimulatedJson>,
 }
 
-/// Where the replicas are.
+/// The JSON form of the replicas' sites.
 #[derive(Serialize)]
 struct SitesJson {
     replicas: Vec<usize>,
     between_ms: f64,
 }
 
-/// What a real protocol did in the simulator.
+/// The JSON form of a real protocol's results in the simulator.
 #[derive(Serialize)]
 struct SimulatedJson {
     p_fresh: Vec<(f64, f64)>,
@@ -378,7 +387,7 @@ impl From<&Measurement> for SimulatedJson {
 mod tests {
     use super::*;
 
-    /// The intervals of textbooks for samples of ten.
+    /// Checks the intervals for samples of ten against textbook values.
     #[test]
     fn shares_have_the_interval_of_wilson() {
         let ends = |successes| {

@@ -1,9 +1,9 @@
-//! Latencies made ready for millions of draws.
+//! Fast samplers for drawing millions of latencies.
 //!
-//! Most distributions pay a logarithm and a power for each sample. Between two quantiles that are
-//! close to each other, a straight line says as much: with 1,024 of them, a sample costs one
-//! multiplication. Where a line would be off by more than a ten-thousandth, in the tails above all,
-//! the distribution itself is asked, with the same draw.
+//! Most distributions need a logarithm and a power for each sample. Linear interpolation between
+//! closely spaced quantiles is nearly as accurate, and with 1,024 quantiles a sample costs one
+//! multiplication. Where interpolation would be off by more than one part in ten thousand, mainly
+//! in the tails, the distribution itself is evaluated with the same draw.
 
 use std::sync::Arc;
 
@@ -11,42 +11,42 @@ use seedbed_sim::{Distribution, Shape, Span, Stream};
 
 use super::Latency;
 
-/// The high bits of a draw that choose a cell.
+/// The number of high bits of a draw that select a cell.
 const CELL_BITS: u32 = 10;
 
-/// A latency made ready to be drawn from.
+/// A latency distribution that has been prepared for fast sampling.
 pub(super) enum Sampler {
-    /// One distribution.
+    /// A single distribution.
     One(Curve),
-    /// Several of them.
+    /// A mixture of several distributions.
     Mixture {
         parts: Vec<Part>,
-        /// What is added to each sample.
+        /// The offset that is added to each sample.
         offset: u64,
     },
-    /// One of these, each as likely.
+    /// A uniform choice among measured values.
     Measured(Arc<[Span]>),
 }
 
-/// A part of a mixture.
+/// One component of a mixture.
 pub(super) struct Part {
-    /// The weights up to this part, with its own.
+    /// The cumulative weight up to and including this part.
     up_to: u64,
     curve: Curve,
 }
 
-/// What a distribution makes of each draw.
+/// A distribution's mapping from draws to samples.
 pub(super) struct Curve {
     cells: Vec<Cell>,
     distribution: Distribution,
 }
 
-/// The samples of neighbouring draws, in nanoseconds.
+/// The samples for a range of adjacent draws, in nanoseconds.
 #[derive(Clone, Copy)]
 enum Cell {
-    /// On a line that begins at the first and ends as much higher.
+    /// The samples lie on a line that starts at `first` and increases by `rise`.
     Line { first: u64, rise: u64 },
-    /// On no line.
+    /// The samples do not fit a line.
     Curved,
 }
 
@@ -73,7 +73,7 @@ impl From<&Latency> for Sampler {
 }
 
 impl Sampler {
-    /// The next sample, in nanoseconds.
+    /// Returns the next sample, in nanoseconds.
     #[inline]
     pub(super) fn draw(&self, stream: &mut Stream) -> u64 {
         match self {
@@ -112,7 +112,7 @@ impl Cell {
     fn new(distribution: &Distribution, cell: u64) -> Self {
         let at = |eighth: u64| {
             let draw = (cell << 3 | eighth.min(7)) << (61 - CELL_BITS);
-            // The last draw of the cell in the place of the first of the next.
+            // Use the cell's last draw instead of the next cell's first draw.
             let to_end = if eighth == 8 {
                 u64::MAX >> (3 + CELL_BITS)
             } else {
@@ -134,7 +134,7 @@ impl Cell {
     }
 }
 
-/// So many of 2⁶⁴ parts of `whole`.
+/// Returns `whole` multiplied by `parts` / 2⁶⁴.
 #[inline]
 fn part(whole: u64, parts: u64) -> u64 {
     ((u128::from(whole) * u128::from(parts)) >> 64) as u64
@@ -145,7 +145,7 @@ mod tests {
     use super::*;
     use seedbed_sim::Seed;
 
-    /// The same draws, with and without lines in between.
+    /// Checks that the same draws give nearly the same samples with and without interpolation.
     #[test]
     fn samples_are_those_of_the_distribution_to_a_ten_thousandth() {
         let millis = Span::from_millis;
@@ -171,7 +171,7 @@ mod tests {
             let random = (0..50_000).map(|_| stream.next_u64());
             for draw in random.chain([0, 1, u64::MAX / 2, u64::MAX]) {
                 let (sample, exact) = (curve.sample(draw), distribution.sample(draw, 0).as_nanos());
-                // Between the points at which a cell is tested it may be a little more.
+                // The error may be slightly larger between the points at which a cell is tested.
                 let most = exact / 5_000 + 2;
                 assert!(
                     sample.abs_diff(exact) <= most,
@@ -191,7 +191,7 @@ mod tests {
         let samples: Vec<u64> = (0..40_000).map(|_| sampler.draw(&mut stream)).collect();
         let count = |nanos| samples.iter().filter(|it| **it == nanos).count();
         assert_eq!(count(12_000) + count(13_000), 40_000);
-        // 10,000 are expected, with a deviation of 87.
+        // The expected count is 10,000, with a standard deviation of 87.
         assert!(count(13_000).abs_diff(10_000) < 400, "{}", count(13_000));
     }
 }

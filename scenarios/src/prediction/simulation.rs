@@ -1,4 +1,4 @@
-//! The Monte Carlo simulation: pairs of a write and a read, drawn in batches.
+//! The Monte Carlo simulation, which samples pairs of a write and a read in batches.
 
 use seedbed_sim::{Seed, Stream};
 
@@ -6,23 +6,23 @@ use super::cumulative::{Counts, counts};
 use super::sampler::Sampler;
 use super::{Latencies, Quorum, REPLICAS_MAX, Report, Sites};
 
-/// The most operations that are simulated.
+/// The maximum number of operations that can be simulated.
 pub const SAMPLES_MAX: u64 = 100_000_000;
 
-/// How many pairs of operations are drawn from one set of streams.
+/// The number of pairs of operations that are sampled from one set of streams.
 const BATCH_SAMPLES: u64 = 32_768;
 
-/// Which quorums a prediction is about.
+/// The quorums that a prediction covers.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Quorums {
-    /// One of them.
+    /// A single quorum.
     One(Quorum),
-    /// Several of the same replicas, beside each other; at least one.
+    /// One or more quorums of the same replicas, compared side by side.
     All(Vec<Quorum>),
 }
 
 impl Quorums {
-    /// The quorums in a list.
+    /// Returns the quorums as a slice.
     pub fn as_slice(&self) -> &[Quorum] {
         match self {
             Self::One(quorum) => std::slice::from_ref(quorum),
@@ -30,18 +30,18 @@ impl Quorums {
         }
     }
 
-    /// How many replicas there are.
+    /// Returns the number of replicas.
     pub fn n(&self) -> usize {
         self.as_slice()[0].n()
     }
 }
 
-/// Why a number of samples is none.
+/// The error for a number of samples that is out of range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0} operations can't be simulated, expected from 1 to {SAMPLES_MAX}")]
 pub struct SamplesError(u64);
 
-/// What a prediction is made from.
+/// The inputs to a prediction.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Inputs {
     pub(super) quorums: Quorums,
@@ -51,7 +51,7 @@ pub(super) struct Inputs {
     pub(super) seed: Seed,
 }
 
-/// The simulation, ready to be run.
+/// A simulation that is ready to run.
 pub struct Model {
     inputs: Inputs,
     write: Sampler,
@@ -60,36 +60,37 @@ pub struct Model {
     response: Sampler,
 }
 
-/// What came of some of the simulated operations.
+/// The results of some of the simulated operations.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Tally {
-    /// How long reads took that wait for one replica, for two, and so on.
+    /// The latencies of reads that wait for one replica, for two replicas, and so on.
     pub(super) reads: Vec<Counts>,
-    /// The same of writes.
+    /// The latencies of writes that wait for one replica, for two replicas, and so on.
     pub(super) writes: Vec<Counts>,
-    /// For each quorum, how long after a write's commit reads begin to return it.
+    /// For each quorum, the delays between a write's commit and the moment from which reads return
+    /// that write.
     pub(super) visible_after: Vec<Counts>,
 }
 
-/// A replica's answer to a read.
+/// A replica's response to a read.
 #[derive(Clone, Copy, Default)]
 struct Answer {
-    /// How long after the read began it arrives.
+    /// The time from the start of the read until the response arrives.
     arrives: u64,
     replica: usize,
-    /// The earliest that a read may begin, after the write began, to find the write at this
-    /// replica: negative where the write is quicker than the read.
+    /// The earliest time, relative to the start of the write, at which a read can start and still
+    /// find the write at this replica. It is negative if the write travels faster than the read.
     finds_from: i64,
 }
 
 impl Model {
-    /// So many pairs of operations, which grow from `seed`.
+    /// Creates a simulation of `samples` pairs of operations, derived from `seed`.
     ///
     /// # Errors
-    /// When there are no samples, or more than [`SAMPLES_MAX`].
+    /// Returns an error if `samples` is 0 or above [`SAMPLES_MAX`].
     ///
     /// # Panics
-    /// When quorums are of different replicas, or there are none.
+    /// Panics if there are no quorums, or if they have different numbers of replicas.
     pub fn new(
         quorums: Quorums,
         latencies: Latencies,
@@ -119,33 +120,33 @@ impl Model {
         })
     }
 
-    /// The same with replicas in several sites.
+    /// Returns the model with its replicas spread over several sites.
     ///
     /// # Panics
-    /// When the sites have other replicas.
+    /// Panics if the sites have a different number of replicas than the quorums.
     pub fn across(mut self, sites: Sites) -> Self {
         assert_eq!(sites.of_replicas().count(), self.inputs.quorums.n());
         self.inputs.sites = sites;
         self
     }
 
-    /// How many writes, and as many reads, are simulated.
+    /// Returns the number of simulated writes, which equals the number of reads.
     pub fn samples(&self) -> u64 {
         self.inputs.samples
     }
 
-    /// In how many batches the operations are drawn.
+    /// Returns the number of batches.
     pub fn batches(&self) -> u64 {
         self.samples().div_ceil(BATCH_SAMPLES)
     }
 
-    /// How many operations are in a batch, counted from 0.
+    /// Returns the number of samples in `batch`. Batches are numbered from 0.
     pub fn batch_samples(&self, batch: u64) -> u64 {
         BATCH_SAMPLES.min(self.samples().saturating_sub(batch * BATCH_SAMPLES))
     }
 
-    /// Draws a batch. The four kinds of messages have streams of their own, so that another
-    /// distribution of one leaves the others' draws as they are.
+    /// Simulates one batch. Each of the four kinds of message has its own stream, so changing one
+    /// distribution does not affect the others' samples.
     pub fn simulate(&self, batch: u64) -> Tally {
         let stream =
             |message| Stream::named(self.inputs.seed, &format!("prediction/{batch}/{message}"));
@@ -181,17 +182,17 @@ impl Model {
         tally
     }
 
-    /// What all batches together say.
+    /// Builds the report from the combined tally of all batches.
     ///
     /// # Panics
-    /// When the tally is not that of all batches.
+    /// Panics if the tally does not cover all batches.
     pub fn report(&self, tally: &Tally) -> Report {
         Report::new(&self.inputs, tally)
     }
 }
 
 impl Tally {
-    /// Counts of nothing yet, for what comes of a model.
+    /// Creates an empty tally for the results of `model`.
     pub fn new(model: &Model) -> Self {
         let empty = |count| (0..count).map(|_| counts()).collect();
         let n = model.inputs.quorums.n();
@@ -202,7 +203,7 @@ impl Tally {
         }
     }
 
-    /// Adds what came of others.
+    /// Adds the results of another tally to this tally.
     pub fn add(&mut self, other: &Self) {
         let own = self.reads.iter_mut().chain(&mut self.writes);
         let others = other.reads.iter().chain(&other.writes);
@@ -212,15 +213,15 @@ impl Tally {
         }
     }
 
-    /// Counts a write with the times at which replicas acknowledge it, and a read with their
-    /// answers, both in any order.
+    /// Records one write's acknowledgement times and one read's responses. Both may be in any
+    /// order.
     fn record(&mut self, quorums: &Quorums, acks: &mut [u64], answers: &mut [Answer]) {
         acks.sort_unstable();
-        // Answers that arrive together are taken by the number of their replica: a reader can't
-        // choose those that have the write.
+        // Simultaneous responses are ordered by replica number, because a reader cannot favour the
+        // replicas that have the write.
         answers.sort_unstable_by_key(|it| (it.arrives, it.replica));
-        // From here on, an answer stands for itself and all before it: the read is fresh if any of
-        // them has the write.
+        // From here on, each response also accounts for all earlier responses, because the read is
+        // fresh if any of them contains the write.
         let mut earliest = i64::MAX;
         for answer in &mut *answers {
             earliest = earliest.min(answer.finds_from);

@@ -1,36 +1,36 @@
-//! Where replicas are, if not all in one data centre.
+//! The placement of replicas across data centres.
 
 use seedbed_sim::{Distribution, Span};
 
 use super::REPLICAS_MAX;
 
-/// The sites of the replicas. The client of each operation is in one of them, each as likely.
+/// The sites of the replicas. Each operation's client is in a uniformly chosen site.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Sites {
-    /// How many replicas each site has.
+    /// The number of replicas in each site.
     counts: Vec<usize>,
-    /// How much longer a message takes to another site.
+    /// The additional latency of a message to another site.
     between: Span,
 }
 
-/// Why replicas can't be spread so.
+/// The reason why a placement of replicas is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SitesError {
-    /// A site is empty, or there are others than there are replicas.
+    /// A site is empty, or the total across all sites differs from the number of replicas.
     #[error("the sites have {got} replicas, expected {n} with at least one in each site")]
     Replicas {
-        /// How many they have.
+        /// The total number of replicas in the sites.
         got: usize,
-        /// How many there are.
+        /// The expected number of replicas.
         n: usize,
     },
-    /// Messages between them take too long.
+    /// The latency between sites is too high.
     #[error("a message takes {0} longer to another site, expected at most {max}", max = Distribution::MAX)]
     TooFar(Span),
 }
 
 impl Sites {
-    /// All replicas in one.
+    /// Places all replicas in one site.
     pub fn one(replicas: usize) -> Self {
         Self {
             counts: vec![replicas],
@@ -38,10 +38,12 @@ impl Sites {
         }
     }
 
-    /// So many of `n` replicas in each site, between which a message takes so much longer.
+    /// Places `n` replicas in sites according to `counts`. A message between sites takes an
+    /// additional `between`.
     ///
     /// # Errors
-    /// When a site is empty, or the replicas are not `n`, or the sites too far from each other.
+    /// Returns an error if a site is empty, the counts do not add up to `n`, or `between` is too
+    /// long.
     pub fn new(n: usize, counts: Vec<usize>, between: Span) -> Result<Self, SitesError> {
         let got = counts
             .iter()
@@ -55,23 +57,24 @@ impl Sites {
         Ok(Self { counts, between })
     }
 
-    /// How many replicas each has.
+    /// Returns the number of replicas in each site.
     pub fn counts(&self) -> &[usize] {
         &self.counts
     }
 
-    /// How much longer a message takes to another site.
+    /// Returns the additional latency of a message to another site.
     pub fn between(&self) -> Span {
         self.between
     }
 
-    /// The site of each replica.
+    /// Returns the site of each replica.
     pub(super) fn of_replicas(&self) -> impl Iterator<Item = usize> + '_ {
         let sites = self.counts.iter().enumerate();
         sites.flat_map(|(site, count)| std::iter::repeat_n(site, *count))
     }
 
-    /// How much longer messages take between a client in this site and each replica, in nanoseconds.
+    /// Returns the additional latency in nanoseconds between a client in the site `client` and each
+    /// replica.
     pub(super) fn longer(&self, client: usize) -> Vec<u64> {
         let between = self.between.as_nanos();
         let far = self.of_replicas().map(|site| match site == client {

@@ -1,4 +1,4 @@
-//! A report for people.
+//! The human-readable form of a report.
 
 use seedbed_sim::Span;
 
@@ -11,7 +11,7 @@ const MEANING: &str =
     "A read is fresh if it returns the latest write that was acknowledged before the read began.";
 
 impl Report {
-    /// For people, in 100 columns.
+    /// Renders the report as human-readable text, 100 columns wide.
     pub fn to_text(&self) -> String {
         let mut out = String::new();
         match self.inputs.quorums {
@@ -39,7 +39,7 @@ impl Report {
         out
     }
 
-    /// What was predicted of each quorum, and what was simulated.
+    /// Writes a table that compares the predicted and simulated results of each quorum.
     fn beside(&self, out: &mut String) {
         let row = |quorum: [&str; 2], cells: [&str; 3]| {
             let cells = cells.map(|cell| format!("{cell:>30}")).concat();
@@ -75,7 +75,7 @@ impl Report {
         }
     }
 
-    /// How long messages take, those that take equally long in one line.
+    /// Writes the message latencies, combining messages with the same latency on one line.
     fn latencies(&self, out: &mut String) {
         let it = &self.inputs.latencies;
         let mut messages: Vec<(&str, &Latency)> = vec![
@@ -148,9 +148,10 @@ fn one(out: &mut String, it: &Prediction, measured: Option<&Measurement>) {
     }
 }
 
-/// Round times until most reads are fresh, and then the times after which almost all are.
+/// Writes the freshness table. It lists round-number times up to the point at which most reads are
+/// fresh, followed by the times at which almost all reads are fresh.
 fn freshness(out: &mut String, it: &Prediction, measured: Option<&Measurement>) {
-    // What was simulated at the same time.
+    // Look up the simulated result for the same delay.
     let simulated = |after: Span| {
         let points = measured.into_iter().flat_map(|it| &it.fresh);
         let found = points.into_iter().find(|(at, _)| *at == after);
@@ -250,8 +251,8 @@ fn when(after: Span) -> String {
     }
 }
 
-/// A share of the sample. Where all of it is fresh, a larger one might not be, and the text has a
-/// lower bound.
+/// Formats a fraction of the sample. If the whole sample is fresh, a larger sample might not be, so
+/// the text gives a lower bound.
 fn share(probability: Probability) -> String {
     if probability.value < 1.0 || probability.low == 1.0 {
         return percent(probability.value);
@@ -263,7 +264,8 @@ fn share(probability: Probability) -> String {
     }
 }
 
-/// So many decimals that the difference to all has two digits, never rounded up to all of it.
+/// Formats a percentage with enough decimal places to show the first two significant digits of its
+/// difference from 100%. Never rounds up to 100%.
 fn percent(share: f64) -> String {
     let decimals = match 1.0 - share {
         rest if rest <= 0.0 => return "100 %".to_owned(),

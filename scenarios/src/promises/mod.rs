@@ -1,22 +1,25 @@
-//! What each mode of replication promises, and inside which faults it keeps that.
+//! The guarantees that each replication mode promises, and the faults under which they hold.
 //!
-//! A promise without its conditions is advertising. A mode of the [`CATALOG`] says both, as data: people read it in the book
-//! (*Promises and budgets*), and tests draw clusters and faults inside the budget, where every promise must hold, and one step
-//! beyond it, where the promise that is named must fall.
+//! A promise is meaningful only together with its conditions, so each mode in the [`CATALOG`]
+//! records both as data. The faults that a mode tolerates are called its budget. The book presents
+//! this data in *Promises and budgets*. Tests sample clusters and faults within the budget, where
+//! every promise must hold. They also go one step beyond the budget, where the named promise must
+//! be violated.
 //!
 //! ```text
-//!   Mode ── cluster ───► how a scenario file asks for it
-//!      ├─── service ───► who has to watch over it, if anybody
-//!      ├─── promises ──► the judges that must find nothing
-//!      ├─── copies ────► who else has what was acknowledged, should the leader's disk burn
-//!      ├─── budget ────► the faults that may strike, any number at a time
-//!      └─── beyond ────► one step too far, and what falls there
+//!   Mode ── cluster ───► how a scenario file selects the mode
+//!      ├─── service ───► the supervising service, if any
+//!      ├─── promises ──► the checkers that must find no violation
+//!      ├─── copies ────► how many followers have acknowledged data if the leader's disk is lost
+//!      ├─── budget ────► the permitted faults, any number at a time
+//!      └─── beyond ────► one step outside the budget, and the promise that it violates
 //! ```
 //!
-//! Promises are about safety, and hold however many replicas are struck. How many may be *down* while writes go on is told by
-//! [`Mode::down_max`]: with more, clients wait, and nothing is lost.
+//! Promises concern safety, and hold no matter how many replicas fail. [`Mode::down_max`] gives the
+//! number of replicas that may be *down* while writes continue. If more are down, clients wait, but
+//! nothing is lost.
 //!
-//! A new mode is an entry of the catalog and a row of the book's table.
+//! To add a mode, add an entry to the catalog and a row to the book's table.
 
 mod modes;
 
@@ -26,91 +29,96 @@ use seedbed_sim::{DiskFaultKind, Fault, NodeId};
 
 pub use modes::CATALOG;
 
-/// A way to replicate.
+/// A replication mode.
 #[derive(Debug)]
 pub struct Mode {
-    /// Its name.
+    /// The name of the mode.
     pub name: &'static str,
-    /// What real systems call it.
+    /// The names under which real systems offer this mode.
     pub known_as: &'static str,
-    /// Its protocol, as scenario files call it.
+    /// The mode's protocol, as it is named in scenario files.
     pub protocol: &'static str,
-    /// What stands in `[cluster]` of a scenario file that asks for it, besides protocol and replicas.
+    /// The contents of the `[cluster]` table that selects this mode, excluding the protocol and the
+    /// replicas.
     pub cluster: &'static str,
-    /// What stands in a `[[service]]` that it needs, besides its name; empty where it needs none.
+    /// The contents of the `[[service]]` table that this mode needs, excluding the name. Empty if
+    /// no service is needed.
     pub service: &'static str,
-    /// Whether each key has one writer: others only read it.
+    /// Whether each key has a single writer, so that other clients only read it.
     pub single_writers: bool,
-    /// The judges that find nothing wrong inside the budget, by their names in the
-    /// [catalog](crate::checkers::CATALOG).
+    /// The checkers that find no violation within the fault budget, identified by their names in
+    /// the [catalog](crate::checkers::CATALOG).
     pub promises: &'static [&'static str],
-    /// How many followers have what was acknowledged.
+    /// The number of followers that have every acknowledged write.
     pub copies: Copies,
-    /// Of three replicas, who may be down while writes go on.
+    /// The replicas that may be down while writes continue, in a cluster of three.
     pub down_max: Down,
-    /// What it can bear.
+    /// The faults that the mode tolerates.
     pub budget: Budget,
-    /// What it can't.
+    /// Faults and settings that the mode does not tolerate.
     pub beyond: &'static [Beyond],
 }
 
-/// How many followers have whatever was acknowledged, durable.
+/// The number of followers that have a durable copy of every acknowledged write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Copies {
-    /// Perhaps none.
+    /// Possibly no follower.
     None,
-    /// One at least.
+    /// At least one follower.
     One,
-    /// All.
+    /// All followers.
     All,
 }
 
-/// Who may be down while writes go on.
+/// The replicas that may be down while writes continue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Down {
-    /// The leader, once another has taken its place.
+    /// Whether writes can continue while the leader is down, once another replica has taken over.
     pub leader: bool,
-    /// So many followers, while the leader is up.
+    /// The number of followers that may be down while the leader is up.
     pub followers: usize,
 }
 
-/// Faults inside which a mode keeps its promises. Links, pauses, crashes and the dates of clocks are in every budget: any
-/// number of them, at any time, as long as disks keep what they have made durable.
+/// The faults under which a mode keeps its guarantees. Every budget allows any number of link
+/// faults, pauses, crashes and wall-clock changes, at any time, provided that disks retain durable
+/// data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Budget {
-    /// Whether a follower may lose its disk, and come back with nothing.
+    /// Whether a follower may lose its disk and restart empty.
     pub followers_are_replaced: bool,
-    /// By how much clocks may run too fast or too slow, in millionths; `None`: by any factor.
+    /// The maximum error of a clock's rate in parts per million, or `None` if clocks may run at any
+    /// rate.
     pub clock_error_ppm: Option<u32>,
 }
 
-/// One step out of a budget.
+/// A single change that exceeds a fault budget, and the guarantee that is violated as a result.
 #[derive(Debug)]
 pub struct Beyond {
-    /// The step.
+    /// The change that exceeds the budget.
     pub step: Step,
-    /// The promise that falls, by the name of its judge.
+    /// The name of the checker whose promise is violated.
     pub falls: &'static str,
 }
 
-/// What is done that a mode can't bear.
+/// A change that a mode does not tolerate.
 #[derive(Debug)]
 pub enum Step {
-    /// Faults of this kind strike too.
+    /// Faults of this kind are also injected.
     Fault(&'static str),
-    /// The clock of the first leader runs too fast by so many millionths; below zero: too slow.
+    /// The initial leader's clock runs fast by this many parts per million, or slow if the value is
+    /// negative.
     Clock(i32),
-    /// The cluster is told something else.
+    /// A setting of the cluster is changed.
     Setting {
-        /// A part of [`Mode::cluster`] or [`Mode::service`].
+        /// The text in [`Mode::cluster`] or [`Mode::service`] that is replaced.
         instead_of: &'static str,
-        /// What stands there.
+        /// The replacement text.
         is: &'static str,
     },
 }
 
 impl Budget {
-    /// Whether a fault is inside it, in a cluster that this replica leads at first.
+    /// Returns whether a fault is within the budget, in a cluster whose initial leader is `leader`.
     pub fn allows(&self, fault: &Fault, leader: NodeId) -> bool {
         match fault {
             Fault::Replace { node } => self.followers_are_replaced && *node != leader,
@@ -123,7 +131,8 @@ impl Budget {
     }
 }
 
-/// Whether a disk that does so still has what it has said to be durable, and says so where it can't do something.
+/// Returns whether a disk with this fault still retains the data that it reported as durable, and
+/// reports its failures.
 fn is_honest(kind: &DiskFaultKind) -> bool {
     match kind {
         DiskFaultKind::Crashes(_)
@@ -164,7 +173,8 @@ impl fmt::Display for Down {
 }
 
 impl fmt::Display for Budget {
-    /// What it has besides what every budget has, and what it has not.
+    /// Describes only the ways in which this budget differs from the baseline that all budgets
+    /// share.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let replaced = match self.followers_are_replaced {
             true => "followers that lose their disks",
@@ -195,7 +205,7 @@ impl fmt::Display for Step {
     }
 }
 
-/// The mode of this name.
+/// Returns the mode with the given name.
 pub fn find(name: &str) -> Option<&'static Mode> {
     CATALOG.iter().find(|mode| mode.name == name)
 }

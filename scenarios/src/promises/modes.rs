@@ -1,14 +1,14 @@
-//! The modes.
+//! The catalog of replication modes.
 
 use super::{Beyond, Budget, Copies, Down, Mode, Step};
 
-/// Disks that are there and keep what is durable, and any clocks.
+/// A budget in which disks are never lost and retain durable data, and clocks may run at any rate.
 const HONEST: Budget = Budget {
     followers_are_replaced: false,
     clock_error_ppm: None,
 };
 
-/// Only followers may be down: nobody takes the leader's place.
+/// Allows only followers to be down, because no replica can take over from the leader.
 const fn followers(followers: usize) -> Down {
     Down {
         leader: false,
@@ -16,7 +16,7 @@ const fn followers(followers: usize) -> Down {
     }
 }
 
-/// Any replicas may be down, the leader among them.
+/// Allows any replicas to be down, including the leader.
 const fn any(followers: usize) -> Down {
     Down {
         leader: true,
@@ -34,10 +34,12 @@ const fn setting(instead_of: &'static str, is: &'static str, falls: &'static str
     Beyond { step, falls }
 }
 
-/// A leader whose followers have what it has not any more does not lead them into another past.
+/// Replacing disks violates liveness. A leader that has lost entries that its followers still hold
+/// refuses to continue, rather than let their histories diverge.
 const NO_DISK: Beyond = fault("replace", "liveness");
 
-/// Majorities elect the leader, confirm its writes, and are asked before it answers reads.
+/// The mode in which a majority elects the leader, confirms its writes, and is consulted before the
+/// leader answers a read.
 const MAJORITY_ELECTIONS: Mode = Mode {
     name: "majority-elections",
     known_as: "etcd, MongoDB's `w: \"majority\"` with `linearizable` reads",
@@ -58,7 +60,7 @@ reads = "quorum""#,
     )],
 };
 
-/// All modes, those that promise least first.
+/// All modes, starting with those that have the weakest guarantees.
 pub static CATALOG: &[Mode] = &[
     Mode {
         name: "asynchronous",
@@ -102,7 +104,8 @@ routing = "any-follower""#,
         cluster: r#"election = { timeout = "200ms" }"#,
         promises: &["convergence"],
         copies: Copies::None,
-        // No step at all: a failover loses what only the old leader had.
+        // This fault is not really outside the budget. An ordinary failover loses the writes that
+        // only the old leader had.
         beyond: &[fault("crash", "durability")],
         ..MAJORITY_ELECTIONS
     },
@@ -152,7 +155,7 @@ choose = "furthest""#,
         cluster: r#"reads = "anywhere""#,
         service: r#"kind = "master"
 timeout = "500ms""#,
-        // Who is silent is taken out, and one may be left.
+        // Unresponsive replicas are removed, so as few as one replica may remain.
         copies: Copies::None,
         down_max: any(2),
         budget: Budget {

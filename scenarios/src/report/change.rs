@@ -1,4 +1,5 @@
-//! A run with changed settings, compared with the unchanged scenario at the same seed.
+//! A run with changed settings, compared with a run of the unchanged scenario that uses the same
+//! seed.
 
 use serde::Serialize;
 
@@ -7,13 +8,14 @@ use super::page::Page;
 use super::{NarratedReport, PROGRAM, Report, run_command, shell_word, short, text};
 use crate::bounds;
 
-/// The report of a run with changed settings. Its JSON is that of [`Report`] with four more fields.
+/// The report of a run with changed settings. Its JSON is that of [`Report`] plus four additional
+/// fields.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct ChangedRun {
-    /// The changed run.
+    /// The report of the changed run.
     #[serde(flatten)]
     pub report: Report,
-    /// The assignments, such as `routing=leader`.
+    /// The changed settings, such as `routing=leader`.
     pub settings: Vec<String>,
     /// Guarantees that are violated without the change and hold with it.
     pub cured: Vec<String>,
@@ -23,13 +25,14 @@ pub struct ChangedRun {
     pub replay: String,
     #[serde(skip)]
     still_violated: Vec<String>,
-    /// The changed run with its story, if that is known.
+    /// The changed run's report with its narrative, if the narrative is available.
     #[serde(skip)]
     narrated: Option<NarratedReport>,
 }
 
 impl ChangedRun {
-    /// Compares the `report` of a run with `settings` to that of the `original` run.
+    /// Compares `report`, from a run with the changed `settings`, to the report of the `original`
+    /// run.
     pub fn new(original: &Report, report: Report, settings: &[String]) -> Self {
         let guarantees = |held: bool, holds: bool| {
             report
@@ -56,7 +59,8 @@ impl ChangedRun {
         }
     }
 
-    /// Like [`new`](Self::new), for a report with a story. The text and [`to_json`](Self::to_json) include the story.
+    /// Like [`new`](Self::new), but for a narrated report. The text and [`to_json`](Self::to_json)
+    /// include the narrative.
     pub fn narrated(original: &Report, report: NarratedReport, settings: &[String]) -> Self {
         let run = Self::new(original, report.report.clone(), settings);
         Self {
@@ -66,8 +70,9 @@ impl ChangedRun {
         }
     }
 
-    /// Whether the run reached its end and every guarantee that the file expects to hold does. Expected violations and bounds
-    /// on measures describe the original settings, so they do not count.
+    /// Returns whether the run finished and every guarantee that the file expects to hold did hold.
+    /// Expected violations and bounds on measures are ignored, because they describe the original
+    /// settings.
     pub fn succeeded(&self) -> bool {
         self.report
             .expectations
@@ -95,12 +100,12 @@ impl ChangedRun {
         }
     }
 
-    /// Like [`Report::to_short_text`], starting with what the change did.
+    /// Like [`Report::to_short_text`], but starts with the effects of the change.
     pub fn to_short_text(&self, width: usize) -> String {
         short::render(&self.with_story(), width, Some(self)).into_text()
     }
 
-    /// Like [`Report::to_detailed_text`], with what the change did.
+    /// Like [`Report::to_detailed_text`], but includes the effects of the change.
     pub fn to_detailed_text(&self, width: usize) -> String {
         text::render(&self.with_story(), width, Some(self)).into_text()
     }
@@ -139,7 +144,7 @@ impl ChangedRun {
     }
 }
 
-/// The command that opens the changed run in the lab.
+/// Returns the command that opens the changed run in the lab.
 fn replay_command(program: &str, report: &Report, settings: &[String]) -> String {
     settings.iter().fold(
         run_command(program, "explore", &report.scenario, report.seed),

@@ -1,4 +1,4 @@
-//! The part of a report that says what clients saw: stale reads, outages and lost updates.
+//! The part of a report that describes what clients saw: stale reads, outages and lost updates.
 
 use seedbed_sim::Span;
 
@@ -8,7 +8,8 @@ use super::text::{CLIENT_OUTAGES, FAILOVER_OUTAGES, millis, nanos, plural};
 use super::{NarratedReport, Report};
 use crate::measures::{Availability, grouped};
 
-/// Violations of these checks are updates that another client overwrote, which [`Loss`](crate::measures::Loss) does not count.
+/// The checks that detect updates overwritten by another client, which
+/// [`Loss`](crate::measures::Loss) does not count.
 const OVERWRITE_CHECKS: [&str; 2] = ["no-lost-update", "no-discarded-conflict"];
 
 pub(super) fn render(out: &mut Page, report: &NarratedReport) {
@@ -153,7 +154,7 @@ fn lost_updates(report: &Report) -> Vec<String> {
     lines
 }
 
-/// `none of 3 reads`, `2 of 3 reads`, `0 of 1 read`.
+/// Formats a part of a total, as in `none of 3 reads`, `2 of 3 reads` or `0 of 1 read`.
 fn share(part: u64, whole: u64, what: &str) -> String {
     match part {
         0 if whole > 1 => format!("none of {}", plural(whole, what)),

@@ -1,13 +1,14 @@
-//! The part of a report that compares the run with what its file expects.
+//! The part of a report that compares the run with the expectations in its scenario file.
 //!
-//! Many scenarios expect a violation. For them "met" means that something is broken and "not met" that it is fixed, so each line
-//! says what became of the guarantee itself.
+//! Many scenarios expect a violation. In those scenarios, "met" means that a guarantee was
+//! violated, and "not met" means that it held. To avoid confusion, each line states whether the
+//! guarantee itself held.
 
 use super::page::Page;
 use super::text::pad;
 use super::{ChangedRun, ExpectationReport, Report};
 
-/// What became of an expectation.
+/// The outcome of an expectation.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Outcome<'a> {
     Met,
@@ -43,7 +44,8 @@ impl ExpectationReport {
     }
 }
 
-/// An expectation as text shows it. JSON and sweep files identify it by its original form, which can stutter.
+/// Rewords an expectation for display. The original wording can repeat a word, but JSON and sweep
+/// files still use it to identify the expectation.
 fn readable(expect: &str) -> String {
     let Some((measure, subject)) = expect.split_once(" of ") else {
         return expect.to_owned();

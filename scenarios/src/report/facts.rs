@@ -1,4 +1,4 @@
-//! What a session hands over for its report.
+//! The facts that a session supplies for its report.
 
 use seedbed_sim::{Instant, Span};
 
@@ -9,91 +9,94 @@ use crate::failovers::Failover;
 use crate::history::History;
 use crate::measures::{Divergence, Loss};
 
-/// All that a report is made of.
+/// All the data from which a report is built.
 #[derive(Clone, Debug)]
 pub struct RunFacts {
-    /// The scenario's name in the catalog, or its file.
+    /// The scenario's catalog name or file name.
     pub scenario: String,
-    /// Its title.
+    /// The scenario's title.
     pub title: String,
-    /// The chapter of the course it belongs to; may be empty.
+    /// The course chapter that the scenario belongs to. May be empty.
     pub chapter: String,
-    /// What it teaches, in a few sentences; may be empty.
+    /// A few sentences on what the scenario teaches. May be empty.
     pub teaches: String,
-    /// The seed.
+    /// The seed of the run.
     pub seed: u64,
     /// The digest of the whole trace.
     pub digest: u64,
-    /// How many events the trace has.
+    /// The number of events in the trace.
     pub events: u64,
-    /// Virtual time at the end, after heal and settle.
+    /// The virtual time at the end of the run, after healing and settling.
     pub ended_at: Instant,
-    /// Why the run ended: `the duration was over`.
+    /// The reason why the run ended, such as `the duration was over`.
     pub ended: String,
-    /// What clients saw, closed.
+    /// The closed history of the clients' operations.
     pub history: History,
-    /// What the checkers say, in the catalog's order.
+    /// The checkers' verdicts, in catalog order.
     pub verdicts: Vec<Verdict>,
-    /// What the scenario expects, and how that stands.
+    /// The scenario's expectations and their results.
     pub expectations: Vec<ExpectationFact>,
-    /// What the nemeses did.
+    /// The faults that each nemesis (fault generator) injected.
     pub nemeses: Vec<NemesisReport>,
     /// The faults, in the order in which they began.
     pub faults: Vec<FaultFact>,
-    /// How far each follower fell behind.
+    /// The maximum lag of each follower.
     pub lag: Vec<LagReport>,
-    /// What writes waited for at their leader.
+    /// The time that writes spent waiting at their leader.
     pub commits: CommitFacts,
-    /// What each change of leader cost.
+    /// The cost of each leader change.
     pub failovers: Vec<Failover>,
-    /// How many acknowledged updates are gone in the end; `None` where that can't be measured.
+    /// The number of acknowledged updates that are missing at the end, or `None` if it cannot be
+    /// measured.
     pub loss: Option<Loss>,
-    /// Where replicas differ in the end; `None` where that can't be said.
+    /// The differences between the replicas at the end, or `None` if they cannot be determined.
     pub divergence: Option<Divergence>,
-    /// What an onlooker sees of each replica at the end; empty where nobody can look into them.
+    /// The observed state of each replica at the end. Empty if replicas cannot be inspected.
     pub storage: Vec<ReplicaSeen>,
-    /// What a reader should know before trusting the numbers: `12 messages were dropped at full inboxes`.
+    /// Warnings about the reliability of the reported numbers, such as
+    /// `12 messages were dropped at full inboxes`.
     pub warnings: Vec<String>,
 }
 
 /// An expectation of the scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExpectationFact {
-    /// `read-your-writes-in-real-time is violated`.
+    /// The text of the expectation, such as `read-your-writes-in-real-time is violated`.
     pub text: String,
-    /// Whether it is met; `None` when it can't be judged, which counts as not met.
+    /// Whether the expectation is met, or `None` if it cannot be checked, which counts as not met.
     pub met: Option<bool>,
-    /// What was found instead, as half a sentence; may be empty where it is met.
+    /// The actual result, as a sentence fragment. May be empty if the expectation is met.
     pub found: String,
-    /// What was measured, where the expectation is a number.
+    /// The measured value, if the expectation is numeric.
     pub measured: Option<String>,
 }
 
-/// A fault and when it held.
+/// A fault and the period in which it was active.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FaultFact {
-    /// `crash f2`.
+    /// A description of the fault, such as `crash f2`.
     pub what: String,
-    /// When it began.
+    /// The time at which the fault began.
     pub from: Instant,
-    /// When it was lifted; `None` when it held to the end.
+    /// The time at which the fault was lifted, or `None` if it lasted until the end of the run.
     pub to: Option<Instant>,
 }
 
-/// What acknowledged writes waited for at their leader.
+/// The time that acknowledged writes spent waiting at their leader.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CommitFacts {
-    /// When the leader acknowledges, as the rest of a sentence that begins with it: `waits for a majority`.
+    /// The leader's acknowledgement rule, as a phrase that follows "the leader", such as
+    /// `waits for a majority`.
     pub mode: String,
-    /// The waits; none where nobody can look into leaders.
+    /// The waiting times of each write. Empty if leaders cannot be inspected.
     pub waits: Vec<WriteWait>,
 }
 
-/// What one write waited for at its leader, once that had it in its log.
+/// The time that one write spent waiting at its leader after being appended to the leader's log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct WriteWait {
-    /// For the leader's own disk.
+    /// The time spent waiting for the leader's own disk.
     pub disk: Span,
-    /// Then for followers.
+    /// The additional time spent waiting for followers.
     pub followers: Span,
 }

@@ -1,18 +1,20 @@
-//! How a report's text shows the values that loads write.
+//! Renames the values written by workloads when they appear in the text of a report.
 //!
-//! The load `shop` has the clients `shop-1`, `shop-2` and so on, and writes the values `shop-1`, `shop-2` and so on. Digests and
-//! histories depend on both, so only the text tells them apart: it shows `"shop-29"` as `value 29`.
+//! The workload `shop` has the clients `shop-1`, `shop-2` and so on, and also writes the values
+//! `shop-1`, `shop-2` and so on. Digests and histories depend on both sets of names, so they are
+//! distinguished only in the text, which shows `"shop-29"` as `value 29`.
 
 use std::fmt::Write as _;
 
-/// The loads whose values are renamed.
+/// The workloads whose values are renamed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct GeneratedValues {
     pub(crate) loads: Vec<String>,
 }
 
 impl GeneratedValues {
-    /// The text with each quoted value renamed. If several loads write, the name includes the load.
+    /// Returns the text with each quoted value renamed. If several workloads write values, the new
+    /// name includes the workload's name.
     pub(super) fn rename(&self, text: &str) -> String {
         let mut text = text.to_owned();
         for load in &self.loads {

@@ -1,4 +1,4 @@
-//! Latencies by percentile.
+//! Computes latency percentiles.
 
 use std::collections::BTreeMap;
 
@@ -11,26 +11,28 @@ use crate::history::History;
 /// Values are kept to this many significant decimal digits.
 const SIGNIFICANT_DIGITS: u8 = 3;
 
-/// How long acknowledged operations of one kind took, from when they were meant to begin, in microseconds.
+/// The latency of the acknowledged operations of one kind, in microseconds, measured from their
+/// intended start.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Latency {
-    /// The workload; null for all of them together.
+    /// The workload, or null for all workloads combined.
     pub load: Option<String>,
-    /// `read`, `write` or `delete`.
+    /// The operations' function: `read`, `write` or `delete`.
     pub f: String,
-    /// How many there were.
+    /// The number of operations.
     pub count: u64,
-    /// Half took no longer.
+    /// The median latency.
     pub p50_us: u64,
-    /// Nine in ten took no longer.
+    /// The 90th percentile latency.
     pub p90_us: u64,
-    /// All but one in a hundred took no longer.
+    /// The 99th percentile latency.
     pub p99_us: u64,
-    /// The longest.
+    /// The maximum latency.
     pub max_us: u64,
 }
 
-/// For each function, then, where there are several workloads, for each workload and function.
+/// Returns the latencies for each function. If there are several workloads, these are followed by
+/// an entry for each combination of workload and function.
 pub(super) fn measure(history: &History) -> Vec<Latency> {
     let mut groups: BTreeMap<(Option<&str>, &'static str), Histogram<u64>> = BTreeMap::new();
     for operation in history.operations().filter(|o| o.is_ok()) {
@@ -56,7 +58,7 @@ pub(super) fn measure(history: &History) -> Vec<Latency> {
         .collect()
 }
 
-/// Begun microseconds.
+/// Converts a span to microseconds, rounding up.
 pub(super) fn micros(span: Span) -> u64 {
     span.as_nanos().div_ceil(1_000)
 }

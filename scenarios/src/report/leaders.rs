@@ -1,4 +1,4 @@
-//! What writes waited for at their leader, and what each change of leader cost.
+//! Reports the time that writes spent waiting at their leader, and the cost of each leader change.
 
 use std::fmt::Write as _;
 
@@ -14,97 +14,102 @@ use super::{CommitFacts, Report, WriteWait};
 use crate::failovers::{Failover, Recoverable, Vacancy};
 use crate::history::{Value, without_padding};
 
-/// How many parked updates the report for people names, of each failover.
+/// The maximum number of parked updates that the text report lists for each failover.
 const PARKED_SHOWN: usize = 5;
 
-/// What acknowledged writes waited for at their leader, once it had them in its log.
+/// The time that acknowledged writes spent waiting at their leader after being appended to its log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct CommitReport {
-    /// When the leader acknowledges: `waits for no follower`, `waits for a majority`.
+    /// The leader's acknowledgement rule, such as `waits for no follower` or
+    /// `waits for a majority`.
     pub mode: String,
-    /// How many writes there were.
+    /// The number of writes.
     pub count: u64,
-    /// For its own disk.
+    /// The time spent waiting for the leader's own disk.
     pub disk: WaitReport,
-    /// Then for followers.
+    /// The additional time spent waiting for followers.
     pub followers: WaitReport,
 }
 
-/// Waits by percentile, in microseconds.
+/// Percentiles of a waiting time, in microseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct WaitReport {
-    /// Half took no longer.
+    /// The median wait.
     pub p50_us: u64,
-    /// Nine in ten took no longer.
+    /// The 90th percentile wait.
     pub p90_us: u64,
-    /// All but one in a hundred took no longer.
+    /// The 99th percentile wait.
     pub p99_us: u64,
-    /// The longest.
+    /// The longest wait.
     pub max_us: u64,
 }
 
-/// A change of leader, and what it cost; see [`failovers`](crate::failovers).
+/// A leader change and its cost. See [`failovers`](crate::failovers).
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct FailoverReport {
-    /// Who led before.
+    /// The previous leader.
     pub before: String,
     /// The new leader.
     pub leader: String,
-    /// Its epoch.
+    /// The new leader's epoch.
     pub epoch: u64,
-    /// When somebody first took the old leader for gone; null where nobody did.
+    /// The time at which the old leader was first suspected of having failed, or null if it never
+    /// was.
     pub suspected_ms: Option<f64>,
-    /// When the new leader began to lead.
+    /// The time at which the new leader took over.
     pub elected_ms: f64,
-    /// Since when nobody could acknowledge writes; null where the new leader never could.
+    /// The start of the period in which no replica could acknowledge writes, or null if the new
+    /// leader never became able to acknowledge them.
     pub outage_from_ms: Option<f64>,
-    /// From when on the new leader could.
+    /// The time at which the new leader became able to acknowledge writes.
     pub outage_to_ms: Option<f64>,
-    /// How long that is.
+    /// The duration of the outage.
     pub outage_ms: Option<f64>,
-    /// When a client first heard that the new leader had done its write; null where none did.
+    /// The time at which a client first received an acknowledgement of a write from the new leader,
+    /// or null if none did.
     pub first_write_ms: Option<f64>,
-    /// For how long another replica went on leading in an earlier epoch.
+    /// The length of time for which another replica continued to act as leader in an earlier epoch.
     pub two_led_ms: f64,
-    /// Acknowledged updates that the new leader did not have.
+    /// The number of acknowledged updates that the new leader did not have.
     pub lost: u64,
-    /// When the first of them was acknowledged; null where none is lost.
+    /// The time at which the first lost update was acknowledged, or null if no update was lost.
     pub lost_from_ms: Option<f64>,
-    /// When the last of them was.
+    /// The time at which the last lost update was acknowledged.
     pub lost_to_ms: Option<f64>,
-    /// From the first of them until nobody could acknowledge any more.
+    /// The time from the acknowledgement of the first lost update to the start of the outage.
     pub loss_window_ms: Option<f64>,
-    /// Those of them that a replica has kept, so that a person can have them back.
+    /// The lost updates that a replica has kept for manual recovery.
     pub parked: Vec<ParkedReport>,
-    /// When the new leader acknowledges writes, where it waits for others than the one before did: `waits for any 1 of a, c`; else
-    /// left out.
+    /// The new leader's acknowledgement rule, such as `waits for any 1 of a, c`. Omitted if it is
+    /// the same as the previous leader's.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mode: Option<String>,
 }
 
-/// A while in which an arbiter could appoint nobody.
+/// A period in which an arbiter could not appoint a leader.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct VacancyReport {
-    /// The arbiter.
+    /// The name of the arbiter.
     pub arbiter: String,
-    /// The epoch for which it sought a leader.
+    /// The epoch for which the arbiter was seeking a leader.
     pub epoch: u64,
-    /// Since when.
+    /// The start of the period.
     pub from_ms: f64,
-    /// When it appointed somebody, or waited for something else; null where it waited to the end.
+    /// The time at which the arbiter appointed a leader or began to wait for something else, or
+    /// null if it waited until the end of the run.
     pub to_ms: Option<f64>,
-    /// What it waited for.
+    /// A description of what the arbiter was waiting for.
     pub waits_for: String,
 }
 
 /// A lost update that a replica has kept.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ParkedReport {
-    /// The replica.
+    /// The replica that kept the update.
     pub replica: String,
-    /// The key.
+    /// The key that was updated.
     pub key: String,
-    /// What was written; null where the key was deleted.
+    /// The value that was written, or null if the key was deleted.
     pub value: Option<Value>,
 }
 
@@ -182,14 +187,15 @@ impl VacancyReport {
 }
 
 impl Report {
-    /// Adds when nobody could be appointed to lead.
+    /// Adds the periods in which no leader could be appointed.
     #[must_use]
     pub fn with_vacancies(mut self, vacancies: &[Vacancy]) -> Self {
         self.vacancies = vacancies.iter().map(VacancyReport::new).collect();
         self
     }
 
-    /// Adds when each new leader acknowledges writes, as `mode_of` says by its name, where that is another than before.
+    /// Adds each new leader's acknowledgement rule if it differs from the previous leader's.
+    /// `mode_of` returns the rule for a replica's name.
     #[must_use]
     pub fn with_modes(mut self, mode_of: impl Fn(&str) -> String) -> Self {
         for failover in &mut self.failovers {
@@ -210,7 +216,7 @@ impl ParkedReport {
     }
 }
 
-/// What writes waited for, for people.
+/// Writes the text section on how long writes waited at the leader.
 pub(super) fn commits(out: &mut Page, report: Option<&CommitReport>) {
     let Some(report) = report else {
         return;
@@ -232,7 +238,8 @@ pub(super) fn commits(out: &mut Page, report: Option<&CommitReport>) {
     out.table("", &columns, &rows);
 }
 
-/// The failovers, and when there was none though one was due, for people.
+/// Writes the text section on failovers, including the periods in which a failover was due but did
+/// not happen.
 pub(super) fn failovers(out: &mut Page, report: &Report) {
     if report.failovers.is_empty() && report.vacancies.is_empty() {
         return;
@@ -273,7 +280,8 @@ pub(super) fn failovers(out: &mut Page, report: &Report) {
     }
 }
 
-/// `judge appointed nobody from 3 s to 9.3 s: 2 of 4 replicas answered, and …`.
+/// Describes a period in which no leader could be appointed, as in `judge appointed nobody from 3 s
+/// to 9.3 s: 2 of 4 replicas answered, and …`.
 fn vacant(vacancy: &VacancyReport) -> String {
     let to = vacancy.to_ms.map_or("the end".to_owned(), clock);
     format!(
@@ -316,7 +324,7 @@ fn lost(failover: &FailoverReport) -> String {
     let (Some(from), Some(window)) = (failover.lost_from_ms, failover.loss_window_ms) else {
         return "no acknowledged update".to_owned();
     };
-    // A deposed leader can go on acknowledging updates after the outage has begun.
+    // A deposed leader can continue to acknowledge updates after the outage has begun.
     let before_outage =
         failover.outage_ms > Some(0.0) && failover.lost_to_ms <= failover.outage_from_ms;
     let window = match failover.lost_to_ms {
@@ -332,7 +340,8 @@ fn lost(failover: &FailoverReport) -> String {
     )
 }
 
-/// What can be had back, and where: `1 of 2, at leader: order-17 = "two books"`.
+/// Lists the recoverable updates and the replicas that hold them, as in
+/// `1 of 2, at leader: order-17 = "two books"`.
 fn parked(failover: &FailoverReport) -> String {
     let mut words = format!("{} of {}", failover.parked.len(), failover.lost);
     let mut at = "";
@@ -364,12 +373,12 @@ fn parked(failover: &FailoverReport) -> String {
     }
 }
 
-/// An instant: `12.300 ms`.
+/// Formats an instant, as in `12.300 ms`.
 fn clock(ms: f64) -> String {
     Instant::from_nanos(nanos(ms)).to_string()
 }
 
-/// A length of time: `1.25 s`.
+/// Formats a duration, as in `1.25 s`.
 fn length(ms: f64) -> String {
     Span::from_nanos(nanos(ms)).to_string()
 }

@@ -1,8 +1,8 @@
-//! Reports: what a run showed, as JSON for programs and as text for people.
+//! Reports on the results of a run, as JSON and as human-readable text.
 //!
-//! A session hands over its [`RunFacts`]; [`Report::new`] counts, measures and tells, once; [`Report::to_json`] and
-//! [`Report::to_text`] only print. A report is plain data, without references into the run. The same run gives the
-//! same bytes.
+//! A session supplies its [`RunFacts`]. [`Report::new`] computes all counts, measures and
+//! descriptions once, and [`Report::to_json`] and [`Report::to_text`] only format them. A report is
+//! plain data with no references into the run. The same run always produces the same bytes.
 //!
 //! ```text
 //!   RunFacts ──► Report ──► to_json            schema 1, a closed set of keys
@@ -11,12 +11,15 @@
 //!                      └──► to_text            the detailed text at 100 columns
 //! ```
 //!
-//! A [`NarratedReport`] adds the story of the run, which the session derives, and the availability of reads and of writes. All text
-//! is rendered from that type; a plain [`Report`] has an empty story. A [`ChangedRun`] adds what a change of settings cured or broke.
+//! A [`NarratedReport`] adds a narrative of the run (its *story*), which the session derives, and
+//! separate availability figures for reads and writes. All text is rendered from that type, and a
+//! plain [`Report`] is treated as having an empty story. A [`ChangedRun`] adds the guarantees that
+//! a change of settings fixed or broke.
 //!
-//! Latencies count from when the workload *meant* an operation to begin, so that a client that waits for a slow answer
-//! does not hide how long the next one would have waited (Gil Tene's "coordinated omission"). They are gathered in a
-//! histogram of three significant digits; acknowledged operations only.
+//! Latencies are measured from when the workload *intended* an operation to start. A client that
+//! waits for a slow response therefore does not hide the delay of its next operation (Gil Tene's
+//! "coordinated omission"). Only acknowledged operations are included, and their latencies are
+//! recorded in a histogram with three significant digits.
 
 mod change;
 mod clients;
@@ -57,81 +60,88 @@ use crate::history::{Completion, History, Operation, OperationId};
 use crate::measures::{self, Availability, Divergence, Loss, Staleness};
 use crate::view::SectionView;
 
-/// The version of the JSON form.
+/// The version of the JSON format.
 pub const SCHEMA: u32 = 1;
 
 /// The width of [`Report::to_text`], in columns.
 pub const WIDTH_DEFAULT: usize = text::COLUMNS;
 
-/// The narrowest report, in columns. A smaller width is raised to this one.
+/// The minimum width of a report, in columns. A smaller width is raised to this value.
 pub const WIDTH_MIN: usize = 40;
 
-/// What a run showed. Times are virtual, in milliseconds.
+/// The results of a run. All times are in virtual milliseconds.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Report {
-    /// The version of this form: 1.
+    /// The version of the format, which is 1.
     pub schema: u32,
-    /// The scenario's name in the catalog, or its file.
+    /// The scenario's catalog name or file name.
     pub scenario: String,
-    /// Its title.
+    /// The scenario's title.
     pub title: String,
-    /// The chapter of the course; may be empty.
+    /// The course chapter that the scenario belongs to. May be empty.
     pub chapter: String,
-    /// What it teaches; may be empty.
+    /// A description of what the scenario teaches. May be empty.
     pub teaches: String,
-    /// The seed.
+    /// The seed of the run.
     pub seed: u64,
     /// The digest of the trace, as 16 hexadecimal digits.
     pub digest: String,
-    /// How many events the trace has.
+    /// The number of events in the trace.
     pub events: u64,
-    /// Virtual time at the end.
+    /// The virtual time at the end of the run.
     pub virtual_ms: f64,
-    /// Why the run ended.
+    /// The reason why the run ended.
     pub ended: String,
-    /// Operations by outcome.
+    /// The number of operations with each outcome.
     pub operations: OperationCounts,
-    /// What the checkers say.
+    /// The checkers' verdicts.
     pub verdicts: Vec<VerdictReport>,
-    /// What the scenario expects, and whether it is met.
+    /// The scenario's expectations, and whether each is met.
     pub expectations: Vec<ExpectationReport>,
-    /// Latencies of acknowledged operations: for each function, then for each workload and function where there are
-    /// several workloads.
+    /// The latencies of acknowledged operations for each function. If there are several workloads,
+    /// these are followed by an entry for each combination of workload and function.
     pub latencies: Vec<Latency>,
-    /// What acknowledged writes waited for at their leader; left out where none was, or nobody can look into leaders.
+    /// The time that acknowledged writes spent waiting at their leader. Omitted if no write was
+    /// acknowledged or if leaders cannot be inspected.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub commits: Option<CommitReport>,
-    /// How far each follower fell behind.
+    /// The maximum lag of each follower.
     pub lag: Vec<LagReport>,
-    /// What each change of leader cost; left out where there was none.
+    /// The cost of each leader change. Omitted if the leader never changed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub failovers: Vec<FailoverReport>,
-    /// When an arbiter could appoint nobody, and what it waited for; left out where it always could.
+    /// The periods in which an arbiter could not appoint a leader, and what it was waiting for.
+    /// Omitted if there were none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub vacancies: Vec<VacancyReport>,
-    /// How far behind reads were; null where reads do not name their writes.
+    /// The staleness of reads, or null if reads do not identify their writes.
     pub staleness: Option<Staleness>,
-    /// For how long nothing worked.
+    /// The number and duration of the outages.
     pub availability: Availability,
-    /// How many acknowledged updates are gone in the end; null where the replicas did not settle.
+    /// The number of acknowledged updates that are missing at the end, or null if the replicas did
+    /// not settle.
     pub loss: Option<Loss>,
-    /// For how long replicas did not all hold the same; left out where only one accepts writes.
+    /// The time during which the replicas had different contents. Omitted if only one replica
+    /// accepts writes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub apart: Option<ApartReport>,
-    /// Which keys replicas do not hold alike in the end; left out where there are none, or where that can't be said.
+    /// The keys on which the replicas disagree at the end. Omitted if there are none or if they
+    /// cannot be determined.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub divergence: Option<Divergence>,
-    /// What storing cost each replica; left out where nobody can look into replicas.
+    /// The storage costs of each replica. Omitted if replicas cannot be inspected.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub storage: Vec<StorageReport>,
-    /// What this seed's nemeses did; left out where the scenario has none.
+    /// The faults that each nemesis (fault generator) injected with this seed. Omitted if the
+    /// scenario has no nemesis.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub nemeses: Vec<NemesisReport>,
     /// The faults, in the order in which they began.
     pub faults: Vec<FaultReport>,
-    /// What a reader should know before trusting the numbers.
+    /// Warnings about the reliability of the reported numbers.
     pub warnings: Vec<String>,
-    /// What only some families of protocols have to tell, as it is in the end; left out where that is nothing.
+    /// The sections that are specific to the protocol family, as of the end of the run. Omitted if
+    /// there are none.
     #[serde(
         skip_serializing_if = "Vec::is_empty",
         serialize_with = "sections::serialize"
@@ -139,19 +149,19 @@ pub struct Report {
     pub sections: Vec<SectionView>,
 }
 
-/// For how long replicas did not all hold the same.
+/// Statistics on the periods in which the replicas had different contents.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct ApartReport {
-    /// How often.
+    /// The number of periods in which the replicas differed.
     pub times: u64,
-    /// The longest time.
+    /// The duration of the longest period, in milliseconds.
     pub longest_ms: f64,
-    /// All of them together.
+    /// The total duration of all periods, in milliseconds.
     pub total_ms: f64,
 }
 
 impl ApartReport {
-    /// Tells what was measured.
+    /// Creates a report from the measurements.
     pub fn new(apart: Apart) -> Self {
         Self {
             times: apart.times,
@@ -161,82 +171,84 @@ impl ApartReport {
     }
 }
 
-/// Operations by outcome.
+/// The number of operations with each outcome.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct OperationCounts {
-    /// Acknowledged.
+    /// The number of acknowledged operations.
     pub ok: u64,
-    /// Surely without effect.
+    /// The number of operations that certainly had no effect.
     pub fail: u64,
-    /// Nobody knows.
+    /// The number of operations with an unknown outcome.
     pub info: u64,
 }
 
-/// What a checker says.
+/// The verdict of one checker.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct VerdictReport {
-    /// The checker's name, and the terms on which it was asked: `bounded-staleness (versions 2)`.
+    /// The checker's name and the parameters with which it was requested, such as
+    /// `bounded-staleness (versions 2)`.
     pub check: String,
-    /// Whether the guarantee held; null when it was not judged.
+    /// Whether the guarantee held, or null if it was not checked.
     pub holds: Option<bool>,
-    /// Why it was not judged; else null.
+    /// The reason why the guarantee was not checked, or null if it was.
     pub reason: Option<String>,
-    /// True where the judge looked and could not tell, such as when its budget ran out; else left out.
+    /// Whether the checker ran but could not decide, for example because its budget ran out.
+    /// Omitted if false.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub undecided: bool,
-    /// How many violations were found.
+    /// The number of violations found.
     pub violations: u64,
-    /// When the first could be seen.
+    /// The time at which the first violation became visible.
     pub at_ms: Option<f64>,
-    /// The first violation in one line; empty when there is none.
+    /// A one-line summary of the first violation. Empty if there is no violation.
     pub summary: String,
-    /// The first violation as a story, a line each.
+    /// The narrative of the first violation, one line per element.
     pub story: Vec<String>,
-    /// The operations that prove it, in order of invocation.
+    /// The operations that prove the first violation, in order of invocation.
     pub witness: Vec<WitnessOperation>,
-    /// The trace events behind them.
+    /// The trace events that correspond to the witness's operations.
     pub witness_events: Vec<u64>,
 }
 
-/// An operation of a witness.
+/// One of the operations that prove a violation.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct WitnessOperation {
-    /// The process.
+    /// The process that invoked the operation.
     pub process: u32,
-    /// The session.
+    /// The session that the operation belongs to.
     pub session: u32,
-    /// The user.
+    /// The user who invoked the operation.
     pub user: String,
-    /// `read`, `write` or `delete`.
+    /// The operation's function: `read`, `write` or `delete`.
     pub f: String,
-    /// The key.
+    /// The key that the operation accessed.
     pub key: String,
-    /// What was written, or what the read returned; null for an absent key.
+    /// The value that was written or read, or null if the key was absent.
     pub value: Option<String>,
-    /// `ok`, `fail` or `info`.
+    /// The operation's outcome: `ok`, `fail` or `info`.
     pub r#type: String,
-    /// When it was invoked.
+    /// The time at which the operation was invoked.
     pub invoked_ms: f64,
-    /// When it ended; null for what never did.
+    /// The time at which the operation completed, or null if it never did.
     pub completed_ms: Option<f64>,
-    /// The replica that answered, where one did.
+    /// The replica that responded, if any.
     pub node: Option<String>,
     /// The trace event of the invocation.
     pub invoked_event: u64,
-    /// The trace event of the end.
+    /// The trace event of the completion.
     pub completed_event: Option<u64>,
 }
 
-/// What the scenario expects, and how that stands.
+/// An expectation of the scenario, and its result.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ExpectationReport {
-    /// `read-your-writes-in-real-time is violated`.
+    /// The text of the expectation, such as `read-your-writes-in-real-time is violated`.
     pub expect: String,
-    /// Whether it is met; null when it can't be judged.
+    /// Whether the expectation is met, or null if it cannot be checked.
     pub met: Option<bool>,
-    /// What was found; may be empty.
+    /// A description of the actual result. May be empty.
     pub found: String,
-    /// What was measured, where the expectation is a number; else left out.
+    /// The measured value. Omitted unless the expectation is numeric.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub measured: Option<String>,
 }
@@ -249,45 +261,45 @@ pub type LagFact = LagReport;
 #[deprecated(note = "use `NemesisReport`")]
 pub type NemesisFact = NemesisReport;
 
-/// How far a follower fell behind.
+/// The maximum lag of one follower.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct LagReport {
-    /// The follower.
+    /// The name of the follower.
     pub node: String,
-    /// The most log entries that it lacked.
+    /// The largest number of log entries that the follower was missing.
     pub entries_max: u64,
-    /// The most bytes of log entries that it lacked.
+    /// The largest total size of the log entries that the follower was missing, in bytes.
     pub bytes_max: u64,
-    /// The longest time for which the leader had held an entry that it lacked.
+    /// The longest time for which the leader held an entry that the follower was missing.
     pub ms_max: f64,
 }
 
-/// What a nemesis did in this seed.
+/// The faults that one nemesis (fault generator) injected with this seed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct NemesisReport {
-    /// Its name.
+    /// The name of the nemesis.
     pub name: String,
-    /// The kinds of fault that were on.
+    /// The kinds of fault that were enabled.
     pub kinds: Vec<&'static str>,
-    /// How many began in a minute, on average.
+    /// The average number of faults started per minute.
     pub per_minute: u32,
-    /// How many began, or were meant to.
+    /// The number of faults that started or were scheduled to start.
     pub faults: usize,
 }
 
-/// A fault and when it held.
+/// A fault and the period in which it was active.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct FaultReport {
-    /// `crash f2`.
+    /// A description of the fault, such as `crash f2`.
     pub fault: String,
-    /// When it began.
+    /// The time at which the fault began.
     pub from_ms: f64,
-    /// When it was lifted; null when it held to the end.
+    /// The time at which the fault was lifted, or null if it lasted until the end of the run.
     pub to_ms: Option<f64>,
 }
 
 impl Report {
-    /// Counts, measures and tells.
+    /// Computes the report from the facts of a run.
     pub fn new(facts: RunFacts) -> Self {
         let history = &facts.history;
         Self {
@@ -330,39 +342,43 @@ impl Report {
         }
     }
 
-    /// Whether all expectations are met. What can't be judged is not met.
+    /// Returns whether all expectations are met. An expectation that cannot be checked counts as
+    /// not met.
     pub fn expectations_hold(&self) -> bool {
         self.expectations.iter().all(|e| e.met == Some(true))
     }
 
-    /// The exit status that says so: 0 when all expectations are met, else 1.
+    /// Returns the exit status, which is 0 if all expectations are met and 1 otherwise.
     pub fn exit_status(&self) -> u8 {
         u8::from(!self.expectations_hold())
     }
 
-    /// The report as one line of JSON, without a line end.
+    /// Returns the report as a single line of JSON, without a trailing newline.
     pub fn to_json(&self) -> String {
         serde_json::to_string(self).expect("a report holds only numbers, strings and lists")
     }
 
-    /// The report for people: at most 100 columns, no colours, ends with a line end.
+    /// Returns the report as human-readable text. The text is at most 100 columns wide, has no
+    /// colours, and ends with a newline.
     pub fn to_text(&self) -> String {
         self.to_detailed_text(WIDTH_DEFAULT)
     }
 
-    /// The short report, wrapped at `width` columns: one story for each anomaly, a line for each verdict, the tables that
-    /// explain them, and the expectations. Only the replay command can be wider, so that it can be pasted.
+    /// Returns the short report, wrapped at `width` columns. It contains one narrative per anomaly,
+    /// one line per verdict, the tables that explain them, and the expectations. Only the replay
+    /// command may exceed the width, so that it can be pasted.
     pub fn to_short_text(&self, width: usize) -> String {
         NarratedReport::from(self.clone()).to_short_text(width)
     }
 
-    /// The report with every story and every table, wrapped at `width` columns.
+    /// Returns the report with every narrative and every table, wrapped at `width` columns.
     pub fn to_detailed_text(&self, width: usize) -> String {
         NarratedReport::from(self.clone()).to_detailed_text(width)
     }
 
-    /// One part of the detailed report with its heading, such as `Verdicts`, or the short report's `What happened`, wrapped at
-    /// `width` columns. Returns `None` if no part has this title.
+    /// Returns one part of the report with its heading, wrapped at `width` columns. `title` names a
+    /// part of the detailed report, such as `Verdicts`, or the short report's `What happened`.
+    /// Returns `None` if no part has this title.
     pub fn part_text(&self, title: &str, width: usize) -> Option<String> {
         NarratedReport::from(self.clone()).part_text(title, width)
     }

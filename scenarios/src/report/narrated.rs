@@ -1,4 +1,4 @@
-//! A report together with the story of its run.
+//! A report together with a narrative of its run.
 
 use std::ops::Deref;
 
@@ -9,32 +9,34 @@ use crate::history::{History, Operation};
 use crate::measures::{Access, Availability, availability_of};
 use crate::view::ProtocolSection;
 
-/// A [`Report`] with an account of what happened. This is what `seedbed run` prints; a session
-/// [makes one](crate::session::Session::narrated_report).
+/// A [`Report`] with an account of what happened, as printed by `seedbed run`. A session [creates
+/// it](crate::session::Session::narrated_report).
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct NarratedReport {
     /// The verdicts and the measures.
     pub report: Report,
-    /// Sentences about the generated load; empty if the run had none.
+    /// Sentences that summarise the generated workload. Empty if the run had no generated workload.
     pub summary: Vec<String>,
-    /// Scripted operations, faults, failovers and other milestones, in order of time.
+    /// Scripted operations, faults, failovers and other milestones, in chronological order.
     pub story: Vec<StoryLine>,
-    /// The outages of reads alone; `None` if the run had no read.
+    /// The availability of reads, or `None` if the run had no reads.
     pub read_availability: Option<Availability>,
-    /// The outages of updates alone; `None` if the run had no update.
+    /// The availability of updates, or `None` if the run had no updates.
     pub write_availability: Option<Availability>,
-    /// Paragraphs that explain why the anomaly occurred; empty unless the caller has looked for the cause.
+    /// Paragraphs that explain why the anomaly occurred. Empty unless the caller has searched for
+    /// the cause.
     pub cause: Vec<String>,
-    /// How text shows the values that loads wrote.
+    /// The renaming that the text applies to the values written by workloads.
     pub(crate) generated_values: GeneratedValues,
-    /// The sections that the text shows. [`Report::sections`] has them as charts.
+    /// The sections shown in the text. [`Report::sections`] holds the same sections as charts.
     pub protocol_sections: Vec<ProtocolSection>,
-    /// The shell command with which the replay command begins; `seedbed` unless the caller sets it.
+    /// The program name that starts the replay command. It is `seedbed` unless the caller changes
+    /// it.
     pub program: &'static str,
 }
 
-/// The keys that the JSON has in addition to those of [`Report`].
+/// The JSON keys that are added to those of [`Report`].
 #[derive(Serialize)]
 struct Additions<'a> {
     summary: &'a [String],
@@ -45,7 +47,7 @@ struct Additions<'a> {
     tables: Vec<sections::TableJson<'a>>,
 }
 
-/// The keys that `availability` has in addition to those of [`Availability`].
+/// The JSON keys of `availability` that are added to those of [`Availability`].
 #[derive(Serialize)]
 struct AvailabilityAdditions {
     reads: Availability,
@@ -53,7 +55,8 @@ struct AvailabilityAdditions {
 }
 
 impl NarratedReport {
-    /// `is_generated` says whether a load asked for an operation.
+    /// Creates a narrated report. `is_generated` returns whether an operation was issued by a
+    /// generated workload.
     pub(crate) fn new(
         report: Report,
         history: &History,
@@ -73,22 +76,23 @@ impl NarratedReport {
         }
     }
 
-    /// Like [`Report::to_json`], with `summary`, `story`, any `cause` and `tables`, and `reads` and `writes` in `availability`.
+    /// Like [`Report::to_json`], but adds `summary`, `story` and, if present, `cause` and `tables`.
+    /// It also adds `reads` and `writes` to `availability`.
     pub fn to_json(&self) -> String {
         self.extend_json(&self.report.to_json())
     }
 
-    /// Like [`Report::to_text`], with the story.
+    /// Like [`Report::to_text`], but includes the story.
     pub fn to_text(&self) -> String {
         self.to_detailed_text(WIDTH_DEFAULT)
     }
 
-    /// Like [`Report::to_short_text`], opening with the story. A long story is condensed.
+    /// Like [`Report::to_short_text`], but starts with the story. A long story is condensed.
     pub fn to_short_text(&self, width: usize) -> String {
         short::render(self, width, None).into_text()
     }
 
-    /// Like [`Report::to_detailed_text`], with the story.
+    /// Like [`Report::to_detailed_text`], but includes the story.
     pub fn to_detailed_text(&self, width: usize) -> String {
         text::render(self, width, None).into_text()
     }
@@ -100,8 +104,9 @@ impl NarratedReport {
             .or_else(|| short::render(self, width, None).part(title))
     }
 
-    /// Adds this type's keys to a JSON object that has those of the report. It edits the text, because `serde_json::Value` would
-    /// reorder the keys. Quotes inside strings are escaped, so no string can be mistaken for the `availability` member.
+    /// Adds this type's keys to a JSON object that contains the report's keys. The JSON is edited
+    /// as text, because `serde_json::Value` would reorder the keys. Quotes inside strings are
+    /// escaped, so no string can be mistaken for the `availability` member.
     pub(super) fn extend_json(&self, object: &str) -> String {
         let member = format!("\"availability\":{}", json(&self.report.availability));
         let by_access = AvailabilityAdditions {
@@ -119,7 +124,7 @@ impl NarratedReport {
     }
 }
 
-/// A report without a story.
+/// Wraps a report, giving it an empty story.
 impl From<Report> for NarratedReport {
     fn from(report: Report) -> Self {
         Self {
@@ -148,7 +153,7 @@ fn json(value: &impl Serialize) -> String {
     serde_json::to_string(value).expect("a report holds only numbers, strings and lists")
 }
 
-/// `{a}` and `{b}` become `{a,b}`. Neither may be empty.
+/// Joins the JSON objects `{a}` and `{b}` into `{a,b}`. Neither object may be empty.
 fn join_objects(first: &str, second: &str) -> String {
     format!("{},{}", &first[..first.len() - 1], &second[1..])
 }

@@ -1,17 +1,18 @@
-//! Layout of a report at a given width: headings, paragraphs and tables that never run past the last column.
+//! Lays out a report's headings, paragraphs and tables so that they never exceed a given width.
 
 use std::fmt::Write as _;
 
 use super::text::{line, pad, paragraph_within, shorten, width};
 use super::{GeneratedValues, WIDTH_MIN};
 
-/// Text starts below its label if fewer columns than this are left beside the label.
+/// The minimum number of columns needed to place text beside its label. With fewer, the text starts
+/// below the label.
 const BESIDE_LABEL_MIN: usize = 20;
 
 /// The indentation of text that starts below its label.
 const INDENT: &str = "    ";
 
-/// Spaces between the columns of a table.
+/// The number of spaces between the columns of a table.
 const GAP: usize = 2;
 
 /// A report that is being written.
@@ -30,7 +31,7 @@ struct PartStart {
 /// A right-aligned column of a table.
 pub(super) struct Column {
     title: &'static str,
-    /// Its width if the page has room and no cell needs more.
+    /// The column's width if the page has room and no cell needs more.
     preferred_width: usize,
 }
 
@@ -67,7 +68,7 @@ impl Page {
         self.text
     }
 
-    /// The part with this title, from its heading to the next one.
+    /// Returns the part with the given title, from its heading up to the next heading.
     pub(super) fn part(&self, title: &str) -> Option<String> {
         let index = self.parts.iter().position(|part| part.title == title)?;
         let next = self.parts.get(index + 1);
@@ -76,7 +77,7 @@ impl Page {
         Some(format!("{}\n", text.trim_end()))
     }
 
-    /// A line that is never wrapped.
+    /// Writes a line without wrapping it.
     pub(super) fn line(&mut self, text: &str) {
         line(&mut self.text, text);
     }
@@ -96,7 +97,8 @@ impl Page {
         self.heading(title, "-");
     }
 
-    /// Cuts the current part to `lines_max` lines, the last of which says how many were left out.
+    /// Truncates the current part to `lines_max` lines, the last of which gives the number of
+    /// omitted lines.
     pub(super) fn truncate_part(&mut self, lines_max: usize) {
         let start = self.parts.last().map_or(0, |part| part.offset);
         let lines: Vec<usize> = self.text[start..]
@@ -110,10 +112,11 @@ impl Page {
         }
     }
 
-    /// Wrapped text that hangs beside its label, or below it if the label leaves too little room.
+    /// Writes wrapped text with a hanging indent beside its label, or below the label if there is
+    /// too little room.
     pub(super) fn paragraph(&mut self, label: &str, text: &str) {
         let text = &self.generated_values.rename(text);
-        // A word is cut only if it would not fit below the label either.
+        // A word is split only if it would not fit even on a line below the label.
         let needed = text
             .split_whitespace()
             .map(width)
@@ -133,7 +136,8 @@ impl Page {
         }
     }
 
-    /// A table. If it is too wide, its columns move closer together; those that still don't fit continue in a table below.
+    /// Writes a table. If the table is too wide, its columns are narrowed, and any that still do
+    /// not fit continue in a second table below.
     pub(super) fn table(&mut self, names_title: &str, columns: &[Column], rows: &[Row]) {
         let header = Row {
             name: names_title.to_owned(),
@@ -177,7 +181,7 @@ impl Page {
     }
 }
 
-/// How many of the leading columns fit into `room`.
+/// Returns the number of leading columns that fit into `room`.
 fn count_fitting(widths: &[usize], room: usize) -> usize {
     (1..=widths.len())
         .take_while(|&count| widths[..count].iter().sum::<usize>() <= room)

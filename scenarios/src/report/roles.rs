@@ -1,4 +1,5 @@
-//! The wording for a replica whose name suggests a role that it does not have. Reports and a session's labels share it.
+//! Labels for a replica whose name suggests a role that it does not have. Both reports and a
+//! session's labels use this wording.
 
 /// A role that a replica's name can suggest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -11,7 +12,8 @@ pub(crate) enum NamedRole {
     Spare,
 }
 
-/// What to call a replica that has `role`: its name, followed by the role if the name suggests another one.
+/// Returns the label for a replica that has `role`. The label is the replica's name, followed by
+/// the role if the name suggests a different one.
 pub(crate) fn label_in_role(name: &str, role: NamedRole) -> String {
     let remark = match (suggested_role(name), role) {
         (suggested, _) if suggested.is_none_or(|suggested| suggested == role) => None,
@@ -30,7 +32,8 @@ pub(crate) fn label_in_role(name: &str, role: NamedRole) -> String {
     )
 }
 
-/// What to call a leader, head or tail after another has taken over, until it takes on a new role.
+/// Returns the label for a former leader, head or tail that has been replaced and has not yet taken
+/// on a new role.
 pub(crate) fn label_when_deposed(name: &str) -> String {
     match suggested_role(name) {
         Some(NamedRole::Follower) => format!("{name} (deposed as leader)"),

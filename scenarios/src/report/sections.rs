@@ -1,4 +1,5 @@
-//! The sections of a protocol's family in a report, whatever their titles.
+//! Renders the sections of a protocol family in a report, without depending on any particular
+//! section.
 
 use serde::{Serialize, Serializer};
 
@@ -10,7 +11,7 @@ use crate::view::{
 };
 
 impl Report {
-    /// Adds those of the sections that a report should have.
+    /// Adds the sections that are marked for inclusion in reports.
     #[must_use]
     pub fn with_sections(mut self, sections: &[SectionView]) -> Self {
         let reported = sections.iter().filter(|section| section.is_reported);
@@ -19,18 +20,18 @@ impl Report {
     }
 }
 
-/// A section in the report's JSON form.
+/// A section in the report's JSON format.
 #[derive(Serialize)]
 struct SectionJson<'a> {
-    /// What it is: `Logs`.
+    /// The section's title, such as `Logs`.
     title: &'a str,
-    /// What is to be seen there, in a line; may be empty.
+    /// A one-line summary of the section. May be empty.
     summary: &'a str,
     rows: &'a [RowView],
     facts: &'a [FactView],
 }
 
-/// Writes sections as the JSON form has them.
+/// Serialises sections in the report's JSON format.
 pub(super) fn serialize<S: Serializer>(
     sections: &[SectionView],
     serializer: S,
@@ -43,13 +44,14 @@ pub(super) fn serialize<S: Serializer>(
     }))
 }
 
-/// Names take so many columns at the most.
+/// The maximum width of a name, in columns.
 const NAME_MAX: usize = 24;
 
-/// Rows of boxes take so many columns at the most, so that notes have room behind them.
+/// The maximum width of a row of boxes, in columns. The limit leaves room for notes after the
+/// boxes.
 const BOXES_MAX: usize = 44;
 
-/// A table or a graph in the JSON form.
+/// A table or a graph in the report's JSON format.
 #[derive(Serialize)]
 pub(super) struct TableJson<'a> {
     title: &'a str,
@@ -61,7 +63,7 @@ pub(super) struct TableJson<'a> {
     notes: &'a [String],
 }
 
-/// The sections that are not charts, for the JSON form.
+/// Converts the sections that are not charts to the JSON format.
 pub(super) fn tables(sections: &[ProtocolSection]) -> Vec<TableJson<'_>> {
     let tables = sections.iter().filter_map(|section| {
         Some(TableJson {
@@ -78,7 +80,8 @@ pub(super) fn tables(sections: &[ProtocolSection]) -> Vec<TableJson<'_>> {
     tables.collect()
 }
 
-/// The sections for people, each in about `lines_max` lines, or half as many again for a table, whose rows wrap.
+/// Writes the sections as text, each in about `lines_max` lines. A table may use 50% more lines,
+/// because its rows wrap.
 pub(super) fn render(out: &mut Page, sections: &[ProtocolSection], lines_max: usize) {
     for section in sections {
         if let SectionKind::Chart(view) = &section.kind {
@@ -157,7 +160,8 @@ fn rows(out: &mut Page, view: &SectionView, name: &dyn Fn(&str) -> String) {
     for row in &view.bars.rows {
         let cells = columns.cells(row);
         let boxes: String = cells.iter().map(|cell| cell.sign).collect();
-        // What belongs to the row above is told right behind the places that it is about.
+        // An unnamed row annotates the row above, so its note directly follows the positions that
+        // it refers to.
         let boxes = match row.name.is_empty() {
             true => boxes,
             false => pad(&boxes, columns.count()),

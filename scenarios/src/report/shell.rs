@@ -1,14 +1,15 @@
-//! Commands that can be pasted into the shell of the platform that printed them.
+//! Builds commands that can be pasted into the current platform's shell.
 
 /// The shell command that starts the `seedbed` program.
 pub const PROGRAM: &str = "seedbed";
 
-/// The command that shows a seed of a scenario, ready to paste into a shell.
+/// Returns the command that opens a scenario at the given seed, ready to paste into a shell.
 pub fn replay_command(scenario: &str, seed: u64) -> String {
     run_command(PROGRAM, "explore", scenario, seed)
 }
 
-/// The command that gives one run to a subcommand of `program`, such as `run` or `explore`.
+/// Returns the command that passes a scenario and a seed to a subcommand of `program`, such as
+/// `run` or `explore`.
 pub fn run_command(program: &str, subcommand: &str, scenario: &str, seed: u64) -> String {
     format!(
         "{program} {subcommand} {} --seed {seed}",
@@ -16,7 +17,8 @@ pub fn run_command(program: &str, subcommand: &str, scenario: &str, seed: u64) -
     )
 }
 
-/// The text as one word of a command, quoted if necessary: for PowerShell on Windows, and for a POSIX shell elsewhere.
+/// Returns the text as a single shell word, quoted if necessary. The quoting is for PowerShell on
+/// Windows, and for a POSIX shell elsewhere.
 pub fn shell_word(text: &str) -> String {
     if cfg!(windows) {
         windows_word(text)
@@ -40,7 +42,9 @@ fn posix_word(text: &str) -> String {
     }
 }
 
-/// Prefers double quotes, which `cmd.exe` understands too. Text that either shell would expand in them gets PowerShell's single quotes.
+/// Quotes a word for Windows. Double quotes are preferred, because both PowerShell and `cmd.exe`
+/// understand them. If either shell would expand the text inside double quotes, PowerShell's single
+/// quotes are used instead.
 fn windows_word(text: &str) -> String {
     if is_plain(text, "/._-+=:") {
         return text.to_owned();

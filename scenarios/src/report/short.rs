@@ -1,4 +1,5 @@
-//! The short report: what happened, the verdicts, and only the tables that help to explain them.
+//! The short report, which contains the story, the verdicts and only the tables that help to
+//! explain them.
 
 use super::page::Page;
 use super::story::{Excerpt, Limits};
@@ -16,13 +17,15 @@ const STORY_LIMITS: Limits = Limits {
     repetitions: 3,
 };
 
-/// A nemesis injects dozens of faults; the detailed report lists them all.
+/// The maximum number of faults shown. A nemesis injects dozens of faults, and the detailed report
+/// lists them all.
 const FAULTS_SHOWN: usize = 6;
 
-/// A protocol's own section can list hundreds of versions or conflicts.
+/// The maximum number of lines for a protocol's own section, which can list hundreds of versions or
+/// conflicts.
 const SECTION_LINES_MAX: usize = 16;
 
-/// The tables that nearly every run has, and that the short report therefore shows only for a reason.
+/// The tables that nearly every run has. The short report shows them only when they are relevant.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Table {
     Latency,
@@ -42,7 +45,7 @@ pub(super) fn render(report: &NarratedReport, columns: usize, change: Option<&Ch
     text::cause(out, report);
     text::warnings(out, report);
     text::verdicts(out, report);
-    // A story includes the faults.
+    // The narrative already includes the faults.
     if report.story.is_empty() {
         text::faults(out, report, FAULTS_SHOWN);
     }
@@ -59,7 +62,7 @@ pub(super) fn render(report: &NarratedReport, columns: usize, change: Option<&Ch
     }
     expectations::render(out, report, change);
     text::identity(out, report);
-    // A command that is broken across lines can't be pasted.
+    // The command is not wrapped, so that it can be pasted.
     let replay = change.map_or_else(
         || run_command(report.program, "explore", &report.scenario, report.seed),
         |change| change.replay.clone(),
@@ -98,7 +101,8 @@ fn what_happened(out: &mut Page, report: &NarratedReport) {
     }
 }
 
-/// Says that no check failed, and why that may mean little.
+/// Returns a sentence stating that no check failed, with a caveat if that result is not very
+/// meaningful.
 fn no_violation(report: &Report) -> String {
     let counts = report.operations;
     let open = report.verdicts.iter().filter(|it| it.holds.is_none());
@@ -122,15 +126,16 @@ fn no_violation(report: &Report) -> String {
     format!("No check found a violation{caveat}.")
 }
 
-/// Names another guarantee that the anomaly of `first` violates.
+/// Returns a sentence stating that the anomaly reported by `first` also violates another guarantee.
 fn also_violated(first: &VerdictReport, other: &VerdictReport) -> String {
     let name = other.check.split(' ').next().unwrap_or_default();
     match checkers::find(name) {
-        // A violation that shows at another moment is a consequence that the story has not mentioned.
+        // A violation that becomes visible at a different time is a consequence that the narrative
+        // has not mentioned.
         Some(entry) if other.at_ms == first.at_ms => {
             let promise = entry.promise.trim_end_matches('.');
             let (initial, rest) = promise.split_at(1);
-            // Some promises begin with the guarantee's full name.
+            // Some descriptions begin with the guarantee's full name.
             let that = if promise.contains(':') { "" } else { "that " };
             format!(
                 "This also violates {}, which promises {that}{}{rest}.",
@@ -142,7 +147,8 @@ fn also_violated(first: &VerdictReport, other: &VerdictReport) -> String {
     }
 }
 
-/// The violated verdicts, grouped by the anomaly that they found, earliest first. The first of each group tells the story.
+/// Returns the verdicts that report violations, grouped by anomaly, earliest first. The first
+/// verdict in each group supplies the narrative.
 fn anomalies(verdicts: &[VerdictReport]) -> Vec<Vec<&VerdictReport>> {
     let mut groups: Vec<Vec<&VerdictReport>> = Vec::new();
     for verdict in verdicts.iter().filter(|it| it.holds == Some(false)) {
@@ -158,7 +164,8 @@ fn anomalies(verdicts: &[VerdictReport]) -> Vec<Vec<&VerdictReport>> {
     groups
 }
 
-/// Two checkers found the same anomaly if one's evidence is part of the other's, or if one operation revealed both violations.
+/// Returns whether two checkers found the same anomaly. They did if the evidence of one is
+/// contained in that of the other, or if a single operation revealed both violations.
 fn is_same_anomaly(one: &VerdictReport, other: &VerdictReport) -> bool {
     let revealed_both = one.at_ms == other.at_ms
         && one
@@ -201,7 +208,8 @@ fn relevant_tables(report: &NarratedReport) -> Vec<Table> {
         .collect()
 }
 
-/// The table that puts a measure in context. An expectation on a measure begins with the measure's name.
+/// Returns the table that puts a measure in context. An expectation on a measure begins with the
+/// measure's name.
 fn table_of_measure(name: &str) -> Option<Table> {
     match bounds::find(name)?.of {
         Measured::Operations(_) => Some(Table::Latency),

@@ -1,4 +1,4 @@
-//! What storing cost each replica.
+//! Reports the storage costs of each replica.
 
 use std::collections::BTreeMap;
 
@@ -6,25 +6,25 @@ use serde::Serialize;
 
 use crate::bounds::{self, Measured, ReplicaSeen, Unit};
 
-/// What storing has cost a replica, since it last started.
+/// The storage costs of a replica since it last started.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct StorageReport {
-    /// The replica.
+    /// The name of the replica.
     pub node: String,
-    /// Its storage engine; null where it is down.
+    /// The replica's storage engine, or null if the replica is down.
     pub engine: Option<String>,
-    /// The measures of [`bounds`] that have a meaning for it, by name: whole numbers, ratios, and with `-ms` behind the name
-    /// milliseconds.
+    /// The measures from [`bounds`] that apply to the replica, by name. Values are integers or
+    /// ratios, or milliseconds if the name ends in `-ms`.
     pub measures: BTreeMap<String, Number>,
 }
 
-/// A number of a measure.
+/// The numeric value of a measure.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 #[serde(untagged)]
 pub enum Number {
-    /// Ones, or bytes.
+    /// A count or a number of bytes.
     Whole(u64),
-    /// A ratio, or milliseconds.
+    /// A ratio or a time in milliseconds.
     Decimal(f64),
 }
 

@@ -1,4 +1,5 @@
-//! The story of a run: its lines, which of them fit into a report, and their layout.
+//! The narrative of a run (its *story*), including the selection and layout of the lines that a
+//! report shows.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,17 +11,18 @@ use super::text::{list, nanos, plural, split_time, width};
 use super::{NarratedReport, VerdictReport};
 use crate::history::Operation;
 
-/// One thing that happened in a run.
+/// A line of a story, which describes one thing that happened in a run.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct StoryLine {
-    /// When it happened or began, in virtual milliseconds.
+    /// The time at which the event happened or began, in virtual milliseconds.
     pub at_ms: f64,
-    /// A sentence without a full stop.
+    /// The description, as a sentence without a full stop.
     pub text: String,
     #[serde(skip)]
     source: Source,
-    /// Lines with the same topic are repetitions, which a condensed story drops first.
+    /// The line's topic. Lines with the same topic count as repetitions, which are the first to be
+    /// dropped when a story is condensed.
     #[serde(skip)]
     topic: String,
 }
@@ -65,12 +67,13 @@ impl StoryLine {
     }
 }
 
-/// How much of a story a report shows.
+/// Limits on how much of a story a report shows.
 #[derive(Clone, Copy)]
 pub(super) struct Limits {
-    /// A story with more lines is condensed to this many, plus the operations that prove a violation.
+    /// The number of lines to which a longer story is condensed, not counting the operations that
+    /// prove a violation.
     pub(super) lines: usize,
-    /// A condensed story has at most this many lines on one topic.
+    /// The maximum number of lines on one topic in a condensed story.
     pub(super) repetitions: usize,
 }
 
@@ -109,7 +112,8 @@ impl<'a> Excerpt<'a> {
                 Source::Operation { invoked_event } if evidence.contains(&invoked_event)
             );
         }
-        // A remark about one omitted line would be as long as the line.
+        // A lone line between two shown lines is never omitted, because the note about the omission
+        // would take just as much space.
         for index in 1..story.len().saturating_sub(1) {
             is_shown[index] |= is_shown[index - 1] && is_shown[index + 1];
         }
@@ -133,11 +137,12 @@ impl<'a> Excerpt<'a> {
         }
     }
 
-    /// Whether a line of a violation's own story says what this excerpt or the violation's summary already does. The proof's
-    /// operations count only if the excerpt has them all, so that a proof is never split between two places.
+    /// Returns whether a line in a violation's narrative repeats this excerpt or the violation's
+    /// summary. The operations that prove the violation count as repeated only if the excerpt
+    /// contains all of them, so that a proof is never split between two places.
     pub(super) fn repeats(&self, verdict: &VerdictReport, line: &str) -> bool {
         let Some((time, text)) = split_time(line) else {
-            // A remark such as `("a" was written by ann at 10.000 ms.)`.
+            // A line without a time is a remark such as `("a" was written by ann at 10.000 ms.)`.
             return line.starts_with('(')
                 && self.shown().any(|it| {
                     matches!(it.source, Source::Operation { .. })
@@ -168,7 +173,7 @@ impl<'a> Excerpt<'a> {
     }
 }
 
-/// `12 more operations and 2 more faults`.
+/// Summarises omitted lines, as in `12 more operations and 2 more faults`.
 fn omission(lines: &[StoryLine]) -> String {
     let mut counts: BTreeMap<&str, u64> = BTreeMap::new();
     for line in lines {

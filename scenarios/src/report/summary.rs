@@ -1,4 +1,5 @@
-//! A few sentences about a run with generated load: what the clients did, and what went wrong for them.
+//! Summarises a run with a generated workload in a few sentences, covering what the clients did and
+//! what went wrong for them.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +10,8 @@ use super::text::{list, plural};
 use crate::history::{Function, History, Operation};
 use crate::measures::{Access, Outage, grouped, outages, outages_of};
 
-/// A shorter outage is left to the table of measures.
+/// The shortest outage that the summary mentions. Shorter outages appear only in the table of
+/// measures.
 pub(super) const NOTABLE_OUTAGE: Span = Span::from_millis(100);
 
 pub(super) fn sentences(
@@ -63,7 +65,8 @@ fn loss(report: &Report) -> Option<String> {
     ))
 }
 
-/// The longest outage: that of all operations, unless writes or reads alone were unavailable for much longer.
+/// Describes the longest outage that affected all operations. If an outage of only reads or only
+/// writes was much longer, describes that outage instead.
 fn longest_outage(history: &History) -> Option<String> {
     let longest = |outages: Vec<Outage>| outages.into_iter().max_by_key(Outage::length);
     let total = longest(outages(history));
@@ -107,7 +110,8 @@ fn latency(operations: &[&Operation]) -> Option<String> {
     ))
 }
 
-/// Two significant digits, so that the summary agrees with the latency table, whose histogram is less exact than the history.
+/// Rounds to two significant digits, so that the summary agrees with the latency table, whose
+/// histogram is less precise than the history.
 fn rounded(span: Span) -> Span {
     let nanos = span.as_nanos();
     let grain = 10_u64.pow(nanos.checked_ilog10().unwrap_or(0).saturating_sub(1));

@@ -10,7 +10,7 @@ use crate::checkers::{FinalState, KeyRange, Ladder, ReplicaContents, Terms, judg
 use crate::failovers::{Failover, Recoverable};
 use crate::history::{Completed, Function, Invocation, ProcessId, SessionId};
 
-/// What a client does, in nanoseconds of virtual time.
+/// A client operation, with times in virtual nanoseconds.
 struct Act<'a> {
     user: &'a str,
     load: &'a str,
@@ -43,7 +43,8 @@ fn act(history: &mut History, process: u32, act: Act<'_>) {
     history.complete(id, completed);
 }
 
-/// Figure 5-3: a comment, read back too early at a follower, and somebody whose reads time out.
+/// Returns the history of Figure 5-3, in which a comment is read back too early from a follower. It
+/// also includes a client whose reads time out.
 fn history() -> History {
     let mut history = History::new();
     let write = Act {
@@ -255,7 +256,8 @@ fn the_json_has_its_published_form() {
     insta::assert_snapshot!(pretty);
 }
 
-/// Whoever adds a key changes this list and the documentation with it; whoever takes one away changes the schema.
+/// Adding a key requires updating this list and the documentation. Removing a key requires a new
+/// schema version.
 #[test]
 fn the_json_keys_are_a_closed_set() {
     fn collect(value: &Value, path: &str, keys: &mut BTreeSet<String>) {
@@ -376,7 +378,7 @@ fn columns_stay_apart_however_long_the_times_are() {
     assert_eq!(cells[4], "1 d 10 h");
 }
 
-/// The sample report with a second checker that cites the same operations as the first.
+/// Returns the sample report with a second checker that cites the same operations as the first.
 fn report_with_two_violations() -> Report {
     let mut report = Report::new(facts());
     let mut second = report.verdicts[0].clone();
@@ -401,7 +403,8 @@ fn one_anomaly_has_one_story_and_two_have_two() {
     report.verdicts[0].witness[0].invoked_event += 100;
     assert_eq!(stories(report.to_short_text(100)), 1);
 
-    // A lost write is one anomaly, whether a read misses it or the final state does.
+    // A lost write counts as one anomaly, whether it is missing from a read or from the final
+    // state.
     let mut report = report_with_two_violations();
     report.verdicts[0].witness.pop();
     report.verdicts[0].at_ms = Some(2_000.0);

@@ -1,4 +1,4 @@
-//! The detailed report, its parts, and the text helpers that other reports share.
+//! The detailed report, its parts, and the text helpers that it shares with other reports.
 
 use std::collections::BTreeSet;
 
@@ -14,14 +14,16 @@ use super::{
 use crate::history::without_padding;
 use crate::measures::grouped;
 
-/// The width of a report for which no width is given.
+/// The default width of a report.
 pub(crate) const COLUMNS: usize = 100;
 
-// A run with a failover has two kinds of outage, and either can occur without the other. Text that gives one gives both.
+// A run with a failover has two kinds of outage, and either can occur without the other. Any text
+// that reports one kind also reports the other.
 pub(crate) const FAILOVER_OUTAGES: &str = "failover outages (no leader could acknowledge writes)";
 pub(crate) const CLIENT_OUTAGES: &str = "client outages (clients tried and none was served)";
 
-/// What text calls a measure of a sweep or a comparison. The titles in JSON do not say which kind of outage they mean.
+/// Returns the display title for a measure of a sweep or a comparison. The titles in JSON do not
+/// specify the kind of outage.
 pub(crate) fn measure_title(title: &str) -> &str {
     match title {
         "outages" => "client outages",
@@ -112,7 +114,7 @@ pub(super) fn cause(out: &mut Page, report: &NarratedReport) {
     }
 }
 
-/// The lines that identify a run.
+/// Writes the lines that identify a run.
 pub(super) fn identity(out: &mut Page, report: &Report) {
     out.line("");
     field(out, "scenario", &report.scenario);
@@ -133,7 +135,7 @@ fn field(out: &mut Page, name: &str, value: &str) {
     }
 }
 
-/// The name of a field, padded so that the values line up.
+/// Returns the name of a field, padded so that the values line up.
 pub(super) fn label(name: &str) -> String {
     pad(name, 14)
 }
@@ -186,12 +188,12 @@ pub(super) fn verdicts(out: &mut Page, report: &Report) {
     }
 }
 
-/// The story of a violation, with the lines that `is_shown` selects.
+/// Writes the narrative of a violation, including only the lines that `is_shown` selects.
 pub(super) fn story(out: &mut Page, verdict: &VerdictReport, is_shown: impl Fn(&str) -> bool) {
     out.paragraph("", &format!("{}: {}.", verdict.check, verdict.summary));
     for text in verdict.story.iter().filter(|it| is_shown(it)) {
         match split_time(text) {
-            // The text hangs beside its time, so that the times form a column.
+            // The text has a hanging indent, so that the times form a column.
             Some((time, rest)) => out.paragraph(&format!("  {time}  "), rest),
             None => out.paragraph("  ", text),
         }
@@ -222,7 +224,7 @@ fn judgement(verdict: &VerdictReport) -> String {
     }
 }
 
-/// The time with which a line of a violation's story begins, and the rest of the line.
+/// Splits a line of a violation's narrative into its leading time and the remaining text.
 pub(super) fn split_time(line: &str) -> Option<(&str, &str)> {
     let start = line.len() - line.trim_start().len();
     let end = start + line[start..].find("  ")?;
@@ -237,7 +239,8 @@ pub(super) fn latencies(out: &mut Page, report: &Report) {
         return;
     }
     out.section("Latency of acknowledged operations, measured from when they were due");
-    // The row of the only load that performs a function would repeat the function's row.
+    // If only one workload performs a function, that workload's row would duplicate the function's
+    // row.
     let is_repetition = |latency: &Latency| {
         let same_function = report.latencies.iter().filter(|it| it.f == latency.f);
         latency.load.is_some() && same_function.count() == 2
@@ -301,7 +304,8 @@ pub(super) fn lag(out: &mut Page, report: &Report) {
     out.table("", &columns, &rows.collect::<Vec<_>>());
 }
 
-/// Which keys replicas do not hold alike: a paragraph each, with a line for each replica.
+/// Writes the keys on which the replicas disagree, with one paragraph per key and one line per
+/// replica.
 pub(super) fn divergence(out: &mut Page, report: &Report) {
     let Some(divergence) = &report.divergence else {
         return;
@@ -322,7 +326,7 @@ pub(super) fn divergence(out: &mut Page, report: &Report) {
         for held in &differing.held {
             let node = pad(&shorten(&held.node, 24), column);
             let value = held.value.as_deref().unwrap_or("–");
-            // Different values must not look equal.
+            // Abbreviate the values only if different values remain distinguishable.
             let shown = if abbreviations.len() == values.len() {
                 abbreviate(value)
             } else {
@@ -338,7 +342,8 @@ pub(super) fn divergence(out: &mut Page, report: &Report) {
     }
 }
 
-/// Engines, and what they wrote and read: bytes, and how many for each byte that was given or asked for.
+/// Writes the storage table, which lists each engine, the bytes that it wrote and read, and its
+/// write and read amplification.
 pub(super) fn storage(out: &mut Page, report: &Report) {
     if report.storage.is_empty() {
         return;
@@ -351,7 +356,7 @@ pub(super) fn storage(out: &mut Page, report: &Report) {
     let engines = engines.max().unwrap_or(0).max("engine ".len());
     let names = report.storage.iter().map(|it| width(&it.node).min(24));
     let names = names.max().unwrap_or(0);
-    // The engine is a word, and stands with the names.
+    // The engine is text rather than a number, so it goes in the name column.
     let named = |name: &str, engine: &str| format!("{name:<names$}  {engine:<engines$}");
     let rows = report.storage.iter().map(|it| {
         let numbers = match it.engine {
@@ -381,7 +386,7 @@ pub(super) fn storage(out: &mut Page, report: &Report) {
     out.table(&named("", "engine"), &columns, &rows.collect::<Vec<_>>());
 }
 
-/// `1 version`, `2 versions`.
+/// Formats a count with a noun, as in `1 version` or `2 versions`.
 pub(crate) fn plural(count: u64, what: &str) -> String {
     match count {
         1 => format!("1 {what}"),
@@ -389,7 +394,7 @@ pub(crate) fn plural(count: u64, what: &str) -> String {
     }
 }
 
-/// `a`, `a and b`, `a, b and c`.
+/// Joins items into an English list, as in `a`, `a and b` or `a, b and c`.
 pub(crate) fn list(items: &[String]) -> String {
     match items {
         [] => String::new(),
@@ -419,12 +424,13 @@ pub(crate) fn line(out: &mut String, text: &str) {
     out.push('\n');
 }
 
-/// Words, broken at the last column; later lines hang below the first word.
+/// Writes a paragraph wrapped at the default width. Continuation lines are indented to align with
+/// the first word.
 pub(crate) fn paragraph(out: &mut String, first: &str, text: &str) {
     paragraph_within(out, COLUMNS, first, text);
 }
 
-/// The same in so many columns.
+/// Writes a paragraph wrapped at `columns` columns, with a hanging indent.
 pub(crate) fn paragraph_within(out: &mut String, columns: usize, first: &str, text: &str) {
     let indent = width(first);
     let mut current = first.to_owned();
@@ -445,7 +451,8 @@ pub(crate) fn paragraph_within(out: &mut String, columns: usize, first: &str, te
     line(out, &current);
 }
 
-/// The words of a text. A time and its unit count as one, as does `value 29`, so that no line break separates them.
+/// Splits a text into words. A time and its unit count as one word, as does `value 29`, so that no
+/// line break separates them.
 fn words(text: &str) -> Vec<String> {
     let mut words: Vec<String> = Vec::new();
     for word in text.split_whitespace() {
@@ -469,7 +476,7 @@ fn is_time_unit(word: &str) -> bool {
     matches!(word, "d" | "h" | "min" | "s" | "ms" | "µs" | "ns")
 }
 
-/// A word longer than a line is cut into lines.
+/// Splits a word that is longer than a line into pieces that fit.
 fn pieces(word: &str, room: usize) -> Vec<String> {
     let chars: Vec<char> = word.chars().collect();
     chars
@@ -494,17 +501,18 @@ pub(crate) fn shorten(text: &str, chars_max: usize) -> String {
     format!("{cut}…")
 }
 
-/// An instant, in a column: `     12.300 ms`.
+/// Formats an instant, right-aligned for use in a column.
 fn clock(ms: f64) -> String {
     format!("{:>14}", Instant::from_nanos(nanos(ms)).to_string())
 }
 
-/// A length of time: `1.25 s`.
+/// Formats a duration, as in `1.25 s`.
 pub(super) fn millis(ms: f64) -> String {
     Span::from_nanos(nanos(ms)).to_string()
 }
 
-/// A length of time with a fixed number of decimals, for columns: `12.300 ms`. Long ones are in minutes, hours and days.
+/// Formats a duration with a fixed number of decimal places for use in columns, as in `12.300 ms`.
+/// Long durations use minutes, hours and days.
 pub(super) fn micros_in_millis(micros: u64) -> String {
     match Span::from_nanos(micros.saturating_mul(1_000)) {
         span if span >= Span::LONG => span.coarse().to_string(),
@@ -512,7 +520,8 @@ pub(super) fn micros_in_millis(micros: u64) -> String {
     }
 }
 
-/// Milliseconds carry nanoseconds up to a few weeks of virtual time exactly enough to be rounded back.
+/// Converts milliseconds to nanoseconds. For up to a few weeks of virtual time, an `f64` is precise
+/// enough to recover the exact value.
 pub(crate) fn nanos(ms: f64) -> u64 {
     (ms * 1e6).round() as u64
 }

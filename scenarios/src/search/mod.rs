@@ -1,4 +1,5 @@
-//! Searches that explain a violation: [`shrink`] finds a smaller run that shows it, and [`why`] finds its cause.
+//! Searches that explain a violation. [`shrink`] finds a smaller run that reproduces it, and
+//! [`why`] finds its cause.
 
 pub mod shrink;
 mod timed;

@@ -1,7 +1,9 @@
-//! Timed settings: the entries of a list in `[cluster]` that have an `at`, such as a join or a restore.
+//! Timed settings, such as a join or a restore. A timed setting is a list entry in `[cluster]` that
+//! has an `at` field.
 //!
-//! They are events of the run, like faults, but each protocol has its own types for them. This module reads and changes them in
-//! their written form, so a protocol's new list needs no code here. Every duration in such an entry is taken for a moment of the run.
+//! Like faults, timed settings are events in the run, but each protocol has its own types for them.
+//! This module reads and edits their TOML form, so adding a list to a protocol requires no code
+//! here. Every duration in such an entry is treated as a time in the run.
 
 use std::fmt;
 
@@ -13,16 +15,16 @@ use crate::file::model::Scenario;
 use crate::file::write::text;
 use crate::file::{Protocols, parse_among, write};
 
-/// One entry, which prints as in a file.
+/// A single timed setting, which is displayed as it appears in a scenario file.
 #[derive(Clone, Debug)]
 pub(super) struct TimedSetting {
-    /// The name of its list: `membership`.
+    /// The name of the list that contains the entry, such as `membership`.
     pub(super) list: String,
     entry: InlineTable,
 }
 
 impl TimedSetting {
-    /// The timed settings of a scenario, in the order of its file.
+    /// Returns the timed settings of a scenario in file order.
     pub(super) fn all(scenario: &Scenario) -> Vec<Self> {
         let Some(mut document) = cluster_file(scenario) else {
             return Vec::new();
@@ -37,12 +39,12 @@ impl TimedSetting {
         all
     }
 
-    /// When it takes effect.
+    /// Returns the time at which the setting takes effect.
     pub(super) fn at(&self) -> Span {
         self.entry.get("at").and_then(moment).unwrap_or_default()
     }
 
-    /// What it does, in the style of a fault: `join replica-4`.
+    /// Describes the setting in the style of a fault, such as `join replica-4`.
     pub(super) fn action(&self) -> String {
         let fields = self.entry.iter().filter(|(name, _)| *name != "at");
         let words: Vec<String> = fields
@@ -51,7 +53,7 @@ impl TimedSetting {
         words.join(", ")
     }
 
-    /// Applies `change` to each of its moments. Returns whether any moved.
+    /// Applies `change` to each time in the entry. Returns whether any time changed.
     pub(super) fn move_moments(&mut self, change: &mut dyn FnMut(&mut Span)) -> bool {
         let mut has_moved = false;
         for (_, value) in self.entry.iter_mut() {
@@ -79,7 +81,8 @@ impl fmt::Display for TimedSetting {
     }
 }
 
-/// Replaces the timed settings of a scenario. If a file could not contain the new ones, it changes nothing and returns `None`.
+/// Replaces the timed settings of a scenario. If the new settings would make the file invalid,
+/// leaves the scenario unchanged and returns `None`.
 pub(super) fn replace(scenario: &mut Scenario, settings: &[TimedSetting]) -> Option<()> {
     let mut document = cluster_file(scenario)?;
     for (list, entries) in lists(&mut document) {
@@ -92,7 +95,8 @@ pub(super) fn replace(scenario: &mut Scenario, settings: &[TimedSetting]) -> Opt
     Some(())
 }
 
-/// The scenario without the timed setting of this index; `None` if the others need it.
+/// Returns the scenario without the timed setting at `index`, or `None` if other settings depend on
+/// it.
 pub(super) fn without(scenario: &Scenario, index: usize) -> Option<Scenario> {
     let mut settings = TimedSetting::all(scenario);
     settings.remove(index);
@@ -101,7 +105,8 @@ pub(super) fn without(scenario: &Scenario, index: usize) -> Option<Scenario> {
     Some(without)
 }
 
-/// A file with only the cluster and its nodes; `None` if it has no timed setting.
+/// Returns a scenario file that contains only the cluster and its nodes, or `None` if there are no
+/// timed settings.
 fn cluster_file(scenario: &Scenario) -> Option<DocumentMut> {
     let text = write(&Scenario {
         title: "cluster".to_owned(),

@@ -1,22 +1,23 @@
-//! What is planned, in order.
+//! An ordered queue of planned events.
 //!
-//! A script may have a hundred thousand steps, and a session keeps dozens of checkpoints: so what is planned before the run
-//! begins is one list that all of them share, each with its place in it. Only what is planned on the way, a few entries
-//! for each client, is copied into a checkpoint.
+//! A script may have a hundred thousand steps, and a session keeps dozens of checkpoints. Events
+//! planned before the run starts are therefore stored in one shared list, in which each checkpoint
+//! has its own position. Only the events planned during the run, a few for each client, are copied
+//! into a checkpoint.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use seedbed_sim::Instant;
 
-/// Things to come, by instant, and within one in the order in which they were planned.
+/// A queue of future events, ordered by instant and then by the order in which they were planned.
 #[derive(Clone, Debug)]
 pub(super) struct Agenda<T> {
-    /// Planned before the run began.
+    /// The events planned before the run started.
     first: Arc<[((Instant, u64), T)]>,
-    /// How many of those are past.
+    /// The number of events in `first` that have been consumed.
     past: usize,
-    /// Planned on the way.
+    /// The events planned during the run.
     later: BTreeMap<(Instant, u64), T>,
     sequence: u64,
 }
@@ -36,7 +37,8 @@ impl<T: Copy> Agenda<T> {
         self.later.insert((at, self.sequence), planned);
     }
 
-    /// Makes what is planned so far the list that clones share. For the beginning of a run.
+    /// Moves all events planned so far into the list that clones share. Call this at the start of a
+    /// run.
     pub(super) fn share(&mut self) {
         let rest = self.first[self.past..].iter().copied();
         let mut all: Vec<_> = rest.chain(std::mem::take(&mut self.later)).collect();
@@ -50,7 +52,7 @@ impl<T: Copy> Agenda<T> {
         [first, later].into_iter().flatten().min()
     }
 
-    /// When the next thing is planned.
+    /// Returns the time of the next planned event.
     pub(super) fn next_at(&self) -> Option<Instant> {
         self.next().map(|(at, _)| at)
     }
@@ -65,7 +67,7 @@ impl<T: Copy> Agenda<T> {
         Some((next.0, planned))
     }
 
-    /// Forgets everything.
+    /// Removes all planned events.
     pub(super) fn clear(&mut self) {
         self.past = self.first.len();
         self.later.clear();

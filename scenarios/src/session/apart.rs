@@ -1,23 +1,26 @@
-//! When replicas did not all hold the same, where several accept writes: the distance between a write and its arrival everywhere, or for ever.
+//! Tracks the periods in which replicas differ, in clusters where several replicas accept writes. A
+//! period starts with a write and lasts until that write has reached every replica, which may never
+//! happen.
 
 use seedbed_sim::{ChunkedVec, Instant};
 
 use crate::bounds::Apart;
 
-/// When replicas that were up did not hold the same.
+/// A log of the periods in which running replicas held different data.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ApartLog {
-    /// What each replica holds, as a hash; `None`: it is down, or its protocol does not tell.
+    /// A hash of each replica's contents, or `None` if the replica is down or its protocol does not
+    /// report one.
     held: Vec<Option<u64>>,
-    /// Whether any of them has ever told.
+    /// Whether any replica has ever reported a hash.
     is_told: bool,
-    /// From when until when, where that is over.
+    /// The start and end of each completed period.
     over: ChunkedVec<(Instant, Instant)>,
     since: Option<Instant>,
 }
 
 impl ApartLog {
-    /// Replica `number` holds this from now on.
+    /// Records the hash of replica `number`'s contents from `at` onwards.
     pub(super) fn observe(&mut self, number: usize, at: Instant, held: Option<u64>) {
         if held.is_none() && !self.is_told {
             return;
@@ -44,13 +47,14 @@ impl ApartLog {
         }
     }
 
-    /// From when until when, in order; `None`: they still differ.
+    /// Returns the start and end of each period, in order. The end is `None` if the replicas still
+    /// differ.
     pub(super) fn times(&self) -> Vec<(Instant, Option<Instant>)> {
         let over = self.over.iter().map(|(from, to)| (*from, Some(*to)));
         over.chain(self.since.map(|from| (from, None))).collect()
     }
 
-    /// How long it took, up to `now`; `None` where nobody can tell.
+    /// Returns statistics on the periods up to `now`, or `None` if no replica has reported a hash.
     pub(super) fn measured(&self, now: Instant) -> Option<Apart> {
         if !self.is_told {
             return None;
@@ -85,7 +89,8 @@ mod tests {
             (0, 20, Some(7)),
             (1, 25, Some(7)),
             (2, 50, Some(7)),
-            // One is down while another writes, and lacks that when it is back.
+            // One replica is down while another accepts a write, and still lacks that write when it
+            // comes back up.
             (2, 60, None),
             (0, 70, Some(9)),
             (1, 75, Some(9)),

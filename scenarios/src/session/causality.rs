@@ -1,7 +1,8 @@
-//! The causal graph in both directions.
+//! An index for traversing the causal graph in both directions.
 //!
-//! The trace gives each event its cause. [`CausalIndex`] adds the reverse edges as a run proceeds, at 12 bytes per event, so that
-//! a picture costs time in proportion to what it shows and not to the length of the run.
+//! The trace records the cause of each event. [`CausalIndex`] adds the reverse edges as a run
+//! proceeds, at a cost of 12 bytes per event. Drawing a picture then takes time proportional to its
+//! contents rather than to the length of the run.
 
 use std::collections::BTreeSet;
 use std::iter::successors;
@@ -20,16 +21,16 @@ const PAGE_SIZE: usize = 1024;
 /// Indexes over a full trace. Forks share its pages until they write to them.
 #[derive(Clone, Default)]
 pub(super) struct CausalIndex {
-    /// By event number.
+    /// The edges of each event, indexed by event number.
     pages: Vec<Arc<[Edges; PAGE_SIZE]>>,
     event_count: u32,
-    /// The sends of periodic messages, such as heartbeats and their answers.
+    /// The send events of periodic messages, such as heartbeats and their responses.
     pub(super) heartbeats: ChunkedVec<EventId>,
-    /// All other sends.
+    /// All other send events.
     pub(super) sends: ChunkedVec<EventId>,
-    /// The kinds of `sends`, in order of first use.
+    /// The message kinds that occur in `sends`, in order of first use.
     kinds: Vec<&'static str>,
-    /// When nodes were down, in the order in which they went down.
+    /// The periods in which nodes were down, ordered by start time.
     pub(super) downtimes: Arc<Vec<Downtime>>,
 }
 
@@ -41,7 +42,8 @@ pub(super) struct Downtime {
     pub(super) to: Option<Instant>,
 }
 
-/// Event numbers, with 0 for none. The direct effects of an event form a linked list.
+/// The edges of an event, stored as event numbers, where 0 means no edge. The direct effects of an
+/// event form a linked list.
 #[derive(Clone, Copy, Default)]
 struct Edges {
     origin: u32,
@@ -57,8 +59,10 @@ impl CausalIndex {
         {
             self.event_count = number;
             let event = EventId(number.into());
-            // A client's timers are retries, which belong to its operation. A replica's timers start something new.
-            // So does a sync that follows a sync: under group commit it serves later writes, and the chain may never end.
+            // A client's timers are retries, which belong to its operation. A replica's timer
+            // starts a new causal chain. A sync caused by another sync also starts a new chain,
+            // because under group commit it serves later writes, and the original chain might
+            // otherwise never end.
             let is_origin = record.cause == EventId::OUTSIDE
                 || record.kind == RecordKind::Invoke
                 || (record.kind == RecordKind::Synced
@@ -87,7 +91,8 @@ impl CausalIndex {
         }
     }
 
-    /// Kinds are numbered in order of first use, so that those of one exchange get different colours.
+    /// Returns a message kind with its colour number. Kinds are numbered in order of first use, so
+    /// that the kinds in one exchange get different colours.
     pub(super) fn message_kind(&self, name: &'static str) -> MessageKind {
         let number = self.kinds.iter().position(|it| *it == name);
         MessageKind {
@@ -96,7 +101,7 @@ impl CausalIndex {
         }
     }
 
-    /// Whether a send is of a periodic kind and belongs to no operation.
+    /// Returns whether a sent message is of a periodic kind and belongs to no operation.
     fn is_heartbeat(&self, trace: &Trace, scenario: &Scenario, send: EventId) -> bool {
         let periodic = scenario.cluster.protocol.family().periodic_kinds();
         trace
@@ -131,12 +136,13 @@ impl CausalIndex {
         }
     }
 
-    /// The invocation, replica's timer, group commit, boot or fault that an event goes back to.
+    /// Returns the invocation, replica timer, group commit, boot or fault from which an event
+    /// originates.
     pub(super) fn origin(&self, event: EventId) -> EventId {
         EventId(self.edges(event).origin.into())
     }
 
-    /// The events that name this one as their cause, latest first.
+    /// Returns the events that `event` directly caused, latest first.
     pub(super) fn direct_effects(&self, event: EventId) -> impl Iterator<Item = EventId> {
         let some = |number: u32| (number != 0).then_some(EventId(number.into()));
         successors(some(self.edges(event).last_effect), move |it| {
@@ -144,7 +150,7 @@ impl CausalIndex {
         })
     }
 
-    /// The earliest direct and indirect effects of an event, in order.
+    /// Returns the earliest direct and indirect effects of an event, in order.
     pub(super) fn effects(&self, trace: &Trace, event: EventId) -> Vec<EventId> {
         let mut effects = Vec::new();
         let mut pending = BTreeSet::from([event]);
@@ -178,7 +184,7 @@ impl CausalIndex {
     }
 }
 
-/// The nearest causes of an event, oldest first.
+/// Returns the nearest causes of an event, oldest first.
 pub(super) fn causes(trace: &Trace, event: EventId) -> Vec<EventId> {
     let cause = |event: &EventId| {
         let cause = trace.get(*event)?.cause;
@@ -189,7 +195,8 @@ pub(super) fn causes(trace: &Trace, event: EventId) -> Vec<EventId> {
     causes
 }
 
-/// Whether a timer was set by a timer of its own kind. Such chains span the whole run and explain nothing.
+/// Returns whether a timer was set by another timer of the same kind. Such chains span the whole
+/// run and explain nothing.
 fn is_repeated_timer(trace: &Trace, event: EventId) -> bool {
     let timer = |event| trace.get(event).filter(|it| it.kind == RecordKind::Timer);
     timer(event).is_some_and(|it| {
@@ -225,7 +232,7 @@ fn in_full(operation: &Operation) -> [String; 2] {
         .argument()
         .map(|it| operation.show(&it))
         .unwrap_or_default();
-    // A statement names its table itself.
+    // A statement already includes the name of its table.
     let key = if operation.executes() {
         ""
     } else {

@@ -1,4 +1,5 @@
-//! Performs a scenario's timed changes. Each leaves a note in the trace that says what it did.
+//! Applies a scenario's timed changes. Each change adds a note to the trace that describes its
+//! effect.
 
 use seedbed_sim::{
     Direction, EventId, Fault, FaultId, Instant, Kind, MessageAction, NodeId, TraceLevel,
@@ -12,17 +13,18 @@ use crate::cluster::{NodeType, StepLog};
 use crate::file::model::{ChangeAction, FaultSelector, MessageSelector, Scenario};
 use crate::file::write::kind_in_files;
 
-/// What a run remembers of its changes.
+/// The state that a run keeps for its timed changes.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ChangeLog {
-    /// Clients that restart once their open operation has ended.
+    /// The clients that will restart once their pending operation has ended.
     pub(super) draining: Vec<NodeId>,
     /// A warning for each change that found nothing to act on.
     pub(super) warnings: Vec<String>,
 }
 
 impl Core {
-    /// Performs the change with this index. For a `lift`, returns the fault that the caller must lift.
+    /// Performs the change with this index. For a `lift`, returns the fault that the caller must
+    /// lift.
     #[cold]
     pub(super) fn change(
         &mut self,
@@ -82,7 +84,8 @@ impl Core {
         }
     }
 
-    /// A node that is down needs no restart: it reads its configuration when it boots.
+    /// Restarts a running node with its new configuration. A node that is down needs no restart,
+    /// because it reads its configuration when it boots.
     fn restart(&mut self, plan: &Plan, id: NodeId, log: &mut StepLog) {
         if self.cluster.process(id).is_some() {
             let text = format!(
@@ -94,7 +97,8 @@ impl Core {
         }
     }
 
-    /// Returns whether there is such a message.
+    /// Applies an action to the selected in-flight message, and returns whether that message
+    /// exists.
     fn intercept(
         &mut self,
         plan: &Plan,
@@ -133,7 +137,7 @@ impl Core {
 }
 
 fn find_fault(entries: &[FaultEntry], selector: &FaultSelector) -> Option<FaultId> {
-    // A node that has not joined yet is absent, like one that has left.
+    // A node that has not joined yet is treated as absent, in the same way as a node that has left.
     let kind = if selector.kind == "join" {
         "leave"
     } else {
@@ -154,7 +158,7 @@ fn find_fault(entries: &[FaultEntry], selector: &FaultSelector) -> Option<FaultI
     entries.iter().filter(|it| it.active).find(matches)?.id
 }
 
-/// The nodes whose process must restart to go from one configuration to another.
+/// Returns the nodes whose processes must restart to move from one configuration to another.
 pub(crate) fn reconfigured_nodes(
     node_type: NodeType,
     old: &Scenario,
@@ -170,7 +174,7 @@ pub(crate) fn reconfigured_nodes(
         .collect()
 }
 
-/// `routing = leader, remove fault.2`.
+/// Describes assignments, such as `routing = leader, remove fault.2`.
 pub(crate) fn describe_assignments(assignments: &[String]) -> String {
     let describe = |assignment: &String| {
         let (path, value) = assignment.split_once('=').unwrap_or((assignment, ""));
@@ -189,7 +193,7 @@ pub(crate) fn describe_assignments(assignments: &[String]) -> String {
     crate::visible::line(&text).to_string()
 }
 
-/// `hold append from leader to follower-1 for 50 ms`.
+/// Describes an interception, such as `hold append from leader to follower-1 for 50 ms`.
 pub(crate) fn describe_interception(
     scenario: &Scenario,
     selector: &MessageSelector,
@@ -204,7 +208,7 @@ pub(crate) fn describe_interception(
     }
 }
 
-/// `crash follower-1`, for each fault.
+/// Describes each fault, such as `crash follower-1`.
 pub(crate) fn describe_faults(scenario: &Scenario, faults: &[Fault]) -> Vec<String> {
     let names: Vec<String> = scenario
         .node_ids()

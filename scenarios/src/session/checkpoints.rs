@@ -1,28 +1,33 @@
-//! Places to go back to: forks of a run, thinned as it grows.
+//! Checkpoints for seeking backwards. They are forks of a run, and are thinned out as the run
+//! grows.
 //!
-//! Going to a step means to take the last checkpoint before it and run forward from there. So the distance between
-//! checkpoints is what a jump costs, and their number is what they cost in memory. Both have a bound:
+//! Seeking to a step restores the last checkpoint before it and runs forwards from there. The
+//! distance between checkpoints therefore determines the cost of a seek, and their number
+//! determines the memory cost. Both are bounded:
 //!
-//! - At most [`COUNT_MAX`] are kept, whatever the length of the run. What a checkpoint owns (the rest it shares with its
-//!   neighbours) was measured: 0.35 MB at the end of a run of a million events, and `cargo benches --bench time_travel`
-//!   prints it.
-//! - When there would be one more, every other one goes, and the distance doubles. So at least half as many are left,
-//!   and a jump runs through at most two parts in `COUNT_MAX` of a long run.
+//! - At most [`COUNT_MAX`] checkpoints are kept, regardless of the length of the run. A checkpoint
+//!   shares most of its data with its neighbours. The unshared part was measured at 0.35 MB at the
+//!   end of a run of a million events; `cargo benches --bench time_travel` prints this figure.
+//! - When the limit would be exceeded, every second checkpoint is dropped and the distance doubles.
+//!   At least half of the checkpoints remain, so a seek replays at most 2 / `COUNT_MAX` of a long
+//!   run.
 //!
-//! Someone who steps back once will do it again. A short way back therefore leaves a few *temporary* checkpoints, ever closer
-//! together towards its target, so that the next steps back replay little.
+//! A user who steps back once is likely to do so again. A short backward seek therefore leaves a
+//! few *temporary* checkpoints, spaced more closely towards its target, so that further backward
+//! steps replay little.
 
 use std::sync::Arc;
 
-/// How many are kept at most.
+/// The maximum number of checkpoints.
 pub(super) const COUNT_MAX: usize = 96;
-/// How many steps lie between them at first.
+/// The initial number of steps between checkpoints.
 const STEPS_MIN: u64 = 512;
 
-/// Temporary checkpoints lie at the last multiple of each of these before the target.
+/// The spacings of temporary checkpoints. One is placed at the last multiple of each spacing before
+/// the target.
 const TEMPORARY_SPACINGS: [u64; 3] = [16_384, 2_048, 256];
 
-/// Forks of a run, in the order of their steps. The first is the beginning, and never goes.
+/// Forks of a run, ordered by step. The first is the start of the run, and is never dropped.
 #[derive(Debug)]
 pub(super) struct Checkpoints<T> {
     list: Vec<(u64, Arc<T>)>,
@@ -41,7 +46,7 @@ impl<T> Clone for Checkpoints<T> {
 }
 
 impl<T> Checkpoints<T> {
-    /// The beginning, and more on the way.
+    /// Creates a list that holds the start of the run and gains checkpoints as the run proceeds.
     pub(super) fn new(beginning: T) -> Self {
         Self {
             list: vec![(0, Arc::new(beginning))],
@@ -50,7 +55,7 @@ impl<T> Checkpoints<T> {
         }
     }
 
-    /// The beginning alone.
+    /// Creates a list that only ever holds the start of the run.
     pub(super) fn only(beginning: T) -> Self {
         Self {
             distance_steps: u64::MAX,
@@ -58,7 +63,7 @@ impl<T> Checkpoints<T> {
         }
     }
 
-    /// The run has come to `step`: keeps a fork of it if one is due.
+    /// Stores a fork of the run at `step` if a checkpoint is due.
     #[inline]
     pub(super) fn pass(&mut self, step: u64, fork: impl FnOnce() -> T) {
         let last = self.list.last().map_or(0, |(step, _)| *step);
@@ -76,7 +81,8 @@ impl<T> Checkpoints<T> {
         }
     }
 
-    /// The run has come to `step` while it replays to `target`: keeps a temporary fork of it if one is due.
+    /// Stores a temporary fork of the run at `step` if one is due. This is called during a replay
+    /// towards `target`.
     pub(super) fn approach(&mut self, step: u64, target: u64, fork: impl FnOnce() -> T) {
         let is_due = |step: u64| {
             TEMPORARY_SPACINGS
@@ -90,7 +96,8 @@ impl<T> Checkpoints<T> {
         }
     }
 
-    /// The last one for which `is_before` holds, with its step; else the beginning.
+    /// Returns the last checkpoint that satisfies `is_before`, with its step. Falls back to the
+    /// start of the run.
     pub(super) fn last(&self, is_before: impl Fn(u64, &T) -> bool) -> (u64, &T) {
         let index = self
             .list
@@ -104,7 +111,7 @@ impl<T> Checkpoints<T> {
         (*step, one)
     }
 
-    /// Forgets those from `step` on: that future will not be.
+    /// Discards the checkpoints from `step` onwards, which are no longer valid.
     pub(super) fn forget_from(&mut self, step: u64) {
         self.list.retain(|(one, _)| *one < step);
         self.temporary.retain(|(one, _)| *one < step);
@@ -115,7 +122,8 @@ impl<T> Checkpoints<T> {
 mod tests {
     use super::*;
 
-    /// Whatever the length of a run, the number of checkpoints and the way from one to any step keep to their bounds.
+    /// Checks that the number of checkpoints and the distance from any step to a checkpoint stay
+    /// within their bounds, however long the run is.
     #[test]
     fn thinning_stays_within_the_budget_and_leaves_no_wide_gap() {
         let mut checkpoints = Checkpoints::new(0);

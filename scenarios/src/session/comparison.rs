@@ -1,4 +1,4 @@
-//! Puts two finished runs side by side.
+//! Compares two finished runs side by side.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -11,15 +11,16 @@ use crate::report::Report;
 use crate::trace::What;
 use crate::view::{ComparisonView, DifferenceView, LogLine, PairView, Trend};
 
-/// How many equal rows precede the first difference.
+/// The number of equal rows shown before the first difference.
 const ROWS_BEFORE: usize = 3;
-/// How many rows of events start at the first difference.
+/// The number of event rows shown from the first difference onwards.
 const EVENTS_AFTER: usize = 12;
-/// The most rows of operations.
+/// The maximum number of operation rows.
 const OPERATIONS_MAX: usize = 100;
 
-/// Compares two finished runs. Events and messages need [`Keep::Everything`](super::Keep::Everything). It reads both traces,
-/// so keep the result instead of asking for each frame.
+/// Compares two finished runs. Comparing events and messages requires
+/// [`Keep::Everything`](super::Keep::Everything). This reads both traces, so cache the result
+/// instead of calling it for each frame.
 pub fn compare(left: &dyn Session, right: &dyn Session) -> ComparisonView {
     let reports = [left.outcome(), right.outcome()];
     let (first_difference, events) = events(left, right).unzip();
@@ -32,7 +33,7 @@ pub fn compare(left: &dyn Session, right: &dyn Session) -> ComparisonView {
     }
 }
 
-/// A row whose trend is `if_different`, unless both sides read the same.
+/// Creates a row whose trend is `if_different`, unless both sides are equal.
 fn pair(label: String, sides: [String; 2], if_different: Trend) -> PairView {
     let [left, right] = sides;
     let trend = if left == right {
@@ -48,7 +49,7 @@ fn pair(label: String, sides: [String; 2], if_different: Trend) -> PairView {
     }
 }
 
-/// The trend of something desirable, where both sides are known.
+/// Returns the trend of a desirable property, if it is known for both sides.
 fn trend_of(is_good: [Option<bool>; 2]) -> Trend {
     match is_good {
         [Some(false), Some(true)] => Trend::Better,
@@ -97,7 +98,7 @@ fn message_count(run: &dyn Session) -> Option<u64> {
 fn measures(reports: &[Report; 2], messages: [Option<u64>; 2]) -> Vec<PairView> {
     let both = |take: &dyn Fn(&Report) -> Option<u64>| reports.each_ref().map(take);
     let mut rows = Vec::new();
-    // More operations or messages may only mean that more was asked.
+    // More operations or messages may only mean that more requests were made.
     rows.extend(amount(
         "operations ok",
         Unit::Count,
@@ -151,7 +152,7 @@ fn measures(reports: &[Report; 2], messages: [Option<u64>; 2]) -> Vec<PairView> 
     rows
 }
 
-/// A row of numbers, unless neither run has one.
+/// Creates a row of numbers, unless neither run has a value.
 fn amount(label: &str, unit: Unit, numbers: [Option<u64>; 2]) -> Option<PairView> {
     let sides = numbers.map(|number| match number {
         Some(0) if unit == Unit::Time => "none".to_owned(),
@@ -161,7 +162,8 @@ fn amount(label: &str, unit: Unit, numbers: [Option<u64>; 2]) -> Option<PairView
     (numbers != [None, None]).then(|| pair(label.to_owned(), sides, Trend::Different))
 }
 
-/// A row in which less is better. One seed cannot tell a small difference from chance, so a trend needs more than a third.
+/// Creates a row in which lower is better. A single seed cannot distinguish a small difference from
+/// chance, so a trend requires a difference of more than a third.
 fn cost(label: &str, unit: Unit, numbers: [Option<u64>; 2]) -> Option<PairView> {
     let mut row = amount(label, unit, numbers)?;
     if let [Some(left), Some(right)] = numbers
@@ -209,7 +211,7 @@ fn events(left: &dyn Session, right: &dyn Session) -> Option<(DifferenceView, Ve
     };
     let mut rows = Vec::new();
     while rows.len() < before + EVENTS_AFTER {
-        // The traces are merged by time. An event that only one run has gets a row to itself.
+        // The traces are merged by time. An event that occurs in only one run gets its own row.
         let lines = match (a.front(), b.front()) {
             (Some(x), Some(y)) if is_same(x, y) => [a.pop_front(), b.pop_front()],
             (Some(x), Some(y))
@@ -234,8 +236,9 @@ fn events(left: &dyn Session, right: &dyn Session) -> Option<(DifferenceView, Ve
     Some((difference, rows))
 }
 
-/// How many events two traces share that read the same but differ in data, such as a written value. Traces do not keep the
-/// data, so this replays both runs.
+/// Counts the identical events at the start of two traces. This is needed when the events'
+/// descriptions match but their data, such as a written value, differs. Traces do not keep the
+/// data, so both runs are replayed.
 fn equal_contents_count(left: &dyn Session, right: &dyn Session) -> usize {
     let mut runs = [left.fork(), right.fork()];
     runs.iter_mut().for_each(|run| run.seek(0));
@@ -286,14 +289,15 @@ fn operations(left: &History, right: &History) -> Vec<PairView> {
         .collect()
 }
 
-/// Pairs the operations that ask the same thing, in order of time. Those that were due at the same instant are paired first, so
-/// that an added operation does not displace later ones.
+/// Pairs the operations that make the same request, in chronological order. Operations that were
+/// due at the same instant are paired first, so that an added operation does not displace later
+/// ones.
 fn match_operations<'a>(left: &'a History, right: &'a History) -> Vec<[Option<&'a Operation>; 2]> {
     let mut pairs: Vec<_> = left.operations().map(|it| [Some(it), None]).collect();
     let mut unmatched: Vec<&Operation> = right.operations().collect();
     for by_time in [true, false] {
         let identity = |it: &'a Operation| {
-            // A load gives an operation to whichever of its clients is free.
+            // A workload assigns each operation to whichever of its clients is free.
             let source = if &*it.load == "script" {
                 &*it.user
             } else {

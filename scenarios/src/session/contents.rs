@@ -1,4 +1,4 @@
-//! What replicas hold in the end, as histories and checkers speak of it.
+//! Converts the final contents of replicas to the form that histories and checkers use.
 
 use std::sync::Arc;
 
@@ -12,7 +12,8 @@ use crate::cluster::values::value;
 use crate::file::model::{Partition, Scenario};
 use crate::history::{Function, Operation};
 
-/// What the replicas hold; `contents` reads one. It means something only where the run has come to rest.
+/// Collects the contents of all replicas, using `contents` to read each one. The result is
+/// meaningful only if the run has settled.
 pub(super) fn final_state(
     plan: &Plan,
     lifecycle: &Lifecycle,
@@ -61,7 +62,8 @@ fn accessed_keys(scenario: &Scenario, operation: &Operation) -> Vec<Arc<str>> {
     keys.into_iter().flatten().map(Arc::from).collect()
 }
 
-/// The keys that a replica is there for, as far as the scenario's partitions say.
+/// Returns the range of keys for which a replica is responsible, according to the scenario's
+/// partitions.
 pub(super) fn keys_of(scenario: &Scenario, replica: NodeId) -> KeyRange {
     let partitions = &scenario.cluster.partitions;
     let own = partitions

@@ -36,7 +36,7 @@ impl HostControl for ClusterControl<'_> {
 
     fn inject(&mut self, entry: &FaultEntry) -> Result<(FaultId, Fault), String> {
         let mut fault = entry.fault.clone();
-        // The world knows no roles, so it cannot choose these nodes itself.
+        // The `World` does not know the nodes' roles, so it cannot choose these nodes itself.
         if let Fault::PartitionShape {
             shape: PartitionShape::Chosen,
             ..
@@ -64,7 +64,7 @@ impl HostControl for ClusterControl<'_> {
         self.cluster.halt_reason(node).is_some()
     }
 
-    /// A restart is a crash that is lifted at once.
+    /// Restarts a node by injecting a crash and lifting it immediately.
     fn restart(&mut self, node: NodeId) {
         let id = self
             .cluster

@@ -1,4 +1,5 @@
-//! One run at one moment: what a checkpoint keeps. Everything in it is small, or shared with its forks.
+//! The state of a run at one moment, which is what a checkpoint stores. Every part of it is either
+//! small or shared with its forks.
 
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
@@ -36,58 +37,61 @@ use crate::history::OperationId;
 use crate::measures::{Divergence, Loss, StaleReads, Typing};
 use crate::view::{AnomalyView, HighlightView};
 
-/// A run at one moment.
+/// The state of a run at one moment.
 #[derive(Clone)]
 pub(super) struct Core {
     pub(super) cluster: Box<dyn Cluster>,
     pub(super) lifecycle: Lifecycle,
     pub(super) changes: ChangeLog,
     pub(super) step: u64,
-    /// Whether time has passed since the last step: all that was due up to now turned out to be nothing.
+    /// Whether time has advanced since the last step without another step being taken.
     pub(super) waited: bool,
-    /// As views show them: made once, and shared.
+    /// The anomalies, in the form that views show. Each is built once and then shared.
     pub(super) anomalies: ChunkedVec<Arc<AnomalyView>>,
-    /// Those of them, by their numbers, that later events explained.
+    /// The indexes of the anomalies that were withdrawn because later events explained them.
     pub(super) withdrawn: Arc<BTreeSet<usize>>,
-    /// The operations that their witnesses name.
+    /// The operations that appear in the anomalies' witnesses.
     pub(super) in_witness: Arc<BTreeSet<OperationId>>,
-    /// What all checks say of a run that is over.
+    /// The verdicts of all checks, once the run has finished.
     pub(super) final_verdicts: Option<Arc<Vec<Verdict>>>,
-    /// The anomalies that only the final checks found; kept when the whole trace is.
+    /// The anomalies that only the final checks found. Stored only if the whole trace is kept.
     pub(super) final_findings: Option<Vec<Arc<AnomalyView>>>,
-    /// Kept up to date in runs that are watched and have a section for them.
+    /// The latest stale reads. They are tracked only if the run is being viewed interactively and
+    /// has a section that shows them.
     pub(super) stale_reads: Option<StaleReads>,
     /// Whether the protocol's recorder is running.
     pub(super) is_recording: bool,
     /// The highlights that the recorder has found, in runs that keep the whole trace.
     pub(super) highlights: imbl::Vector<Arc<HighlightView>>,
-    /// How many acknowledged updates are gone in the end, where that can be measured.
+    /// The number of acknowledged updates that are missing at the end, if it can be measured.
     pub(super) loss: Option<Loss>,
-    /// What became of typed words, in a run that is over.
+    /// Statistics on the typed words, once the run has finished.
     pub(super) typing: Option<Typing>,
-    /// Where the replicas differ in the end, where that can be said.
+    /// The differences between the replicas at the end, if they can be determined.
     pub(super) divergence: Option<Arc<Divergence>>,
-    /// How the scenario's bounds came out, of a run that is over.
+    /// The results of checking the scenario's bounds, once the run has finished.
     pub(super) bounds: Arc<Vec<BoundFact>>,
     pub(super) leadership: Leadership,
     pub(super) labels: NodeLabels,
     pub(super) apart: ApartLog,
     pub(super) milestones: MilestoneLog,
-    /// What the replicas' engines did, kept when the whole trace is.
+    /// The events in the replicas' engines. Stored only if the whole trace is kept.
     pub(super) engine_events: EngineEvents,
-    /// The effects of each event, kept when the whole trace is.
+    /// The effects of each event. Stored only if the whole trace is kept.
     pub(super) causal_index: CausalIndex,
-    /// Notes in words, kept when the whole trace is.
+    /// The text of each note. Stored only if the whole trace is kept.
     pub(super) notes: ChunkedVec<(EventId, Arc<str>)>,
-    /// The notes that read differently with [labels](NodeLabels) in place of names.
+    /// The notes whose text changes when [labels](NodeLabels) replace names.
     pub(super) labelled_notes: ChunkedVec<(EventId, Arc<str>)>,
-    /// The notes about hints and tombstones, kept when the whole trace is.
+    /// The notes about hints and tombstones. Stored only if the whole trace is kept.
     pub(super) repair_notes: ChunkedVec<(EventId, RepairNote)>,
-    /// How long handlers took, by the event that called them, where they took any time; kept when the whole trace is.
+    /// The duration of each handler that took a non-zero time, by the event that triggered it.
+    /// Stored only if the whole trace is kept.
     pub(super) took: ChunkedVec<(EventId, Span)>,
-    /// When messages that had to wait arrived, by the event of their end; kept when the whole trace is.
+    /// The arrival time of each message that had to wait, by its delivery or drop event. Stored
+    /// only if the whole trace is kept.
     pub(super) arrived: ChunkedVec<(EventId, Instant)>,
-    /// When those arrived that wait still, by the event of their sending.
+    /// The arrival time of each message that is still waiting, by its send event.
     waiting: BTreeMap<EventId, Instant>,
 }
 
@@ -149,11 +153,13 @@ impl Core {
         self.lifecycle.ending().is_some()
     }
 
-    /// Takes the next step, if it comes at or before `until`: what the scenario planned comes before what the world has in
-    /// store for the same instant. `false` when there is none; what was due and turned out to be nothing is gone then.
+    /// Takes the next step if it is due at or before `until`. At the same instant, the scenario's
+    /// planned actions come before the world's events. Returns `false` if there is no such step. In
+    /// that case, any due events had no effect and have been discarded.
     pub(super) fn step(&mut self, plan: &Plan, until: Instant, log: &mut StepLog) -> bool {
         while !self.is_over() {
-            // The end of the run, or of settling, is always planned.
+            // There is always a planned action, because the end of the run or of the settling phase
+            // is always scheduled.
             let planned_at = self
                 .lifecycle
                 .driver
@@ -164,7 +170,8 @@ impl Core {
                 break;
             }
             let is_step = if event_at.is_some() {
-                // It may turn out to be nothing, and then what was planned may come first after all.
+                // The world's event may have no effect, in which case the planned action may come
+                // first after all.
                 let before_planned = planned_at - Span::from_nanos(1);
                 self.cluster.step(before_planned.min(until), log)
             } else {
@@ -192,7 +199,7 @@ impl Core {
         false
     }
 
-    /// Lets time pass up to `until`, when no step is left up to then.
+    /// Advances time to `until`. No step may be due before then.
     pub(super) fn wait_until(&mut self, plan: &Plan, until: Instant) {
         let stepped = self.step(plan, until, &mut plan.step_log());
         assert!(!stepped, "a step came while waiting for {until}");
@@ -207,7 +214,7 @@ impl Core {
         self.waited = false;
     }
 
-    /// A person does something to the run; it counts as a step.
+    /// Applies a fault that the user has injected. This counts as a step.
     pub(super) fn inject(&mut self, plan: &Plan, injection: &Injection) -> Result<FaultId, String> {
         let (now, log) = (self.cluster.now(), &mut plan.step_log());
         let mut host = ClusterControl::new(plan, &mut *self.cluster, log);
@@ -230,10 +237,10 @@ impl Core {
         Ok(id)
     }
 
-    /// Does what the scenario planned; `false` when there was nothing to do.
+    /// Performs an action that the scenario planned. Returns `false` if there was nothing to do.
     fn perform(&mut self, plan: &Plan, planned: Planned, log: &mut StepLog) -> bool {
         if planned == Planned::GiveUp {
-            // Replicas that differ and have nothing left to do will always differ.
+            // Replicas that differ and have no work left will never converge.
             let ending = match self.why_unsettled(plan) {
                 _ if self.has_settled(plan) => Ending::Settled,
                 Some(reason) => Ending::Unsettled(reason),
@@ -255,12 +262,13 @@ impl Core {
         self.lifecycle.perform(plan, planned, now, &mut host)
     }
 
-    /// Passes the events of a step to the history, the checkers and the observers, and empties `log`.
+    /// Passes the events of a step to the history, the checkers and the observers, and empties
+    /// `log`.
     fn absorb(&mut self, plan: &Plan, log: &mut StepLog) {
         let now = self.cluster.now();
         if std::mem::take(&mut log.has_switched) {
             let off = follow_switches(&mut self.lifecycle.faults, self.cluster.faults(), now);
-            // While a run settles people stand by, and switch on whoever is off.
+            // While a run is settling, simulated operators switch on any node that is switched off.
             for id in off
                 .into_iter()
                 .filter(|_| self.lifecycle.phase == Phase::Settling)
@@ -333,7 +341,7 @@ impl Core {
         }
     }
 
-    /// Sees how far a replica is after an event.
+    /// Records a replica's progress after an event.
     fn observe_replica(&mut self, plan: &Plan, node: NodeId, at: Instant) {
         let (index, process) = (node.index(), self.cluster.process(node));
         self.apart
@@ -375,7 +383,7 @@ impl Core {
         }
     }
 
-    /// Keeps what stands beside the records of the step.
+    /// Stores the details that accompany the step's trace records.
     fn keep_details(&mut self, plan: &Plan, details: &mut Details) {
         self.causal_index
             .extend(self.cluster.trace(), &plan.scenario);
@@ -396,7 +404,7 @@ impl Core {
         for (event, took) in details.took.drain(..) {
             self.took.push((event, took));
         }
-        // A message comes out of an inbox in a later step than it went in, or in the same one after it.
+        // Add arrivals first, because a message can enter and leave an inbox in the same step.
         self.waiting.extend(details.waits.drain(..));
         for (cause, event) in details.out.drain(..) {
             if let Some(arrived_at) = self.waiting.remove(&cause) {
@@ -405,7 +413,7 @@ impl Core {
         }
     }
 
-    /// Whether all nodes have come to rest and no operation is open.
+    /// Returns whether all nodes are idle and no operation is pending.
     fn has_settled(&self, plan: &Plan) -> bool {
         self.cluster.faults().is_empty() && self.lifecycle.is_at_rest(plan, |id| self.rest(id))
     }
@@ -414,7 +422,8 @@ impl Core {
         self.cluster.process(id).map(Inspect::rest)
     }
 
-    /// What still keeps the cluster from being at rest, as half a sentence; `None`: nobody has anything left to do.
+    /// Returns a sentence fragment that explains why the cluster has not settled, or `None` if no
+    /// node has any work left.
     fn why_unsettled(&self, plan: &Plan) -> Option<String> {
         let within = plan.scenario.settle;
         let name = |id: NodeId| self.labels.label(id, self.cluster.now());
@@ -457,7 +466,7 @@ impl Core {
         )
     }
 
-    /// What the replicas hold, read from a fork.
+    /// Returns the replicas' contents, which are read from a fork of the world.
     pub(super) fn final_state(&self, plan: &Plan) -> FinalState {
         let is_settled = self.lifecycle.ending() == Some(&Ending::Settled);
         let mut fork = is_settled.then(|| self.cluster.fork());
@@ -476,7 +485,8 @@ impl Core {
         if state.unsettled.is_none() || awaits_repair {
             state.probes = Some(probe(plan, &*self.cluster));
         }
-        // Who looks on as it runs wants to be told, too; other runs are told of when their report is asked for.
+        // If the run is being viewed interactively, explain its violations now. Otherwise, explain
+        // them when the report is requested.
         let explains = plan.trace == TraceLevel::Full;
         let judged = judge(plan, &self.lifecycle, &state, (now, explains));
         self.final_verdicts = Some(Arc::new(judged.verdicts));
@@ -488,7 +498,7 @@ impl Core {
     }
 }
 
-/// A guarantee that fell, as it is shown.
+/// Builds the view of a violated guarantee.
 pub(super) fn anomaly_view(
     guarantee: String,
     witness: Witness,

@@ -1,7 +1,9 @@
-//! The determinism check: a run is made twice, at once, and compared event by event; in the end the reports are.
+//! The determinism check, which executes a run twice in lockstep. It compares the runs event by
+//! event, and then compares their reports.
 //!
-//! What it proves is what a seed is worth. It is cheap (twice the time of a run, and the memory of two runs without
-//! their traces), so it can be left on for whole sweeps.
+//! A seed is useful only if it reproduces its run. The check is cheap enough to enable for whole
+//! sweeps. It takes twice as long as a single run, and needs only the memory of two runs without
+//! their traces.
 
 use std::fmt;
 
@@ -12,34 +14,37 @@ use super::Session;
 use crate::report::Report;
 use crate::view::LogLine;
 
-/// How a run differed from itself.
+/// The difference between two executions of the same run.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Difference {
-    /// How many events were the same.
+    /// The number of events that matched.
     pub same_events: u64,
-    /// In the one run; in the other.
+    /// The point of divergence in each of the two executions.
     pub branches: [TellingBranch; 2],
-    /// Where all events are the same: the first line in which the reports differ.
+    /// The first line in which the reports differ, if all events matched.
     pub report_lines: Option<[String; 2]>,
 }
 
-/// The first event that differs, in words, and what led to it.
+/// A description of the first differing event in one execution, and of its causes.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct TellingBranch {
-    /// The event; `None` when this run was over.
+    /// The event, or `None` if this execution had already ended.
     pub event: Option<LogLine>,
-    /// What it was about, as a hash: where nothing else differs, a payload does.
+    /// A hash of the event's payload. If the two events are otherwise identical, their payloads
+    /// must differ.
     pub payload: u64,
-    /// Its cause, the cause of that, and so on.
+    /// The event's chain of causes, starting with the direct cause.
     pub causes: Vec<LogLine>,
-    /// Where the chain breaks off because it is long or old.
+    /// The first omitted cause, if the chain was truncated because it was too long or the earlier
+    /// events had been discarded.
     pub older: Option<EventId>,
 }
 
-/// Makes a run twice, in lockstep, and gives its report. Both sessions must stand at the beginning of the same run.
+/// Executes a run twice in lockstep and returns its report. Both sessions must be at the start of
+/// the same run.
 ///
 /// # Errors
-/// When the two are not the same: how they differ.
+/// Returns the difference if the two executions do not match.
 pub fn check(
     mut one: Box<dyn Session>,
     mut other: Box<dyn Session>,
@@ -81,7 +86,8 @@ fn in_words(divergence: &Divergence, session: &dyn Session) -> Difference {
     }
 }
 
-/// The first line in which the reports differ as text; where only numbers that it leaves out do, the whole JSON.
+/// Returns the first line in which the reports' texts differ. If the reports differ only in numbers
+/// that the text omits, returns their full JSON instead.
 fn first_lines(one: &Report, other: &Report) -> [String; 2] {
     let (a, b) = (one.to_text(), other.to_text());
     let ends = std::iter::once("");
@@ -108,7 +114,7 @@ impl fmt::Display for Difference {
             self.same_events
         )?;
         let [one, other] = &self.branches;
-        // Where all that is told is the same, the data are not.
+        // If the descriptions of the events match, their payloads must differ.
         let payloads = one.event == other.event;
         one.tell(f, "one run:", payloads)?;
         other.tell(f, "the other:", payloads)?;

@@ -1,7 +1,9 @@
-//! The workload: which client begins which operation when, and what else the scenario does to the world.
+//! The workload driver, which decides when each client starts each operation and schedules the
+//! scenario's other actions.
 //!
-//! The driver knows what comes next and who is free; it touches neither world nor history. Loads draw from streams of
-//! their own (`load/NAME/arrivals`, `…/keys`, `…/mix`, `…/clients`), so that one load does not shift another.
+//! The driver tracks what comes next and which clients are free. It does not modify the world or
+//! the history. Each workload uses its own random streams (`load/NAME/arrivals`, `…/keys`, `…/mix`,
+//! `…/clients`), so that workloads do not affect each other's random choices.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -16,39 +18,39 @@ use crate::file::model::{
 use crate::history::{Function, ProcessId, Value};
 use crate::workload::{Chooser, MISSING, Names, Popularity};
 
-/// How many operations of one load, or of one client, may wait for a free client. An arrival that finds the queue full
-/// is turned away and counted.
+/// The maximum number of operations that may wait for a free client, per workload or per client. If
+/// the queue is full, a new operation is rejected and counted.
 const WAITING_MAX: usize = 65_536;
-/// A closed client whose operation took no time was refused where it asked: its own node is down. It waits for so long
-/// before it asks again, or time would stand still.
+/// The delay before a closed-loop client's next request if its last operation took no time. This
+/// happens when the client's own node is down. Without the delay, time would not advance.
 const REFUSED_PAUSE: Span = Span::from_millis(1);
 
-/// Something that the scenario does.
+/// An action that the scenario has scheduled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Planned {
-    /// A scripted step is meant to begin.
+    /// A scripted step is due to start.
     Step(usize),
-    /// The next operation of an open load arrives.
+    /// The next operation of an open-loop workload arrives.
     Arrival(usize),
     /// A client looks for its next operation.
     Turn(usize),
-    /// A fault of the scenario begins, by its place in the list of faults.
+    /// The scenario's fault with this index begins.
     FaultBegins(usize),
-    /// And ends.
+    /// The scenario's fault with this index ends.
     FaultEnds(usize),
-    /// A timed change happens, by its index.
+    /// The timed change with this index is applied.
     Change(usize),
-    /// The scenario's own run is over: no operation begins any more, faults are lifted.
+    /// The scenario's duration has elapsed. No more operations start, and faults are lifted.
     EndOfRun,
-    /// Healing: a fault is lifted.
+    /// A fault is lifted during healing.
     Heal(FaultId),
-    /// Healing: a replica that stopped itself is started again.
+    /// A replica that stopped itself is restarted during healing.
     Revive(NodeId),
-    /// Settling has taken too long.
+    /// The time limit for settling has expired.
     GiveUp,
 }
 
-/// An operation that is meant to begin.
+/// An operation that is due to start.
 #[derive(Clone, Debug)]
 pub(super) struct Intent {
     pub(super) intended_at: Instant,
@@ -56,25 +58,28 @@ pub(super) struct Intent {
     pub(super) function: Function,
     pub(super) replica: Option<NodeId>,
     pub(super) level: Option<RequestLevel>,
-    /// The scripted step it is, if it is one.
+    /// The index of the scripted step, if the operation is one.
     pub(super) step: Option<usize>,
-    /// What asks for it, by name.
+    /// The name of the workload or script that issued the operation.
     pub(super) load: Arc<str>,
 }
 
 #[derive(Clone, Debug)]
 pub(super) struct ClientState {
     pub(super) process: ProcessId,
-    /// How many requests it has made.
+    /// The number of requests that the client has made.
     pub(super) requests: u64,
-    /// Whether an operation is open, and the scripted step that it is.
+    /// The pending operation, if any. The inner value is the index of its scripted step, if it has
+    /// one.
     open: Option<Option<usize>>,
-    /// When the last one began.
+    /// The time at which the client's last operation started.
     begun_at: Instant,
-    /// In a closed load, when its next generated operation is due. A scripted step does not move it.
+    /// The time at which a closed-loop workload's next generated operation is due. Scripted steps
+    /// do not affect this time.
     next_due_at: Instant,
     waiting: VecDeque<Intent>,
-    /// If its load types: what it has read or written last, by key, and its last word there.
+    /// The state of a typing workload. For each key, it holds the text that the client last read or
+    /// wrote, and the last word that the client typed.
     texts: BTreeMap<Arc<str>, (Arc<str>, Arc<str>)>,
 }
 
@@ -84,20 +89,21 @@ struct LoadState {
     arrivals: Stream,
     keys: Stream,
     mix: Stream,
-    /// Where typed words go.
+    /// The random stream that chooses the positions of typed words.
     places: Stream,
     clients: Stream,
     chooser: Chooser,
-    /// Keys that were taken one after the other.
+    /// The number of keys that have been written in sequence.
     written: u64,
-    /// What was last put into sets, by their keys.
+    /// The element that was last inserted into each set, by key.
     elements: BTreeMap<u64, Value>,
-    /// Operations that have arrived (open) or begun (closed).
+    /// The number of operations that have arrived (in an open-loop workload) or started (in a
+    /// closed-loop workload).
     count: u64,
     waiting: VecDeque<Intent>,
 }
 
-/// The position of a workload. Cloning it is cheap while queues are short.
+/// The progress of a workload. Cloning it is cheap as long as its queues are short.
 #[derive(Clone, Debug)]
 pub(super) struct Driver {
     agenda: Agenda<Planned>,
@@ -108,7 +114,7 @@ pub(super) struct Driver {
     turned_away: u64,
     too_late: u64,
     steps_come: u64,
-    /// What scripted steps have created, by the numbers that they were given.
+    /// The number assigned to the item that each scripted step created, by step index.
     created: BTreeMap<usize, u64>,
 }
 
@@ -180,7 +186,7 @@ impl Driver {
         self.agenda.plan(at, planned);
     }
 
-    /// When the next thing is planned.
+    /// Returns the time of the next planned action.
     pub(super) fn next_at(&self) -> Option<Instant> {
         self.agenda.next_at()
     }
@@ -189,7 +195,8 @@ impl Driver {
         self.agenda.pop()
     }
 
-    /// Forgets everything that is planned or waits: the scenario's own run is over.
+    /// Discards all planned actions and waiting operations, because the scenario's duration has
+    /// elapsed.
     pub(super) fn stop(&mut self) {
         let waiting = self.clients.iter().map(|client| client.waiting.len());
         let queued = self.loads.iter().map(|load| load.waiting.len());
@@ -201,7 +208,8 @@ impl Driver {
         self.loads.iter_mut().for_each(|load| load.waiting.clear());
     }
 
-    /// How many operations were meant to begin and never did, of a run that is over.
+    /// Returns the number of operations in a finished run that were intended to start but never
+    /// did.
     pub(super) fn never_begun_count(&self, scenario: &Scenario) -> u64 {
         self.turned_away + self.too_late + self.steps_to_come(scenario)
     }
@@ -210,7 +218,7 @@ impl Driver {
         scenario.steps.len() as u64 - self.steps_come
     }
 
-    /// The same in words.
+    /// Describes the operations that were intended to start but never did.
     pub(super) fn never_begun(&self, scenario: &Scenario) -> Vec<String> {
         let steps = self.steps_to_come(scenario);
         let told = [
@@ -232,7 +240,8 @@ impl Driver {
             .collect()
     }
 
-    /// A scripted step is due: which client begins it, unless that one is busy and it has to wait.
+    /// Handles a scripted step that is due. Returns the client and the operation to start, or
+    /// `None` if the client is busy and the step must wait.
     pub(super) fn step_due(
         &mut self,
         scenario: &Scenario,
@@ -255,7 +264,8 @@ impl Driver {
         self.begin_or_wait(client, intent)
     }
 
-    /// An operation of an open load arrives: which client begins it, unless all are busy and it has to wait.
+    /// Handles an arrival in an open-loop workload. Returns the client and the operation to start,
+    /// or `None` if all clients are busy.
     pub(super) fn arrival_due(
         &mut self,
         scenario: &Scenario,
@@ -282,7 +292,7 @@ impl Driver {
         None
     }
 
-    /// A client looks for its next operation: what it begins, if anything.
+    /// Returns the next operation for a client to start, if there is one.
     pub(super) fn turn_due(
         &mut self,
         scenario: &Scenario,
@@ -307,14 +317,15 @@ impl Driver {
         }
     }
 
-    /// The step that a client has open has created something.
+    /// Records the number of the item that a client's pending step has created.
     pub(super) fn created(&mut self, client: usize, number: u64) {
         if let Some(Some(step)) = self.clients[client].open {
             self.created.insert(step, number);
         }
     }
 
-    /// A key in which `{NAME}` stands for the number that a step has got. It stays there where the step has got none.
+    /// Replaces each `{NAME}` in a key with the number that the named step received. The
+    /// placeholder is kept if that step has not received a number.
     fn numbered(&self, scenario: &Scenario, key: &str) -> String {
         let mut key = key.to_owned();
         for (step, number) in &self.created {
@@ -326,7 +337,7 @@ impl Driver {
         key
     }
 
-    /// A client has begun an operation.
+    /// Records that a client has started an operation.
     pub(super) fn begun(
         &mut self,
         client: usize,
@@ -340,8 +351,9 @@ impl Driver {
         client
     }
 
-    /// What a client writes whose load types: its word, in the text that it sees. Mostly it goes on behind its last word. Who has not seen the
-    /// text reads it first.
+    /// Returns the next operation for a client in a typing workload. The client inserts its word
+    /// into the text that it last saw, usually after its previous word. A client that has not seen
+    /// the text reads it first.
     pub(super) fn typed(
         &mut self,
         scenario: &Scenario,
@@ -364,13 +376,14 @@ impl Driver {
             _ => places.below(words.len() as u64 + 1) as usize,
         };
         words.insert(place, &word);
-        // With a blank behind each, so that words of others at the same place stay words.
+        // Every word is followed by a space, so that it stays separate from any word that another
+        // client inserts at the same position.
         let text = words.join(" ") + " ";
         *last = word;
         Function::Write(text.as_str().into())
     }
 
-    /// A client whose load types has read a text, or written it.
+    /// Records the text that a client in a typing workload has read or written.
     pub(super) fn has_seen(
         &mut self,
         scenario: &Scenario,
@@ -384,18 +397,19 @@ impl Driver {
         }
     }
 
-    /// The process that a client's next operation belongs to, and how many requests it has made.
+    /// Returns a client's state, which includes its current process and its number of requests.
     pub(super) fn client(&self, client: usize) -> &ClientState {
         &self.clients[client]
     }
 
-    /// Whether a client has an operation open.
+    /// Returns whether a client has an open operation.
     pub(super) fn is_busy(&self, client: usize) -> bool {
         self.clients[client].open.is_some()
     }
 
-    /// A client's operation has ended; what follows from that is planned. An operation whose outcome nobody knows may
-    /// be going on, so its process ends with it and the client goes on as a new one.
+    /// Records that a client's operation has ended, and plans any follow-up actions. An operation
+    /// with an unknown outcome may still be in progress, so the client then continues as a new
+    /// process.
     pub(super) fn ended(
         &mut self,
         (scenario, successors): (&Scenario, &[Vec<usize>]),
@@ -418,7 +432,7 @@ impl Driver {
             .load
             .map(|load| &scenario.loads[load].arrivals);
         match closed {
-            // Its turn may have come and gone during the step.
+            // The client may have missed its turn during the scripted step.
             Some(Arrivals::Closed { .. }) if step.is_some() => {
                 self.plan(now, Planned::Turn(client));
             }
@@ -448,7 +462,7 @@ impl Driver {
         if state.open.is_none() && state.waiting.is_empty() {
             return Some((client, intent));
         }
-        // Files bound the number of steps, so this queue is bounded too.
+        // Scenario files limit the number of steps, so this queue is bounded too.
         state.waiting.push_back(intent);
         None
     }
@@ -468,7 +482,8 @@ impl Driver {
         let state = &mut self.loads[index];
         let gap = Span::from_nanos(1_000_000_000 / u64::from(rate_per_second));
         let at = match spacing {
-            // From the beginning, so that a rate that does not divide a second does not drift.
+            // Compute the time relative to the start of the workload. This avoids drift when the
+            // rate does not divide evenly into a second.
             Spacing::Even => {
                 let nanos = u128::from(state.count) * 1_000_000_000 / u128::from(rate_per_second);
                 Instant::ZERO
@@ -486,7 +501,7 @@ impl Driver {
         }
     }
 
-    /// The next operation of a load.
+    /// Samples a workload's next operation.
     fn draw(&mut self, scenario: &Scenario, index: usize, now: Instant) -> Intent {
         let (load, state) = (&scenario.loads[index], &mut self.loads[index]);
         let number = state.count;
@@ -508,7 +523,7 @@ impl Driver {
             (chance, Writes::Add) if chance < reads + deletes => Function::Remove(value()),
             (_, Writes::Add) => Function::Insert(value()),
             (_, Writes::Append) => Function::Append(value()),
-            // The client puts it into its text when it begins.
+            // The client inserts the word into its text when the operation starts.
             (_, Writes::Type) => Function::Write((&*unique_value(&load.name, number, 0)).into()),
         };
         let key = state.pick(load, &function);
@@ -529,7 +544,7 @@ impl Driver {
 }
 
 impl LoadState {
-    /// A load's statements are executed in turn.
+    /// Returns a workload's next statement. The workload cycles through its statements in order.
     fn next_statement(
         &mut self,
         protocol: &Protocol,
@@ -554,7 +569,8 @@ impl LoadState {
         }
     }
 
-    /// What is taken out of a set is what was put in last. Where that is gone already, the element is put in instead.
+    /// Adjusts a set operation so that a removal targets the most recently inserted element. If
+    /// that element has already been removed, the removal becomes an insertion.
     fn of_a_set(&mut self, key: u64, function: Function) -> Function {
         match function {
             Function::Insert(element) => {
@@ -569,7 +585,7 @@ impl LoadState {
         }
     }
 
-    /// The number of the key of the next operation.
+    /// Picks the key number for the next operation.
     fn pick(&mut self, load: &Load, function: &Function) -> u64 {
         let count = u64::from(load.keys.count);
         if !matches!(load.keys.distribution, Popularity::Latest { .. }) {
@@ -579,25 +595,25 @@ impl LoadState {
             self.written += 1;
             return (self.written - 1) % count;
         }
-        // Of the keys that are there, the one before the next to be written is the latest.
+        // Among the existing keys, the latest is the one just before the next key to be written.
         let there = self.written.clamp(1, count);
         let oldest = self.written.max(1) - there;
         (oldest + self.chooser.pick(there, &mut self.keys)) % count
     }
 }
 
-/// The load of a client, if that types.
+/// Returns the index of a client's workload, if it is a typing workload.
 fn typing(scenario: &Scenario, client: usize) -> Option<usize> {
     let load = scenario.clients[client].load?;
     (scenario.loads[load].writes == Writes::Type).then_some(load)
 }
 
-/// The first key of a load.
+/// Returns a workload's first key.
 pub(crate) fn first_key(load: &Load) -> String {
     spelt(load, 0, false)
 }
 
-/// The text of a key.
+/// Returns the text of the key with the given number.
 fn spelt(load: &Load, key: u64, is_missing: bool) -> String {
     let behind = if is_missing { MISSING } else { "" };
     let name = match load.keys.spelling {
@@ -608,7 +624,7 @@ fn spelt(load: &Load, key: u64, is_missing: bool) -> String {
     [&load.keys.prefix, &name, behind].concat()
 }
 
-/// A value that no other operation writes, filled up to `length` bytes.
+/// Returns a value that no other operation writes, padded to `length` bytes.
 fn unique_value(load: &str, number: u64, length: u32) -> Arc<str> {
     let number = number.to_string();
     let taken = load.chars().count() + "-".len() + number.len();

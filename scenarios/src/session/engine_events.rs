@@ -1,31 +1,31 @@
-//! What happened inside the engines of replicas, and when: flushes, merges, checkpoints.
+//! A timeline of the flushes, merges and checkpoints in each replica's engine.
 //!
-//! Nobody announces them. After each event a replica's engine is asked how often each has happened, and where the answer
-//! has changed, it is kept; it is told in words only where somebody looks.
+//! Engines do not announce these events. Instead, a replica's engine counters are polled after each
+//! event, and any change is stored. Changes are converted to text only when they are displayed.
 
 use seedbed_protocols::storage::Milestones;
 use seedbed_sim::{ChunkedVec, Instant};
 
 use crate::view::{EventView, bytes};
 
-/// A moment at which something changed.
+/// A change in an engine's counters.
 #[derive(Clone, Copy, Debug)]
 struct Change {
     at: Instant,
-    /// As it was before; `None`: the engine was opened.
+    /// The previous counters, or `None` if the engine has just been opened.
     before: Option<Milestones>,
     after: Milestones,
 }
 
-/// One replica's.
+/// The counter history of one replica's engine.
 #[derive(Clone, Debug, Default)]
 struct Kept {
-    /// As it is; `None` while the replica does not run.
+    /// The current counters, or `None` while the replica is not running.
     now: Option<Milestones>,
     changes: ChunkedVec<Change>,
 }
 
-/// All replicas'.
+/// The counter histories of all replicas' engines.
 #[derive(Clone, Debug)]
 pub(super) struct EngineEvents(Vec<Kept>);
 
@@ -34,7 +34,7 @@ impl EngineEvents {
         Self(vec![Kept::default(); replica_count])
     }
 
-    /// How a replica's engine is after an event.
+    /// Records the counters of a replica's engine after an event.
     pub(super) fn observe(&mut self, replica: usize, at: Instant, after: Option<Milestones>) {
         let kept = &mut self.0[replica];
         if kept.now == after {
@@ -46,7 +46,7 @@ impl EngineEvents {
         }
     }
 
-    /// The latest that a replica's engine has come to, the newest first, at most so many lines.
+    /// Returns at most `most` of the latest events in a replica's engine, newest first.
     pub(super) fn latest(&self, replica: usize, most: usize) -> Vec<EventView> {
         let changes = self.0[replica].changes.iter().rev();
         let events = changes.flat_map(|change| {
@@ -62,7 +62,7 @@ impl EngineEvents {
     }
 }
 
-/// What lies between two moments.
+/// Describes what happened between two readings of the counters.
 fn words(before: Option<&Milestones>, after: &Milestones) -> Vec<String> {
     let Some(before) = before else {
         return vec!["the engine was opened".to_owned()];

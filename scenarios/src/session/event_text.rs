@@ -1,4 +1,4 @@
-//! Events, faults and values in words.
+//! Formats events, faults and values as human-readable text.
 
 use seedbed_protocols::inspect::{Retained, SlotState};
 use seedbed_sim::{
@@ -8,8 +8,8 @@ use seedbed_sim::{
 
 use crate::view::bytes;
 
-/// What a replica is doing, and how the places of others in its log stand, where it does not keep all of it: `log 12 KiB:
-/// follower-1 extended, follower-2 lost`.
+/// Appends the state of a replica's log slots, if it has any, to the description of its activity.
+/// For example: `log 12 KiB: follower-1 extended, follower-2 lost`.
 pub(super) fn with_slots(doing: String, log: Option<Retained>, names: &[String]) -> String {
     let Some(log) = log.filter(|log| !log.slots.is_empty()) else {
         return doing;
@@ -29,7 +29,8 @@ pub(super) fn with_slots(doing: String, log: Option<Retained>, names: &[String])
     }
 }
 
-/// What a leader is doing whose writes wait, and for whom: `waits for a confirmation: any 1 of a, c`.
+/// Appends the acknowledgement rule to the description of a leader whose writes are waiting, as in
+/// `waits for a confirmation: any 1 of a, c`.
 pub(super) fn with_mode(doing: String, mode: &str) -> String {
     match mode.strip_prefix("waits for ") {
         Some(whom) if doing.starts_with("waits for ") => format!("{doing}: {whom}"),
@@ -37,8 +38,8 @@ pub(super) fn with_mode(doing: String, mode: &str) -> String {
     }
 }
 
-/// What a node says of why it has stopped, with the names of nodes in the place of their numbers: a node knows no names, and
-/// `n1` means nothing to whoever has called it something else.
+/// Replaces the node numbers in a halt reason with node names. Nodes do not know their own names,
+/// and `n1` means nothing to a user who gave that node a different name.
 pub(super) fn with_names(text: &str, names: &[String]) -> String {
     let is_part = |it: char| it.is_ascii_alphanumeric() || matches!(it, '-' | '_');
     let mut named = String::with_capacity(text.len());
@@ -55,7 +56,7 @@ pub(super) fn with_names(text: &str, names: &[String]) -> String {
     named
 }
 
-/// A fault in a few words: `crash f2`, `cut leader ⇄ f2`.
+/// Describes a fault briefly, as in `crash f2` or `cut leader ⇄ f2`.
 pub(super) fn fault(fault: &Fault, names: &[String]) -> String {
     let name = |node: &NodeId| names[node.index()].as_str();
     let list = |nodes: &[NodeId]| nodes.iter().map(name).collect::<Vec<_>>().join(", ");
@@ -154,7 +155,7 @@ pub(super) fn fault(fault: &Fault, names: &[String]) -> String {
     }
 }
 
-/// A fault of a disk in a few words: `sync-error on leader: replicated.log`.
+/// Describes a disk fault briefly, as in `sync-error on leader: replicated.log`.
 fn disk_fault(fault: &DiskFault, node: &str) -> String {
     let detail = match fault.kind {
         DiskFaultKind::Crashes(policy) => policy.name().to_owned(),
@@ -177,7 +178,8 @@ fn signed(nanos: i64) -> String {
     format!("{sign}{}", Span::from_nanos(nanos.unsigned_abs()))
 }
 
-/// An event in one line, whether a trace keeps it or not; `kind` is that of the datum it is about.
+/// Describes an event in one line, whether or not a trace stores it. `kind` is the kind of the
+/// event's payload.
 pub(super) fn event<'a>(record: &Record, kind: Kind, name: &dyn Fn(NodeId) -> &'a str) -> String {
     let node = name(record.node);
     let peer = || name(record.peer);

@@ -1,4 +1,4 @@
-//! From the world's records, and what was heard beside them, to events as data.
+//! Converts the world's trace records, and the details stored with them, into structured events.
 
 use seedbed_sim::{
     ChunkedVec, DropReason, EventId, FaultId, Instant, NodeId, Record, RecordKind, ReplyKind,
@@ -8,7 +8,7 @@ use seedbed_sim::{
 use super::core::Core;
 use crate::trace::{Ending, TraceEvent, What};
 
-/// All events that are kept, in order.
+/// Returns all stored events in order.
 pub(super) fn events(core: &Core) -> impl Iterator<Item = TraceEvent> + '_ {
     let trace = core.cluster.trace();
     trace
@@ -16,7 +16,7 @@ pub(super) fn events(core: &Core) -> impl Iterator<Item = TraceEvent> + '_ {
         .map(|(event, record)| trace_event(core, event, record))
 }
 
-/// One record as an event.
+/// Converts one record to an event.
 pub(super) fn trace_event(core: &Core, event: EventId, record: &Record) -> TraceEvent {
     TraceEvent {
         event,
@@ -82,7 +82,7 @@ fn what(core: &Core, event: EventId, record: &Record) -> What {
     }
 }
 
-/// A reply's record holds its kind where others hold their peer.
+/// Decodes the outcome of a reply, which its record stores in the `peer` field.
 fn outcome(peer: NodeId) -> Ending {
     const OK: u32 = ReplyKind::Ok as u32;
     const FAIL: u32 = ReplyKind::Fail as u32;
@@ -93,7 +93,7 @@ fn outcome(peer: NodeId) -> Ending {
     }
 }
 
-/// What is kept beside an event, in a list that is in the order of events.
+/// Looks up the value stored for an event, in a list that is sorted by event.
 fn of_event<T: Copy + Clone>(list: &ChunkedVec<(EventId, T)>, event: EventId) -> Option<T> {
     let index = list.partition_point(|(of, _)| *of < event);
     let (of, value) = list.get(index)?;

@@ -1,29 +1,32 @@
-//! The faults of a run: those of its scenario, those of a person, and nodes that other nodes had switched off.
+//! The faults of a run. They come from the scenario, from the user, or from nodes that switch other
+//! nodes off.
 
 use seedbed_sim::{ActiveFault, Fault, FaultId, Instant, NodeId};
 
 use super::event_text;
 use crate::file::model::{Scenario, TimedFault};
 
-/// A fault of a run.
+/// A fault in a run.
 #[derive(Clone, Debug)]
 pub(super) struct FaultEntry {
-    /// `None` while it has not begun.
+    /// The fault's ID, or `None` if it has not begun yet.
     pub(super) id: Option<FaultId>,
     pub(super) fault: Fault,
     pub(super) from: Instant,
     pub(super) to: Option<Instant>,
     pub(super) active: bool,
-    /// See [`TimedFault::keep_draws`].
+    /// Whether later faults keep their random choices. See [`TimedFault::keep_draws`].
     pub(super) keep_draws: bool,
-    /// Why the world would not let it begin, if so: with what a person has done it makes no sense.
+    /// The reason why the world refused to start the fault, if it did. This happens if the fault
+    /// conflicts with something that the user has done.
     pub(super) refused: Option<String>,
-    /// The node that had another one switched off, if that is what it is: the cluster's own doing, and no disturbance of it.
+    /// The node that caused this fault by switching another node off, if any. Such a fault is the
+    /// cluster's own action, not an external disturbance.
     pub(super) by: Option<NodeId>,
 }
 
 impl FaultEntry {
-    /// The faults of a scenario, none of which has begun.
+    /// Returns an entry for each of a scenario's faults, none of which has begun yet.
     pub(super) fn all(scenario: &Scenario) -> Vec<Self> {
         let entry = |timed: &TimedFault, fault: &Fault| Self {
             id: None,
@@ -41,7 +44,7 @@ impl FaultEntry {
             .collect()
     }
 
-    /// One that holds from now on.
+    /// Creates an entry for a fault that is active from the time `from`.
     pub(super) fn begun(id: FaultId, fault: Fault, from: Instant) -> Self {
         Self {
             id: Some(id),
@@ -55,7 +58,7 @@ impl FaultEntry {
         }
     }
 
-    /// In a few words: `crash f2`, `arbiter switches l1 off`.
+    /// Describes the fault briefly, as in `crash f2` or `arbiter switches l1 off`.
     pub(super) fn what(&self, names: &[String]) -> String {
         match (self.by, &self.fault) {
             (Some(by), Fault::Crash { node }) => {
@@ -67,7 +70,8 @@ impl FaultEntry {
     }
 }
 
-/// Takes in whom nodes have switched off, and whose power has come back by itself. Returns the faults that began.
+/// Updates the entries for nodes that other nodes have switched off, and for nodes whose power has
+/// returned automatically. Returns the faults that began.
 pub(super) fn follow_switches(
     entries: &mut Vec<FaultEntry>,
     holding: &[ActiveFault],

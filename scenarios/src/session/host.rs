@@ -1,19 +1,20 @@
-//! Scenarios on hosts that are not the world.
+//! Runs scenarios on hosts other than the world.
 //!
-//! The processes of a scenario know nothing of the world, and neither do its workload, its history and its checkers. So
-//! another host can run the same nodes, for instance as tasks of an async runtime, and come to verdicts that can be
-//! compared: two schedulers that share no line of code seldom share a mistake.
+//! A scenario's processes, workload, history and checkers are all independent of the world. Another
+//! host can therefore run the same nodes, for example as tasks in an async runtime, and produce
+//! verdicts for comparison. Two schedulers that share no code are unlikely to share a bug.
 //!
 //! ```text
 //!   Scenario ──stage──► nodes, network ──► the host runs them
-//!                  └──► Play ◄── time, answers, what has come to rest ──┐
+//!                  └──► Play ◄── time, responses, which nodes are idle ─┐
 //!                         └──── ask, inject, lift, restart ──► Stage ───┘
 //!                         └──── at the end: a Report
 //! ```
 //!
-//! The host owns time. It calls [`Play::perform`] whenever [`Play::next_at`] has come, tells every
-//! [answer](Play::answered), and looks [whether it may end](Play::settle_by) from time to time. What a play leaves out: a
-//! host keeps no trace, so nothing measures lag, witnesses name no events, and there is no going back.
+//! The host controls time. It calls [`Play::perform`] whenever the time given by [`Play::next_at`]
+//! is reached, reports every [response](Play::answered), and periodically checks [whether the run
+//! may end](Play::settle_by). A host keeps no trace, so lag is not measured, witnesses do not refer
+//! to events, and the run cannot be rewound.
 
 use std::panic::{AssertUnwindSafe, RefUnwindSafe, UnwindSafe};
 
@@ -41,31 +42,31 @@ use crate::report::Report;
 
 pub use crate::cluster::Hosted;
 
-/// A host, about to run a scenario of any protocol.
+/// A host that can run a scenario for any protocol.
 pub trait Host {
-    /// What comes of it.
+    /// The result of running the scenario.
     type Outcome;
 
-    /// Runs it to the end.
+    /// Runs the scenario to completion.
     fn host<P: Hosted>(self, staged: Staged<P>) -> Self::Outcome;
 }
 
-/// A scenario made ready for a host.
+/// A scenario that has been prepared for a host.
 pub struct Staged<P: Hosted> {
-    /// The nodes: replicas first, then services, then clients.
+    /// The nodes, with replicas first, then services, then clients.
     pub nodes: Vec<NodeSpec<P>>,
-    /// How many of them are replicas.
+    /// The number of nodes that are replicas.
     pub replica_count: usize,
-    /// What lies between them.
+    /// The network between the nodes.
     pub network: NetworkSpec,
-    /// The seed, which the host draws from too.
+    /// The seed, which the host also uses for its own random choices.
     pub seed: Seed,
-    /// What is to happen.
+    /// The driver for the scenario's workload and faults.
     pub play: Play,
 }
 
-/// Makes `scenario` ready and gives it to `host`. `name` is the scenario's name in the catalog, or its file. The error
-/// says what only the world can do.
+/// Prepares `scenario` and passes it to `host`. `name` is the scenario's catalog name or file name.
+/// Returns an error if the scenario uses a feature that only the world supports.
 pub fn stage<H: Host>(
     name: &str,
     scenario: Scenario,
@@ -92,7 +93,7 @@ pub fn stage<H: Host>(
     protocol.on_nodes(staging)
 }
 
-/// A scenario that is about to be given to a host.
+/// A scenario that is about to be passed to a host.
 struct Staging<'a, H> {
     name: &'a str,
     scenario: Scenario,
@@ -129,31 +130,33 @@ fn staged<P: Hosted>(name: &str, scenario: Scenario, seed: Seed) -> Staged<P> {
     }
 }
 
-/// What a play asks of its host.
+/// The operations that a `Play` requires of its host.
 pub trait Stage {
-    /// Hands a request to a client. The answer must come through [`Play::answered`], once.
+    /// Submits a request to a client. The host must report the response exactly once through
+    /// [`Play::answered`].
     fn ask(&mut self, client: NodeId, request: kv::Request) -> RequestId;
-    /// Begins a fault; the error says why it can't.
+    /// Starts a fault, or returns the reason why it cannot be started.
     fn inject(&mut self, fault: &Fault) -> Result<FaultId, String>;
-    /// Ends a fault; the error says why it can't.
+    /// Ends a fault, or returns the reason why it cannot be ended.
     fn lift(&mut self, fault: FaultId) -> Result<(), String>;
-    /// Whether a node has stopped itself.
+    /// Returns whether a node has stopped itself.
     fn has_halted(&self, node: NodeId) -> bool;
-    /// Starts a node anew that has stopped itself.
+    /// Restarts a node that has stopped itself.
     fn restart(&mut self, node: NodeId);
-    /// Switches on whoever other nodes have switched off.
+    /// Switches on every node that another node has switched off.
     fn switch_on(&mut self);
 }
 
-/// What happens to a scenario's nodes from outside, and what comes of it.
+/// Drives a scenario on another host. It applies the external inputs to the nodes and records the
+/// results.
 pub struct Play {
     plan: Plan,
     lifecycle: Lifecycle,
     requests: Requests,
     replicas_of: Box<FinalPlacement>,
-    /// Stands in for the events of a trace: invocations and answers are numbered.
+    /// A counter that numbers invocations and responses, in place of trace events.
     events: u64,
-    /// Whether nobody had anything left to do when the host last looked.
+    /// Whether all nodes were idle when the host last checked.
     is_idle: bool,
 }
 
@@ -161,21 +164,21 @@ pub struct Play {
 type FinalPlacement =
     dyn Fn(&str) -> Option<Vec<NodeId>> + Send + Sync + UnwindSafe + RefUnwindSafe;
 
-/// What a host found out in the end.
+/// The results that a host collects at the end of a run.
 pub struct Found {
-    /// What each replica holds, in their order; `None` where that can't be read.
+    /// The contents of each replica in replica order, or `None` for a replica that cannot be read.
     pub contents: Vec<Option<Vec<(Bytes, Bytes)>>>,
-    /// When it was over.
+    /// The time at which the run ended.
     pub at: Instant,
-    /// A number that differs when anything of the run does, as far as the host can tell.
+    /// A fingerprint that changes if anything that the host can observe about the run changes.
     pub fingerprint: u64,
-    /// How many things happened that the host counts.
+    /// The number of events, as counted by the host.
     pub events: u64,
-    /// What a reader should know.
+    /// Warnings for the reader of the report.
     pub warnings: Vec<String>,
 }
 
-/// A stage, as the life of a run asks it.
+/// An adapter that lets a run's `Lifecycle` control a `Stage`.
 struct OnStage<'a, S> {
     stage: &'a mut S,
     now: Instant,
@@ -225,23 +228,24 @@ impl Play {
         }
     }
 
-    /// The nodes whose disks take what is drawn, which the host has to tell them before they boot.
+    /// Returns the nodes whose disk latencies are sampled, with their distributions. The host must
+    /// apply these before the nodes boot.
     pub fn disk_times(&self) -> Vec<(NodeId, DiskTimes)> {
         let times = disk_times(&self.plan.scenario);
         times.map(|(node, times)| (node, times.clone())).collect()
     }
 
-    /// When the next thing is to happen; `None` once the play is over.
+    /// Returns the time of the next planned action, or `None` once the run is over.
     pub fn next_at(&self) -> Option<Instant> {
         self.lifecycle.driver.next_at().filter(|_| !self.is_over())
     }
 
-    /// Whether it is over.
+    /// Returns whether the run is over.
     pub fn is_over(&self) -> bool {
         self.lifecycle.ending().is_some()
     }
 
-    /// Lets the next thing happen, at `now`, which must not be before [`Play::next_at`].
+    /// Performs the next planned action at `now`, which must not be before [`Play::next_at`].
     pub fn perform(&mut self, now: Instant, stage: &mut impl Stage) {
         let Some((at, planned)) = self.lifecycle.driver.pop() else {
             return;
@@ -250,7 +254,7 @@ impl Play {
         if planned == Planned::GiveUp {
             let why = format!("it did not settle within {}", self.plan.scenario.settle);
             self.lifecycle.phase = Phase::Over(match self.is_idle {
-                // Replicas that differ and have nothing left to do will always differ.
+                // Replicas that differ and have no work left will never converge.
                 true => Ending::Settled,
                 false => Ending::Unsettled(why),
             });
@@ -266,10 +270,10 @@ impl Play {
         self.look();
     }
 
-    /// A client's request is answered.
+    /// Records the response to a client's request.
     ///
     /// # Panics
-    /// When it is not open.
+    /// Panics if the request is not open.
     pub fn answered(&mut self, request: RequestId, at: Instant, outcome: Outcome<kv::Reply>) {
         self.events += 1;
         let answer = self
@@ -286,22 +290,24 @@ impl Play {
         ladder.observe(history, &mut Vec::new());
     }
 
-    /// Whether it heals, and ends as soon as all nodes have come to rest: only then is there anything to look for between what is
-    /// planned.
+    /// Returns whether the run is settling, in which case it ends as soon as all nodes are idle.
+    /// The host needs to poll between planned actions only during this phase.
     pub fn is_settling(&self) -> bool {
         self.lifecycle.phase == Phase::Settling
     }
 
-    /// People stand by while a play heals: whoever nodes have switched off is switched on. To be called as often as
-    /// [`settle_by`](Self::settle_by), before it.
+    /// Powers on any node that another node has powered off, as an operator would while the run is
+    /// settling. Call this before every call to [`settle_by`](Self::settle_by).
     pub fn stand_by(&self, stage: &mut impl Stage) {
         if self.is_settling() {
             stage.switch_on();
         }
     }
 
-    /// Ends the play if it heals and has come to rest: no fault holds, no operation is open, and `rest` says of every node that it
-    /// has nothing left to do, and of replicas of the same keys that they hold the same. `None`: a node is down.
+    /// Ends the run if it is in the settling phase and the cluster has settled. This requires that
+    /// no fault is active and no operation is pending. In addition, `rest` must report that every
+    /// node is idle and that replicas of the same keys have the same contents. `rest` returns
+    /// `None` for a node that is down.
     pub fn settle_by(&mut self, rest: impl Fn(NodeId) -> Option<Rest>) {
         if !self.is_settling() {
             return;
@@ -314,7 +320,7 @@ impl Play {
             self.lifecycle.is_calm() && nodes.all(|id| matches!(rest(id), Some(Rest::Quiet(_))));
     }
 
-    /// As [`settle_by`](Self::settle_by), of replicas that only have logs, and are so far.
+    /// Behaves like [`settle_by`](Self::settle_by), but uses only the replicas' log positions.
     #[deprecated(
         note = "`settle_by` asks the nodes, which know more of themselves than how long their logs are"
     )]
@@ -326,10 +332,10 @@ impl Play {
         });
     }
 
-    /// What came of it.
+    /// Returns the report for the finished run.
     ///
     /// # Panics
-    /// When it is not over.
+    /// Panics if the run is not over.
     pub fn report(mut self, found: Found) -> Report {
         assert!(self.is_over(), "the play is not over");
         self.events += 1;

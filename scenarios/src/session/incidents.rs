@@ -1,7 +1,10 @@
-//! Incidents: a run's findings, grouped by what went wrong and moved to the moment it went wrong.
+//! Derives incidents from a run's findings. Findings are grouped by what went wrong, and each
+//! incident is assigned the time at which it happened.
 //!
-//! A finding about a reply needs only the history, however many there are. A finding about the final contents needs a replay of its
-//! key, but each final checker has at most one. Failovers add the writes that they lost, whether or not a checker noticed.
+//! A finding about a reply needs only the history, so any number of them can be handled. A finding
+//! about the final contents requires replaying the run for the affected key, but each final checker
+//! has at most one such finding. Writes lost in a failover are also reported, whether or not a
+//! checker noticed them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,7 +24,7 @@ use crate::report::roles::label_when_deposed;
 use crate::trace::{TraceEvent, What};
 use crate::view::{AnomalyView, IncidentKind, IncidentView};
 
-/// Where an incident belongs.
+/// The point in a run at which an incident is placed.
 #[derive(Clone, Copy)]
 struct Moment<'a> {
     kind: IncidentKind,
@@ -34,12 +37,12 @@ struct Collector<'a> {
     incidents: BTreeMap<(EventId, Option<IncidentKind>), IncidentView>,
 }
 
-/// The incidents of a finished run, sorted by event.
+/// Returns the incidents of a finished run, sorted by event.
 pub(super) fn incidents(scenario: &Scenario, session: &dyn Session) -> Vec<Arc<IncidentView>> {
     Recording::new(scenario, session).map_or_else(Vec::new, |run| incidents_of(&run))
 }
 
-/// The same, of a recording.
+/// Returns the incidents of a recorded run, sorted by event.
 pub(super) fn incidents_of(run: &Recording<'_>) -> Vec<Arc<IncidentView>> {
     let mut collector = Collector {
         run,
@@ -53,12 +56,13 @@ pub(super) fn incidents_of(run: &Recording<'_>) -> Vec<Arc<IncidentView>> {
     collector.incidents.into_values().map(Arc::new).collect()
 }
 
-/// The name of a checker, given a guarantee's label with its terms.
+/// Extracts the checker's name from a guarantee's label, which may also include parameters.
 pub(crate) fn checker_name(guarantee: &str) -> &str {
     guarantee.split(' ').next().unwrap_or(guarantee)
 }
 
-/// The outages that count for a guarantee of availability, each with the operations that it affects; `None` means all.
+/// Returns the outages that are relevant to an availability guarantee. Each is paired with the
+/// class of operations that it affects, or `None` if it affects all operations.
 pub(crate) fn outages_for(history: &History, guarantee: &str) -> Vec<(Outage, Option<Access>)> {
     match checkers::find(checker_name(guarantee)).and_then(CatalogEntry::restriction) {
         Some((_, access)) => measures::outages_of(history, access)
@@ -71,7 +75,8 @@ pub(crate) fn outages_for(history: &History, guarantee: &str) -> Vec<(Outage, Op
 
 impl Collector<'_> {
     fn add(&mut self, moment: Moment<'_>, summary: &str) -> &mut IncidentView {
-        // Findings about one reply are one incident, whatever their checkers call it.
+        // Findings about the same reply form one incident, regardless of how their checkers
+        // classify it.
         let is_reply = matches!(moment.event.what, What::Reply { .. });
         let key = (moment.event.event, (!is_reply).then_some(moment.kind));
         self.incidents.entry(key).or_insert_with(|| IncidentView {
@@ -98,7 +103,9 @@ impl Collector<'_> {
         incident.anomaly.get_or_insert(finding);
     }
 
-    /// Two leaders overlap in many correct failovers. It is an incident only if the old one gave a wrong answer.
+    /// Adds a split-brain incident if a deposed leader answered `victim`. Two leaders overlap in
+    /// many correct failovers, so an overlap is an incident only if the old leader gave a wrong
+    /// answer.
     fn add_split_brain(&mut self, victim: &Operation) {
         let Some(Succession { old, new }) = self.run.answered_by_deposed(victim) else {
             return;
@@ -140,7 +147,8 @@ impl Collector<'_> {
         }
     }
 
-    /// The availability checker proves only the first outage over its limit.
+    /// Adds an incident for every outage that exceeds its limit. The availability checker reports
+    /// only the first such outage.
     fn add_outages(&mut self) {
         let run = self.run;
         for expectation in &run.scenario.expectations {
@@ -169,7 +177,7 @@ impl Collector<'_> {
     }
 }
 
-/// A finding's summary, reworded where it would mislead at the incident's moment.
+/// Returns a finding's summary, reworded if it would be misleading at the time of the incident.
 fn summary(run: &Recording<'_>, finding: &AnomalyView, moment: Moment<'_>) -> String {
     // Some checkers describe a result that comes long after the incident.
     let is_early = moment.event.at < finding.at;
@@ -199,7 +207,8 @@ fn locate<'a>(run: &'a Recording<'_>, finding: &AnomalyView) -> Moment<'a> {
         event: culprit.map_or_else(|| run.event_at(finding.at), |it| run.reply(it)),
         operation: culprit,
     };
-    // If a replay finds nothing better, the culprit's reply is the last moment that is known to matter.
+    // If a replay finds nothing more precise, use the reply to the offending operation, which is
+    // the last event known to be relevant.
     let at = |kind, event: Option<TraceEvent>| {
         let reply = at_reply(kind);
         Moment {
@@ -296,7 +305,7 @@ fn terms(run: &Recording<'_>, finding: &AnomalyView) -> Terms {
         .map_or_else(Terms::default, |it| it.terms)
 }
 
-/// When an acknowledged update was lost.
+/// Finds the moment at which an acknowledged update was lost.
 fn loss<'a>(run: &Recording<'_>, update: &'a Operation) -> Moment<'a> {
     if let Some(failover) = run.losing_failover(update) {
         return lost_in_failover(run, update, failover);
@@ -306,7 +315,8 @@ fn loss<'a>(run: &Recording<'_>, update: &'a Operation) -> Moment<'a> {
     removals.retain(|it| !includes(&run.history, key.latest(it.handler.node), update));
     let is_undone =
         matches!(update.function, Function::Delete | Function::Remove(_)) && !removals.is_empty();
-    // A delete is undone when the value first returns. A write is lost with its last copy.
+    // A delete is undone when the value first reappears, whereas a write is lost when its last copy
+    // disappears.
     let removal = if is_undone {
         removals.first()
     } else {
@@ -334,7 +344,7 @@ fn is_addition(operation: &Operation) -> bool {
     matches!(operation.function, Function::Add(_))
 }
 
-/// When a counter fell back on the replica that had accepted an addition.
+/// Finds the moment at which a counter regressed on the replica that had accepted an addition.
 fn lost_addition<'a>(run: &'a Recording<'_>, key: &str) -> Option<Moment<'a>> {
     let counter = CounterHistory::new(run, key)?;
     let setback = counter.setback(&|_| true)?;
@@ -350,7 +360,8 @@ fn lost_addition<'a>(run: &'a Recording<'_>, key: &str) -> Option<Moment<'a>> {
     })
 }
 
-/// The handler in which a replica's log passed an update that the replica never applied.
+/// Finds the handler in which a replica's log advanced past an update that the replica never
+/// applied.
 fn skipped(run: &Recording<'_>, update: &Operation) -> Option<TraceEvent> {
     let key = KeyHistory::of_update(run, update, run.last.event);
     key.appends
@@ -359,7 +370,8 @@ fn skipped(run: &Recording<'_>, update: &Operation) -> Option<TraceEvent> {
         .find(|it| key.is_complete && !includes(&run.history, key.latest(it.node), update))
 }
 
-/// The loss of the disk of a node that acknowledged an update in place of the key's replicas.
+/// Finds the event in which a node lost its disk after acknowledging an update on behalf of the
+/// key's replicas.
 fn wiped_acknowledger(run: &Recording<'_>, update: &Operation) -> Option<TraceEvent> {
     let reply = run.reply(update);
     let replicas = run.replicas_at(&update.key, reply.at);
@@ -384,7 +396,7 @@ fn lost_in_failover<'a>(
     update: &'a Operation,
     failover: Succession<'_>,
 ) -> Moment<'a> {
-    // What the old leader accepts after the promotion survives until it steps down.
+    // Writes that the old leader accepts after the promotion survive until it steps down.
     let event = if run
         .answer(update)
         .is_some_and(|it| it.at > failover.new.from)
@@ -401,7 +413,8 @@ fn lost_in_failover<'a>(
     }
 }
 
-/// The first handler after which a counter exceeded all additions requested until then.
+/// Finds the first handler after which a counter exceeded the sum of all additions requested so
+/// far.
 fn overcount(run: &Recording<'_>, key: &str) -> Option<TraceEvent> {
     let mut operations = run
         .history
@@ -450,12 +463,12 @@ fn outage_start<'a>(
             .operations()
             .filter(|it| is_affected(it) && it.intended_at <= to)
     };
-    // If no request failed, one was answered only after the outage.
+    // If no request failed, use one that was answered only after the outage.
     let first = requests()
         .find(|it| !it.is_ok() && run.reply(it).at >= from)
         .or_else(|| requests().find(|it| run.reply(it).at > from))?;
     let mut moment = unserved(run, first);
-    // Others may have been served while this request was already waiting.
+    // Other requests may have been served while this one was already waiting.
     if moment.event.at < from {
         let own = run
             .descendants(first)
@@ -485,7 +498,8 @@ fn unserved<'a>(run: &Recording<'_>, request: &'a Operation) -> Moment<'a> {
     }
 }
 
-/// The first halt of a replica that is down at the end, or else the moment at which all faults were lifted.
+/// Finds the first halt of a replica that is down at the end. If there is none, returns the moment
+/// at which all faults were lifted.
 fn failed_recovery(run: &Recording<'_>) -> TraceEvent {
     run.between(EventId(1), run.last.event)
         .find(|it| {

@@ -1,4 +1,4 @@
-//! The storage of replicas, for those who look at it.
+//! Builds the views of the replicas' storage.
 
 use seedbed_protocols::inspect::{Inspect, StartStatus};
 use seedbed_protocols::replication::state;
@@ -9,10 +9,11 @@ use super::plan::Plan;
 use crate::store::view::{inside, plain_key};
 use crate::view::{FactView, StorageView, Window, bytes};
 
-/// How many events of an engine a view tells, the latest.
+/// The maximum number of recent engine events that a view shows.
 const EVENTS_MAX: usize = 8;
 
-/// The storage that the window asks for. Nodes without any, such as clients, are left out.
+/// Returns the storage views that the window requests. Nodes without storage, such as clients, are
+/// omitted.
 pub(super) fn views(plan: &Plan, core: &Core, window: Window) -> Vec<StorageView> {
     let asked = window.storage.into_iter().flatten();
     asked.filter_map(|id| view(plan, core, id)).collect()
@@ -36,7 +37,7 @@ fn view(plan: &Plan, core: &Core, node: NodeId) -> Option<StorageView> {
     })
 }
 
-/// How the replica started.
+/// Describes how the replica started.
 fn start(start: &StartStatus) -> FactView {
     let (records, read) = (start.engine.records, bytes(start.engine.read_bytes));
     let torn = match start.engine.torn_bytes {
@@ -54,7 +55,8 @@ fn start(start: &StartStatus) -> FactView {
     }
 }
 
-/// A user's key; none for what replicas keep for themselves, their position and their clients' sessions.
+/// Formats the user's key within an engine key. Returns `None` for a replica's internal keys, which
+/// hold its position and its clients' sessions.
 fn key_words(engine_key: &[u8]) -> Option<String> {
     state::user_key(engine_key).and_then(plain_key)
 }

@@ -1,4 +1,4 @@
-//! What the checkers make of a run: as it goes on, and when it is over.
+//! Collects the checkers' verdicts on a run, both while it is in progress and when it has finished.
 
 use std::sync::Arc;
 
@@ -16,7 +16,8 @@ use crate::file::model::{Expectation, ExpectedVerdict, Scenario, Writes};
 use crate::measures::{self, Divergence, Loss, Typing};
 use crate::view::{AnomalyView, ExpectationView};
 
-/// What the checks say so far: those of the history at any time, those of the final contents when the run is over.
+/// Returns the verdicts so far. Checks of the history are available at any time, and checks of the
+/// final contents once the run has finished.
 pub(super) fn verdicts(core: &Core) -> Vec<Verdict> {
     match &core.final_verdicts {
         Some(verdicts) => verdicts.to_vec(),
@@ -24,8 +25,9 @@ pub(super) fn verdicts(core: &Core) -> Vec<Verdict> {
     }
 }
 
-/// The same, told by the few operations that prove each, and with what would have been legal. Runs that are looked at as
-/// they go on are told of once, when they are over; for others it is done where it is asked for.
+/// Returns the verdicts with explanations. An explanation lists the few operations that prove a
+/// violation, and the results that would have been legal. A run that is being viewed interactively
+/// is explained once, when it finishes. Other runs are explained on demand.
 pub(super) fn told(plan: &Plan, core: &Core) -> Vec<Verdict> {
     let mut verdicts = verdicts(core);
     if plan.trace != TraceLevel::Full {
@@ -45,7 +47,8 @@ pub(super) fn told(plan: &Plan, core: &Core) -> Vec<Verdict> {
     verdicts
 }
 
-/// The guarantees that fell: as the run went on, and then by the final checks.
+/// Returns the violations that were found during the run, followed by those that the final checks
+/// found.
 pub(super) fn findings(plan: &Plan, core: &Core) -> Vec<Arc<AnomalyView>> {
     let mut findings: Vec<Arc<AnomalyView>> = standing_anomalies(core).cloned().collect();
     match &core.final_findings {
@@ -56,7 +59,7 @@ pub(super) fn findings(plan: &Plan, core: &Core) -> Vec<Arc<AnomalyView>> {
     findings
 }
 
-/// The anomalies that only the final checks of a finished run found.
+/// Returns the anomalies that only the final checks of a finished run found.
 pub(super) fn final_findings(plan: &Plan, core: &Core) -> Vec<Arc<AnomalyView>> {
     let online: Vec<Arc<AnomalyView>> = standing_anomalies(core).cloned().collect();
     only_at_the_end(&told(plan, core), &online)
@@ -72,7 +75,7 @@ pub(super) fn final_findings(plan: &Plan, core: &Core) -> Vec<Arc<AnomalyView>> 
         .collect()
 }
 
-/// Those of the final verdicts that say something that was not found as the run went on.
+/// Returns the final verdicts that report something that was not found during the run.
 fn only_at_the_end<'a>(
     verdicts: &'a [Verdict],
     online: &'a [Arc<AnomalyView>],
@@ -82,26 +85,26 @@ fn only_at_the_end<'a>(
     verdicts.filter(move |it| !is_online(it.check) && !is_told(&it.label()))
 }
 
-/// Whether the final checks of a run that is over have found an anomaly that nobody had seen before.
+/// Returns whether the final checks of a finished run found a new anomaly.
 pub(super) fn falls_at_the_end(core: &Core) -> bool {
     let online: Vec<Arc<AnomalyView>> = standing_anomalies(core).cloned().collect();
     only_at_the_end(&verdicts(core), &online).any(|verdict| verdict.witness().is_some())
 }
 
-/// What checkers found as the run went on, and have not withdrawn.
+/// Returns the anomalies that checkers found during the run and have not withdrawn.
 pub(super) fn standing_anomalies(core: &Core) -> impl Iterator<Item = &Arc<AnomalyView>> {
     let all = core.anomalies.iter().enumerate();
     all.filter(|(index, _)| !core.withdrawn.contains(index))
         .map(|(_, anomaly)| anomaly)
 }
 
-/// Whether a check goes along with the run.
+/// Returns whether a check runs incrementally during the run.
 fn is_online(check: &str) -> bool {
     checkers::find(check).is_some_and(|entry| matches!(entry.kind, JudgeKind::Online(..)))
 }
 
-/// What is asked of the judges that not every run is judged by: one verdict for each expectation that speaks of one, or
-/// asks for other terms than the plain ones.
+/// Adds a verdict for each expectation whose check is not run by default or has non-default
+/// parameters.
 fn judge_expected(scenario: &Scenario, question: &Question<'_>, verdicts: &mut Vec<Verdict>) {
     for asked in &scenario.expectations {
         let is_judged = |it: &Verdict| it.check == asked.check && it.terms == asked.terms;
@@ -113,7 +116,8 @@ fn judge_expected(scenario: &Scenario, question: &Question<'_>, verdicts: &mut V
     }
 }
 
-/// Faults as judges see them: when each held.
+/// Converts the faults to the form that checkers see, which gives the period in which each was
+/// active.
 fn disturbances(plan: &Plan, faults: &[FaultEntry]) -> Vec<Disturbance> {
     let from_outside = |entry: &&FaultEntry| entry.id.is_some() && entry.by.is_none();
     let seen = faults.iter().filter(from_outside).map(|entry| Disturbance {
@@ -124,20 +128,20 @@ fn disturbances(plan: &Plan, faults: &[FaultEntry]) -> Vec<Disturbance> {
     seen.collect()
 }
 
-/// What there is to say of a run that is over.
+/// The verdicts and measures of a finished run.
 pub(super) struct FinalJudgement {
-    /// What all checks say.
+    /// The verdicts of all checks.
     pub(super) verdicts: Vec<Verdict>,
-    /// How much it has lost.
+    /// The acknowledged updates that the run lost.
     pub(super) loss: Option<Loss>,
-    /// What became of the words that clients typed.
+    /// Statistics on the words that clients typed.
     pub(super) typing: Option<Typing>,
-    /// How far its replicas have parted.
+    /// The differences between the replicas.
     pub(super) divergence: Option<Divergence>,
 }
 
-/// Judges a run that is over, by what its clients saw and what its replicas hold. `explains`: proofs are told by the few operations
-/// that make them, which takes its time.
+/// Checks a finished run, using the history and the replicas' final contents. If `explains` is
+/// true, each proof is reduced to the few operations that it needs, which takes extra time.
 pub(super) fn judge(
     plan: &Plan,
     lifecycle: &Lifecycle,
@@ -171,7 +175,7 @@ pub(super) fn judge(
             .filter(|it| it.check.starts_with("durability"));
         about_values.for_each(|it| it.judgement = Judgement::NotJudged(why.to_owned()));
     }
-    // A run that broke off has not shown that anything holds.
+    // An aborted run has not shown that any guarantee holds.
     if let Some(why) = lifecycle.broke_off() {
         let holding = verdicts.iter_mut().filter(|it| it.holds() == Some(true));
         holding.for_each(|verdict| {
@@ -184,7 +188,8 @@ pub(super) fn judge(
     let loads = plan.scenario.loads.iter();
     let typing = loads.filter(|it| it.writes == Writes::Type);
     let typing: Vec<&str> = typing.map(|it| &*it.name).collect();
-    // A write replaces the whole text, so only the words show which updates it has overwritten unseen.
+    // A write replaces the whole text, so comparing individual words is the only way to find the
+    // concurrent updates that it overwrote.
     let lost_words = measures::lost_words(&lifecycle.history, state, &typing).unwrap_or(0);
     let loss = measures::loss(&lifecycle.history, state).map(|loss| Loss {
         lost: loss.lost.max(lost_words).min(loss.acknowledged),
@@ -198,7 +203,8 @@ pub(super) fn judge(
     }
 }
 
-/// Waiting for the next periodic repair does not violate liveness. A client that gets no answer still does.
+/// Checks liveness using only the probes. Waiting for the next periodic repair does not violate
+/// liveness, but a client that gets no response still does.
 fn judge_liveness_by_probes(why: &str, question: &Question<'_>, verdicts: &mut [Verdict]) {
     let state = FinalState {
         probes: question.finals.and_then(|it| it.probes.clone()),
@@ -217,7 +223,8 @@ fn judge_liveness_by_probes(why: &str, question: &Question<'_>, verdicts: &mut [
     }
 }
 
-/// Where nothing repairs a replica that missed a write, that write is not lost. An expectation can still name a `level`.
+/// Checks durability at level `Any`, unless an expectation specifies a `level`. A write therefore
+/// does not count as lost merely because a replica missed it and was never repaired.
 fn judge_durability_by_any_replica(question: &Question<'_>, verdicts: &mut [Verdict]) {
     let terms = Terms {
         level: Some(Level::Any),
@@ -230,12 +237,12 @@ fn judge_durability_by_any_replica(question: &Question<'_>, verdicts: &mut [Verd
     }
 }
 
-/// Whether a verdict is the one that an expectation speaks of.
+/// Returns whether a verdict is the one that an expectation refers to.
 pub(super) fn answers(verdict: &Verdict, expectation: &Expectation) -> bool {
     verdict.check == expectation.check && verdict.terms == expectation.terms
 }
 
-/// Whether an expectation is met; `None` where that can't be said.
+/// Returns whether an expectation is met, or `None` if that cannot be determined.
 pub(super) fn is_met(expectation: &Expectation, verdicts: &[Verdict]) -> Option<bool> {
     let verdict = verdicts
         .iter()
@@ -257,7 +264,7 @@ pub(super) fn expectation_views(plan: &Plan, core: &Core) -> Vec<ExpectationView
                 .holds(history, expectation.check, expectation.terms)
                 .map(|holds| holds == (expectation.verdict == ExpectedVerdict::Holds)),
         };
-        // What holds so far may still fall, and what has fallen stays so.
+        // A guarantee that holds so far may still be violated, whereas a violation is final.
         let is_final = is_over || met == Some(expectation.verdict == ExpectedVerdict::Violated);
         ExpectationView {
             text: expectation.to_string(),

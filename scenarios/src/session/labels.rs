@@ -1,4 +1,4 @@
-//! What sentences call a node whose name suggests a role that it does not have.
+//! Labels for nodes whose names suggest a role that they do not have.
 //!
 //! ```text
 //!   name         at first     cut off, after the failover     after it has rejoined
@@ -6,7 +6,8 @@
 //!   follower-1   follower-1   follower-1 (now the leader)     follower-1 (now the leader)
 //! ```
 //!
-//! Labels are for people. Scenario files, histories, trace files and the names in JSON use the plain names.
+//! Labels are used only in human-readable text. Scenario files, histories, trace files and the
+//! names in JSON use the plain names.
 
 use std::sync::Arc;
 
@@ -28,13 +29,13 @@ pub struct NodeLabels {
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Node {
     name: String,
-    /// `None` for clients and services.
+    /// The node's partition, or `None` for clients and services.
     partition: Option<usize>,
     suggested: Option<NamedRole>,
-    /// As last seen. A node that is down keeps its role.
+    /// The node's last observed role. A node that is down keeps its role.
     role: Option<Role>,
     role_since: Instant,
-    /// The last epoch in which it led.
+    /// The last epoch in which the node was the leader.
     epoch: Option<u64>,
     changes: Vec<Change>,
 }
@@ -48,24 +49,25 @@ struct Change {
 }
 
 impl NodeLabels {
-    /// What to call a node in a sentence about the moment `at`, such as `follower-1 (now the leader)`.
+    /// Returns a node's label at the moment `at`, such as `follower-1 (now the leader)`.
     ///
     /// # Panics
-    /// If the run has no such node.
+    /// Panics if the run has no such node.
     pub fn label(&self, node: NodeId, at: Instant) -> &str {
         self.nodes[node.index()].label(at)
     }
 
-    /// The same by name. An unknown name is returned as it is.
+    /// Returns the label of the node called `name` at the moment `at`. An unknown name is returned
+    /// unchanged.
     pub fn label_of<'a>(&'a self, name: &'a str, at: Instant) -> &'a str {
         self.find(name).map_or(name, |node| node.label(at))
     }
 
-    /// What to call the replica that answered an operation; `None` if none did.
+    /// Returns the label of the replica that answered an operation, or `None` if no replica did.
     pub fn answered_by<'a>(&'a self, operation: &'a Operation) -> Option<&'a str> {
         let completed = operation.completed.as_ref()?;
         let name = completed.replica.as_deref()?;
-        // A leader may step down while its acknowledgement is on the way.
+        // A leader may step down while its acknowledgement is in flight.
         let as_leader = self
             .find(name)
             .filter(|_| operation.is_update())
@@ -81,7 +83,8 @@ impl NodeLabels {
         Some(as_leader.map_or_else(|| self.label_of(name, completed.at), |change| &change.label))
     }
 
-    /// Labels the first mention of each replica in a finished sentence about the moment `at`.
+    /// Adds a label to the first mention of each replica in a complete sentence, using the labels
+    /// at time `at`.
     pub(crate) fn annotate(&self, mut sentence: String, at: Instant) -> String {
         const LEADS_IN: [&str; 7] = [
             " from ",
@@ -107,7 +110,7 @@ impl NodeLabels {
         sentence
     }
 
-    /// The labels of all nodes in order; `None` if they are just the names.
+    /// Returns the labels of all nodes in order, or `None` if they all equal the plain names.
     pub(super) fn all(&self, at: Instant) -> Option<Vec<String>> {
         self.nodes
             .iter()
@@ -138,7 +141,8 @@ impl NodeLabels {
         }
     }
 
-    /// Looks at a running replica after an event. Asking for its `role` is slow, so that is avoided where possible.
+    /// Observes a running replica after an event. Calling `role` is slow, so it is avoided where
+    /// possible.
     pub(super) fn observe(
         &mut self,
         id: NodeId,
@@ -166,7 +170,8 @@ impl NodeLabels {
         }
     }
 
-    /// Labels the replicas that a witness mentions. Checkers can't, because they see only the history.
+    /// Labels the replicas that a witness mentions. Checkers cannot do this, because they see only
+    /// the history.
     pub(super) fn apply(&self, witness: &mut Witness, history: &History) {
         for node in self
             .nodes
@@ -213,10 +218,10 @@ impl Node {
     }
 }
 
-/// Updates the labels of a partition in which a replica has changed its role.
+/// Updates the labels of a partition in which a replica has changed roles.
 fn relabel(nodes: &mut [Node], partition: Option<usize>, at: Instant) {
     let replicas = || nodes.iter().filter(|node| node.partition == partition);
-    // While a cluster starts up, nobody has a role yet, and the names mislead nobody.
+    // While a cluster is starting up, no replica has a role yet, so the names are not misleading.
     if !replicas().any(|node| !node.changes.is_empty() || node.role.is_some_and(Role::takes_writes))
     {
         return;
@@ -272,8 +277,10 @@ fn named(role: Role) -> Option<NamedRole> {
     })
 }
 
-/// Where a line of a story first names a replica. The same word can also be a key, part of a value, or a noun ("a single
-/// leader"), so only the positions in which checkers put replicas count, and those after `more_leads_in`.
+/// Finds the first mention of a replica in a line of an explanation. The replica's name could also
+/// occur as a key, as part of a value, or as an ordinary noun ("a single leader"). A match
+/// therefore counts only in a position where checkers put replica names, or after one of the
+/// phrases in `more_leads_in`.
 fn first_mention(line: &str, name: &str, more_leads_in: &[&str]) -> Option<usize> {
     const LEADS_IN: [&str; 7] = ["  ", "; ", " at ", " by ", " and ", " which ", " later "];
     line.match_indices(name)

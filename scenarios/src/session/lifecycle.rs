@@ -1,11 +1,11 @@
-//! The life of a run, whatever host its nodes live on: operations begin and end, faults come and go, and when the scenario's own time is
-//! over, everything heals and comes to rest.
+//! The lifecycle of a run, independent of its host. Operations and faults begin and end during the
+//! scenario's duration. Afterwards, all faults are healed and the cluster settles.
 //!
 //! ```text
 //!   Running ── the duration is over ──► Settling ── at rest, or time is up ──► Over
-//!      │  steps, loads, faults             │  faults are lifted, who stopped is started
+//!      │  steps, loads, faults             │  faults are lifted, halted nodes are restarted
 //!      └───────────────┬───────────────────┘
-//!                   HostControl: the host, asked to hand over requests, to break and to mend
+//!                   HostControl: the host, which submits requests and injects and lifts faults
 //! ```
 
 use std::fmt;
@@ -23,29 +23,31 @@ use crate::cluster::{Answer, Call, Invoked};
 use crate::file::model::Scenario;
 use crate::history::History;
 
-/// How far a run has come.
+/// The phase of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Phase {
-    /// Within the scenario's duration.
+    /// The run is within the scenario's duration.
     Running,
-    /// Faults are lifted; replication comes to rest.
+    /// Faults have been lifted, and replication is settling.
     Settling,
-    /// Nothing happens any more.
+    /// The run has ended.
     Over(Ending),
 }
 
-/// Why a run is over.
+/// The reason why a run ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Ending {
-    /// All replicas are up, nobody has anything left to do, and no operation is open.
+    /// All replicas are up, no node has work left, and no operation is pending.
     Settled,
-    /// They did not come so far in the time that the scenario allows; why.
+    /// The cluster did not settle in the time that the scenario allows. The string gives the
+    /// reason.
     Unsettled(String),
-    /// All nodes are quiet, but replicas differ until a periodic repair that the scenario does not wait for; why.
+    /// All nodes are idle, but the replicas will differ until the next periodic repair, and the
+    /// scenario does not wait that long. The string gives the details.
     AwaitingRepair(String),
     /// A million events happened at one instant.
     TimeStandsStill,
-    /// A program has a bug: it panicked.
+    /// A process panicked because of a bug.
     Panicked(String),
 }
 
@@ -62,21 +64,21 @@ impl fmt::Display for Ending {
     }
 }
 
-/// What the life of a run asks of its host.
+/// The operations that a run's lifecycle requires of its host.
 pub(super) trait HostControl {
-    /// Hands a request to a client.
+    /// Submits a request to a client.
     fn invoke(&mut self, call: &Call<'_>) -> Invoked;
-    /// Begins a fault, and says which one it has become; the error says why it can't.
+    /// Starts a fault and returns its ID and resolved form, or the reason why it cannot start.
     fn inject(&mut self, entry: &FaultEntry) -> Result<(FaultId, Fault), String>;
-    /// Ends a fault; the error says why it can't.
+    /// Ends a fault, or returns the reason why it cannot be ended.
     fn lift(&mut self, fault: FaultId) -> Result<(), String>;
-    /// Whether a node has stopped itself.
+    /// Returns whether a node has halted itself.
     fn has_halted(&self, node: NodeId) -> bool;
-    /// Starts a node anew that has stopped itself.
+    /// Restarts a node that has halted itself.
     fn restart(&mut self, node: NodeId);
 }
 
-/// What is planned, open and known of a run at one moment.
+/// The host-independent state of a run: its planned events, pending operations, history and faults.
 #[derive(Clone)]
 pub(super) struct Lifecycle {
     pub(super) driver: Driver,
@@ -89,7 +91,7 @@ pub(super) struct Lifecycle {
 
 impl Lifecycle {
     pub(super) fn new(scenario: &Scenario, seed: Seed) -> Self {
-        // The checkers that go along are the standing ones, and those that the scenario asks for.
+        // The online checkers are those that always run, plus those that the scenario requests.
         let asked = scenario.expectations.iter();
         let asked: Vec<_> = asked.map(|it| (it.check, it.terms)).collect();
         Self {
@@ -102,7 +104,7 @@ impl Lifecycle {
         }
     }
 
-    /// Why it is over; `None`: it is not.
+    /// Returns the reason why the run ended, or `None` if it has not ended.
     pub(super) fn ending(&self) -> Option<&Ending> {
         match &self.phase {
             Phase::Over(ending) => Some(ending),
@@ -110,14 +112,15 @@ impl Lifecycle {
         }
     }
 
-    /// Why the run did not come to its end, where it did not.
+    /// Returns the reason why the run was aborted, if it was.
     pub(super) fn broke_off(&self) -> Option<String> {
         let ending = self.ending()?;
         let is_so = matches!(ending, Ending::TimeStandsStill | Ending::Panicked(_));
         is_so.then(|| ending.to_string())
     }
 
-    /// Lets happen what was planned; `false` when there was nothing to do. How long a run may settle is for its host to say.
+    /// Performs a planned event, and returns `false` if there was nothing to do. The host decides
+    /// how long a run may settle.
     pub(super) fn perform(
         &mut self,
         plan: &Plan,
@@ -141,7 +144,8 @@ impl Lifecycle {
                         (entry.id, entry.active, entry.fault) = (Some(id), true, fault);
                         entry.from = now;
                     }
-                    // By itself it makes sense, or the file would have been refused.
+                    // The fault is valid in isolation, because otherwise the scenario file would
+                    // have been rejected.
                     Err(why) => {
                         entry.refused = Some(why);
                         return false;
@@ -149,13 +153,13 @@ impl Lifecycle {
                 }
             }
             Planned::FaultEnds(index) => {
-                // A person may have lifted it already.
+                // The user may already have lifted the fault.
                 let Some(id) = self.faults[index].id.filter(|_| self.faults[index].active) else {
                     return false;
                 };
                 self.lift(id, now, host).expect("it is active");
             }
-            // A person may have lifted it, or started the node, in the middle of the healing.
+            // The user may have lifted the fault or restarted the node during healing.
             Planned::Heal(id) => return self.lift(id, now, host).is_ok(),
             Planned::Revive(node) if !host.has_halted(node) => return false,
             Planned::Revive(node) => host.restart(node),
@@ -169,7 +173,7 @@ impl Lifecycle {
         true
     }
 
-    /// The scenario's own run is over: plans the end of every fault, and that of settling.
+    /// Starts the settling phase by planning the end of every fault and the deadline for settling.
     fn heal(&mut self, plan: &Plan, now: Instant, host: &impl HostControl) {
         self.phase = Phase::Settling;
         self.driver.stop();
@@ -198,20 +202,21 @@ impl Lifecycle {
         Ok(())
     }
 
-    /// A request is answered.
+    /// Handles the response to a request.
     pub(super) fn answered(&mut self, plan: &Plan, answer: Answer) {
         let goes_on = self.phase == Phase::Running;
         let books = (&mut self.driver, &mut self.history);
         self.open.complete(plan, books, answer, goes_on);
     }
 
-    /// Whether no operation is open and no fault holds.
+    /// Returns whether no operation is pending and no fault is active.
     pub(super) fn is_calm(&self) -> bool {
         self.open.is_empty() && !self.faults.iter().any(|entry| entry.active)
     }
 
-    /// Whether moreover nobody has anything left to do, and replicas of the same keys hold the same. `rest` says how a node is; `None`:
-    /// it is down.
+    /// Returns whether the cluster has settled: no operation is pending, no fault is active, no
+    /// node has work left, and replicas of the same keys hold the same data. `rest` returns a
+    /// node's state, or `None` if the node is down.
     pub(super) fn is_at_rest(&self, plan: &Plan, rest: impl Fn(NodeId) -> Option<Rest>) -> bool {
         self.is_calm() && are_at_rest(&plan.groups, &rest) && busy(plan, &rest).is_none()
     }

@@ -1,18 +1,19 @@
-//! The events of a run that its report's story mentions, besides operations and faults.
+//! Notable events, other than operations and faults, that are included in a report's narrative.
 
 use std::sync::Arc;
 
 use seedbed_sim::{Instant, Kind, NodeId};
 
-/// A run under load can repeat an event thousands of times. Later ones of a kind are only counted.
+/// The number of milestones of each kind to keep. A run under load can repeat an event thousands of
+/// times, so later ones are only counted.
 const KEPT_PER_KIND: usize = 8;
 
-/// Something notable that a node did.
+/// A notable action of a node.
 #[derive(Clone, Debug)]
 pub(super) struct Milestone {
     pub(super) at: Instant,
     pub(super) node: NodeId,
-    /// The rest of a sentence that begins with the node's name.
+    /// The description of the action, as a phrase that follows the node's name.
     pub(super) text: String,
 }
 
@@ -20,19 +21,19 @@ pub(super) struct Milestone {
 #[derive(Clone, Debug)]
 pub(super) struct MilestoneSeries {
     pub(super) kind: Kind,
-    /// The earliest ones, shared with forks.
+    /// The earliest milestones, which are shared with forks.
     pub(super) first: Arc<Vec<Milestone>>,
     pub(super) count: u64,
 }
 
-/// The milestones of a run so far. Its size does not grow with the run.
+/// The milestones of a run so far. The log's size does not grow with the length of the run.
 #[derive(Clone, Debug, Default)]
 pub(super) struct MilestoneLog {
     pub(super) series: Vec<MilestoneSeries>,
 }
 
 impl MilestoneLog {
-    /// Counts a milestone, and calls `milestone` only if it is kept.
+    /// Counts a milestone. The `milestone` closure is called only if the milestone will be kept.
     pub(super) fn record(&mut self, kind: Kind, milestone: impl FnOnce() -> Milestone) {
         let index = self.series.iter().position(|it| it.kind == kind);
         let index = index.unwrap_or_else(|| {

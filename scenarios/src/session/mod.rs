@@ -7,8 +7,9 @@
 //! ```
 //!
 //! Nothing here is generic over a protocol, except [`host`], which runs a scenario on a host other
-//! than the world. Views, reports and evidence are functions of a `Core`. Everything about leaders,
-//! epochs and failovers is in `leadership`, which hands measures and a section to the rest.
+//! than the `World`. Views, reports and evidence are computed from a `Core`. All handling of
+//! leaders, epochs and failovers is in `leadership`, which supplies measures and a section to the
+//! other modules.
 
 mod agenda;
 mod apart;
@@ -70,96 +71,101 @@ use crate::view::{
     IncidentView, LogLine, OperationView, ProtocolSection, View, Window,
 };
 
-/// What a person did to a run that the scenario did not.
+/// An intervention in a run that comes from the user rather than the scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Injection {
-    /// Begin a fault, which holds until it is lifted.
+    /// Starts a fault, which lasts until it is lifted.
     Inject(Fault),
-    /// End a fault.
+    /// Ends a fault.
     Lift(FaultId),
 }
 
-/// One run, which can be driven and looked at, forwards and backwards.
+/// A run that can be inspected and moved forwards and backwards.
 ///
-/// A *step* is one event of the world, one client operation or one fault: the smallest thing that can happen. What a
-/// person injects is kept with the step it came after, so that going back and forward again gives the same run. An
-/// injection made after going back forgets the injections that came later.
+/// A *step* is the smallest unit of progress: one world event, one client operation or one fault.
+/// Each injection is stored with the step that it followed, so seeking backwards and then forwards
+/// reproduces the same run. An injection made after seeking backwards discards all later
+/// injections.
 pub trait Session: Send {
-    /// How many steps were taken to get here.
+    /// Returns the number of steps taken so far.
     fn position(&self) -> u64;
 
-    /// Virtual time.
+    /// Returns the current virtual time.
     fn now(&self) -> Instant;
 
-    /// Whether nothing can happen any more.
+    /// Returns whether the run has ended.
     fn is_over(&self) -> bool;
 
-    /// Takes one step; `false` when the run is over.
+    /// Takes one step. Returns `false` if the run is over.
     fn step(&mut self) -> bool;
 
-    /// Takes one step, as [`step`](Self::step) does, and adds the events that were recorded in it to `heard`.
+    /// Takes one step, like [`step`](Self::step), and appends the events that it records to
+    /// `heard`.
     fn step_hearing(&mut self, heard: &mut Vec<Heard>) -> bool;
 
-    /// An event of this run in words.
+    /// Returns a description of an event of this run.
     fn tell(&self, heard: &Heard) -> LogLine;
 
-    /// Goes on until nothing is left at or before `until`, or the run is over.
+    /// Runs until no events remain at or before `until`, or until the run is over.
     fn run_until(&mut self, until: Instant);
 
-    /// Goes on to the end: the scenario's duration, then heal and settle.
+    /// Runs to the end, which includes healing and settling after the scenario's duration.
     fn run_to_end(&mut self);
 
-    /// Goes on until another anomaly is found, at the end by the final checks; `false` when the run is over without one.
+    /// Runs until the next anomaly is found, including by the final checks. Returns `false` if the
+    /// run ends without one.
     fn run_to_anomaly(&mut self) -> bool;
 
-    /// Goes to just after step number `step`, forwards or backwards (or to the end, where that comes first).
+    /// Seeks forwards or backwards to just after step number `step`, or to the end of the run if
+    /// that comes first.
     fn seek(&mut self, step: u64);
 
-    /// Goes to the last step at or before `at`, forwards or backwards.
+    /// Seeks forwards or backwards to the last step at or before `at`.
     fn seek_time(&mut self, at: Instant);
 
-    /// Goes to just after the step that records `event`, forwards or backwards.
+    /// Seeks forwards or backwards to just after the step that records `event`.
     fn seek_event(&mut self, event: EventId) {
         self.seek(0);
         while self.event_count() < event.0 && self.step() {}
     }
 
-    /// The number of events so far, which is also the id of the latest.
+    /// Returns the number of events so far, which is also the ID of the latest event.
     fn event_count(&self) -> u64 {
         self.view(Window::plain(self.now(), self.now())).events
     }
 
-    /// One event of the trace in words; `None` if it has not happened or was not kept.
+    /// Returns a description of a trace event, or `None` if it has not happened yet or was not
+    /// kept.
     fn event_line(&self, event: EventId) -> Option<LogLine> {
         self.trace().find(|line| line.event == event)
     }
 
-    /// The number of operations invoked so far.
+    /// Returns the number of operations invoked so far.
     fn operation_count(&self) -> usize {
         self.history().operation_count()
     }
 
-    /// One operation as views show it, by its index in order of invocation.
+    /// Returns the view of an operation, given its index in invocation order.
     fn operation_view(&self, _index: usize) -> Option<OperationView> {
         None
     }
 
-    /// Injects or lifts a fault now. Returns the fault's id, or why it makes no sense (an unknown node, a fault that
-    /// was lifted already).
+    /// Injects or lifts a fault at the current position. Returns the fault's ID, or the reason why
+    /// the injection is invalid, such as an unknown node or a fault that has already been lifted.
     fn inject(&mut self, injection: Injection) -> Result<FaultId, String>;
 
-    /// A fault of this kind that could be injected, for a person who has chosen a node, and what it is in words; see
-    /// [`nemesis::propose`](crate::nemesis::propose).
+    /// Proposes a fault of the given kind for the node that the user has selected, and returns it
+    /// with a description. See [`nemesis::propose`](crate::nemesis::propose).
     fn propose(&self, kind: &Kind, node: NodeId, number: u64) -> Option<(Fault, String)>;
 
-    /// Another session at the same place; what happens in one does not happen in the other.
+    /// Returns an independent copy of the session at the same position.
     fn fork(&self) -> Box<dyn Session>;
 
-    /// What can be seen now.
+    /// Returns a view of the run at the current position.
     fn view(&self, window: Window) -> View;
 
-    /// What only this run's family of protocols has to show, the most important first. `key` is the selected key; by default, that of
-    /// the latest operation.
+    /// Returns the sections specific to this run's protocol family, most important first. `key` is
+    /// the selected key, which defaults to the key of the latest operation.
     fn protocol_sections(&self, _key: Option<&str>) -> Vec<ProtocolSection> {
         let window = Window {
             logs: true,
@@ -172,119 +178,131 @@ pub trait Session: Send {
             .collect()
     }
 
-    /// Keeps track of past events for sections from now on, as [`Keep::Everything`] does. Call it at the start of a run whose sections or
-    /// report will be needed: otherwise each of those calls may have to replay the run.
+    /// Starts recording the event history that sections need, as [`Keep::Everything`] does. Call
+    /// this at the start of a run whose sections or report will be needed. Otherwise each request
+    /// for them may have to replay the run.
     fn record_sections(&mut self) {}
 
-    /// The moments so far that are worth a look although they are no anomalies. Empty unless the session was opened with
-    /// [`Keep::Everything`].
+    /// Returns the noteworthy moments so far that are not anomalies. The list is empty unless the
+    /// session was opened with [`Keep::Everything`].
     fn highlights(&self) -> Vec<Arc<HighlightView>> {
         Vec::new()
     }
 
-    /// What each replica stores under a key, in words; `None` where that is not known. Empty for a large cluster.
+    /// Returns a description of each replica's value for a key, with `None` for an unknown value.
+    /// The list is empty for a large cluster.
     fn stored_values(&self, _key: &str) -> Vec<Option<String>> {
         Vec::new()
     }
 
-    /// The space-time diagram up to now. It has messages only with [`Keep::Everything`].
+    /// Returns the space-time diagram up to the current time. It includes messages only with
+    /// [`Keep::Everything`].
     fn diagram(&self, _query: &DiagramQuery) -> DiagramView {
         DiagramView::default()
     }
 
-    /// The shape and the links of the cluster now.
+    /// Returns the current shape and links of the cluster.
     fn cluster(&self) -> ClusterView {
         ClusterView::default()
     }
 
-    /// The causes of an event, and its effects so far; `None` if it has not happened or the trace is not kept.
+    /// Returns an event's causes and its effects so far, or `None` if it has not happened yet or
+    /// the trace is not kept.
     fn causality(&self, _event: EventId) -> Option<CausalityView> {
         None
     }
 
-    /// Every event of the trace so far, in order, in words: what a trace file holds.
+    /// Returns a description of every trace event so far, in order, as in a trace file.
     fn trace(&self) -> Box<dyn Iterator<Item = LogLine> + '_>;
 
-    /// What sentences should call each node at any moment so far, given that roles change and names do not.
+    /// Returns the labels that text should use for each node, at any moment so far. Labels are
+    /// needed because a node's role can change while its name does not.
     fn labels(&self) -> NodeLabels {
         let nodes = self.view(Window::plain(self.now(), self.now())).nodes;
         let names: Vec<String> = nodes.into_iter().map(|node| node.name).collect();
         NodeLabels::new(&names, &[])
     }
 
-    /// The events of the trace as data.
+    /// Returns the events of the trace as structured data.
     fn events(&self) -> Box<dyn Iterator<Item = TraceEvent> + '_>;
 
-    /// The guarantees that fell so far: all anomalies in the order they were found and, once the run is over, what the
-    /// final checks found, the first proof of each.
+    /// Returns the violations so far. These are all anomalies in order of discovery and, once the
+    /// run is over, the first proof from each violated final check.
     fn findings(&self) -> Vec<Arc<AnomalyView>>;
 
-    /// What went wrong in a finished run, each at the moment it went wrong, sorted by event. Every [finding](Self::findings) is
-    /// covered by one. Empty unless the session was opened with [`Keep::Everything`]. It replays parts of the run, so keep the result.
+    /// Returns the incidents of a finished run, sorted by the event at which each occurred. Every
+    /// [finding](Self::findings) is covered by an incident. The list is empty unless the session
+    /// was opened with [`Keep::Everything`]. This replays parts of the run, so cache the result.
     fn incidents(&self) -> Vec<Arc<IncidentView>> {
         Vec::new()
     }
 
-    /// Random access to the run, for this crate's own analyses.
+    /// Provides random access to the run, for this crate's own analyses.
     #[doc(hidden)]
     fn evidence(&self) -> Option<&dyn evidence::Evidence> {
         None
     }
 
-    /// The operations so far, in order of invocation.
+    /// Returns the operations so far, in invocation order.
     fn operations(&self) -> Vec<Operation>;
 
-    /// The history so far, which shares its pages with this session's.
+    /// Returns the history so far. It shares its pages with the session's own history.
     fn history(&self) -> History;
 
-    /// What became of each message so far; empty unless the session was opened with [`Keep::Messages`].
+    /// Returns a record of what happened to each message so far. The list is empty unless the
+    /// session was opened with [`Keep::Messages`].
     fn messages(&self) -> Vec<MessageSent>;
 
-    /// The digest of the trace so far.
+    /// Returns the digest of the trace so far.
     fn digest(&self) -> u64;
 
-    /// The report: runs to the end on a fork, so that this session stays where it is.
+    /// Returns the report. A fork is run to the end, so this session's position does not change.
     fn report(&self) -> Report;
 
-    /// The report with the story of the run, as `seedbed run` prints it. Like [`report`](Self::report), it runs to the end on a fork.
+    /// Returns the report together with a narrative of the run, as `seedbed run` prints it. Like
+    /// [`report`](Self::report), this runs a fork to the end.
     fn narrated_report(&self) -> NarratedReport {
         self.report().into()
     }
 
-    /// The report with proofs as the judges found them, neither cut down nor told well: for those who count verdicts over
-    /// many runs.
+    /// Returns the report with the checkers' raw proofs, which are neither minimised nor narrated.
+    /// Use this to count verdicts over many runs.
     fn outcome(&self) -> Report {
         self.report()
     }
 
-    /// What measures say of a run that is over, in the order in which they are asked for; `None` where there is nothing to
-    /// measure.
+    /// Returns the requested measures of a finished run, in order. An entry is `None` if there was
+    /// nothing to measure.
     ///
     /// # Errors
-    /// Why the run broke off, if it did: its numbers would be those of another run.
+    /// Returns the reason if the run was aborted, because its figures would not describe the
+    /// intended run.
     fn measure(&self, asked: &[Asked]) -> Result<Vec<Option<u64>>, String>;
 }
 
-/// A measure, and what it is taken of.
+/// A measure and the subject to which it applies.
 pub type Asked = (&'static MeasureEntry, Subject);
 
-/// How much a session keeps of its trace.
+/// The level of detail at which a session keeps its trace.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Keep {
-    /// The digest alone: for runs of which only the report is wanted.
+    /// Keeps only the digest. Use this if only the report is needed.
     Digest,
-    /// The digest, and what became of each message: for writing down what was drawn.
+    /// Keeps the digest and a record of what happened to each message. Use this to record a run's
+    /// random choices.
     Messages,
-    /// Every event, with its notes in words: for looking at.
+    /// Keeps every event, including the text of its notes. Use this to inspect a run.
     Everything,
 }
 
-/// A run of `scenario` from `seed`, at its beginning. `name` is the scenario's name in the catalog, or its file.
+/// Opens a run of `scenario` with `seed`, positioned at its start. `name` is the scenario's catalog
+/// name or file.
 pub fn open(name: &str, scenario: Scenario, seed: Seed, keep: Keep) -> Box<dyn Session> {
     open_planted(name, scenario, seed, keep, Planted::Nothing)
 }
 
-/// A run whose replicas make a mistake on purpose. For checking the checkers: no scenario file can ask for it.
+/// Opens a run whose replicas have a planted bug. This is used to test the checkers, and no
+/// scenario file can request it.
 #[doc(hidden)]
 pub fn open_planted(
     name: &str,
@@ -296,7 +314,8 @@ pub fn open_planted(
     open_with_bug(name, scenario, seed, keep, &planted)
 }
 
-/// A run with a planted bug of any protocol: `planted` is a value of that protocol's `Planted` type.
+/// Opens a run with a planted bug of any protocol. `planted` is a value of that protocol's
+/// `Planted` type.
 pub(crate) fn open_with_bug(
     name: &str,
     scenario: Scenario,

@@ -1,6 +1,8 @@
-//! Operations under way: from what a workload intends to a client's request, and from the answer back to the history.
+//! Tracks pending operations. Each `Intent` from the workload becomes a client request, and the
+//! response is recorded in the history.
 //!
-//! It knows the driver and the history and no host, so that a run comes to the same history wherever its nodes live.
+//! This module depends on the driver and the history but not on any host, so a run produces the
+//! same history on every host.
 
 use std::sync::Arc;
 
@@ -13,7 +15,7 @@ use crate::history::{
     Completed, Completion, Function, History, Invocation, OperationId, SessionId,
 };
 
-/// An operation that is open, and who waits for it.
+/// A pending operation and the client that is waiting for it.
 #[derive(Clone, Copy, Debug)]
 struct Open {
     request: RequestId,
@@ -21,14 +23,14 @@ struct Open {
     client: usize,
 }
 
-/// The operations that are open.
+/// The set of pending operations.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Operations {
     open: Vec<Open>,
 }
 
-/// Which operation begins now that `planned` is due, and by which client; `None` where none does, or where what is due
-/// is no operation.
+/// Returns the client and the operation that start when `planned` is due. Returns `None` if no
+/// operation starts, or if `planned` is not an operation.
 pub(super) fn due(
     driver: &mut Driver,
     plan: &Plan,
@@ -45,22 +47,22 @@ pub(super) fn due(
 }
 
 impl Operations {
-    /// Whether there are none.
+    /// Returns whether no operations are pending.
     pub(super) fn is_empty(&self) -> bool {
         self.open.is_empty()
     }
 
-    /// How many there are.
+    /// Returns the number of pending operations.
     pub(super) fn len(&self) -> usize {
         self.open.len()
     }
 
-    /// Forgets them: the run is over.
+    /// Discards all pending operations at the end of a run.
     pub(super) fn clear(&mut self) {
         self.open.clear();
     }
 
-    /// A client begins an operation; `invoke` hands its request to the host.
+    /// Starts an operation at a client. The `invoke` callback passes the request to the host.
     pub(super) fn begin(
         &mut self,
         plan: &Plan,
@@ -112,10 +114,11 @@ impl Operations {
         });
     }
 
-    /// A request is answered. `goes_on`: whether operations still begin.
+    /// Completes an operation with its response. `goes_on` indicates whether new operations may
+    /// still start.
     ///
     /// # Panics
-    /// When it is not open.
+    /// Panics if the request is not pending.
     pub(super) fn complete(
         &mut self,
         plan: &Plan,

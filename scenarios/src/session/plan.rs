@@ -1,4 +1,4 @@
-//! What does not change in a run.
+//! The data that stays constant throughout a run.
 
 use std::sync::Arc;
 
@@ -9,31 +9,31 @@ use crate::families::Nodes;
 use crate::file::model::{Scenario, When};
 use crate::nemesis;
 
-/// What does not change in a run.
+/// The scenario, seed and derived lookup tables of a run.
 #[derive(Debug)]
 pub(super) struct Plan {
-    /// The scenario's name in the catalog, or its file.
+    /// The scenario's catalog name or file name.
     pub(super) name: String,
-    /// With what its nemeses do on the timeline, and without them.
+    /// The scenario, with its nemeses replaced by the faults that they generate.
     pub(super) scenario: Scenario,
-    /// What the nemeses do in this run.
+    /// The faults that the nemeses generate in this run.
     pub(super) nemeses: Vec<nemesis::Drawn>,
     pub(super) node_type: NodeType,
     pub(super) seed: Seed,
-    /// The nodes' names, in the order of their ids.
+    /// The nodes' names, ordered by ID.
     pub(super) names: Vec<String>,
-    /// The same, for histories.
+    /// The nodes' names as shared strings, for use in histories.
     pub(super) shared_names: Vec<Arc<str>>,
-    /// The clients' users.
+    /// The name of each client's user, indexed by client.
     pub(super) users: Vec<Arc<str>>,
     /// The replicas of each partition.
     pub(super) groups: Vec<Vec<NodeId>>,
-    /// What the clients' requests are named by.
+    /// The path name that identifies each client's requests, such as `client/NAME`.
     pub(super) paths: Vec<String>,
-    /// By scripted step: the steps that wait for it.
+    /// For each scripted step, the steps that wait for it.
     pub(super) successors: Vec<Vec<usize>>,
     pub(super) trace: TraceLevel,
-    /// Whether what becomes of each message is written down.
+    /// Whether to record what happens to each message.
     pub(super) logs_messages: bool,
 }
 
@@ -77,7 +77,7 @@ impl Plan {
         }
     }
 
-    /// Creates an empty log with the detail that this run keeps.
+    /// Creates an empty `StepLog` with the level of detail that this run requires.
     pub(super) fn step_log(&self) -> StepLog {
         StepLog::new(self.trace == TraceLevel::Full)
     }
@@ -87,7 +87,7 @@ impl Plan {
     }
 }
 
-/// The steps that wait for each step.
+/// Returns the steps that wait for each step.
 fn successors(scenario: &Scenario) -> Vec<Vec<usize>> {
     let mut successors = vec![Vec::new(); scenario.steps.len()];
     for (index, step) in scenario.steps.iter().enumerate() {

@@ -1,4 +1,5 @@
-//! Whether a cluster that has come to rest answers again: what [liveness](crate::checkers) is judged by.
+//! Probes whether a settled cluster serves requests again, for the [liveness](crate::checkers)
+//! check.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +10,8 @@ use crate::checkers::{PROBES_MAX, Probe};
 use crate::cluster::{Cluster, ProbeAccess, ProbeCall, StepLog};
 
 /// Makes each client write its own key and then read it, on a fork of a finished run. A request is
-/// repeated until it succeeds or the scenario's settling time ends, because links may lose messages.
+/// repeated until it succeeds or the scenario's settling time ends, because links may lose
+/// messages.
 pub(super) fn probe(plan: &Plan, cluster: &dyn Cluster) -> Vec<Probe> {
     let mut fork = cluster.fork();
     fork.stop_recorder();

@@ -1,4 +1,4 @@
-//! From a run that is over to its report.
+//! Builds the report of a finished run.
 
 use seedbed_sim::Instant;
 
@@ -19,23 +19,23 @@ use crate::report::{
     RunFacts,
 };
 
-/// How a report tells why guarantees fell.
+/// The level of detail at which a report explains violations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Telling {
-    /// By the few operations that prove it, and with what would have been legal.
+    /// Shows the few operations that prove a violation, and the results that would have been legal.
     Explained,
-    /// As the judges found it, which costs nothing.
+    /// Shows the checkers' raw findings, which requires no extra work.
     AsFound,
 }
 
-/// How a run ended, as its host counts.
+/// The final digest, event count and time of a run, as reported by its host.
 pub(super) struct End {
     pub(super) digest: u64,
     pub(super) events: u64,
     pub(super) at: Instant,
 }
 
-/// What every host can report of a run.
+/// Collects the facts about a run that every host can report.
 pub(super) fn facts(
     plan: &Plan,
     lifecycle: &Lifecycle,
@@ -88,7 +88,7 @@ pub(super) fn facts(
     }
 }
 
-/// The report of a run in the world.
+/// Builds the report of a run hosted in the world.
 pub(super) fn report(plan: &Plan, core: &Core, telling: Telling) -> Report {
     let judged = FinalJudgement {
         verdicts: match telling {
@@ -132,7 +132,8 @@ pub(super) fn report(plan: &Plan, core: &Core, telling: Telling) -> Report {
     }
 }
 
-/// What the scenario expects, and how it came out. That the run comes to its end is expected of every one.
+/// Returns the scenario's expectations with their results. Every scenario is also expected to run
+/// to completion.
 fn expectation_facts(
     plan: &Plan,
     lifecycle: &Lifecycle,

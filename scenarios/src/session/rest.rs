@@ -1,4 +1,5 @@
-//! Whether a cluster has come to rest: the condition on which a run ends, whatever its protocol.
+//! Determines whether a cluster has settled, which is the condition for ending a run of any
+//! protocol.
 
 use std::collections::BTreeMap;
 
@@ -7,8 +8,9 @@ use seedbed_sim::{Instant, NodeId};
 
 use super::plan::Plan;
 
-/// Whether all nodes are up and quiet, and all replicas of each share of the keys hold the same. `groups` are the replicas of each
-/// partition, and `rest` says how a node is; `None`: it is down.
+/// Returns whether all nodes are up and idle, and all replicas that are responsible for the same
+/// keys hold the same data. `groups` lists the replicas of each partition. `rest` returns a node's
+/// state, or `None` if the node is down.
 pub(super) fn are_at_rest(groups: &[Vec<NodeId>], rest: impl Fn(NodeId) -> Option<Rest>) -> bool {
     groups.iter().all(|group| {
         let mut held = BTreeMap::new();
@@ -21,7 +23,7 @@ pub(super) fn are_at_rest(groups: &[Vec<NodeId>], rest: impl Fn(NodeId) -> Optio
     })
 }
 
-/// A node that is up and has something left to do, and what.
+/// Returns a running node that still has work to do, with a description of that work.
 pub(super) fn busy(
     plan: &Plan,
     rest: impl Fn(NodeId) -> Option<Rest>,
@@ -33,7 +35,8 @@ pub(super) fn busy(
     })
 }
 
-/// Why the final contents cannot be checked, if `settle` is too short for a round of periodic repair. Replicas that differ may yet converge.
+/// Returns the reason why the final contents cannot be checked, if `settle` is too short for a
+/// round of periodic repair. In that case, replicas that differ might still converge later.
 pub(super) fn unfinished_repair(plan: &Plan, now: Instant) -> Option<String> {
     let (scenario, settle) = (plan.scenario.configuration_at(now), plan.scenario.settle);
     let round = scenario.cluster.protocol.family().repair_round(scenario)?;

@@ -1,4 +1,5 @@
-//! A session of one protocol: a core, the checkpoints to go back to, and what a person did on the way.
+//! The session implementation for one protocol. It consists of the current state (`Core`), its
+//! checkpoints, and a journal of the faults that the user has injected.
 
 use std::any::Any;
 use std::cell::RefCell;
@@ -33,18 +34,20 @@ use crate::view::{
     IncidentView, LogLine, OperationView, ProtocolSection, View, Window,
 };
 
-/// A seek of at most so many steps back is likely to be repeated.
+/// The maximum length, in steps, of a backward seek that is considered likely to be repeated.
 const STEP_BACK_MAX: u64 = 256;
 
-/// In a large cluster, copying a checkpoint and freeing the present state costs about as much as this many steps.
+/// The approximate cost of copying a checkpoint and freeing the current state in a large cluster,
+/// expressed as a number of steps.
 const JUMP_STEPS_MIN: u64 = 2_048;
 
-/// What a person did, as which step and when.
+/// A fault that the user injected, with the step and time of the injection.
 #[derive(Clone, Debug)]
 struct Journal {
     step: u64,
     at: Instant,
-    /// Whether time had passed since the step before, so that everything else that was due by then came first.
+    /// Whether time had passed since the previous step, so that all other events due by then
+    /// preceded the injection.
     waited: bool,
     injection: Injection,
 }
@@ -52,13 +55,14 @@ struct Journal {
 /// One run of one protocol.
 pub(super) struct Run {
     plan: Arc<Plan>,
-    /// Shared with forks until one of them moves.
+    /// The run's current state, which is shared with forks until one of them changes position.
     core: Arc<Core>,
     checkpoints: Checkpoints<Core>,
     journal: Vec<Journal>,
-    /// Forks inherit it, because the lab moves by forking.
+    /// The view cache. Forks inherit it, because the lab seeks by forking the run.
     view_cache: RefCell<Arc<ViewCache>>,
-    /// Empty between steps, and kept so that its buffers are reused.
+    /// The log of the current step. It is empty between steps, but is kept so that its buffers can
+    /// be reused.
     log: StepLog,
 }
 
@@ -78,7 +82,8 @@ impl Clone for Run {
 impl Run {
     pub(super) fn new(plan: Plan, planted: &dyn Any) -> Self {
         let core = Core::new(&plan, planted);
-        // A run of which only the report is wanted seldom goes back: its beginning is enough.
+        // A run that is only needed for its report rarely seeks backwards, so a checkpoint at the
+        // start is enough.
         let checkpoints = match plan.trace {
             TraceLevel::Full => Checkpoints::new(core.clone()),
             _ => Checkpoints::only(core.clone()),
@@ -93,8 +98,8 @@ impl Run {
         }
     }
 
-    /// Takes the next step, if it comes at or before `until`. A program that panics ends the run; its words become the
-    /// reason.
+    /// Takes the next step, if it is due at or before `until`. If a process panics, the run ends
+    /// and the panic message becomes the reason.
     fn advance(&mut self, until: Instant) -> bool {
         let next = self.core.step + 1;
         let plan = &*self.plan;
@@ -128,7 +133,8 @@ impl Run {
         stepped
     }
 
-    /// A fork that records sections; `None` if this run does, or its protocol has no recorder.
+    /// Returns a fork that records sections, or `None` if this run already does or its protocol has
+    /// no recorder.
     fn with_recorder(&self) -> Option<Self> {
         if !self.core.cluster.can_start_recorder() {
             return None;
@@ -149,14 +155,15 @@ impl Run {
         Some(fork)
     }
 
-    /// A fork at the end of the run, with its sections.
+    /// Returns a fork that has run to the end and recorded its sections.
     fn recorded_to_end(&self) -> Self {
         let mut end = self.with_recorder().unwrap_or_else(|| self.clone());
         end.run_to_end();
         end
     }
 
-    /// Goes to the last checkpoint for which `is_before` holds, if the way back leads over it or it is much nearer to the goal.
+    /// Restores the last checkpoint that satisfies `is_before`, if the seek goes backwards or the
+    /// checkpoint is much closer to the target.
     fn jump(&mut self, goes_back: bool, is_before: impl Fn(&Core) -> bool) {
         let (_, checkpoint) = self.checkpoints.last(|_, core| is_before(core));
         if goes_back || checkpoint.step > self.core.step + JUMP_STEPS_MIN {
@@ -191,7 +198,7 @@ impl Session for Run {
     fn step_hearing(&mut self, heard: &mut Vec<Heard>) -> bool {
         self.log.events = Some(std::mem::take(heard));
         let stepped = self.advance(Instant::NEVER);
-        // A program that panicked took the list with it; the run is over then.
+        // If a process panicked, the list was lost and the run is over.
         *heard = self.log.events.take().unwrap_or_default();
         stepped
     }
@@ -229,7 +236,7 @@ impl Session for Run {
     }
 
     fn seek(&mut self, step: u64) {
-        // Time that has passed since the step is taken back too.
+        // Time that has passed since the step must also be rewound.
         let goes_back = step < self.core.step || (step == self.core.step && self.core.waited);
         let is_step_back = goes_back && self.core.step - step <= STEP_BACK_MAX;
         self.jump(goes_back, |core| core.step <= step);
@@ -242,7 +249,8 @@ impl Session for Run {
     }
 
     fn seek_time(&mut self, at: Instant) {
-        // A checkpoint of this very instant may stand in the middle of it: all steps of the instant are wanted.
+        // A checkpoint at exactly this instant may precede some of the steps at the same instant,
+        // and those steps must still be run.
         self.jump(at < self.now(), |core| core.cluster.now() <= at);
         self.run_until(at);
     }
@@ -286,7 +294,7 @@ impl Session for Run {
         }
         let (step, at, waited) = (self.core.step + 1, self.now(), self.core.waited);
         let id = Arc::make_mut(&mut self.core).inject(&self.plan, &injection)?;
-        // What was done later belongs to a future that will not be.
+        // This injection invalidates all later injections and checkpoints.
         self.journal.retain(|entry| entry.step < step);
         self.checkpoints.forget_from(step);
         self.view_cache.take();
@@ -393,7 +401,7 @@ impl Session for Run {
     fn messages(&self) -> Vec<MessageSent> {
         let log = self.core.cluster.messages();
         let log = log.into_iter().flat_map(seedbed_sim::ChunkedVec::iter);
-        // What was told again holds as it was told last.
+        // If a message was logged more than once, its last entry wins.
         let last: BTreeMap<_, _> = log.map(|sent| (sent.sent_by, *sent)).collect();
         last.into_values().collect()
     }

@@ -1,4 +1,4 @@
-//! What [`crate::bounds`] are told of a run's replicas.
+//! Collects the facts about a run's replicas that [`crate::bounds`] needs.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ use crate::bounds::{
 };
 use crate::history::{Function, History};
 
-/// How each bound of the scenario came out, in a run that is over.
+/// Evaluates each of the scenario's bounds for a finished run.
 pub(super) fn judge_bounds(plan: &Plan, core: &Core) -> Vec<BoundFact> {
     let all = &plan.scenario.bounds;
     if all.is_empty() {
@@ -29,7 +29,7 @@ pub(super) fn judge_bounds(plan: &Plan, core: &Core) -> Vec<BoundFact> {
     })
 }
 
-/// Lets somebody measure a run that is over.
+/// Calls `measure` with the facts of a finished run.
 pub(super) fn look<T>(plan: &Plan, core: &Core, measure: impl FnOnce(&RunSeen<'_>) -> T) -> T {
     let replicas = replicas_seen(plan, core);
     let failovers = failovers(plan, core);
@@ -46,7 +46,7 @@ pub(super) fn look<T>(plan: &Plan, core: &Core, measure: impl FnOnce(&RunSeen<'_
     })
 }
 
-/// What all nodes have sent together.
+/// Returns the total traffic sent by all nodes.
 fn sent(plan: &Plan, core: &Core) -> Traffic {
     let of_each = plan.scenario.node_ids().map(|id| core.cluster.sent(id));
     of_each.fold(Traffic::default(), |sum, one| Traffic {
@@ -55,7 +55,7 @@ fn sent(plan: &Plan, core: &Core) -> Traffic {
     })
 }
 
-/// The replicas, in their order.
+/// Returns the facts about each replica, ordered by ID.
 pub(super) fn replicas_seen(plan: &Plan, core: &Core) -> Vec<ReplicaSeen> {
     let cluster = &core.cluster;
     let reads = reads(&core.lifecycle.history);
@@ -108,7 +108,7 @@ pub(super) fn replicas_seen(plan: &Plan, core: &Core) -> Vec<ReplicaSeen> {
     seen.collect()
 }
 
-/// How many reads each replica answered, by its name.
+/// Returns the number of reads that each replica served, by replica name.
 fn reads(history: &History) -> BTreeMap<&str, u64> {
     let mut reads = BTreeMap::new();
     for operation in history.operations() {

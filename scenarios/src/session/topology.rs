@@ -1,4 +1,5 @@
-//! The view of the cluster: the family's topology, corrected by whom each replica follows now, over the network as it is now.
+//! Builds the view of the cluster from the family's topology, each replica's current upstream, and
+//! the current state of the network.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -13,12 +14,13 @@ use crate::file::model::{Load, Scenario};
 use crate::history::History;
 use crate::view::{ClusterView, Flow, LinkView, MemberView, PoolView};
 
-/// Up to this many replicas and services, every pair that a partition separates is listed.
+/// The maximum number of replicas and services for which every pair separated by a partition is
+/// listed.
 const ALL_CUTS_MAX: usize = 6;
-/// How many of the latest operations are searched for the replica that each client last used.
+/// The number of recent operations searched to find the replica that each client last used.
 const RECENT_OPERATIONS: usize = 32;
 
-/// What the view needs from a run, whatever its protocol.
+/// The protocol-independent data that the view needs from a run.
 struct Source<'a> {
     plan: &'a Plan,
     now: Instant,
@@ -99,7 +101,8 @@ impl Source<'_> {
             .node_ids()
             .filter_map(|id| Some((self.following(id)?.upstream?, id)))
             .collect();
-        // A replica that cannot say whom it follows keeps its configured link, unless the others have moved on.
+        // A replica that cannot report its upstream keeps its configured link, unless the other
+        // replicas have changed theirs.
         if links.iter().all(|link| configured.contains(link)) {
             links.extend(
                 configured
@@ -110,7 +113,8 @@ impl Source<'_> {
         links
     }
 
-    /// The links that faults affect, and those over which clients got their latest answers.
+    /// Returns the links that faults affect, and those over which clients received their latest
+    /// responses.
     fn other_links(&self) -> Vec<(NodeId, NodeId)> {
         let scenario = &self.plan.scenario;
         let mut links: Vec<_> = self
@@ -171,7 +175,7 @@ impl Source<'_> {
     }
 }
 
-/// The clients of a load as one node, if there are more than two and they share a site.
+/// Groups a workload's clients into one node, if there are more than two and they share a site.
 pub(super) fn pool(scenario: &Scenario, load: &Load) -> Option<PoolView> {
     let clients = &scenario.clients[load.clients.clone()];
     (clients.len() > 2 && clients.iter().all(|it| it.site == clients[0].site)).then(|| PoolView {
@@ -180,7 +184,8 @@ pub(super) fn pool(scenario: &Scenario, load: &Load) -> Option<PoolView> {
     })
 }
 
-/// A breadth-first spanning forest. Nodes that receive from nobody are preferred as roots.
+/// Returns each node's parent in a breadth-first spanning forest. Nodes without incoming links are
+/// preferred as roots.
 fn parents(node_count: usize, links: &[(NodeId, NodeId)]) -> Vec<Option<NodeId>> {
     let mut receivers = vec![Vec::new(); node_count];
     let mut receives = vec![false; node_count];

@@ -1,7 +1,7 @@
-//! Parts of a view that are expensive to make and rarely change between frames.
+//! A cache for the parts of a view that are expensive to build and rarely change between frames.
 //!
-//! The cache describes the past of one run, so it stays valid when the session seeks. An injection changes the run and
-//! clears it. A view is the same with or without the cache.
+//! The cache describes the past of one run, so it stays valid when the session seeks. An injection
+//! changes the run and clears it. A view is the same with or without the cache.
 
 use seedbed_protocols::inspect::LogStatus;
 use seedbed_sim::{Instant, NodeId, Span};
@@ -13,7 +13,7 @@ use crate::view::{LagSeries, Window};
 pub(super) struct ViewCache {
     /// The edges of the columns in `lag`.
     edges: Vec<Instant>,
-    /// By replica: the columns that the run has passed.
+    /// The chart columns that the run has already passed, for each replica.
     lag: Vec<LagColumns>,
     /// The logs that were read from the disks of replicas that are down.
     disk_logs: Vec<(DiskVersion, Option<LogStatus>)>,
@@ -25,7 +25,7 @@ pub(super) struct DiskVersion {
     pub(super) node: NodeId,
     pub(super) incarnation: u32,
     pub(super) written_bytes: u64,
-    /// How often a fault has begun or ended.
+    /// The number of times that a fault has begun or ended.
     pub(super) fault_changes: usize,
 }
 
@@ -37,7 +37,7 @@ struct LagColumns {
 }
 
 impl ViewCache {
-    /// The worst lag of each follower in each column of the window, up to `now`.
+    /// Returns the worst lag of each follower in each column of the window, up to `now`.
     pub(super) fn lag_series(
         &mut self,
         lags: &Lags,
@@ -46,7 +46,7 @@ impl ViewCache {
         window: Window,
         now: Instant,
     ) -> Vec<LagSeries> {
-        // A view without a chart must not evict the chart.
+        // A view without a chart must not evict the cached chart.
         if window.columns <= 1 && !self.edges.is_empty() {
             return Self::default().lag_series(lags, followers, names, window, now);
         }
@@ -86,7 +86,7 @@ impl ViewCache {
         followers.iter().map(series).collect()
     }
 
-    /// The log on a disk. `read` is called once for each version.
+    /// Returns the status of the log on a disk. `read` is called only once for each `DiskVersion`.
     pub(super) fn disk_log(
         &mut self,
         version: DiskVersion,

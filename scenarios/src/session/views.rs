@@ -1,4 +1,4 @@
-//! From a run to what people see of it as it goes on.
+//! Builds the views of a run in progress.
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ use crate::view::{
     self, FaultView, LogLine, MessageView, NodeView, OperationState, OperationView, View, Window,
 };
 
-/// How many messages on their way a view shows, the soonest.
+/// The maximum number of in-flight messages in a view. Those that arrive soonest are shown.
 const IN_FLIGHT_MAX: usize = 256;
 
 pub(super) fn view(plan: &Plan, core: &Core, window: Window, cache: &mut ViewCache) -> View {
@@ -141,7 +141,7 @@ fn node_view(plan: &Plan, core: &Core, id: NodeId) -> NodeView {
     }
 }
 
-/// The part of a node that is down and can't be asked: what its scenario gave it.
+/// Returns the role to show for a node that is down and cannot be inspected, based on the scenario.
 fn expected_role(plan: &Plan, id: NodeId) -> Role {
     let when_down = plan.scenario.cluster.protocol.family().role_when_down();
     if let Some(role) = when_down.filter(|_| plan.scenario.replica(id).is_some()) {
@@ -169,7 +169,7 @@ fn role_name(role: Role) -> &'static str {
     }
 }
 
-/// The replicas that follow.
+/// Returns the replicas that are followers.
 pub(super) fn followers<'a>(plan: &'a Plan, core: &'a Core) -> impl Iterator<Item = NodeId> + 'a {
     let replicas = plan
         .scenario
@@ -266,16 +266,16 @@ fn message_views(core: &Core) -> Vec<MessageView> {
     soonest.map(message).collect()
 }
 
-/// Whom the words for an event are for.
+/// The audience for which an event is described.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Audience {
-    /// Plain names and whole values.
+    /// A trace file, which uses plain names and whole values.
     TraceFile,
-    /// [Labels](super::NodeLabels), and values without padding.
+    /// A human reader, who sees [labels](super::NodeLabels) and values without padding.
     Person,
 }
 
-/// An event in words, as views show it.
+/// Describes an event as views show it.
 pub(super) fn log_line(plan: &Plan, core: &Core, event: EventId) -> Option<LogLine> {
     line_for(Audience::Person, plan, core, event)
 }
@@ -288,7 +288,8 @@ fn line_for(audience: Audience, plan: &Plan, core: &Core, event: EventId) -> Opt
         Audience::Person => core.labels.label(id, record.at),
     };
     let text = match record.kind {
-        // The restart of a timed change is recorded as a crash that its note caused.
+        // A restart for a scheduled configuration change is recorded as a crash whose cause is the
+        // note about that change.
         RecordKind::Crash
             if trace
                 .get(record.cause)
@@ -303,7 +304,8 @@ fn line_for(audience: Audience, plan: &Plan, core: &Core, event: EventId) -> Opt
                     without_padding(note_of(&core.labelled_notes, event).unwrap_or(plain))
                 }
             };
-            // Only timed changes leave notes that no handler caused.
+            // The only notes that no handler caused are those about scheduled configuration
+            // changes.
             match record.cause {
                 EventId::OUTSIDE => format!("change: {text}"),
                 _ => format!("{}: {text}", name(record.node)),
@@ -353,7 +355,7 @@ fn fault_in_words(names: &[String], core: &Core, kind: RecordKind, id: u64) -> O
     })
 }
 
-/// The events from `from` on, in words.
+/// Describes the events from `from` onwards.
 pub(super) fn log_lines<'a>(
     plan: &'a Plan,
     core: &'a Core,

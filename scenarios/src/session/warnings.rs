@@ -1,18 +1,19 @@
-//! What readers of a report should know of its scenario before they trust the numbers.
+//! Warnings about a scenario that readers of its report need in order to interpret the numbers.
 
 use seedbed_sim::Fault;
 
 use super::faults::FaultEntry;
 use super::plan::Plan;
 
-/// All that a scenario and its faults give reason for, whatever host ran it.
+/// Returns the host-independent warnings about a scenario and its faults.
 pub(super) fn of_scenario(plan: &Plan, faults: &[FaultEntry]) -> Vec<String> {
     let mut warnings = refusals(plan, faults);
     warnings.extend(absent_members(plan));
     warnings
 }
 
-/// Who is away and counts all the same, where a majority is asked for anything.
+/// Warns about absent replicas that still count as members, if the protocol requires a majority for
+/// anything.
 fn absent_members(plan: &Plan) -> Option<String> {
     if !plan.scenario.cluster.protocol.family().counts_replicas() {
         return None;
@@ -40,7 +41,7 @@ fn absent_members(plan: &Plan) -> Option<String> {
     Some(format!("the members of a cluster are fixed: {counts}"))
 }
 
-/// Which faults never began, and why.
+/// Returns a warning, with the reason, for each fault that never began.
 fn refusals(plan: &Plan, faults: &[FaultEntry]) -> Vec<String> {
     let refused = |entry: &FaultEntry| {
         let why = entry.refused.as_ref()?;

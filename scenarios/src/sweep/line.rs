@@ -1,4 +1,4 @@
-//! The lines of a sweep's file. A changed key is a changed [`SCHEMA`].
+//! The format of the lines in a sweep file. Changing a key requires a new [`SCHEMA`] version.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -13,39 +13,41 @@ use crate::file::{self, Scenario};
 use crate::measures::{Availability, Loss, Staleness};
 use crate::report::{FailoverReport, Report};
 
-/// The version of the file.
+/// The version of the file format.
 pub const SCHEMA: u32 = 1;
 
-/// What tells a sweep's file from any other file of JSON lines.
+/// The marker that distinguishes a sweep file from other JSON Lines files.
 const KIND: &str = "sweep";
 
-/// The first line of the file: which sweep it is, and which part of it.
+/// The first line of a sweep file, which identifies the sweep and the shard.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Header {
-    /// `sweep`.
+    /// The kind of file, which is always `sweep`.
     pub kind: String,
-    /// The version of the file: 1.
+    /// The version of the file format, which is 1.
     pub schema: u32,
-    /// The version of the program. Another one may give other runs.
+    /// The version of the program. A different version may produce different runs.
     pub program: String,
-    /// The scenario's name in the catalog, or its file.
+    /// The scenario's catalog name or file name.
     pub scenario: String,
-    /// The hash (XXH3, 128 bits) of the scenario's meaning, as 32 hexadecimal digits. Comments, layout, line ends and descriptions do not
-    /// affect it. Older files have the hash of the text here; see [`hashes_text`](Self::hashes_text).
+    /// The 128-bit XXH3 hash of the scenario's semantic content, as 32 hexadecimal digits.
+    /// Comments, layout, line endings and descriptions do not affect it. Older files store the hash
+    /// of the text instead (see [`hashes_text`](Self::hashes_text)).
     pub scenario_hash: String,
-    /// What the scenario expects, in its order.
+    /// The scenario's expectations, in their original order.
     pub expectations: Vec<String>,
     /// The seeds of the whole sweep.
     pub seeds: Seeds,
-    /// When it has seen enough.
+    /// The sweep's stopping condition.
     pub until: Until,
-    /// Which part of it stands in this file.
+    /// The shard of the sweep that this file contains.
     pub shard: Shard,
 }
 
 impl Header {
-    /// The header of all of a sweep of `scenario` by this version of the program. The scenario's text does not affect it.
+    /// Creates the header for a complete sweep of `scenario` by this version of the program. The
+    /// scenario's text is ignored.
     pub fn new(name: &str, _text: &str, scenario: &Scenario, seeds: Seeds, until: Until) -> Self {
         Self {
             kind: KIND.to_owned(),
@@ -60,7 +62,8 @@ impl Header {
         }
     }
 
-    /// Whether this is the header of an older file, with the hash of exactly this text, apart from its line ends.
+    /// Returns whether this header comes from an older file that stores the hash of exactly this
+    /// text, ignoring line endings.
     pub fn hashes_text(&self, text: &str) -> bool {
         let unix = text.replace("\r\n", "\n");
         let windows = unix.replace('\n', "\r\n");
@@ -69,20 +72,21 @@ impl Header {
             .any(|text| hash(text) == self.scenario_hash)
     }
 
-    /// The seeds that belong into this file.
+    /// Returns the seeds that belong in this file.
     pub fn own_seeds(&self) -> Seeds {
         self.seeds.of_shard(self.shard)
     }
 
-    /// As one line of JSON, without a line end.
+    /// Returns the header as a single line of JSON, without a trailing newline.
     pub fn to_json(&self) -> String {
         serde_json::to_string(self).expect("a header holds only numbers and strings")
     }
 
-    /// Reads the first line of a file.
+    /// Parses the first line of a sweep file.
     ///
     /// # Errors
-    /// When it is not the header of a sweep that this version can read; the error says what it is instead.
+    /// Returns an error if the line is not a sweep header that this version can read. The error
+    /// describes what was found instead.
     pub fn from_json(text: &str) -> Result<Self, String> {
         #[derive(Deserialize)]
         struct Any {
@@ -122,7 +126,8 @@ fn hash(text: &str) -> String {
     format!("{:032x}", xxh3_128(text.as_bytes()))
 }
 
-/// Everything that affects a scenario's runs and verdicts, as the scenario writer spells it.
+/// Returns everything that affects a scenario's runs and verdicts, as formatted by the scenario
+/// writer.
 fn meaning(scenario: &Scenario) -> String {
     let mut text = file::write(&Scenario {
         title: String::new(),
@@ -132,7 +137,8 @@ fn meaning(scenario: &Scenario) -> String {
         suggestions: Vec::new(),
         ..scenario.clone()
     });
-    // The assignments of a change refer to the layout of the original file, so their result is included too.
+    // The assignments of a change refer to the layout of the original file, so their result is
+    // included too.
     for change in &scenario.changes {
         if let ChangeAction::Set {
             configuration: Some(configuration),
@@ -145,108 +151,108 @@ fn meaning(scenario: &Scenario) -> String {
     text
 }
 
-/// One seed's line.
+/// The line of a sweep file that holds the result of one seed.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Line {
-    /// The seed.
+    /// The seed of the run.
     pub seed: u64,
-    /// Whether the run is not what the scenario expects.
+    /// Whether the run failed to meet the scenario's expectations.
     pub failing: bool,
-    /// What it should have been and was not: expectations that are not met or could not be judged.
+    /// The expectations that were not met or could not be checked.
     pub unmet: Vec<String>,
-    /// What the checkers say, in the catalog's order.
+    /// The checkers' verdicts, in catalog order.
     #[serde(serialize_with = "as_map", deserialize_with = "from_map")]
     pub verdicts: Vec<(String, Outcome)>,
-    /// Why the run ended.
+    /// The reason why the run ended.
     pub ended: String,
-    /// How many events the trace has.
+    /// The number of events in the trace.
     pub events: u64,
     /// The digest of the trace, as 16 hexadecimal digits.
     pub digest: String,
-    /// Virtual time at the end, in nanoseconds.
+    /// The virtual time at the end of the run, in nanoseconds.
     pub virtual_ns: u64,
-    /// What was measured.
+    /// The measurements taken in the run.
     pub measures: Measures,
 }
 
-/// What a checker says of a run.
+/// A checker's verdict on a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Outcome {
     /// The guarantee held.
     Holds,
-    /// It fell.
+    /// The guarantee was violated.
     Violated,
-    /// It could not be judged.
+    /// The guarantee could not be checked.
     NotJudged,
 }
 
-/// What was measured in a run; see [`measures`](crate::measures).
+/// The measurements taken in a run. See [`measures`](crate::measures).
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Measures {
-    /// Acknowledged operations.
+    /// The number of acknowledged operations.
     pub ok: u64,
-    /// Operations that surely had no effect.
+    /// The number of operations that certainly had no effect.
     pub fail: u64,
-    /// Operations of which nobody knows.
+    /// The number of operations with an unknown outcome.
     pub info: u64,
-    /// Latencies of acknowledged operations, by function.
+    /// The latencies of acknowledged operations, by type of operation.
     pub latency: BTreeMap<String, LatencyMeasure>,
-    /// The follower that fell the furthest behind; null where none follows.
+    /// The maximum lag of any follower, or null if there are no followers.
     pub lag: Option<LagMeasure>,
-    /// How far behind reads were; null where that could not be measured.
+    /// The staleness of reads, or null if it could not be measured.
     pub staleness: Option<Staleness>,
-    /// For how long nothing worked.
+    /// The number and duration of the outages.
     pub availability: Availability,
-    /// How many acknowledged updates are gone; null where that could not be measured.
+    /// The number of acknowledged updates that were lost, or null if it could not be measured.
     pub loss: Option<Loss>,
-    /// What changes of leader cost; left out where there was none.
+    /// The cost of leader changes. Omitted if the leader never changed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failovers: Option<FailoverMeasure>,
 }
 
-/// What the changes of leader of a run cost; see [`failovers`](crate::failovers).
+/// The cost of the leader changes in a run. See [`failovers`](crate::failovers).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct FailoverMeasure {
-    /// How many there were.
+    /// The number of leader changes.
     pub count: u64,
-    /// The longest time in which nobody could acknowledge writes, in nanoseconds.
+    /// The longest period in which no replica could acknowledge writes, in nanoseconds.
     pub outage_ns_max: u64,
-    /// Acknowledged updates that a new leader did not have.
+    /// The number of acknowledged updates that a new leader did not have.
     pub lost: u64,
-    /// The longest stretch of acknowledged writes that lost some, in nanoseconds.
+    /// The longest window in which acknowledged writes were lost, in nanoseconds.
     pub loss_window_ns_max: u64,
 }
 
-/// Latencies of one function, in microseconds.
+/// The latencies of one type of operation, in microseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct LatencyMeasure {
-    /// How many operations.
+    /// The number of operations.
     pub count: u64,
-    /// Half took no longer.
+    /// The median latency.
     pub p50_us: u64,
-    /// All but one in a hundred took no longer.
+    /// The 99th percentile latency.
     pub p99_us: u64,
-    /// The longest.
+    /// The maximum latency.
     pub max_us: u64,
 }
 
-/// How far a follower fell behind.
+/// The maximum lag of the followers in a run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct LagMeasure {
-    /// The most log entries that one lacked.
+    /// The largest number of log entries that any follower was missing.
     pub entries_max: u64,
-    /// The longest time for which one lacked an entry, in nanoseconds.
+    /// The longest time for which any follower was missing an entry, in nanoseconds.
     pub ns_max: u64,
 }
 
 impl Line {
-    /// The line of a run.
+    /// Creates the line for a run from its report.
     pub fn new(report: &Report) -> Self {
         let unmet = report.expectations.iter().filter(|e| e.met != Some(true));
         let outcome = |holds| match holds {
@@ -270,15 +276,15 @@ impl Line {
         }
     }
 
-    /// As one line of JSON, without a line end.
+    /// Returns the line as JSON, without a trailing newline.
     pub fn to_json(&self) -> String {
         serde_json::to_string(self).expect("a line holds only numbers and strings")
     }
 
-    /// Reads a line.
+    /// Parses a line of a sweep file.
     ///
     /// # Errors
-    /// When it is none.
+    /// Returns an error if the text is not a valid sweep line.
     pub fn from_json(text: &str) -> Result<Self, String> {
         serde_json::from_str(text)
             .map_err(|error| format!("this is not a line of a sweep: {error}"))
@@ -287,7 +293,7 @@ impl Line {
 
 impl Measures {
     fn new(report: &Report) -> Self {
-        // Of all workloads together.
+        // Use only the latencies of all workloads combined.
         let latencies = report.latencies.iter().filter(|l| l.load.is_none());
         let latency = latencies.map(|l| {
             let measure = LatencyMeasure {
@@ -334,7 +340,8 @@ impl FailoverMeasure {
     }
 }
 
-/// Milliseconds carry nanoseconds up to a few weeks of virtual time exactly enough to be rounded back.
+/// Converts milliseconds to nanoseconds. For up to a few weeks of virtual time, an `f64` is precise
+/// enough to recover the exact value.
 fn nanos(ms: f64) -> u64 {
     (ms * 1e6).round() as u64
 }

@@ -1,4 +1,4 @@
-//! A sweep that is watched while it runs.
+//! Live results of a sweep that is still running.
 
 use super::run::ENDS;
 use super::{Header, Line, Outcome, Tally, text};
@@ -8,10 +8,10 @@ use crate::view::{FailingSeedView, GuaranteeCountView, HistogramView, SweepView}
 const SHORTEST_MAX: usize = 3;
 const BINS_MAX: u64 = 20;
 
-/// Takes lines in any order and shows what they add up to.
+/// An accumulator that accepts lines in any order and shows the results so far.
 ///
-/// Here a seed fails if it violates a guarantee or breaks off. Expectations play no part, because they describe the scenario as it was
-/// before the lab changed it.
+/// In a live sweep, a seed fails if its run violates a guarantee or is aborted. Expectations are
+/// ignored, because they describe the scenario as it was before the lab changed it.
 #[derive(Clone, Debug)]
 pub struct LiveSweep {
     tally: Tally,
@@ -20,7 +20,7 @@ pub struct LiveSweep {
 }
 
 impl LiveSweep {
-    /// A sweep without results.
+    /// Creates a live sweep with no results yet.
     pub fn new(header: Header) -> Self {
         Self {
             tally: Tally::new(header),
@@ -29,7 +29,7 @@ impl LiveSweep {
         }
     }
 
-    /// Counts a finished seed.
+    /// Adds the result of a finished seed.
     pub fn add(&mut self, line: &Line) {
         self.tally.add(line);
         let violated: Vec<String> = line
@@ -58,7 +58,7 @@ impl LiveSweep {
         self.shortest.truncate(SHORTEST_MAX);
     }
 
-    /// The results so far.
+    /// Returns a view of the results so far.
     pub fn view(&self) -> SweepView {
         let summary = self.tally.summary();
         let (mut guarantees, held): (Vec<_>, Vec<_>) = summary

@@ -1,37 +1,39 @@
-//! Putting shards together: which files belong to one sweep, in which order, and whether they are all there.
+//! Merges shards, by checking that their files form one complete sweep and putting them in order.
 //!
-//! Whoever merges [plans](plan) by the headers of all files first, and then reads one after the other with a
-//! [`Reader`](super::Reader). Shards need not have been cut by one number: what counts is that their seeds cover the
-//! range once. Whatever is wrong is told with the place in the file.
+//! The caller first makes a [plan](plan) from the headers of all files, and then reads the files in
+//! turn with a [`Reader`](super::Reader). The shards need not share the same shard count, as long
+//! as their seeds cover the range exactly once. Every error is reported with its position in the
+//! file.
 
 use super::{Header, Shard, Until};
 
-/// How files go together.
+/// A plan for merging the files of a sweep.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
-    /// The header of the whole.
+    /// The header of the merged sweep.
     pub whole: Header,
-    /// The files by their index, in the order of their seeds.
+    /// The indexes of the files, in seed order.
     pub order: Vec<usize>,
 }
 
-/// Why files do not go together.
+/// The error returned when files cannot be merged.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{file}:1: {reason}")]
 pub struct Refused {
-    /// The file that does not go with the others.
+    /// The file that does not match the others.
     pub file: String,
-    /// Why.
+    /// The reason for the mismatch.
     pub reason: String,
 }
 
-/// Finds out how files go together, by their names and headers. There must be at least one.
+/// Plans how to merge files, given their names and headers. There must be at least one file.
 ///
 /// # Errors
-/// When one is of another sweep, when seeds are in two of them, or in none.
+/// Returns an error if a file belongs to a different sweep, or if any seed is in two files or in
+/// none.
 ///
 /// # Panics
-/// When there are no files.
+/// Panics if `files` is empty.
 pub fn plan(files: &[(String, Header)]) -> Result<Plan, Refused> {
     let (first_name, first) = files.first().expect("at least one file");
     for (name, header) in &files[1..] {
@@ -82,7 +84,8 @@ pub fn plan(files: &[(String, Header)]) -> Result<Plan, Refused> {
     })
 }
 
-/// Seeds that are nowhere. Where shards were cut by one number, the missing ones have names.
+/// Describes a range of seeds that no file covers. If all files have the same shard count, the
+/// description names the missing shards.
 fn gap(from: u64, to: u64, whole: &Header, beside: &Header) -> String {
     let count = beside.shard.count;
     let shards = (1..=count).map(|index| Shard { index, count });
@@ -102,7 +105,8 @@ fn gap(from: u64, to: u64, whole: &Header, beside: &Header) -> String {
     format!("seeds {from}..{to} are in none of the files{names}")
 }
 
-/// Why a file can't be of the same sweep as the first, if so.
+/// Returns the reason why a file cannot belong to the same sweep as the first file, if there is
+/// one.
 fn foreign(header: &Header, first: &Header, first_name: &str) -> Option<String> {
     if header.scenario_hash != first.scenario_hash {
         let (this, that) = (&header.scenario, &first.scenario);
@@ -132,7 +136,8 @@ fn foreign(header: &Header, first: &Header, first_name: &str) -> Option<String> 
         })
 }
 
-/// Why a file that has come to its end is not complete, where it is not.
+/// Describes what is missing from a file that has been read to its end, or returns `None` if the
+/// file is complete.
 pub fn missing(reader: &super::Reader) -> Option<String> {
     let own = reader.header().own_seeds();
     (!reader.is_complete()).then(|| {

@@ -1,8 +1,9 @@
-//! Sweeps: one scenario at many seeds.
+//! Sweeps, which run one scenario with many seeds.
 //!
-//! A scenario at one seed is an anecdote. A sweep runs it at all seeds of a range and says how often each guarantee
-//! fell, how sure that number is, how lag, staleness, latency, loss and outages are spread over runs, and which seed
-//! shows each violation in the fewest events.
+//! A single seed gives only anecdotal evidence, so a sweep runs a scenario with every seed in a
+//! range. It reports how often each guarantee was violated, with a confidence interval, and which
+//! seed shows each violation in the fewest events. It also reports the distributions of lag,
+//! staleness, latency, loss and outages across runs.
 //!
 //! ```text
 //!   seeds A..B ──► shard i of n ──► workers, in any order ──► Order ──► lines in seed order ──► file.jsonl
@@ -10,28 +11,33 @@
 //!        shards' files ──► merge ─────────────────────────────► lines ───────┴──► Tally ──► Summary ──► text, JSON
 //! ```
 //!
-//! **One result, however it was made.** A line depends on its seed alone; lines are put in the order of seeds, and all
-//! that a summary says is made from lines, by sums, counts and minima that do not depend on anything else. So threads,
-//! shards, interruptions and machines leave no trace: the bytes are the same. `first` means the lowest seed that fails,
-//! not the one that was found first.
+//! **The result does not depend on how the sweep was run.** Each line depends only on its seed, and
+//! lines are put in seed order. The summary is computed from the lines alone, using sums, counts
+//! and minima. The output is therefore byte-for-byte the same regardless of threads, shards,
+//! interruptions and machines. `first` means the lowest failing seed, not the first one found.
 //!
-//! **The file.** The first line is the [`Header`], then each line is one seed's [`Line`]. Lines are only ever added at
-//! the end, each by one write. Whatever kills a sweep therefore leaves a file that is whole up to its last line, and that
-//! one is torn at worst: who resumes drops it. A [`Reader`] checks all that a file can be checked for.
+//! **The file** starts with a [`Header`] line, followed by one [`Line`] per seed. Lines are only
+//! ever appended, each with a single write. If a sweep is killed, at worst the last line is torn,
+//! and resuming the sweep drops that line. A [`Reader`] validates the file as far as possible.
 //!
-//! **Shards** are stretches of the range: shard i of n has the seeds from (i-1)/n to i/n of the way. [`merge`] puts them
-//! together again, and takes no shard of another scenario, range, or version of the program.
+//! **Shards** are contiguous parts of the range. Shard i of n covers the seeds from (i-1)/n to i/n
+//! of the way through the range. [`merge`] recombines shards, and rejects any that come from a
+//! different scenario, range or program version.
 //!
-//! **A scenario is identified by its meaning**: the header's hash ignores comments, layout, line ends and descriptions.
+//! **A scenario is identified by its meaning.** The header's hash ignores comments, layout, line
+//! endings and descriptions.
 //!
-//! **Memory** does not grow with the number of seeds: a [`Tally`] keeps counts, sums and histograms.
+//! **Memory use** does not grow with the number of seeds, because a [`Tally`] keeps only counts,
+//! sums and histograms.
 //!
-//! A seed **fails** when an expectation of its scenario is not met or can't be judged, when a program in it panics, and,
-//! where that is checked, when the same seed gives another run the second time.
+//! A seed **fails** if an expectation of the scenario is not met or cannot be checked, or if a
+//! simulated program panics. If determinism is being checked, a seed also fails if a second run
+//! differs from the first.
 //!
-//! What real systems do: FoundationDB runs tens of thousands of simulations a night and keeps the seeds that fail;
-//! Antithesis and TigerBeetle's VOPR do so without end. They keep failures; a sweep keeps every seed, since how *often*
-//! something does not happen is what chooses among designs.
+//! Among real systems, FoundationDB runs tens of thousands of simulations a night and keeps the
+//! failing seeds. Antithesis and TigerBeetle's VOPR do the same continuously. These systems keep
+//! only failures. A sweep keeps every seed, because choosing between designs depends on how *often*
+//! something goes wrong.
 
 mod line;
 mod live;

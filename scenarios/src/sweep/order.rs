@@ -1,10 +1,10 @@
-//! From lines in any order to lines in the order of seeds.
+//! Puts the lines of a sweep, which arrive in any order, into seed order.
 
 use std::collections::BTreeMap;
 
 use super::{Ran, Seeds, Until};
 
-/// Puts what workers bring into the order of seeds, and knows when there is enough.
+/// A buffer that puts the workers' results into seed order, and determines when the sweep can stop.
 #[derive(Debug)]
 pub struct Order {
     next: u64,
@@ -14,7 +14,7 @@ pub struct Order {
 }
 
 impl Order {
-    /// Nothing has come yet of these seeds.
+    /// Creates an empty buffer for the given seeds.
     pub fn new(seeds: Seeds, until: Until) -> Self {
         Self {
             next: seeds.from,
@@ -24,17 +24,17 @@ impl Order {
         }
     }
 
-    /// Takes what has come of a seed.
+    /// Adds the result of one seed.
     pub fn put(&mut self, ran: Ran) {
         let is_enough = self.until == Until::First && ran.line.failing;
-        // Whatever comes after a failing seed is not wanted any more; a lower one may still fail.
+        // Seeds after a failing one are no longer needed, but a lower seed may still fail.
         if is_enough {
             self.end = self.end.min(ran.line.seed + 1);
         }
         self.waiting.insert(ran.line.seed, ran);
     }
 
-    /// The next line in the order of seeds, where it has come.
+    /// Removes and returns the next result in seed order, if it has arrived.
     pub fn take_next(&mut self) -> Option<Ran> {
         if self.is_complete() {
             return None;
@@ -44,17 +44,17 @@ impl Order {
         Some(ran)
     }
 
-    /// The seed that is waited for.
+    /// Returns the seed whose result is needed next.
     pub fn awaited(&self) -> u64 {
         self.next
     }
 
-    /// The seed from which on nothing is wanted any more.
+    /// Returns the first seed whose result is no longer needed.
     pub fn end(&self) -> u64 {
         self.end
     }
 
-    /// Whether every line that is wanted has been given out.
+    /// Returns whether every needed result has been taken.
     pub fn is_complete(&self) -> bool {
         self.next >= self.end
     }

@@ -1,9 +1,9 @@
-//! Reading a sweep's file, line by line.
+//! Reads a sweep file line by line.
 
 use super::{Header, Line, Until};
 
-/// Checks a sweep's file while its lines come by: that each is a line, that they are in the order of seeds without gaps,
-/// and that nothing follows where the sweep has seen enough.
+/// A streaming validator for a sweep file. It checks that each line is valid, that the seeds are in
+/// order without gaps, and that no line follows the point at which the sweep stopped.
 #[derive(Clone, Debug)]
 pub struct Reader {
     header: Header,
@@ -12,7 +12,7 @@ pub struct Reader {
 }
 
 impl Reader {
-    /// Begins with a file's header.
+    /// Creates a reader from a file's header.
     pub fn new(header: Header) -> Self {
         Self {
             next_seed: header.own_seeds().from,
@@ -21,25 +21,26 @@ impl Reader {
         }
     }
 
-    /// The header.
+    /// Returns the file's header.
     pub fn header(&self) -> &Header {
         &self.header
     }
 
-    /// The seed whose line comes next, or would.
+    /// Returns the seed that the next line must have, if there is another line.
     pub fn next_seed(&self) -> u64 {
         self.next_seed
     }
 
-    /// Whether every line has come that belongs into the file.
+    /// Returns whether every line that belongs in the file has been read.
     pub fn is_complete(&self) -> bool {
         self.found_first || self.next_seed == self.header.own_seeds().to
     }
 
-    /// Takes the next line.
+    /// Parses and validates the next line.
     ///
     /// # Errors
-    /// When it is no line of a sweep, or not the one that belongs here.
+    /// Returns an error if the text is not a valid sweep line, or is not the line expected at this
+    /// position.
     pub fn take(&mut self, text: &str) -> Result<Line, String> {
         let line = Line::from_json(text)?;
         if self.is_complete() {

@@ -1,4 +1,4 @@
-//! One seed of a sweep.
+//! Runs a single seed of a sweep.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -8,35 +8,36 @@ use crate::report::Report;
 use crate::session::Session;
 use crate::session::determinism::{self, Difference};
 
-/// What is expected of every run.
+/// The implicit expectation that applies to every run.
 pub(super) const ENDS: &str = "the run comes to its end";
-/// What is expected where it is checked.
+/// The implicit expectation that applies when determinism is checked.
 const SAME: &str = "the same seed gives the same run";
 
-/// Opens a run at its beginning, by its seed.
+/// A function that opens a session at the start of the run for a given seed.
 pub trait Opener: Fn(u64) -> Box<dyn Session> + Sync {}
 impl<F: Fn(u64) -> Box<dyn Session> + Sync> Opener for F {}
 
-/// Whether each seed is run once, or twice to see that it is the same run.
+/// Whether each seed is run once, or twice to check that the run is deterministic.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Repeat {
-    /// Once.
+    /// Run each seed once.
     #[default]
     Once,
-    /// Twice, and compared event by event.
+    /// Run each seed twice, and compare the runs event by event.
     Compare,
 }
 
-/// What came of a seed.
+/// The result of running one seed.
 #[derive(Clone, Debug)]
 pub struct Ran {
-    /// Its line.
+    /// The seed's line in the sweep file.
     pub line: Line,
-    /// How it differed from itself, where that was looked for and found.
+    /// The difference between the seed's two runs, if they were compared and did not match.
     pub difference: Option<Box<Difference>>,
 }
 
-/// Runs a seed. A panic, be it of a program in the world or of Seedbed itself, is something that was found.
+/// Runs one seed. A panic, whether in a simulated program or in Seedbed itself, is reported as a
+/// failure of that seed.
 pub fn run(seed: u64, open: &impl Opener, repeat: Repeat) -> Ran {
     let ran = catch_unwind(AssertUnwindSafe(|| run_unguarded(seed, open, repeat)));
     ran.unwrap_or_else(|panic| {
@@ -76,7 +77,7 @@ fn run_unguarded(seed: u64, open: &impl Opener, repeat: Repeat) -> Ran {
     }
 }
 
-/// The line of a run that could not even be reported.
+/// Returns the line for a run that panicked before a report could be made.
 fn broken_off(seed: u64, words: &str) -> Line {
     let checks = CATALOG.iter().filter(|check| check.is_standing());
     Line {

@@ -1,31 +1,31 @@
-//! Which seeds a sweep runs.
+//! Seed ranges, shards and stopping conditions for sweeps.
 
 use std::fmt;
 use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-/// The seeds from `from` up to but without `to`.
+/// The range of seeds from `from` up to, but not including, `to`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Seeds {
-    /// The first.
+    /// The first seed.
     pub from: u64,
-    /// The one after the last.
+    /// The end of the range, exclusive.
     pub to: u64,
 }
 
 impl Seeds {
-    /// How many there are.
+    /// Returns the number of seeds in the range.
     pub fn count(self) -> u64 {
         self.to - self.from
     }
 
-    /// The part of them that is a shard's.
+    /// Returns the part of the range that belongs to a shard.
     pub fn of_shard(self, shard: Shard) -> Self {
         let edge = |index: u32| {
             let way = u128::from(self.count()) * u128::from(index) / u128::from(shard.count);
-            // No further than the range is long.
+            // The offset is at most the length of the range, so the cast is lossless.
             self.from + way as u64
         };
         Self {
@@ -69,21 +69,21 @@ impl FromStr for Seeds {
     }
 }
 
-/// One of the parts that a sweep was divided into.
+/// One of the parts into which a sweep is divided.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Shard {
-    /// Which one, from 1.
+    /// The number of this shard, starting at 1.
     pub index: u32,
-    /// Of how many.
+    /// The total number of shards.
     pub count: u32,
 }
 
 impl Shard {
-    /// All of it.
+    /// The shard that covers the whole sweep.
     pub const WHOLE: Self = Self { index: 1, count: 1 };
 
-    /// Whether there can be such a shard.
+    /// Returns whether the index is between 1 and the number of shards.
     pub fn is_sound(self) -> bool {
         (1..=self.count).contains(&self.index)
     }
@@ -111,13 +111,13 @@ impl FromStr for Shard {
     }
 }
 
-/// When a sweep has seen enough.
+/// The stopping condition of a sweep.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Until {
-    /// At the lowest seed that fails.
+    /// Stop at the lowest failing seed.
     First,
-    /// At the end of the range.
+    /// Stop at the end of the range.
     #[default]
     All,
 }

@@ -1,4 +1,4 @@
-//! How sure a share is, and how a quantity is spread.
+//! Confidence intervals for proportions, and distributions of quantities across runs.
 
 use hdrhistogram::Histogram;
 use serde::Serialize;
@@ -6,29 +6,31 @@ use serde::Serialize;
 /// Percentiles are kept to this many significant decimal digits.
 const SIGNIFICANT_DIGITS: u8 = 3;
 
-/// A share of runs, with its 95 % confidence interval.
+/// A proportion of runs, with its 95% confidence interval.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Rate {
-    /// How many of them.
+    /// The number of matching runs.
     pub count: u64,
-    /// Of how many.
+    /// The total number of runs.
     pub of: u64,
-    /// The share; 0 where there are none.
+    /// The proportion, or 0 if there are no runs.
     pub share: f64,
-    /// The lower end of the interval.
+    /// The lower bound of the confidence interval.
     pub low: f64,
-    /// The upper end.
+    /// The upper bound of the confidence interval.
     pub high: f64,
 }
 
 /// The 97.5th percentile of the normal distribution.
 pub(crate) const Z: f64 = 1.959_963_984_540_054;
 
-/// The share of `count` among `of`, with Wilson's score interval: it stays within 0 and 1 and holds what it promises for
-/// small counts, where the usual ± does not (Wilson, *Probable inference, the law of succession, and statistical
-/// inference*, JASA 22, 1927; Brown, Cai and DasGupta, *Interval estimation for a binomial proportion*, 2001).
+/// Returns the proportion `count` out of `of`, with Wilson's score interval. Unlike the usual ±
+/// interval, it stays between 0 and 1 and has the stated coverage even for small counts (Wilson,
+/// *Probable inference, the law of succession, and statistical inference*, JASA 22, 1927; Brown,
+/// Cai and DasGupta, *Interval estimation for a binomial proportion*, 2001).
 ///
-/// Where there was none in n, or nothing else, it gives the *rule of three*: at most 3/n, since (1 - 3/n)^n is about 5 %.
+/// If none or all of n runs match, the *rule of three* is used instead. The interval then has a
+/// width of 3/n, because (1 - 3/n)^n is about 5%.
 pub fn rate(count: u64, of: u64) -> Rate {
     if of == 0 {
         return Rate {
@@ -58,7 +60,7 @@ pub fn rate(count: u64, of: u64) -> Rate {
     }
 }
 
-/// Both ends of Wilson's score interval of a share of `n`.
+/// Returns the bounds of Wilson's score interval for a proportion observed in `n` trials.
 pub(crate) fn wilson(share: f64, n: f64) -> (f64, f64) {
     let square = Z * Z;
     let centre = share + square / (2.0 * n);
@@ -67,7 +69,8 @@ pub(crate) fn wilson(share: f64, n: f64) -> (f64, f64) {
     ((centre - spread) / scale, (centre + spread) / scale)
 }
 
-/// How a quantity is spread over runs: a histogram, which takes the same memory for a million runs as for a thousand.
+/// The distribution of a quantity across runs. It is stored as a histogram, which needs no more
+/// memory for a million runs than for a thousand.
 #[derive(Clone, Debug)]
 pub(super) struct Spread {
     histogram: Histogram<u64>,
@@ -103,7 +106,8 @@ impl Spread {
         self.histogram.min()
     }
 
-    /// Counts the values in equally wide bins from the minimum to the maximum. Uses fewer bins where the range is narrower.
+    /// Counts the values in bins of equal width from the minimum to the maximum. Uses fewer than
+    /// `bins_max` bins if the range is narrow.
     pub(super) fn bins(&self, bins_max: u64) -> Vec<u64> {
         let min = self.min();
         let width = (self.max - min) / bins_max + 1;
@@ -138,7 +142,8 @@ mod tests {
         assert!((found - wanted).abs() < 5e-5, "{found} is not {wanted}");
     }
 
-    /// From Brown, Cai and DasGupta's formula by hand, and R's `prop.test(…, correct = FALSE)`.
+    /// The expected values were computed by hand from Brown, Cai and DasGupta's formula, and with
+    /// R's `prop.test(…, correct = FALSE)`.
     #[test]
     fn intervals_are_wilsons() {
         let cases = [

@@ -1,4 +1,4 @@
-//! What a sweep found, counted while its lines come by.
+//! Accumulates the results of a sweep as its result lines arrive.
 
 use std::collections::BTreeMap;
 
@@ -7,10 +7,11 @@ use serde::Serialize;
 use super::statistics::Spread;
 use super::{Header, Line, Measures, Outcome, Rate, Seeds, Until, rate, text};
 
-/// The version of the summary's JSON form.
+/// The version of the summary's JSON format.
 const SCHEMA: u32 = 1;
 
-/// Counts lines. It takes no more memory for a million lines than for a thousand.
+/// An accumulator for a sweep's result lines. It uses no more memory for a million lines than for a
+/// thousand.
 #[derive(Clone, Debug)]
 pub struct Tally {
     header: Header,
@@ -18,15 +19,16 @@ pub struct Tally {
     failing: u64,
     first_failing: Option<u64>,
     shortest_failing: Option<Shortest>,
-    /// In the order in which they were first met, which is the catalog's.
+    /// The counts for each check, in order of first appearance, which is the catalog's order.
     verdicts: Vec<(String, Counted)>,
-    /// Those of the scenario, then what else was not as it should be, in the order in which it was first met.
+    /// The counts for the scenario's expectations, followed by any other failures in order of first
+    /// appearance.
     unmet: Vec<(String, Counted)>,
     totals: Totals,
     spreads: BTreeMap<Quantity, Spread>,
 }
 
-/// How often something was found, and where it is seen best.
+/// The number of runs with each outcome, and the shortest run that shows a violation.
 #[derive(Clone, Copy, Debug, Default)]
 struct Counted {
     held: u64,
@@ -35,43 +37,43 @@ struct Counted {
     shortest: Option<Shortest>,
 }
 
-/// The run with the fewest events, and among those the lowest seed.
+/// The run with the fewest events. Ties go to the lowest seed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct Shortest {
-    /// How many events it has.
+    /// The number of events in the run.
     pub events: u64,
-    /// Its seed.
+    /// The run's seed.
     pub seed: u64,
 }
 
 /// Sums over all runs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Totals {
-    /// Events of all traces.
+    /// The number of events in all traces.
     pub events: u64,
-    /// Virtual time, in nanoseconds.
+    /// The total virtual time, in nanoseconds.
     pub virtual_ns: u64,
-    /// Acknowledged operations.
+    /// The number of acknowledged operations.
     pub ok: u64,
-    /// Operations that surely had no effect.
+    /// The number of operations that definitely had no effect.
     pub fail: u64,
-    /// Operations of which nobody knows.
+    /// The number of operations whose outcome is unknown.
     pub info: u64,
-    /// Reads whose staleness was measured.
+    /// The number of reads whose staleness was measured.
     pub reads: u64,
-    /// Those of them that were stale.
+    /// The number of measured reads that were stale.
     pub stale_reads: u64,
-    /// Acknowledged updates of runs in which losses could be measured.
+    /// The number of acknowledged updates in runs where losses could be measured.
     pub acknowledged: u64,
-    /// Those of them that are gone.
+    /// The number of acknowledged updates that were lost.
     pub lost: u64,
-    /// Outages.
+    /// The number of outages.
     pub outages: u64,
-    /// Their time together, in nanoseconds.
+    /// The total duration of all outages, in nanoseconds.
     pub unavailable_ns: u64,
 }
 
-/// What is spread over runs, in the order in which it is shown.
+/// A quantity whose distribution over runs is reported. The variants are in display order.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Quantity {
     LagEntries,
@@ -95,7 +97,7 @@ enum Percentile {
 }
 
 impl Quantity {
-    /// Its name and its unit.
+    /// Returns the quantity's name and unit.
     fn words(&self) -> (String, &'static str) {
         match self {
             Self::LagEntries => ("lag at its worst".to_owned(), "entries"),
@@ -121,7 +123,8 @@ impl Quantity {
 }
 
 impl Tally {
-    /// Nothing has come yet. `header` is that of the whole sweep, or of the shard that is all there is.
+    /// Creates an empty tally. `header` describes the whole sweep, or a single shard if only that
+    /// shard is counted.
     pub fn new(header: Header) -> Self {
         let expected = header.expectations.iter();
         Self {
@@ -137,7 +140,7 @@ impl Tally {
         }
     }
 
-    /// Counts a line.
+    /// Adds a line to the tally.
     pub fn add(&mut self, line: &Line) {
         let here = Shortest {
             events: line.events,
@@ -202,22 +205,23 @@ impl Tally {
         }
     }
 
-    /// The distribution behind each of [`Summary::spreads`], in the same order.
+    /// Returns the underlying distribution for each entry in [`Summary::spreads`], in the same
+    /// order.
     pub(super) fn spreads(&self) -> impl Iterator<Item = &Spread> {
         self.spreads.values()
     }
 
-    /// Whether a seed failed.
+    /// Returns whether any seed failed.
     pub fn has_failed(&self) -> bool {
         self.failing > 0
     }
 
-    /// How many lines were counted, and how many of them failed.
+    /// Returns the total number of lines and the number of failing lines.
     pub fn counts(&self) -> (u64, u64) {
         (self.runs, self.failing)
     }
 
-    /// What was found so far.
+    /// Summarises the results so far.
     pub fn summary(&self) -> Summary {
         let header = &self.header;
         let verdicts = self.verdicts.iter().map(|(check, counted)| VerdictRow {
@@ -283,7 +287,8 @@ impl Totals {
                 measures.availability.unavailable_ns,
             ),
         ];
-        // Files may hold anything; 500 years of virtual time are a sum that nobody needs.
+        // Input files may contain arbitrary values. Saturating is harmless, because no real sweep
+        // accumulates 500 years of virtual time.
         for (sum, value) in sums {
             *sum = sum.saturating_add(value);
         }
@@ -303,95 +308,96 @@ fn shorten(shortest: &mut Option<Shortest>, here: Shortest) {
     *shortest = Some(shortest.map_or(here, |known| known.min(here)));
 }
 
-/// What a sweep found.
+/// The results of a sweep.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Summary {
-    /// The version of this form: 1.
+    /// The format version, which is 1.
     pub schema: u32,
-    /// The scenario's name in the catalog, or its file.
+    /// The scenario's catalog name or file name.
     pub scenario: String,
-    /// The hash of its text.
+    /// The hash of the scenario's text.
     pub scenario_hash: String,
-    /// The seeds that it is about.
+    /// The seeds that the sweep covers.
     pub seeds: Seeds,
-    /// When the sweep has seen enough.
+    /// The condition for stopping the sweep.
     pub until: Until,
-    /// How many runs there were.
+    /// The number of runs.
     pub runs: u64,
-    /// How many of them failed.
+    /// The number and proportion of runs that failed.
     pub failing: Rate,
     /// The lowest seed that failed.
     pub first_failing: Option<u64>,
     /// The failing run with the fewest events.
     pub shortest_failing: Option<Shortest>,
-    /// What each check said.
+    /// The verdict counts for each check.
     pub verdicts: Vec<VerdictRow>,
-    /// How often each expectation was not met.
+    /// The failure counts for each expectation.
     pub expectations: Vec<ExpectationRow>,
-    /// How measures are spread over runs.
+    /// The distribution of each measure over the runs.
     pub spreads: Vec<SpreadRow>,
     /// Sums over all runs.
     pub totals: Totals,
 }
 
-/// What a check said.
+/// The verdicts of one check over all runs.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct VerdictRow {
-    /// Its name.
+    /// The name of the check.
     pub check: String,
-    /// In how many runs the guarantee held.
+    /// The number of runs in which the guarantee held.
     pub held: u64,
-    /// How many could not be judged.
+    /// The number of runs that could not be checked.
     pub not_judged: u64,
-    /// In how many of those that were judged it fell.
+    /// The number and proportion of checked runs in which the guarantee was violated.
     pub violated: Rate,
-    /// Where it fell in the fewest events.
+    /// The violating run with the fewest events.
     pub shortest: Option<Shortest>,
 }
 
-/// How often an expectation was not met, or could not be judged.
+/// The counts of runs in which an expectation was not met or could not be checked.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct ExpectationRow {
-    /// `read-your-writes-in-real-time is violated`.
+    /// The expectation, such as `read-your-writes-in-real-time is violated`.
     pub expect: String,
-    /// In how many runs it was not.
+    /// The number and proportion of runs in which the expectation was not met.
     pub unmet: Rate,
-    /// The shortest of those.
+    /// The shortest run in which the expectation was not met.
     pub shortest: Option<Shortest>,
 }
 
-/// How a measure is spread over runs: in half of them it was at most `p50`, and so on. Percentiles have three significant
-/// digits; `max` is exact.
+/// The distribution of a measure over the runs. Percentiles have three significant digits, and
+/// `max` is exact.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct SpreadRow {
-    /// What is measured, in a run.
+    /// The name of the quantity that is measured in each run.
     pub measure: String,
-    /// In what: `ns`, `us`, or what is counted.
+    /// The unit: `ns`, `us`, or the name of the items counted.
     pub unit: &'static str,
-    /// In how many runs it was measured.
+    /// The number of runs in which the quantity was measured.
     pub runs: u64,
-    /// In half of them it was no more.
+    /// The median.
     pub p50: u64,
-    /// In nine of ten.
+    /// The 90th percentile.
     pub p90: u64,
-    /// In all but one of a hundred.
+    /// The 99th percentile.
     pub p99: u64,
-    /// In all of them.
+    /// The maximum.
     pub max: u64,
 }
 
 impl Summary {
-    /// As one line of JSON, without a line end.
+    /// Returns the summary as one line of JSON, without a trailing newline.
     pub fn to_json(&self) -> String {
         serde_json::to_string(self).expect("a summary holds only numbers, strings and lists")
     }
 
-    /// For people: at most 100 columns, no colours, ends with a line end.
+    /// Returns the summary as human-readable text. The text is at most 100 columns wide, has no
+    /// colours, and ends with a newline.
     pub fn to_text(&self) -> String {
         self.to_text_for(crate::report::PROGRAM)
     }
 
-    /// Like [`to_text`](Self::to_text), with replay commands that begin with `program`.
+    /// Behaves like [`to_text`](Self::to_text), but starts the replay commands with `program`.
     pub fn to_text_for(&self, program: &str) -> String {
         text::render(self, program)
     }

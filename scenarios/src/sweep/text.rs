@@ -1,4 +1,4 @@
-//! A sweep's summary for people.
+//! Renders a sweep's summary as human-readable text.
 
 use seedbed_sim::Span;
 
@@ -68,8 +68,8 @@ fn head(out: &mut String, summary: &Summary) {
     outages(out, summary);
 }
 
-/// How often the anomaly occurred: the most frequent violation, preferring one that the scenario says should not occur, and then
-/// one that it expects.
+/// Describes how often the most frequent violation occurred. Violations that the scenario forbids
+/// take priority, followed by those that it expects.
 fn finding(summary: &Summary) -> String {
     let is_expected = |check: &str, verdict: &str| {
         let expect = format!("{check} {verdict}");
@@ -79,7 +79,7 @@ fn finding(summary: &Summary) -> String {
         .verdicts
         .iter()
         .filter(|it| it.violated.count > 0 || is_expected(&it.check, "is violated"))
-        // Of equals, the first one wins.
+        // Iterate in reverse so that the first row wins a tie.
         .rev()
         .max_by_key(|it| {
             let is_expected = |verdict| it.violated.count > 0 && is_expected(&it.check, verdict);
@@ -260,7 +260,7 @@ fn spreads(out: &mut String, summary: &Summary) {
 
 pub(super) fn quantity(row: &SpreadRow, value: u64) -> String {
     match row.unit {
-        // Percentiles are known to three digits: more would be noise.
+        // Percentiles are accurate to three digits, so further digits would be noise.
         "ns" => millis(value),
         "us" => millis(value.saturating_mul(1_000)),
         unit => {
@@ -288,7 +288,7 @@ fn millis(nanos: u64) -> String {
     format!("{}.{:03} ms", grouped(micros / 1_000), micros % 1_000)
 }
 
-/// What to paste to see each thing that was found, in its shortest run.
+/// Writes a command that replays the shortest run for each kind of failure.
 fn replays(out: &mut String, summary: &Summary, program: &str) {
     let mut lines: Vec<(String, Shortest)> = Vec::new();
     let failing = summary.shortest_failing.into_iter();
@@ -328,7 +328,7 @@ fn names<'a>(names: impl Iterator<Item = &'a str>) -> usize {
         .unwrap_or(0)
 }
 
-/// A share in percent, with at least two significant digits.
+/// Formats a fraction as a percentage with at least two significant digits.
 fn percent(share: f64) -> String {
     let percent = share * 100.0;
     let digits = match percent {

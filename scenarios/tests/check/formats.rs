@@ -1,11 +1,11 @@
-//! What files of other systems come to, each form that people have beside the verdict that is right.
+//! Tests that files in each format used by other systems get the correct verdict.
 
 use proptest::prelude::*;
 
 use super::*;
 use seedbed_scenarios::import::Format;
 
-/// The verdict as `seedbed check FILE` has it, or what it says of the file.
+/// Returns the answer that `seedbed check FILE` would give, or its error message for the file.
 fn judged(file: &str, text: impl AsRef<[u8]>, asked: &str, terms: Terms) -> Result<Answer, String> {
     let imported =
         read(file, Hints::default(), text.as_ref()).map_err(|error| error.to_string())?;
@@ -37,7 +37,8 @@ fn refused(text: &str) -> String {
     }
 }
 
-/// Operations of process 0, one after the other, in EDN: what follows `:f` on the invocation, and on the end.
+/// Builds an EDN history of sequential operations by process 0. Each pair gives the text after `:f`
+/// in the invocation and in the completion.
 fn edn(operations: &[(&str, &str)]) -> String {
     let lines = operations.iter().map(|(begins, ends)| {
         format!(
@@ -47,7 +48,7 @@ fn edn(operations: &[(&str, &str)]) -> String {
     lines.collect()
 }
 
-/// The same in JSON Lines.
+/// Builds a JSON Lines history of sequential operations by process 0.
 fn json(operations: &[(&str, &str)]) -> String {
     let lines = operations.iter().map(|(begins, ends)| {
         format!(
@@ -76,7 +77,8 @@ fn a_key_field_names_the_key_in_edn() {
     ] {
         assert_eq!(verdict("h", edn(&[write, read])), right, "{read:?}");
     }
-    // Beside it, a vector of two is a value.
+    // If there is a separate `:key` field, a two-element vector is a value rather than a key-value
+    // pair.
     let write = (":write :key :x :value [1 2]", ":write :key :x :value [1 2]");
     let other = (":write :key 1 :value 5", ":write :key 1 :value 5");
     assert!(refused(&edn(&[write, other])).contains("keys of one type"));
@@ -139,7 +141,7 @@ fn tuples_in_json_are_keys_and_values_where_a_read_gives_them_away() {
     assert_eq!(verdict("h", with(keyed)), Verdict::Holds);
     assert_eq!(verdict("h", with(stale)), Verdict::Violated);
     assert_eq!(verdict("h", with(unknown)), Verdict::Holds, "as in EDN");
-    // What stands before its beginning waits for the same sign.
+    // A completion that appears before its invocation in the file is interpreted in the same way.
     let mut late: Vec<String> = with(keyed)
         .lines()
         .zip(1_u32..)
@@ -147,7 +149,7 @@ fn tuples_in_json_are_keys_and_values_where_a_read_gives_them_away() {
         .collect();
     late.rotate_left(5);
     assert_eq!(verdict("h", late.join("\n")), Verdict::Holds);
-    // A read that names no key: the lists are values of one object.
+    // If a read names no key, the lists are values of a single object.
     let last = (r#""read","value":null"#, r#""read","value":[1,5]"#);
     let first = (r#""read","value":null"#, r#""read","value":[0,3]"#);
     assert_eq!(verdict("h", with(last)), Verdict::Holds);
@@ -246,13 +248,13 @@ fn an_answer_under_another_name_is_refused() {
     );
     assert!(refused(&json(&[(r#""dequeue""#, r#""dequeue""#)])).contains("this dequeue"));
     assert!(refused(&edn(&[(":read :value nil", ":read :result 5")])).contains("this read"));
-    // What failed or is unknown returned nothing.
+    // An operation that failed or has an unknown outcome needs no result.
     let open =
         "{\"process\":0,\"type\":\"invoke\",\"f\":\"read\"}\n{\"process\":0,\"type\":\"info\"}\n";
     assert_eq!(verdict("h", open), Verdict::Holds);
 }
 
-/// Operations of Porcupine's, one after the other: input and output.
+/// Builds a Porcupine history of sequential operations, each given by its input and output.
 fn porcupine(operations: &[(&str, &str)]) -> String {
     let operations = operations.iter().zip(1_u32..).map(|((input, output), n)| {
         let (call, returns) = (n * 10, n * 10 + 5);
@@ -273,7 +275,7 @@ fn a_refused_cas_of_porcupines_found_something_else() {
         let text = porcupine(&[write, (cas, r#"{"ok":false,"err":"timeout"}"#)]);
         assert_eq!(verdict("h", text), Verdict::Holds, "nobody knows");
     }
-    // A write of unknown outcome explains it.
+    // A write with an unknown outcome explains the rejected compare-and-set.
     let lost = (r#"{"op":"write","value":5}"#, r#"{"unknown":true}"#);
     let cas = (r#"{"op":"cas","value":[1,2]}"#, "false");
     assert_eq!(verdict("h", porcupine(&[write, lost, cas])), Verdict::Holds);
@@ -285,7 +287,8 @@ fn a_refused_cas_of_porcupines_found_something_else() {
 }
 
 proptest! {
-    /// Each operation takes effect 100 after the one before, and lasts from some time before that to some time after.
+    /// Operations take effect 100 time units apart. Each starts some time before its effect and
+    /// ends some time after it.
     #[test]
     fn what_a_register_did_holds_with_its_refused_cas(
         operations in proptest::collection::vec((0..3, 0..3, 0..3, 1..400, 1..400), 1..40)
@@ -327,12 +330,13 @@ fn an_absent_key_is_the_empty_text_in_porcupines_key_value_model() {
             &[nothing, append, get("\"2\""), empty, nothing],
             Verdict::Holds,
         ),
-        // Whoever says whether a key exists means the empty text by it.
+        // If the output says whether the key exists, an empty string is a real value rather than an
+        // absent one.
         (&[get(r#"{"exists":true,"value":""}"#)], Verdict::Violated),
     ] {
         assert_eq!(verdict("h", porcupine(operations)), right, "{operations:?}");
     }
-    // With the initial value that such files needed otherwise it is the same.
+    // The verdict is the same with the explicit initial value that such files would otherwise need.
     let imported =
         read("h", Hints::default(), porcupine(&[nothing, one]).as_bytes()).expect("a history");
     assert_eq!(imported.format, Format::Porcupine);
@@ -413,7 +417,7 @@ fn rows_of_jepsens_history_txt_are_operations() {
             );
         }
     }
-    // Lines that lost their ends are no errors of the first.
+    // Rows that have lost their line breaks must not be read as the error text of the first row.
     for joined in ["\r", " "] {
         let told = refused(&rows.replace('\n', joined));
         assert!(told.contains("one operation on each line"), "{told}");
@@ -498,7 +502,7 @@ fn lines_out_of_order_are_sorted_by_time() {
             (Verdict::Violated, culprit)
         );
     }
-    // At one instant the read may have begun first.
+    // If the two events have the same time, the read may have begun first.
     let touching = file([2, 3, 0, 1]).replace("\"time\":25", "\"time\":30");
     assert_eq!(verdict("h", touching), Verdict::Holds);
 }

@@ -1,8 +1,9 @@
-//! Histories whose verdict would mislead without a hint, and files that were misread.
+//! Tests of histories whose verdict would be misleading without a hint, and of files that used to
+//! be misread.
 
 use super::*;
 
-/// The answer of `seedbed check FILE --guarantee ASKED`.
+/// Returns the answer of `seedbed check FILE --guarantee ASKED`.
 fn checked(file: &str, text: &str, asked: &str) -> Answer {
     let imported = read(file, Hints::default(), text.as_bytes()).expect("a history");
     let setting = Setting {
@@ -93,7 +94,7 @@ fn an_initial_value_that_explains_the_history_is_named() {
         let expected = format!("the history holds with {option}");
         assert!(answer.to_text().contains(&expected), "{}", answer.to_text());
     }
-    // No initial value helps once a write has replaced it.
+    // An initial value cannot explain the read, because a write has already replaced that value.
     let stale = rows("0 :invoke :write 1\n0 :ok :write 1\n0 :invoke :read nil\n0 :ok :read 0\n");
     assert!(!stale.to_text().contains("holds with"));
 }
@@ -185,7 +186,8 @@ fn the_error_of_a_row_may_take_several_lines() {
         let error = read("history.txt", Hints::default(), text.as_bytes());
         error.expect_err("a damaged file").to_string()
     };
-    // A damaged row is not part of the error, and only an error can continue.
+    // A malformed row is not treated as part of the error text, and only error text can continue
+    // onto another line.
     assert!(refused(history("\ttimeout", "1\t:invok")).starts_with("history.txt:3:"));
     assert!(refused(history("\nstray text", "1\t:invoke")).starts_with("history.txt:3:"));
 }

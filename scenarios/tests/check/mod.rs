@@ -1,4 +1,4 @@
-//! Answers, for people and for programs.
+//! Tests of the human-readable and machine-readable answers.
 
 mod formats;
 mod hints;
@@ -11,7 +11,7 @@ use seedbed_scenarios::history::Place;
 use seedbed_scenarios::import::{Hints, read};
 use seedbed_sim::Span;
 
-/// One session reads 2 and then 1 again, which the other had written before.
+/// A history in which one session reads 2 and then 1, although the other session wrote 1 first.
 const BACKWARDS: &str = r#"{"process":0,"type":"invoke","f":"write","key":"x","value":1}
 {"process":0,"type":"ok","f":"write","key":"x","value":1}
 {"process":0,"type":"invoke","f":"write","key":"x","value":2}
@@ -26,7 +26,7 @@ fn answer(text: &str, finals: Option<&FinalState>, asked: &str) -> Answer {
     answer_with(text, finals, |setting| setting, asked)
 }
 
-/// The same of a history that is read in another way.
+/// Returns the answer for a history that is interpreted with modified settings.
 fn answer_in(text: &str, change: impl Fn(Setting) -> Setting, asked: &str) -> Answer {
     answer_with(text, None, change, asked)
 }
@@ -228,7 +228,7 @@ fn what_a_store_named_itself_is_judged_by_who_looks_at_names() {
     assert!(text.contains("under a key that the store chose"), "{text}");
 }
 
-/// What is said of a history when its keys may hold anything at first.
+/// Returns the answer for a history whose keys may have any initial value.
 fn after_any_beginning(text: &str, asked: &str) -> Answer {
     let change = |setting: Setting| Setting {
         initial_state: InitialState::Any,
@@ -237,7 +237,8 @@ fn after_any_beginning(text: &str, asked: &str) -> Answer {
     answer_in(text, change, asked)
 }
 
-/// Acknowledged operations, one after the other: function, key, value.
+/// Builds a history of sequential, acknowledged operations, each given by its process, function,
+/// key and value.
 fn one_after_the_other(operations: &[(u32, &str, &str, &str)]) -> String {
     let lines = operations.iter().map(|(process, function, key, value)| {
         let asks = ["read", "dequeue"].contains(function);

@@ -1,9 +1,11 @@
-//! What storage and replication cost in the scenarios of the catalog, and what becomes of it when a setting is another.
+//! Tests of the storage and replication costs in the catalog's scenarios, and of how they change
+//! with the settings.
 
 use crate::runs::{changed, holds, run, text};
 use seedbed_scenarios::report::Report;
 
-/// What a measure of a replica came to: a whole number, or thousandths.
+/// Returns the value of one of a replica's measures. Measures are stored either as whole numbers or
+/// in thousandths.
 fn measured(report: &Report, node: &str, measure: &str) -> f64 {
     use seedbed_scenarios::report::Number;
     let mut replicas = report.storage.iter();
@@ -35,7 +37,7 @@ fn fewer_bits_in_a_filter_let_more_keys_pass() {
     let few = changed(name, "bloom_bits_per_key = 10", "bloom_bits_per_key = 2");
     let pass = |text: &str| measured(&run(text, 1), "with-filters", "bloom-false-positives");
     let (ten, two) = (pass(text(name)), pass(&few));
-    // In theory 0.8 % and 39 %.
+    // The theoretical rates are 0.8% and 39%.
     assert!(
         (0.0..0.02).contains(&ten) && (0.33..0.46).contains(&two),
         "{ten} {two}"
@@ -117,7 +119,8 @@ fn a_tree_that_changes_no_page_in_use_has_no_page_to_tear() {
     }
 }
 
-/// Where the leader may change, followers apply what is committed: clients who wait for that wait for a second round.
+/// Checks that a write's wait time includes the time for followers to apply it. If the leader can
+/// change, followers apply only committed entries, so the client waits for a second round trip.
 #[test]
 fn what_a_write_waited_for_includes_that_followers_applied_it() {
     let name = "failover/majority";

@@ -1,4 +1,4 @@
-//! The trace for Perfetto keeps the rules of the Trace Event Format.
+//! Checks that the trace for Perfetto follows the rules of the Trace Event Format.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,14 +24,14 @@ fn phase<'a>(document: &'a Value, phase: &'a str) -> impl Iterator<Item = &'a Va
         .filter(move |event| event["ph"] == phase)
 }
 
-/// Microseconds as the nanoseconds they were made of.
+/// Converts microseconds back to nanoseconds.
 fn nanos(value: &Value) -> u64 {
     let micros = value.as_f64().expect("a number");
     assert!(micros >= 0.0, "{micros}");
     (micros * 1_000.0).round() as u64
 }
 
-/// Where an event stands: its process and its thread.
+/// Returns an event's process and thread.
 fn track(event: &Value) -> (u64, u64) {
     let number = |field: &str| event[field].as_u64().expect("a number");
     (number("pid"), number("tid"))
@@ -133,7 +133,8 @@ fn every_flow_begins_once_and_ends_once_after_that_on_slices() {
             assert!(began.is_some_and(|at| at <= nanos(&end["ts"])), "{end}");
         }
         assert!(begun.is_empty(), "flows without an end: {begun:?}");
-        // An instant counts as a slice without a length, and would take the arrow from its handler.
+        // An instant event counts as a zero-length slice, so it would capture a flow arrow intended
+        // for its handler.
         let arrows: BTreeSet<_> = phase(&document, "s").map(track).collect();
         let instants: BTreeSet<_> = phase(&document, "i").map(track).collect();
         assert!(!instants.is_empty() && arrows.is_disjoint(&instants));

@@ -1,4 +1,4 @@
-//! Space-time diagrams: what stands in them, what is left out, and which windows there are.
+//! Tests of what space-time diagrams show and omit, and of their time windows.
 
 use std::sync::Arc;
 
@@ -24,7 +24,7 @@ fn drawn(session: &dyn Session, frame: Frame) -> String {
     svg(session, frame, Theme::Auto).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// The shapes of a class, among others that they may have.
+/// Returns the shapes that have `class`, possibly among other classes.
 fn of_class<'a>(document: &'a Document<'a>, class: &'a str) -> impl Iterator<Item = Node<'a, 'a>> {
     document.descendants().filter(move |node| {
         let classes = node.attribute("class").unwrap_or_default();
@@ -39,7 +39,7 @@ fn texts<'a>(document: &'a Document<'a>) -> Vec<&'a str> {
     texts.filter_map(|node| node.text()).collect()
 }
 
-/// The places that a path or a shape names stay within the picture.
+/// Asserts that the coordinates of all paths and shapes are inside the picture.
 fn stays_inside(document: &Document<'_>) {
     let view: Vec<f64> = document
         .root_element()
@@ -148,7 +148,7 @@ fn the_same_run_gives_the_same_bytes() {
 fn a_stale_read_is_told_with_its_witness() {
     let text = drawn(finished("ddia/5-3", 1).as_ref(), Frame::Telling);
     let document = Document::parse(&text).expect("XML");
-    // Two operations in the picture, and their two numbers again in the caption.
+    // The picture numbers two operations, and the caption repeats both numbers.
     assert_eq!(of_class(&document, "badge").count(), 4);
     assert_eq!(of_class(&document, "anomaly").count(), 1);
     let lines = |class: &'static str| {
@@ -156,9 +156,10 @@ fn a_stale_read_is_told_with_its_witness() {
             .filter(|node| node.attribute("d").is_some())
             .count()
     };
-    // put, write-ok, get and get-ok, and one in the legend.
+    // There are lines for put, write-ok, get and get-ok, plus one in the legend.
     assert_eq!(lines("witness"), 4 + 1);
-    // The entry goes to two followers, and is on its way to both when the window ends.
+    // The entry is sent to two followers, and both messages are still in flight when the window
+    // ends.
     assert_eq!(lines("set-off"), 2 + 1);
     let on_their_way = of_class(&document, "set-off").filter(|node| {
         node.attribute("class")
@@ -238,7 +239,7 @@ fn a_crash_is_a_hatched_stretch_and_what_is_lost_ends_in_a_cross() {
             .iter()
             .any(|text| text.starts_with("Faults: crash follower-1 (500.000 ms to"))
     );
-    // Before it, there is no sign of it.
+    // An earlier window shows no sign of the fault.
     let before = drawn(session.as_ref(), between(450, 490));
     for sign in ["class=\"down\"", "class=\"fault\"", "cross"] {
         let shapes = before.split("</style>").nth(1).expect("shapes");
@@ -269,7 +270,8 @@ node = "follower-1"
     let heights: Vec<&str> = of_class(&document, "fault")
         .filter_map(|node| node.attribute("height"))
         .collect();
-    // The pause covers its node's line; the cut is a strip below two lines; one more is in the legend.
+    // The pause is drawn over its node's line, the cut is drawn as a strip below two lines, and the
+    // legend adds one more shape.
     assert_eq!(heights, ["6", "6", "30", "10"]);
     let texts = texts(&document);
     assert!(
@@ -440,7 +442,7 @@ fn long_waits_are_shortened_so_that_messages_slant() {
             let numbers: Vec<f64> = numbers.filter_map(|it| it.parse().ok()).collect();
             Some(numbers[2] - numbers[0])
         });
-        // The arms of a cross are 10 wide.
+        // The arms of a cross are 10 units wide.
         widths.fold(f64::MAX, f64::min)
     };
     assert!(steepest(Frame::Telling) >= 9.0);

@@ -1,4 +1,5 @@
-//! Events as data agree with the events in words, and tell what stands beside the records.
+//! Checks that structured events agree with their text descriptions, and include the information
+//! that accompanies the records.
 
 use seedbed_scenarios::trace::{Ending, TraceEvent, What};
 use seedbed_sim::{Instant, Span};

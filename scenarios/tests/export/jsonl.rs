@@ -1,4 +1,5 @@
-//! The trace as JSON Lines: it fits its schema, and its events fit each other.
+//! Checks that the JSON Lines trace matches its schema and that its events are consistent with each
+//! other.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +15,8 @@ fn written(session: &dyn Session) -> String {
     jsonl::lines(session).map(|line| line + "\n").collect()
 }
 
-/// A run in which nearly everything happens: crashes, pauses, cuts of both sorts, and loss.
+/// Returns a run with nearly every kind of event, including crashes, pauses, both kinds of cut, and
+/// loss.
 fn eventful() -> Box<dyn Session> {
     let text = seedbed_scenarios::catalog::find("lag/crash-catch-up")
         .expect("in the catalog")
@@ -41,13 +43,14 @@ in_flight = "lost"
     finished_file("eventful.toml", &format!("{text}{faults}"), 1)
 }
 
-/// The names of the fields of an object.
+/// Returns the names of an object's fields.
 fn names(object: &Value) -> BTreeSet<&str> {
     let object = object.as_object().expect("an object");
     object.keys().map(String::as_str).collect()
 }
 
-/// The schema's definition of a line: its fields, all of which are required, and no others are allowed.
+/// Returns the schema's fields for a kind of line, after checking that all are required and no
+/// others are allowed.
 fn definition<'a>(schema: &'a Value, name: &str) -> &'a Value {
     let definition = &schema["$defs"][name];
     assert_eq!(definition["additionalProperties"], false, "{name}");
@@ -92,7 +95,7 @@ fn each_line_has_the_fields_that_the_schema_in_the_book_gives_its_kind() {
         );
         unseen.remove(kind);
     }
-    // No process of the catalog stops itself, and all of its messages have checksums.
+    // No process in the catalog halts itself, and all of the catalog's messages have checksums.
     let unseen: Vec<&str> = unseen.iter().map(String::as_str).collect();
     assert_eq!(unseen, ["damage", "halt"]);
     let header = definition(&schema, "header");

@@ -1,5 +1,5 @@
-//! Clusters whose leader fails, as operators know them: who finds the next one, who may become it, and what the report says while
-//! there is none.
+//! Tests of leader failure from an operator's point of view. They cover how the next leader is
+//! chosen, which replicas are eligible, and what the report says while there is no leader.
 
 use std::sync::Arc;
 
@@ -9,7 +9,8 @@ use seedbed_sim::Instant;
 
 use crate::runs::{changed, finished, holds, run};
 
-/// A scenario of ten seconds with this in `[cluster]`, and these other tables. Its network takes a millisecond.
+/// Returns a ten-second scenario with `cluster` in its `[cluster]` table, followed by `tables`. The
+/// network delay is one millisecond.
 fn scenario(cluster: &str, tables: &str) -> String {
     format!(
         "schema = 1\ntitle = \"Leaders\"\nduration = \"10s\"\n\n[cluster]\nprotocol = \"single-leader\"\n{cluster}\n\n\
@@ -41,7 +42,8 @@ fn get(at: &str, more: &str) -> String {
     format!("[[step]]\nclient = \"shop\"\nat = \"{at}\"\ndo = \"get\"\nkey = \"order\"\n{more}\n")
 }
 
-/// The replicas that answered what was asked from this second on; `None` where nobody did.
+/// Returns the replica that answered each operation from `from_second` on, or `None` for an
+/// unanswered operation.
 fn answered_by(text: &str, seed: u64, from_second: u64) -> Vec<Option<Arc<str>>> {
     let operations = finished(text, seed).operations();
     let asked = operations
@@ -57,7 +59,7 @@ fn answered_by(text: &str, seed: u64, from_second: u64) -> Vec<Option<Arc<str>>>
     asked.map(replica).collect()
 }
 
-/// The text of a report in one line, however it is wrapped.
+/// Returns the text of a report as one line, regardless of how it is wrapped.
 fn unwrapped(report: &Report) -> String {
     let text = report.to_text();
     text.split_whitespace().collect::<Vec<_>>().join(" ")
@@ -70,7 +72,7 @@ fn clients_find_the_new_leader_though_they_give_up_before_it_leads() {
     let crash = crash("leader", "1s", None);
     let judge = arbiter("timeout = \"2s\"");
     let elects = "replicas = 3\nelection = { timeout = \"1500ms\" }";
-    // One follower reaches nobody but clients, and goes on sending them to the dead leader.
+    // One follower can reach only clients, and keeps redirecting them to the dead leader.
     let lost = "[[fault]]\nkind = \"partition\"\nat = \"900ms\"\nsides = [[\"follower-1\"], \
                 [\"leader\", \"follower-2\", \"follower-3\", \"follower-4\"]]\n";
     let reads = get("500ms", READS);
@@ -164,7 +166,7 @@ fn a_report_says_what_an_arbiter_waited_for() {
     assert!(text.contains(expected), "{text}");
 }
 
-/// c was away when the order came, and is the first to be back.
+/// Checks the report when replica c was down during the write and is the first replica to return.
 #[test]
 fn a_report_says_that_an_arbiter_waits_for_half_of_the_replicas() {
     let tables = format!(
@@ -200,7 +202,8 @@ fn a_standby_that_comes_to_lead_waits_for_the_others() {
     for seed in 1..=10 {
         let report = run(&scenario(cluster, &tables), seed);
         assert_eq!(report.operations.ok, 1, "seed {seed}\n{}", report.to_text());
-        // It asks the dead leader first, and another when the arbiter must have noticed.
+        // The client tries the dead leader first. It tries another replica once the arbiter has had
+        // time to notice the failure.
         assert!(report.latencies[0].max_us < 1_100_000, "seed {seed}");
         let mode = "waits for any 1 of a, c";
         assert_eq!(report.failovers[0].mode.as_deref(), Some(mode));
@@ -221,7 +224,7 @@ fn who_asks_first_whether_it_could_win_unseats_nobody() {
             report.to_text()
         );
     }
-    // And a leader that is dead has a successor all the same.
+    // A dead leader is still replaced.
     let text = format!("{text}\n{}", crash("leader", "3s", None));
     for seed in 1..=50 {
         let report = run(&text, seed);
@@ -234,7 +237,8 @@ fn who_asks_first_whether_it_could_win_unseats_nobody() {
     }
 }
 
-/// A cut of a few seconds between the site of the leader and that of a copy for disasters.
+/// Checks a cut of a few seconds between the leader's site and the site of a disaster recovery
+/// replica.
 #[test]
 fn a_replica_that_must_not_lead_does_not() {
     let far = |settings: &str| {
@@ -291,7 +295,7 @@ fn without_a_bound_on_its_lag_a_stale_standby_leads_and_a_write_is_lost() {
     let report = run(crate::runs::text("failover/stale-standby"), 1);
     let expected = "follower-1 is more than 1 s behind, so an operator has to decide";
     assert_eq!(report.vacancies[0].waits_for, expected);
-    // Who lags by less than that leads.
+    // A replica whose lag is below the limit becomes leader.
     let text = changed(
         "failover/stale-standby",
         "at = \"1500ms\"",

@@ -1,29 +1,30 @@
-//! The simulation against what can be worked out on paper.
+//! Tests the simulation against analytical results.
 
 use seedbed_sim::Span;
 
 use super::{all, find, latencies, latency, quorum, report};
 use seedbed_scenarios::prediction::{Latencies, Quorums};
 
-/// The probability of a stale read, with three replicas and `r = w = 1`, if W has a mean of
-/// 1/`rate` and the others have one of 1, all of them exponential.
+/// Returns the probability of a stale read with three replicas and `r = w = 1`. All latencies are
+/// exponential. The write latency W has a mean of 1/`rate`, and the others have a mean of 1.
 ///
-/// Say that replica j answers the read first. The read is stale if W[j] is longer than R[j] and the
-/// others' quickest W + A together, which are independent of it. W forgets how long it has taken,
-/// so the probability is E(e^(−rate·R[j])) · E(e^(−rate·min(W + A))), and falls with e^(−rate·t).
+/// Suppose that replica j answers the read first. The read is stale if `W[j]` exceeds the sum of
+/// `R[j]` and the smallest W + A of the other replicas, both of which are independent of `W[j]`.
+/// Because W is memoryless, the probability is `E(e^(−rate·R[j])) · E(e^(−rate·min(W + A)))`, and
+/// it decays as `e^(−rate·t)`.
 fn stale(rate: f64) -> f64 {
-    // Given R + S, each R up to that is as likely; R + S is the least of three of the density
-    // x·e^−x.
+    // Given R + S, R is uniformly distributed up to that sum. R + S is the minimum of three samples
+    // with the density x·e^−x.
     let integral = |a: f64| 1.0 / a + 2.0 / (a * a) + 2.0 / (a * a * a);
     let of_read = 3.0 / rate * (integral(3.0) - integral(3.0 + rate));
-    // W + A is longer than x with a probability of (e^(−rate·x) − rate·e^−x) / (1 − rate); both
-    // others must be.
+    // W + A exceeds x with probability (e^(−rate·x) − rate·e^−x) / (1 − rate), and this must hold
+    // for both of the other replicas.
     let both = 1.0 / (3.0 * rate) - 2.0 * rate / (2.0 * rate + 1.0) + rate * rate / (rate + 2.0);
     let of_writes = 1.0 - rate * both / ((1.0 - rate) * (1.0 - rate));
     of_read * of_writes
 }
 
-/// Bailis et al. give 94 % and 41 % for these.
+/// Bailis et al. report 94% and 41% for these parameters.
 #[test]
 fn exponential_latencies_give_the_exact_probability() {
     for (rate, mean, published) in [(4.0, "250us", 0.94), (0.1, "10ms", 0.41)] {
@@ -36,7 +37,8 @@ fn exponential_latencies_give_the_exact_probability() {
         for tenths in [0_u32, 1, 5, 20] {
             let later = exact * (-rate * f64::from(tenths) / 10.0).exp();
             let fresh = prediction.fresh(Span::from_micros(u64::from(tenths) * 100));
-            // Twice as wide as the interval, which is outside of it once in 10,000 times.
+            // The tolerance is twice as wide as the confidence interval, so it is exceeded by
+            // chance only once in 10,000 runs.
             let reach = fresh.high - fresh.low;
             assert!(
                 (fresh.value - (1.0 - later)).abs() < reach,
@@ -53,9 +55,10 @@ fn exponential_latencies_give_the_exact_probability() {
     }
 }
 
-/// With reads that all take equally long, all answers arrive together. Which one counts as the
-/// first must not depend on what it holds: it lacks the write at first in two of three cases, and
-/// after R in e^−R of these.
+/// If all read messages take equally long, all responses arrive together. The choice of the first
+/// response must not depend on its contents. The chosen replica initially lacks the write in two
+/// out of three cases. In a fraction e^−R of those cases, it still lacks the write after the read
+/// latency R.
 #[test]
 fn answers_that_arrive_together_are_taken_without_a_look() {
     let latencies = Latencies {
@@ -94,7 +97,7 @@ fn fixed_latencies_give_fixed_answers() {
         assert!(is_always(&prediction.reads, 9_000));
         assert!(is_always(&prediction.visible_after, 0));
     }
-    // A read that gets to a replica in the same instant as the write finds it.
+    // A read that reaches a replica at the same instant as the write sees that write.
     let slow_write = |read| Latencies {
         write: latency("10ms"),
         ack: latency("0s"),
@@ -107,8 +110,8 @@ fn fixed_latencies_give_fixed_answers() {
     }
 }
 
-/// One replica in two is 4 ms late, and the read, which takes no time, asks one of them: exactly 4
-/// ms make the difference.
+/// On average, one replica in two receives the write 4 ms late. The read takes no time and goes to
+/// a single replica, so the result changes at exactly 4 ms.
 #[test]
 fn a_read_is_fresh_from_the_very_instant_at_which_the_write_arrives() {
     let either = "{ distribution = \"mixture\", of = [

@@ -1,11 +1,11 @@
-//! The model and the real protocol come to the same.
+//! Tests that the model agrees with the real protocol.
 
 use seedbed_sim::{Seed, Span};
 
 use super::{LNKD_DISK, LNKD_SSD, all, latencies, quorum, report};
 use seedbed_scenarios::prediction::{Experiment, Model, Quorums, Report, Sites, Tally};
 
-/// The report with so many simulated writes for each quorum.
+/// Adds measurements to the report by simulating `writes` writes for each quorum.
 fn measured(mut report: Report, writes: u64) -> Report {
     let experiment = Experiment::new(&report, writes);
     let batches = (0..experiment.batches()).map(|batch| experiment.run(batch));
@@ -14,15 +14,17 @@ fn measured(mut report: Report, writes: u64) -> Report {
     report
 }
 
-/// Every share of fresh reads is the predicted one, within what luck can do, and most are within the 95 % interval; latencies are
-/// within a few percent of it.
+/// Checks that the measurements match the predictions. Every fraction of fresh reads must match
+/// within sampling error, and most must lie within the 95% interval. Latencies must be within a few
+/// per cent of their intervals.
 fn assert_alike(report: &Report) {
     let (mut points, mut outside) = (0, 0);
     for (predicted, measured) in report.predictions.iter().zip(&report.measured) {
         for (after, simulated) in &measured.fresh {
             let it = predicted.fresh(*after).value;
             let name = format!("{:?} after {after}", predicted.quorum);
-            // Intervals are about two deviations wide on each side; four are exceeded once in 16,000 times.
+            // A confidence interval extends about two standard deviations on each side. An error of
+            // more than four standard deviations occurs once in 16,000 times.
             let reach = simulated.high - simulated.low;
             assert!(
                 simulated.low - reach / 2.0 <= it && it <= simulated.high + reach / 2.0,
@@ -36,7 +38,7 @@ fn assert_alike(report: &Report) {
             (&predicted.writes, &measured.writes),
         ];
         for (predicted, simulated) in sides {
-            // The median and the 95th percentile.
+            // Compare the median and the 95th percentile.
             for place in [0, 2] {
                 let (it, other) = (predicted[place].value, simulated[place]);
                 let low = other.low.as_millis_f64() * 0.95;
@@ -63,8 +65,10 @@ fn the_simulator_agrees_with_the_prediction_for_spinning_disks() {
     assert_alike(&measured(report, 1_500));
 }
 
-/// Three sites with a replica each, 10 ms apart, and messages of 1 ms. A client that reads where the write was made finds it. Any other
-/// hears its own replica first, which gets the write 11 ms after it began; by then it was acknowledged for 9 ms, and a read takes 1 ms.
+/// Three sites are 10 ms apart and have one replica each, and messages take 1 ms. A client that
+/// reads at the site of the write sees the write. Any other client gets the first response from its
+/// local replica, which receives the write 11 ms after the write began. By then the write has been
+/// acknowledged for 9 ms, and a read takes 1 ms.
 #[test]
 fn reads_in_another_site_are_stale_until_the_write_has_got_there() {
     let quorums = Quorums::One(quorum(3, 1, 1));

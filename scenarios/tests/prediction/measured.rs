@@ -1,4 +1,4 @@
-//! Files of measured latencies, clean ones and others.
+//! Tests the parsing of files of measured latencies, both well-formed and malformed.
 
 use seedbed_sim::Span;
 
@@ -61,8 +61,8 @@ fn mistakes_name_their_place_and_what_was_expected() {
     insta::assert_snapshot!(messages.join("\n\n"));
 }
 
-/// As `outputPercentileDistribution` of HdrHistogram prints them, in both of its formats, and
-/// `wrk2` in the middle of its report.
+/// Covers both output formats of HdrHistogram's `outputPercentileDistribution`, and the percentiles
+/// in the middle of a `wrk2` report.
 #[test]
 fn percentiles_of_hdrhistogram_are_read() {
     let plain = "       Value     Percentile TotalCount 1/(1-Percentile)
@@ -108,7 +108,7 @@ fn percentiles_that_make_no_distribution_are_refused() {
     insta::assert_snapshot!(messages.join("\n\n"));
 }
 
-/// The samples of a file in microseconds, and the note on it.
+/// Returns a file's samples in microseconds, together with the note about the file.
 fn samples(text: &str) -> (Vec<u64>, String) {
     let file =
         LatencyFile::read("w.txt", text.as_bytes()).unwrap_or_else(|error| panic!("{error}"));
@@ -135,7 +135,7 @@ fn a_heading_names_the_unit_of_bare_numbers() {
             "nanoseconds",
         ),
         ("latency", "2ms", ""),
-        // These name no unit.
+        // These headings name no unit.
         ("# measured in us-east-1 by us", "2", ""),
         ("# the leader's, a few seconds after a 10 s pause", "2", ""),
     ] {

@@ -1,5 +1,5 @@
-//! The model against published numbers and closed forms, what holds for all of its inputs, and what
-//! people and programs read.
+//! Tests the model against published numbers and closed-form results, and checks its general
+//! properties and its output.
 
 mod exact;
 mod experiment;
@@ -14,8 +14,8 @@ use seedbed_scenarios::prediction::{
     Latencies, Latency, Model, Prediction, Quorum, Quorums, Report, Tally,
 };
 
-/// Two of the fits that Bailis et al. published of LinkedIn's store: on solid-state disks, and the
-/// writes of the same on spinning ones.
+/// Two of the latency distributions that Bailis et al. fitted to LinkedIn's store. One is for
+/// solid-state disks, and the other is for writes on spinning disks.
 const LNKD_SSD: &str = "{ distribution = \"mixture\", of = [
     { weight = 9122, distribution = \"pareto\", minimum = \"235us\", shape = 10 },
     { weight = 878, distribution = \"exponential\", mean = \"602410ns\" },
@@ -29,7 +29,7 @@ fn latency(typed: &str) -> Latency {
     Latency::parse("--write-latency", typed).unwrap_or_else(|errors| panic!("{errors}"))
 }
 
-/// One latency for writes, and one for all that follows them.
+/// Returns latencies with one distribution for writes and another for all other messages.
 fn latencies(write: &str, others: &str) -> Latencies {
     let others = latency(others);
     Latencies {

@@ -1,4 +1,4 @@
-//! What people and programs read.
+//! Tests the human-readable and machine-readable output.
 
 use seedbed_sim::Seed;
 use serde_json::Value;

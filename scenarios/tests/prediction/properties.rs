@@ -1,4 +1,4 @@
-//! What holds whatever the latencies are.
+//! Tests properties that hold for any latencies.
 
 use std::ops::Range;
 
@@ -35,7 +35,7 @@ prop_compose! {
     }
 }
 
-/// The probability at some times after the commit.
+/// Returns the probability of a fresh read at several times after the commit.
 fn curve(report: &Report, r: usize, w: usize) -> Vec<f64> {
     let micros = [0, 1, 30, 400, 1_000, 5_000, 20_000, 100_000, 3_000_000];
     let fresh = |it| find(report, r, w).fresh(Span::from_micros(it)).value;
@@ -101,7 +101,7 @@ fn batches_may_come_in_any_order() {
     assert_eq!(model.report(&forth), model.report(&back));
 }
 
-/// What is changed about reads leaves writes as they are, draw by draw.
+/// Changing the read latency does not change any of the samples for writes.
 #[test]
 fn messages_of_each_kind_have_draws_of_their_own() {
     let of = |read| {

@@ -1,14 +1,16 @@
-//! What Bailis et al. published for three replicas (*Probabilistically Bounded Staleness for
-//! Practical Partial Quorums*, PVLDB 5(8), 2012). They drew 50,000 samples, which leaves a few
-//! percent of luck in a latency of the 99.9th percentile, and more in its t-visibility.
+//! Tests against the results for three replicas in Bailis et al., *Probabilistically Bounded
+//! Staleness for Practical Partial Quorums*, PVLDB 5(8), 2012. The authors took 50,000 samples,
+//! which leaves a sampling error of a few per cent in the 99.9th percentile latency, and a larger
+//! error in the corresponding t-visibility.
 
 use seedbed_sim::Span;
 
 use super::{LNKD_DISK, LNKD_SSD, all, find, latencies, quorum, report};
 use seedbed_scenarios::prediction::{Percentile, Report};
 
-/// `r` and `w`, and in milliseconds how long 99.9 % of reads and writes take at most, and after
-/// which time 99.9 % of reads are fresh.
+/// A row of published results. It holds `r`, `w` and three times in milliseconds: the 99.9th
+/// percentile read latency, the 99.9th percentile write latency, and the time after which 99.9% of
+/// reads are fresh.
 type Row = (usize, usize, [f64; 3]);
 
 fn last_millis(percentiles: &[Percentile]) -> f64 {

@@ -1,4 +1,4 @@
-//! Runs of scenarios, for these tests.
+//! Helpers that run scenarios for these tests.
 
 use seedbed_scenarios::catalog;
 use seedbed_scenarios::file;
@@ -11,7 +11,7 @@ pub(crate) fn run(text: &str, seed: u64) -> Report {
     session::open("catalog.toml", scenario, Seed(seed), Keep::Digest).report()
 }
 
-/// The whole run.
+/// Runs a scenario to its end.
 pub(crate) fn finished(text: &str, seed: u64) -> Box<dyn Session> {
     let scenario = file::parse("catalog.toml", text).unwrap_or_else(|errors| panic!("{errors}"));
     let mut session = session::open("catalog.toml", scenario, Seed(seed), Keep::Everything);
@@ -23,14 +23,14 @@ pub(crate) fn text(name: &str) -> &'static str {
     catalog::find(name).expect("a scenario of the catalog").text
 }
 
-/// The scenario's file with one piece of it replaced.
+/// Returns the text of a catalog scenario with `old` replaced by `new`.
 pub(crate) fn changed(name: &str, old: &str, new: &str) -> String {
     let text = text(name);
     assert_eq!(text.matches(old).count(), 1, "{old:?} is in {name} once");
     text.replace(old, new)
 }
 
-/// What a check says; `None`: it can't be judged.
+/// Returns whether a check holds, or `None` if it is undecided.
 pub(crate) fn holds(report: &Report, check: &str) -> Option<bool> {
     let mut verdicts = report.verdicts.iter();
     let verdict = verdicts.find(|verdict| verdict.check == check);

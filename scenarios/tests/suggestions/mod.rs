@@ -1,4 +1,4 @@
-//! What the scenarios of the catalog suggest to try comes out as they say.
+//! Checks that the suggestions in the catalog's scenarios have the effects that they describe.
 
 use crate::catalog::SEEDS;
 use crate::runs::{changed, finished, holds, run, text};
@@ -85,7 +85,7 @@ fn a_follower_that_crashes_lags_by_its_outage_and_no_more() {
         let lag = followers.find(|lag| lag.node == name);
         lag.expect("both followers are there").ms_max
     };
-    // It is down from 500 ms to 1,200 ms.
+    // The follower is down from 500 ms to 1,200 ms.
     assert!((600.0..800.0).contains(&lag("follower-1")), "{report:?}");
     assert!(lag("follower-2") < 50.0, "{report:?}");
 }
@@ -103,8 +103,8 @@ fn writes_stop_while_the_leader_is_down() {
     assert_eq!(holds(&report, "convergence"), Some(true));
 }
 
-/// A replica whose log has rotted refuses to serve, and no healing brings it back: what it holds is not judged, and the
-/// cluster is not called alive.
+/// Checks that a replica with a corrupt log refuses to serve even after all faults are lifted. Its
+/// contents are not checked, and liveness is violated.
 #[test]
 fn a_replica_that_never_comes_back_is_the_end_of_liveness() {
     let rot = "\n[[fault]]\nat = \"450ms\"\nkind = \"bit-rot\"\nnode = \"follower-1\"\nbits = 64\n";
@@ -127,7 +127,8 @@ fn the_leader_answers_though_the_asynchronous_follower_is_down_and_not_without_t
         format!("\n[[fault]]\nat = \"200ms\"\nkind = \"crash\"\nnode = \"{follower}\"\n")
     };
     let with = |follower| run(&format!("{}{}", text("ddia/5-2"), crash(follower)), 1);
-    // The reader at a follower that is down gets no answer, for which it would wait past the end of the run.
+    // A client that reads from the crashed follower gets no response, and would wait beyond the end
+    // of the run.
     let report = with("follower-2");
     assert_eq!(report.operations.ok, 3, "{report:?}");
     assert_eq!(holds(&report, "convergence"), Some(true));
@@ -136,13 +137,14 @@ fn the_leader_answers_though_the_asynchronous_follower_is_down_and_not_without_t
         writes.next().expect("writes were acknowledged").max_us
     };
     assert!(slowest_us(&report) < 100_000, "{report:?}");
-    // The leader waits for follower 1, and its client is told that the new picture is safe when that one is back.
+    // The leader waits for follower 1, so the client's new picture is acknowledged only when that
+    // follower returns.
     let report = with("follower-1");
     assert!(slowest_us(&report) > 500_000, "{report:?}");
     assert_eq!(holds(&report, "convergence"), Some(true));
 }
 
-/// How many of the leader's two restarts find a torn tail, over some seeds.
+/// Counts how many of the leader's two restarts find a torn tail, summed over several seeds.
 fn torn_tails(text: &str) -> usize {
     let is_torn = |event: &TraceEvent| event.about == "dropped-torn-tail";
     let torn = |seed| finished(text, seed).events().filter(is_torn).count();
@@ -178,7 +180,7 @@ fn a_leader_whose_disk_lied_finds_followers_ahead_of_it_and_stops() {
             .first()
             .map(|halt| halt.at >= Instant::from_millis(1_600));
         assert_eq!(after_crash, Some(true), "seed {seed}: {halts:?}");
-        // Nobody can read what it holds, so nobody says that nothing was lost.
+        // The replica's contents cannot be read, so durability is undecided.
         assert_eq!(holds(&session.report(), "durability"), None, "seed {seed}");
     }
 }

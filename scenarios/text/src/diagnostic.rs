@@ -1,4 +1,5 @@
-//! What is wrong with a file, and where: scenario files, and histories that other programs wrote.
+//! Diagnostics that describe errors and their positions, both in scenario files and in histories
+//! written by other programs.
 
 use std::fmt;
 use std::ops::Range;
@@ -8,9 +9,10 @@ use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
 
 use crate::visible;
 
-/// One mistake in a file.
+/// An error in a file.
 ///
-/// Prints without colours, the place first, so that terminals and editors can make a link of it:
+/// A diagnostic is displayed without colours and starts with the position, so that terminals and
+/// editors can turn the position into a link:
 ///
 /// ```text
 /// lag.toml:3:1: error: the scenario has no field `titel`
@@ -22,35 +24,37 @@ use crate::visible;
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Diagnostic {
-    /// The file, as the caller named it.
+    /// The file name that the caller supplied.
     pub file: String,
     /// The line, from 1.
     pub line: usize,
     /// The column, from 1, in characters.
     pub column: usize,
-    /// Where in the file's text, in bytes.
+    /// The byte range of the error in the file's text.
     pub span: Range<usize>,
-    /// What is wrong.
+    /// A description of the error.
     pub message: String,
-    /// What would have been right.
+    /// A description of the expected input.
     pub expected: Option<String>,
-    /// What to do about it: a near miss, most of the time.
+    /// Advice on fixing the error, which usually suggests a similar name.
     pub help: Option<String>,
-    /// The line itself, or the part of it around the place.
+    /// The source line, or the part of it around the error.
     excerpt: String,
-    /// Where in the line, in bytes.
+    /// The byte range of the error within the excerpt.
     excerpt_span: Range<usize>,
 }
 
 impl Diagnostic {
-    /// A mistake at `span` of a file's `text`, for files that other crates read.
+    /// Creates a diagnostic at `span` in a file's `text`. This is intended for files that are
+    /// parsed by other crates.
     pub fn new(file: &str, text: &str, span: Range<usize>, message: &str) -> Self {
         locate(file, text, Problem::new(span, message))
     }
 
-    /// The same as it prints, with ANSI colours.
+    /// Formats the diagnostic as `Display` does, but with ANSI colours.
     pub fn coloured(&self) -> String {
-        // The terminal's background is unknown. This colour is legible on both white and black; the usual cyan and blue are not.
+        // The terminal's background is unknown. Unlike the usual cyan and blue, this colour is
+        // legible on both white and black.
         let bold = Style::new().bold();
         let error = bold.fg_color(Some(Ansi256Color(163).into()));
         self.render(&Renderer::plain().error(error).help(bold).line_num(bold))
@@ -79,7 +83,7 @@ impl Diagnostic {
         format!("{place}: error: {message}\n{picture}")
     }
 
-    /// The excerpt as it can be shown, and the bytes of it that are marked.
+    /// Returns the excerpt with control characters escaped, and the byte range to mark in it.
     fn visible_excerpt(&self) -> (String, Range<usize>) {
         let Range { start, end } = self.excerpt_span;
         let mut excerpt = visible::text(&self.excerpt[..start]).into_owned();
@@ -90,7 +94,8 @@ impl Diagnostic {
         (excerpt, from..to)
     }
 
-    /// Where the text is not at hand any more, or there is none, there is nothing to show it in.
+    /// Formats the diagnostic without an excerpt, for cases in which the source text is
+    /// unavailable.
     fn render_bare(&self, place: &str) -> String {
         let expected = self
             .expected
@@ -111,7 +116,7 @@ impl fmt::Display for Diagnostic {
     }
 }
 
-/// A mistake as the reader finds it; its place is worked out at the end.
+/// An error found during parsing. Its line and column are computed later.
 #[derive(Clone, Debug)]
 pub struct Problem {
     span: Range<usize>,
@@ -121,7 +126,7 @@ pub struct Problem {
 }
 
 impl Problem {
-    /// A mistake at `span`, a range of bytes in the text.
+    /// Creates a problem located at `span`, a byte range in the text.
     pub fn new(span: Range<usize>, message: impl Into<String>) -> Self {
         let message = message.into();
         Self {
@@ -132,12 +137,12 @@ impl Problem {
         }
     }
 
-    /// The bytes of the text that are wrong.
+    /// Returns the byte range of the invalid text.
     pub fn span(&self) -> &Range<usize> {
         &self.span
     }
 
-    /// Adds what would have been correct.
+    /// Adds a description of the expected input.
     pub fn expected(mut self, expected: impl Into<String>) -> Self {
         self.expected = Some(expected.into());
         self
@@ -149,7 +154,7 @@ impl Problem {
         self
     }
 
-    /// Help, where there is none yet.
+    /// Adds help text, unless the problem already has some.
     pub fn or_help(self, help: impl FnOnce() -> Option<String>) -> Self {
         match (&self.help, help()) {
             (None, Some(help)) => self.help(help),
@@ -157,7 +162,7 @@ impl Problem {
         }
     }
 
-    /// Help that names what is probably meant.
+    /// Adds help text that suggests the name that was probably intended.
     pub fn did_you_mean(self, suggestion: Option<&str>) -> Self {
         match suggestion {
             Some(name) => self.help(format!("did you mean `{name}`?")),
@@ -166,14 +171,14 @@ impl Problem {
     }
 }
 
-/// Where a piece of a file begins.
+/// The position at which a fragment of a file begins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Origin {
     /// The line, from 1.
     pub line: usize,
     /// The column, from 1, in characters.
     pub column: usize,
-    /// The bytes before it.
+    /// The byte offset from the start of the file.
     pub offset: usize,
 }
 
@@ -187,7 +192,8 @@ impl Origin {
 }
 
 impl Problem {
-    /// Its place in a file of which only a piece is at hand. Its span counts from the beginning of the piece.
+    /// Locates the problem in a file when only a fragment of the file is available. The problem's
+    /// span is relative to the start of that fragment.
     pub fn locate_in(self, file: &str, piece: &str, origin: Origin) -> Diagnostic {
         let mut found = locate(file, piece, self);
         if found.line == 1 {
@@ -209,11 +215,11 @@ fn locate(file: &str, text: &str, problem: Problem) -> Diagnostic {
     let line_end = text[start..]
         .find('\n')
         .map_or(text.len(), |length| start + length);
-    // Of a very long line only the neighbourhood is kept.
+    // For a very long line, keep only the part around the error.
     let shown_start = line_start.max(floor_char(text, start.saturating_sub(EXCERPT_BYTES_BEFORE)));
     let shown_end = line_end.min(floor_char(text, start + EXCERPT_BYTES_AFTER));
     let excerpt = text[shown_start..shown_end].trim_end_matches('\r');
-    // A value over several lines is marked where it begins.
+    // A multi-line value is marked only on its first line.
     let excerpt_end = (end - shown_start).min(excerpt.len());
     let excerpt_start = (start - shown_start).min(excerpt_end);
     Diagnostic {

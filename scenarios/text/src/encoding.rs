@@ -1,25 +1,26 @@
-//! Text files as people save them, as UTF-8.
+//! Decodes text files in common encodings to UTF-8.
 //!
 //! ```text
-//!  EF BB BF   UTF-8 with a byte-order mark          the mark is left out
-//!  FF FE      UTF-16, little-endian                 decoded: Windows PowerShell's `>` writes it
+//!  EF BB BF   UTF-8 with a byte-order mark          the mark is removed
+//!  FF FE      UTF-16, little-endian                 decoded; Windows PowerShell's `>` writes this
 //!  FE FF      UTF-16, big-endian                    decoded
-//!  7B 00      UTF-16 without a mark, or UTF-32      refused, with how to save it as UTF-8
-//!  else       UTF-8                                 handed on as it is
+//!  7B 00      UTF-16 without a mark, or UTF-32      rejected, with advice on saving it as UTF-8
+//!  else       UTF-8                                 passed through unchanged
 //! ```
 //!
-//! A [`Decoder`] takes a file in pieces of any length and never sees the file itself. What it hands on as it is may still be
-//! no UTF-8: whoever reads the text finds that, at its place.
+//! A [`Decoder`] accepts a file's bytes in chunks of any length, and never accesses the file
+//! itself. Bytes that it passes through may still be invalid UTF-8. The code that reads the text
+//! detects this and reports the position.
 
 use std::borrow::Cow;
 use std::fmt;
 
 use crate::diagnostic::{Diagnostic, Origin, Problem};
 
-/// So many bytes tell all encodings apart.
+/// The number of leading bytes needed to distinguish all encodings.
 const BEGINNING_BYTES: usize = 4;
 
-/// An encoding that is not UTF-8.
+/// An encoding other than UTF-8.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Encoding {
     Utf16Le,
@@ -29,7 +30,7 @@ enum Encoding {
 }
 
 impl Encoding {
-    /// Its name, as `iconv` has it.
+    /// Returns the encoding's name for `iconv`.
     const fn name(self) -> &'static str {
         match self {
             Self::Utf16Le => "UTF-16LE",
@@ -39,7 +40,7 @@ impl Encoding {
         }
     }
 
-    /// Its name, as PowerShell's `-Encoding` has it.
+    /// Returns the encoding's name for PowerShell's `-Encoding` option.
     const fn powershell_name(self) -> &'static str {
         match self {
             Self::Utf16Le => "Unicode",
@@ -59,7 +60,7 @@ impl Encoding {
     }
 }
 
-/// What a file's first bytes say of it.
+/// The encoding indicated by a file's first bytes.
 enum Beginning {
     Utf8 { mark_bytes: usize },
     Utf16 { is_big_endian: bool },
@@ -78,7 +79,8 @@ impl Beginning {
             [0xFE, 0xFF, ..] => Self::Utf16 {
                 is_big_endian: true,
             },
-            // No text has a zero byte, and each format begins with a character of ASCII.
+            // Text never contains a zero byte, and every supported format starts with an ASCII
+            // character.
             [1..=0x7F, 0, 0, 0, ..] => Self::Refused(Encoding::Utf32Le),
             [0, 0, 0, 1..=0x7F, ..] => Self::Refused(Encoding::Utf32Be),
             [1..=0x7F, 0, ..] => Self::Refused(Encoding::Utf16Le),
@@ -88,19 +90,19 @@ impl Beginning {
     }
 }
 
-/// Why a text can't be decoded, and where.
+/// An error that prevents a text from being decoded, with its position.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DecodeError {
-    /// The line, from 1.
+    /// The line number, starting at 1.
     pub line: usize,
-    /// The column, from 1, in characters.
+    /// The column in characters, starting at 1.
     pub column: usize,
     message: &'static str,
     encoding: Encoding,
 }
 
 impl DecodeError {
-    /// As a mistake in the file. `file` is what messages call it.
+    /// Converts the error to a diagnostic. `file` is the file name to use in messages.
     pub fn in_file(&self, file: &str) -> Diagnostic {
         let origin = Origin {
             line: self.line,
@@ -122,7 +124,7 @@ impl fmt::Display for DecodeError {
 
 impl std::error::Error for DecodeError {}
 
-/// Turns the bytes of a text file into UTF-8, piece by piece.
+/// An incremental decoder that converts the bytes of a text file to UTF-8.
 #[derive(Clone, Debug, Default)]
 pub struct Decoder {
     state: State,
@@ -130,7 +132,7 @@ pub struct Decoder {
 
 #[derive(Clone, Debug)]
 enum State {
-    /// The first bytes, as long as they may mean several things.
+    /// The first bytes, which are buffered while the encoding is still ambiguous.
     Beginning(Vec<u8>),
     Utf8,
     Utf16(Utf16),
@@ -143,7 +145,7 @@ impl Default for State {
 }
 
 impl Decoder {
-    /// What the text is decoded from, if that is not UTF-8.
+    /// Returns the name of the source encoding, or `None` if it is UTF-8.
     pub fn encoding(&self) -> Option<&'static str> {
         match &self.state {
             State::Utf16(_) => Some("UTF-16"),
@@ -151,10 +153,10 @@ impl Decoder {
         }
     }
 
-    /// Takes the next bytes, and returns what they add to the text.
+    /// Consumes the next chunk of bytes, and returns the text decoded from it.
     ///
     /// # Errors
-    /// When they are in an encoding that is not read, or broken.
+    /// Returns an error if the bytes are malformed or in an unsupported encoding.
     pub fn feed<'a>(&mut self, bytes: &'a [u8]) -> Result<Cow<'a, [u8]>, DecodeError> {
         match &mut self.state {
             State::Utf8 => Ok(Cow::Borrowed(bytes)),
@@ -170,10 +172,11 @@ impl Decoder {
         }
     }
 
-    /// The file is at its end; returns what is left of the text.
+    /// Signals the end of the file, and returns any remaining text.
     ///
     /// # Errors
-    /// When the file ends in the middle of a character, or is in an encoding that is not read.
+    /// Returns an error if the file ends in the middle of a character or is in an unsupported
+    /// encoding.
     pub fn finish(mut self) -> Result<Vec<u8>, DecodeError> {
         let mut rest = Vec::new();
         if let State::Beginning(first) = &mut self.state {
@@ -208,10 +211,10 @@ impl Decoder {
     }
 }
 
-/// Decodes a whole file that is in memory. `file` is what messages call it.
+/// Decodes a whole file that is in memory. `file` is the file name to use in messages.
 ///
 /// # Errors
-/// When it is no text, with the place.
+/// Returns a diagnostic with the position of the problem if the bytes are not valid text.
 pub fn decode(file: &str, bytes: &[u8]) -> Result<String, Box<Diagnostic>> {
     let told = |error: DecodeError| Box::new(error.in_file(file));
     let mut decoder = Decoder::default();
@@ -224,18 +227,18 @@ pub fn decode(file: &str, bytes: &[u8]) -> Result<String, Box<Diagnostic>> {
     })
 }
 
-/// The problem of bytes that are no UTF-8, at its place.
+/// Converts a UTF-8 error to a `Problem` located at the invalid byte.
 #[doc(hidden)]
 pub fn not_utf8(error: std::str::Utf8Error) -> Problem {
     let good = error.valid_up_to();
     Problem::new(good..good + 1, "this is not UTF-8 text").help("save the file as UTF-8")
 }
 
-/// Decodes UTF-16 behind its mark.
+/// A decoder for the UTF-16 text that follows a byte-order mark.
 #[derive(Clone, Debug)]
 struct Utf16 {
     is_big_endian: bool,
-    /// The first byte of a unit whose second one is in the next piece.
+    /// The first byte of a code unit whose second byte is in the next chunk.
     half_unit: Option<u8>,
     /// The first half of a surrogate pair.
     high_surrogate: Option<u16>,
@@ -280,7 +283,7 @@ impl Utf16 {
         Ok(())
     }
 
-    /// The character that ends with this unit, if one does.
+    /// Consumes a code unit, and returns the character that it completes, if any.
     fn unit(&mut self, unit: u16) -> Result<Option<char>, DecodeError> {
         let high = self.high_surrogate.take();
         if high.is_none() && (0xD800..0xDC00).contains(&unit) {
@@ -330,7 +333,7 @@ mod tests {
             .collect()
     }
 
-    /// What comes out is the same in pieces of any length.
+    /// Decodes `bytes`, checking that the result does not depend on the chunk size.
     fn in_pieces(bytes: &[u8]) -> Result<String, Box<Diagnostic>> {
         let whole = decode("f", bytes);
         for size in [1, 3] {

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use crate::diagnostic::Problem;
 
-/// What serde says is wrong, at its place.
+/// Converts a serde syntax error to a `Problem` located at the error's position in the text.
 pub fn syntax_problem(error: &serde_json::Error, text: &str) -> Problem {
     let message = error.to_string();
     let end = message.rfind(" at line ").unwrap_or(message.len());
@@ -22,17 +22,18 @@ pub fn syntax_problem(error: &serde_json::Error, text: &str) -> Problem {
     Problem::new(at..at + 1, &message[..end])
 }
 
-/// Where a field of an object stands.
+/// The positions of a field's name and value in the text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FieldSpan {
-    /// The bytes of the name, including its quotes.
+    /// The byte range of the name, including its quotes.
     pub name: Range<usize>,
-    /// The bytes of the value.
+    /// The byte range of the value.
     pub value: Range<usize>,
 }
 
-/// Where the field `name` of the object that begins at `from` stands in `text`, which is valid JSON. Only asked for when
-/// something is wrong, so that nothing is noted while all is well.
+/// Locates the field whose name satisfies `is_it` in the object that starts at `from`. `text` must
+/// be valid JSON. This is called only after an error, so that valid input needs no position
+/// tracking.
 pub fn find_field(text: &str, from: usize, is_it: impl Fn(&str) -> bool) -> Option<FieldSpan> {
     let bytes = text.as_bytes();
     let mut at = skip_blank(bytes, from);
@@ -70,7 +71,7 @@ fn skip_blank(bytes: &[u8], from: usize) -> usize {
     from + blank.count()
 }
 
-/// The end of the value that begins at `from`.
+/// Returns the end offset of the value that starts at `from`.
 fn skip_value(bytes: &[u8], from: usize) -> usize {
     let (mut depth, mut in_text, mut at) = (0_usize, false, from);
     while let Some(&byte) = bytes.get(at) {

@@ -1,13 +1,14 @@
-//! Near misses: what a person probably meant.
+//! Suggests the name that the user probably intended when a name is misspelt.
 
 use std::cmp::Reverse;
 
 use crate::visible;
 
-/// What is longer than this is not compared: no name is so long.
+/// The maximum length of a string that is compared. No valid name is longer.
 const COMPARED_BYTES_MAX: usize = 80;
 
-/// Words that are written much alike in longer names, and mean the opposite: nobody is told to take the one for the other.
+/// Pairs of words with opposite meanings that occur in otherwise similar names. One is never
+/// suggested in place of the other.
 const OPPOSITES: &[(&str, &str)] = &[
     ("synchronous", "asynchronous"),
     ("sync", "async"),
@@ -24,8 +25,9 @@ const OPPOSITES: &[(&str, &str)] = &[
     ("limited", "unlimited"),
 ];
 
-/// The candidate that `given` is a slip of the finger away from: about one letter in three may differ, and case, `-` and
-/// `_` count for nothing. None that means the opposite.
+/// Returns the candidate that the user most likely meant when typing `given`. About one letter in
+/// three may differ. Case is ignored, and `-` and `_` are equivalent. A candidate with the opposite
+/// meaning is never returned.
 pub fn nearest<'a>(given: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     if given.len() > COMPARED_BYTES_MAX {
         return None;
@@ -36,7 +38,7 @@ pub fn nearest<'a>(given: &str, candidates: impl IntoIterator<Item = &'a str>) -
         .map(|candidate| (distance(&plain, candidate), candidate))
         .filter(|(distance, candidate)| *distance <= slips_max(given, candidate))
         .filter(|(_, candidate)| !is_opposite(&plain, candidate))
-        // People slip more often at the end than at the beginning.
+        // Typos are more common at the end of a word than at the beginning.
         .min_by_key(|(distance, candidate)| {
             let same = common_prefix(&plain, &self::plain(candidate));
             (*distance, Reverse(same), *candidate)
@@ -58,7 +60,8 @@ fn slips_max(given: &str, candidate: &str) -> usize {
     ((length + 1) / 3).max(1)
 }
 
-/// Whether two names differ by a word and its opposite: `reads_percent` and `writes_percent`.
+/// Returns whether one name contains a word where the other has its opposite, as with
+/// `reads_percent` and `writes_percent`.
 fn is_opposite(plain_given: &str, candidate: &str) -> bool {
     let candidate = plain(candidate);
     let has = |name: &str, word: &str| name.split('-').any(|part| part == word);
@@ -68,12 +71,13 @@ fn is_opposite(plain_given: &str, candidate: &str) -> bool {
     pairs.any(|(one, other)| differ(one, other) || differ(other, one))
 }
 
-/// A name as it is compared.
+/// Normalises a name for comparison.
 pub fn plain(name: &str) -> String {
     name.to_lowercase().replace('_', "-")
 }
 
-/// A piece of a file, for a message: in backticks, control characters escaped, and cut short.
+/// Formats an excerpt of a file for an error message. The text is truncated and put in backticks,
+/// and control characters are escaped.
 pub fn quoted(text: &str) -> String {
     const SHOWN_CHARS_MAX: usize = 40;
     let start: String = text.chars().take(SHOWN_CHARS_MAX).collect();
@@ -86,13 +90,13 @@ pub fn quoted(text: &str) -> String {
     format!("`{shown}{rest}`")
 }
 
-/// Names for a message: `` `a`, `b` or `c` ``, or the first few of many.
+/// Formats names as `` `a`, `b` or `c` `` for an error message. A long list is truncated.
 pub fn alternatives<'a>(names: impl IntoIterator<Item = &'a str>) -> String {
     let quoted: Vec<String> = names.into_iter().map(quoted).collect();
     either(&quoted)
 }
 
-/// What a message lists, of which one will do: `a, b or c`, or the first few of many.
+/// Formats alternatives as `a, b or c` for an error message. A long list is truncated.
 pub fn either(items: &[String]) -> String {
     const SHOWN_MAX: usize = 24;
     match items {

@@ -1,11 +1,13 @@
-//! What others call the things that scenario files name: people come with the words of the system that they run.
+//! Synonyms for the terms used in scenario files. Users often arrive with the vocabulary of another
+//! system.
 
 use crate::near::{nearest, plain};
 
-/// Words of scenario files, each with what other systems and books say for it. A word that stands for several things has several
-/// lines; which of them is meant is decided by what can stand in its place.
+/// The terms used in scenario files, each with its synonyms from other systems and books. An
+/// ambiguous synonym appears on several lines, and is resolved by checking which term is valid in
+/// context.
 pub const SYNONYMS: &[(&str, &[&str])] = &[
-    // Whom a leader waits for, and how far they must be.
+    // The followers that a leader waits for, and the progress required of them.
     (
         "asynchronous",
         &["async", "none", "nobody", "no", "off", "0"],
@@ -32,7 +34,7 @@ pub const SYNONYMS: &[(&str, &[&str])] = &[
         &["synced", "fsynced", "fsync", "sync", "flushed"],
     ),
     ("applied", &["remote-apply", "replayed", "visible"]),
-    // Protocols, services and where clients read.
+    // Protocols, services and read routing.
     (
         "single-leader",
         &[
@@ -75,14 +77,14 @@ pub const SYNONYMS: &[(&str, &[&str])] = &[
         "arbiter",
         &["sentinel", "witness", "orchestrator", "monitor"],
     ),
-    // What clients do.
+    // Client operations.
     ("get", &["read", "select"]),
     ("put", &["write", "set", "insert", "update", "upsert"]),
     ("delete", &["remove", "del"]),
     ("execute", &["query", "sql", "statement"]),
     ("read", &["get", "select"]),
     ("write", &["put", "set", "insert", "update"]),
-    // What goes wrong.
+    // Faults.
     ("crash", &["kill", "stop", "die", "power-off", "restart"]),
     ("pause", &["hang", "freeze", "sigstop", "gc", "gc-pause"]),
     ("partition", &["netsplit", "split", "split-brain"]),
@@ -117,7 +119,7 @@ pub const SYNONYMS: &[(&str, &[&str])] = &[
     ("statements", &["statement-based"]),
     ("rows", &["row-based"]),
     ("everything", &["all", "forever"]),
-    // What should come out.
+    // Expectations.
     (
         "holds",
         &["pass", "passes", "ok", "true", "kept", "satisfied"],
@@ -154,7 +156,7 @@ pub const SYNONYMS: &[(&str, &[&str])] = &[
     ("rate_per_minute", &["rate"]),
     ("clients", &["threads", "connections", "concurrency"]),
     ("value_bytes", &["value-size", "size"]),
-    // Settings of the cluster, as Dynamo, Cassandra, Riak, PostgreSQL, MySQL and MongoDB call them.
+    // Cluster settings, as named in Dynamo, Cassandra, Riak, PostgreSQL, MySQL and MongoDB.
     ("copies", &["n", "n-val", "rf", "replication-factor"]),
     ("replicas", &["n", "nodes", "servers", "replication-factor"]),
     ("read", &["r", "read-quorum", "read-consistency"]),
@@ -181,8 +183,8 @@ pub const SYNONYMS: &[(&str, &[&str])] = &[
     ),
 ];
 
-/// What a person means by a word that is none of the candidates: the one that others call so, else the one that is written much
-/// like it.
+/// Returns the candidate that the user probably meant when typing an unknown word. A synonym is
+/// preferred to a similar spelling.
 pub fn meant<'a>(given: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let candidates: Vec<&str> = candidates.into_iter().collect();
     let word = plain(given);

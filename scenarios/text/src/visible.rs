@@ -1,32 +1,35 @@
-//! Text of scenarios and histories as people are shown it: what would act on a terminal, or turn the text around, is written out.
+//! Escapes text from scenarios and histories for display, so that it cannot control the terminal or
+//! change the direction of writing.
 //!
-//! A title, a key or a value may hold any character. Shown as they are, some clear the screen, rename its window, colour what
-//! follows, or let a line read from right to left. Whoever shows text to a person lets it go through here last; files and JSON
-//! get it as it is.
+//! A title, key or value may contain any character. If printed unescaped, some characters clear the
+//! screen, rename the window, colour the following text, or make a line read from right to left.
+//! Code that displays text passes it through this module as the last step. Text that is written to
+//! files or JSON is not escaped by this module.
 
 use std::borrow::Cow;
 use std::fmt::Write as _;
 
-/// The text with such characters written out, as `\x1b`. Lines end where they did.
+/// Escapes unsafe characters, as in `\x1b`. Line breaks are preserved.
 pub fn text(text: &str) -> Cow<'_, str> {
     written_out(text, |c| acts(c) && !matches!(c, '\n' | '\t'))
 }
 
-/// The same for what stands in one line: ends of lines are written out, too.
+/// Escapes unsafe characters, including line breaks, for text that must stay on one line.
 pub fn line(text: &str) -> Cow<'_, str> {
     written_out(text, acts)
 }
 
-/// Whether a character does something other than to be seen.
+/// Returns whether printing a character has a side effect, instead of just displaying it.
 #[doc(hidden)]
 pub fn acts(c: char) -> bool {
-    // Control characters of ASCII and of Latin-1, and what embeds, overrides or isolates a direction of writing.
-    // XML forbids U+FFFE and U+FFFF, so they would make a picture unreadable.
+    // This covers the ASCII and Latin-1 control characters, and the bidirectional embeddings,
+    // overrides and isolates. XML forbids U+FFFE and U+FFFF, so they would make a picture
+    // unreadable.
     c.is_control()
         || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' | '\u{fffe}' | '\u{ffff}')
 }
 
-/// A character as it is written out.
+/// Appends the escape sequence for a character.
 #[doc(hidden)]
 pub fn push_written_out(out: &mut String, c: char) {
     match c {

@@ -13,7 +13,7 @@ pub fn may_contain(filter: &[u8], key: &[u8]) -> bool {
     todo!("test the bits that `build` would have set for this key")
 }
 
-/// A hash of `key` in which all 64 bits are well mixed.
+/// Returns a hash of `key` in which all 64 bits are well mixed.
 pub fn hash(key: &[u8]) -> u64 {
     let mut hash = 0xcbf2_9ce4_8422_2325_u64;
     for &byte in key {

@@ -1,4 +1,4 @@
-//! A checker for read your writes and monotonic reads.
+//! A checker for the read-your-writes and monotonic reads guarantees.
 
 // Remove this line once you have replaced every `todo!`.
 #![allow(unused)]
@@ -15,7 +15,7 @@ pub struct Operation {
     pub version: u64,
 }
 
-/// What an operation was, and how it ended.
+/// The type and outcome of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     Read,

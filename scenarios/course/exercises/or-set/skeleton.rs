@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// One replica's state of the set.
+/// The state of the set at one replica.
 #[derive(Clone, Debug)]
 pub struct OrSet {
     replica: char,
@@ -13,12 +13,12 @@ pub struct OrSet {
 }
 
 impl OrSet {
-    /// An empty set. Every replica has a different name.
+    /// Creates an empty set. Every replica has a different name.
     pub fn new(replica: char) -> Self {
         todo!("start with no elements")
     }
 
-    /// Adds `element`.
+    /// Adds `element` to the set.
     pub fn add(&mut self, element: &str) {
         todo!("record this add")
     }
@@ -28,12 +28,12 @@ impl OrSet {
         todo!("cancel the adds seen so far")
     }
 
-    /// Whether `element` is in the set.
+    /// Returns whether `element` is in the set.
     pub fn contains(&self, element: &str) -> bool {
         todo!("look for an add that is not cancelled")
     }
 
-    /// Takes in everything that `other` has seen.
+    /// Merges everything that `other` has seen into this set.
     pub fn merge(&mut self, other: &Self) {
         todo!("combine the two states")
     }

@@ -3,12 +3,12 @@
 // Remove this line once you have replaced every `todo!`.
 #![allow(unused)]
 
-/// What a write leaves on a replica.
+/// The record that a write stores on a replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Record {
-    /// Unique to the write, and at least 1. Higher is newer.
+    /// The version, which is unique to the write and at least 1. Higher versions are newer.
     pub version: u64,
-    /// `None` is a tombstone: the write was a delete.
+    /// The value, or `None` for the tombstone left by a delete.
     pub value: Option<String>,
 }
 
@@ -16,7 +16,7 @@ pub struct Record {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Response {
     pub replica: usize,
-    /// `None` if the replica has never heard of the key.
+    /// The replica's record, or `None` if the replica has never seen the key.
     pub record: Option<Record>,
 }
 
@@ -27,10 +27,10 @@ pub struct Repair {
     pub record: Record,
 }
 
-/// What the coordinator does with the responses.
+/// The coordinator's decision, based on the responses.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Resolution {
-    /// The answer to the client, or `None` if the key does not exist.
+    /// The value to return to the client, or `None` if the key does not exist.
     pub value: Option<String>,
     /// The repairs to send, in any order.
     pub repairs: Vec<Repair>,

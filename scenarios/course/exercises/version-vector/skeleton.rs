@@ -5,20 +5,21 @@
 
 use std::collections::BTreeMap;
 
-/// How many writes of each replica a version has seen. Replicas are named by letters.
+/// The number of writes from each replica that a version has seen. Replicas are identified by
+/// letters.
 #[derive(Clone, Debug, Default)]
 pub struct VersionVector(pub BTreeMap<char, u64>);
 
-/// How one version relates to another.
+/// The causal relationship between two versions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Causality {
-    /// Both have seen the same writes.
+    /// Both versions have seen the same writes.
     Equal,
-    /// The other has seen everything that this one has, and more.
+    /// The other version has seen everything that this version has, and more.
     Before,
-    /// This one has seen everything that the other has, and more.
+    /// This version has seen everything that the other version has, and more.
     After,
-    /// Each has seen a write that the other has not.
+    /// Each version has seen a write that the other has not.
     Concurrent,
 }
 
@@ -30,7 +31,7 @@ pub struct Version {
 }
 
 impl VersionVector {
-    /// The count for `replica`.
+    /// Returns the count for `replica`.
     pub fn get(&self, replica: char) -> u64 {
         self.0.get(&replica).copied().unwrap_or(0)
     }
@@ -40,18 +41,18 @@ impl VersionVector {
         todo!("count the write")
     }
 
-    /// Adds everything that `other` has seen.
+    /// Merges everything that `other` has seen into this vector.
     pub fn merge(&mut self, other: &Self) {
         todo!("combine the counts")
     }
 
-    /// How `self` relates to `other`.
+    /// Returns the causal relationship of `self` to `other`.
     pub fn compare(&self, other: &Self) -> Causality {
         todo!("find out which has seen a write that the other has not")
     }
 }
 
-/// Updates the siblings of a key with a version that has arrived.
+/// Updates the siblings of a key with an incoming version.
 pub fn receive(siblings: &mut Vec<Version>, incoming: Version) {
     todo!("keep the versions that nothing has replaced")
 }

@@ -1,11 +1,11 @@
-//! Checks a Bloom filter by its size and its answers, whatever its layout.
+//! Checks the size and the query results of a Bloom filter, regardless of its layout.
 
 mod rng;
 
 use exercise::{build, may_contain};
 use rng::Rng;
 
-/// Keys that end in an even number. The absent keys end in an odd one.
+/// Returns keys that end in an even number. Absent keys end in an odd number.
 fn table_keys(rng: &mut Rng, count: usize) -> Vec<Vec<u8>> {
     (0..count).map(|_| key(2 * rng.below(1 << 30))).collect()
 }

@@ -21,14 +21,15 @@ pub fn may_contain(filter: &[u8], key: &[u8]) -> bool {
     positions(key, probe_count, bits.len() * 8).all(|bit| bits[bit / 8] & (1 << (bit % 8)) != 0)
 }
 
-/// The bits of a key, by double hashing: one half of the hash is the start, the other the stride.
+/// Returns the bit positions for a key, using double hashing. One half of the hash is the start,
+/// and the other is the stride.
 fn positions(key: &[u8], probe_count: u8, bit_count: usize) -> impl Iterator<Item = usize> {
     let hash = hash(key);
     let (start, stride) = (hash >> 32, hash & 0xffff_ffff);
     (0..u64::from(probe_count)).map(move |i| ((start + i * stride) % bit_count as u64) as usize)
 }
 
-/// A hash of `key` in which all 64 bits are well mixed.
+/// Returns a hash of `key` in which all 64 bits are well mixed.
 pub fn hash(key: &[u8]) -> u64 {
     let mut hash = 0xcbf2_9ce4_8422_2325_u64;
     for &byte in key {

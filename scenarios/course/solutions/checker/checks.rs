@@ -1,7 +1,8 @@
-//! Runs a checker on the histories of a correct database and of mutants of it.
+//! Runs a checker on histories from a correct database and from its mutants.
 //!
-//! The database has one log. Each session holds a token, which is a length of that log, and reads
-//! from a follower that has got at least that far. Each mutant mishandles the token in one way.
+//! The database has a single log. Each session holds a token, which is a log length, and reads from
+//! a follower whose log is at least that long. Each mutant is a faulty variant that mishandles the
+//! token in one way.
 
 mod rng;
 
@@ -84,7 +85,7 @@ impl Database {
     }
 }
 
-/// Why a witness proves nothing, or `None` if it is valid.
+/// Returns the reason why a witness is invalid, or `None` if it is valid.
 fn objection(history: &[Operation], witness: Witness) -> Option<&'static str> {
     if witness.earlier >= witness.stale_read || witness.stale_read >= history.len() {
         return Some("Both must be indexes into the history, and `earlier` must come first.");
@@ -130,7 +131,7 @@ fn violation(history: &[Operation]) -> Option<Witness> {
         .find(|&witness| objection(history, witness).is_none())
 }
 
-/// What the checker gets wrong about a history, if anything.
+/// Describes the checker's mistake on a history, or returns `None` if the checker is right.
 fn mistake(history: &[Operation]) -> Option<String> {
     if let Some(witness) = check(history) {
         let objection = objection(history, witness)?;
@@ -152,7 +153,8 @@ fn mistake(history: &[Operation]) -> Option<String> {
     ))
 }
 
-/// Removes operations as long as the checker stays wrong and every version read has its write.
+/// Shrinks a history by removing operations, as long as the checker still gets it wrong and every
+/// version that is read still has a matching write.
 fn shrink(history: Vec<Operation>) -> Vec<Operation> {
     for (index, operation) in history.iter().enumerate().rev() {
         let mut shorter = history.clone();
@@ -166,7 +168,8 @@ fn shrink(history: Vec<Operation>) -> Vec<Operation> {
     history
 }
 
-/// Checks the checker on histories of `database`, and returns how many of them have a violation.
+/// Tests the checker on histories from `database`, and returns the number of histories that contain
+/// a violation.
 fn count_violations(database: Database) -> usize {
     let mut count = 0;
     for seed in 0..300 {

@@ -1,4 +1,4 @@
-//! Runs a policy in a small LSM tree and measures what it costs.
+//! Runs a compaction policy in a small LSM tree and measures its cost.
 
 mod rng;
 
@@ -21,7 +21,7 @@ type Run = BTreeMap<usize, Entry>;
 
 #[derive(Default)]
 struct Tree {
-    /// Newest first.
+    /// The sorted runs, newest first.
     runs: Vec<Run>,
     flushed: usize,
     rewritten: usize,

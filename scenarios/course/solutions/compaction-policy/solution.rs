@@ -5,13 +5,13 @@ use std::ops::Range;
 /// A merge of adjacent runs into one, which keeps the newest entry of each key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Merge {
-    /// The indexes of the runs: `0..2` merges the two newest.
+    /// The indexes of the runs to merge. For example, `0..2` merges the two newest runs.
     pub runs: Range<usize>,
     /// Whether tombstones are left out of the result.
     pub drop_tombstones: bool,
 }
 
-/// Chooses the next merge, if any. `sizes` has the number of entries in each run, newest first.
+/// Chooses the next merge, if any. `sizes` holds the number of entries in each run, newest first.
 pub fn choose(sizes: &[usize]) -> Option<Merge> {
     let is_outgrown = |index: &usize| sizes[*index] <= sizes[..*index].iter().sum();
     let oldest = (1..sizes.len()).rfind(is_outgrown)?;

@@ -14,9 +14,9 @@ const ELEMENTS: [&str; 2] = ["milk", "eggs"];
 struct Replica {
     name: char,
     set: OrSet,
-    /// The adds that it has seen, by element and step.
+    /// The adds that the replica has seen, identified by element and step.
     adds: BTreeSet<(&'static str, usize)>,
-    /// Those of them that it has seen cancelled.
+    /// The adds that the replica knows to be cancelled.
     cancelled: BTreeSet<(&'static str, usize)>,
 }
 
@@ -51,7 +51,7 @@ fn run_history(step_count: usize, rng: &mut Rng) {
         adds: BTreeSet::new(),
         cancelled: BTreeSet::new(),
     });
-    // The state after each step, which can reach another replica at any later time.
+    // The state after each step is saved, because it can reach another replica at any later time.
     let mut states: Vec<Replica> = Vec::new();
     let mut story = "All replicas start empty.\n".to_owned();
     for step in 1..=step_count {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// One replica's state of the set.
+/// The state of the set at one replica.
 #[derive(Clone, Debug)]
 pub struct OrSet {
     replica: char,
@@ -11,12 +11,13 @@ pub struct OrSet {
     removed: BTreeSet<Tag>,
 }
 
-/// Identifies an add by its replica and its number there.
+/// A unique identifier for an add, consisting of its replica and its sequence number on that
+/// replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Tag(char, u64);
 
 impl OrSet {
-    /// An empty set. Every replica has a different name.
+    /// Creates an empty set. Every replica has a different name.
     pub fn new(replica: char) -> Self {
         Self {
             replica,
@@ -26,7 +27,7 @@ impl OrSet {
         }
     }
 
-    /// Adds `element`.
+    /// Adds `element` to the set.
     pub fn add(&mut self, element: &str) {
         self.add_count += 1;
         let tag = Tag(self.replica, self.add_count);
@@ -43,14 +44,14 @@ impl OrSet {
         }
     }
 
-    /// Whether `element` is in the set.
+    /// Returns whether `element` is in the set.
     pub fn contains(&self, element: &str) -> bool {
         self.added
             .get(element)
             .is_some_and(|tags| !tags.is_subset(&self.removed))
     }
 
-    /// Takes in everything that `other` has seen.
+    /// Merges everything that `other` has seen into this set.
     pub fn merge(&mut self, other: &Self) {
         for (element, tags) in &other.added {
             self.added.entry(element.clone()).or_default().extend(tags);

@@ -1,11 +1,12 @@
-//! Lets a promotion rule decide a series of failovers, and looks for lost writes.
+//! Applies a promotion rule to a series of failovers, and looks for lost writes.
 
 mod rng;
 
 use exercise::{Candidate, Cluster, promote};
 use rng::Rng;
 
-/// An entry is represented by its epoch, which identifies it together with its position.
+/// A log in which each entry is represented by its epoch. The epoch and the position together
+/// identify an entry.
 type Log = Vec<usize>;
 
 struct Model {
@@ -16,7 +17,8 @@ struct Model {
 }
 
 impl Model {
-    /// The leader writes some entries. Each reaches some followers, along with the log before it.
+    /// Appends some entries to the leader's log. Each entry reaches some of the followers, along
+    /// with all preceding entries.
     fn write(&mut self, epoch: usize, rng: &mut Rng) {
         let reach_percent = [0, 40, 80][rng.below(3)];
         for _ in 0..rng.below(5) {
@@ -34,7 +36,8 @@ impl Model {
         }
     }
 
-    /// The followers answer one by one until the rule promotes one. Returns `None` if it never does.
+    /// Passes the followers' responses to the rule one by one until it promotes a follower. Returns
+    /// `None` if it never does.
     fn fail_over(&self, rng: &mut Rng) -> Option<usize> {
         let mut candidates: Vec<_> = (0..self.logs.len())
             .filter(|&id| id != self.leader)

@@ -1,26 +1,27 @@
-//! Which replica takes over when the leader has failed.
+//! The rule that chooses which replica takes over when the leader fails.
 
-/// How the cluster is configured.
+/// The configuration of the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cluster {
-    /// The number of replicas, counting the failed leader.
+    /// The number of replicas, including the failed leader.
     pub replica_count: usize,
-    /// How many replicas have a write before it is acknowledged, counting the leader.
+    /// The number of replicas, including the leader, that must have a write before it is
+    /// acknowledged.
     pub write_quorum: usize,
 }
 
-/// A replica that has answered the arbiter.
+/// A replica that has responded to the arbiter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Candidate {
-    /// Which replica it is.
+    /// The replica's identifier.
     pub id: usize,
-    /// The number of entries in its log.
+    /// The number of entries in the replica's log.
     pub log_length: usize,
-    /// The epoch of its last entry, or 0 if its log is empty.
+    /// The epoch of the replica's last log entry, or 0 if its log is empty.
     pub last_epoch: usize,
 }
 
-/// Returns the `id` of the replica to promote, or `None` to wait for more answers.
+/// Returns the `id` of the replica to promote, or `None` to wait for more responses.
 pub fn promote(cluster: Cluster, candidates: &[Candidate]) -> Option<usize> {
     let silent_count = cluster.replica_count - candidates.len();
     if silent_count >= cluster.write_quorum {

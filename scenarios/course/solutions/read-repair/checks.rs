@@ -19,7 +19,7 @@ fn show(record: Option<&Record>) -> String {
     }
 }
 
-/// Checks one read. `writes` has every write so far, oldest first.
+/// Checks one read. `writes` holds every write so far, oldest first.
 fn read(responses: &[Response], writes: &[Record]) -> Vec<Repair> {
     let mut story = "A read gets these responses:\n".to_owned();
     for Response { replica, record } in responses {

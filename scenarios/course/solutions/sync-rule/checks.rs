@@ -27,7 +27,7 @@ impl Cluster<'_> {
         }
     }
 
-    /// Why an entry must not be acknowledged yet.
+    /// Returns the reason why an entry must not be acknowledged yet, if there is one.
     fn objection(&self, index: u64) -> Option<&'static str> {
         if index > self.leader_durable {
             Some("The leader has not synced that entry, and would lose it in a crash.")
@@ -87,7 +87,7 @@ impl Cluster<'_> {
 #[test]
 fn acknowledges_exactly_the_entries_with_enough_copies() {
     let mut rng = Rng::new(1);
-    // Simple clusters come first, so that a failure has one cause.
+    // Simple clusters come first, so that a failure has a single cause.
     for (unsynced_max, disconnected_percent) in [(0, 0), (0, 40), (3, 20)] {
         for follower_count in [2, 3, 4, 5, 6, 1, 0] {
             for _ in 0..200 {

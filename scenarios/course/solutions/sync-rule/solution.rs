@@ -1,30 +1,32 @@
-//! When a leader may acknowledge a write.
+//! The rule that determines when a leader may acknowledge a write.
 
-/// Which followers need a copy of an entry before it is acknowledged.
+/// The followers that must have a copy of an entry before it is acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rule {
-    /// None of them.
+    /// No followers.
     Asynchronous,
-    /// At least this many.
+    /// At least this many followers.
     Any(usize),
-    /// Enough to make more than half of all replicas, counting the leader.
+    /// Enough followers that, together with the leader, they make up more than half of all
+    /// replicas.
     Majority,
-    /// All of them.
+    /// All followers.
     All,
 }
 
-/// What a follower last reported. Log indexes start at 1, and 0 means no entry.
+/// The state that a follower last reported. Log indexes start at 1, and 0 means no entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Follower {
-    /// The last entry that it has received.
+    /// The index of the last entry that the follower has received.
     pub received: u64,
-    /// The last entry that it has synced to disk.
+    /// The index of the last entry that the follower has synced to disk.
     pub durable: u64,
-    /// Whether the leader can reach it at the moment.
+    /// Whether the leader can currently reach the follower.
     pub is_connected: bool,
 }
 
-/// The highest index that may be acknowledged. The leader has synced up to `leader_durable`.
+/// Returns the highest index that may be acknowledged. The leader has synced its log up to
+/// `leader_durable`.
 pub fn commit_index(rule: Rule, leader_durable: u64, followers: &[Follower]) -> u64 {
     let needed = match rule {
         Rule::Asynchronous => 0,

@@ -1,4 +1,4 @@
-//! Compares version vectors with the sets of writes that they stand for.
+//! Compares version vectors with the sets of writes that they represent.
 
 mod rng;
 
@@ -9,7 +9,7 @@ use rng::Rng;
 
 const REPLICAS: [char; 3] = ['A', 'B', 'C'];
 
-/// Each write is named by its replica and its number there.
+/// A set of writes, each identified by its replica and its sequence number on that replica.
 type Writes = BTreeSet<(char, u64)>;
 
 fn writes(vector: &VersionVector) -> Writes {

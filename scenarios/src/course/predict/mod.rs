@@ -1,6 +1,8 @@
-//! Predict exercises: say what a scenario will do. Each answer is compared with a run, never with a stored answer.
+//! Exercises of the *predict* kind, in which the learner predicts what a scenario will do. Each
+//! answer is compared with a run, never with a stored answer.
 //!
-//! The grader runs the exercise's own scenario, so a learner is free to experiment with the copy in their folder.
+//! The grader runs the exercise's own scenario, so a learner is free to experiment with the copy in
+//! their folder.
 
 mod question;
 
@@ -18,7 +20,7 @@ use crate::report::text::paragraph;
 /// The default seed of `seedbed run`, so that a learner who runs the file sees the graded run.
 const SEED: u64 = 1;
 
-/// A prediction, or what a run showed.
+/// A learner's prediction, or the actual result of a run.
 #[derive(PartialEq)]
 enum Response {
     Blank,
@@ -43,7 +45,8 @@ pub(super) fn grade(
 ) -> Result<Grade, Grade> {
     let questions = questions(exercise);
     let predictions = read_predictions(&questions, answer)?;
-    // Nothing runs until every question is answered: one story may give away another answer.
+    // Nothing runs until every question is answered, because the feedback on one question may give
+    // away the answer to another.
     if let Some(index) = predictions.iter().position(|it| *it == Response::Blank) {
         let reason = format!(
             "Question {} is not answered. Replace its \"?\" with {}.",
@@ -74,7 +77,7 @@ pub(super) fn grade(
     ))
 }
 
-/// The rules in Markdown.
+/// Describes the exercise's rules in Markdown.
 pub(super) fn describe(exercise: &Exercise) -> String {
     let mut text =
         "Read `scenario.toml`, but do not run it yet. Write your predictions in `answer.toml`.\n\
@@ -86,7 +89,7 @@ pub(super) fn describe(exercise: &Exercise) -> String {
     text
 }
 
-/// The answer file, with every answer blank.
+/// Returns the answer file with every answer left blank.
 pub(super) fn answer_sheet(exercise: &Exercise) -> String {
     let mut text = "# Replace each ? with your prediction. Keep the quotes.\n".to_owned();
     for (question, field) in questions(exercise).iter().zip(FIELDS) {
@@ -103,7 +106,7 @@ pub(super) fn answer_sheet(exercise: &Exercise) -> String {
     text
 }
 
-/// The simulation that answers a question.
+/// Returns the simulation that answers the given question.
 pub(super) fn simulation(exercise: &Exercise, number: usize) -> Result<Simulation, String> {
     let questions = questions(exercise);
     match number.checked_sub(1).and_then(|index| questions.get(index)) {
@@ -169,7 +172,7 @@ fn read_prediction(target: &Target, value: &Value<'_>) -> Option<Response> {
 
 fn parse_amount(text: &str, unit: Unit) -> Option<Amount> {
     let number = match unit {
-        // Reports print "75 ms", so accept the space.
+        // Reports print durations as "75 ms", so accept a space before the unit.
         Unit::Time => duration::parse_nanos(&text.replace(' ', ""))
             .ok()?
             .try_into()

@@ -1,13 +1,14 @@
 //! The questions of a predict exercise, read from the `[[question]]` tables of `rules.toml`.
 //!
-//! Each has `ask`, optionally `set` (changes to the scenario, as `setting = value`), and one of:
+//! Each question has an `ask` field, an optional `set` field (changes to the scenario, as
+//! `setting = value`), and one of the following:
 //!
 //! | field | asks for |
 //! |---|---|
-//! | `check` | whether this guarantee holds; it must be one that every run is checked for |
-//! | `outcome_of` | how the operation with this number ends |
-//! | `value_of`, `choices` | what the read with this number returns |
-//! | `measure`, `tolerance_percent` | a number; of a `node` or a `load`; with `relative`, as a multiple of that without `set` |
+//! | `check` | whether this guarantee holds (it must be one that is checked in every run) |
+//! | `outcome_of` | the outcome of the operation with this number |
+//! | `value_of`, `choices` | the value returned by the read with this number |
+//! | `measure`, `tolerance_percent` | a number, optionally for one `node` or `load` (with `relative`, as a multiple of its value without `set`) |
 
 use crate::bounds::{self, MeasureEntry, Measured, Subject, Unit};
 use crate::course::Exercise;
@@ -24,7 +25,7 @@ pub(super) struct Question {
     pub(super) target: Target,
 }
 
-/// What a question is about. Operations count from 1, in order of invocation.
+/// The subject of a question. Operations are numbered from 1, in order of invocation.
 pub(super) enum Target {
     Verdict(String),
     Outcome(usize),
@@ -53,7 +54,7 @@ impl Measurement {
 }
 
 impl Target {
-    /// The possible answers; none for a number.
+    /// Returns the possible answers, or an empty list if the answer is a number.
     pub(super) fn choices(&self) -> Vec<&str> {
         match self {
             Self::Verdict(_) => vec!["holds", "violated"],
@@ -63,7 +64,7 @@ impl Target {
         }
     }
 
-    /// What an answer looks like.
+    /// Describes the expected format of an answer.
     pub(super) fn form(&self) -> String {
         let Self::Measure(measurement) = self else {
             return format!("one of \"{}\"", self.choices().join("\", \""));

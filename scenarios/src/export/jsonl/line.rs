@@ -14,7 +14,7 @@ pub struct Header {
     pub format: String,
     /// Always [`SCHEMA`](super::SCHEMA).
     pub schema: u32,
-    /// The scenario's name in the catalog, or its file.
+    /// The scenario's name in the catalogue, or its file name.
     pub scenario: String,
     /// The scenario's title.
     pub title: String,

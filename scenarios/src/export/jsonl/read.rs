@@ -29,7 +29,7 @@ pub struct TraceFileError {
     pub line: usize,
     /// The column, from 1.
     pub column: usize,
-    /// What is wrong, and what was expected.
+    /// A description of the error and of what was expected.
     pub message: String,
 }
 

@@ -1,6 +1,8 @@
-//! Echo: the least that a family can be, for tests of what all families have in common. The first replica keeps the keys in memory,
-//! answers everybody, and tells the others what it was told; whoever crashes forgets it all. It keeps what was written at once side by side,
-//! adds to numbers, sets and lists, and executes [transactions](transaction) on several keys.
+//! Echo, a minimal protocol family for testing the features that all families share. The first
+//! replica keeps the keys in memory, responds to all requests, and forwards updates to the other
+//! replicas. A replica that crashes loses all its data. The protocol keeps concurrent writes as
+//! siblings, supports counters, sets and lists, and executes [transactions](transaction) on several
+//! keys.
 
 mod transaction;
 
@@ -21,7 +23,7 @@ use crate::file::cluster::Members;
 use crate::file::model::Scenario;
 use crate::file::{reader, write::text};
 
-/// How many of the other replicas are told.
+/// The settings of the echo protocol, which determine how many other replicas receive updates.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Settings {
     copies: u64,
@@ -116,7 +118,8 @@ pub(super) struct Config {
     patience: Span,
 }
 
-/// What a key holds: the number of its last change, and each value with that of its own.
+/// The state of a key: the number of its latest change, and each value with the number of the
+/// change that wrote it.
 #[derive(Clone, Default, Hash)]
 struct Versions(u64, Vec<(u64, Bytes)>);
 
@@ -163,7 +166,8 @@ impl Node {
         }
     }
 
-    /// What its writer has seen gives way, and what came meanwhile stays beside it.
+    /// Applies an operation. A write replaces the values that its writer has seen, and any newer
+    /// values remain as siblings.
     fn apply(&mut self, operation: &Operation, CausalContext(seen): &CausalContext) {
         let Versions(last, values) = self.keys.entry(operation.key().clone()).or_default();
         *last += 1;

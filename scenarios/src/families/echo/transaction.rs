@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use seedbed_protocols::kv::Operation;
 
-/// Parses a transaction into its accesses.
+/// Parses a transaction into its reads and writes.
 pub(super) fn parse(text: &str) -> Result<Vec<Operation>, String> {
     text.split(';').map(parse_access).collect()
 }

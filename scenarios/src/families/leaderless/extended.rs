@@ -1,4 +1,5 @@
-//! A leaderless cluster whose file uses [`Extensions`]. See [`families::extended`](crate::families::extended).
+//! A leaderless cluster whose file uses [`Extensions`]. See
+//! [`families::extended`](crate::families::extended).
 
 use std::borrow::Cow;
 
@@ -14,7 +15,7 @@ use crate::file::write::text;
 
 pub(super) type Extended = extended::Extended<Extensions>;
 
-/// The settings and extensions of a protocol, if it is leaderless.
+/// Returns the settings and extensions of a protocol, if it is leaderless.
 pub(super) fn parts(protocol: &Protocol) -> Option<(&Settings, Cow<'_, Extensions>)> {
     Extended::parts(protocol)
 }

@@ -14,7 +14,7 @@ use crate::file::reader::{Table, Value};
 use crate::file::script::read_moment;
 use crate::file::write::{inline, text};
 
-/// Reads the extensions of `settings`, whose `sites` are filled in.
+/// Reads the extensions of `settings`, whose `sites` must already be filled in.
 pub(super) fn read(
     table: &Table<'_>,
     settings: &Settings,
@@ -40,7 +40,8 @@ pub(super) fn read(
     extensions
 }
 
-/// Reads `[{ site = "eu", copies = 3 }, { at = "2s", site = "us", copies = 3 }]` or `[{ at = "2s", copies = 5 }]`.
+/// Reads `[{ site = "eu", copies = 3 }, { at = "2s", site = "us", copies = 3 }]` or `[{ at = "2s",
+/// copies = 5 }]`.
 fn read_replication(
     value: &Value<'_>,
     settings: &Settings,
@@ -156,7 +157,8 @@ fn read_commands(
     items.into_iter().filter_map(read).collect()
 }
 
-/// The extensions without factors for sites, if the replicas are no longer in those sites. Shrinking takes sites away.
+/// Returns the extensions, dropping the replication factors if they refer to a site that no longer
+/// has replicas. This happens when shrinking removes sites.
 pub(super) fn fitted(extensions: &Extensions, replicas: &[Replica]) -> Extensions {
     let names = site_names(replicas);
     let exists = |site: u32| names.get(site as usize).is_some_and(|it| !it.is_empty());

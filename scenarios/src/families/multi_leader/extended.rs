@@ -1,4 +1,5 @@
-//! A multi-leader cluster whose file uses [`Extensions`]. See [`families::extended`](crate::families::extended).
+//! A multi-leader cluster whose file uses [`Extensions`]. See
+//! [`families::extended`](crate::families::extended).
 
 use seedbed_protocols::replication::multi_leader::{EXTENSIONS, Extensions, SETTINGS, Settings};
 use seedbed_protocols::settings::Setting;

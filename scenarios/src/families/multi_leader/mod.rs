@@ -1,6 +1,7 @@
-//! Multi-leader replication as scenarios have it.
+//! Scenario support for multi-leader replication.
 //!
-//! Every replica without a site leads. Of replicas in one site the first one leads, and the others follow it.
+//! Every replica without a site is a leader. Within a site, the first replica is the leader and the
+//! others follow it.
 
 mod extended;
 mod unused;
@@ -32,21 +33,22 @@ use crate::view::ClusterShape;
 pub(super) use seedbed_protocols::replication::multi_leader::Node;
 pub use seedbed_protocols::replication::multi_leader::Settings;
 
-/// The most links, homes and changes of them.
+/// The maximum number of links, home leader assignments or link changes.
 const ITEMS_MAX: usize = 1_000;
 
-/// The longest expression of a handler, and the longest beginning of a key, in bytes.
+/// The maximum length of a handler expression or a key prefix, in bytes.
 const TEXT_MAX: usize = 1_000;
 
-/// Of clients in no site.
+/// The site number of clients that belong to no site.
 const NO_SITE: u32 = u32::MAX;
 
-/// The defaults.
+/// Returns the default settings.
 pub(super) fn standard() -> Settings {
     Settings::new(0)
 }
 
-/// The sites of replicas, by number, and whom each replica follows. `sites` are their names in files; those without one are alone.
+/// Returns each replica's site number and the leader that it follows. `sites` holds the replicas'
+/// site names from the file. A replica without a site name forms its own site.
 fn places(sites: &[&str]) -> (Vec<u32>, Vec<Option<NodeId>>) {
     let first = |site: &str| sites.iter().position(|it| *it == site);
     let own = (0..).zip(sites);
@@ -60,7 +62,7 @@ fn places(sites: &[&str]) -> (Vec<u32>, Vec<Option<NodeId>>) {
     (numbers, follows)
 }
 
-/// The settings for the replicas of a scenario.
+/// Returns the settings for the replicas of a scenario.
 fn configured(settings: &Settings, scenario: &Scenario) -> Settings {
     let sites: Vec<&str> = scenario.replicas.iter().map(|it| &*it.site).collect();
     let (sites, follows) = places(&sites);
@@ -153,7 +155,8 @@ impl Family for Settings {
         }
     }
 
-    /// Two editors can insert the same text. Every rule allows it, so that a scenario can compare the rules.
+    /// Returns true, because two editors can insert the same text. This is allowed under every
+    /// conflict rule, so that a scenario can compare the rules.
     fn allows_repeated_values(&self) -> bool {
         true
     }
@@ -240,7 +243,7 @@ impl Family for Settings {
     fn simplify(&mut self, number: usize) -> Option<bool> {
         let setting = SETTINGS.get(number)?;
         let is_simpler = setting.take_over(self, &standard());
-        // What goes with another word has no place beside the default.
+        // Clear the sub-settings of choices that have been reset to their defaults.
         if self.topology != Shape::Links {
             self.links.clear();
         }
@@ -272,7 +275,7 @@ impl Family for Settings {
     }
 }
 
-/// Who leads, for settings that name leaders.
+/// A reader for settings that name leaders.
 struct Leaders<'a, 'b, 'v> {
     members: &'a Members<'b, 'v>,
     follows: Vec<Option<NodeId>>,
@@ -325,7 +328,8 @@ impl<'a, 'b, 'v> Leaders<'a, 'b, 'v> {
         items.iter().filter_map(|it| self.read_pair(it)).collect()
     }
 
-    /// Reads `rewire = [{ at = "1s", link = ["leader-1", "leader-3"] }, { at = "2s", unlink = … }]`.
+    /// Reads `rewire = [{ at = "1s", link = ["leader-1", "leader-3"] }, { at = "2s", unlink = …
+    /// }]`.
     fn read_rewirings(&self, value: &Value<'_>) -> Vec<Rewiring> {
         let example =
             "changes of links, such as `{ at = \"1s\", link = [\"leader-1\", \"leader-3\"] }`";
@@ -349,7 +353,8 @@ impl<'a, 'b, 'v> Leaders<'a, 'b, 'v> {
         items.into_iter().filter_map(read).collect()
     }
 
-    /// Reads `homes = [{ keys = "eu/", leader = "leader-1" }, { keys = "eu/", leader = "leader-2", at = "3s" }]`.
+    /// Reads `homes = [{ keys = "eu/", leader = "leader-1" }, { keys = "eu/", leader = "leader-2",
+    /// at = "3s" }]`.
     fn read_homes(&self, value: &Value<'_>) -> Vec<Home> {
         let example = "keys and their leaders, such as `{ keys = \"eu/\", leader = \"leader-1\" }`";
         let items = value.items(example, ITEMS_MAX).unwrap_or_default();

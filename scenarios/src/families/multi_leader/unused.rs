@@ -7,7 +7,7 @@ use crate::families::unused::{UnusedSettings, performs};
 use crate::file::model::Scenario;
 use crate::history::Function;
 
-/// `settings` must already have the scenario's replicas.
+/// Adds the unused settings. `settings` must already include the scenario's replicas.
 pub(super) fn add(settings: &Settings, scenario: &Scenario, unused: &mut UnusedSettings) {
     add_by_workload(settings, scenario, unused);
     add_by_other_settings(settings, unused);
@@ -41,7 +41,8 @@ fn add_by_workload(settings: &Settings, scenario: &Scenario, unused: &mut Unused
     if !performs(scenario, |it| matches!(it, Create(_))) {
         unused.add("auto_increment", "no step creates a numbered key");
     }
-    // Timestamps also order lists, and a hybrid clock delays changes from the future.
+    // Timestamps are also used to order lists, and a hybrid clock delays changes whose timestamps
+    // are in the future.
     let compares_stamps = settings.conflicts == Conflicts::LastWriteWins || has_lists || has_sets;
     if !compares_stamps && settings.clock != Clock::Hybrid {
         let reason = "timestamps decide conflicts only with `conflicts = \"last-write-wins\"`";

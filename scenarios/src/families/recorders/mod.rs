@@ -1,4 +1,4 @@
-//! The [recorders](crate::cluster::recorder) of the families that have sections about past events.
+//! The [recorders](crate::cluster::recorder) for the families whose sections show past events.
 
 mod changes;
 mod quorums;
@@ -12,7 +12,7 @@ pub(super) use quorums::QuorumLog;
 
 use crate::view::{ColumnStyle, TableColumn};
 
-/// The most replicas that get a column each.
+/// The maximum number of replicas that each get their own column.
 const REPLICA_COLUMNS_MAX: usize = 5;
 
 fn columns(all: &[(&str, ColumnStyle)]) -> Vec<TableColumn> {

@@ -1,4 +1,4 @@
-//! A ring of hashes as a chart: which replicas store which part of it.
+//! Draws a hash ring as a chart that shows which replicas store each part of the ring.
 
 use seedbed_sim::{NodeId, Process};
 
@@ -11,8 +11,9 @@ const KINDS: [(PartKind, &str); 2] = [
     (PartKind::Mark, "further replica"),
 ];
 
-/// The ring, sampled in the middle of each thousandth, so that every thousandth has exactly the replicas of one position. `key` is the
-/// selected key with its position.
+/// Builds the chart of the ring. The ring is divided into a thousand segments and sampled at the
+/// middle of each, so that every segment shows exactly the replicas of one position. `key` is the
+/// selected key and its position.
 pub(super) fn chart<'a, P: Process>(
     state: &RunState<'_, P>,
     key: Option<(&str, u64)>,

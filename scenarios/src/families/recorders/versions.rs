@@ -1,4 +1,5 @@
-//! The versions of keys: what each replica stores, and which write of a key replaced which (DDIA, figure 5-14).
+//! Shows the versions of keys that each replica stores, and which writes to a key replaced which
+//! others (DDIA, figure 5-14).
 
 use bytes::Bytes;
 use seedbed_protocols::inspect::StoredValue;
@@ -14,17 +15,18 @@ use crate::view::{
     ColumnStyle, ProtocolSection, SectionKind, TableCell, TableColumn, TableRow, TableView, Tone,
 };
 
-/// The most keys and replicas in the table.
+/// The maximum number of keys in the table. `REPLICAS_MAX` is the maximum number of replicas.
 const KEYS_MAX: usize = 6;
 const REPLICAS_MAX: usize = 7;
 
-/// The characters of a value that the table shows.
+/// The maximum number of characters of a value that the table shows.
 const VALUE_CHARS_MAX: usize = 300;
 
-/// A longer value is shown once in its row.
+/// The maximum length of a value that is repeated within a row. A longer value is shown only once.
 const REPEATED_CHARS_MAX: usize = 24;
 
-/// The table of keys by replicas and, if the selected key has several `writes`, their graph.
+/// Returns the table of keys by replica and, if the selected key has several `writes`, the graph of
+/// those writes.
 pub(super) fn sections<P: Process>(
     state: &RunState<'_, P>,
     key: &str,
@@ -60,7 +62,7 @@ pub(super) fn sections<P: Process>(
     graph.into_iter().chain([table]).collect()
 }
 
-/// What a replica stores under the keys of the table.
+/// The values that a replica stores under the table's keys.
 struct Holdings<'a> {
     replica: NodeId,
     name: &'a str,
@@ -68,7 +70,7 @@ struct Holdings<'a> {
     values: Option<Vec<StoredValue>>,
 }
 
-/// The selected key, then those that were used last.
+/// Returns the selected key, followed by the most recently used keys.
 fn recent_keys(history: &History, selected: &str) -> Vec<Bytes> {
     let recent = history.operations().rev().take(RECENT_EVENTS as usize / 2);
     let recent = recent.map(crate::cluster::values::stored_key);
@@ -119,7 +121,7 @@ fn table(keys: &[Bytes], owners: &[Vec<NodeId>], holdings: &[Holdings<'_>]) -> P
 
 fn row(key: &Bytes, index: usize, owners: &[NodeId], holdings: &[Holdings<'_>]) -> TableRow {
     let value = |it: &'_ Holdings<'_>| it.values.as_ref().map(|values| values[index].clone());
-    // A tombstone and its absence read alike.
+    // A tombstone and a missing key look the same to a read.
     let readable = |value: StoredValue| match value {
         StoredValue::Deleted => StoredValue::Absent,
         other => other,
@@ -159,7 +161,8 @@ fn row(key: &Bytes, index: usize, owners: &[NodeId], holdings: &[Holdings<'_>]) 
     row
 }
 
-/// The graph of the first key of the table; `None` if it has one write, or if replicas store something that is none of the writes.
+/// Returns the graph for the first key in the table. Returns `None` if the key has only one write,
+/// or if a replica stores a value that matches none of the writes.
 fn graph(
     key: &Bytes,
     writes: &[Write],

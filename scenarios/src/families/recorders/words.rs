@@ -1,4 +1,4 @@
-//! Values, times and lists as the cells of sections show them.
+//! Formats values, times and lists for the cells of sections.
 
 use seedbed_protocols::inspect::StoredValue;
 use seedbed_protocols::kv::Content;
@@ -7,11 +7,12 @@ pub(crate) use seedbed_view::moment;
 
 use crate::history::without_padding;
 
-/// The characters of a value that a cell shows, unless the value is the point of the table.
+/// The maximum number of characters of a value that a cell shows, unless values are the main
+/// subject of the table.
 pub(crate) const VALUE_CHARS_MAX: usize = 40;
 
-/// Bytes as text of about `chars_max` characters, without the padding of generated values. A longer text loses its middle, because versions
-/// of a text that grows differ at its end.
+/// Formats bytes as text of about `chars_max` characters, without the padding of generated values.
+/// A longer text is cut in the middle, because the versions of a growing text differ at the end.
 pub(crate) fn plain(bytes: &[u8], chars_max: usize) -> String {
     let text = String::from_utf8_lossy(bytes);
     let text = without_padding(&text);
@@ -28,7 +29,8 @@ pub(crate) fn quoted(bytes: &[u8], chars_max: usize) -> String {
     format!("\"{}\"", plain(bytes, chars_max))
 }
 
-/// What a key holds, in about `chars_max` characters. Lists end after a whole item.
+/// Formats the contents of a key in about `chars_max` characters. Lists are truncated after a whole
+/// item.
 pub(crate) fn content(content: &Content, chars_max: usize) -> String {
     let items = |all: &[bytes::Bytes]| {
         let (mut shown, mut chars) = (Vec::new(), 0);
@@ -59,14 +61,16 @@ pub(crate) fn stored(value: &StoredValue, chars_max: usize) -> String {
     }
 }
 
-/// A delay with two significant digits, or three from 100 units on: `2.2 ms`, `40 ms`, `102 ms`.
+/// Formats a delay with two significant digits, or with three if it is 100 units or more, as in
+/// `2.2 ms`, `40 ms` or `102 ms`.
 pub(crate) fn delay(span: Span) -> String {
     let digits = span.as_nanos().max(1).ilog10();
     let grain = 10_u64.pow(digits.saturating_sub(if digits % 3 == 2 { 2 } else { 1 }));
     Span::from_nanos(span.as_nanos().saturating_add(grain / 2) / grain * grain).to_string()
 }
 
-/// `a`, `a and b`, `a, b and c`; more than four end with a count.
+/// Joins items into an English list, as in `a`, `a and b` or `a, b and c`. A list of more than four
+/// items ends with a count.
 pub(crate) fn list<T: ToString>(items: impl IntoIterator<Item = T>) -> String {
     let mut items: Vec<String> = items.into_iter().map(|it| it.to_string()).collect();
     if items.len() > 4 {

@@ -1,4 +1,4 @@
-//! The writes of a key, each with the earlier writes that it was based on.
+//! Collects the writes of a key, each with the earlier writes that it was based on.
 
 use std::collections::BTreeMap;
 
@@ -8,25 +8,26 @@ use super::words;
 use crate::history::{Completion, Function, History, HistoryEvent, Place, SessionId, Value};
 use crate::view::{GraphNode, GraphView};
 
-/// The most writes in the graph.
+/// The maximum number of writes in the graph.
 pub(crate) const WRITES_MAX: usize = 12;
 
-/// How many of the history's latest events are searched for keys and writes, so that a frame costs the same in a long run.
+/// The number of recent history events that are searched for keys and writes. The limit keeps the
+/// cost of a frame constant in a long run.
 pub(super) const RECENT_EVENTS: u32 = 4_096;
 
 /// A write of a whole value, or a deletion.
 pub(crate) struct Write {
-    /// `None` for a deletion.
+    /// The written value, or `None` for a deletion.
     pub(crate) value: Option<Bytes>,
-    /// Who wrote it, and when.
+    /// A description of who made the write, and when.
     pub(crate) origin: String,
-    /// The indexes of the earlier writes that it was based on.
+    /// The indexes of the earlier writes that this write was based on.
     pub(crate) based_on: Vec<usize>,
-    /// Whether its client is still waiting.
+    /// Whether the client is still waiting for a response.
     pub(crate) is_open: bool,
 }
 
-/// The graph of writes alone, in which those without a successor are current.
+/// Builds a graph from the writes alone, treating those without a successor as current.
 pub(crate) fn bare_graph(writes: &[Write]) -> GraphView {
     let node = |(index, write): (usize, &Write)| {
         let label = match &write.value {
@@ -41,7 +42,8 @@ pub(crate) fn bare_graph(writes: &[Write]) -> GraphView {
     GraphView::new(["value", "written by", "outcome"], nodes)
 }
 
-/// The latest writes of a key, each based on what its client had read or written.
+/// Returns the latest writes to a key. Each write is based on the values that its client had
+/// previously read or written.
 pub(crate) fn recent_writes(history: &History, key: &str) -> Vec<Write> {
     let from = Place(history.end().0.saturating_sub(RECENT_EVENTS));
     let mut writes = writes_in_history(history, key, from);
@@ -58,7 +60,8 @@ pub(crate) fn recent_writes(history: &History, key: &str) -> Vec<Write> {
     writes
 }
 
-/// The writes of a key from a place in a history on. Writes that were refused are left out.
+/// Returns the writes of a key, starting at the given position in a history. Refused writes are
+/// omitted.
 pub(crate) fn writes_in_history(history: &History, key: &str, from: Place) -> Vec<Write> {
     let mut writes: Vec<Write> = Vec::new();
     let mut by_value: BTreeMap<&Value, usize> = BTreeMap::new();

@@ -1,5 +1,6 @@
-//! When a leader acknowledges: `"asynchronous"`, `"majority"` …, or `{ wait = "any", count = 1, of = ["f1", "f2"],
-//! level = "durable" }`.
+//! Reads and writes a leader's acknowledgement rule. The rule is a word such as `"asynchronous"` or
+//! `"majority"`, or a table such as `{ wait = "any", count = 1, of = ["f1", "f2"], level =
+//! "durable" }`.
 
 use seedbed_protocols::replication::single_leader::{
     Acknowledgement, CommitPoint, Level, Upstream, Wait,
@@ -14,7 +15,7 @@ use crate::file::near::quoted;
 use crate::file::reader::{Table, Value};
 use crate::file::write::{inline, text};
 
-/// What a file says that waits for nobody.
+/// The keyword for a leader that waits for no follower.
 const ASYNCHRONOUS: &str = "asynchronous";
 
 #[derive(Clone, Copy)]
@@ -25,7 +26,7 @@ enum WaitKind {
     First,
 }
 
-/// What a file may say in a word: whom to wait for, and nothing else.
+/// The single-word forms of the rule, which specify only the followers to wait for.
 const WORDS: &[(&str, Option<WaitKind>)] = &[
     (ASYNCHRONOUS, None),
     ("all", Some(WaitKind::All)),
@@ -41,7 +42,8 @@ const WAITS: &[(&str, WaitKind)] = &[
     ("first", WaitKind::First),
 ];
 
-/// Reads it, for a cluster with this leader. Nobody waits for those that follow others, as `upstreams` say.
+/// Reads the acknowledgement rule of a cluster with the given leader. The leader never waits for
+/// cascading followers, which are listed in `upstreams`.
 pub(super) fn read(
     value: &Value<'_>,
     leader: NodeId,
@@ -75,7 +77,7 @@ pub(super) fn read(
     Some(acknowledgement)
 }
 
-/// Whom a word alone waits for: as `{ wait = … }` with it.
+/// Reads the single-word form of the rule, which is equivalent to `{ wait = … }` with that word.
 fn read_word(value: &Value<'_>, followers: Vec<NodeId>) -> Option<Wait> {
     let Some(kind) = value.one_of(WORDS)? else {
         return Some(Wait::Nobody);
@@ -136,7 +138,7 @@ fn read_wait(
     })
 }
 
-/// Reads the followers that count, each once.
+/// Reads the list of followers whose acknowledgements count. Each may be listed only once.
 fn read_list(
     value: &Value<'_>,
     leader: NodeId,
@@ -174,7 +176,8 @@ fn read_list(
     Some(of)
 }
 
-/// Whom a leader waits for, and what else it does not take for granted.
+/// Formats an acknowledgement rule, giving the followers to wait for and any other non-default
+/// options.
 pub(super) fn written(acknowledgement: &Acknowledgement, scenario: &Scenario) -> String {
     let Acknowledgement {
         wait,
@@ -185,7 +188,8 @@ pub(super) fn written(acknowledgement: &Acknowledgement, scenario: &Scenario) ->
     let list = |of: &[NodeId]| text::names(of.iter().map(|id| scenario.name(*id)));
     let mut fields = Vec::new();
     match wait {
-        // Nothing else counts then, and a file that says so has no place for it.
+        // The other options have no effect in asynchronous mode, and the syntax for that mode
+        // cannot express them.
         Wait::Nobody => return text::quoted(ASYNCHRONOUS),
         Wait::All => fields.push(("wait", text::quoted("all"))),
         Wait::Majority => fields.push(("wait", text::quoted("majority"))),

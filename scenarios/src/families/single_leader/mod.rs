@@ -1,4 +1,5 @@
-//! Single-leader replication as scenarios have it: what takes more than a value to say, and what depends on several settings.
+//! Scenario support for single-leader replication. It handles settings that consist of more than a
+//! single value, and rules that involve several settings.
 
 mod acknowledgement;
 mod nodes;
@@ -23,7 +24,7 @@ use crate::file::write::{inline, text};
 pub(super) use seedbed_protocols::replication::single_leader::Node;
 pub use seedbed_protocols::replication::single_leader::Settings;
 
-/// As it is where a file says nothing.
+/// Returns the default settings, which apply if a file specifies none.
 pub(super) fn standard() -> Settings {
     Settings::default()
 }
@@ -141,7 +142,7 @@ impl Family for Settings {
     }
 
     fn write(&self, table: &mut text::Table, scenario: &Scenario, first: NodeId) {
-        // Where there are partitions, the first replica of each leads.
+        // If there are partitions, the first replica of each partition is its leader.
         let is_one_group = scenario.cluster.partitions.is_empty();
         let standard = Self {
             leader: if is_one_group { first } else { self.leader },
@@ -213,7 +214,7 @@ impl Family for Settings {
     }
 }
 
-/// Parts of settings that can be as by default by themselves.
+/// Functions that each reset one independent part of the settings to its default.
 const PARTS: &[fn(&mut Settings)] = &[
     |it| it.upstreams.clear(),
     |it| {
@@ -228,7 +229,7 @@ const PARTS: &[fn(&mut Settings)] = &[
     },
 ];
 
-/// `election = { timeout = "500ms", phi = 8, pre_vote = true }`
+/// Reads the election settings, as in `election = { timeout = "500ms", phi = 8, pre_vote = true }`.
 fn read_election(value: &Value<'_>, settings: &mut Settings) {
     let Some(table) = value.table("an election") else {
         return;
@@ -263,7 +264,7 @@ fn written_election(settings: &Settings) -> String {
     inline(&fields.collect::<Vec<_>>())
 }
 
-/// Whoever leads first must be one that may lead.
+/// Checks that every initial leader is a replica that is allowed to lead.
 fn check_first_leaders(members: &Members<'_, '_>, leader: NodeId) {
     let partitions = members.partitions;
     let leads_first = |id: &NodeId| match partitions.is_empty() {
@@ -285,8 +286,8 @@ fn check_first_leaders(members: &Members<'_, '_>, leader: NodeId) {
     }
 }
 
-/// Refuses what an election could make a leader of that must not lead: what is missing from it must be the end of the log, and only
-/// what is on its way.
+/// Rejects `Apply` settings that would make a replica unfit to be elected. A new leader may lag
+/// only at the end of its log, and only by entries that are about to be applied.
 fn check_apply(cluster: &Table<'_>, settings: &Settings, applies: impl IntoIterator<Item = Apply>) {
     let can_lead = |it: Apply| it.delay == Span::ZERO && it.order == Order::Log;
     if settings.elects() && !applies.into_iter().all(can_lead) {

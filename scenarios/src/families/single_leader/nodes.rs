@@ -1,4 +1,4 @@
-//! Single-leader replication as sessions run it.
+//! Builds the nodes that a session uses to run single-leader replication.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use crate::cluster::Hosted;
 use crate::families::{Protocol, ServiceKind};
 use crate::file::model::{self, Scenario};
 
-/// The settings of each partition, and where its keys begin.
+/// Returns the first key and the settings of each partition.
 fn partitions(scenario: &Scenario, planted: Planted) -> Vec<(Bytes, Settings)> {
     let Protocol::SingleLeader(model) = &scenario.cluster.protocol else {
         unreachable!("this scenario has another protocol");
@@ -44,13 +44,13 @@ fn partitions(scenario: &Scenario, planted: Planted) -> Vec<(Bytes, Settings)> {
         ..common.clone()
     };
     let froms = scenario.cluster.partitions.iter().map(|it| it.from.clone());
-    // Without partitions there is one group, which begins with the first of all keys.
+    // Without partitions, there is a single group that starts at the smallest possible key.
     let froms = froms.chain([String::new()]);
     let groups = scenario.groups().into_iter().map(settings);
     froms.map(Bytes::from).zip(groups).collect()
 }
 
-/// The arbiter, if the scenario has one.
+/// Returns the arbiter, if the scenario has one.
 fn arbiter(scenario: &Scenario) -> Option<Arbitration> {
     scenario
         .node_ids()
@@ -60,7 +60,7 @@ fn arbiter(scenario: &Scenario) -> Option<Arbitration> {
         })
 }
 
-/// The outside store, if the scenario has one.
+/// Returns the external store, if the scenario has one.
 fn outside(scenario: &Scenario) -> Option<Outside> {
     scenario
         .node_ids()
@@ -70,7 +70,8 @@ fn outside(scenario: &Scenario) -> Option<Outside> {
         })
 }
 
-/// When a leader acknowledges, for people: `waits for any 1 of f1, f2, until they have applied it`.
+/// Describes an acknowledgement rule, as in
+/// `waits for any 1 of f1, f2, until they have applied it`.
 fn waits_for(acknowledgement: &Acknowledgement, names: &[String]) -> String {
     let list = |nodes: &[NodeId]| {
         let names = nodes.iter().map(|node| names[node.index()].as_str());
@@ -110,7 +111,7 @@ impl Hosted for Node {
         let groups = partitions.iter();
         let groups = groups.map(|(from, settings)| settings.group(from.clone()));
         let groups: Arc<[Group]> = groups.collect();
-        // Where there is an arbiter, there are no partitions.
+        // A scenario with an arbiter has no partitions.
         let service = |service: &model::Service| match service.kind {
             ServiceKind::Arbiter(_) => partitions[0].1.arbiter(),
             ServiceKind::Master(_) => unreachable!("only chains have a master"),

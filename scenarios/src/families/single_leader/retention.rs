@@ -1,4 +1,5 @@
-//! What replicas keep of their logs: `{ keep = "slots", at_most_bytes = 65536, segment_bytes = 16384 }`.
+//! Reads and writes the log retention setting, as in `{ keep = "slots", at_most_bytes = 65536,
+//! segment_bytes = 16384 }`.
 
 use seedbed_protocols::replication::single_leader::{Keep, Retention};
 
@@ -6,10 +7,10 @@ use crate::file::engine::ENTRIES_MAX;
 use crate::file::reader::{Table, Value};
 use crate::file::write::{inline, text};
 
-/// The shortest file of a log: a shorter one has no room for an entry.
+/// The minimum size of a log segment. A smaller segment has no room for an entry.
 const SEGMENT_BYTES_MIN: u64 = 256;
 
-/// The most bytes that a log or a file of it may be told to have.
+/// The maximum configurable size of a log or a log segment, in bytes.
 const BYTES_MAX: u64 = 1 << 40;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -27,7 +28,7 @@ const KEEPS: &[(&str, KeepName)] = &[
     ("bytes", KeepName::Bytes),
 ];
 
-/// The name of a rule in files.
+/// Returns the name that scenario files use for a retention rule.
 fn keep_name(keep: Keep) -> &'static str {
     match keep {
         Keep::Everything => "everything",
@@ -37,7 +38,7 @@ fn keep_name(keep: Keep) -> &'static str {
     }
 }
 
-/// Reads it.
+/// Reads a retention setting.
 pub(super) fn read(value: &Value<'_>) -> Option<Retention> {
     let table = value.table("a retention")?;
     let name = table.kind("keep", KEEPS)?;
@@ -73,7 +74,7 @@ fn read_keep(table: &Table<'_>, name: KeepName) -> Option<Keep> {
     })
 }
 
-/// Writes it.
+/// Formats a retention setting for a scenario file.
 pub(super) fn written(retention: &Retention) -> String {
     let Retention {
         keep,

@@ -1,4 +1,4 @@
-//! The single-leader settings that have no effect in a scenario.
+//! Finds the single-leader settings that have no effect in a scenario.
 
 use seedbed_protocols::replication::single_leader::{Keep, Settings};
 use seedbed_sim::Span;

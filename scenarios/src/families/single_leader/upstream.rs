@@ -1,4 +1,5 @@
-//! Followers that follow others: `upstream = "follower-1"`, or `{ node = "follower-1", leave_after = "500ms" }`.
+//! Reads the settings of followers that follow another follower, as in `upstream = "follower-1"` or
+//! `{ node = "follower-1", leave_after = "500ms" }`.
 
 use seedbed_protocols::replication::single_leader::Upstream;
 use seedbed_sim::NodeId;
@@ -7,7 +8,7 @@ use crate::file::names::Names;
 use crate::file::near::quoted;
 use crate::file::reader::Value;
 
-/// Reads what nodes say of whom they follow, once all of them have names.
+/// Reads the nodes' `upstream` fields. This must be called after all nodes have been named.
 pub(super) fn read(
     fields: &[(NodeId, Value<'_>)],
     leader: NodeId,
@@ -36,7 +37,7 @@ pub(super) fn read(
 }
 
 fn read_one(follower: NodeId, value: &Value<'_>, names: &Names) -> Option<Upstream> {
-    // Asking for both forms tells the schema about both.
+    // The value is tested for both forms so that both are recorded in the schema.
     if value.is_text() || !value.is_table() {
         let upstream = names.replica(value)?;
         return Some(Upstream {
@@ -59,7 +60,7 @@ fn read_one(follower: NodeId, value: &Value<'_>, names: &Names) -> Option<Upstre
     })
 }
 
-/// Whether one comes back to `first` by going from each to whom it follows.
+/// Returns whether following the upstream links from `first` leads back to `first`.
 fn is_ring(upstreams: &[Upstream], first: NodeId) -> bool {
     let mut at = first;
     for _ in upstreams {
@@ -74,7 +75,7 @@ fn is_ring(upstreams: &[Upstream], first: NodeId) -> bool {
     false
 }
 
-/// That a leader waits for nobody who follows another.
+/// Reports that a leader cannot wait for a replica that follows another follower.
 pub(super) fn refuse_to_wait(value: &Value<'_>) {
     let name = quoted(value.name().unwrap_or_default());
     value.wrong(

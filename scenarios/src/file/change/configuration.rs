@@ -1,4 +1,5 @@
-//! The configurations that timed settings lead to, and which of them a running cluster can adopt.
+//! Computes the configurations that result from timed settings, and checks that a running cluster
+//! can adopt them.
 
 use std::sync::Arc;
 
@@ -10,12 +11,12 @@ use crate::file::diagnostic::{Problem, Problems};
 use crate::file::edit;
 use crate::file::model::Scenario;
 
-/// What to do about a setting that cannot change during a run.
+/// The advice shown for a setting that cannot change during a run.
 pub(crate) const ADVICE: &str = "apply it from the start";
 
 const NOT_A_SETTING: &str = "a timed change can set only the cluster, its nodes and the network; edit other fields directly";
 
-/// Adds `changes` to `scenario`, which was read from `text` without errors.
+/// Adds `changes` to `scenario`, which must have been read from `text` without errors.
 pub(in crate::file) fn resolve(
     scenario: &mut Scenario,
     changes: Vec<LocatedChange>,
@@ -39,7 +40,8 @@ pub(in crate::file) fn resolve(
     }
 }
 
-/// The text that timed assignments edit. It has no tables that hold assignments themselves, so reading it does not recurse.
+/// Returns the base text to which timed assignments are applied. Tables that themselves contain
+/// assignments are removed, so that parsing the text does not recurse.
 pub(crate) fn base_text(text: &str) -> String {
     let Ok(mut document) = text.parse::<DocumentMut>() else {
         return text.to_owned();
@@ -49,7 +51,7 @@ pub(crate) fn base_text(text: &str) -> String {
     document.to_string()
 }
 
-/// Applies `assignments` to `text`, and checks the result against the scenario as it starts.
+/// Applies `assignments` to `text`, and checks the result against the initial scenario.
 fn next_configuration(
     start: &Scenario,
     text: &mut String,
@@ -84,13 +86,13 @@ fn next_configuration(
     })
 }
 
-/// Whether an assignment edits the `[[change]]` tables themselves.
+/// Returns whether an assignment edits the `[[change]]` tables themselves.
 pub(crate) fn edits_changes(assignment: &str) -> bool {
     let first = assignment.split(['.', '+', '=']).next().unwrap_or_default();
     Key::parse(first.trim()).is_ok_and(|keys| keys[0].get() == "change")
 }
 
-/// Whether two scenarios have the same cluster, nodes and network.
+/// Returns whether two scenarios have the same cluster, nodes and network.
 pub(crate) fn has_same_configuration(a: &Scenario, b: &Scenario) -> bool {
     a.cluster == b.cluster
         && a.replicas == b.replicas
@@ -112,7 +114,8 @@ fn has_same_timeline(a: &Scenario, b: &Scenario) -> bool {
         && a.bounds == b.bounds
 }
 
-/// A difference that a running cluster cannot adopt, and why.
+/// If the scenarios differ in a setting that a running cluster cannot change, returns a description
+/// of that difference and the reason.
 fn fixed_setting(old: &Scenario, new: &Scenario) -> Option<&'static str> {
     let protocol = &old.cluster.protocol;
     let counts = |it: &Scenario| [it.replicas.len(), it.services.len(), it.clients.len()];

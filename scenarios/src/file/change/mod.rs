@@ -1,4 +1,5 @@
-//! `[[change]]`: what an operator does to the running cluster at a fixed time.
+//! Reads `[[change]]` tables, which describe what an operator does to the running cluster at a
+//! fixed time.
 //!
 //! ```toml
 //! [[change]]
@@ -6,10 +7,12 @@
 //! set = ["routing=leader"]
 //! ```
 //!
-//! A change sets settings, lifts a fault, or intercepts a message in flight. The run before `at` is the same with and without it.
+//! A change modifies settings, lifts a fault, or intercepts a message in flight. It does not affect
+//! the run before `at`.
 //!
-//! Assignments refer to the file's text, so they are resolved after the rest of the file has been read ([`configuration`]). The
-//! model holds the resulting configuration, and a session never edits text.
+//! Assignments refer to the file's text, so they are resolved after the rest of the file has been
+//! read ([`configuration`]). The scenario model stores the resulting configuration, so a session
+//! never has to edit text.
 
 pub(crate) mod configuration;
 
@@ -27,55 +30,56 @@ use super::{CHANGES_MAX, CLIENTS_MAX, REPLICAS_MAX, SERVICES_MAX};
 /// A change to the running cluster.
 #[derive(Clone, Debug, PartialEq)]
 pub struct TimedChange {
-    /// When it happens, since the start of the run.
+    /// The time of the change, measured from the start of the run.
     pub at: Span,
-    /// What happens.
+    /// The action that the change performs.
     pub action: ChangeAction,
 }
 
-/// What a [`TimedChange`] does.
+/// The action that a [`TimedChange`] performs.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ChangeAction {
-    /// Settings take new values.
+    /// Assigns new values to settings.
     Set {
-        /// `PATH=VALUE`, as in the file.
+        /// The assignments in `PATH=VALUE` form, as written in the file.
         assignments: Vec<String>,
-        /// The nodes and the network from then on: a scenario without steps, faults or expectations. It is `None` only while the
-        /// file is being read.
+        /// The resulting nodes and network, as a scenario without steps, faults or expectations. It
+        /// is `None` only while the file is being read.
         configuration: Option<Arc<Scenario>>,
     },
-    /// An active fault ends, whatever started it.
+    /// Ends an active fault, regardless of what started it.
     Lift(FaultSelector),
-    /// A message in flight is held, dropped or delivered.
+    /// Holds, drops or delivers a message in flight.
     Message(MessageSelector, MessageAction),
 }
 
-/// Selects the first active fault that matches.
+/// A selector for the first active fault that matches.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FaultSelector {
     /// The fault's kind, as in a `[[fault]]`.
     pub kind: &'static str,
     /// Nodes that the fault must affect. For a one-way link, the sender comes first.
     pub nodes: Vec<NodeId>,
-    /// When it began; `None` matches any time.
+    /// The time at which the fault began, or `None` to match any time.
     pub since: Option<Span>,
 }
 
-/// Selects a message in flight.
+/// A selector for a message in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MessageSelector {
     /// The sender.
     pub from: NodeId,
     /// The receiver.
     pub to: NodeId,
-    /// The protocol's name for it.
+    /// The protocol's name for the kind of message.
     pub kind: Kind,
-    /// Which of the matching messages, from 1, in order of arrival.
+    /// The position of the message, starting at 1, among the matching messages in order of arrival.
     pub number: u32,
 }
 
 impl Scenario {
-    /// The scenario whose cluster, nodes and network are in force at `at`. Take everything else from `self`.
+    /// Returns the scenario whose cluster, nodes and network are in effect at `at`. Callers should
+    /// take everything else from `self`.
     pub fn configuration_at(&self, at: Instant) -> &Self {
         let count = self
             .changes
@@ -83,7 +87,7 @@ impl Scenario {
         self.configuration_after(count)
     }
 
-    /// The same, after the first `count` changes.
+    /// Returns the configuration that is in effect after the first `count` changes.
     pub(crate) fn configuration_after(&self, count: usize) -> &Self {
         self.changes[..count]
             .iter()
@@ -96,7 +100,7 @@ impl Scenario {
     }
 }
 
-/// A change, and where its action is in the file.
+/// A change, together with the source location of its action.
 pub(super) struct LocatedChange {
     change: TimedChange,
     span: Range<usize>,

@@ -1,4 +1,5 @@
-//! Changes a scenario by typed assignments, and lists the settings that can be changed.
+//! Changes a scenario through assignments that a user types, and lists the settings that can be
+//! changed.
 //!
 //! ```text
 //!   routing=leader                       sets a field; the value is TOML, or a bare word
@@ -9,8 +10,9 @@
 //!   fault+={ kind = "crash", … }         appends to an array
 //! ```
 //!
-//! [`settings`] resolves the paths and edits the text. Assignments take effect in order, so a removal renumbers the tables after it.
-//! Only the final text must be a valid scenario. The ordinary reader checks it, so a wrong value gets the same message as in a file.
+//! [`settings`] resolves the paths and edits the text. Assignments take effect in order, so a
+//! removal renumbers the tables after it. Only the final text must be a valid scenario. The
+//! ordinary reader checks that text, so an invalid value gets the same message as in a file.
 
 mod options;
 mod probe;
@@ -26,18 +28,18 @@ use crate::visible;
 
 pub use options::{options, options_among};
 
-/// Why assignments could not be applied.
+/// The error returned when assignments cannot be applied.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum EditError {
-    /// An assignment is malformed, or does not fit the place that it names.
+    /// An assignment is malformed, or is not valid for the setting that it names.
     #[error("{}: {}", quoted(.assignment), visible::line(.reason))]
     Assignment {
         /// The assignment, or its path.
         assignment: String,
-        /// What is wrong, and what was expected.
+        /// A description of the error and of the expected input.
         reason: String,
     },
-    /// A path names no setting, or several.
+    /// A path matches no setting, or more than one.
     #[error(transparent)]
     Unknown(#[from] Unknown),
     /// The changed file is not a valid scenario.
@@ -46,24 +48,27 @@ pub enum EditError {
 }
 
 impl EditError {
-    /// The first problem in one line, without a position in the file.
+    /// Returns the first error as a single line, without its position in the file.
     pub fn summary(&self) -> String {
         let Self::Invalid(errors) = self else {
             return visible::line(&self.to_string()).into_owned();
         };
         let first = &errors.diagnostics()[0];
         let expected = first.expected.as_ref().map(|it| format!("expected {it}"));
-        // The help comes before the list of alternatives, which a narrow screen may cut off.
+        // Put the help text before the list of alternatives, because a narrow screen may cut off
+        // the end of the line.
         let parts = [Some(first.message.clone()), first.help.clone(), expected];
         let line = parts.into_iter().flatten().collect::<Vec<_>>().join("; ");
         visible::line(&line.replace("?; expected", "? Expected")).into_owned()
     }
 }
 
-/// Applies assignments to the text of a scenario. Returns the new text and its scenario. `name` is what errors call the file.
+/// Applies assignments to the text of a scenario, and returns the new text and the parsed scenario.
+/// `name` is the file name used in errors.
 ///
 /// # Errors
-/// If an assignment is malformed or names no setting, or if the result is not a valid scenario.
+/// Returns an error if an assignment is malformed or names no setting, or if the result is not a
+/// valid scenario.
 pub fn apply(
     name: &str,
     text: &str,
@@ -72,10 +77,10 @@ pub fn apply(
     apply_among(Protocols::BUILT_IN, name, text, assignments)
 }
 
-/// Like [`apply`], for a file that may name any of `protocols`.
+/// Like [`apply`], but for a file that may use any of `protocols`.
 ///
 /// # Errors
-/// The same as for [`apply`].
+/// Returns the same errors as [`apply`].
 pub fn apply_among(
     protocols: Protocols,
     name: &str,
@@ -87,7 +92,7 @@ pub fn apply_among(
     apply_parsed(protocols, name, text, &mut assignments)
 }
 
-/// Like [`apply`], and replaces each short path with the full one.
+/// Like [`apply`], but also replaces each short path in `assignments` with the full path.
 pub(crate) fn apply_parsed(
     protocols: Protocols,
     name: &str,
@@ -98,7 +103,7 @@ pub(crate) fn apply_parsed(
     let places: Vec<_> = assignments.iter().map(|it| it.place(&settings)).collect();
     let editor = Editor::new(protocols, text, places.iter().flatten().cloned().collect());
     let Some(mut editor) = editor.filter(|_| !assignments.is_empty()) else {
-        // If the text is not TOML, the reader says where.
+        // If the text is not valid TOML, the reader reports the position of the error.
         return Ok((text.to_owned(), parse_among(protocols, name, text)?));
     };
     for (index, (assignment, place)) in assignments.iter_mut().zip(places).enumerate() {
@@ -127,8 +132,9 @@ pub(crate) fn apply_parsed(
     Ok((text, scenario))
 }
 
-/// Names the numbered table in which `text` ends, unless an assignment is about such tables. A shorter `duration`, for example,
-/// makes a step invalid, and the user has no file in which to look up the line.
+/// Returns the name of the numbered table in which `text` ends, unless an assignment targets tables
+/// of that kind. The user has no file in which to look up a line number, so this name helps to
+/// locate an error, such as a step that a shorter `duration` has made invalid.
 fn other_table(text: &str, assignments: &[Assignment]) -> Option<String> {
     let headers = || {
         text.lines()
@@ -146,7 +152,7 @@ fn other_table(text: &str, assignments: &[Assignment]) -> Option<String> {
         .then(|| format!("this is in {name}.{number}"))
 }
 
-/// `PATH=VALUE`, `PATH=` or `PATH+=VALUE`.
+/// An assignment of the form `PATH=VALUE`, `PATH=` or `PATH+=VALUE`.
 pub(crate) struct Assignment {
     pub(crate) path: String,
     pub(crate) action: Action,

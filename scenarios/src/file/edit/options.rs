@@ -1,11 +1,12 @@
-//! Lists the settings of a scenario, the most important first.
+//! Lists the settings of a scenario, most important first.
 //!
 //! ```text
 //!   text ─► cut to size ─► implied tables written out ─► probe ─► a view for each field
 //! ```
 //!
-//! There is no list of settings here. The reader says which fields exist ([`probe`](mod@super::probe)), and the reference describes
-//! them. Of a large scenario only the first tables of each array are listed; assignments reach the others too.
+//! This module has no list of settings of its own. The reader reveals which fields exist
+//! ([`probe`](mod@super::probe)), and the reference describes them. For a large scenario, only the
+//! first tables of each array are listed, although assignments can still address the others.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +24,7 @@ use crate::file::{Protocols, REPLICAS_MAX, Scenario, parse_among};
 use crate::view::{SettingView, ValueView};
 use crate::visible;
 
-/// The settings that decide most about a run. They come first in `[cluster]`.
+/// The settings that have the most influence on a run. They are listed first in `[cluster]`.
 const FIRST: [&str; 11] = [
     "routing",
     "acknowledgement",
@@ -53,19 +54,21 @@ const ARRAYS: [&str; 11] = [
     "step",
 ];
 
-/// How many tables of an array are listed, other than nodes.
+/// The maximum number of tables that are listed for each array other than the nodes.
 const ENTRIES_MAX: usize = 32;
-/// How many nodes are listed.
+/// The maximum number of nodes that are listed.
 const NODES_MAX: usize = 100;
-/// How many nodes are listed with their disks and engines, and how many nodes or sites with the links between them.
+/// The maximum number of nodes whose disks and engines are listed. The same limit applies to the
+/// nodes or sites whose links are listed.
 const DETAILED_MAX: usize = 6;
 
-/// The settings that apply to a scenario, whether its file states them or not. Empty if the file cannot be read.
+/// Returns the settings that apply to a scenario, whether or not its file specifies them. The
+/// result is empty if the file is invalid.
 pub fn options(text: &str) -> Vec<SettingView> {
     options_among(Protocols::BUILT_IN, text)
 }
 
-/// Like [`options`], for a file that may name any of `protocols`.
+/// Like [`options`], but for a file that may use any of `protocols`.
 pub fn options_among(protocols: Protocols, text: &str) -> Vec<SettingView> {
     let read = |text: &str| {
         Some((
@@ -105,7 +108,8 @@ pub fn options_among(protocols: Protocols, text: &str) -> Vec<SettingView> {
     lister.list()
 }
 
-/// Drops the steps, messages and faults that will not be listed, without parsing them: a file may have 100,000.
+/// Drops the steps, messages and faults that will not be listed. They are not parsed, because a
+/// file may have 100,000 of them.
 fn shortened(text: &str) -> String {
     let mut counts = BTreeMap::from(["[[step]]", "[[message]]", "[[fault]]"].map(|it| (it, 0)));
     let mut is_kept = true;
@@ -123,7 +127,7 @@ fn shortened(text: &str) -> String {
         .collect()
 }
 
-/// Adds a table for each link between the first sites, and between the first nodes, that has none.
+/// Adds any missing tables for the links among the first few sites and among the first few nodes.
 fn add_links(document: &mut DocumentMut, scenario: &Scenario) {
     let mut sites = values::names(scenario, "site");
     let mut nodes = values::names(scenario, "node");
@@ -140,7 +144,8 @@ fn add_links(document: &mut DocumentMut, scenario: &Scenario) {
     }
 }
 
-/// The document with shorthands and omitted tables written out, so that the reader reveals their fields.
+/// Returns the document with shorthands expanded and omitted tables added, so that probing the
+/// reader discovers their fields.
 fn expanded(stated: &DocumentMut, scenario: &Scenario, descriptions: &Descriptions) -> DocumentMut {
     let mut document = stated.clone();
     document.remove("expect");
@@ -171,7 +176,7 @@ fn expanded(stated: &DocumentMut, scenario: &Scenario, descriptions: &Descriptio
         ],
     );
     for field in ["acknowledgement", "reads"] {
-        // Waiting for nobody has no table form.
+        // Asynchronous acknowledgement has no table form.
         if text_of(&stated["cluster"], field).is_some_and(|it| it != "asynchronous") {
             expand(&cluster, &[field]);
         }
@@ -189,7 +194,8 @@ fn expanded(stated: &DocumentMut, scenario: &Scenario, descriptions: &Descriptio
     document
 }
 
-/// `replicas`, which the probe does not see because the nodes were written out.
+/// Returns the `replicas` field, which the probe does not see because the nodes were expanded into
+/// tables.
 fn replica_count(descriptions: &Descriptions) -> Option<Field> {
     Some(Field {
         doc: descriptions.field("the cluster", "replicas")?.clone(),
@@ -207,11 +213,11 @@ fn child(path: &[String], key: &str) -> Vec<String> {
 
 struct Lister<'a> {
     context: Context<'a>,
-    /// The file, with tables for its nodes and links.
+    /// The file, with tables added for its nodes and links.
     stated: DocumentMut,
     expanded: DocumentMut,
     tables: Tables,
-    /// How many of the links the file itself has.
+    /// The number of links that the original file has.
     stated_links: usize,
 }
 
@@ -236,7 +242,8 @@ impl Lister<'_> {
         out
     }
 
-    /// Lists one table of an array. If its path is only a number, the descriptions say which table it is.
+    /// Lists the settings of one table in an array. If the table can be addressed only by number,
+    /// each setting's description says which table it belongs to.
     fn entry(&self, array: &str, index: usize, table: &Item, out: &mut Vec<SettingView>) {
         let key = text_of(table, "name").map_or_else(|| (index + 1).to_string(), str::to_owned);
         let path = [array.to_owned(), key];
@@ -275,7 +282,8 @@ impl Lister<'_> {
         }
     }
 
-    /// Lists the fields of a table, then those of the tables inside it. `shown` is the path that a user types for it.
+    /// Lists the fields of a table, followed by those of its nested tables. `shown` is the path
+    /// that a user types for the table.
     fn table(&self, path: &[String], shown: &[String], out: &mut Vec<SettingView>) {
         let fields = self.tables.get(path).into_iter().flatten();
         let fields: Vec<&Field> = fields.filter(|it| self.is_listed(path, it)).collect();
@@ -305,7 +313,8 @@ impl Lister<'_> {
             (_, "apply") => can(Ability::LateApply),
             (_, "may_lead") => can(Ability::MayLead),
             (_, "site") => !values::names(scenario, "site").is_empty(),
-            // A kind cannot change without the fields that go with it, so the table is set as a whole.
+            // A table's kind cannot be changed without also changing the fields that depend on it,
+            // so such a table is set as a whole.
             _ => !field.is_kind || name == "protocol",
         }
     }
@@ -314,7 +323,7 @@ impl Lister<'_> {
         let stated = get(&self.stated, path);
         let inner = self.tables.get(path).map_or(&[][..], Vec::as_slice);
         let kind = inner.iter().find(|it| it.is_kind);
-        // A table that only groups settings is represented by them.
+        // A table that only groups settings is not listed itself.
         if !inner.is_empty() && !inner.iter().any(|it| it.is_required) {
             return None;
         }
@@ -341,9 +350,9 @@ impl Lister<'_> {
         })
     }
 
-    /// The value in effect: stated, inherited or the default.
+    /// Returns the value in effect, whether it is explicit, inherited or the default.
     fn current(&self, path: &[String], field: &Field) -> Option<Item> {
-        // Of the tables inside a node, only these inherit field by field.
+        // These are the only nested tables of a node whose fields are inherited individually.
         let inherits =
             path.len() == 3 || path.get(2).is_some_and(|it| it == "disk" || it == "apply");
         let item = get(&self.stated, path)
@@ -363,7 +372,8 @@ impl Lister<'_> {
     }
 }
 
-/// What tells a numbered table from the others: `crash follower-1`, `leader to follower-2`.
+/// Returns a label that distinguishes a numbered table from the others, such as `crash follower-1`
+/// or `leader to follower-2`.
 fn label(table: &Item) -> String {
     let words = ["kind", "client", "do", "key", "node", "site"];
     let mut words: Vec<&str> = words.iter().filter_map(|it| text_of(table, it)).collect();

@@ -1,7 +1,9 @@
-//! Asks the reader which fields each table of a file may have, and what they accept.
+//! Probes the reader to find out which fields each table of a file may have, and which values they
+//! accept.
 //!
-//! The reader only reveals what a field accepts when it reads a value. So the file is read twice: as it is, to learn the fields, and
-//! with a placeholder in each absent field. A field that the reader calls out of place does not apply to this scenario.
+//! The reader reveals what a field accepts only when it reads a value. The file is therefore read
+//! twice, first unchanged to discover the fields, and then with a placeholder in each absent field.
+//! A field that the reader reports as misplaced does not apply to this scenario.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -16,22 +18,25 @@ use crate::file::settings::document::get_mut;
 use crate::file::settings::walk;
 use crate::file::{Protocols, read_text};
 
-/// No field accepts this, so the reader carries on with the field's default.
+/// A placeholder value that no field accepts, which makes the reader continue with the field's
+/// default.
 const PLACEHOLDER: &str = "";
 
-/// Arrays whose tables have fields that exclude each other, such as `at` and `after`. Those have no default, and get no placeholder.
+/// The arrays whose tables have mutually exclusive fields, such as `at` and `after`. Such fields
+/// have no default and get no placeholder.
 const WITH_ALTERNATIVES: [&str; 5] = ["link", "fault", "step", "message", "partition"];
 
 /// A field that applies to the scenario.
 pub(super) struct Field {
     pub(super) doc: FieldDoc,
     pub(super) shapes: Vec<Shape>,
-    /// What it names, if it holds a name: `replica`, `site` and so on.
+    /// The kind of entity that the field refers to by name, such as `replica` or `site`, or `None`
+    /// if the field does not hold a name.
     pub(super) refers_to: Option<&'static str>,
     pub(super) is_required: bool,
-    /// Whether its word decides which other fields the table has.
+    /// Whether the field's value determines which other fields the table has.
     pub(super) is_kind: bool,
-    /// Whether a protocol or an engine declares it.
+    /// Whether a protocol or an engine declares the field.
     pub(super) is_declared: bool,
 }
 
@@ -59,7 +64,7 @@ pub(super) fn probe(
             || path
                 .first()
                 .is_none_or(|it| WITH_ALTERNATIVES.contains(&it.as_str()));
-        // A name would change the path of its table.
+        // Skip `name`, because setting it would change the path of its table.
         for Field { doc, .. } in fields.iter().filter(|it| it.doc.name != "name") {
             if !table.contains_key(&doc.name) && (doc.default.is_some() || !needs_default) {
                 table.insert(&doc.name, toml_edit::value(PLACEHOLDER));

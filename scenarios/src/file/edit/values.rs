@@ -1,4 +1,4 @@
-//! The values to offer for a setting, each with its meaning.
+//! Determines the values to offer for a setting, each with its meaning.
 
 use toml_edit::{Item, Value};
 
@@ -12,19 +12,19 @@ use crate::file::reference::with_commas;
 use crate::file::write::text;
 use crate::view::ValueView;
 
-/// What is shown for a setting that has no value.
+/// The text shown for a setting that has no value.
 pub(super) const NOT_SET: &str = "not set";
 
-/// How many names are offered for a field that holds one.
+/// The maximum number of names offered for a field that holds a name.
 const NAMES_MAX: usize = 12;
 
 const MILLISECOND_NANOS: i128 = 1_000_000;
 
-/// What a setting accepts.
+/// The values that a setting accepts.
 pub(super) struct Offer {
     pub(super) expected: String,
     pub(super) values: Vec<ValueView>,
-    /// Whether it takes only a table or an array.
+    /// Whether the setting accepts only a table or an array.
     pub(super) is_compound: bool,
 }
 
@@ -34,7 +34,8 @@ pub(super) struct Context<'a> {
 }
 
 impl Context<'_> {
-    /// If the field holds a table, `kind` is the field that selects that table's kind.
+    /// Returns the values to offer for a field. If the field holds a table, `kind` is the field
+    /// that selects that table's kind.
     pub(super) fn offer(
         &self,
         field: &Field,
@@ -69,7 +70,8 @@ impl Context<'_> {
         let choices = self.choices(&field.doc, words);
         let mut offer = self.amounts(name, shapes, current);
         if name == "rate_bytes_per_second" {
-            // The reader reveals either the word or the range, depending on the present value.
+            // This field accepts either a keyword or a number in a range, but the reader reports
+            // only the form that matches the current value.
             offer = self.amounts(name, &[Shape::Integer(1, i64::MAX.into())], current);
             offer.expected += ", or unlimited";
             offer.values.extend(choices);
@@ -87,13 +89,15 @@ impl Context<'_> {
         offer
     }
 
-    /// The words that a field's description explains, and the others that the reader accepts.
+    /// Returns the keywords explained in a field's description, followed by any other keywords that
+    /// the reader accepts.
     fn choices(&self, doc: &FieldDoc, words: &[&str]) -> Vec<ValueView> {
         let mut choices: Vec<ValueView> = doc
             .choices()
             .map(|(word, meaning)| value(word, &meaning))
             .collect();
-        // A field with a long catalog of words may explain only those worth offering.
+        // If a field accepts many keywords, its description may explain only those that are worth
+        // offering.
         if doc.values.is_some() && !choices.is_empty() {
             return choices;
         }
@@ -230,7 +234,8 @@ impl Context<'_> {
     }
 }
 
-/// The first names that a field can hold, by the reader's word for what it refers to.
+/// Returns the first few names that a field can hold. `what` is the reader's term for the kind of
+/// thing that the field refers to.
 pub(super) fn names<'a>(scenario: &'a Scenario, what: &str) -> Vec<&'a str> {
     let mut names = match what {
         "node or site" => names(scenario, "site"),
@@ -252,7 +257,7 @@ pub(super) fn names<'a>(scenario: &'a Scenario, what: &str) -> Vec<&'a str> {
     names
 }
 
-/// The empty value, which removes an optional setting.
+/// Returns the empty value, which removes an optional setting.
 pub(super) fn removal(doc: &FieldDoc) -> ValueView {
     match doc.default.as_deref() {
         None | Some("none") => value("", "Remove this setting."),
@@ -260,7 +265,8 @@ pub(super) fn removal(doc: &FieldDoc) -> ValueView {
     }
 }
 
-/// A value on one line, as a user would type it: a word has no quotes unless it would be read as something else.
+/// Formats a value on one line, as a user would type it. A word is unquoted unless it would then be
+/// parsed as something else.
 pub(super) fn typed(item: &Item) -> String {
     let is_word = |text: &&str| {
         let is_plain = |c: char| c.is_alphanumeric() || "-_./".contains(c);
@@ -293,7 +299,7 @@ fn one_line(value: &Value) -> String {
     }
 }
 
-/// Whole numbers that suit a field's unit, which is the end of its name.
+/// Returns integers that suit a field's unit, which is given by the suffix of its name.
 fn integers(name: &str, current: Option<i128>) -> Vec<(i128, String)> {
     match current.unwrap_or(0) {
         _ if name.ends_with("per_million") => labelled(

@@ -1,4 +1,4 @@
-//! Reference tables that list a catalog: checks, measures, kinds of message, limits.
+//! Reference tables that list the checks, measures, message kinds and limits.
 
 use super::descriptions::sentence;
 use super::{code, code_list, grid, with_commas};
@@ -53,7 +53,8 @@ fn measures(is_listed: fn(&Measured) -> bool) -> String {
 }
 
 fn message_kinds() -> String {
-    // A family that exists only for tests has no example, so the format does not know it.
+    // A protocol family that exists only for tests has no example file, so it is missing from the
+    // inferred format.
     let format = Format::infer();
     let is_public = |name| format.tables["the cluster"].kind(name).is_some();
     let public = families::CATALOG.iter().filter(|(name, _)| is_public(name));

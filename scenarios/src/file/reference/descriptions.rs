@@ -15,11 +15,13 @@
 //! '{ delay = "1s" }' = "A slow link."
 //! ```
 //!
-//! A `default` in backticks is a TOML value, and a test compares it with what the reader does. `values` replaces the inferred type
-//! in the book, for fields whose range depends on the rest of the file.
+//! A `default` in backticks is a TOML value, and a test compares it with the reader's behaviour.
+//! `values` replaces the inferred type in the book, for fields whose range depends on the rest of
+//! the file.
 //!
-//! The lab shows a description's first sentence. A later sentence of the form ``"`word`: what it does."`` explains one value. This
-//! also holds for the settings that protocols and engines declare. A test fails if a value has no explanation.
+//! The lab shows the first sentence of a description. A later sentence of the form
+//! ``"`word`: what it does."`` explains one value. The same conventions apply to the settings that
+//! protocols and engines declare. A test fails if a value has no explanation.
 
 use toml_edit::{DocumentMut, Item, Value};
 
@@ -37,14 +39,14 @@ const SOURCES: [&str; 2] = [
 pub(crate) struct FieldDoc {
     pub(crate) name: String,
     pub(crate) about: String,
-    /// A TOML value in backticks, or a phrase.
+    /// The default, as either a TOML value in backticks or a phrase.
     pub(crate) default: Option<String>,
-    /// What to show instead of the inferred type.
+    /// The text to show instead of the inferred type.
     pub(crate) values: Option<String>,
 }
 
 impl FieldDoc {
-    /// The documentation of a declared setting, whose description is a lower-case phrase.
+    /// Creates the documentation of a declared setting, whose description is a lower-case phrase.
     pub(crate) fn of_setting(name: &str, about: &str, default: Option<String>) -> Self {
         Self {
             name: name.to_owned(),
@@ -54,12 +56,12 @@ impl FieldDoc {
         }
     }
 
-    /// The first sentence, as plain text.
+    /// Returns the first sentence of the description as plain text.
     pub(crate) fn summary(&self) -> String {
         sentence(self.sentences().next().unwrap_or_default()).replace('`', "")
     }
 
-    /// The values that the description explains, each with its meaning.
+    /// Returns the values that the description explains, each with its meaning.
     pub(crate) fn choices(&self) -> impl Iterator<Item = (&str, String)> {
         self.sentences().filter_map(|it| {
             let (word, meaning) = it.strip_prefix('`')?.split_once('`')?;
@@ -71,7 +73,7 @@ impl FieldDoc {
         self.about.trim_end_matches('.').split(". ")
     }
 
-    /// The default, if it is a value and not a phrase.
+    /// Returns the default, if it is a value rather than a phrase.
     pub(crate) fn default_value(&self) -> Option<Value> {
         let default = self.default.as_ref()?;
         default.strip_prefix('`')?.strip_suffix('`')?.parse().ok()
@@ -80,14 +82,14 @@ impl FieldDoc {
 
 /// The documentation of one table.
 pub(crate) struct TableDoc {
-    /// Its name in the book.
+    /// The table's name in the book.
     pub(crate) name: String,
-    /// Its name in the reader.
+    /// The table's name in the reader.
     pub(crate) table: String,
     extends: Option<String>,
     examples: Vec<FieldDoc>,
     pub(crate) fields: Vec<FieldDoc>,
-    /// Fields whose values are described one by one, with those descriptions.
+    /// The fields whose values are described individually, with those descriptions.
     pub(crate) words: Vec<(String, Vec<FieldDoc>)>,
 }
 
@@ -117,12 +119,12 @@ impl Descriptions {
         Self(document.iter().map(read_table).collect())
     }
 
-    /// A table, by its name in the book.
+    /// Finds a table by its name in the book.
     pub(crate) fn named(&self, name: &str) -> Option<&TableDoc> {
         self.0.iter().find(|doc| doc.name == name)
     }
 
-    /// The default of a field of the cluster, the network or a disk.
+    /// Returns the default for a field of the cluster, the network or a disk.
     pub(crate) fn default_of(&self, field: &str) -> Option<Value> {
         ["the cluster", "the network", "a disk"]
             .iter()
@@ -130,14 +132,16 @@ impl Descriptions {
             .default_value()
     }
 
-    /// Typical values of a table, by its name in the book.
+    /// Returns typical values for the table that has this name in the book.
     pub(crate) fn examples(&self, name: &str) -> &[FieldDoc] {
         self.named(name).map_or(&[], |doc| &doc.examples)
     }
 
-    /// What one of a field's `words` means, if the field's own description does not say.
+    /// Returns the meaning of `word`, one of the keywords that a field accepts. This is used when
+    /// the field's own description does not explain the keyword.
     ///
-    /// Fields with the same words share one list. A shorthand is explained by the first field of its table.
+    /// Fields that accept the same keywords share one list of meanings. For a shorthand, the
+    /// meaning comes from the first field of the corresponding table.
     pub(crate) fn meaning(&self, field: &FieldDoc, words: &[&str], word: &str) -> Option<String> {
         let mut lists = self.0.iter().flat_map(|doc| &doc.words);
         let shared = lists.find(|(_, list)| {
@@ -155,7 +159,7 @@ impl Descriptions {
             .map(|(_, meaning)| meaning)
     }
 
-    /// A field of a table, by the table's name in the reader.
+    /// Finds a field of a table, given the table's name in the reader.
     pub(crate) fn field(&self, table: &str, field: &str) -> Option<&FieldDoc> {
         let doc = self.0.iter().find(|doc| doc.table == table)?;
         let own = doc.fields.iter().find(|it| it.name == field);
@@ -163,7 +167,8 @@ impl Descriptions {
     }
 }
 
-/// All fields of a table, by its name in the book, in the order of its page.
+/// Returns all fields of the table that has this name in the book, in the order in which its page
+/// lists them.
 fn rows(name: &str, table: &Item) -> Vec<FieldDoc> {
     let mut rows = table.get("fields").map(read_fields).unwrap_or_default();
     rows.extend(declared(name));
@@ -180,7 +185,7 @@ fn rows(name: &str, table: &Item) -> Vec<FieldDoc> {
     rows
 }
 
-/// The declared fields of a table, by its name in the book.
+/// Returns the declared fields of the table that has this name in the book.
 fn declared(name: &str) -> Vec<FieldDoc> {
     let (replica, load) = (Replica::standard(), load::standard(Vec::new()));
     match name {
@@ -222,7 +227,7 @@ fn text(table: &Item, key: &str) -> Option<String> {
     table.get(key)?.as_str().map(str::to_owned)
 }
 
-/// Gives a phrase a capital letter and a full stop.
+/// Turns a phrase into a sentence by capitalising it and adding a full stop.
 pub(super) fn sentence(phrase: &str) -> String {
     let mut sentence = format!("{phrase}.");
     if let Some(first) = sentence.get_mut(..1) {

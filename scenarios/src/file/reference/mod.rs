@@ -6,8 +6,9 @@
 //!   fields.toml              the same, for all other fields ──────────┘    └─► these tables
 //! ```
 //!
-//! A new setting of a protocol or engine, a new check and a new measure appear in the book without further work. So does a
-//! [plain field](mod@super::fields). Any other new field needs a line in a `fields.toml` ([`descriptions`]); a test fails until it has one.
+//! A new protocol or engine setting, check or measure appears in the book automatically, as does a
+//! [plain field](mod@super::fields). Any other new field needs a line in a `fields.toml`
+//! ([`descriptions`]), and a test fails until that line is added.
 
 mod catalogs;
 pub(crate) mod descriptions;
@@ -16,7 +17,7 @@ use super::diagnostic::Shape;
 use super::format::{Format, TableNode, ValueNode};
 use descriptions::{Descriptions, FieldDoc, TableDoc};
 
-/// A reference table in Markdown, or `None` if there is none of that name.
+/// Returns the named reference table in Markdown, or `None` if there is no such table.
 ///
 /// | name | contents |
 /// |---|---|
@@ -29,7 +30,7 @@ pub fn markdown(name: &str) -> Option<String> {
     catalogs::markdown(name).or_else(|| render(name, &Format::infer(), &Descriptions::load()))
 }
 
-/// A table about fields, by a name as [`markdown`] takes it.
+/// Renders a reference table that describes fields. `name` has the same form as for [`markdown`].
 pub(super) fn render(name: &str, format: &Format, descriptions: &Descriptions) -> Option<String> {
     if let Some((table, field)) = name.split_once('.') {
         let words = descriptions.named(table)?.words_of(field)?;
@@ -66,7 +67,7 @@ fn settings(table: &TableNode, word: &str) -> Option<String> {
     let kind = table.kind(word).filter(|kind| !kind.settings.is_empty())?;
     let rows = kind.settings.iter().map(|setting| {
         let name = setting.name.as_str();
-        // Two kinds can give one name different values.
+        // Two kinds can accept different values for a field of the same name.
         let value = kind.values.get(name).or_else(|| table.fields.get(name));
         let values = value.map(values).unwrap_or_default();
         row(setting, &values, kind.required.contains(name))
@@ -74,7 +75,8 @@ fn settings(table: &TableNode, word: &str) -> Option<String> {
     Some(grid(["setting", "default", "meaning"], rows))
 }
 
-/// Omits the fields that all kinds have, and gives kinds with the same fields one row.
+/// Renders the fields that belong to each `kind` of a table. Fields common to all kinds are
+/// omitted, and kinds with the same fields share a row.
 fn fields_by_kind(table: &TableNode) -> Option<String> {
     let (selector, _) = table.kinds.keys().next()?;
     let is_common = |field: &str| table.kinds.values().all(|it| it.fields.contains(field));
@@ -107,7 +109,7 @@ fn row(field: &FieldDoc, values: &str, is_required: bool) -> [String; 3] {
     [code(&field.name), default.to_owned(), meaning]
 }
 
-/// The values that a field accepts, in words.
+/// Describes the values that a field accepts.
 fn values(value: &ValueNode) -> String {
     let mut forms = Vec::new();
     for shape in value.known_shapes() {
@@ -145,7 +147,7 @@ pub(super) fn with_commas(number: i128) -> String {
     }
 }
 
-/// Text as inline code.
+/// Formats text as inline Markdown code.
 pub(crate) fn code(text: &str) -> String {
     format!("`{text}`")
 }

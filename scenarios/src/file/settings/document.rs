@@ -1,4 +1,5 @@
-//! Sets, removes and appends values in the TOML document of a scenario, and keeps its comments and layout.
+//! Sets, removes and appends values in the TOML document of a scenario, preserving its comments and
+//! layout.
 
 use toml_edit::{Array, ArrayOfTables, DocumentMut, InlineTable, Item, Table, Value};
 
@@ -6,7 +7,7 @@ use super::{PREFERRED, Place, implicit, links};
 use crate::file::Protocols;
 use crate::file::near::{alternatives, quoted};
 
-/// What to do at a place.
+/// An edit to apply at a path.
 #[derive(Clone, Debug)]
 pub(crate) enum Action {
     Set(Value),
@@ -14,17 +15,18 @@ pub(crate) enum Action {
     Remove,
 }
 
-/// A scenario file that is being edited. It need not be a valid scenario between two edits.
+/// A scenario file that is being edited. It need not be a valid scenario between edits.
 pub(crate) struct Editor<'a> {
     protocols: Protocols,
     original: &'a str,
     pub(crate) document: DocumentMut,
-    /// The places that this batch of edits sets. A value whose kind is among them is built from scratch.
+    /// The paths that this batch of edits sets. If one of them sets a value's `kind`, that value is
+    /// rebuilt from scratch.
     planned: Vec<Place>,
 }
 
 impl<'a> Editor<'a> {
-    /// `None` if the text is not TOML.
+    /// Creates an editor, or returns `None` if the text is not valid TOML.
     pub(crate) fn new(
         protocols: Protocols,
         original: &'a str,
@@ -38,7 +40,7 @@ impl<'a> Editor<'a> {
         })
     }
 
-    /// Makes one edit, and first adds the tables that it needs. The error is one line.
+    /// Applies one edit, first adding any tables that it needs. An error is a single-line message.
     pub(crate) fn edit(&mut self, Place(path): &Place, action: &Action) -> Result<(), String> {
         if path[0] == "node" && (path.len() > 1 || matches!(action, Action::Append(_))) {
             implicit::list_nodes(self.protocols, &mut self.document);
@@ -56,7 +58,7 @@ impl<'a> Editor<'a> {
                 "the file has no [[link]] between {one} and {other}"
             ));
         }
-        // Backwards, because a removal renumbers the later tables.
+        // Iterate backwards, because a removal renumbers the later tables.
         for index in indices.into_iter().rev() {
             let table = [path[0].clone(), (index + 1).to_string()];
             self.edit_path(&[&table, field].concat(), action)?;
@@ -97,7 +99,7 @@ impl<'a> Editor<'a> {
         self.edit_last(path, action)
     }
 
-    /// Edits a place whose parent is a table or an array.
+    /// Edits a path whose parent is a table or an array.
     fn edit_last(&mut self, path: &[String], action: &Action) -> Result<(), String> {
         let (key, parents) = path.split_last().expect("a place has a field");
         let mut parent = self.document.as_item_mut();
@@ -121,7 +123,7 @@ impl<'a> Editor<'a> {
     }
 }
 
-/// The item at a path, if the document has it.
+/// Returns the item at a path, if the document has it.
 pub(crate) fn get<'a>(document: &'a DocumentMut, path: &[String]) -> Option<&'a Item> {
     path.iter().try_fold(document.as_item(), |item, key| {
         if is_array(item) {
@@ -138,12 +140,12 @@ pub(crate) fn get_mut<'a>(document: &'a mut DocumentMut, path: &[String]) -> Opt
     })
 }
 
-/// The entries of an array or an array of tables.
+/// Returns the entries of an array or an array of tables.
 pub(crate) fn entries(array: &Item) -> impl Iterator<Item = &Item> {
     (0_usize..).map_while(|index| array.get(index))
 }
 
-/// The text in a field of a table.
+/// Returns the string in a field of a table.
 pub(crate) fn text_of<'a>(table: &'a Item, field: &str) -> Option<&'a str> {
     table.get(field)?.as_str()
 }
@@ -152,7 +154,7 @@ fn is_array(item: &Item) -> bool {
     item.is_array() || item.is_array_of_tables()
 }
 
-/// Finds an entry of an array by its name, or else by its number from 1.
+/// Finds an array entry by its name, or else by its one-based number.
 fn index_of(array: &Item, key: &str) -> Result<usize, String> {
     let names = || entries(array).map(|entry| text_of(entry, "name"));
     let count = entries(array).count();
@@ -224,7 +226,8 @@ pub(super) fn insert(array: &mut Item, index: usize, value: Value) -> Result<(),
     match array {
         Item::ArrayOfTables(tables) => {
             let mut table = table_of(value)?.into_table();
-            // The first table of an array goes to the end of the file, and any other beside its neighbours.
+            // The first table of an array goes at the end of the file, and any later one goes next
+            // to its neighbours.
             let end = tables.is_empty().then_some(isize::MAX);
             table.set_position(tables.get(index).map_or(end, Table::position));
             let mut all: Vec<Table> = std::mem::take(tables).into_iter().collect();
@@ -245,7 +248,7 @@ fn table_of(value: Value) -> Result<InlineTable, String> {
     }
 }
 
-/// Evens out the spaces in a value on one line, which cannot contain comments.
+/// Normalises the spacing of a single-line value, which cannot contain comments.
 fn tidy(item: &mut Item) {
     match item.as_value_mut() {
         Some(value) if value.to_string().contains('\n') => {}

@@ -1,4 +1,5 @@
-//! Writes out what a file only implies, so that a part of it can be changed. The scenario stays the same.
+//! Makes the implicit parts of a file explicit so that they can be edited. The scenario's meaning
+//! does not change.
 
 use toml_edit::{ArrayOfTables, DocumentMut, InlineTable, Item, Table, Value};
 
@@ -47,7 +48,7 @@ fn numbered_replicas(protocols: Protocols, document: &DocumentMut) -> Option<Vec
     Some(names.collect())
 }
 
-/// The comments above and after `replicas`, as lines to put before a table.
+/// Returns the comments above and after `replicas`, as lines to put before a table.
 fn comments_on_replicas(cluster: &Table) -> Option<String> {
     let (key, count) = cluster.get_key_value("replicas")?;
     let around = [
@@ -64,9 +65,11 @@ fn comments_on_replicas(cluster: &Table) -> Option<String> {
     Some(lines)
 }
 
-/// The table form of a value that is a shorthand, is inherited or has its default: `"lsm"` becomes `{ kind = "lsm" }`.
+/// Returns the table form of a value, which may be a shorthand, an inherited value or a default.
+/// For example, `"lsm"` becomes `{ kind = "lsm" }`.
 ///
-/// The table is empty if the value has no such form, or if a `planned` edit is about to choose its kind.
+/// The table is empty if the value has no such form, or if a `planned` edit is about to choose its
+/// kind.
 pub(crate) fn expand(document: &DocumentMut, path: &[String], planned: &[Place]) -> InlineTable {
     let field = path.last().map_or("", String::as_str);
     let kind = shorthand_keys(field).first().filter(|it| **it != "from");
@@ -76,7 +79,7 @@ pub(crate) fn expand(document: &DocumentMut, path: &[String], planned: &[Place])
     expand_with(document, path, &|| Descriptions::load().default_of(field))
 }
 
-/// Like [`expand`], for a caller that knows the field's default.
+/// Like [`expand`], but for a caller that already knows the field's default.
 pub(crate) fn expand_with(
     document: &DocumentMut,
     path: &[String],
@@ -105,14 +108,15 @@ pub(crate) fn expand_with(
     table
 }
 
-/// What `[cluster]` or `[network]` says for a node, client, load or link that does not set a field itself.
+/// Returns the value that a node, client, load or link inherits from `[cluster]` or `[network]` if
+/// it does not set the field itself.
 pub(crate) fn inherited<'a>(document: &'a DocumentMut, path: &[String]) -> Option<&'a Item> {
     let [array, _, rest @ ..] = path else {
         return None;
     };
     let source = match (array.as_str(), rest.first()?.as_str()) {
         ("link", _) => "network",
-        // A protocol may have a setting of this name, which is about something else.
+        // A protocol may have an unrelated setting with this name.
         ("node", "clock") => return None,
         ("node", _) | ("client" | "load", "routing") => "cluster",
         _ => return None,
@@ -120,7 +124,7 @@ pub(crate) fn inherited<'a>(document: &'a DocumentMut, path: &[String]) -> Optio
     get(document, &[&[source.to_owned()], rest].concat())
 }
 
-/// The fields of a table that its shorthand stands for.
+/// Returns the fields of a table that its shorthand form sets.
 fn shorthand_keys(field: &str) -> &'static [&'static str] {
     match field {
         "engine" | "reads" => &["kind"],

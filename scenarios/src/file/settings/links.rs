@@ -1,4 +1,5 @@
-//! Links named by their ends: `link.leader.follower-1` is both directions between two nodes or sites.
+//! Addresses links by their endpoints. For example, `link.leader.follower-1` means both directions
+//! between two nodes or sites.
 
 use seedbed_sim::{LinkSpec, NodeId};
 use toml_edit::{ArrayOfTables, DocumentMut, InlineTable, Item, Value};
@@ -8,7 +9,8 @@ use crate::file::near::{alternatives, quoted};
 use crate::file::write::link_differences;
 use crate::file::{Protocols, Scenario, parse_among};
 
-/// The ends of the link that a path names, and the rest of the path. `None` for any other path, such as `link.2.delay`.
+/// Splits a link path into the link's endpoints and the rest of the path. Returns `None` for any
+/// other path, such as `link.2.delay`.
 pub(super) fn split(path: &[String]) -> Option<([&str; 2], &[String])> {
     match path {
         [array, one, other, rest @ ..] if array == "link" && one.parse::<usize>().is_err() => {
@@ -18,7 +20,7 @@ pub(super) fn split(path: &[String]) -> Option<([&str; 2], &[String])> {
     }
 }
 
-/// The `[[link]]` tables with these ends, in either direction.
+/// Returns the indexes of the `[[link]]` tables with these endpoints, in either direction.
 pub(crate) fn indices(document: &DocumentMut, [one, other]: [&str; 2]) -> Vec<usize> {
     tables(document)
         .enumerate()
@@ -27,7 +29,8 @@ pub(crate) fn indices(document: &DocumentMut, [one, other]: [&str; 2]) -> Vec<us
         .collect()
 }
 
-/// Adds a table for each direction that has none. It repeats what applies to the link already, such as the delay between its sites.
+/// Adds a table for each direction that has none. The table repeats the properties that already
+/// apply to the link, such as the delay between its sites.
 pub(super) fn add_missing(
     protocols: Protocols,
     document: &mut DocumentMut,
@@ -39,7 +42,8 @@ pub(super) fn add_missing(
     if missing.is_empty() {
         return Ok(());
     }
-    // Earlier edits may have left the file invalid until a later one completes them.
+    // Earlier edits may have left the file temporarily invalid, until a later edit completes the
+    // change.
     let scenario = parse_among(protocols, "", &document.to_string())
         .or_else(|_| parse_among(protocols, "", original))
         .map_err(|_| "expected a valid scenario")?;
@@ -50,7 +54,8 @@ pub(super) fn add_missing(
     if is_symmetric {
         missing.pop();
     }
-    // The last table that fits applies, so exceptions for single nodes must stay after a new table for their sites.
+    // The last matching table takes precedence, so a new table for a pair of sites must be inserted
+    // before any overrides for individual nodes in those sites.
     let is_within = |name: &str, nodes: &[NodeId]| {
         members(&scenario, name).is_ok_and(|it| it.iter().all(|id| nodes.contains(id)))
     };
@@ -80,7 +85,8 @@ pub(super) fn add_missing(
     Ok(())
 }
 
-/// Appends a table that shows the properties of a link from its first end to its second, unless the file has one with these ends.
+/// Appends a table that shows a link's properties from its first endpoint to its second, unless the
+/// file already has a table with these endpoints.
 pub(crate) fn add_for_display(
     document: &mut DocumentMut,
     scenario: &Scenario,
@@ -96,7 +102,7 @@ pub(crate) fn add_for_display(
     insert(links, entries(links).count(), table.into()).ok()
 }
 
-/// The two names in a `[[link]]` table.
+/// Returns the names of the two endpoints in a `[[link]]` table.
 pub(crate) fn ends(table: &Item) -> Option<[&str; 2]> {
     Some(match table.get("between") {
         Some(pair) => [pair.get(0)?.as_str()?, pair.get(1)?.as_str()?],
@@ -104,7 +110,7 @@ pub(crate) fn ends(table: &Item) -> Option<[&str; 2]> {
     })
 }
 
-/// The nodes that the name of a node or site stands for.
+/// Returns the nodes that the name of a node or site refers to.
 fn members(scenario: &Scenario, name: &str) -> Result<Vec<NodeId>, String> {
     let is_member = |id: &NodeId| scenario.name(*id) == name || scenario.site(*id) == name;
     let members: Vec<NodeId> = scenario.node_ids().filter(is_member).collect();
@@ -118,7 +124,8 @@ fn members(scenario: &Scenario, name: &str) -> Result<Vec<NodeId>, String> {
     Ok(members)
 }
 
-/// The last rule that covers every link from one group of nodes to another.
+/// Returns the link properties from the last rule that covers every link from one group of nodes to
+/// another.
 fn spec<'a>(scenario: &'a Scenario, from: &[NodeId], to: &[NodeId]) -> &'a LinkSpec {
     let covers = |all: &[NodeId], some: &[NodeId]| some.iter().all(|id| all.contains(id));
     let network = &scenario.network;
@@ -129,7 +136,7 @@ fn spec<'a>(scenario: &'a Scenario, from: &[NodeId], to: &[NodeId]) -> &'a LinkS
         .map_or(&network.default, |rule| &rule.spec)
 }
 
-/// The fields in which a link differs from `[network]`.
+/// Returns the fields in which a link differs from `[network]`.
 fn differences(scenario: &Scenario, link: &LinkSpec) -> InlineTable {
     let fields: DocumentMut = link_differences(link, &scenario.network.default)
         .parse()

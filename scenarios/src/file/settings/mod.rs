@@ -1,16 +1,18 @@
-//! Settings: places in a scenario file by name, such as `cluster.heartbeat`, and the file's text with one of them changed.
+//! Finds settings in a scenario file by name, such as `cluster.heartbeat`, and changes them in the
+//! file's text.
 //!
-//! Nobody keeps a list of them. What the reader asks a table for is what may stand there, so that a new field, or the
-//! settings of a new protocol, can be named as soon as they can be read. What was changed is text again, for the same reader:
-//! a wrong value is told as it would be in a file.
+//! There is no separate list of settings. A table may have exactly the fields that the reader
+//! requests from it, so new fields and the settings of new protocols can be addressed as soon as
+//! they can be read. The changed text is parsed by the same reader, so an invalid value is reported
+//! just as it would be in a file.
 //!
 //! ```text
 //!   cluster.heartbeat           a field of a table
-//!   load.readers.think          of a table in an array, by its name
-//!   fault.2.until               or by its number
-//!   link.eu.us.delay            of the link between two nodes or sites
-//!   heartbeat                   short for the first: in the scenario itself, else in [cluster], else in [network], else in
-//!                               the one table that has such a field
+//!   load.readers.think          a field of an array entry, selected by name
+//!   fault.2.until               a field of an array entry, selected by number
+//!   link.eu.us.delay            a field of the link between two nodes or sites
+//!   heartbeat                   a short name, looked up at the top level, then in [cluster], then in [network], then in
+//!                               the only table that has such a field
 //! ```
 
 pub(crate) mod document;
@@ -29,7 +31,7 @@ use super::near::{nearest, quoted};
 use super::{Protocols, meant, read_text};
 use document::{Action, Editor};
 
-/// A place in a scenario file: the tables on the way to it, and its field.
+/// The path of a setting in a scenario file, which consists of the enclosing tables and the field.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Place(pub(super) Vec<String>);
 
@@ -40,28 +42,28 @@ impl fmt::Display for Place {
     }
 }
 
-/// A file has no such setting.
+/// The error returned when a name does not identify exactly one setting.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Unknown {
-    /// There is none.
+    /// No setting has this name.
     #[error("no setting is called {given}{}", .suggestion.as_ref().map(|it| format!("; did you mean `{it}`?")).unwrap_or_default())]
     Nothing {
-        /// What was asked for.
+        /// The requested name.
         given: String,
-        /// What was probably meant.
+        /// The setting that was probably intended.
         suggestion: Option<Place>,
     },
-    /// There are several, so that the short name does not do.
+    /// The short name matches several settings.
     #[error("{given} may be one of several settings: {}", listed(.places))]
     Several {
-        /// What was asked for.
+        /// The requested name.
         given: String,
-        /// All of them.
+        /// The matching settings.
         places: Vec<Place>,
     },
 }
 
-/// How many places a message lists.
+/// The maximum number of settings that an error message lists.
 const LISTED_MAX: usize = 6;
 
 fn listed(places: &[Place]) -> String {
@@ -73,10 +75,10 @@ fn listed(places: &[Place]) -> String {
     }
 }
 
-/// The settings that a file may have, whether they stand in it or not.
+/// The settings that a file may have, whether or not it specifies them.
 #[derive(Clone, Debug)]
 pub struct Settings {
-    /// The scenario itself first, then `[cluster]` and `[network]`, then others in the order of the file.
+    /// The root table, then `[cluster]` and `[network]`, then the other tables in file order.
     tables: Vec<Known>,
 }
 
@@ -87,24 +89,25 @@ struct Known {
     fields: Vec<&'static str>,
 }
 
-/// Tables that short names are looked for in before all others.
+/// The tables that are searched first for a short name.
 const PREFERRED: [&str; 2] = ["cluster", "network"];
 
-/// The most keys in a path. No setting is nested nearly as deep.
+/// The maximum number of keys in a path. No setting is nested nearly this deeply.
 const DEPTH_MAX: usize = 16;
 
-/// How many settings a misspelt name is compared with.
+/// The maximum number of settings with which a misspelt name is compared.
 const COMPARED_MAX: usize = 5_000;
 
 impl Settings {
-    /// Those of a file in which nothing is wrong.
+    /// Returns the settings of a valid scenario file.
     pub fn of(text: &str) -> Self {
         Self::among(Protocols::BUILT_IN, text)
     }
 
-    /// Like [`of`](Self::of), for a file that may name any of `protocols`.
+    /// Like [`of`](Self::of), but for a file that may use any of `protocols`.
     pub(crate) fn among(protocols: Protocols, text: &str) -> Self {
-        // An empty one means the same as none, and shows which fields it may have.
+        // An empty `[network]` table is equivalent to having none, but adding one makes the reader
+        // request the table's fields.
         let network = "\n[network]\n";
         let has_network = DeTable::parse(text).is_ok_and(|it| it.get_ref().contains_key("network"));
         let text = match has_network {
@@ -143,10 +146,10 @@ impl Settings {
         Self { tables }
     }
 
-    /// The place that a person means by `given`.
+    /// Resolves a name that the user typed to the path of a setting.
     ///
     /// # Errors
-    /// When there is none, or a short name could mean several.
+    /// Returns an error if there is no such setting, or if a short name is ambiguous.
     pub fn find(&self, given: &str) -> Result<Place, Unknown> {
         let place = self.find_field_or_table(given)?;
         if self.is_array(&place.0[..place.0.len() - 1]) {
@@ -155,7 +158,7 @@ impl Settings {
         Ok(place)
     }
 
-    /// Like [`find`](Self::find), but the place may also be a whole table of an array, such as `fault.2`.
+    /// Like [`find`](Self::find), but also accepts a whole table in an array, such as `fault.2`.
     pub(crate) fn find_field_or_table(&self, given: &str) -> Result<Place, Unknown> {
         let keys = Key::parse(given)
             .ok()
@@ -178,7 +181,8 @@ impl Settings {
         }
     }
 
-    /// The table that a name begins in, by the rules for short names.
+    /// Returns the table that contains the first component of a name, following the lookup rules
+    /// for short names.
     fn table_with(&self, first: &str, given: &str) -> Result<Option<Vec<String>>, Unknown> {
         let with_it: Vec<&Known> = self
             .tables
@@ -201,14 +205,16 @@ impl Settings {
         }
     }
 
-    /// Whether there may be such a place. What lies in a table that the file does not have is for its reader to say.
+    /// Returns whether a path may exist. Paths inside a table that the file lacks are left for the
+    /// reader to check.
     fn can_be(&self, path: &[String]) -> bool {
         (0..path.len()).all(|depth| {
             let (before, next) = (&path[..depth], path[depth].as_str());
             if let Some(table) = self.tables.iter().find(|it| it.path == before) {
                 return table.fields.contains(&next);
             }
-            // The editor checks numbers, because earlier edits can change how many tables there are.
+            // Table numbers are checked later by the editor, because earlier edits can change how
+            // many tables there are.
             !self.is_array(before)
                 || next.parse::<usize>().is_ok()
                 || self
@@ -218,13 +224,13 @@ impl Settings {
         })
     }
 
-    /// Whether the file has an array of tables at a path.
+    /// Returns whether the file has an array of tables at a path.
     fn is_array(&self, path: &[String]) -> bool {
         self.tables.iter().all(|it| it.path != path)
             && self.tables.iter().any(|it| it.path.starts_with(path))
     }
 
-    /// All of them.
+    /// Returns the paths of all settings.
     pub fn places(&self) -> impl Iterator<Item = Place> {
         let places = |table: &Known| -> Vec<Place> {
             let fields = table.fields.iter();
@@ -233,7 +239,9 @@ impl Settings {
         self.tables.iter().flat_map(places)
     }
 
-    /// What may have been meant by a name: a setting that is written much like it, or one whose last part is, or has that name elsewhere.
+    /// Suggests the setting that the user may have meant. Either the suggestion's full path
+    /// resembles the given name, or its last component resembles or is a synonym of the name's last
+    /// component.
     fn nearest(&self, given: &str) -> Option<Place> {
         let texts: Vec<(Place, String)> = self
             .places()
@@ -259,7 +267,7 @@ impl Known {
     }
 }
 
-/// Receives a table of a file, with its path and its position in the text.
+/// A callback that receives a table of a file, with its path and its position in the text.
 pub(super) type TableVisitor<'a> = dyn FnMut(&[String], Range<usize>, &DeTable<'_>) + 'a;
 
 /// Visits a table and all tables inside it.
@@ -291,10 +299,12 @@ pub(super) fn walk(
     }
 }
 
-/// A value as it is typed: TOML, or a bare word, which is taken for a text.
+/// Converts a value that the user typed to TOML. The value is either TOML already or a bare word,
+/// which is treated as a string.
 ///
 /// # Errors
-/// When it is nothing, or begins as TOML that is more than a word and is none.
+/// Returns an error if the value is empty, or if it starts like a TOML table, array or string but
+/// is not valid TOML.
 pub fn read_value(typed: &str) -> Result<String, String> {
     let typed = typed.trim();
     if typed.is_empty() {
@@ -310,11 +320,12 @@ pub fn read_value(typed: &str) -> Result<String, String> {
     }
 }
 
-/// The text of a file with some of its settings changed: each place with its value in TOML. Comments and all else stay.
+/// Returns the text of a file with some settings changed. Each change is a path and its new value
+/// in TOML. Comments and everything else are preserved.
 ///
 /// # Panics
-/// When the text or a value is not TOML, or a place is in an entry that its array lacks. For typed input, use
-/// [`edit::apply`](super::edit::apply).
+/// Panics if the text or a value is not valid TOML, or if a path refers to a missing array entry.
+/// For user input, use [`edit::apply`](super::edit::apply).
 pub fn change<'a>(text: &str, changes: impl IntoIterator<Item = (&'a Place, &'a str)>) -> String {
     let changes: Vec<_> = changes.into_iter().collect();
     let planned = changes.iter().map(|(place, _)| (*place).clone()).collect();

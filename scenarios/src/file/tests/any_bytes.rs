@@ -1,11 +1,11 @@
-//! Whatever a file holds, reading it ends in a scenario or in mistakes with places.
+//! Tests that reading any input produces either a scenario or errors with positions.
 
 use proptest::prelude::*;
 
 use crate::catalog::CATALOG;
 use crate::file::parse;
 
-/// A change of a file: at a place, so many bytes make way for others.
+/// Generates edits to a file, each of which replaces some bytes at a position with other bytes.
 fn edits() -> impl Strategy<Value = Vec<(prop::sample::Index, usize, Vec<u8>)>> {
     let inserted = prop_oneof![
         prop::collection::vec(any::<u8>(), 0..4),
@@ -48,7 +48,7 @@ fn edited(text: &str, edits: &[(prop::sample::Index, usize, Vec<u8>)]) -> String
     String::from_utf8_lossy(&bytes).into_owned()
 }
 
-/// Reads it; whatever is told must have a place in the text.
+/// Parses the text, and checks that every error has a position within it.
 fn check(text: &str) {
     let Err(errors) = parse("any.toml", text) else {
         return;

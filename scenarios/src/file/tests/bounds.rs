@@ -1,4 +1,4 @@
-//! Expectations in numbers, as files say them.
+//! Tests the parsing of numeric expectations.
 
 use super::{SMALL, read, small_with, told};
 use crate::bounds::{Bound, Subject};

@@ -1,4 +1,4 @@
-//! Chains and their masters, as files say them.
+//! Tests the parsing of chains and their masters.
 
 use seedbed_protocols::replication::chain::Reads;
 use seedbed_sim::Span;
@@ -32,7 +32,7 @@ key = "x"
 replica = "replica-3"
 "#;
 
-/// The file with one piece of it replaced.
+/// Returns the chain file with `old` replaced by `new`.
 fn with(old: &str, new: &str) -> String {
     assert_eq!(CHAIN.matches(old).count(), 1, "{old}");
     CHAIN.replace(old, new)

@@ -1,4 +1,4 @@
-//! Comments in written files.
+//! Tests the comments in files produced by the scenario writer.
 
 use super::{SMALL, read};
 use crate::file::{Comments, Part, write_with};

@@ -1,4 +1,4 @@
-//! The disks of replicas and their faults, as files say them.
+//! Tests the parsing of replicas' disks and disk faults.
 
 use seedbed_sim::{
     Chance, CrashPolicy, DiskFault, DiskFaultKind, Distribution, FailedSync, Fault, FilePattern,
@@ -12,7 +12,8 @@ fn with_faults(faults: &str) -> String {
     format!("{SMALL}\n{faults}")
 }
 
-/// The faults of a file, which is the same when it is written and read again.
+/// Returns the disk faults of a file, after checking that the file survives a round trip through
+/// the writer.
 fn faults_of(text: &str) -> Vec<DiskFault> {
     let scenario = read(text);
     let written = write(&scenario);

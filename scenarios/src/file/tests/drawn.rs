@@ -1,4 +1,4 @@
-//! Replicas and loads as chance has them, for files that are written and read again.
+//! Generates random replicas and loads for round-trip tests of the writer and the reader.
 
 use seedbed_protocols::storage::{self, EngineOptions, EngineSetup, Maintenance, SettingForm};
 use seedbed_sim::{ClockConfig, DiskConfig, DiskTimes, Distribution, NodeId, Power, Span};
@@ -75,7 +75,7 @@ impl Draw {
         }
     }
 
-    /// How long a replica is at what a step does.
+    /// Samples the time that a replica spends on a step's operation.
     pub(super) fn takes(&mut self, protocol: &Protocol, function: &Function) -> Span {
         match (protocol, function) {
             (Protocol::SingleLeader(_), Function::Read) => {
@@ -85,7 +85,7 @@ impl Draw {
         }
     }
 
-    /// An arbiter, or none.
+    /// Samples a list of services that is either empty or holds one arbiter.
     pub(super) fn services(&mut self) -> Vec<Service> {
         let arbiter = Arbitration {
             arbiter: NodeId(0),
@@ -120,7 +120,7 @@ impl Draw {
         (disk, times)
     }
 
-    /// A distribution that is more than a duration.
+    /// Samples a distribution that is not a fixed duration.
     fn varying(&mut self) -> Distribution {
         let low = self.span();
         Distribution::uniform(low, low + self.positive()).expect("a range")
@@ -235,7 +235,7 @@ impl Draw {
         loads
     }
 
-    /// Measures of all kinds with bounds.
+    /// Samples bounds on measures of all kinds.
     pub(super) fn bounds(&mut self, scenario: &Scenario) -> Vec<Bound> {
         let mut all = Vec::new();
         for entry in bounds::CATALOG {

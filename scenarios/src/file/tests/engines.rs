@@ -1,4 +1,4 @@
-//! Engines and their settings, as files say them.
+//! Tests the parsing of engines and their settings.
 
 use seedbed_protocols::storage::lsm::policy::Policy;
 use seedbed_protocols::storage::{Durability, EngineKind};
@@ -31,7 +31,8 @@ fn an_engine_with_settings_is_read_and_written() {
     assert_eq!(leader.storage.maintenance.every_entries, Some(64));
     assert_eq!(follower.storage.engine, EngineKind::BTree);
     assert!(!follower.storage.options.btree.full_page_images);
-    // A node's engine takes the place of the cluster's as a whole; the maintenance is another field.
+    // A node's engine replaces the cluster's as a whole. `maintenance` is a separate field, so it
+    // is still inherited.
     assert_eq!(follower.storage.options.durability, Durability::Group);
     assert_eq!(follower.storage.maintenance, leader.storage.maintenance);
     let written = write(&scenario);

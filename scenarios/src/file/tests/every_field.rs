@@ -1,7 +1,9 @@
-//! Every field of every table, in files that have all of them: what is told when it is not there, misspelt, or nonsense.
+//! Tests the errors reported when a field is missing, misspelt or invalid, for every field of every
+//! table.
 //!
-//! No list here says which tables, fields and words there are, or which fields must be there: the reader says so itself, by what
-//! it asks for ([`Grammar`]). What it can read and no example has fails the last test.
+//! This module has no list of tables, fields, keywords or required fields. They are discovered from
+//! the reader's requests ([`Grammar`]). The last test fails if the reader accepts anything that
+//! does not appear in an example.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -19,7 +21,7 @@ pub(super) fn examples() -> impl Iterator<Item = (&'static str, &'static str)> {
     catalog.chain(EXAMPLES.iter().copied())
 }
 
-/// What the reader asks for when it reads a text in which nothing is wrong.
+/// Returns the requests that the reader makes while parsing a valid file.
 pub(super) fn grammar_of(name: &str, text: &str) -> Grammar {
     if let Err(errors) = parse(name, text) {
         panic!("{errors}");
@@ -29,10 +31,11 @@ pub(super) fn grammar_of(name: &str, text: &str) -> Grammar {
     problems.into_grammar()
 }
 
-/// The way to a table or a field: keys, and numbers in arrays.
+/// The path to a table or a field, made up of keys and array indexes.
 type Path = Vec<String>;
 
-/// What kind of field it is, wherever it stands: the last key on the way to its table, and it.
+/// Identifies a field regardless of its position, by the last key of its table's path and its own
+/// name.
 fn kind_of(path: &[String]) -> Path {
     let is_key = |part: &&String| part.parse::<usize>().is_err();
     let mut last: Path = path.iter().rev().filter(is_key).take(2).cloned().collect();
@@ -40,7 +43,7 @@ fn kind_of(path: &[String]) -> Path {
     last
 }
 
-/// Every field of a file, nested ones too.
+/// Returns every field of a file, including nested ones.
 pub(super) fn fields_of(text: &str) -> Vec<Path> {
     fn in_value(value: &DeValue<'_>, path: &Path, all: &mut Vec<Path>) {
         let inside = |part: String| [path.as_slice(), &[part]].concat();
@@ -66,7 +69,7 @@ pub(super) fn fields_of(text: &str) -> Vec<Path> {
     all
 }
 
-/// Where a table or a value is in a text.
+/// Returns the span of a table or a value in a text.
 pub(super) fn place_of(text: &str, path: &[String]) -> Range<usize> {
     let tree = DeTable::parse(text).expect("a changed example is TOML");
     let Some((first, rest)) = path.split_first() else {
@@ -83,7 +86,8 @@ pub(super) fn place_of(text: &str, path: &[String]) -> Range<usize> {
     at.span()
 }
 
-/// The text with something done to the table that has the field at the end of `path`.
+/// Returns the text after applying `change` to the table that contains the field at the end of
+/// `path`.
 pub(super) fn changed(
     text: &str,
     path: &[String],
@@ -129,7 +133,7 @@ fn is_required(grammar: &Grammar, text: &str, path: &[String]) -> bool {
     required.any(|(span, name)| *span == place && *name == field)
 }
 
-/// Whether an error says that the table at this place has a problem with this field.
+/// Returns whether any error on the table at `place` names the given field.
 fn blames(errors: &ScenarioErrors, place: &Range<usize>, field: &str) -> bool {
     let names = |it: &Diagnostic| it.message.contains(&format!("`{field}`"));
     let mut all = errors.diagnostics().iter();
@@ -151,14 +155,15 @@ fn a_file_without_one_of_its_fields_reads_with_a_default_or_is_told_which() {
                 Ok(_) if is_required(&grammar, text, &path) => {
                     wrong.push(format!("{what} is read, and the reader requires it"));
                 }
-                // The tests in `reference` check what it is then.
+                // The tests in `reference` check the field's default.
                 Ok(_) => {}
                 Err(errors) if is_required(&grammar, text, &path) => {
                     if !blames(&errors, &place_of(&without, table), field) {
                         wrong.push(format!("{what}: no error in its place names it\n{errors}"));
                     }
                 }
-                // What others refer to is gone, or what goes with it makes no sense alone. What the table itself lacks is named.
+                // Removing the field may break references or dependent fields. Any error on the
+                // table itself must name what is missing.
                 Err(errors) => {
                     let place = place_of(&without, table);
                     let is_of_table = |it: &&Diagnostic| it.span == place && it.line > 1;
@@ -191,7 +196,7 @@ fn a_misspelt_field_that_must_be_there_is_one_mistake() {
             let field = path.last().expect("a field");
             let errors = parse(name, &misspelt).expect_err("a field is misspelt");
             let help = format!("did you mean `{field}`?");
-            // Others may miss what the table would have been.
+            // Ignore errors in other tables, which may depend on this one.
             let place = place_of(&misspelt, &path[..path.len() - 1]);
             let is_of_table =
                 |it: &&Diagnostic| it.span == place || it.message.contains(&format!("`{field}s`"));
@@ -226,7 +231,8 @@ fn a_value_that_is_nonsense_is_told_in_its_place_and_blames_no_other_field() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n\n"));
 }
 
-/// What is known of a catalog of words: the field that holds one of them, all of them, and those that some file has.
+/// The keywords that appear in at least one file, grouped by field and by the field's list of
+/// allowed keywords.
 type Words = BTreeMap<(&'static str, Vec<&'static str>), BTreeSet<String>>;
 
 fn note_words(words: &mut Words, grammar: Grammar) {
@@ -260,7 +266,7 @@ fn examples_have_every_table_field_and_word_that_files_may_have() {
     let lacking: Vec<String> = asked.difference(&there).map(|it| it.join(".")).collect();
     assert!(lacking.is_empty(), "no example has {}", lacking.join(", "));
 
-    // A word that changes nothing else can stand in the place of another.
+    // A keyword that affects no other field can be tested by substituting it for another keyword.
     let missing = |words: &Words| -> Vec<(&'static str, &'static str)> {
         let lacks =
             |((field, catalog), there): (&(&'static str, Vec<&'static str>), &BTreeSet<String>)| {

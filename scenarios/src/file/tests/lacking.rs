@@ -1,4 +1,5 @@
-//! What a table lacks is told wherever its reading ends, and a file with a mistake is never read.
+//! Tests that missing fields are reported even if the reader stops reading a table early, and that
+//! an invalid file is never accepted.
 
 use super::{SMALL, small_with, told};
 

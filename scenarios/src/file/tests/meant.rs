@@ -1,4 +1,5 @@
-//! What people mean who come with the words of another system: nobody is told the opposite, or nonsense.
+//! Tests the suggestions offered for terms from other systems. A suggestion must never be
+//! nonsensical or mean the opposite of the term.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +7,7 @@ use super::small_with;
 use crate::file::synonyms::{SYNONYMS, meant};
 use crate::file::{nearest, parse};
 
-/// What the help says about a file with this line in `[cluster]`.
+/// Returns the help message for a file with the given line in `[cluster]`.
 fn help(line: &str) -> Option<String> {
     let text = small_with("leader = \"l\"", line);
     let errors = parse("small.toml", &text).expect_err("a word is wrong");
@@ -54,7 +55,8 @@ fn a_slip_is_never_the_opposite() {
     assert_eq!(nearest("limited", ["unlimited"]), None);
 }
 
-/// Every word that others have another word for is one that files know: a check, a measure, or in the book.
+/// Checks that every synonym maps to a term that is valid in scenario files: a check, a measure or
+/// a keyword in the book.
 #[test]
 fn synonyms_are_of_words_that_files_have() {
     let catalogs = crate::checkers::CATALOG.iter().map(|it| it.name);

@@ -1,4 +1,4 @@
-//! Replicas that join and leave: what is told of changes that make no sense.
+//! Tests the errors for invalid membership changes, in which replicas join and leave.
 
 use super::told;
 use crate::catalog::CATALOG;

@@ -1,4 +1,4 @@
-//! What scenario files are told when they are wrong, and what they become when they are right.
+//! Tests the errors reported for invalid scenario files, and the scenarios produced by valid ones.
 
 mod any_bytes;
 mod bounds;
@@ -33,7 +33,7 @@ mod wrong_shape;
 
 use super::{Scenario, parse};
 
-/// A small file with a table of each kind, for tests to change.
+/// A small file with one table of each kind, for tests to modify.
 const SMALL: &str = r#"schema = 1
 title = "Small"
 duration = "2s"
@@ -89,18 +89,18 @@ check = "durability"
 verdict = "holds"
 "#;
 
-/// The small file with one piece of it replaced.
+/// Returns the small file with `old` replaced by `new`.
 fn small_with(old: &str, new: &str) -> String {
     assert_eq!(SMALL.matches(old).count(), 1, "{old:?} is to be found once");
     SMALL.replace(old, new)
 }
 
-/// What a file becomes.
+/// Parses a file that must be valid.
 fn read(text: &str) -> Scenario {
     parse("small.toml", text).unwrap_or_else(|errors| panic!("{errors}"))
 }
 
-/// What a person is told of a wrong file.
+/// Returns the error messages for a file that must be invalid.
 fn told(text: &str) -> String {
     match parse("small.toml", text) {
         Ok(scenario) => panic!("nothing is wrong with it: {scenario:#?}"),

@@ -1,4 +1,4 @@
-//! Partitions: what files say of them becomes, and what they are told when it makes no sense.
+//! Tests the parsing of partitions, and the errors for invalid ones.
 
 use seedbed_sim::NodeId;
 
@@ -16,7 +16,7 @@ from = "m"
 replicas = ["l"]
 "#;
 
-/// The small file with partitions, and without what it says of a leader.
+/// Returns the small file with partitions added and the `leader` field removed.
 fn with(partitions: &str) -> String {
     let text = SMALL.replace("leader = \"l\"\n", "");
     format!("{text}{partitions}")

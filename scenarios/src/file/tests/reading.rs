@@ -1,4 +1,4 @@
-//! What right files become.
+//! Tests the scenarios that valid files produce.
 
 use std::collections::BTreeSet;
 
@@ -424,7 +424,7 @@ fn every_fault_can_be_written() {
     ];
     let names: BTreeSet<&str> = cases.iter().map(|(_, fault)| fault.name()).collect();
     let all = seedbed_sim::fault::CATALOG.iter();
-    // Those of disks are tried by themselves.
+    // Disk faults are tested separately.
     let all = all.filter(|about| about.group != Group::Disks);
     let all: BTreeSet<&str> = all.map(|about| about.name).collect();
     assert_eq!(names, all, "a fault is not tried here");
@@ -447,7 +447,8 @@ fn a_node_that_joins_is_absent_until_then() {
     assert_eq!(fault.faults, [Fault::Leave { node: NodeId(1) }]);
 }
 
-/// The delay from each node to each other, in the middle, in microseconds; by the last rule that fits.
+/// Returns the median delay from one node to another in microseconds, according to the last
+/// matching rule.
 fn median_micros(scenario: &crate::file::Scenario, from: usize, to: usize) -> u64 {
     let (from, to) = (NodeId(from as u32), NodeId(to as u32));
     let network = &scenario.network;
@@ -509,7 +510,7 @@ fn a_matrix_says_how_long_the_way_from_each_site_to_each_is() {
         "delay = \"5ms\"",
         "delay = \"5ms\"\nmatrix = { sites = [\"us\", \"eu\"], delays = [[\"1ms\", \"2ms\"], [\"3ms\", \"4ms\"]] }",
     );
-    // The file's own link between the two comes later and holds.
+    // The file's own link between the two sites comes later, so it takes precedence.
     let link = "[[link]]\nbetween = [\"eu\", \"us\"]\ndelay = { distribution = \"normal\", mean = \"40ms\", deviation = \"2ms\" }\n";
     assert_eq!(median_micros(&read(&text), 0, 1), 40_000);
     let scenario = read(&text.replace(link, ""));

@@ -1,4 +1,5 @@
-//! Every field is documented, the documentation agrees with the reader, and the book shows all of it.
+//! Tests that every field is documented, that the documentation agrees with the reader, and that
+//! the book shows all of it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,13 +26,13 @@ const PAGES: &[&str] = &[
     include_str!("../../../../book/src/reference/expectations.md"),
 ];
 
-/// The names of the tables that the reference pages include.
+/// Returns the names of the tables that the reference pages include.
 fn included() -> impl Iterator<Item = &'static str> {
     let lines = PAGES.iter().flat_map(|page| page.lines());
     lines.filter_map(|line| line.strip_prefix("{{#reference ")?.strip_suffix("}}"))
 }
 
-/// The reference pages, followed by the tables that they include.
+/// Returns the text of the reference pages, followed by the tables that they include.
 pub(super) fn book() -> String {
     let (format, descriptions) = (Format::infer(), Descriptions::load());
     let tables = included().map(|name| {
@@ -85,7 +86,7 @@ fn the_book_includes_every_table_setting_check_and_measure() {
     let is_included = |name: &str| included().any(|it| it == name);
     for doc in Descriptions::load().0 {
         let kinds = &format.tables[doc.table.as_str()].kinds;
-        // A table with nothing but a `kind` is shown through the settings of its kinds.
+        // A table whose only field is `kind` is documented through the settings of each kind.
         let is_only_kind = doc.fields.iter().all(|it| it.name == "kind");
         assert!(is_only_kind || is_included(&doc.name), "{}", doc.name);
         for (field, _) in &doc.words {
@@ -102,7 +103,8 @@ fn the_book_includes_every_table_setting_check_and_measure() {
     }
 }
 
-/// One example must confirm each default. Not all can, because nodes and links inherit from the cluster and the network.
+/// Checks that each documented default is confirmed by at least one example. Some examples cannot
+/// confirm a default, because nodes and links inherit from the cluster and the network.
 #[test]
 fn writing_out_a_documented_default_is_the_same_as_omitting_the_field() {
     let descriptions = Descriptions::load();
@@ -146,7 +148,7 @@ fn writing_out_a_documented_default_is_the_same_as_omitting_the_field() {
     assert!(confirmed.is_empty(), "{:#?}", confirmed.keys());
 }
 
-/// A default that is a value, not a phrase.
+/// Parses a default that is a value rather than a phrase.
 fn literal(default: &str) -> Option<Value> {
     let value = default.strip_prefix('`')?.strip_suffix('`')?;
     Some(value.parse().expect("a default in backticks is TOML"))

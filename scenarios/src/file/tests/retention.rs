@@ -1,4 +1,4 @@
-//! What is kept of logs, and who follows whom.
+//! Tests the parsing of log retention and upstream settings.
 
 use crate::file::model::{Keep, LongReads, Retention, Rewound, Setup, Upstream};
 use seedbed_sim::{NodeId, Span};
@@ -7,7 +7,8 @@ use super::{read, small_with, told};
 use crate::file::model::{Protocol, SingleLeader, Wait};
 use crate::file::write;
 
-/// The small file with a line more in its cluster, and a second follower that says this.
+/// Returns the small file with `line` added to its cluster, and a second follower with the settings
+/// in `second`.
 fn with(line: &str, second: &str) -> String {
     let text = small_with("leader = \"l\"", &format!("leader = \"l\"\n{line}"));
     text.replace(

@@ -1,11 +1,11 @@
-//! Where clients read: what files say of it becomes, and what they are told when it makes no sense.
+//! Tests the parsing of read routing, and the errors for invalid settings.
 
 use seedbed_sim::Span;
 
 use super::{read, small_with, told};
 use crate::file::model::{Choice, Guard, Guarded, Routing};
 
-/// What a routing becomes.
+/// Parses a `routing` value.
 fn routing(said: &str) -> Routing {
     let text = small_with("routing = \"any-follower\"", &format!("routing = {said}"));
     read(&text).clients[0].routing

@@ -1,4 +1,4 @@
-//! The JSON Schema knows what the reader knows, as far as a schema can.
+//! Checks that the JSON Schema agrees with the reader, as far as a schema can.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ use crate::catalog::CATALOG;
 use crate::file::format::EXAMPLES;
 use crate::file::{schema, write};
 
-/// A validator that knows the schema.
+/// A validator for the scenario schema.
 struct Validator {
     schemas: Schemas,
     index: SchemaIndex,
@@ -30,7 +30,7 @@ impl Validator {
         Self { schemas, index }
     }
 
-    /// What is wrong with a file.
+    /// Returns the validation errors of a file, if there are any.
     fn mistakes(&self, text: &str) -> Option<String> {
         let tree = DeTable::parse(text).expect("it is TOML");
         let file = json_of(&DeValue::Table(tree.into_inner()));
@@ -129,7 +129,9 @@ fn durations_need_a_unit_that_the_reader_knows() {
     }
 }
 
-/// taplo does not decode references, overflows its stack on an `allOf` that only wraps a schema, and skips a table with an `allOf`.
+/// Checks that the schema avoids three limitations of taplo. It does not decode references, it
+/// overflows its stack on an `allOf` that only wraps a schema, and it skips any table that has an
+/// `allOf`.
 #[test]
 fn references_are_plain_and_unwrapped() {
     let schema: Json = serde_json::from_str(&schema()).expect("it is JSON");

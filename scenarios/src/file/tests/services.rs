@@ -1,4 +1,4 @@
-//! Nodes that are neither replicas nor clients, as files say them.
+//! Tests of how files define services, which are nodes that are neither replicas nor clients.
 
 use seedbed_sim::{NodeId, Power, Span};
 
@@ -182,7 +182,7 @@ fn an_outside_store_is_asked_by_steps_and_is_the_only_one() {
     );
 }
 
-/// The second replica must not lead.
+/// Returns a file in which the second replica is barred from leading.
 fn with_follower_that_must_not_lead(lines: &str) -> String {
     let text = with_service(&format!("{ARBITER}\n{lines}"));
     let (before, after) = text.split_once("name = \"f1\"\n").expect("the follower");

@@ -1,4 +1,4 @@
-//! Settings by name, and files in which they were changed.
+//! Tests of looking up settings by name and changing them in files.
 
 use seedbed_sim::Span;
 
@@ -14,7 +14,7 @@ fn found(name: &str) -> String {
     }
 }
 
-/// The small file with a setting changed.
+/// Returns the small file with one setting changed.
 fn with(name: &str, value: &str) -> String {
     let place = Settings::of(SMALL).find(name).expect("a setting");
     let value = read_value(value).expect("a value");
@@ -34,7 +34,7 @@ fn a_short_name_is_a_field_of_the_scenario_the_cluster_the_network_or_the_only_o
         ("load.readers.keys.exponent", "load.readers.keys.exponent"),
         ("fault.1.until", "fault.1.until"),
         ("node.f1.engine", "node.f1.engine"),
-        // In tables that the file does not have.
+        // These settings are in tables that the file does not have.
         ("acknowledgement.wait", "cluster.acknowledgement.wait"),
         ("disk.sync", "cluster.disk.sync"),
     ] {
@@ -59,7 +59,7 @@ fn what_is_no_setting_is_told_with_what_comes_near() {
         ),
         ("zebra", "no setting is called `zebra`"),
         ("", "no setting is called ``"),
-        // There may be many loads, and each has settings.
+        // A file can have many loads, each with its own settings.
         (
             "load.readers",
             "no setting is called `load.readers`; did you mean `load.readers.end`?",
@@ -125,7 +125,7 @@ fn a_bare_word_is_a_text_and_the_rest_is_toml() {
     }
 }
 
-/// Whatever the reader asks for can be named, and put into the file.
+/// Checks that every field that the reader requests can be named and written into the file.
 #[test]
 fn every_setting_of_the_catalog_can_be_changed() {
     for entry in CATALOG {

@@ -1,4 +1,4 @@
-//! The protocol `tables`, and statements.
+//! Tests of the `tables` protocol and its statements.
 
 use seedbed_sim::{NodeId, Span};
 

@@ -1,4 +1,4 @@
-//! How mistakes are told.
+//! Tests of how errors are reported.
 
 use super::{SMALL, small_with};
 

@@ -1,9 +1,9 @@
-//! Text of a file stays text in what is said about it.
+//! Checks that control characters in a file are escaped in error messages.
 
 use super::small_with;
 use crate::file::parse;
 
-/// Whether a text does anything but to be read.
+/// Returns whether the text contains control or bidirectional formatting characters.
 fn acts(text: &str) -> bool {
     let acts = |c: char| c.is_control() && c != '\n' || ('\u{202a}'..='\u{202e}').contains(&c);
     text.contains(acts)
@@ -17,7 +17,7 @@ fn control_characters_in_mistakes_are_written_out() {
             "\"\\u001b[31ml\"\nrouting",
             "`\\x1b[31ml`",
         ),
-        // TOML allows these as they are.
+        // TOML allows these characters unescaped.
         ("title = \"Small\"", "titel = \"\u{9b}2J\"", "\\x9b2J"),
         ("user = \"1234\"", "usr = \"\u{202e}4321\"", "\\u{202e}4321"),
         (
@@ -29,7 +29,7 @@ fn control_characters_in_mistakes_are_written_out() {
         let errors = parse("\u{1b}]0;small.toml", &small_with(old, new)).expect_err(new);
         let told = errors.to_string();
         assert!(!acts(&told) && told.contains(said), "{told:?}");
-        // Nothing is red but what is ours.
+        // The only escape sequences in the coloured output are those that Seedbed adds.
         let coloured = errors.coloured();
         assert!(
             !coloured.contains("\u{1b}[31ml") && !coloured.contains("\u{1b}[2J"),

@@ -1,4 +1,4 @@
-//! What is written is what is read, and is what a person would have written.
+//! Checks that a written scenario reads back unchanged and looks hand-written.
 
 use proptest::prelude::*;
 use seedbed_protocols::replication::single_leader;
@@ -101,7 +101,7 @@ proptest! {
     }
 }
 
-/// Draws scenarios of every kind that a file can describe.
+/// A random generator for every kind of scenario that a file can describe.
 pub(super) struct Draw(pub(super) Stream);
 
 impl Draw {
@@ -154,7 +154,7 @@ impl Draw {
         (0..count).map(|_| self.one_of(&pieces)).collect()
     }
 
-    /// A text that says something, without white space around it.
+    /// Generates a non-empty string without leading or trailing white space.
     fn sentence(&mut self) -> String {
         format!("A{}z", self.text())
     }
@@ -246,7 +246,8 @@ impl Draw {
         }
     }
 
-    /// All replicas in one, or the first and the others apart.
+    /// Generates partitions, placing either all replicas together or the first replica apart from
+    /// the others.
     fn partitions(&mut self, replicas: usize) -> Vec<Partition> {
         if replicas == 1 || self.chance() {
             return Vec::new();
@@ -263,7 +264,7 @@ impl Draw {
         ]
     }
 
-    /// The leader, and ways to read at followers.
+    /// Generates routings, including the leader and strategies that read from followers.
     fn routings(&mut self) -> Vec<Routing> {
         let followers = self.one_of(&[Choice::Any, Choice::Sticky]);
         let span = self.positive();
@@ -302,7 +303,7 @@ impl Draw {
         let duration = self.span() + Span::from_millis(1);
         let mut replicas = self.replicas();
         let count = replicas.len();
-        // The first two may be the first of their partitions, and lead there.
+        // Skip the first two replicas, which may be the leaders of their partitions.
         for replica in replicas.iter_mut().skip(2) {
             replica.may_lead = self.chance();
         }
@@ -442,7 +443,7 @@ impl Draw {
         terms
     }
 
-    /// The nodes of a node or a site.
+    /// Chooses a node or a site, and returns its nodes.
     fn place(&mut self, scenario: &Scenario) -> Vec<NodeId> {
         let nodes: Vec<NodeId> = scenario.node_ids().collect();
         let node = self.one_of(&nodes);
@@ -454,7 +455,7 @@ impl Draw {
         there.collect()
     }
 
-    /// Two places that some link joins.
+    /// Chooses two nodes or sites that at least one link connects.
     fn ends(&mut self, scenario: &Scenario) -> Option<(Vec<NodeId>, Vec<NodeId>)> {
         let (from, to) = (self.place(scenario), self.place(scenario));
         (from.len() > 1 || from != to).then_some((from, to))
@@ -699,7 +700,7 @@ impl Draw {
     }
 }
 
-/// One of the faults of links.
+/// Builds a link fault of the given kind.
 fn link_fault(
     kind: u64,
     link: LinkTarget,
@@ -729,7 +730,7 @@ fn link_fault(
     }
 }
 
-/// One of the faults of nodes and clocks, or a partition that is more than sides.
+/// Builds a node fault, a clock fault, or a partition that is not a simple list of sides.
 fn other_fault(
     kind: u64,
     (node, replicas): (NodeId, Vec<NodeId>),

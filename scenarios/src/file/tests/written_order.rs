@@ -1,4 +1,4 @@
-//! A sweep's `scenario_hash` depends on the order in which fields are written.
+//! Tests the order in which fields are written, because a sweep's `scenario_hash` depends on it.
 
 use crate::file::{parse, write};
 

@@ -1,8 +1,8 @@
-//! Mistakes in faults and in what is wrong with links: each is told in its place.
+//! Checks that errors in faults and link impairments are reported at the right location.
 
 use super::{small_with, told};
 
-/// Asserts that a file with this fault in the place of its own is told `place` and `expected`.
+/// Replaces the small file's fault with `written`, and asserts that the errors contain `expected`.
 #[track_caller]
 fn wrong_fault(written: &str, expected: &[&str]) {
     let text = small_with("kind = \"crash\"\nnode = \"f1\"", written);

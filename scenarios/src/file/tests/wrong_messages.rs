@@ -1,8 +1,8 @@
-//! Mistakes in what becomes of single messages.
+//! Tests of errors in `[[message]]` tables, which schedule what happens to individual messages.
 
 use super::{SMALL, read, told};
 
-/// The small file with a message, one line of which is replaced.
+/// Returns the small file with an added `[[message]]` in which `old` is replaced by `new`.
 fn with(old: &str, new: &str) -> String {
     let message = "\n[[message]]\nfrom = \"l\"\nto = \"f1\"\nkind = \"append\"\nnumber = 3\nfate = \"delay\"\nby = \"2s\"\n";
     assert_eq!(message.matches(old).count(), 1, "{old:?}");

@@ -1,11 +1,11 @@
-//! Mistakes of name, a test for each kind: what does not exist, is something else, or exists twice.
+//! Tests of each kind of naming error: unknown names, names of the wrong kind, and duplicate names.
 
 use super::{small_with, told};
 
 #[test]
 fn an_unknown_protocol() {
     let text = small_with("\"single-leader\"", "\"single_leadr\"");
-    // One protocol is there for tests alone.
+    // The `echo` protocol exists only for tests.
     let told = told(&text).replace(
         "`leaderless`, `multi-leader` or `echo`",
         "`leaderless` or `multi-leader`",
@@ -101,7 +101,8 @@ fn an_unknown_distribution() {
 #[test]
 fn an_unknown_fault() {
     let text = small_with("kind = \"crash\"", "kind = \"crush\"");
-    // All of them are listed, in an order that tells what they strike; their number grows.
+    // The message lists every kind, ordered by what it affects. The list keeps growing, so only its
+    // start is checked.
     let told = told(&text);
     assert!(told.starts_with("small.toml:48:8: error: `kind` is `crush`, which is unknown\n"));
     assert!(told.contains("expected `crash`, `crash-at-disk-operation`, "));

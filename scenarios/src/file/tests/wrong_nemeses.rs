@@ -1,4 +1,4 @@
-//! Mistakes in nemeses, a test for each kind.
+//! Tests of each kind of error in nemeses.
 
 use super::{SMALL, told};
 
@@ -9,7 +9,7 @@ rate_per_minute = { from = 6, to = 60 }
 lasts = { from = \"10ms\", to = \"1s\" }
 ";
 
-/// What a file is told whose nemesis has `new` instead of `old`.
+/// Returns the errors for a file whose nemesis has `new` in place of `old`.
 fn told_with(old: &str, new: &str) -> String {
     assert!(NEMESIS.contains(old));
     told(&format!("{SMALL}{}", NEMESIS.replacen(old, new, 1)))

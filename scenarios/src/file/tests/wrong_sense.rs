@@ -1,4 +1,5 @@
-//! Mistakes of sense, a test for each kind: what reads well and can not be.
+//! Tests of each kind of semantic error, in which a file is well formed but describes something
+//! impossible.
 
 use super::{SMALL, small_with, told};
 use crate::file::parse;
@@ -395,7 +396,8 @@ fn the_same_check_is_expected_on_several_terms() {
     );
 }
 
-/// The small file, where linearizability is expected under a model, and its step does something.
+/// Returns the small file with the given step action, expecting linearizability under the given
+/// model.
 fn under(model: &str, step: &str) -> String {
     let expectation = format!("check = \"linearizable\"\nmodel = \"{model}\"");
     small_with("check = \"durability\"", &expectation).replace("do = \"put\"", step)
@@ -459,7 +461,7 @@ fn only_checks_that_search_know_a_model() {
     );
 }
 
-/// The small file with an acknowledgement.
+/// Returns the errors for the small file with the given `acknowledgement` setting.
 fn acknowledging(text: &str) -> String {
     let line = format!("leader = \"l\"\nacknowledgement = {text}");
     told(&small_with("leader = \"l\"", &line))

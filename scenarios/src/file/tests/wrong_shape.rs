@@ -1,4 +1,4 @@
-//! Mistakes of shape, a test for each kind: fields, types, numbers, syntax.
+//! Tests of each kind of structural error: fields, types, numbers and syntax.
 
 use super::{small_with, told};
 

@@ -1,4 +1,4 @@
-//! An `[[expect]]` that bounds a measure.
+//! Writes the `[[expect]]` tables that bound a measure.
 
 use seedbed_sim::Span;
 
@@ -39,7 +39,7 @@ pub(super) fn bound(bound: &Bound) -> Table {
     table
 }
 
-/// A limit of a bound, in its unit.
+/// Formats a bound's limit in its unit.
 pub(crate) fn limit(bound: &Bound, number: u64) -> String {
     match bound.unit() {
         Unit::Count | Unit::Bytes => number.to_string(),

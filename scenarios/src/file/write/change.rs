@@ -1,4 +1,4 @@
-//! `[[change]]`, and single tables to append to an existing file.
+//! Writes `[[change]]` tables, and single tables to append to an existing file.
 
 use seedbed_sim::MessageAction;
 
@@ -6,7 +6,7 @@ use super::text::{Table, duration, names, quoted};
 use super::{Comments, Writer, inline};
 use crate::file::model::{ChangeAction, Scenario, TimedChange, TimedFault};
 
-/// A change to the nodes of `scenario`, as a table.
+/// Returns the table for a change to the nodes of `scenario`.
 pub(crate) fn change_table(scenario: &Scenario, change: &TimedChange) -> Table {
     let mut table = Table::item("change");
     table.plain("at", duration(change.at));
@@ -47,7 +47,7 @@ pub(crate) fn change_table(scenario: &Scenario, change: &TimedChange) -> Table {
     table
 }
 
-/// Faults of the nodes of `scenario`, as one table each.
+/// Returns one table for each fault in `timed`, using the node names of `scenario`.
 pub(crate) fn fault_tables(scenario: &Scenario, timed: &TimedFault) -> Vec<Table> {
     let writer = Writer {
         scenario,

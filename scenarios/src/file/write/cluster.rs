@@ -1,4 +1,4 @@
-//! `[cluster]`, `[[node]]` and `[[client]]`.
+//! Writes the `[cluster]`, `[[node]]` and `[[client]]` tables.
 
 use seedbed_sim::{ClockConfig, NodeId, Span};
 
@@ -70,7 +70,7 @@ impl Writer<'_> {
         }
     }
 
-    /// Whom a follower follows that does not follow the leader.
+    /// Formats the upstream of a follower that does not replicate directly from the leader.
     fn upstream(&self, upstream: &Upstream) -> String {
         let name = quoted(self.scenario.name(upstream.upstream));
         match upstream.leave_after {
@@ -83,7 +83,7 @@ impl Writer<'_> {
         self.node_ids().filter_map(|id| self.scenario.replica(id))
     }
 
-    /// What all replicas are like, for those qualities that all of them share.
+    /// Returns a template replica with the properties that all replicas share.
     fn template(&self) -> Replica {
         let mut template = Replica::standard();
         let Some(first) = self.replicas().next() else {
@@ -110,7 +110,7 @@ impl Writer<'_> {
         template
     }
 
-    /// The sites, in the order in which nodes name them first.
+    /// Returns the sites, in order of first appearance among the nodes.
     fn sites(&self) -> Vec<&str> {
         let mut sites = Vec::new();
         for id in self.node_ids() {
@@ -122,7 +122,8 @@ impl Writer<'_> {
         sites
     }
 
-    /// What clients do who don't say otherwise: what all of them do, or else the default.
+    /// Returns the cluster-wide routing. This is the routing of the clients if they all agree, and
+    /// the default otherwise.
     pub(super) fn routing(&self) -> Routing {
         let mut routings = self.scenario.clients.iter().map(|client| client.routing);
         let first = routings.next().unwrap_or(Routing::Leader);
@@ -165,7 +166,7 @@ impl Writer<'_> {
     }
 }
 
-/// Whether `replicas = 3` says it all.
+/// Returns whether a count such as `replicas = 3` fully describes the replicas.
 fn are_numbered(
     replicas: &[&Replica],
     template: &Replica,
@@ -192,11 +193,12 @@ fn node(replica: &Replica, template: &Replica, upstream: Option<String>) -> Tabl
     table
 }
 
-/// What a replica is like, where `template` is not.
+/// Writes the properties in which a replica differs from `template`.
 fn qualities(table: &mut Table, replica: &Replica, template: &Replica) {
     write_storage(table, &replica.storage, &template.storage);
     table.extend(replica_fields().changes(replica, template));
-    // All of it: a node that says less would take over the rest from the cluster.
+    // Write every field of `apply`, because a node would inherit any omitted field from the
+    // cluster.
     table.unless("apply", &replica.apply, &template.apply, |it| {
         inline(&apply_fields().write(it, |_| true))
     });

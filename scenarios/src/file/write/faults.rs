@@ -1,4 +1,4 @@
-//! `[[fault]]`.
+//! Writes `[[fault]]` tables.
 
 use seedbed_sim::{
     Barrier, Chance, Direction, DiskFault, DiskFaultKind, Fault, FilePattern, InFlight, LinkTarget,
@@ -23,7 +23,8 @@ impl Writer<'_> {
         }
     }
 
-    /// Faults that begin together as one, on all links between two places, where they are that; or else one by one.
+    /// Merges simultaneous faults into one if they cover all links between two nodes or sites.
+    /// Otherwise returns them individually.
     fn together<'a>(&self, faults: &'a [Fault]) -> Vec<(&'a Fault, Option<Ends<'_>>)> {
         if let [first, _, ..] = faults
             && let Some(ends) = self.ends_of_all(faults)
@@ -33,7 +34,8 @@ impl Writer<'_> {
         faults.iter().map(|fault| (fault, None)).collect()
     }
 
-    /// The two places between which all links are those of the faults, which are alike otherwise.
+    /// If the faults cover exactly the links between two nodes or sites and are otherwise
+    /// identical, returns those two endpoints.
     fn ends_of_all(&self, faults: &[Fault]) -> Option<Ends<'_>> {
         let links: Option<Vec<LinkTarget>> = faults.iter().map(|it| it.link().copied()).collect();
         let links = links?;
@@ -61,7 +63,8 @@ impl Writer<'_> {
         None
     }
 
-    /// One fault. There is no default branch, so that a new kind can't be forgotten.
+    /// Returns the table for one fault. The match has no wildcard arm, so a new kind of fault
+    /// cannot be overlooked.
     pub(super) fn fault(&self, timed: &TimedFault, fault: &Fault, ends: Option<Ends<'_>>) -> Table {
         let TimedFault {
             at,
@@ -191,7 +194,8 @@ impl Writer<'_> {
     }
 }
 
-/// The `kind` of a fault. A partition has one name in files, and three in traces.
+/// Returns the `kind` of a fault in scenario files. Partitions have one name in files, but three in
+/// traces.
 pub(crate) fn kind_in_files(fault: &Fault) -> &'static str {
     match fault {
         Fault::PartitionShape { .. } | Fault::Unreachable { .. } => "partition",
@@ -199,7 +203,7 @@ pub(crate) fn kind_in_files(fault: &Fault) -> &'static str {
     }
 }
 
-/// What a fault of a disk says besides its node.
+/// Writes the fields of a disk fault other than its node.
 fn disk_fault(table: &mut Table, fault: &DiskFault) {
     let DiskFault {
         node: _,
@@ -246,7 +250,7 @@ fn disk_fault(table: &mut Table, fault: &DiskFault) {
 }
 
 impl Writer<'_> {
-    /// The names of nodes, one by one.
+    /// Formats nodes as an array of their individual names.
     fn each(&self, nodes: &[NodeId]) -> String {
         names(nodes.iter().map(|id| self.scenario.name(*id)))
     }
@@ -259,7 +263,7 @@ fn write_in_flight(table: &mut Table, in_flight: InFlight) {
     }
 }
 
-/// Two places and the way between them.
+/// Two nodes or sites, and the direction of the links between them.
 #[derive(Clone, Copy)]
 pub(super) struct Ends<'a> {
     from: &'a str,

@@ -1,14 +1,17 @@
-//! Writes a [`Scenario`] as a file that a person would have written: what is as by default is left out.
+//! Writes a [`Scenario`] as a file that looks hand-written, omitting default values.
 //!
-//! What is read again is the same scenario: `parse(write(s)) == s`, for everything that a file can say. (A model that was
-//! put together by a program can say more: a link between a part of one site and a part of another, or several faults that
-//! begin together and are not all the links between two places. That is written as several tables, which mean the same.)
+//! Reading the file back gives the same scenario: `parse(write(s)) == s` for everything that a file
+//! can express. A model built in code can express more, such as a link between parts of two sites,
+//! or simultaneous faults that do not cover all links between two nodes or sites. These are written
+//! as several tables with the same meaning.
 //!
-//! The assignments of a `[[change]]` are written unchanged. They refer to the layout of the original text, such as the number of a
-//! `[[link]]` or a default that nodes inherit, and may mean something else in the new one.
+//! The assignments of a `[[change]]` are written unchanged. They refer to the layout of the
+//! original text, such as the number of a `[[link]]` or a default that nodes inherit, and may mean
+//! something else in the new one.
 //!
-//! [Declared fields](mod@super::fields) are written from their declarations. Other parts are taken
-//! apart field by field, so that a new field or fault does not compile until it is written.
+//! [Declared fields](mod@super::fields) are written from their declarations. Other parts are
+//! destructured field by field, so adding a field or a fault causes a compile error until the
+//! writer handles it.
 
 pub(crate) mod bound;
 pub(crate) mod change;
@@ -32,34 +35,35 @@ pub(super) use network::{distribution, link_differences, number};
 pub(super) use text::quoted as basic_string;
 use text::{Table, comment, duration, instant};
 
-/// What is said about the parts of a scenario, as comments of its file.
+/// The comments to include in a scenario's file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Comments {
-    /// At its head, a line or an empty line each.
+    /// The lines of the comment at the top of the file. Lines may be empty.
     pub head: Vec<String>,
-    /// Before a step, a fault, a message or a link, by its index.
+    /// The comments that precede individual steps, faults, messages or links.
     pub parts: Vec<(Part, String)>,
 }
 
-/// A part of a scenario that a comment can be about.
+/// A part of a scenario to which a comment can be attached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Part {
-    /// A scripted step, by its index.
+    /// The scripted step with the given index.
     Step(usize),
-    /// A fault on the timeline, by its index.
+    /// The scheduled fault with the given index.
     Fault(usize),
-    /// A message of the schedule, by its index.
+    /// The scheduled message with the given index.
     Message(usize),
-    /// A rule for links, by its index.
+    /// The link rule with the given index.
     Link(usize),
 }
 
-/// The scenario as the text of a file.
+/// Returns the text of the scenario's file.
 pub fn write(scenario: &Scenario) -> String {
     write_with(scenario, &Comments::default())
 }
 
-/// The same, with comments. A part that is written together with others bears the comments of all of them.
+/// Returns the text of the scenario's file, with comments. If several parts are written as one
+/// table, that table gets the comments of all of them.
 pub fn write_with(scenario: &Scenario, comments: &Comments) -> String {
     let writer = Writer {
         scenario,
@@ -69,7 +73,8 @@ pub fn write_with(scenario: &Scenario, comments: &Comments) -> String {
     writer.write()
 }
 
-/// The same without one of its nodes, which nothing else in it may be about.
+/// Returns the text of the scenario's file without `node`. Nothing else in the scenario may refer
+/// to that node.
 pub(crate) fn write_without(scenario: &Scenario, node: NodeId) -> String {
     let writer = Writer {
         scenario,
@@ -79,12 +84,12 @@ pub(crate) fn write_without(scenario: &Scenario, node: NodeId) -> String {
     writer.write()
 }
 
-/// What all parts of the writer look at.
+/// The context shared by all parts of the writer.
 #[derive(Clone, Copy)]
 pub(crate) struct Writer<'a> {
     scenario: &'a Scenario,
     comments: &'a Comments,
-    /// A node that is left out.
+    /// A node to omit from the file.
     omitted: Option<NodeId>,
 }
 
@@ -167,14 +172,15 @@ impl Writer<'_> {
         out
     }
 
-    /// The nodes that are written.
+    /// Returns the IDs of the nodes to write.
     fn node_ids(&self) -> impl Iterator<Item = NodeId> + use<> {
         let omitted = self.omitted;
         let all = self.scenario.node_ids();
         all.filter(move |id| Some(*id) != omitted)
     }
 
-    /// What is said about a part, before it. The empty line that sets tables apart comes before the comment.
+    /// Writes the comments that precede a part. The blank line that separates tables goes before
+    /// the comments.
     fn comment(&self, out: &mut String, part: Part) {
         let about = self.comments.parts.iter().filter(|(it, _)| *it == part);
         for (number, (_, text)) in about.enumerate() {
@@ -269,7 +275,7 @@ fn expect(expectation: &Expectation) -> Table {
     table
 }
 
-/// `{ a = 1, b = 2 }`
+/// Formats an inline table, such as `{ a = 1, b = 2 }`.
 pub(crate) fn inline(fields: &[(&str, String)]) -> String {
     let mut out = String::from("{ ");
     for (index, (field, value)) in fields.iter().enumerate() {

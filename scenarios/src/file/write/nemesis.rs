@@ -1,4 +1,4 @@
-//! `[[nemesis]]`.
+//! Writes `[[nemesis]]` tables.
 
 use std::ops::RangeInclusive;
 
@@ -52,7 +52,7 @@ impl Writer<'_> {
     }
 }
 
-/// One number where a range holds one only.
+/// Formats a range, or a single value if its ends are equal.
 fn range<T: PartialEq>(range: &RangeInclusive<T>, write: impl Fn(&T) -> String) -> String {
     if range.start() == range.end() {
         return write(range.start());

@@ -1,4 +1,4 @@
-//! `[network]`, `[[link]]`, and the distributions of delays.
+//! Writes `[network]`, `[[link]]` and delay distributions.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use super::text::{Table, duration, names, quoted};
 use super::{Part, Writer, inline};
 
 impl Writer<'_> {
-    /// Writes what lies between nodes.
+    /// Writes the network and its links.
     pub(super) fn network(&self, out: &mut String) {
         let NetworkSpec { default, rules } = &self.scenario.network;
         let mut table = Table::single("network");
@@ -44,7 +44,8 @@ impl Writer<'_> {
         }
     }
 
-    /// Two sets of nodes as the names of two places, or of several pairs where no names mean just these.
+    /// Returns the pair of node or site names for two sets of nodes. If no names match the sets
+    /// exactly, returns several pairs of node names.
     fn ends(&self, from: &[NodeId], to: &[NodeId]) -> Vec<(&str, &str)> {
         if let (Some(from), Some(to)) = (self.place(from), self.place(to)) {
             return vec![(from, to)];
@@ -57,7 +58,7 @@ impl Writer<'_> {
             .collect()
     }
 
-    /// The node or the site that is just these nodes.
+    /// Returns the name of the node or site that consists of exactly these nodes.
     pub(super) fn place(&self, nodes: &[NodeId]) -> Option<&str> {
         if let [node] = nodes {
             return Some(self.scenario.name(*node));
@@ -67,7 +68,7 @@ impl Writer<'_> {
         fitting.next().map(|(site, _)| site)
     }
 
-    /// The sites and their nodes.
+    /// Returns the nodes of each site.
     pub(super) fn members(&self) -> BTreeMap<&str, Vec<NodeId>> {
         let mut members: BTreeMap<&str, Vec<NodeId>> = BTreeMap::new();
         for id in self.node_ids() {
@@ -80,7 +81,7 @@ impl Writer<'_> {
     }
 }
 
-/// The lines of a `[[link]]` for the fields in which `link` differs from `standard`.
+/// Returns the lines of a `[[link]]` for the fields in which `link` differs from `standard`.
 pub(crate) fn link_differences(link: &LinkSpec, standard: &LinkSpec) -> String {
     let (mut table, mut out) = (Table::root(), String::new());
     table.extend(link_fields().changes(link, standard));
@@ -88,7 +89,7 @@ pub(crate) fn link_differences(link: &LinkSpec, standard: &LinkSpec) -> String {
     out
 }
 
-/// A distribution: a duration where it never varies, or a table.
+/// Formats a distribution as a duration if it is fixed, and as a table otherwise.
 pub(crate) fn distribution(of: &Distribution) -> String {
     match (of.shape(), of.offset()) {
         (Shape::Fixed(span), Span::ZERO) => duration(*span),
@@ -145,7 +146,7 @@ fn mixture(parts: &[(u32, Distribution)]) -> String {
     format!("[{}]", parts.join(", "))
 }
 
-/// A number that reads as the same bits again.
+/// Formats a number so that it parses back to exactly the same bits.
 pub(crate) fn number(value: f64) -> String {
     format!("{value:?}")
 }

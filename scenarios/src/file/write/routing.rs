@@ -1,11 +1,12 @@
-//! `routing`, of the cluster, a client or a load.
+//! Writes the `routing` setting of the cluster, a client or a load.
 
 use super::super::model::{Choice, Guard, Guarded, Routing};
 use super::super::routing::{FOLLOWERS, strategy as strategy_of};
 use super::inline;
 use super::text::{duration, quoted};
 
-/// The name of a strategy, or a table where some setting is not as it is when it is left out.
+/// Formats a routing as the name of its strategy or, if any setting differs from its default, as a
+/// table.
 pub(super) fn strategy(routing: Routing) -> String {
     let (name, standard) = strategy_of(routing);
     let (Routing::Guarded(guarded), true) = (routing, routing != standard) else {

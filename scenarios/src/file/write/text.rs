@@ -1,4 +1,4 @@
-//! TOML as text: tables, strings, durations, comments.
+//! Formats TOML tables, strings, durations and comments.
 
 use std::fmt::{Display, Write as _};
 
@@ -7,7 +7,7 @@ use seedbed_sim::{Instant, Span};
 use crate::file::model::RequestLevel;
 use crate::visible;
 
-/// Lines of text and comments are broken here, where they can be.
+/// The column at which strings and comments are wrapped, where possible.
 const COLUMNS: usize = 118;
 
 /// A table that is being written.
@@ -17,7 +17,7 @@ pub(crate) struct Table {
 }
 
 impl Table {
-    /// What stands before all tables.
+    /// Creates the root table, which precedes all other tables.
     pub(crate) fn root() -> Self {
         Self {
             header: String::new(),
@@ -25,7 +25,7 @@ impl Table {
         }
     }
 
-    /// `[name]`
+    /// Creates a table with the header `[name]`.
     pub(crate) fn single(name: &str) -> Self {
         Self {
             header: format!("[{name}]\n"),
@@ -33,7 +33,7 @@ impl Table {
         }
     }
 
-    /// `[[name]]`
+    /// Creates a table with the header `[[name]]`.
     pub(crate) fn item(name: &str) -> Self {
         Self {
             header: format!("[[{name}]]\n"),
@@ -41,31 +41,31 @@ impl Table {
         }
     }
 
-    /// A field whose value is TOML already.
+    /// Adds a field whose value is already formatted as TOML.
     pub(crate) fn plain(&mut self, field: &str, value: impl Display) {
         writeln!(self.lines, "{field} = {value}").expect("a string takes all");
     }
 
-    /// Several fields whose values are TOML already.
+    /// Adds several fields whose values are already formatted as TOML.
     pub(crate) fn extend(&mut self, fields: Vec<(&str, String)>) {
         for (field, value) in fields {
             self.plain(field, value);
         }
     }
 
-    /// A field, as a table of `fields`, unless there are none.
+    /// Adds a field whose value is an inline table of `fields`, unless `fields` is empty.
     pub(crate) fn nested(&mut self, field: &str, fields: &[(&str, String)]) {
         if !fields.is_empty() {
             self.plain(field, super::inline(fields));
         }
     }
 
-    /// A field that holds a text.
+    /// Adds a string field.
     pub(crate) fn text(&mut self, field: &str, text: &str) {
         self.plain(field, quoted(text));
     }
 
-    /// A field that holds a text which may be long.
+    /// Adds a string field, folding it over several lines if it is long.
     pub(crate) fn long_text(&mut self, field: &str, text: &str) {
         let short = quoted(text);
         if field.len() + 3 + short.chars().count() <= COLUMNS {
@@ -75,7 +75,7 @@ impl Table {
         }
     }
 
-    /// A field, unless it is as by default.
+    /// Adds a field unless its value equals the default.
     pub(crate) fn unless<T: PartialEq>(
         &mut self,
         field: &str,
@@ -88,12 +88,13 @@ impl Table {
         }
     }
 
-    /// Whether nothing was written into it.
+    /// Returns whether the table has no fields.
     pub(crate) fn is_empty(&self) -> bool {
         self.lines.is_empty()
     }
 
-    /// Adds it to the file, an empty line before it, or the comments that stand there already.
+    /// Appends the table to the file. A blank line is inserted first, unless the table's comment
+    /// has just been written.
     pub(crate) fn push_to(self, out: &mut String) {
         let last = out.lines().next_back();
         let has_its_comment = !self.header.is_empty() && last.is_some_and(|it| it.starts_with('#'));
@@ -105,7 +106,7 @@ impl Table {
     }
 }
 
-/// A comment, on as many lines as it takes.
+/// Writes a comment, wrapped over as many lines as needed.
 pub(crate) fn comment(out: &mut String, text: &str) {
     for line in wrap(text, COLUMNS - 2) {
         out.push_str(if line.is_empty() { "#" } else { "# " });
@@ -114,7 +115,7 @@ pub(crate) fn comment(out: &mut String, text: &str) {
     }
 }
 
-/// Breaks a text at spaces. What stands behind its first line is set in as far as that.
+/// Wraps text at spaces. Continuation lines get the same indentation as the first line.
 fn wrap(text: &str, columns: usize) -> Vec<String> {
     let mut lines = Vec::new();
     for paragraph in text.split('\n') {
@@ -137,7 +138,7 @@ fn wrap(text: &str, columns: usize) -> Vec<String> {
     lines
 }
 
-/// A basic string of TOML.
+/// Formats text as a TOML basic string.
 pub(crate) fn quoted(text: &str) -> String {
     let mut out = String::from('"');
     for c in text.chars() {
@@ -159,8 +160,9 @@ fn push_escaped(out: &mut String, c: char) {
     }
 }
 
-/// A string on several lines, which reads as one line: a backslash at the end of a line takes away the line's end and
-/// all white space after it. So a line may end at a space that no other white space follows.
+/// Formats text as a multi-line string that parses as a single line. A trailing backslash removes
+/// the newline and all white space after it, so a line may be broken only at a space that is not
+/// followed by more white space.
 fn folded(text: &str) -> String {
     let mut out = String::from("\"\"\"\n");
     let mut length = 0;
@@ -181,18 +183,18 @@ fn folded(text: &str) -> String {
     out + "\"\"\""
 }
 
-/// An array of names.
+/// Formats an array of names.
 pub(crate) fn names<'a>(names: impl IntoIterator<Item = &'a str>) -> String {
     let quoted: Vec<String> = names.into_iter().map(quoted).collect();
     format!("[{}]", quoted.join(", "))
 }
 
-/// A duration, exactly: `"1.5ms"`.
+/// Formats a duration exactly, such as `"1.5ms"`.
 pub(crate) fn duration(span: Span) -> String {
     format!("\"{}\"", bare(span.as_nanos()))
 }
 
-/// How many replicas must answer: a name or a number.
+/// Formats a request level as a name or a number.
 pub(crate) fn level(level: RequestLevel) -> String {
     match level {
         RequestLevel::Count(count) if level != RequestLevel::LOCAL_ONE => count.to_string(),
@@ -200,13 +202,13 @@ pub(crate) fn level(level: RequestLevel) -> String {
     }
 }
 
-/// A duration that may be negative.
+/// Formats a duration that may be negative.
 pub(crate) fn signed(nanos: i64) -> String {
     let sign = if nanos < 0 { "-" } else { "" };
     format!("\"{sign}{}\"", bare(nanos.unsigned_abs()))
 }
 
-/// A moment, by the time since the beginning of the run.
+/// Formats an instant as the time since the start of the run.
 pub(crate) fn instant(at: Instant) -> String {
     duration(at.since(Instant::ZERO))
 }
@@ -236,7 +238,7 @@ fn bare(nanos: u64) -> String {
     format!("{whole}.{}{unit}", fraction.trim_end_matches('0'))
 }
 
-/// The word of a catalog of words for this value.
+/// Returns the keyword that `catalog` assigns to `value`.
 pub(crate) fn word_for<T: Copy + PartialEq>(
     catalog: &[(&'static str, T)],
     value: T,

@@ -1,4 +1,4 @@
-//! `[[step]]` and `[[load]]`.
+//! Writes `[[step]]` and `[[load]]` tables.
 
 use seedbed_sim::{NodeId, Span};
 
@@ -11,7 +11,7 @@ use super::text::{self, Table, duration, names, quoted, word_for};
 use super::{Part, Writer};
 use crate::history::Function;
 
-/// From so many on, steps that repeat one another are written as one.
+/// The minimum number of identical consecutive steps that are written as one repeated step.
 const REPEATED_MIN: usize = 3;
 
 impl Writer<'_> {
@@ -33,7 +33,8 @@ impl Writer<'_> {
         }
     }
 
-    /// How many steps from `first` on are one that is repeated, and at which distance.
+    /// Returns the number of consecutive repetitions of the step at `first`, and the interval
+    /// between them.
     fn repetition(&self, first: usize) -> (usize, Span) {
         let steps = &self.scenario.steps;
         let step = &steps[first];
@@ -66,7 +67,8 @@ impl Writer<'_> {
             times += 1;
         }
         let is_put = matches!(step.function, Function::Write(_));
-        // Steps of one name are one step repeated, or the name would mean two.
+        // Steps that share a name must be written as one repeated step, or the name would be
+        // ambiguous.
         let repeats = !is_put && (times >= REPEATED_MIN || (times > 1 && !step.name.is_empty()));
         if repeats { (times, every) } else { (1, every) }
     }
@@ -130,7 +132,8 @@ impl Writer<'_> {
         table
     }
 
-    /// The name of a step. One that a later step waits for and that has none gets one.
+    /// Returns the name of a step. An unnamed step gets a generated name if a later step waits for
+    /// it.
     fn label(&self, index: usize) -> String {
         let steps = &self.scenario.steps;
         let waits = |step: &Step| matches!(step.when, When::After { step, .. } if step == index);
@@ -196,7 +199,8 @@ impl Writer<'_> {
         table.unless("start", start, &Span::ZERO, |it| duration(*it));
         table.unless("end", end, &self.scenario.duration, |it| duration(*it));
         let most = (LOAD_BYTES_MAX / u64::from((*value_bytes).max(1))).min(LOAD_OPERATIONS_MAX);
-        // A rate that makes more than the most is accepted only where the file says where to stop.
+        // A rate that would exceed the maximum number of operations is accepted only with an
+        // explicit limit.
         if *operations != most || planned > u128::from(most) {
             table.plain("operations", operations);
         }

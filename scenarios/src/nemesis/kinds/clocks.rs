@@ -1,4 +1,4 @@
-//! Nemeses of clocks.
+//! Nemesis kinds for clock faults.
 
 use seedbed_sim::{Fault, Stream};
 
@@ -19,12 +19,12 @@ kinds! {
         Node(|node, _| Fault::ClockFreeze { node });
 }
 
-/// By how much a clock is wrong, in nanoseconds.
+/// Samples a clock error in nanoseconds.
 fn shift(stream: &mut Stream) -> i64 {
     signed(stream, 1_000_000, 10_000_000_000)
 }
 
-/// A number of this size, above zero or below.
+/// Samples a number with a magnitude between `low` and `high` and a random sign.
 fn signed(stream: &mut Stream, low: u64, high: u64) -> i64 {
     let size = by_magnitude(stream, low, high) as i64;
     if stream.below(2) == 0 { size } else { -size }

@@ -1,4 +1,4 @@
-//! Nemeses of disks. They strike replicas: clients have nothing on a disk.
+//! Nemesis kinds for disk faults. They target only replicas, because clients store nothing on disk.
 
 use seedbed_sim::{Chance, CrashPolicy, DiskFaultKind, SlowOperations, Stream};
 
@@ -37,7 +37,7 @@ kinds! {
         Disk(|stream| DiskFaultKind::Stall { span: millis(stream, 10, 2_000) });
 }
 
-/// What strikes some operations and not others.
+/// Samples the rate of a fault that affects only some operations.
 fn chance(stream: &mut Stream) -> Chance {
     Chance {
         per_million: share(stream),

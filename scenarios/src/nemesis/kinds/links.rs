@@ -1,4 +1,4 @@
-//! Nemeses of links.
+//! Nemesis kinds for link faults.
 
 use seedbed_sim::{Barrier, Distribution, Fault, PartitionShape, Rate, Span, Stream};
 
@@ -59,7 +59,7 @@ fn partition(ground: &Ground, stream: &mut Stream) -> Option<Fault> {
 fn partition_shape(ground: &Ground, stream: &mut Stream) -> Option<Fault> {
     let nodes = ground.replicas.clone();
     let shapes = PartitionShape::ALL.iter().map(|(_, shape)| *shape);
-    // Whether somebody leads among them is not known here.
+    // `Chosen` is excluded, because it is not known here whether any of these nodes is a leader.
     let fits = |it: &PartitionShape| *it != PartitionShape::Chosen && it.nodes_min() <= nodes.len();
     let shapes: Vec<_> = shapes.filter(fits).collect();
     let shape = *stream.pick(&shapes)?;

@@ -1,7 +1,8 @@
-//! What nemeses can do: for each kind of fault, how one is drawn.
+//! The kinds of fault that nemeses can generate, and how each is sampled.
 //!
-//! A kind has the name of its fault. How hard it strikes is drawn over magnitudes, within bounds that are stated here: a
-//! link may be slower by a millisecond or by half a second.
+//! Each kind is named after its fault. Its severity is sampled across orders of magnitude, within
+//! the bounds given here. For example, a link's extra delay can be anything from a millisecond to
+//! half a second.
 
 use std::fmt;
 
@@ -14,26 +15,27 @@ use seedbed_sim::{
 use super::by_magnitude;
 use crate::file::model::Scenario;
 
-/// A kind of fault that nemeses draw.
+/// A kind of fault that nemeses can generate.
 pub struct Kind {
-    /// The fault's name in the catalog of faults.
+    /// The fault's name in the fault catalogue.
     pub name: &'static str,
-    /// What is drawn besides the target, for people.
+    /// A human-readable description of the fault's random parameters, other than its target.
     pub draws: &'static str,
     draw: Draw,
 }
 
-/// Kinds by their names, each with what is drawn for it, in words and in code.
+/// Declares kinds of fault. Each has a name, a description of its random parameters, and the code
+/// that samples them.
 macro_rules! kinds {
     ($($name:literal: $draws:literal, $draw:expr;)*) => {
         pub(super) const KINDS: &[super::Kind] = &[$(super::Kind { name: $name, draws: $draws, draw: $draw }),*];
     };
 }
 
-/// What is struck, and the fault that is drawn for it.
+/// The type of a fault's target, with the function that samples the fault.
 enum Draw {
     Node(fn(NodeId, &mut Stream) -> Fault),
-    /// A node with a disk.
+    /// The target is a node with a disk.
     Replica(fn(NodeId, &mut Stream) -> Fault),
     Disk(fn(&mut Stream) -> DiskFaultKind),
     Link(fn(LinkTarget, &mut Stream) -> Fault),
@@ -41,13 +43,13 @@ enum Draw {
 }
 
 impl Kind {
-    /// What the fault does, in one sentence.
+    /// Returns a one-sentence description of the fault.
     pub fn summary(&self) -> &'static str {
         let about = CATALOG.iter().find(|about| about.name == self.name);
         about.map_or("", |about| about.summary)
     }
 
-    /// A fault of this kind; `None` where there is nothing that it could strike.
+    /// Samples a fault of this kind, or returns `None` if there is no suitable target.
     pub(super) fn draw(&self, ground: &Ground, stream: &mut Stream) -> Option<Fault> {
         match self.draw {
             Draw::Node(draw) => ground.node(stream).map(|node| draw(node, stream)),
@@ -76,14 +78,14 @@ impl PartialEq for Kind {
 
 impl Eq for Kind {}
 
-/// Where a nemesis may strike.
+/// The possible targets of a nemesis.
 #[derive(Debug)]
 pub(super) struct Ground {
-    /// Its targets.
+    /// The target nodes.
     nodes: Vec<NodeId>,
-    /// Those of them that are replicas.
+    /// The target nodes that are replicas.
     replicas: Vec<NodeId>,
-    /// The one that it strikes wherever a single node is struck.
+    /// The node to use whenever a fault has a single target, if one has been chosen.
     chosen: Option<NodeId>,
 }
 
@@ -97,7 +99,7 @@ impl Ground {
         }
     }
 
-    /// Where a person strikes who has chosen a node.
+    /// Aims all faults at a node that the user has chosen.
     pub(super) fn at(mut self, node: NodeId) -> Self {
         self.chosen = Some(node);
         self
@@ -116,12 +118,12 @@ impl Ground {
         }
     }
 
-    /// A link between two targets, one way or both.
+    /// Samples a link between two targets, in one or both directions.
     fn link(&self, stream: &mut Stream) -> Option<LinkTarget> {
         let mut nodes = self.nodes.clone();
         stream.shuffle(&mut nodes);
         if let Some(chosen) = self.chosen {
-            // First comes the chosen one; the others stay as they were drawn.
+            // The chosen node goes first, and the others keep their shuffled order.
             nodes.retain(|node| *node != chosen);
             nodes.insert(0, chosen);
         }
@@ -155,24 +157,24 @@ fn in_flight(stream: &mut Stream) -> InFlight {
     }
 }
 
-/// So many milliseconds.
+/// Samples a span between `low` and `high` milliseconds.
 fn millis(stream: &mut Stream, low: u64, high: u64) -> Span {
     let (low, high) = (Span::from_millis(low), Span::from_millis(high));
     Span::from_nanos(by_magnitude(stream, low.as_nanos(), high.as_nanos()))
 }
 
-/// From 1 to 50 % of what could be struck, per million.
+/// Samples a probability from 1% to 50%, in parts per million.
 fn share(stream: &mut Stream) -> u32 {
     by_magnitude(stream, 10_000, 500_000) as u32
 }
 
-/// Every kind, in the order in which files may list them.
+/// Returns every kind, in the order in which files may list them.
 pub fn all() -> impl Iterator<Item = &'static Kind> {
     let groups = [links::KINDS, nodes::KINDS, clocks::KINDS, disks::KINDS];
     groups.into_iter().flatten()
 }
 
-/// The kind of this name.
+/// Returns the kind with this name.
 pub fn find(name: &str) -> Option<&'static Kind> {
     all().find(|kind| kind.name == name)
 }

@@ -1,4 +1,4 @@
-//! Nemeses of nodes.
+//! Nemesis kinds for node faults.
 
 use seedbed_sim::Fault;
 

@@ -4,7 +4,8 @@
 //! 1, 2100000, 1, 4096, 0
 //! ```
 //!
-//! The columns are the time, the latency in nanoseconds, the direction (read, write or trim), the block size, and optional others.
+//! The columns are the time, the latency in nanoseconds, the direction (read, write or trim) and
+//! the block size. Further columns are optional.
 
 use super::{LatencyFile, Line, Unit, comments_above, data_lines, unit};
 use crate::file::diagnostic::Problem;
@@ -29,7 +30,7 @@ fn parse_row(line: &Line<'_>) -> Option<Row> {
 }
 
 pub(super) fn read(file: &str, text: &str, first: Line<'_>) -> Result<LatencyFile, Problem> {
-    // fio's other logs have the same columns, and differ only by their names.
+    // fio's other logs have the same columns, and can be recognised only by their file names.
     let name = file.rsplit(['/', '\\']).next().unwrap_or(file);
     if let Some((_, kind)) = [("_bw.", "bandwidth"), ("_iops.", "IOPS")]
         .iter()
@@ -41,7 +42,7 @@ pub(super) fn read(file: &str, text: &str, first: Line<'_>) -> Result<LatencyFil
             ))
             .expected("a latency log, whose name contains _lat or _clat"));
     }
-    // A comment that lists fio's columns names the unit of the time, too.
+    // A comment that lists fio's columns also names the time column's unit, so it is skipped.
     let comments = comments_above(text, first).filter(|it| !it.text.contains(','));
     let unit = unit::named_by(comments)?.unwrap_or(Unit::NANOSECONDS);
     let mut spans = Vec::new();

@@ -1,4 +1,4 @@
-//! Files of measured latencies, as people and their tools write them.
+//! Readers for files of measured latencies, whether written by hand or by common tools.
 //!
 //! | format | recognised by | unit |
 //! |---|---|---|
@@ -7,7 +7,8 @@
 //! | a latency log of [fio] | rows of four or more integers | the heading's, or nanoseconds |
 //! | a list, one latency a line | anything else | on each line, the heading's, or milliseconds |
 //!
-//! [`unit`](mod@unit) finds the unit that a heading names. A note tells the user about every assumption other than milliseconds in a list.
+//! [`unit`](mod@unit) finds the unit that a heading names. Every assumption is reported to the user
+//! in a note, except the assumption that a plain list is in milliseconds.
 
 mod fio;
 mod percentiles;
@@ -23,29 +24,29 @@ use crate::file::diagnostic::{Origin, Problem};
 use crate::file::duration::parse_nanos;
 use crate::file::{Diagnostic, quoted};
 
-/// The longest file, in bytes: some ten million latencies.
+/// The maximum file size in bytes, which allows about ten million latencies.
 pub const MEASURED_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 const SHAPE: &str = "one latency per line: a number of milliseconds, or a duration such as 3.2ms";
-/// How compressed histograms begin, in base64.
+/// The base64 prefix of a compressed histogram.
 const COMPRESSED: &str = "HISTFAAA";
 
-/// A file of measured latencies, once it has been read.
+/// The parsed contents of a file of measured latencies.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct LatencyFile {
-    /// The latencies.
+    /// The measured latencies.
     pub latency: Latency,
-    /// How the file was interpreted, such as the unit that was assumed. Show it to the user.
+    /// A note for the user on how the file was interpreted, such as the unit that was assumed.
     pub note: Option<String>,
 }
 
 impl LatencyFile {
-    /// Reads a list of latencies, the output of `ping`, a latency log of fio, or the percentiles of HdrHistogram. `file` is its
-    /// name in messages.
+    /// Reads a list of latencies, the output of `ping`, an fio latency log, or HdrHistogram
+    /// percentiles. `file` is the name to use in error messages.
     ///
     /// # Errors
-    /// The first mistake, with its place.
+    /// Returns the first error, with its location.
     pub fn read(file: &str, bytes: &[u8]) -> Result<Self, Box<Diagnostic>> {
         let text = encoding::decode(file, bytes)?;
         read_text(file, &text)
@@ -64,7 +65,7 @@ impl LatencyFile {
     }
 }
 
-/// A line without the blanks around it.
+/// A line with surrounding whitespace removed.
 #[derive(Clone, Copy)]
 struct Line<'a> {
     text: &'a str,
@@ -78,7 +79,7 @@ impl Line<'_> {
         Problem::new(span, format!("{} {why}", quoted(self.text)))
     }
 
-    /// A number on this line as a latency, to the nearest nanosecond.
+    /// Converts a number on this line to a latency, rounded to the nearest nanosecond.
     fn span(&self, number: f64, unit: Unit) -> Result<Span, Problem> {
         let (nanos, most) = (number * unit.nanos, Distribution::MAX);
         if !(0.0..=most.as_nanos() as f64).contains(&nanos) {
@@ -106,7 +107,7 @@ fn read_text(file: &str, text: &str) -> Result<LatencyFile, Problem> {
     }
 }
 
-/// The lines that are not blank.
+/// Returns the non-blank lines.
 fn lines(text: &str) -> impl Iterator<Item = Line<'_>> {
     let mut next = 0;
     text.split(['\n', '\r']).filter_map(move |line| {
@@ -117,7 +118,7 @@ fn lines(text: &str) -> impl Iterator<Item = Line<'_>> {
     })
 }
 
-/// The same without comments.
+/// Returns the non-blank lines, with comments removed.
 fn data_lines(text: &str) -> impl Iterator<Item = Line<'_>> {
     lines(text).filter_map(|line| {
         let (data, _) = line.text.split_once('#').unwrap_or((line.text, ""));
@@ -126,7 +127,7 @@ fn data_lines(text: &str) -> impl Iterator<Item = Line<'_>> {
     })
 }
 
-/// The comment lines above `line`.
+/// Returns the comment lines above `line`.
 fn comments_above<'a>(text: &'a str, line: Line<'_>) -> impl Iterator<Item = Line<'a>> + use<'a> {
     lines(&text[..line.start]).filter(|it| it.text.starts_with('#'))
 }
@@ -166,17 +167,17 @@ fn read_list(text: &str) -> Result<LatencyFile, Problem> {
 
 fn is_list_heading(line: &Line<'_>) -> bool {
     let text = unquoted(line.text);
-    // `NaN` and `inf` are bad numbers, not headings.
+    // `NaN` and `inf` are invalid numbers, not headings.
     text.starts_with(char::is_alphabetic) && text.parse::<f64>().is_err()
 }
 
-/// Spreadsheets and PowerShell put quotes around cells.
+/// Removes the quotes that spreadsheets and PowerShell put around cells.
 fn unquoted(text: &str) -> &str {
     let inner = text.strip_prefix('"').and_then(|it| it.strip_suffix('"'));
     inner.unwrap_or(text)
 }
 
-/// A row of a list that is not a bare number.
+/// Parses a list row as a duration, for rows that are not bare numbers.
 fn duration(row: &Line<'_>) -> Result<Span, Problem> {
     let text = unquoted(row.text);
     if text.contains(',') {

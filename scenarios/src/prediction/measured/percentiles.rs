@@ -1,4 +1,5 @@
-//! The percentiles that HdrHistogram's `outputPercentileDistribution` prints, as do `HistogramLogProcessor` and `wrk2`.
+//! The percentile tables printed by HdrHistogram's `outputPercentileDistribution`, and also by
+//! `HistogramLogProcessor` and `wrk2`.
 //!
 //! ```text
 //!        Value     Percentile TotalCount 1/(1-Percentile)
@@ -9,19 +10,19 @@
 //! #[Mean    =        1.031, StdDeviation   =        0.894]
 //! ```
 //!
-//! The format has no unit. Those two tools print milliseconds by default.
+//! The format has no unit. `HistogramLogProcessor` and `wrk2` print milliseconds by default.
 
 use seedbed_sim::{Distribution, Span};
 
 use super::{Latency, LatencyFile, Line, Unit, comments_above, data_lines, unit, unquoted};
 use crate::file::diagnostic::Problem;
 
-/// Whether a table of percentiles begins below this line.
+/// Returns whether this line is the heading of a percentile table.
 pub(super) fn is_heading(line: &Line<'_>) -> bool {
     line.text.contains("Value") && line.text.contains("Percentile")
 }
 
-/// Reads the rows below the heading, up to the row of all values. The rest of the file is ignored.
+/// Reads the rows below the heading, up to the 100th percentile. The rest of the file is ignored.
 pub(super) fn read(text: &str, heading: Line<'_>) -> Result<LatencyFile, Problem> {
     const WHOLE: f64 = 1e6;
     let named = unit::named_by(comments_above(text, heading).chain([heading]))?;
@@ -41,7 +42,7 @@ pub(super) fn read(text: &str, heading: Line<'_>) -> Result<LatencyFile, Problem
                 "values and shares that increase from row to row, with shares from 0 to 1",
             ));
         }
-        // Shares that differ by less than a millionth are one.
+        // Fractions that differ by less than a millionth are merged.
         points.pop_if(|(before, _)| f64::from(*before) == per_million);
         points.push((per_million as u32, value));
         last = row;
@@ -63,7 +64,8 @@ pub(super) fn read(text: &str, heading: Line<'_>) -> Result<LatencyFile, Problem
     })
 }
 
-/// The first two numbers of a row. Java prints decimal commas in some locales, and never groups these digits.
+/// Returns the first two numbers of a row. In some locales, Java prints decimal commas, but it
+/// never uses thousands separators in these numbers.
 fn value_and_share(row: &Line<'_>, is_csv: bool) -> Result<[f64; 2], Problem> {
     if is_csv && !row.text.contains('.') && row.text.matches(',').count() > 4 {
         return Err(row

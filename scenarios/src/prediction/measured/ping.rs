@@ -10,7 +10,8 @@
 use super::{LatencyFile, Line, Unit, data_lines};
 use crate::file::diagnostic::Problem;
 
-/// A reply has one of these, in lower case, whatever the language of the other words.
+/// The substrings that identify a reply line, in lower case. Every reply contains one of them,
+/// regardless of the language of its other words.
 const REPLY_MARKS: [&str; 4] = ["ttl=", "hlim=", "icmp_seq=", "reply from "];
 
 pub(super) fn is_output(text: &str) -> bool {
@@ -49,7 +50,8 @@ pub(super) fn read(text: &str) -> Result<LatencyFile, Problem> {
     LatencyFile::of_samples(spans, Some(note.to_owned()))
 }
 
-/// The `=` or `<` before a number of milliseconds, and that number.
+/// Returns a reply's round-trip time in milliseconds, together with the `=` or `<` that precedes
+/// it.
 fn round_trip(reply: &str) -> Option<(&str, f64)> {
     reply.match_indices(['=', '<']).find_map(|(at, relation)| {
         let rest = &reply[at + 1..];

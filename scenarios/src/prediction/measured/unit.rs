@@ -1,9 +1,10 @@
-//! The unit that a heading names: `latency_us`, `Latency (µs)`, `# in microseconds`.
+//! Detects the unit named in a heading, such as `latency_us`, `Latency (µs)` or
+//! `# in microseconds`.
 
 use super::Line;
 use crate::file::diagnostic::Problem;
 
-/// The unit of a file's bare numbers.
+/// The unit that applies to a file's numbers when they have no unit of their own.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct Unit {
     pub(super) name: &'static str,
@@ -36,9 +37,10 @@ impl Unit {
     }
 }
 
-/// Words that also occur in comments with another meaning, as in `us-east-1` or `a few seconds later`.
+/// Unit names that can also occur in comments with another meaning, as in `us-east-1` or
+/// `a few seconds later`.
 const AMBIGUOUS: [&str; 6] = ["ns", "us", "s", "sec", "secs", "seconds"];
-/// After one of these words, an ambiguous word is a unit.
+/// Words that cause a following ambiguous word to be treated as a unit.
 const INTRODUCTIONS: [&str; 14] = [
     "in",
     "unit",
@@ -56,10 +58,10 @@ const INTRODUCTIONS: [&str; 14] = [
     "values",
 ];
 
-/// The unit that these headings name, if any.
+/// Returns the unit that the headings name, if any.
 ///
 /// # Errors
-/// If they name two different units.
+/// Returns an error if the headings name two different units.
 pub(super) fn named_by<'a>(
     headings: impl Iterator<Item = Line<'a>>,
 ) -> Result<Option<Unit>, Problem> {
@@ -96,7 +98,8 @@ fn units_in(heading: &str) -> Vec<Unit> {
             .chars()
             .next()
             .is_none_or(|next| ",;.)]\"".contains(next));
-        // `every 100 ms` is an amount, not the unit of the values.
+        // In `every 100 ms`, the unit applies to the number before it, not to the values in the
+        // file.
         let is_amount = previous_word.parse::<u64>().is_ok() && !before.ends_with('_');
         if is_bracketed
             || (is_introduced && ends_phrase)

@@ -1,23 +1,25 @@
-//! The design that is asked about: what decides what a cluster promises.
+//! The design under test: the settings that determine a cluster's guarantees.
 //!
-//! Whoever shrinks a run of a cluster that waits for a majority wants to know how a majority can fail them. With
-//! `acknowledgement` back at its default the same check may fall sooner, but that is another cluster's story. So these settings
-//! stay as they are, unless somebody [says otherwise](super::Lab::with_any_design):
+//! A user who shrinks a run of a cluster that waits for a majority wants to know how a majority can
+//! fail. Resetting `acknowledgement` to its default might violate the same check sooner, but the
+//! result would describe a different cluster. These settings are therefore preserved unless the
+//! caller [allows them to change](super::Lab::with_any_design):
 //!
-//! | design: it stays | incidental: it goes back to its default where the check falls all the same |
+//! | design (preserved) | incidental (reset to the default if the check is still violated) |
 //! |---|---|
-//! | when a write is acknowledged, and shown | |
-//! | where clients read, and who may answer | how long they wait for an answer |
-//! | whether there are elections, and what an arbiter or master does | after how long of silence |
-//! | by what rule logs are kept, and what becomes of writes that a new leader has not | how much is kept, and how often replicas checkpoint |
-//! | partitions; what a log of tables holds | sites, users, clocks |
-//! | in which order followers apply, and how long they wait on purpose | how quick disks and replicas are, and which engine they have |
-//! | when an engine makes writes durable | its sizes |
+//! | when a write is acknowledged and becomes visible | |
+//! | where clients read, and which replicas may respond | client timeouts |
+//! | whether there are elections, and what an arbiter or master does | failure detection timeouts |
+//! | the log retention policy, and the handling of writes that a new leader lacks | the amount retained, and the checkpoint interval |
+//! | partitions, and the format of a log of table changes | sites, users, clocks |
+//! | the order in which followers apply writes, and any deliberate delay | the speed of disks and replicas, and the choice of engine |
+//! | when an engine makes writes durable | the engine's size settings |
 //!
-//! The left side is all that is not named on the right, so that a new setting of a protocol is design until somebody says that
-//! it is not.
+//! Every setting that is not listed on the right counts as design, so a new protocol setting is
+//! preserved until it is declared incidental.
 //!
-//! That the design matters is seen by changing it: [`others`] makes the same scenario with another value of each setting.
+//! To show that the design matters, [`others`] builds variants of the scenario with a different
+//! value for each setting.
 
 use std::iter;
 
@@ -28,7 +30,7 @@ use crate::file::model::{Apply, Partition, Protocol, Replica, Routing, Scenario,
 use crate::file::settings::{Settings, change};
 use crate::file::{Protocols, parse_among, write};
 
-/// What decides what a cluster promises.
+/// The settings that determine a cluster's guarantees.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Design {
     protocol: Protocol,
@@ -52,7 +54,7 @@ impl Design {
     }
 }
 
-/// The replica with everything incidental at its default.
+/// Returns the replica with all incidental settings reset to their defaults.
 fn replica_design(replica: &Replica) -> Replica {
     let mut design = Replica::standard();
     for field in node_fields().list {
@@ -68,8 +70,9 @@ fn replica_design(replica: &Replica) -> Replica {
     design
 }
 
-/// Other values of settings of the cluster, each a name and its value in a file. Of those that stand together, the first one that makes the check
-/// hold is told. A new setting whose other value is worth telling is one more line here.
+/// Alternative values for cluster settings, as pairs of a name and a TOML value. From each group,
+/// the first alternative that makes the check hold is reported. To report an alternative for a new
+/// setting, add a line here.
 const OTHERS: &[&[(&str, &str)]] = &[
     &[("acknowledgement.commit", "\"when-confirmed\"")],
     &[
@@ -89,24 +92,24 @@ const OTHERS: &[&[(&str, &str)]] = &[
     &[("setup", "\"snapshot\"")],
 ];
 
-/// The same of each service.
+/// Alternative values for the settings of each service.
 const OTHERS_OF_SERVICES: &[&[(&str, &str)]] = &[
     &[("choose", "\"furthest\"")],
     &[("stonith", "\"off\"")],
     &[("fencing", "true")],
 ];
 
-/// A scenario with another value of one setting.
+/// A variant of a scenario that differs in one setting.
 pub(crate) struct Other {
-    /// The setting: `acknowledgement.commit`.
+    /// The name of the setting, such as `acknowledgement.commit`.
     pub(crate) setting: String,
-    /// And its value, in TOML.
+    /// The setting's new value, in TOML.
     pub(crate) value: &'static str,
     pub(crate) scenario: Scenario,
 }
 
-/// The scenario with other values of what decides what it promises: for each setting those that can be had, in the order in
-/// which they are worth telling.
+/// Returns variants of the scenario with different design settings. The valid variants are grouped
+/// by setting, in order of preference for reporting.
 pub(crate) fn others(scenario: &Scenario) -> Vec<Vec<Other>> {
     let text = write(scenario);
     let protocols = Protocols::of(scenario);
@@ -114,7 +117,7 @@ pub(crate) fn others(scenario: &Scenario) -> Vec<Vec<Other>> {
     let other = |name: String, value: &'static str| {
         let place = known.find(&name).ok()?;
         let changed = change(&text, [(&place, value)]);
-        // A value that does not go with the others makes no scenario.
+        // A value that conflicts with other settings fails to parse and is skipped.
         let changed = parse_among(protocols, "shrunk.toml", &changed).ok()?;
         (changed != *scenario).then(|| Other {
             setting: name.trim_start_matches("cluster.").to_owned(),
@@ -131,7 +134,8 @@ pub(crate) fn others(scenario: &Scenario) -> Vec<Vec<Other>> {
             let others =
                 values.filter_map(|(field, value)| other(format!("{table}.{field}"), value));
             let mut others: Vec<Other> = others.collect();
-            // The same may be said in two ways: `commit = "when-confirmed"`, or the whole `acknowledgement` without it.
+            // Two edits can produce the same scenario, such as setting `commit = "when-confirmed"`
+            // and replacing the whole `acknowledgement`.
             let is_said = |it: &Other| {
                 all.iter()
                     .flatten()

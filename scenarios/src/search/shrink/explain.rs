@@ -1,6 +1,8 @@
-//! Why: what is left of a scenario, one thing after the other changed, and whether the check holds then.
+//! Explains a shrunk scenario by changing one element at a time and testing whether the check then
+//! holds.
 //!
-//! A sentence is told only if the run that it speaks of was made and violated the check no more.
+//! A reason is reported only if the run that it describes was performed and no longer violated the
+//! check.
 
 use seedbed_sim::{Instant, MessageFate, MessageName, MessageSent, NodeId, ScheduledMessage, Span};
 use serde::Serialize;
@@ -19,24 +21,25 @@ use crate::session::changes::{describe_assignments, describe_interception};
 use crate::session::{Keep, NodeLabels};
 use crate::view::Window;
 
-/// Something without which the check holds.
+/// An element of the scenario that is necessary for the violation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Reason {
-    /// What it is about: `step 2`, `fault 1`, `message 1`, `link 1`, `switchover 1`, `change 1`, all counted from 1; `node follower-1`; `setting reads`.
+    /// The element concerned, such as `step 2`, `fault 1`, `message 1`, `link 1`, `switchover 1`,
+    /// `change 1`, `node follower-1` or `setting reads`. Numbers start at 1.
     pub about: String,
-    /// In a sentence or two.
+    /// The explanation, in one or two sentences.
     pub text: String,
     #[serde(skip)]
     pub(super) part: Option<Part>,
 }
 
-/// How long something would travel that was there at once.
+/// The delay given to a message that should arrive immediately.
 const AT_ONCE: Span = Span::from_micros(1);
 
-/// By how much things are moved, to see whether it matters when they come.
+/// The offsets, in milliseconds, by which events are moved to test whether their timing matters.
 const SHIFTS: [u64; 12] = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000];
 
-/// All reasons, the reads that went wrong first.
+/// Returns all reasons for the violation, starting with the incorrect reads.
 pub(super) fn explain(
     scenario: &Scenario,
     goal: &Goal<'_>,
@@ -66,7 +69,8 @@ pub(super) fn explain(
     reasons
 }
 
-/// The scenario with some messages delivered as soon as they are sent.
+/// Returns a copy of the scenario in which the given messages are delivered as soon as they are
+/// sent.
 pub(crate) fn delivered_at_once(scenario: &Scenario, messages: &[MessageName]) -> Scenario {
     let mut changed = scenario.clone();
     for &message in messages {
@@ -85,15 +89,15 @@ fn witness<'a>(verdict: &VerdictReport, operations: &'a [Operation]) -> Vec<&'a 
     operations.iter().filter(of_witness).collect()
 }
 
-/// What is known of the run that is explained.
+/// The facts about the run that is being explained.
 struct Told<'a> {
     scenario: &'a Scenario,
     goal: &'a Goal<'a>,
     sent: Vec<MessageSent>,
     labels: NodeLabels,
-    /// The faults in words, in the scenario's order.
+    /// A description of each fault, in the scenario's order.
     faults: Vec<String>,
-    /// The operations of the story, in the order of their beginnings.
+    /// The operations of the witness, in invocation order.
     witness: Vec<&'a Operation>,
     operations: &'a [Operation],
 }
@@ -107,7 +111,8 @@ impl Told<'_> {
         self.scenario.name(id)
     }
 
-    /// The step that an operation was: clients do their steps in order.
+    /// Returns the index of the step that produced an operation. This assumes that clients perform
+    /// their steps in order.
     fn step_of(&self, operation: &Operation) -> Option<usize> {
         let own = |it: &&Operation| it.session == operation.session;
         let mut of_client = self.operations.iter().filter(own);
@@ -117,7 +122,8 @@ impl Told<'_> {
         steps.get(&client)?.get(number).copied()
     }
 
-    /// The read that shows the violation: what it missed, why, and what would have helped.
+    /// Explains the read that exposes the violation: what it missed, why, and what would have
+    /// prevented the violation.
     fn of_the_culprit(&self) -> Option<Reason> {
         let culprit = *self.witness.last()?;
         let step = self.step_of(culprit)?;
@@ -151,7 +157,7 @@ impl Told<'_> {
         format!("read of {}{at}", shorten(&read.key))
     }
 
-    /// The newest update of the story, which the read should have seen.
+    /// Describes the latest update in the witness, which the read should have seen.
     fn missed(&self, culprit: &Operation) -> String {
         let updates = self.witness.iter().rev();
         let mut updates = updates.filter(|it| it.is_update() && it.key == culprit.key);
@@ -164,7 +170,8 @@ impl Told<'_> {
         }
     }
 
-    /// The message that was on its way to the replica that answered, and which would have changed the answer.
+    /// Describes the message that was in flight to the responding replica and would have changed
+    /// its response.
     fn what_was_in_flight(&self, read: &Operation) -> Option<String> {
         let completed = read.completed.as_ref()?;
         let replica = completed.replica.as_deref()?;
@@ -180,7 +187,7 @@ impl Told<'_> {
         };
         let late: Vec<&MessageSent> = self.sent.iter().filter(late).collect();
         for (index, sent) in late.iter().enumerate() {
-            // What travels before it on a connection would hold it up.
+            // Earlier messages on the same connection would block this one.
             let before = late[..=index]
                 .iter()
                 .filter(|it| it.name.from == sent.name.from);
@@ -217,7 +224,8 @@ impl Told<'_> {
         self.scenario.steps[step].replica?;
         let mut at_leader = self.scenario.clone();
         let client = self.scenario.client(self.scenario.steps[step].client)?;
-        // Whoever reads there by themselves follows it when it changes.
+        // A client that already routes reads to the leader follows leader changes, so the step need
+        // not name a replica.
         let is_usual = client.routing == Routing::Leader;
         at_leader.steps[step].replica = (!is_usual).then(|| self.scenario.leader());
         let family = self.scenario.cluster.protocol.family();
@@ -304,7 +312,7 @@ impl Told<'_> {
         starts.iter().enumerate().filter_map(reason).collect()
     }
 
-    /// By how much earlier or later a fault would have to begin for the check to hold.
+    /// Describes how much earlier or later a fault would have to start for the check to hold.
     fn fault_shifted(&self, index: usize, later: bool) -> Option<String> {
         for shift in SHIFTS.map(Span::from_millis) {
             let mut shifted = self.scenario.clone();
@@ -330,7 +338,7 @@ impl Told<'_> {
         None
     }
 
-    /// Switchovers, timed changes and timed settings.
+    /// Returns the reasons that concern switchovers, timed changes and timed settings.
     fn of_planned_events(&self) -> Vec<Reason> {
         let scenario = self.scenario;
         let mut reasons = Vec::new();
@@ -422,7 +430,8 @@ impl Told<'_> {
         unusual.filter_map(reason).collect()
     }
 
-    /// Settings of the design, another value of which would have helped.
+    /// Returns a reason for each design setting that would make the check hold if it had a
+    /// different value.
     fn of_the_design(&self) -> Vec<Reason> {
         let all = others(self.scenario).into_iter();
         let reason = |values: Vec<Other>| {
@@ -441,7 +450,7 @@ impl Told<'_> {
         all.filter_map(reason).collect()
     }
 
-    /// Steps that the story does not tell and that are necessary all the same.
+    /// Returns the reasons that concern steps which are necessary but not part of the witness.
     fn of_other_steps(&self) -> Vec<Reason> {
         let told: Vec<usize> = self
             .witness

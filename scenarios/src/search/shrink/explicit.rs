@@ -1,4 +1,5 @@
-//! Writing a run down: what was generated and drawn becomes what a file says.
+//! Rewrites a run as an explicit scenario, replacing generated operations and random samples with
+//! fixed values.
 
 use std::collections::BTreeMap;
 
@@ -16,17 +17,19 @@ use crate::history::{Function, Operation};
 use crate::session::{Keep, Session};
 use crate::view::Window;
 
-/// What is known of a written-down run: which steps its witness is made of.
+/// A run rewritten as explicit steps, together with the steps that form the witness of the
+/// violation.
 pub(super) struct Written {
     pub(super) scenario: Scenario,
-    /// Indexes of the steps of the witness, in ascending order.
+    /// The indexes of the witness's steps, in ascending order.
     pub(super) witness: Vec<usize>,
-    /// By step: whether its client had a rule that sent it where it went.
+    /// For each step, whether the client's routing rule chose the replica.
     pub(super) by_rule: Vec<bool>,
 }
 
-/// The scenario without loads and, where that keeps the verdict, without chance; cut down to what the witness speaks of as
-/// far as that goes at once. And its size when all of it was written down.
+/// Rewrites the scenario without workloads and, if the verdict stays the same, without randomness.
+/// Returns the rewritten scenario, trimmed to the first subset of its steps that violates the
+/// check, together with its size before trimming.
 pub(super) fn write_down(
     scenario: &Scenario,
     goal: &Goal<'_>,
@@ -36,7 +39,8 @@ pub(super) fn write_down(
         .run_unless_ended(scenario, goal.seed, Keep::Messages)?;
     let mut written = steps_and_faults(scenario, run.as_mut(), goal);
     let before = size(&written.scenario);
-    // Steps that name their replicas make many timed changes unnecessary, and some changes do not apply to the new file.
+    // Steps that name their replicas make many timed changes unnecessary, and some changes do not
+    // apply to the new file.
     let changes = std::mem::take(&mut written.scenario.changes);
     let mut found = jumps::first_that_falls(&written, goal);
     let mut error = ShrinkError::NotWrittenDown(goal.asked.label());
@@ -49,7 +53,7 @@ pub(super) fn write_down(
     if is_calm(&found) {
         return Ok((found, before));
     }
-    // The delays matter one by one.
+    // The violation depends on the delays of individual messages.
     let spelled_out = messages::spell_out(&found, &calmed(&found, 0.5), goal);
     Ok((spelled_out.unwrap_or(found), before))
 }
@@ -59,9 +63,9 @@ fn steps_and_faults(scenario: &Scenario, run: &mut dyn Session, goal: &Goal<'_>)
     let sent = run.messages();
     let mut written = scenario.clone();
     written.loads.clear();
-    // What they drew is among the faults of the run.
+    // The faults that the nemeses generated are already included in the run's list of faults.
     written.nemeses.clear();
-    // So are the ends of lifted faults.
+    // The run's faults already record when they were lifted.
     written
         .changes
         .retain(|it| !matches!(it.action, ChangeAction::Lift(_)));
@@ -87,7 +91,8 @@ fn steps_and_faults(scenario: &Scenario, run: &mut dyn Session, goal: &Goal<'_>)
     }
 }
 
-/// Whether a read went to the leader, or past a guard, and not to any follower or to one that the script names.
+/// Returns whether a read was routed by the client's rule (to the leader, or according to a guard),
+/// rather than to an arbitrary follower or to a replica named in the script.
 fn is_by_rule(scenario: &Scenario, step: &Step) -> bool {
     let client = scenario.client(step.client);
     let has_rule = client.is_some_and(|it| match it.routing {
@@ -119,14 +124,15 @@ fn step(scenario: &Scenario, operation: &Operation, sent: &[MessageSent]) -> Ste
     }
 }
 
-/// The first step of the script that asks for this operation.
+/// Returns the first scripted step that requests this operation.
 fn scripted<'a>(scenario: &'a Scenario, operation: &Operation, client: NodeId) -> Option<&'a Step> {
     scenario.steps.iter().find(|step| {
         step.client == client && *step.key == *operation.key && step.function == operation.function
     })
 }
 
-/// How many replicas had to answer. Histories don't say it, but the script or the load does.
+/// Returns the request's consistency level, which determines how many replicas had to respond.
+/// Histories do not record the level, so it is taken from the script or the workload.
 fn level(scenario: &Scenario, operation: &Operation, client: NodeId) -> Option<RequestLevel> {
     let load = scenario
         .loads
@@ -136,8 +142,9 @@ fn level(scenario: &Scenario, operation: &Operation, client: NodeId) -> Option<R
     load.map_or_else(|| step.and_then(|it| it.level), |load| load.level)
 }
 
-/// How long a replica was at a read. Histories don't say it, but the script does; of several reads of one key by one client, the
-/// longest stands for all.
+/// Returns the time that a replica spent on a read. Histories do not record it, so it is taken from
+/// the script. If a client reads the same key several times, the longest time is used for every
+/// read.
 fn takes(scenario: &Scenario, operation: &Operation, client: NodeId) -> Span {
     let is_it = |step: &&Step| step.client == client && *step.key == *operation.key;
     let steps = scenario.steps.iter().filter(is_it);
@@ -147,7 +154,8 @@ fn takes(scenario: &Scenario, operation: &Operation, client: NodeId) -> Span {
     }
 }
 
-/// The replica that a read asked: the one that answered, or else the one that its message went to.
+/// Returns the replica that responded to a read or, if none did, the replica to which the request
+/// was sent.
 fn asked(
     scenario: &Scenario,
     operation: &Operation,
@@ -159,7 +167,7 @@ fn asked(
         let mut ids = scenario.node_ids();
         return ids.find(|id| scenario.name(*id) == replica);
     }
-    // Handlers of clients take no time, so that a request and its message leave at one instant.
+    // Client handlers take no time, so a request's message is sent at the instant of invocation.
     let first = sent.partition_point(|message| message.left_at < operation.invoked_at);
     let mut from_client = sent[first..].iter().filter(|it| it.name.from == client);
     from_client
@@ -168,7 +176,8 @@ fn asked(
         .map(|message| message.name.to)
 }
 
-/// The faults as they were, wherever they came from. Whom a node has switched off it will switch off again.
+/// Returns the faults that occurred in the run, whatever their source. Power-offs ordered by a node
+/// are omitted, because the node will order them again.
 fn faults(scenario: &Scenario, run: &dyn Session) -> Vec<TimedFault> {
     let all = Window::plain(Instant::ZERO, run.now());
     let begun = run
@@ -191,8 +200,8 @@ fn faults(scenario: &Scenario, run: &dyn Session) -> Vec<TimedFault> {
         .collect()
 }
 
-/// The scenario with links and disks that always take as long as a share of all messages and operations at most takes now, and
-/// with links that lose nothing.
+/// Returns a copy of the scenario with lossless links, and with each link and disk latency fixed at
+/// the `share` quantile of its distribution.
 pub(super) fn calmed(scenario: &Scenario, share: f64) -> Scenario {
     let mut calm = scenario.clone();
     let calm_link = |link: &mut LinkSpec| {
@@ -232,7 +241,7 @@ fn is_calm(scenario: &Scenario) -> bool {
     calmed(scenario, 0.5) == *scenario
 }
 
-/// By client: the steps in the order in which the client does them, as indexes.
+/// Returns the indexes of each client's steps, in the order in which the client performs them.
 pub(super) fn steps_of_clients(scenario: &Scenario) -> BTreeMap<NodeId, Vec<usize>> {
     let mut by_client: BTreeMap<NodeId, Vec<(Span, usize)>> = BTreeMap::new();
     for (index, step) in scenario.steps.iter().enumerate() {

@@ -1,19 +1,21 @@
-//! The first candidates: parts of a written-down run, the smallest first.
+//! The initial candidates: subsets of a run's explicit steps, smallest first.
 //!
-//! A run of five thousand operations takes a second, one of ten a few milliseconds. So nothing is taken away from a long run as
-//! long as a short one may do. What is tried, from the least to the most:
+//! A run of five thousand operations takes a second, whereas a run of ten takes a few milliseconds.
+//! Small subsets are therefore tried before anything is removed from a long run. From smallest to
+//! largest, the subsets are:
 //!
-//! | part | why it may be enough |
+//! | subset | why it may be enough |
 //! |---|---|
-//! | the operations of the witness | most often they are |
-//! | those of its keys, of its clients, of both | they read or overwrite what the witness is about |
-//! | so many that are nearest to the witness and to a fault | something has to be under way when a fault strikes |
-//! | so many from all of the run | something takes long because there is much of it |
-//! | all up to the witness; all | |
+//! | the witness's operations | they usually suffice |
+//! | the operations on the witness's keys, by its clients, or both | they read or overwrite the data involved |
+//! | the operations closest in time to the witness or a fault | an operation must be in progress when a fault occurs |
+//! | an even sample of the whole run | a delay is caused by the volume of work |
+//! | all operations up to the witness, then the whole run | |
 //!
-//! The two in the middle come in sizes that grow fourfold, so that all of them together take little longer than the one that is
-//! enough. Small parts are also tried with less time between one thing and the next: what a fault did to a thousand
-//! operations while it took a minute, it may do to one in a few milliseconds.
+//! The third and fourth subsets grow fourfold at each attempt, so all attempts together take little
+//! longer than the one that succeeds. Small subsets are also tried with shorter gaps between
+//! events. A fault that affected a thousand operations over a minute may have the same effect on
+//! one operation in a few milliseconds.
 
 use seedbed_sim::{NodeId, Span};
 
@@ -23,40 +25,41 @@ use super::times::{closer, moment_of};
 use crate::file::model::{Scenario, Step, When};
 use crate::search::timed::{self, TimedSetting};
 
-/// Parts with as many steps are tried with less time between them.
+/// The maximum number of steps in a subset that is also tried with shorter gaps.
 const SMALL: usize = 200;
 
-/// The most time between one thing and the next that is tried.
+/// The limits to try for the gap between consecutive events.
 const GAPS_MS: [u64; 4] = [1_000, 100, 10, 1];
 
-/// A part of a written-down run, and how it is run.
+/// A subset of a run's explicit steps, and the conditions under which to run it.
 struct Jump<'a> {
     steps: &'a [usize],
     variant: Variant,
     reads: Reads,
 }
 
-/// Where reads go.
+/// The way in which a candidate's reads are routed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Reads {
-    /// Where the client's routing sends them, if that is a rule. A step that names its replica gets past that: it could read from a
-    /// follower what no client of this cluster would ever see there.
+    /// Reads follow the client's routing rule, if it has one. A step that names its replica
+    /// bypasses the rule, and could read a value from a follower that no client of this cluster
+    /// would ever see.
     ByRule,
-    /// Where they went.
+    /// Reads go to the same replicas as in the original run.
     AsTheyWent,
 }
 
 #[derive(Clone, Copy)]
 enum Variant {
-    /// With links that always take as long as such a share of all messages.
+    /// Link delays are fixed at the given quantile.
     Calm(f64),
-    /// With links as they were.
+    /// Links keep their original delay distributions.
     Drawn,
-    /// With calm links, and no more time than this between one thing and the next.
+    /// Link delays are fixed, and consecutive events are at most this far apart.
     Closer(Span),
 }
 
-/// The first part of a run that violates the check.
+/// Returns the first subset of the run that violates the check.
 pub(super) fn first_that_falls(written: &Written, goal: &Goal<'_>) -> Option<Scenario> {
     let parts = parts(written, goal.asked.is_online());
     let has_rules = goal.lab.keeps_design() && written.by_rule.contains(&true);
@@ -79,7 +82,7 @@ pub(super) fn first_that_falls(written: &Written, goal: &Goal<'_>) -> Option<Sce
             jumps.extend(variants.into_iter().map(jump));
         }
     }
-    // All that a candidate has besides its steps.
+    // `frame` holds every part of a candidate except its steps.
     let mut frame = written.scenario.clone();
     let all = std::mem::take(&mut frame.steps);
     let is_online = goal.asked.is_online();
@@ -90,7 +93,8 @@ pub(super) fn first_that_falls(written: &Written, goal: &Goal<'_>) -> Option<Sce
 }
 
 impl Jump<'_> {
-    /// `frame` is the run without its steps; those follow, and which of them are sent by a rule.
+    /// Builds the candidate. `frame` is the scenario without its steps. `all` holds the steps and,
+    /// for each step, whether it is routed by a rule.
     fn make(&self, frame: &Scenario, all: (&[Step], &[bool]), is_online: bool) -> Scenario {
         let (all, by_rule) = all;
         let steps = self.steps.iter().map(|&index| {
@@ -113,7 +117,7 @@ impl Jump<'_> {
     }
 }
 
-/// The parts of a run, as numbers of its steps, in the order of their sizes.
+/// Returns the subsets of the run to try, as lists of step indexes, smallest first.
 fn parts(written: &Written, is_online: bool) -> Vec<Vec<usize>> {
     let (scenario, witness) = (&written.scenario, &written.witness);
     let steps = &scenario.steps;
@@ -146,7 +150,7 @@ fn parts(written: &Written, is_online: bool) -> Vec<Vec<usize>> {
     parts.sort_by_key(Vec::len);
     parts.dedup();
     parts.retain(|part| !part.is_empty());
-    // A check may fall without any operation.
+    // A check can be violated without any operations.
     let whole: Vec<usize> = (0..steps.len()).collect();
     if parts.last() != Some(&whole) {
         parts.push(whole);
@@ -154,7 +158,8 @@ fn parts(written: &Written, is_online: bool) -> Vec<Vec<usize>> {
     parts
 }
 
-/// The steps by how far they are from the witness and from the beginning or the end of a fault.
+/// Returns step indexes sorted by distance in time from the witness or from the start or end of a
+/// fault.
 fn by_distance(written: &Written, count: usize) -> Vec<usize> {
     let (scenario, witness) = (&written.scenario, &written.witness);
     let faults = scenario.faults.iter();
@@ -174,7 +179,7 @@ fn by_distance(written: &Written, count: usize) -> Vec<usize> {
     all
 }
 
-/// Ends the scenario soon after its last operation began; whatever was planned for later is dropped.
+/// Ends the scenario shortly after its last operation starts, and drops all later events.
 fn cut_after_the_last_step(scenario: &mut Scenario) {
     let moments = scenario.steps.iter().filter_map(|step| match step.when {
         When::At(at) => Some(at),

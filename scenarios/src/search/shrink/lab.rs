@@ -1,4 +1,4 @@
-//! Running candidates.
+//! Runs the candidates that shrinking produces.
 
 use std::borrow::Cow;
 use std::cell::Cell;
@@ -14,16 +14,16 @@ use crate::session::evidence::Evidence;
 use crate::session::{Keep, Session};
 use crate::view::{IncidentKind, Window};
 
-/// Opens a run of a scenario.
+/// A function that starts a run of a scenario.
 pub type Open<'a> = &'a (dyn Fn(Scenario, Seed, Keep) -> Box<dyn Session> + Sync);
 
-/// Who runs candidates. All give the same answer; some give it sooner.
+/// An executor for candidates. All implementations return the same result and differ only in speed.
 pub trait Hands {
-    /// The first of the numbers below `count` that passes the test.
+    /// Returns the lowest index below `count` that passes the test.
     fn first(&self, count: usize, test: &(dyn Fn(usize) -> bool + Sync)) -> Option<usize>;
 }
 
-/// Runs one candidate after the other.
+/// An executor that runs candidates sequentially.
 #[derive(Clone, Copy, Debug)]
 pub struct OneByOne;
 
@@ -33,41 +33,44 @@ impl Hands for OneByOne {
     }
 }
 
-/// Who looks on while a run is shrunk, and may end it. Whoever looks on changes nothing about what is found, but by ending it.
+/// An observer of the shrinking process. It can stop the search, but has no other effect on the
+/// result.
 pub trait Watch: Sync {
-    /// A candidate is about to be run, on whichever thread.
+    /// Called before each candidate is run. It may be called from any thread.
     fn runs(&self) {}
 
-    /// This is the size of the smallest scenario so far in which the check falls.
+    /// Receives the size of the smallest scenario found so far that violates the check.
     fn found(&self, _smallest: Size) {}
 
-    /// Whether to end with the smallest so far.
+    /// Returns whether to stop and keep the smallest scenario found so far.
     fn is_enough(&self) -> bool {
         false
     }
 
-    /// The same, given the number of candidates so far, which does not depend on who runs them.
+    /// Returns whether to stop, given the number of candidates tried so far. This count is the same
+    /// for every executor.
     fn is_enough_after(&self, _runs: u64) -> bool {
         self.is_enough()
     }
 }
 
-/// Nobody looks on.
+/// An observer that does nothing.
 #[derive(Clone, Copy, Debug)]
 struct Nobody;
 
 impl Watch for Nobody {}
 
-/// So many steps are taken before somebody may end a run.
+/// The number of steps between opportunities for the observer to stop a run.
 const STEPS_AT_ONCE: u64 = 10_000;
 
-/// The most steps that a candidate may take. A simpler file can make a far longer run: a default interval of milliseconds, for
-/// example, in a scenario that lasts a day.
+/// Returns the maximum number of steps that a candidate may take. A simpler file can produce a much
+/// longer run, for example if an interval reverts to a default of milliseconds in a scenario that
+/// lasts a day.
 pub(super) fn steps_max(original_steps: u64) -> u64 {
     original_steps.saturating_mul(10).max(100_000)
 }
 
-/// Where candidates are run.
+/// The environment in which candidates are run.
 pub struct Lab<'a> {
     open: Open<'a>,
     hands: &'a dyn Hands,
@@ -77,7 +80,7 @@ pub struct Lab<'a> {
 }
 
 impl<'a> Lab<'a> {
-    /// A lab in which runs are opened by `open`.
+    /// Creates a lab that starts runs with `open`.
     pub fn new(open: Open<'a>, hands: &'a dyn Hands) -> Self {
         Self {
             open,
@@ -88,13 +91,13 @@ impl<'a> Lab<'a> {
         }
     }
 
-    /// The same lab with somebody who looks on.
+    /// Attaches an observer to the lab.
     #[must_use]
     pub fn watched_by(self, watch: &'a dyn Watch) -> Self {
         Self { watch, ..self }
     }
 
-    /// The same lab, in which settings that decide what a cluster promises may change, too.
+    /// Allows shrinking to change the settings that determine a cluster's guarantees.
     #[must_use]
     pub fn with_any_design(self) -> Self {
         Self {
@@ -103,12 +106,12 @@ impl<'a> Lab<'a> {
         }
     }
 
-    /// Whether the settings that decide what a cluster promises have to stay.
+    /// Returns whether the settings that determine a cluster's guarantees must be preserved.
     pub(super) fn keeps_design(&self) -> bool {
         self.keeps_design
     }
 
-    /// How many candidates were looked at.
+    /// Returns the number of candidates tried so far.
     pub(crate) fn runs(&self) -> u64 {
         self.runs.get()
     }
@@ -117,7 +120,7 @@ impl<'a> Lab<'a> {
         self.runs.set(self.runs.get() + more as u64);
     }
 
-    /// A run of a candidate that has passed, at its end.
+    /// Runs an accepted candidate to completion and returns the session.
     pub(super) fn run(&self, scenario: &Scenario, seed: Seed, keep: Keep) -> Box<dyn Session> {
         self.count(1);
         self.watch.runs();
@@ -127,7 +130,7 @@ impl<'a> Lab<'a> {
         run
     }
 
-    /// A run of the original scenario, at its end. It may be long, so the watcher can end it.
+    /// Runs the original scenario to completion. The run may be long, so the observer can stop it.
     pub(super) fn run_unless_ended(
         &self,
         scenario: &Scenario,
@@ -146,24 +149,27 @@ impl<'a> Lab<'a> {
     }
 }
 
-/// What every candidate has to do: violate a check.
+/// The condition that every candidate must meet: violating a given check.
 #[derive(Clone, Copy)]
 pub(super) struct Goal<'a> {
     pub(super) lab: &'a Lab<'a>,
     pub(super) seed: Seed,
     pub(super) asked: Asked,
     pub(super) requirements: Requirements,
-    /// A candidate is given up after so many steps.
+    /// The number of steps after which a candidate is abandoned.
     pub(super) steps_max: u64,
 }
 
-/// What a candidate needs besides the violation. If no first candidate meets both requirements, they are relaxed one at a time.
+/// The conditions that a candidate must meet besides violating the check. If no initial candidate
+/// meets both conditions, they are relaxed one at a time.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Requirements {
-    /// Its file is valid and violates the check too. If this is relaxed, for example because the run has more operations than a file
-    /// can hold, only the result is tested.
+    /// Whether the candidate must still be valid and violate the check when written as a file. If
+    /// this requirement is relaxed, for example because the run has more operations than a file can
+    /// hold, only the final result is tested in this way.
     pub(super) is_file: bool,
-    /// It has an incident of this kind. A check that runs online has none here, because it rejects only one kind of result.
+    /// The kind of incident that the candidate must contain. This is `None` for an online check,
+    /// which rejects only one kind of result.
     pub(super) kind: Option<IncidentKind>,
 }
 
@@ -177,7 +183,7 @@ impl Requirements {
     }
 }
 
-/// A check, on the terms on which it is asked for.
+/// A check and the parameters with which it was requested.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Asked {
     pub(super) check: &'static str,
@@ -185,19 +191,20 @@ pub(super) struct Asked {
 }
 
 impl Asked {
-    /// As reports call it.
+    /// Returns the label that reports use for the check.
     pub(super) fn label(&self) -> String {
         self.terms.label(self.check)
     }
 
-    /// The kinds of the incidents that violate it, in a finished run that kept everything.
+    /// Returns the kinds of the incidents that violate the check. The run must be finished and
+    /// fully recorded.
     pub(super) fn incident_kinds(&self, run: &dyn Session) -> Vec<IncidentKind> {
         let (label, incidents) = (self.label(), run.incidents());
         let own = incidents.iter().filter(|it| it.guarantees.contains(&label));
         own.map(|it| it.kind).collect()
     }
 
-    /// Whether it goes along with a run.
+    /// Returns whether the check is evaluated while the run is in progress.
     pub(super) fn is_online(&self) -> bool {
         checkers::find(self.check).is_some_and(|it| matches!(it.kind, JudgeKind::Online(..)))
     }
@@ -216,12 +223,13 @@ impl<'a> Goal<'a> {
         }
     }
 
-    /// Whether somebody has had enough. From then on no candidate passes, so that the smallest so far stays.
+    /// Returns whether the observer has stopped the search. Once it has, no candidate passes, so
+    /// the smallest scenario found so far is kept.
     pub(super) fn is_over(&self) -> bool {
         self.lab.watch.is_enough_after(self.lab.runs())
     }
 
-    /// `error`, unless the search failed because it was ended.
+    /// Returns `error`, or `ShrinkError::Ended` if the search failed because it was stopped.
     pub(super) fn failure(&self, error: ShrinkError) -> ShrinkError {
         if self.is_over() {
             ShrinkError::Ended
@@ -230,37 +238,39 @@ impl<'a> Goal<'a> {
         }
     }
 
-    /// Whether a candidate violates the check and meets the requirements.
+    /// Returns whether a candidate violates the check and meets the requirements.
     pub(super) fn passes(&self, scenario: &Scenario) -> bool {
         self.lab.count(1);
         self.trial().passes(scenario, false)
     }
 
-    /// Whether a scenario violates the check.
+    /// Returns whether a scenario violates the check.
     pub(super) fn is_violated(&self, scenario: &Scenario) -> bool {
         self.lab.count(1);
         self.trial().violates(scenario, self.seed) == Some(true)
     }
 
-    /// Whether a candidate was run to its end, and the check holds in it.
+    /// Returns whether a candidate runs to completion without violating the check.
     pub(super) fn holds(&self, scenario: &Scenario) -> bool {
         self.lab.count(1);
         self.trial().violates(scenario, self.seed) == Some(false)
     }
 
-    /// Whether it is violated whatever the seed, and beside a client that does something else.
+    /// Returns whether the scenario violates the check regardless of the seed, and with an extra
+    /// client doing unrelated work.
     pub(super) fn is_sturdily_violated(&self, scenario: &Scenario) -> bool {
         self.lab.count(1);
         self.trial().violates_sturdily(scenario)
     }
 
-    /// Whether it is so whatever the seed.
+    /// Returns whether the scenario violates the check regardless of the seed.
     pub(super) fn is_violated_by_all_seeds(&self, scenario: &Scenario) -> bool {
         self.lab.count(1);
         self.trial().violates_by_all_seeds(scenario)
     }
 
-    /// The first of some candidates that passes; if `sturdily`, also at other seeds and beside another client.
+    /// Returns the first candidate that passes. If `sturdily` is true, it must also pass with other
+    /// seeds and with an extra client.
     pub(super) fn first(&self, candidates: &[Scenario], sturdily: bool) -> Option<Scenario> {
         let found = self.first_of(
             candidates.len(),
@@ -270,7 +280,8 @@ impl<'a> Goal<'a> {
         found.map(|(_, scenario)| scenario)
     }
 
-    /// The same, of candidates that are made when it is their turn.
+    /// Returns the first candidate that passes, with its index. Candidates are built on demand by
+    /// `make`.
     pub(super) fn first_of(
         &self,
         count: usize,
@@ -295,10 +306,10 @@ impl<'a> Goal<'a> {
     }
 }
 
-/// What it takes to try a candidate, on whichever thread.
+/// The data needed to test a candidate on any thread.
 #[derive(Clone, Copy)]
 struct Trial<'a> {
-    /// The number of candidates so far, this one included.
+    /// The number of candidates tried so far, including this one.
     runs: u64,
     open: Open<'a>,
     watch: &'a dyn Watch,
@@ -309,7 +320,8 @@ struct Trial<'a> {
 }
 
 impl Trial<'_> {
-    /// Most candidates do not violate the check, so the requirements are tested last.
+    /// Returns whether a candidate passes. Most candidates do not violate the check, so the
+    /// requirements are tested last.
     fn passes(&self, scenario: &Scenario, sturdily: bool) -> bool {
         let violates = |it: &Scenario| self.violates(it, self.seed) == Some(true);
         let is_violated = if sturdily {
@@ -340,7 +352,8 @@ impl Trial<'_> {
         ))
     }
 
-    /// Whether a candidate violates the check; `None` if it was ended or given up before that was known.
+    /// Returns whether a candidate violates the check, or `None` if the run was stopped or
+    /// abandoned before that was known.
     fn violates(&self, scenario: &Scenario, seed: Seed) -> Option<bool> {
         if self.watch.is_enough_after(self.runs) {
             return None;
@@ -355,12 +368,13 @@ impl Trial<'_> {
             self.advance(run.as_mut(), &|_| false)?;
             return Some(falls(run.as_ref()));
         }
-        // What such a check has seen it does not take back.
+        // An online check never retracts a finding, so the run can stop at the first violation.
         let finding_count = |run: &dyn Session| run.evidence().map(Evidence::finding_count);
         loop {
             let before = finding_count(run.as_ref());
             self.advance(run.as_mut(), &|run| finding_count(run) != before)?;
-            // A view of a run that is over tells all that fell, at length.
+            // A view of a finished run would describe every violation in detail, so use the verdict
+            // instead.
             if run.is_over() {
                 return Some(finding_count(run.as_ref()) != Some(0) && falls(run.as_ref()));
             }
@@ -395,7 +409,8 @@ impl Trial<'_> {
     }
 }
 
-/// Steps a run until it is over or `is_done` holds; `None` if the watcher ends it first. `runs` is the number of candidates so far.
+/// Steps a run until it is over or `is_done` returns true. Returns `None` if the observer stops it
+/// first. `runs` is the number of candidates tried so far.
 fn advance(
     run: &mut dyn Session,
     watch: &dyn Watch,
@@ -410,7 +425,7 @@ fn advance(
     Some(())
 }
 
-/// The scenario, and a client that writes and reads a key of its own now and then.
+/// Returns the scenario with an extra client that periodically writes and reads its own key.
 fn with_a_bystander(scenario: &Scenario) -> Scenario {
     const TIMES: u64 = 8;
     let mut scenario = scenario.clone();

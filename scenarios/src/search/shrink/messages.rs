@@ -1,4 +1,5 @@
-//! Drawn delays as the fates of single messages, as few as will do.
+//! Replaces random delays with explicitly scheduled delays and losses for as few messages as
+//! possible.
 
 use std::collections::BTreeSet;
 
@@ -16,13 +17,14 @@ fn log(scenario: &Scenario, goal: &Goal<'_>) -> Vec<MessageSent> {
     goal.lab.run(scenario, goal.seed, Keep::Messages).messages()
 }
 
-/// Whether two names mean messages of one kind on one link.
+/// Returns whether two names refer to messages of the same kind on the same link.
 fn same_line(a: &MessageName, b: &MessageName) -> bool {
     (a.from, a.to, a.kind) == (b.from, b.to, b.kind)
 }
 
-/// The `calm` scenario with what was drawn for the messages of the `drawn` one, as far as that matters; `None` where all
-/// of it together does not keep the verdict.
+/// Returns `calm` with the message delays and losses that were sampled in `drawn`, keeping only
+/// those that the violation requires. Returns `None` if even the full set does not preserve the
+/// verdict.
 pub(super) fn spell_out(drawn: &Scenario, calm: &Scenario, goal: &Goal<'_>) -> Option<Scenario> {
     let told = |sent: MessageSent| ScheduledMessage {
         message: sent.name,
@@ -39,7 +41,8 @@ pub(super) fn spell_out(drawn: &Scenario, calm: &Scenario, goal: &Goal<'_>) -> O
     if !goal.is_violated(&with(all.clone())) {
         return None;
     }
-    // Whole links and kinds first: few of them matter, and a million messages do not.
+    // Remove whole groups of messages by link and kind first, because few groups matter and there
+    // may be a million irrelevant messages.
     let lines: BTreeSet<_> = all.iter().map(|it| line(&it.message)).collect();
     let lines: Vec<_> = lines.into_iter().collect();
     let of_lines = |lines: &[_]| {
@@ -56,7 +59,8 @@ fn line(name: &MessageName) -> (NodeId, NodeId, seedbed_sim::Kind) {
     (name.from, name.to, name.kind)
 }
 
-/// Names messages by an instant shortly before each is sent, so that they keep their names when earlier ones go.
+/// Identifies each scheduled message by an instant shortly before it is sent, so that its name
+/// stays valid when earlier messages are removed.
 pub(super) fn named_by_time(scenario: &Scenario, goal: &Goal<'_>) -> Scenario {
     renamed(scenario, goal, |name, log| {
         let mut of_line = log.iter().filter(|sent| same_line(&sent.name, name));
@@ -77,7 +81,7 @@ pub(super) fn named_by_time(scenario: &Scenario, goal: &Goal<'_>) -> Scenario {
     })
 }
 
-/// Names messages by their number in the whole run.
+/// Identifies each scheduled message by its number in the whole run.
 pub(super) fn named_by_number(scenario: &Scenario, goal: &Goal<'_>) -> Scenario {
     renamed(scenario, goal, |name, log| {
         let of_line = log.iter().filter(|sent| same_line(&sent.name, name));
@@ -86,7 +90,8 @@ pub(super) fn named_by_number(scenario: &Scenario, goal: &Goal<'_>) -> Scenario 
     })
 }
 
-/// The same scenario with other names for its messages, where that keeps the verdict.
+/// Returns the scenario with its scheduled messages renamed, provided that this preserves the
+/// verdict.
 fn renamed(
     scenario: &Scenario,
     goal: &Goal<'_>,
@@ -109,8 +114,9 @@ fn renamed(
     }
 }
 
-/// Slow links in the place of single slow messages: for each link on which messages are late, the same link always as slow
-/// as the slowest of them. Where somebody else's messages travel on the link too, numbers would come to mean others.
+/// Replaces individually delayed messages with slow links. Each affected link gets a fixed delay
+/// equal to that of its slowest message. This avoids message numbers, which are fragile because
+/// additional traffic on the link makes them refer to different messages.
 pub(super) fn as_slow_links(scenario: &Scenario) -> Option<Scenario> {
     let mut other = scenario.clone();
     other.messages.clear();

@@ -1,49 +1,58 @@
-//! Shrinking: from a run in which something fell to the shortest scenario in which it falls still, and why.
+//! Shrinking, which reduces a run that violates a check to a minimal scenario that still violates
+//! it, and explains the violation.
 //!
-//! A run that a seed found is a bad story. It has thousands of operations, most of the faults do not matter, and it hangs on
-//! random draws, which are others as soon as somebody adds a client. Shrinking makes of it a scenario of a few explicit
-//! steps:
+//! A run found by a random search is hard to understand. It has thousands of operations, and most
+//! of its faults are irrelevant. It also depends on random samples, which change as soon as a
+//! client is added. Shrinking turns such a run into a scenario with a few explicit steps:
 //!
 //! ```text
 //!   a scenario and a seed
-//!        │  write down      generated operations become steps at the instants at which they were invoked, a read asks the
-//!        │                  replica that it asked; faults become what they were; drawn delays the middle of what is drawn,
-//!        │                  and where that is not enough, the fates of single messages, named by what they are
+//!        │  write down      generated operations become steps at their invocation times, and each read names the replica
+//!        │                  that it used; faults are listed explicitly; random delays become their median or, if that
+//!        │                  is not enough, the fates of individual named messages
 //!        ▼
-//!   a scenario without chance in which the same check falls
-//!        │  jump            to the operations of the witness alone, or to ever more of the run until it falls
-//!        │  reduce          ddmin over steps, faults and messages; nodes, links, settings one by one; times to round and
-//!        │                  short ones: again and again until nothing goes
+//!   a scenario without randomness that violates the same check
+//!        │  jump            keep only the witness's operations, or ever larger parts of the run until the check fails
+//!        │  reduce          ddmin over steps, faults and messages; remove nodes, links and settings one by one; round and
+//!        │                  shorten times; repeat until nothing changes
 //!        ▼
-//!   the shortest that was found
-//!        │  explain         for each thing that is left: does the check hold without it?
+//!   the smallest scenario found
+//!        │  explain         for each remaining element, test whether the check holds without it
 //!        ▼
 //!   a file with an expectation, a story and its reasons
 //! ```
 //!
 //! # Invariants
 //!
-//! 1. Every candidate is judged by running it. What is returned violates the check that was asked for, and every reason that
-//!    is given was seen in a run of its own. A candidate must also be a valid file that shows the violation when it is read again.
-//! 2. The result is *1-minimal*: no single step, fault, message, link, switchover, timed change, timed setting, replica or client can
-//!    be left out of it, unless somebody [ended](Watch::is_enough) the search.
-//! 3. No drawn number is left in it that matters: it violates the check under other seeds too, and with a client more that
-//!    does something else. (Where no such scenario is found, what is returned says so: [`Shrunk::is_sturdy`].)
-//! 4. The result is the same whatever runs the candidates, and however many at once: of those that are tried, the first in
-//!    their order that keeps the verdict is taken.
-//! 5. The [`design`] that was asked about stays: what decides what the cluster promises is in the result as it was.
-//! 6. The kind of incident stays. `durability`, for example, is violated by a lost write, an undone delete or a doubled addition,
-//!    and one of these must not shrink to another. [`Requirements`] has the exceptions.
+//! 1. Every candidate is tested by running it. The result violates the requested check, and every
+//!    reason given was confirmed by a separate run. A candidate must also be a valid file that
+//!    reproduces the violation when it is read back.
+//! 2. The result is *1-minimal*: no single step, fault, message, link, switchover, timed change,
+//!    timed setting, replica or client can be removed from it, unless the search was
+//!    [stopped](Watch::is_enough) early.
+//! 3. The result does not depend on any random sample. It also violates the check with other seeds,
+//!    and with an extra client doing unrelated work. (If no such scenario is found,
+//!    [`Shrunk::is_sturdy`] reports this.)
+//! 4. The result does not depend on how the candidates are run, or on how many run in parallel. The
+//!    first candidate, in order, that preserves the verdict is always chosen.
+//! 5. The [`design`] under test is preserved: the settings that determine the cluster's guarantees
+//!    are unchanged in the result.
+//! 6. The kind of incident is preserved. For example, `durability` can be violated by a lost write,
+//!    an undone delete or a duplicated addition, and one of these must not shrink to another.
+//!    [`Requirements`] describes the exceptions.
 //!
-//! Delta debugging is Zeller and Hildebrandt's *ddmin* (Simplifying and Isolating Failure-Inducing Input, IEEE TSE 28(2),
-//! 2002). What hypothesis and QuickCheck shrink is the input of a generator; here it is a timeline, in which the fate of a
-//! message must not change its owner when an operation before it goes: while operations are being removed, messages are
-//! counted from an instant shortly before each of them was sent, and only in the end by their number.
+//! The delta debugging algorithm is Zeller and Hildebrandt's *ddmin* (Simplifying and Isolating
+//! Failure-Inducing Input, IEEE TSE 28(2), 2002). Hypothesis and QuickCheck shrink the input of a
+//! generator, whereas this module shrinks a timeline. A scheduled delay or loss must still apply to
+//! the same message when an earlier operation is removed. While operations are being removed, each
+//! message is therefore identified by counting from an instant shortly before it was sent. Only at
+//! the end are messages identified by their number in the whole run.
 //!
-//! # What this does not do
+//! # Limitations
 //!
-//! It does not search for a *smallest* scenario, only for one from which nothing can be taken away. And it keeps a check
-//! violated, not a certain witness: a story may turn into a shorter one of the same kind on the way.
+//! Shrinking does not search for the *smallest* scenario, only for one from which nothing can be
+//! removed. It preserves the violation of a check rather than a particular witness, so the original
+//! sequence of events may be replaced by a shorter one of the same kind.
 
 mod design;
 mod explain;
@@ -76,76 +85,80 @@ pub(super) use explain::delivered_at_once;
 use lab::{Asked, Goal, Requirements};
 pub(super) use tell::counted;
 
-/// The kind of incident is looked up only in a run of at most this many steps, because that needs its whole trace.
+/// The maximum length, in steps, of a run whose kind of incident is determined. The limit exists
+/// because determining the kind requires the whole trace.
 const TRACED_STEPS_MAX: u64 = 200_000;
 
-/// What a scenario has of everything, for saying how much smaller it has become.
+/// The size of a scenario, used to report how much it has shrunk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
 pub struct Size {
-    /// Operations that began.
+    /// The number of operations invoked.
     pub operations: u64,
-    /// Faults.
+    /// The number of faults.
     pub faults: u64,
-    /// Replicas and clients.
+    /// The number of replicas and clients.
     pub nodes: u64,
-    /// Messages whose fate is decided one by one.
+    /// The number of messages whose delay or loss is scheduled individually.
     pub messages: u64,
 }
 
-/// A shrunk run.
+/// The result of shrinking a run.
 #[derive(Clone, Debug)]
 pub struct Shrunk {
-    /// The scenario of explicit steps, with the one expectation that the check is violated.
+    /// The shrunk scenario. Its steps are explicit, and its only expectation is that the check is
+    /// violated.
     pub scenario: Scenario,
-    /// The check that falls in it.
+    /// The name of the violated check.
     pub check: &'static str,
-    /// The terms on which it was asked for.
+    /// The parameters with which the check was requested.
     pub terms: Terms,
-    /// What that check says of it: the story.
+    /// The check's verdict on the shrunk scenario, including its account of the violation.
     pub verdict: VerdictReport,
-    /// What is necessary in it, and what would have made the check hold.
+    /// The elements that the violation requires, and the changes that would make the check hold.
     pub reasons: Vec<Reason>,
-    /// The size of the run at first.
+    /// The size of the original run.
     pub before: Size,
-    /// And of the shrunk one.
+    /// The size of the shrunk run.
     pub after: Size,
-    /// How many runs it took.
+    /// The number of runs that shrinking required.
     pub runs: u64,
-    /// Whether it violates the check under other seeds too.
+    /// Whether the scenario also violates the check with other seeds.
     pub falls_under_any_seed: bool,
-    /// Whether it does so beside a client that does something else, too.
+    /// Whether the scenario also violates the check when an extra client does unrelated work.
     pub is_sturdy: bool,
-    /// Whether nothing can be left out of it. It is not the least yet where somebody [ended](Watch::is_enough) the search; then it
-    /// may be under this seed alone that it violates the check, and few reasons are known.
+    /// Whether the scenario is minimal. This is false if the search was [stopped](Watch::is_enough)
+    /// early. In that case the violation may occur only with this seed, and few reasons are known.
     pub is_least: bool,
-    /// The kind of incident in the original run, if the result has none of that kind.
+    /// The kind of incident in the original run, if the shrunk run has no incident of that kind.
     lost_kind: Option<IncidentKind>,
     name: String,
     seed: Seed,
 }
 
-/// Why a run can't be shrunk.
+/// The reason why a run cannot be shrunk.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ShrinkError {
     /// No check of this name exists.
     #[error("there is no check {given:?}; expected one of {}{}", names(), did_you_mean(.given))]
     NoSuchCheck {
-        /// What was asked for.
+        /// The name that was requested.
         given: String,
     },
-    /// The run violates nothing, or not what was asked for.
+    /// The run violates no check, or does not violate the requested check.
     #[error("nothing to shrink: {0}")]
     Holds(String),
-    /// Somebody ended the search before it had found anything smaller.
+    /// The search was stopped before it found a smaller scenario.
     #[error("nothing smaller was found in that time")]
     Ended,
-    /// Written down step by step, the run does not violate the check: it hangs on something that no file can say.
+    /// The run no longer violates the check when it is rewritten as explicit steps, because the
+    /// violation depends on something that a scenario file cannot express.
     #[error(
         "the run violates {0}, but not when it is written down step by step: it depends on something that a scenario \
          file can't express"
     )]
     NotWrittenDown(String),
-    /// The violation depends on a `[[change]]` that does not apply to the rewritten file, such as one that edits a load.
+    /// The violation depends on a `[[change]]` that does not apply to the rewritten file, such as
+    /// one that edits a workload.
     #[error(
         "the run violates {0}, but not without its `[[change]]` tables, which do not apply once the run is written down step \
          by step; apply settings from the start, and use `[[message]]` for the fates of messages"
@@ -164,11 +177,13 @@ fn did_you_mean(given: &str) -> String {
     nearest.map_or_else(String::new, |name| format!("; did you mean {name}?"))
 }
 
-/// Shrinks the run of `scenario` from `seed`. What is kept violated is the check `keep`, or else that of the first
-/// expectation which is not met, or else the first that is violated.
+/// Shrinks the run of `scenario` with `seed`, preserving the violation of the check `keep`. If
+/// `keep` is `None`, uses the check of the first unmet expectation or, failing that, the first
+/// violated check.
 ///
 /// # Errors
-/// When there is no such check, the run does not violate it, or it can't be written down.
+/// Returns an error if the check does not exist, if the run does not violate it, or if the run
+/// cannot be rewritten as explicit steps.
 pub fn shrink(
     name: &str,
     scenario: &Scenario,
@@ -182,7 +197,7 @@ pub fn shrink(
     }
     let mut scenario = scenario.clone();
     if let Some(entry) = keep.and_then(checkers::find) {
-        // What is to be kept must be judged, whether the scenario speaks of it or not.
+        // The check to preserve must run even if the scenario does not mention it.
         if scenario
             .expectations
             .iter()
@@ -200,7 +215,7 @@ pub fn shrink(
         (run.outcome(), run.position())
     };
     let asked = choose(&scenario, &report, keep)?;
-    // Nothing else needs to be judged from here on.
+    // No other checks or bounds are needed from this point on.
     scenario.bounds.clear();
     scenario.expectations = vec![Expectation {
         check: asked.check,
@@ -269,14 +284,14 @@ pub fn shrink(
     })
 }
 
-/// What a report says of a check, by its label.
+/// Returns the report's verdict for the check with the given label.
 fn verdict_of<'a>(report: &'a Report, label: &str) -> &'a VerdictReport {
     let mut verdicts = report.verdicts.iter();
     let verdict = verdicts.find(|verdict| verdict.check == label);
     verdict.expect("a report has a verdict of each check that was asked for")
 }
 
-/// What is to be kept violated.
+/// Chooses the check whose violation is to be preserved.
 fn choose(scenario: &Scenario, report: &Report, keep: Option<&str>) -> Result<Asked, ShrinkError> {
     let standing = checkers::CATALOG.iter().filter(|entry| entry.is_standing());
     let standing = standing.map(|entry| Asked {
@@ -291,7 +306,7 @@ fn choose(scenario: &Scenario, report: &Report, keep: Option<&str>) -> Result<As
     let violated = |asked: &Asked| verdict_of(report, &asked.label()).holds == Some(false);
     let is_wanted = |asked: &Asked| keep.is_none_or(|name| name == asked.check);
     let mut violated: Vec<Asked> = all.filter(|it| is_wanted(it) && violated(it)).collect();
-    // A stable sort: those that the scenario expected to hold come first.
+    // The sort is stable, and puts the checks that the scenario expected to hold first.
     violated.sort_by_key(|asked| {
         let expected = format!("{} holds", asked.label());
         let mut expectations = report.expectations.iter();
@@ -315,7 +330,7 @@ fn size(scenario: &Scenario) -> Size {
     }
 }
 
-/// What the shrunk scenario is called. What it expects stands in it already.
+/// Gives the shrunk scenario a new title. Its expectation has already been set.
 fn retitle(scenario: &mut Scenario, name: &str, seed: Seed, asked: Asked) {
     let (label, name) = (asked.label(), visible::line(name));
     scenario.title = format!("{label} is violated: shrunk from {name}, seed {}", seed.0);
@@ -326,7 +341,7 @@ fn retitle(scenario: &mut Scenario, name: &str, seed: Seed, asked: Asked) {
 }
 
 impl Shrunk {
-    /// The check that falls, as reports call it.
+    /// Returns the label that reports use for the violated check.
     pub fn label(&self) -> String {
         self.terms.label(self.check)
     }

@@ -1,4 +1,4 @@
-//! Fewer steps, faults, messages, planned events, links and nodes.
+//! Removes unnecessary steps, faults, messages, planned events, links and nodes.
 
 use seedbed_sim::{Fault, NodeId};
 
@@ -8,7 +8,7 @@ use crate::file::model::Scenario;
 use crate::file::{Protocols, parse_among, write_without};
 use crate::search::timed::{self, TimedSetting};
 
-/// A scenario with fewer of some of its parts: of those that are of no account by themselves.
+/// Removes the elements of one of a scenario's lists that the violation does not require.
 macro_rules! fewer {
     ($scenario:expr, $goal:expr, $sturdily:expr, $($part:ident).+) => {{
         let mut scenario: Scenario = $scenario;
@@ -24,7 +24,8 @@ macro_rules! fewer {
     }};
 }
 
-/// Without the steps, faults, messages, planned events and links that are of no account.
+/// Removes the steps, faults, messages, planned events and links that the violation does not
+/// require.
 pub(super) fn fewer(scenario: Scenario, goal: &Goal<'_>, sturdily: bool) -> Scenario {
     let scenario = fewer!(scenario, goal, sturdily, faults);
     let scenario = fewer_steps(scenario, goal, sturdily);
@@ -33,11 +34,12 @@ pub(super) fn fewer(scenario: Scenario, goal: &Goal<'_>, sturdily: bool) -> Scen
     let scenario = fewer!(scenario, goal, sturdily, changes);
     let scenario = fewer_timed_settings(scenario, goal, sturdily);
     let scenario = fewer!(scenario, goal, sturdily, network.rules);
-    // What faults did may have been needed by steps that are gone.
+    // Some faults may have been needed only by steps that have now been removed.
     fewer!(scenario, goal, sturdily, faults)
 }
 
-/// Removes timed settings one at a time, the last first, because an entry may be valid only after an earlier one.
+/// Removes timed settings one at a time, starting with the last, because a setting may be valid
+/// only after an earlier one.
 fn fewer_timed_settings(scenario: Scenario, goal: &Goal<'_>, sturdily: bool) -> Scenario {
     let mut least = scenario;
     for index in (0..TimedSetting::all(&least).len()).rev() {
@@ -48,12 +50,12 @@ fn fewer_timed_settings(scenario: Scenario, goal: &Goal<'_>, sturdily: bool) -> 
     least
 }
 
-/// Without the steps that are of no account.
+/// Removes the steps that the violation does not require.
 pub(super) fn fewer_steps(scenario: Scenario, goal: &Goal<'_>, sturdily: bool) -> Scenario {
     fewer!(scenario, goal, sturdily, steps)
 }
 
-/// Without clients that do nothing, and without services and replicas that are not needed.
+/// Removes idle clients, and the services and replicas that the violation does not require.
 pub(super) fn fewer_nodes(scenario: Scenario, goal: &Goal<'_>, sturdily: bool) -> Scenario {
     let mut least = without_idle_nodes(scenario, goal, sturdily);
     least = with_one_client_for_two(least, goal, sturdily);
@@ -68,13 +70,14 @@ pub(super) fn fewer_nodes(scenario: Scenario, goal: &Goal<'_>, sturdily: bool) -
     least
 }
 
-/// Without clients that do nothing.
+/// Removes clients that have no steps.
 pub(super) fn without_idle_nodes(scenario: Scenario, goal: &Goal<'_>, sturdily: bool) -> Scenario {
     let idle = |scenario: &Scenario, id: NodeId| {
         let works = scenario.steps.iter().any(|step| step.client == id);
         !works && scenario.client(id).is_some()
     };
-    // All at once, the last first, so that the others keep their numbers.
+    // Try removing all idle clients at once. Start with the last, so that the others keep their
+    // IDs.
     let mut without_all = Some(scenario.clone());
     for id in scenario.node_ids().collect::<Vec<_>>().into_iter().rev() {
         if idle(&scenario, id) {
@@ -99,14 +102,14 @@ pub(super) fn without_idle_nodes(scenario: Scenario, goal: &Goal<'_>, sturdily: 
     least
 }
 
-/// With one client that does what two did.
+/// Merges clients by reassigning their steps to the first client, where possible.
 fn with_one_client_for_two(scenario: Scenario, goal: &Goal<'_>, sturdily: bool) -> Scenario {
     let mut least = scenario;
     let mut index = least.clients.len();
     while index > 1 {
         index -= 1;
         let (id, first) = (least.client_id(index), least.client_id(0));
-        // Who reads elsewhere would read there by another rule.
+        // Merging clients with different routing would change the rule by which reads are routed.
         let is_alike = least.clients[index].routing == least.clients[0].routing;
         if goal.lab.keeps_design() && !is_alike {
             continue;
@@ -123,11 +126,11 @@ fn with_one_client_for_two(scenario: Scenario, goal: &Goal<'_>, sturdily: bool) 
     least
 }
 
-/// The scenario without one node and all that is about it; `None` for a leader, for a client with steps, and where
-/// nothing sensible is left.
+/// Returns the scenario without a node and everything that refers to it. Returns `None` if the node
+/// is a leader or a client with steps, or if no valid scenario remains.
 ///
-/// Nodes have numbers, and those after it get others. A file knows them by name: so the scenario is written without the
-/// node, and read again.
+/// Removing a node changes the IDs of all later nodes. Files refer to nodes by name, so the
+/// scenario is written without the node and then parsed again.
 pub(super) fn without_node(scenario: &Scenario, id: NodeId) -> Option<Scenario> {
     let works = scenario.steps.iter().any(|step| step.client == id);
     if works || scenario.leads_first(id) {
@@ -160,7 +163,8 @@ pub(super) fn without_node(scenario: &Scenario, id: NodeId) -> Option<Scenario> 
     .ok()
 }
 
-/// Whether a fault makes sense without a node; a partition then goes between the others.
+/// Returns whether a fault is still meaningful without a node. A partition is updated to divide the
+/// remaining nodes.
 fn survives(fault: &mut Fault, id: NodeId) -> bool {
     if let Fault::Partition { sides, .. } = fault {
         sides

@@ -1,4 +1,4 @@
-//! Taking away until nothing goes.
+//! Reduces a scenario repeatedly until nothing more can be removed.
 
 use seedbed_checkers::ddmin;
 use seedbed_sim::Span;
@@ -7,13 +7,13 @@ use super::lab::Goal;
 use super::{messages, parts, settings, times};
 use crate::file::model::Scenario;
 
-/// No scenario is gone through more often than this, though each time it gets smaller.
+/// The maximum number of reduction passes, even if each pass still shrinks the scenario.
 const ROUNDS_MAX: usize = 20;
 
-/// A run with more steps is made quicker before anything else is tried.
+/// The step count above which reduction begins by making the scenario faster to run.
 const MANY: usize = 50;
 
-/// The least that is left of a scenario that violates the check.
+/// Reduces a scenario as far as possible while it still violates the check.
 pub(super) fn to_the_least(scenario: &Scenario, goal: &Goal<'_>) -> Scenario {
     let mut least = messages::named_by_time(scenario, goal);
     if least.steps.len() > MANY {
@@ -46,13 +46,15 @@ pub(super) fn to_the_least(scenario: &Scenario, goal: &Goal<'_>) -> Scenario {
         if sturdily || !goal.is_sturdily_violated(&least) {
             break;
         }
-        // What is left hangs on chance no more, and must not again.
+        // The violation no longer depends on randomness, and later reductions must keep it that
+        // way.
         sturdily = true;
     }
     least
 }
 
-/// The same with less to write and less time to pass, as far as that goes: each of the runs to come takes less long then.
+/// Shortens the scenario's values and the gaps between its events where possible, so that later
+/// runs are faster.
 fn quicker(scenario: Scenario, goal: &Goal<'_>) -> Scenario {
     let mut least = scenario;
     let mut short = least.clone();
@@ -67,8 +69,8 @@ fn quicker(scenario: Scenario, goal: &Goal<'_>) -> Scenario {
     closer.map_or(least, |(_, closer)| closer)
 }
 
-/// The fewest of some items that still make a scenario which violates the check, by ddmin: nothing of what is returned
-/// can be left out by itself.
+/// Uses ddmin to find a minimal subset of `items` whose scenario still violates the check. No
+/// single item can be removed from the result.
 pub(super) fn fewest<T: Clone + Sync>(
     items: Vec<T>,
     goal: &Goal<'_>,

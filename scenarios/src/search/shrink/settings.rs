@@ -1,4 +1,5 @@
-//! Settings as they are by default, delays as round numbers, short names.
+//! Simplifies a scenario by resetting settings to their defaults, rounding delays and shortening
+//! names.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -14,13 +15,14 @@ use crate::file::fields::Field;
 use crate::file::model::{Replica, Routing, Scenario, Step};
 use crate::history::Function;
 
-/// Something that can be changed about a scenario; `false` where there is nothing to change.
+/// A simplification of a scenario. It returns `false` if there is nothing to change.
 type Change = Box<dyn Fn(&mut Scenario) -> bool>;
 
-/// Makes something of a replica what it is by default; whether it was anything else.
+/// A function that resets one property of a replica to its default, and returns whether the
+/// property changed.
 type Reset = Rc<dyn Fn(&mut Replica) -> bool>;
 
-/// The [`Reset`] for a path in the model.
+/// Creates the [`Reset`] for a field path in the scenario model.
 macro_rules! reset {
     ($($path:ident).+) => {
         Rc::new(|it: &mut Replica| set(&mut it.$($path).+, Replica::standard().$($path).+))
@@ -31,7 +33,8 @@ fn reset_field(field: Field<Replica>) -> Reset {
     Rc::new(move |it| (field.copy)(&Replica::standard(), it))
 }
 
-/// With everything that is not needed as it is by default, but for the [design](super::design) where that has to stay.
+/// Resets every setting that the violation does not require to its default, except the
+/// [design](super::design) if that must be preserved.
 pub(super) fn simpler(scenario: Scenario, goal: &Goal<'_>, sturdily: bool) -> Scenario {
     let mut least = scenario;
     let design = goal.lab.keeps_design().then(|| Design::of(&least));
@@ -54,14 +57,14 @@ pub(super) fn simpler(scenario: Scenario, goal: &Goal<'_>, sturdily: bool) -> Sc
     shorter_delays(least, goal, sturdily)
 }
 
-/// Sets a value, and says whether that changed it.
+/// Sets a value and returns whether it changed.
 fn set<T: PartialEq>(place: &mut T, value: T) -> bool {
     let changes = *place != value;
     *place = value;
     changes
 }
 
-/// What can be tried, the greatest first.
+/// Returns the simplifications to try, largest first.
 fn changes(scenario: &Scenario) -> Vec<Change> {
     let mut all: Vec<Change> = vec![
         Box::new(|it| set(&mut it.settle, Span::from_secs(10))),
@@ -144,7 +147,7 @@ fn changes(scenario: &Scenario) -> Vec<Change> {
     all
 }
 
-/// What replicas are like by default.
+/// Functions that each reset one property of a replica to its default.
 fn qualities() -> Vec<Reset> {
     let mut all: Vec<Reset> = vec![
         reset!(disk),
@@ -173,7 +176,7 @@ fn for_all<T>(items: &mut [T], change: impl Fn(&mut T) -> bool) -> bool {
     changed
 }
 
-/// A connection as by default, but for its delay.
+/// Resets all settings of a link except its delay to their defaults.
 fn ordinary(link: &mut LinkSpec) -> bool {
     let fifo = LinkSpec::fifo(link.delay.clone());
     let kind = set(&mut link.kind, LinkKind::Fifo);
@@ -181,8 +184,9 @@ fn ordinary(link: &mut LinkSpec) -> bool {
     set(&mut link.loss_per_million, 0) || kind || again
 }
 
-/// A read at the leader need not say so where its client reads there anyway. (Which follower a read asks is never changed:
-/// it would be another story, of another user.)
+/// Removes the explicit replica from each step that reads from the leader, if the client would read
+/// from the leader anyway. A read from a follower is never redirected, because the result would
+/// describe a different user's experience.
 fn leader_unsaid(scenario: &mut Scenario) -> bool {
     let leader = scenario.leader();
     let mut changed = false;
@@ -198,7 +202,7 @@ fn leader_unsaid(scenario: &mut Scenario) -> bool {
     changed
 }
 
-/// Steps in the order in which they begin.
+/// Sorts steps and faults by start time.
 fn in_order(scenario: &mut Scenario) -> bool {
     let before = scenario.steps.clone();
     scenario.steps.sort_by_key(super::times::moment_of);
@@ -208,7 +212,8 @@ fn in_order(scenario: &mut Scenario) -> bool {
 
 fn short_keys(scenario: &mut Scenario) -> bool {
     const NAMES: [&str; 4] = ["x", "y", "z", "w"];
-    // Statements name tables, not keys, and what is created has part of its key from the store.
+    // Keys cannot be renamed if a statement names a table, or if the store generates part of a
+    // created key.
     let is_bound = |step: &Step| step.function.is_beyond_keys();
     if scenario.steps.iter().any(is_bound) {
         return false;
@@ -255,7 +260,7 @@ fn short_names(scenario: &mut Scenario) -> bool {
     changed
 }
 
-/// A delay of a scenario, wherever it is said.
+/// The location of a delay in a scenario.
 #[derive(Clone, Copy)]
 enum Delay {
     Everywhere,
@@ -305,7 +310,7 @@ impl Delay {
     }
 }
 
-/// With every delay as short and as round as may be.
+/// Makes every delay as short and as round as possible.
 fn shorter_delays(scenario: Scenario, goal: &Goal<'_>, sturdily: bool) -> Scenario {
     let mut all = vec![Delay::Everywhere];
     all.extend((0..scenario.network.rules.len()).map(Delay::Rule));
@@ -318,7 +323,7 @@ fn shorter_delays(scenario: Scenario, goal: &Goal<'_>, sturdily: bool) -> Scenar
         };
         let spans = rounder(now);
         let with = |index: usize| delay.with(&least, spans[index]);
-        // What the standard network does need not be said at all, so that comes first.
+        // The default network delay can be omitted from the file, so it is tried first.
         if let Some((_, shorter)) = goal.first_of(spans.len(), &with, sturdily) {
             least = shorter;
         }
@@ -326,7 +331,7 @@ fn shorter_delays(scenario: Scenario, goal: &Goal<'_>, sturdily: bool) -> Scenar
     least
 }
 
-/// What there is to tell of a replica that is not as by default.
+/// The replica properties that an explanation mentions if they differ from their defaults.
 fn reported() -> [(&'static str, Reset); 5] {
     let disk: Reset = Rc::new(|it| {
         let times = set(&mut it.disk_times, Default::default());
@@ -341,7 +346,8 @@ fn reported() -> [(&'static str, Reset); 5] {
     ]
 }
 
-/// For telling: what a replica is like that is not as by default, and the scenario in which it is.
+/// Lists the replica properties that differ from their defaults, for use in explanations. Each
+/// comes with a scenario in which that property is reset.
 pub(super) fn unusual(scenario: &Scenario) -> Vec<(NodeId, &'static str, Scenario)> {
     let (mut all, reported) = (Vec::new(), reported());
     for id in scenario.node_ids().take(scenario.replicas.len()) {

@@ -1,4 +1,4 @@
-//! A shrunk run for people, for programs, and as a file.
+//! Renders a shrunk run as text, as JSON and as a scenario file.
 
 use std::fmt::Write as _;
 
@@ -7,48 +7,49 @@ use serde::Serialize;
 use super::{Reason, Shrunk, Size};
 use crate::file::{Comments, Protocols, write_with};
 
-/// What is said of a result where the search was ended.
+/// The notice added to a result if the search was stopped early.
 const NOT_LEAST: &str =
     "This is the smallest so far, and may not be minimal: the search was stopped.";
 
-/// The version of the JSON form.
+/// The version of the JSON format.
 const SCHEMA: u32 = 1;
 
-/// A shrunk run as JSON.
+/// The JSON representation of a shrunk run.
 #[derive(Clone, Debug, Serialize)]
 pub struct ShrunkJson<'a> {
-    /// The version of this form: 1.
+    /// The format version, which is 1.
     pub schema: u32,
-    /// What was shrunk: a name of the catalog, or a file.
+    /// The catalog name or file of the original scenario.
     pub scenario: &'a str,
-    /// Its seed.
+    /// The seed of the original run.
     pub seed: u64,
-    /// The check that falls.
+    /// The label of the violated check.
     pub check: String,
-    /// The size of the run at first.
+    /// The size of the original run.
     pub before: Size,
-    /// And of the shrunk one.
+    /// The size of the shrunk run.
     pub after: Size,
-    /// How many runs it took.
+    /// The number of runs that shrinking required.
     pub runs: u64,
-    /// Whether it falls under other seeds too.
+    /// Whether the check is also violated with other seeds.
     pub any_seed: bool,
-    /// And beside a client that does something else.
+    /// Whether the check is also violated when an extra client does unrelated work.
     pub sturdy: bool,
-    /// Whether nothing can be left out of it; false where the search was ended before.
+    /// Whether the scenario is minimal. This is false if the search was stopped early.
     pub least: bool,
-    /// What happens, in one line.
+    /// A one-line summary of the violation.
     pub summary: &'a str,
-    /// And as a story, a line each.
+    /// The account of the violation, as a list of lines.
     pub story: &'a [String],
-    /// What is necessary for it.
+    /// The conditions that the violation requires.
     pub reasons: &'a [Reason],
-    /// The shrunk scenario's file.
+    /// The text of the shrunk scenario's file.
     pub toml: String,
 }
 
 impl Shrunk {
-    /// The scenario as a file: at its head the story and how to see it again, and beside each part why it is necessary.
+    /// Returns the scenario as a file. A header describes the violation and how to reproduce it,
+    /// and a comment beside each element explains why that element is necessary.
     pub fn to_toml(&self) -> String {
         let mut head = vec![format!("{}.", self.verdict.summary), String::new()];
         head.extend(self.verdict.story.iter().map(|line| format!("  {line}")));
@@ -81,7 +82,7 @@ impl Shrunk {
         write_with(&self.scenario, &Comments { head, parts })
     }
 
-    /// What happens and why, for people.
+    /// Returns a human-readable account of the violation and its reasons.
     pub fn to_text(&self) -> String {
         let mut out = String::new();
         let mut line = |text: &str| writeln!(out, "{text}").expect("a string takes all");
@@ -121,7 +122,7 @@ impl Shrunk {
         out
     }
 
-    /// The same for programs, on one line.
+    /// Returns the result as a single line of JSON.
     pub fn to_json(&self) -> String {
         let json = ShrunkJson {
             schema: SCHEMA,
@@ -180,7 +181,7 @@ impl Shrunk {
     }
 }
 
-/// `1 fault`, `2 faults`.
+/// Formats a count with its noun, such as `1 fault` or `2 faults`.
 pub(crate) fn counted(count: u64, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }

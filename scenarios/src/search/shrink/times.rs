@@ -1,4 +1,4 @@
-//! Round and short times.
+//! Rounds and shortens the times in a scenario.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use super::lab::Goal;
 use crate::file::model::{Scenario, Step, When};
 use crate::search::timed::{self, TimedSetting};
 
-/// When a step begins; steps of a written-down run all say so.
+/// Returns the start time of a step. Every step of a rewritten run has an explicit start time.
 pub(super) fn moment_of(step: &Step) -> Span {
     match step.when {
         When::At(at) => at,
@@ -16,7 +16,7 @@ pub(super) fn moment_of(step: &Step) -> Span {
     }
 }
 
-/// With as little time as may be between one thing and the next, in round numbers.
+/// Makes the gaps between consecutive events as short and as round as possible.
 pub(super) fn shorter(scenario: Scenario, goal: &Goal<'_>, sturdily: bool) -> Scenario {
     let mut least = scenario;
     let mut index = 0;
@@ -36,7 +36,8 @@ pub(super) fn shorter(scenario: Scenario, goal: &Goal<'_>, sturdily: bool) -> Sc
     }
 }
 
-/// Spans to try in the place of one: rounder and, where it is round already, shorter.
+/// Returns the spans to try in place of `span`: rounder values or, if it is already round, shorter
+/// ones.
 pub(super) fn rounder(span: Span) -> Vec<Span> {
     const STEPS: [u64; 3] = [1, 2, 5];
     let nanos = span.as_nanos();
@@ -55,7 +56,7 @@ pub(super) fn rounder(span: Span) -> Vec<Span> {
         }
         decade *= 10;
     }
-    // The next one above, and then the span itself with fewer digits.
+    // Try the next larger round value, and then the span itself with fewer significant digits.
     let mut decade = 1_000_000;
     'up: while decade <= 1_000_000_000_000 {
         for step in STEPS {
@@ -75,13 +76,15 @@ pub(super) fn rounder(span: Span) -> Vec<Span> {
             }
         }
     }
-    // Once it is rounded it is done with, or it would be rounded for ever.
+    // A span that is already rounded may only get shorter. Otherwise rounding would never
+    // terminate.
     let is_rounded = nanos.is_multiple_of(10_u64.pow(digits.saturating_sub(1)));
     spans.retain(|round| *round > 0 && (!is_rounded || *round < nanos));
     spans.into_iter().map(Span::from_nanos).collect()
 }
 
-/// All moments of which the scenario speaks, in order, its end the last.
+/// Returns all the times that the scenario mentions, in ascending order. The last is the time at
+/// which the scenario ends.
 fn moments(scenario: &Scenario) -> Vec<Span> {
     let mut all = Vec::new();
     let mut copy = scenario.clone();
@@ -94,7 +97,8 @@ fn moments(scenario: &Scenario) -> Vec<Span> {
     all
 }
 
-/// The scenario in which what was to happen at `from` or later happens at `to` or as much later.
+/// Returns the scenario with every event at or after `from` shifted by the same offset, so that
+/// `from` becomes `to`.
 fn moved(scenario: &Scenario, from: Span, to: Span) -> Scenario {
     let mut moved = scenario.clone();
     each_moment(&mut moved, |moment| {
@@ -105,7 +109,7 @@ fn moved(scenario: &Scenario, from: Span, to: Span) -> Scenario {
     moved
 }
 
-/// The scenario with no more than so long between one thing and the next.
+/// Returns the scenario with the gaps between consecutive events limited to `gap_max`.
 pub(super) fn closer(scenario: &Scenario, gap_max: Span) -> Scenario {
     let mut places = BTreeMap::new();
     let (mut before, mut place) = (Span::ZERO, Span::ZERO);
@@ -159,7 +163,7 @@ fn each_moment(scenario: &mut Scenario, mut change: impl FnMut(&mut Span)) {
         has_moved |= setting.move_moments(&mut change);
     }
     if has_moved {
-        // If they cannot move, the candidate is tested with their old times.
+        // If the timed settings cannot be moved, the candidate is tested with their old times.
         timed::replace(scenario, &settings);
     }
 }
@@ -194,7 +198,7 @@ mod tests {
     #[test]
     fn rounding_comes_to_an_end_whatever_is_accepted() {
         for nanos in (1..3_000_000_000_u64).step_by(7_654_321) {
-            // The worst case: only the last one offered is ever accepted.
+            // In the worst case, only the last span offered is ever accepted.
             let mut span = Span::from_nanos(nanos);
             for round in 0.. {
                 assert!(round < 20, "{nanos} is rounded again and again");

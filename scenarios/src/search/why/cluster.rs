@@ -1,4 +1,4 @@
-//! Why the cluster had two leaders, diverged, or stopped serving requests.
+//! Explains why the cluster had two leaders, diverged, or stopped serving requests.
 
 use seedbed_sim::NodeId;
 
@@ -41,7 +41,7 @@ impl Narrative<'_> {
         self.unnoticed_promotion(leaders, answer)
     }
 
-    /// Explains why an old leader still led when it sent `answer`.
+    /// Explains why an old leader was still acting as leader when it sent `answer`.
     pub(super) fn unnoticed_promotion(
         &mut self,
         leaders: Succession<'_>,
@@ -141,7 +141,7 @@ impl Narrative<'_> {
         Some(())
     }
 
-    /// ` after "DELETE …"`, if a statement caused the incident's event.
+    /// Returns a suffix such as ` after "DELETE …"` if a statement caused the incident's event.
     fn last_statement(&mut self) -> Option<String> {
         let run = self.run;
         let root = run.ancestors(self.incident.event).last()?;

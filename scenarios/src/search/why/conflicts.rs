@@ -1,4 +1,4 @@
-//! Why updates were accepted in conflict with each other, or took effect twice.
+//! Explains why conflicting updates were accepted, or why an update took effect twice.
 
 use seedbed_sim::EventId;
 
@@ -10,7 +10,7 @@ use crate::session::evidence::{KeyHistory, ValueChange, shows};
 use crate::trace::TraceEvent;
 
 impl<'a> Narrative<'a> {
-    /// The last update of the witness besides the incident's own.
+    /// Returns the last update in the witness, excluding the update that the incident is about.
     fn rival(&self) -> Option<&'a Operation> {
         let own = self.subject()?;
         self.witness()
@@ -26,7 +26,7 @@ impl<'a> Narrative<'a> {
         self.unaware(first, second)
     }
 
-    /// Explains why the replica that took `second` did not have `first`.
+    /// Explains why the replica that accepted `second` did not have `first`.
     pub(super) fn unaware(&mut self, first: &'a Operation, second: &Operation) -> Option<()> {
         let run = self.run;
         let node = run.responses(second).last()?.node;
@@ -88,7 +88,7 @@ impl<'a> Narrative<'a> {
         Some(())
     }
 
-    /// Looks for an update whose request changed the key each of two times that it was delivered.
+    /// Looks for an update whose request was delivered twice and changed the key both times.
     pub(super) fn duplicated_effect(&mut self) -> Option<()> {
         let (run, subject) = (self.run, self.subject()?);
         let updates = || {
@@ -113,7 +113,8 @@ impl<'a> Narrative<'a> {
                 continue;
             };
             let root = run.ancestors(send.event).last()?;
-            // A client that coordinates also sends the result to the other replicas, in a different kind of message.
+            // A coordinating client also sends the result to the other replicas, in a different
+            // kind of message.
             if run.is_replica(send.node)
                 || applied
                     .first()
@@ -176,7 +177,8 @@ impl<'a> Narrative<'a> {
                     && shows(it.returned(), older)
             })
         };
-        // A sibling that the writer had read should have been replaced, so it explains more than one that is truly concurrent.
+        // Prefer a sibling that the writer had read. It should have been replaced, so it is more
+        // informative than a truly concurrent sibling.
         let older = *writes
             .iter()
             .min_by_key(|it| (read_of(it).is_none(), it.id))?;

@@ -1,4 +1,4 @@
-//! Reruns with one change each, and what they show about an incident.
+//! Counterfactual reruns, each with one change, and what they show about an incident.
 
 use seedbed_sim::{EventId, Fault, Instant, Kind, MessageName, Seed};
 
@@ -20,21 +20,23 @@ use crate::view::{ExplanationView, IncidentKind, IncidentView};
 
 const STAGE: &str = "rerunning with one change";
 const RUNS_MAX: u64 = 14;
-/// The steps of all reruns together. A longer run still gets three times its own length.
+/// The total step budget for all reruns. The budget is raised to three times the length of the
+/// original run if that is greater.
 const STEPS_MAX: u64 = 1_000_000;
 const STEPS_BETWEEN_REPORTS: u64 = 2_048;
 const FAULTS_MAX: usize = 3;
 
-/// The scenario with one change.
+/// A version of the scenario with one change.
 struct Candidate {
-    /// The start of a sentence: `With routing = leader`.
+    /// The change, phrased as the start of a sentence, such as `With routing = leader`.
     condition: String,
     scenario: Scenario,
-    /// The index of the statement in the cause that this change tests. Such a change is reported even if it does not help.
+    /// The index of the statement that this change tests, within the explanation's cause. A change
+    /// that tests a statement is reported even if it does not prevent the incident.
     suspicion: Option<usize>,
 }
 
-/// What a rerun showed, as the rest of a sentence.
+/// The outcome of a rerun, phrased as the remainder of a sentence.
 enum Effect {
     Prevented(String),
     Persists(String),
@@ -48,8 +50,8 @@ struct Runner<'a> {
     steps_left: u64,
 }
 
-/// Replaces the counterfactuals of an explanation, and marks the faults of its cause that prove unnecessary. If it is stopped,
-/// those found so far remain.
+/// Replaces the counterfactuals of an explanation, and marks the faults in its cause that prove
+/// unnecessary. If the search is stopped, the counterfactuals found so far are kept.
 pub fn confirm(
     variant: &Variant,
     seed: Seed,
@@ -124,7 +126,8 @@ pub fn confirm(
 }
 
 impl Runner<'_> {
-    /// A finished run; `None` if the budget is spent or the caller stops it.
+    /// Runs a scenario to its end. Returns `None` if the budget runs out or the caller stops the
+    /// run.
     fn run(&mut self, scenario: &Scenario, keep: Keep) -> Option<Box<dyn Session>> {
         if self.runs == RUNS_MAX || !(self.progress)(STAGE, self.runs) {
             return None;
@@ -143,7 +146,8 @@ impl Runner<'_> {
     }
 }
 
-/// The changes to try, most relevant first. Of each inner list, only the first that helps is reported.
+/// Returns the changes to try, most relevant first. From each inner list, only the first change
+/// that helps is reported.
 fn candidates(narrative: &Narrative<'_>, variant: &Variant, seed: Seed) -> Vec<Vec<Candidate>> {
     let mut single: Vec<Candidate> = Vec::new();
     single.extend(
@@ -171,7 +175,8 @@ fn candidates(narrative: &Narrative<'_>, variant: &Variant, seed: Seed) -> Vec<V
     all
 }
 
-/// Delivers a message at once, and with it those ahead of it on its link, which a connection would not let it overtake.
+/// Returns a change that delivers a message immediately. The messages ahead of it on its link are
+/// delivered too, because messages on a connection cannot overtake each other.
 fn without_delay(narrative: &Narrative<'_>, send: TraceEvent) -> Option<Candidate> {
     let What::Send { to, .. } = send.what else {
         return None;
@@ -218,14 +223,17 @@ fn without_delay(narrative: &Narrative<'_>, send: TraceEvent) -> Option<Candidat
     Some(Candidate {
         condition: format!("If that message to {} {arrive} at once", narrative.name(to)),
         scenario: delivered_at_once(narrative.run.scenario, &names),
-        // A schedule cannot overrule a cut or a pause, so a rerun without effect does not prove that the message was on time.
+        // A message schedule cannot override a cut link or a paused node, so an unchanged outcome
+        // in the rerun does not prove that the message was on time.
         suspicion: None,
     })
 }
 
-/// The scenario's suggestions. Some are not meant to help, so only those that do are reported.
+/// Returns the scenario's suggestions as changes. Some suggestions are not meant to help, so only
+/// the helpful ones are reported.
 ///
-/// They are applied to the file's own text, because a path such as `link.2` counts its tables.
+/// Suggestions are applied to the file's original text, because a path such as `link.2` refers to a
+/// table by its position in that file.
 fn suggested(variant: &Variant) -> Vec<Candidate> {
     variant
         .scenario()
@@ -250,7 +258,8 @@ fn suggested(variant: &Variant) -> Vec<Candidate> {
         .collect()
 }
 
-/// Removes one timed change at a time, starting with the last one before the incident.
+/// Returns candidates that each remove one timed change, starting with the last change before the
+/// incident.
 fn without_changes(narrative: &Narrative<'_>) -> Vec<Candidate> {
     let original = narrative.run.scenario;
     let mut candidates = Vec::new();
@@ -260,7 +269,8 @@ fn without_changes(narrative: &Narrative<'_>) -> Vec<Candidate> {
             ChangeAction::Message(message, action) => {
                 describe_interception(original, message, *action)
             }
-            // A later configuration includes the earlier settings, so only the last can be removed alone.
+            // A later configuration includes the earlier settings, so only the last one can be
+            // removed on its own.
             ChangeAction::Set { assignments, .. } if !has_later_setting => {
                 has_later_setting = true;
                 describe_assignments(assignments)
@@ -281,7 +291,8 @@ fn without_changes(narrative: &Narrative<'_>) -> Vec<Candidate> {
     candidates
 }
 
-/// Removes one timed setting at a time, such as a join. A setting after the incident counts too: it may decide who holds a key in the end.
+/// Returns candidates that each remove one timed setting, such as a join. Settings after the
+/// incident are included, because they may determine which replicas hold a key at the end.
 fn without_timed_settings(narrative: &Narrative<'_>) -> Vec<Candidate> {
     let original = narrative.run.scenario;
     let mut settings: Vec<_> = TimedSetting::all(original)
@@ -306,7 +317,8 @@ fn without_timed_settings(narrative: &Narrative<'_>) -> Vec<Candidate> {
         .collect()
 }
 
-/// Removes one fault at a time: first those that the explanation mentions, then others that began before the incident.
+/// Returns candidates that each remove one fault. The faults that the explanation mentions come
+/// first, followed by others that began before the incident.
 fn without_faults(narrative: &Narrative<'_>, seed: Seed) -> Vec<Candidate> {
     let run = narrative.run;
     let explicit = nemesis::made_explicit(run.scenario.clone(), &nemesis::draw(run.scenario, seed));
@@ -318,7 +330,8 @@ fn without_faults(narrative: &Narrative<'_>, seed: Seed) -> Vec<Candidate> {
     let mut removed = Vec::new();
     let mut candidates = Vec::new();
     for fault in narrative.suspects.iter().map(|it| it.fault).chain(earlier) {
-        // The run lists a partition by its sides, where the scenario may give only its shape.
+        // The run records a partition as a list of its sides, whereas the scenario may specify only
+        // its shape.
         let is_source = |it: &Fault| {
             *it == fault.fault
                 || matches!(it, Fault::PartitionShape { .. })
@@ -353,7 +366,7 @@ fn without_faults(narrative: &Narrative<'_>, seed: Seed) -> Vec<Candidate> {
     candidates
 }
 
-/// What became of the incident in a rerun; `None` if the rerun does not show it.
+/// Returns the effect of a rerun on the incident, or `None` if the rerun is inconclusive.
 fn effect(narrative: &Narrative<'_>, rerun: &dyn Session) -> Option<Effect> {
     let (incident, original, history) =
         (narrative.incident, &narrative.run.history, rerun.history());
@@ -413,7 +426,7 @@ fn effect(narrative: &Narrative<'_>, rerun: &dyn Session) -> Option<Effect> {
         } else {
             ""
         };
-        // Two leaders may still overlap in the rerun.
+        // The wording is cautious because two leaders may still overlap in the rerun.
         let absence = match (
             incident.kind,
             narrative.subject().is_some_and(Operation::is_update),
@@ -430,7 +443,7 @@ fn effect(narrative: &Narrative<'_>, rerun: &dyn Session) -> Option<Effect> {
             (IncidentKind::Divergence, _) => "the replicas converge".to_owned(),
             _ => format!("the run has no {title}"),
         };
-        // A run that broke off has no incidents either.
+        // A run that was aborted has no incidents either, so check that this run finished.
         let is_clean = rerun.measure(&[]).is_ok() && guarantees_hold();
         return is_clean.then(|| Effect::Prevented(format!("{price}{absence}")));
     }
@@ -443,7 +456,8 @@ fn effect(narrative: &Narrative<'_>, rerun: &dyn Session) -> Option<Effect> {
         .then(|| Effect::Persists(format!("the {title} still occurs")))
 }
 
-/// The same operation in another run: the one that was due at the same time, or else the one at the same place in its session.
+/// Finds the corresponding operation in another run. This is the operation that was due at the same
+/// time or, failing that, the operation at the same position in its session.
 fn counterpart<'a>(
     original: &History,
     operation: &Operation,

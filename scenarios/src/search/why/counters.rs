@@ -1,4 +1,4 @@
-//! Why a counter lacks an addition.
+//! Explanations of why a counter is missing an addition.
 
 use seedbed_sim::{EventId, Fault, NodeId};
 
@@ -9,7 +9,8 @@ use crate::history::Operation;
 use crate::session::evidence::{CounterHistory, Setback, count, missed_sum};
 use crate::trace::{TraceEvent, What};
 
-/// How many of the additions before a read are searched for one that was held up.
+/// The number of additions to examine, going backwards from a read, when searching for one that was
+/// delayed.
 const LOOKBACK_ADDITIONS: usize = 8;
 
 impl Narrative<'_> {
@@ -126,7 +127,8 @@ impl Narrative<'_> {
         }
     }
 
-    /// The deliveries and drops of the messages that a handler, or the sync that it began, sent to other replicas.
+    /// Returns the deliveries and drops of the messages to other replicas that were sent by a
+    /// handler or by the sync that it started.
     fn arrivals(&self, handler: TraceEvent) -> Vec<TraceEvent> {
         let run = self.run;
         let mut causes: Vec<EventId> = vec![handler.event];

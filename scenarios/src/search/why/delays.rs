@@ -1,4 +1,4 @@
-//! Why a replica did not have an update at some moment.
+//! Explanations of why a replica did not have an update at a given moment.
 
 use seedbed_sim::{Direction, DropReason, Fault, Instant, NodeId, Span};
 
@@ -8,7 +8,7 @@ use crate::checkers::story::the_update;
 use crate::history::Operation;
 use crate::trace::{TraceEvent, What};
 
-/// A link is slow if it takes more than this many times as long as another.
+/// The factor by which a link's delay must exceed another link's delay to count as slow.
 const SLOW_LINK_FACTOR: u64 = 2;
 
 impl Narrative<'_> {
@@ -29,7 +29,7 @@ impl Narrative<'_> {
         }
         route.retain(|hop| hop.event > needed.event);
         let attempts = spread.first_attempts();
-        // The update was held up on the first hop that it had not completed.
+        // The update was delayed on the first hop that it had not completed.
         let blocked = route.last().copied();
         let target = blocked.map_or(node, |it| it.node);
         let attempt = attempts
@@ -219,7 +219,8 @@ impl Narrative<'_> {
         self.held_up(send, delivery);
     }
 
-    /// Explains why an update reached a replica only after a later one, which it applied in `handler`.
+    /// Explains why `earlier` reached a replica only after `later`, which the replica applied in
+    /// `handler`.
     pub(super) fn overtaken(
         &mut self,
         earlier: &Operation,
@@ -266,7 +267,7 @@ impl Narrative<'_> {
         let own = delay(to);
         let is_slower = |other: Span| own > other.saturating_mul(SLOW_LINK_FACTOR);
         let faster = fastest.filter(|it| is_slower(delay(*it)));
-        // A link does not explain a message that took far longer than usual.
+        // A link's usual delay does not explain a message that took far longer than that.
         if (faster.is_some() || is_slower(network.default.delay.mean()))
             && own.saturating_mul(2) >= delivery.at.since(send.at)
         {
@@ -291,7 +292,8 @@ impl Narrative<'_> {
         self.late_message.get_or_insert(send);
     }
 
-    /// No message with the update is known to have been under way. `blocked` is the delivery that moved it on later.
+    /// Explains the case in which no message carrying the update is known to have been in flight.
+    /// `blocked` is the later delivery that eventually passed the update on.
     fn not_sent(
         &mut self,
         spread: &Propagation<'_>,
@@ -349,7 +351,8 @@ impl Narrative<'_> {
         }
     }
 
-    /// Mentions a clock that ran slow, since a node then overestimates how long it may go on serving.
+    /// Mentions a clock that ran slow, which makes a node overestimate how long it may keep
+    /// serving.
     pub(super) fn mention_slow_clock(&mut self, node: NodeId, from: Instant, to: Instant) {
         self.mention_faults(from, to, &|it| {
             matches!(
@@ -376,7 +379,8 @@ impl Narrative<'_> {
         }
     }
 
-    /// Mentions the faults that hindered messages from one node to another in a period.
+    /// Mentions the faults that hindered messages from `sender` to `receiver` between `from` and
+    /// `to`.
     pub(super) fn mention_obstacles(
         &mut self,
         sender: NodeId,
@@ -393,7 +397,7 @@ impl Narrative<'_> {
     }
 }
 
-/// Whether a fault slows or disturbs a link without cutting it.
+/// Returns whether a fault slows or disturbs a link without cutting it.
 fn degrades(fault: &Fault, from: NodeId, to: NodeId) -> bool {
     !matches!(fault, Fault::Cut { .. } | Fault::Duplicate { .. })
         && fault.link().is_some_and(|link| {

@@ -1,4 +1,4 @@
-//! The shrunk run, as part of an explanation.
+//! The part of an explanation that shows the shrunk run.
 
 use seedbed_sim::Seed;
 
@@ -10,13 +10,14 @@ use crate::session::{self, Session, checker_name};
 use crate::view::{ExplanationView, IncidentKind, IncidentView};
 
 const STAGE: &str = "shrinking";
-/// The budget is this many steps divided by the length of the run, within the limits below. Most candidates are far shorter.
+/// The step budget for shrinking. Dividing it by the length of the original run gives the number of
+/// reruns, within the limits below. Most candidates are far shorter than the original run.
 const STEPS_MAX: u64 = 100_000_000;
 const RUNS_MIN: u64 = 200;
 const RUNS_MAX: u64 = 3_000;
 const REASONS_MAX: usize = 6;
 
-/// Ends the search when the budget is spent or the caller asks.
+/// A watcher that ends the search when the budget runs out or the caller requests it.
 struct Budget<'a> {
     progress: Progress<'a>,
     runs_max: u64,
@@ -28,8 +29,9 @@ impl Watch for Budget<'_> {
     }
 }
 
-/// Replaces the `minimal` part of an explanation with the smallest run found that violates the incident's guarantee. If it is
-/// stopped, that is the smallest so far, if any.
+/// Replaces the `minimal` part of an explanation with the smallest run found that violates the
+/// incident's guarantee. If the search is stopped, the smallest run found so far is used, if there
+/// is one.
 pub fn minimise(
     variant: &Variant,
     seed: Seed,
@@ -53,7 +55,7 @@ pub fn minimise(
         return;
     };
     let mut scenario = variant.scenario().clone();
-    // The same checker may also be expected with other terms.
+    // The scenario may also have expectations for the same checker with different parameters.
     scenario
         .expectations
         .retain(|it| it.terms.label(it.check) == guarantee);
@@ -77,7 +79,8 @@ pub fn minimise(
     explanation.minimal = lines.into_iter().map(plain).collect();
 }
 
-/// The incident's guarantee. If it has none, that of the harm it did, or of another lost write.
+/// Returns the guarantee that the incident violates. If there is none, uses the guarantee of
+/// another incident involving the same operation or, failing that, of a lost write.
 fn guarantee(finished: &dyn Session, incident: &IncidentView) -> Option<String> {
     incident.guarantees.first().cloned().or_else(|| {
         let incidents = finished.incidents();

@@ -1,6 +1,8 @@
-//! Why an [incident](crate::session::Session::incidents) happened, in the names, keys, times and events of its own run.
+//! Explains why an [incident](crate::session::Session::incidents) happened, using the names, keys,
+//! times and events of its run.
 //!
-//! There are three stages. Each leaves a usable explanation, and each costs more than the one before.
+//! There are three stages. Each produces a usable explanation, and each costs more than the
+//! previous one.
 //!
 //! | stage | adds | from |
 //! |---|---|---|
@@ -8,25 +10,29 @@
 //! | [`confirm`] | counterfactuals | a few reruns, each with one change |
 //! | [`minimise`] | the smallest run that violates the same guarantee | [shrinking](super::shrink) |
 //!
-//! A report includes the first stage's cause, if a small budget suffices: see [`causes`].
+//! A report includes the cause found by the first stage, if it can be found within a small budget.
+//! See [`causes`].
 //!
-//! Most incidents come down to one question: why did this replica not have that update yet? [`propagation`] and [`delays`] answer it. [`reads`],
-//! [`writes`], [`counters`], [`conflicts`] and [`cluster`] decide which replica and update to ask about. [`repairs`] adds what became of
-//! hints and tombstones, and [`placement`] the changes of a key's replicas. [`recovery`] looks for what outlasted the faults, and
-//! [`narrative`] collects the statements.
+//! Most incidents come down to one question: why did this replica not have that update yet?
+//! [`propagation`] and [`delays`] answer it. [`reads`], [`writes`], [`counters`], [`conflicts`] and
+//! [`cluster`] decide which replica and update to ask about. [`repairs`] explains what happened to
+//! hints and tombstones, and [`placement`] explains changes to a key's replicas. [`recovery`] looks
+//! for effects that outlasted the faults, and [`narrative`] collects the statements.
 //!
 //! # Invariants
 //!
-//! 1. No rule knows a protocol or the name of a message. A protocol's notes are quoted, except that [`repairs`] asks the
-//!    family which notes are about hints and tombstones.
-//! 2. A rule that lacks its evidence says nothing. If no rule applies, the explanation says that no cause was found.
-//! 3. A counterfactual reports a run that was made.
+//! 1. No rule depends on a particular protocol or message name. A protocol's notes are only quoted,
+//!    except that [`repairs`] asks the protocol family which notes concern hints and tombstones.
+//! 2. A rule produces no statement without evidence. If no rule applies, the explanation says that
+//!    no cause was found.
+//! 3. Every counterfactual reports the result of an actual run.
 //! 4. Budgets count steps and runs, so the result does not depend on the machine.
 //!
 //! # Limits
 //!
-//! The trace has no payloads. A delivered message is known to carry an update because its receiver then had the update. A lost
-//! message is taken to carry it if the handler that accepted, synced or applied the update sent it to a replica without the update.
+//! The trace contains no payloads. A delivered message is known to carry an update if its receiver
+//! had the update afterwards. A lost message is assumed to carry an update if it was sent to a
+//! replica that lacked the update, by the handler that accepted, synced or applied that update.
 
 mod cluster;
 mod conflicts;
@@ -53,11 +59,13 @@ use crate::session::evidence::Recording;
 use crate::view::{ExplanationView, IncidentKind, IncidentView};
 use narrative::{Narrative, plain};
 
-/// Receives the name of the stage and the number of runs so far, also during a long run. Returns false to stop, and must keep
-/// returning false after that.
+/// A progress callback, which receives the name of the stage and the number of runs so far. It is
+/// also called during long runs. It returns false to stop, and must keep returning false after
+/// that.
 pub type Progress<'a> = &'a (dyn Fn(&str, u64) -> bool + Sync);
 
-/// The cause and the story of an incident of `finished`, a run of `scenario` that kept everything.
+/// Returns the cause of an incident in `finished` and the events that led to it. `finished` must be
+/// a fully recorded run of `scenario`.
 pub fn trace(
     scenario: &Scenario,
     finished: &dyn Session,
@@ -76,7 +84,8 @@ pub fn trace(
 
 fn investigate<'a>(run: &'a Recording<'a>, incident: &'a IncidentView) -> Narrative<'a> {
     let mut narrative = Narrative::new(run, incident);
-    // A rule returns `None` where its evidence ends. What it has said until then stands.
+    // A rule returns `None` when it runs out of evidence. The statements that it has already added
+    // are kept.
     match incident.kind {
         IncidentKind::StaleRead if narrative.is_about_counter() => narrative.stale_count(),
         IncidentKind::LostWrite if narrative.is_about_counter() => narrative.lost_addition(),

@@ -1,4 +1,4 @@
-//! Collects the statements of an explanation, and words what all rules have in common.
+//! A builder that collects the statements of an explanation, and the wording that all rules share.
 
 use seedbed_sim::{Instant, NodeId, Span};
 
@@ -10,26 +10,29 @@ use crate::view::{ExplanationView, FaultView, IncidentView, StatementView};
 
 const STORY_MIN: usize = 3;
 const STORY_MAX: usize = 7;
-/// The lab has one digit key for each statement with an event.
+/// The maximum number of statements that refer to an event. The lab assigns a number key to each of
+/// them.
 const EVENTS_MAX: usize = 9;
 
-/// An explanation in the making.
+/// An explanation under construction.
 pub(super) struct Narrative<'a> {
     pub(super) run: &'a Recording<'a>,
     pub(super) incident: &'a IncidentView,
-    /// The send of the message that came too late, for a rerun to test.
+    /// The send event of the message that arrived too late, kept so that a rerun can test whether
+    /// the delay mattered.
     pub(super) late_message: Option<TraceEvent>,
-    /// The faults that were mentioned, for reruns to test first.
+    /// The faults that have been mentioned, which reruns test first.
     pub(super) suspects: Vec<Suspect<'a>>,
     cause: Vec<StatementView>,
-    /// In order of importance: a long story loses its last entries.
+    /// The story's entries in order of importance. If the story is too long, the last entries are
+    /// dropped.
     story: Vec<(TraceEvent, String)>,
 }
 
-/// A fault that the cause mentions.
+/// A fault that is mentioned in the explanation's cause.
 pub(super) struct Suspect<'a> {
     pub(super) fault: &'a FaultView,
-    /// The index of the statement in the cause that mentions it.
+    /// The index of the statement in the cause that mentions the fault.
     pub(super) statement: usize,
 }
 
@@ -49,7 +52,7 @@ impl<'a> Narrative<'a> {
         self.run.scenario.name(node)
     }
 
-    /// `a`, `a and b`, `a, b and c`, or `a, b, c and 5 others`.
+    /// Lists node names as `a`, `a and b`, `a, b and c`, or `a, b, c and 5 others`.
     pub(super) fn names(&self, nodes: &[NodeId]) -> String {
         let names: Vec<&str> = self
             .run
@@ -69,7 +72,7 @@ impl<'a> Narrative<'a> {
         self.name(self.run.event(operation.invoked_by).node)
     }
 
-    /// `ann's write of "x"`.
+    /// Describes an update together with its client, for example `ann's write of "x"`.
     pub(super) fn by_client(&self, operation: &Operation) -> String {
         format!("{}'s {}", self.client(operation), update_noun(operation))
     }
@@ -79,7 +82,7 @@ impl<'a> Narrative<'a> {
             .is_some_and(|it| is_counter(&self.run.history, &it.key))
     }
 
-    /// The operation that the incident is about.
+    /// Returns the operation that the incident is about.
     pub(super) fn subject(&self) -> Option<&'a Operation> {
         Some(self.run.history.operation(self.incident.operation?))
     }
@@ -113,12 +116,12 @@ impl<'a> Narrative<'a> {
         })
     }
 
-    /// Returns the sentence at an index of the cause.
+    /// Returns the sentence at the given index in the cause.
     pub(super) fn cause_text(&self, statement: usize) -> &str {
         &self.cause[statement].text
     }
 
-    /// Adds an event to the story, unless it is there already.
+    /// Adds an event to the story, unless it is already there.
     pub(super) fn step(&mut self, event: TraceEvent, text: String) {
         if self.story.iter().all(|(it, _)| it.event != event.event) {
             let text = self.run.session.labels().annotate(text, event.at);
@@ -126,7 +129,7 @@ impl<'a> Narrative<'a> {
         }
     }
 
-    /// An event as the trace words it.
+    /// Returns the trace's description of an event.
     pub(super) fn trace_text(&self, event: TraceEvent) -> String {
         self.run
             .session
@@ -199,7 +202,8 @@ impl<'a> Narrative<'a> {
         self.step(change.handler, text);
     }
 
-    /// Quotes what the protocol noted in a handler. Of many notes, none is known to be the relevant one.
+    /// Quotes the notes that the protocol recorded in a handler. If there are more than two, none
+    /// is quoted, because the relevant note cannot be identified.
     pub(super) fn quote_notes(&mut self, handler: TraceEvent) {
         let notes: Vec<_> = self
             .run
@@ -214,7 +218,8 @@ impl<'a> Narrative<'a> {
         }
     }
 
-    /// Mentions the last two relevant faults that were active at some time in a period. Returns whether there were any.
+    /// Mentions the last two relevant faults that were active at any time between `from` and `to`.
+    /// Returns whether there were any.
     pub(super) fn mention_faults(
         &mut self,
         from: Instant,
@@ -236,7 +241,7 @@ impl<'a> Narrative<'a> {
         !faults.is_empty()
     }
 
-    /// The sentences of the cause; none if no rule found one.
+    /// Returns the sentences of the cause. The list is empty if no rule found a cause.
     pub(super) fn into_cause(self) -> Vec<String> {
         self.cause.into_iter().map(|it| it.text).collect()
     }
@@ -293,7 +298,7 @@ impl<'a> Narrative<'a> {
     }
 }
 
-/// How the cause mentions a fault.
+/// Returns the sentence that describes a fault in the cause.
 fn fault_statement(fault: &FaultView) -> String {
     let end = fault.to.map_or("the end".to_owned(), time);
     format!(
@@ -303,12 +308,12 @@ fn fault_statement(fault: &FaultView) -> String {
     )
 }
 
-/// A statement without an event.
+/// Returns a statement that does not refer to an event.
 pub(super) fn plain(text: String) -> StatementView {
     StatementView { text, event: None }
 }
 
-/// An instant without trailing zeros.
+/// Formats an instant without trailing zeros.
 pub(super) fn time(at: Instant) -> String {
     let exact = at.to_string();
     if at >= Instant::ZERO + Span::LONG {
@@ -323,14 +328,14 @@ pub(super) fn time(at: Instant) -> String {
     )
 }
 
-/// The time from one instant to a later one, to three significant digits.
+/// Returns the time from `from` to `to`, rounded to three significant digits.
 pub(super) fn elapsed(from: Instant, to: Instant) -> Span {
     let nanos = to.since(from).as_nanos();
     let unit = 10_u64.pow(nanos.max(1).ilog10().saturating_sub(2));
     Span::from_nanos(nanos.saturating_add(unit / 2) / unit * unit)
 }
 
-/// What to call an update once it has been introduced.
+/// Returns the short name for an update that has already been introduced.
 pub(super) fn noun(update: &Operation) -> &'static str {
     match update.function {
         Function::Delete => "the delete",

@@ -1,4 +1,5 @@
-//! How a change of a key's replicas, such as a join or a departure, kept an update from a replica.
+//! Explanations of how a change in a key's replicas, such as a join or a departure, kept an update
+//! from reaching a replica.
 
 use seedbed_sim::{Instant, NodeId, Span};
 
@@ -8,7 +9,7 @@ use crate::checkers::story::the_update;
 use crate::search::timed::TimedSetting;
 use crate::trace::TraceEvent;
 
-/// A timed setting that made a node a replica of a key, or took the key from it.
+/// A timed setting that added a node to a key's replicas or removed it from them.
 struct Reassignment {
     setting: TimedSetting,
     at: Instant,
@@ -16,7 +17,8 @@ struct Reassignment {
 }
 
 impl Narrative<'_> {
-    /// Explains that a node was not a replica of the key when an update was made, and how it had become one by `until`.
+    /// Explains that a node was not a replica of the key when an update was made, and how it had
+    /// become one by `until`.
     pub(super) fn not_an_owner(
         &mut self,
         spread: &Propagation<'_>,
@@ -56,7 +58,8 @@ impl Narrative<'_> {
         Some(())
     }
 
-    /// Explains that the only nodes that ever had an update were no longer replicas of its key at an event.
+    /// Explains that, at `moment`, the only nodes that ever had an update were no longer replicas
+    /// of its key.
     pub(super) fn left_behind(
         &mut self,
         spread: &Propagation<'_>,
@@ -92,7 +95,7 @@ impl Narrative<'_> {
         }
     }
 
-    /// In order of time.
+    /// Returns the changes in whether `node` is a replica of `key`, in chronological order.
     fn reassignments(&self, key: &str, node: NodeId) -> Vec<Reassignment> {
         let is_owner = |at: Instant| self.run.replicas_at(key, at).contains(&node);
         let mut all: Vec<Reassignment> = Vec::new();

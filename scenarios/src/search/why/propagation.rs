@@ -1,4 +1,5 @@
-//! How an update spread through the cluster: which replica had it when, and by which messages.
+//! Traces how an update spread through the cluster, including when each replica received it and
+//! through which messages.
 
 use seedbed_sim::{EventId, Fault, NodeId};
 
@@ -6,26 +7,28 @@ use crate::history::Operation;
 use crate::session::evidence::{KeyHistory, Recording, ValueChange, includes, shows};
 use crate::trace::{TraceEvent, What};
 
-/// How one update spread through the cluster.
+/// A record of how one update spread through the cluster.
 pub(super) struct Propagation<'a> {
     run: &'a Recording<'a>,
     pub(super) update: &'a Operation,
     pub(super) key: KeyHistory,
-    /// The key's replicas when the update began, when it was needed, and at the end.
+    /// The nodes that were replicas of the key when the update began, when it was needed, or at the
+    /// end of the run.
     owners: Vec<NodeId>,
 }
 
 /// The moment at which a replica needed an update.
 #[derive(Clone, Copy)]
 pub(super) struct Deadline<'a> {
-    /// An event at that replica.
+    /// An event at the replica that needed the update.
     pub(super) event: TraceEvent,
-    /// What the replica did, as a past participle: `answered the read`.
+    /// The replica's action, as a past participle phrase such as `answered the read`.
     pub(super) action: &'a str,
 }
 
 impl<'a> Propagation<'a> {
-    /// `None` if the run is too large to follow the update as far as `through`.
+    /// Traces an update up to the event `through`. Returns `None` if the run is too large for the
+    /// update to be traced that far.
     pub(super) fn follow(
         run: &'a Recording<'a>,
         update: &'a Operation,
@@ -48,7 +51,7 @@ impl<'a> Propagation<'a> {
         })
     }
 
-    /// Whether a replica had the update, or a later one, just after an event.
+    /// Returns whether a replica had the update, or a later update, just after `event`.
     pub(super) fn has(&self, node: NodeId, event: EventId) -> bool {
         self.key.is_known(node)
             && includes(&self.run.history, self.key.value(node, event), self.update)
@@ -62,19 +65,20 @@ impl<'a> Propagation<'a> {
             .collect()
     }
 
-    /// The first change on a replica of the key that shows the update.
+    /// Returns the first value change that reflects the update on any of the key's replicas.
     pub(super) fn origin(&self) -> Option<&ValueChange> {
         self.key.changes.iter().find(|it| {
             self.owners.contains(&it.handler.node) && shows(it.after.as_ref(), self.update)
         })
     }
 
-    /// Whether it is certain that no replica of the key ever showed the update.
+    /// Returns whether it is certain that no replica of the key ever stored the update.
     pub(super) fn was_never_stored(&self) -> bool {
         self.key.is_complete && self.key.appends.is_empty() && self.origin().is_none()
     }
 
-    /// The handler in which a replica applied the update, possibly in one batch with later ones.
+    /// Returns the handler in which a replica applied the update, possibly in the same batch as
+    /// later updates.
     pub(super) fn applied(&self, node: NodeId) -> Option<TraceEvent> {
         let is_in_log = self.key.appends.iter().any(|it| it.node == node)
             && self.run.losing_failover(self.update).is_none();
@@ -87,12 +91,12 @@ impl<'a> Propagation<'a> {
             .map(|it| it.handler)
     }
 
-    /// Whether a replica had applied the update by an event, even if it has lost it since.
+    /// Returns whether a replica had applied the update by `event`, even if it has since lost it.
     pub(super) fn has_applied(&self, node: NodeId, event: EventId) -> bool {
         self.applied(node).is_some_and(|it| it.event <= event)
     }
 
-    /// The delivery that brought the update to a replica.
+    /// Returns the delivery that brought the update to a replica.
     pub(super) fn received(&self, node: NodeId) -> Option<TraceEvent> {
         let applied = self.applied(node)?;
         let appended = self
@@ -101,7 +105,8 @@ impl<'a> Propagation<'a> {
             .iter()
             .rfind(|it| it.node == node && it.event <= applied.event);
         let delivery = delivery_behind(self.run, *appended.unwrap_or(&applied))?;
-        // A replica that lacked the update did not send it, even if its message prompted the receiver to apply it.
+        // A replica that lacked the update cannot have sent it, even if its message prompted the
+        // receiver to apply it.
         let send = self.run.event(delivery.cause);
         let could_send = !self.owners.contains(&send.node)
             || self
@@ -112,7 +117,7 @@ impl<'a> Propagation<'a> {
         could_send.then_some(delivery)
     }
 
-    /// The deliveries by which the update reached a replica, last hop first.
+    /// Returns the deliveries through which the update reached a replica, last hop first.
     pub(super) fn route(&self, node: NodeId) -> Vec<TraceEvent> {
         let previous = |hop: &TraceEvent| {
             self.received(self.run.event(hop.cause).node)
@@ -121,7 +126,8 @@ impl<'a> Propagation<'a> {
         std::iter::successors(self.received(node), previous).collect()
     }
 
-    /// The deliveries and drops of the messages with which nodes passed the update on as soon as they had it.
+    /// Returns the deliveries and drops of the messages that nodes sent to forward the update as
+    /// soon as they had it.
     pub(super) fn first_attempts(&self) -> Vec<TraceEvent> {
         let run = self.run;
         let mut handlers: Vec<TraceEvent> = Vec::new();
@@ -167,7 +173,7 @@ impl<'a> Propagation<'a> {
     }
 }
 
-/// The delivery that a handler handles, or whose disk sync it completes.
+/// Returns the delivery that triggered a handler, either directly or through a disk sync.
 pub(super) fn delivery_behind(run: &Recording<'_>, handler: TraceEvent) -> Option<TraceEvent> {
     let event = if matches!(handler.what, What::Synced { .. }) {
         run.event(handler.cause)
@@ -177,7 +183,7 @@ pub(super) fn delivery_behind(run: &Recording<'_>, handler: TraceEvent) -> Optio
     matches!(event.what, What::Deliver { .. }).then_some(event)
 }
 
-/// Whether a fault crashes, pauses or slows a node.
+/// Returns whether a fault crashes, pauses or slows a node.
 pub(super) fn stops(fault: &Fault, node: NodeId) -> bool {
     !fault.touches_links()
         && !is_clock_fault(fault)

@@ -1,4 +1,4 @@
-//! Why a read missed an update.
+//! Explanations of why a read missed an update.
 
 use seedbed_sim::{EventId, NodeId};
 
@@ -55,7 +55,8 @@ impl Narrative<'_> {
             .removals(run, update)
             .into_iter()
             .rfind(|it| nodes.contains(&it.handler.node) && it.handler.event < answer.event);
-        // After a delete has been undone, a node without the key may only have removed its tombstone.
+        // After a delete has been undone, a node without the key may merely have removed its
+        // tombstone.
         let is_undone = removal.is_some() && update.written().is_none();
         if nodes.len() > 1 && !holders.is_empty() && !is_undone {
             self.because(
@@ -99,8 +100,8 @@ impl Narrative<'_> {
         Some(())
     }
 
-    /// The replica that answered knew nothing of the epoch in which the update was acknowledged. Returns the handler in which the
-    /// acknowledging replica entered that epoch.
+    /// Explains that the responding replica did not know of the epoch in which the update was
+    /// acknowledged. Returns the handler in which the acknowledging replica entered that epoch.
     fn outdated_epoch(&mut self, update: &Operation, answer: TraceEvent) -> Option<TraceEvent> {
         let run = self.run;
         let accepted = run.answer(update).filter(|it| it.event < answer.event)?;
@@ -121,7 +122,7 @@ impl Narrative<'_> {
             elapsed(entry.at, answer.at), the_update(update)
         ));
         self.step(entry, format!("{other} enters epoch {new}"));
-        // A service that announces an epoch notes its reason.
+        // A service that announces an epoch records its reason in a note.
         let decision = run
             .ancestors(entry.event)
             .skip(1)
@@ -133,7 +134,8 @@ impl Narrative<'_> {
         Some(entry)
     }
 
-    /// Adds the event after which the read had to see the update: an earlier read, or the acknowledgement.
+    /// Adds the event after which the read was required to see the update. This is either an
+    /// earlier read or the update's acknowledgement.
     fn step_obligation(&mut self, read: &Operation, update: &Operation) {
         let run = self.run;
         let earlier = self
@@ -148,7 +150,7 @@ impl Narrative<'_> {
         }
     }
 
-    /// Says where an earlier read of the witness got newer data.
+    /// Explains where an earlier read in the witness got its newer data.
     fn earlier_read(
         &mut self,
         read: &Operation,
@@ -183,7 +185,8 @@ impl Narrative<'_> {
         Some(())
     }
 
-    /// The replica had the update when it answered, but not when the read reached it.
+    /// Explains the case in which the replica had the update when it responded, but not when the
+    /// read reached it.
     fn overtaken_read(
         &mut self,
         read: &Operation,
@@ -208,7 +211,7 @@ impl Narrative<'_> {
         )
     }
 
-    /// A read returned several values where a checker expected one.
+    /// Explains why a read returned several values where a checker expected one.
     pub(super) fn unexpected_siblings(&mut self) -> Option<()> {
         let (run, read) = (self.run, self.subject()?);
         let values = read.returned()?.as_list()?;

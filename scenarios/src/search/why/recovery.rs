@@ -1,4 +1,5 @@
-//! Why a cluster did not recover after its faults were lifted. Two things outlast a fault: damage to a disk, and the settings.
+//! Explanations of why a cluster did not recover after its faults were lifted. Only disk damage and
+//! the scenario's settings can still have an effect once a fault has ended.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -9,7 +10,8 @@ use super::narrative::{Narrative, elapsed, time};
 use super::propagation::{delivery_behind, stops};
 use crate::trace::{TraceEvent, What};
 
-/// Retransmission hides a smaller loss, so it would be a false lead.
+/// The minimum loss rate that is reported. Retransmission masks lower rates, so reporting them
+/// would be misleading.
 const HEAVY_LOSS_PERCENT: u32 = 10;
 
 impl Narrative<'_> {
@@ -143,7 +145,7 @@ impl Narrative<'_> {
         )))
     }
 
-    /// The sender and the receiver of every message in the run.
+    /// Returns each pair of a sender and a receiver that occurs in the run's messages.
     fn used_links(&self) -> BTreeSet<(NodeId, NodeId)> {
         let events = self.run.between(EventId(1), self.run.last.event);
         events
@@ -155,7 +157,7 @@ impl Narrative<'_> {
     }
 }
 
-/// Whether a fault can leave wrong bytes on a node's disk.
+/// Returns whether a fault can leave incorrect bytes on a node's disk.
 fn damages(fault: &Fault, node: NodeId) -> bool {
     use DiskFaultKind as K;
     matches!(fault, Fault::Disk(disk) if disk.node == node && !matches!(disk.kind,

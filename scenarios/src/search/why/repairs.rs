@@ -1,4 +1,5 @@
-//! Why the means of repair did not make up for a missed update: hints that were late or refused, and tombstones that were removed.
+//! Explanations of why repair mechanisms did not make up for a missed update, for example because a
+//! hint was late or refused, or a tombstone was removed.
 
 use seedbed_sim::{EventId, Fault, NodeId};
 
@@ -9,7 +10,8 @@ use crate::cluster::RepairAction;
 use crate::trace::{TraceEvent, What};
 
 impl Narrative<'_> {
-    /// The note by which a replica removed the tombstone of an update, before an event.
+    /// Returns the note that records a replica's removal of an update's tombstone before the event
+    /// `before`.
     pub(super) fn tombstone_removal(
         &self,
         spread: &Propagation<'_>,
@@ -25,7 +27,8 @@ impl Narrative<'_> {
             .find(|it| it.node == node)
     }
 
-    /// Says that a replica had removed its tombstone when it met the deleted value again.
+    /// Explains that a replica had already removed its tombstone when it received the deleted value
+    /// again.
     pub(super) fn forgot_delete(&mut self, spread: &Propagation<'_>, removal: TraceEvent) {
         let (name, key) = (self.name(removal.node), &spread.key.key);
         self.because(Some(removal), format!(
@@ -35,7 +38,7 @@ impl Narrative<'_> {
         self.step(removal, format!("{name} removes the tombstone of {key}"));
     }
 
-    /// Explains why a replica still had the deleted value at an event.
+    /// Explains why a replica still had the deleted value at `moment`.
     pub(super) fn kept_deleted_value(
         &mut self,
         spread: &Propagation<'_>,
@@ -62,7 +65,7 @@ impl Narrative<'_> {
         self.hint(spread, node, None);
     }
 
-    /// A read met the deleted value on one replica, and no tombstone on another.
+    /// Explains a read that found the deleted value on one replica and no tombstone on another.
     pub(super) fn read_without_tombstone(
         &mut self,
         spread: &Propagation<'_>,
@@ -77,14 +80,15 @@ impl Narrative<'_> {
         self.because(Some(stale), format!("{name} answered the read with {value}, and no other answer showed that it had been deleted."));
         self.step(stale, format!("{name} answers the read with {value}"));
         self.forgot_delete(spread, removal);
-        // If it has taken the value back from another replica, that is an incident of its own.
+        // If the replica got the value back from another replica, that is a separate incident.
         if !spread.has_applied(stale.node, stale.event) {
             self.kept_deleted_value(spread, stale.node, stale);
         }
         Some(())
     }
 
-    /// Says what became of the hint for a replica that lacked an update, if there was one or it was refused.
+    /// Explains what happened to the hint for a replica that lacked an update, if a hint was stored
+    /// or refused.
     pub(super) fn hint(
         &mut self,
         spread: &Propagation<'_>,
@@ -151,8 +155,8 @@ impl Narrative<'_> {
         Some(())
     }
 
-    /// Returns the notes that record one of `actions` on an update's key, from the update's
-    /// invocation to an event.
+    /// Returns the notes that record one of `actions` on an update's key, between the update's
+    /// invocation and the given event.
     fn notes(
         &self,
         spread: &Propagation<'_>,

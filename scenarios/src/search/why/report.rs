@@ -8,19 +8,23 @@ use crate::session::Session;
 use crate::session::evidence::Recording;
 use crate::view::IncidentView;
 
-// In a release build, tracing an event takes up to 3 µs and reading a row up to 0.7 µs, so the two limits together allow under a second.
-/// A run with more events is not traced.
+// In a release build, tracing an event takes up to 3 µs and reading a row up to 0.7 µs, so the two
+// limits below keep the total under a second.
+/// The maximum number of events that a run can have and still be traced.
 const EVENTS_MAX: u64 = 150_000;
-/// The rows that all replays together may read.
+/// The maximum total number of rows that all replays may read.
 const ROWS_MAX: usize = 600_000;
 const PARAGRAPHS_MAX: usize = 3;
 
-/// The paragraphs for the [`cause`](crate::report::NarratedReport::cause) of a report: for the first incident of each kind, what
-/// [`trace`](super::trace) finds, without repetitions. A report without an anomaly has none, and costs nothing.
+/// Returns the paragraphs for the [`cause`](crate::report::NarratedReport::cause) of a report. They
+/// present the findings of [`trace`](super::trace) for the first incident of each kind, without
+/// repetition. If the report has no anomaly, no work is done and no paragraphs are returned.
 ///
-/// `open` starts the report's run again with [`Keep::Everything`](crate::session::Keep::Everything). If the search would take more than
-/// about a second, the only paragraph refers to `lab_command`, which should open that run in the lab. The limit counts work, so the
-/// result is the same on every machine.
+/// `open` must restart the report's run with
+/// [`Keep::Everything`](crate::session::Keep::Everything). If the search would take more than about
+/// a second, the result is a single paragraph that refers the reader to `lab_command`. That command
+/// should open the run in the lab. The limit is measured in work rather than time, so the result is
+/// the same on every machine.
 pub fn causes(
     report: &Report,
     scenario: &Scenario,
@@ -44,7 +48,8 @@ pub fn causes(
     })
 }
 
-/// `None` if the budget runs out before the first cause is known.
+/// Returns the paragraphs for a run's incidents, or `None` if the budget runs out before the first
+/// cause is found.
 fn paragraphs(run: &Recording<'_>) -> Option<Vec<String>> {
     let incidents = run.incidents();
     let mut firsts: Vec<&IncidentView> = Vec::new();
@@ -60,7 +65,8 @@ fn paragraphs(run: &Recording<'_>) -> Option<Vec<String>> {
         if run.is_over_budget() {
             return (!paragraphs.is_empty()).then_some(paragraphs);
         }
-        // Later statements refer to the first, so an incident with a known cause is left out as a whole.
+        // Later statements refer to the first, so an incident whose cause has already been stated
+        // is omitted entirely.
         if statements.first().is_none_or(|it| stated.contains(it)) {
             continue;
         }

@@ -1,4 +1,4 @@
-//! Why an update was lost.
+//! Explanations of why an update was lost.
 
 use seedbed_sim::{Fault, Instant, NodeId, Span};
 
@@ -16,7 +16,7 @@ impl<'a> Narrative<'a> {
         self.step_invocation(update);
         self.step_reply(update);
         let moment = run.event(self.incident.event);
-        // What a crash has destroyed shows at the restart.
+        // Data lost in a crash becomes apparent only at the restart.
         let revealed = match moment.what {
             What::Crash { .. } | What::Halt { .. } => run
                 .between(moment.event, run.last.event)
@@ -47,7 +47,8 @@ impl<'a> Narrative<'a> {
         self.never_applied(&spread, node)
     }
 
-    /// The failover to a replica that never had the update, whether or not the update was acknowledged.
+    /// Returns the failover to a replica that never had the update, whether or not the update was
+    /// acknowledged.
     pub(super) fn failover_without(&self, spread: &Propagation<'_>) -> Option<Succession<'a>> {
         if spread.update.is_ok() {
             return self.run.losing_failover(spread.update);
@@ -111,14 +112,14 @@ impl<'a> Narrative<'a> {
             self.mention_obstacles(old_node, promotion.node, update.invoked_at, promotion.at);
         }
         let removal = *spread.key.removals(run, update).last()?;
-        // After a restart, the update may still be in the log, only not applied.
+        // After a restart, the update may still be in the log without having been applied.
         if !matches!(removal.handler.what, What::Boot { .. }) {
             self.step_change(&spread.key.key, removal);
         }
         Some(())
     }
 
-    /// A replica had the update and then did not.
+    /// Explains why a replica that had the update lost it.
     pub(super) fn removed(
         &mut self,
         spread: &Propagation<'_>,
@@ -135,7 +136,7 @@ impl<'a> Narrative<'a> {
         let source = sender.map_or(String::new(), |it| {
             format!(" on a message from {}", self.name(it.node))
         });
-        // In a set, only updates of the same element compete.
+        // In a set, only updates to the same element conflict.
         let is_of_set = matches!(update.function, Function::Insert(_) | Function::Remove(_));
         let winner = run.history.operations().rfind(|it| {
             it.key == update.key
@@ -165,7 +166,7 @@ impl<'a> Narrative<'a> {
         let winner = winner?;
         self.step_invocation(winner);
         if tombstone.is_some() {
-            // The sender may only have passed the value on, as a read repair does.
+            // The sender may merely have forwarded the value, as in a read repair.
             let nodes = sender
                 .map(|it| it.node)
                 .into_iter()
@@ -269,7 +270,7 @@ impl<'a> Narrative<'a> {
         Some(())
     }
 
-    /// The update was acknowledged although none of the key's replicas held it.
+    /// Explains an update that was acknowledged although none of the key's replicas stored it.
     pub(super) fn never_stored(&mut self, spread: &Propagation<'_>) -> Option<()> {
         let (run, update) = (self.run, spread.update);
         let responses = run.responses(update);
@@ -335,7 +336,7 @@ impl<'a> Narrative<'a> {
         Some(())
     }
 
-    /// Other replicas have the update, and this one ends without it.
+    /// Explains why `node` ends the run without an update that other replicas have.
     pub(super) fn never_applied(&mut self, spread: &Propagation<'_>, node: NodeId) -> Option<()> {
         if !spread.key.is_complete || spread.applied(node).is_some() {
             return None;
@@ -374,7 +375,7 @@ impl<'a> Narrative<'a> {
         Some(())
     }
 
-    /// Points out clocks by which the later of two updates looks like the earlier one.
+    /// Mentions clock skew that makes the later of two updates appear to be the earlier.
     fn compare_clocks(&mut self, earlier: &Operation, later: &Operation) -> Option<()> {
         let run = self.run;
         let (first, second) = (run.coordination(earlier)?, run.coordination(later)?);
@@ -419,7 +420,7 @@ impl<'a> Narrative<'a> {
         Some(())
     }
 
-    /// The writes that put these values into an operation's key.
+    /// Returns the writes that stored `values` under an operation's key.
     pub(super) fn writes_of(&self, operation: &Operation, values: &[Value]) -> Vec<&'a Operation> {
         let history = &self.run.history;
         values

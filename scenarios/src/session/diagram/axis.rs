@@ -1,24 +1,26 @@
 //! The three time axes: linear, scrolling and fitted.
 //!
-//! The last two are linear while something happens. A gap between two events that is longer than a threshold grows only with the
-//! logarithm of its length, and is marked as compressed. The order of events is always preserved.
+//! The scrolling and fitted axes are linear during activity. If the gap between two events exceeds
+//! a threshold, its width grows only with the logarithm of its length, and it is marked as
+//! compressed. The order of events is always preserved.
 
 use seedbed_sim::{Instant, Span};
 
 use crate::view::{AxisPoint, Delivery, DiagramView, TimeAxis};
 
-/// The position of the present in a full window. Messages in flight end to the right of it.
+/// The position of the current time in a full window. Messages in flight end to the right of it.
 const NOW: i64 = TimeAxis::WIDTH * 84 / 100;
 /// The position of the first event in a window that is not full.
 const MARGIN: i64 = TimeAxis::WIDTH / 50;
-/// The length, in arbitrary units, of a gap as long as the threshold.
+/// The width, in arbitrary units, of a gap whose duration equals the threshold.
 const GAP: i64 = 10_000;
-/// An idle gap is compressed from this share of the threshold on.
+/// The fraction of the threshold above which an idle gap is compressed.
 const IDLE_LIMIT: f64 = 0.3;
-/// A fitted axis makes room for the ends of at most this many bands.
+/// The maximum number of bands for which a fitted axis makes room for the endpoints.
 const FITTED_BANDS_MAX: usize = 8;
 
-/// The last `span` before `now`, or the first of the run.
+/// Returns a linear axis for the `span` before `now`, or for the first `span` of the run if less
+/// time has passed.
 pub(super) fn linear(now: Instant, span: Span) -> TimeAxis {
     let span = span.as_nanos().clamp(1, u64::MAX / 64);
     let from = now.as_nanos().saturating_sub(span);
@@ -39,7 +41,8 @@ pub(super) fn linear(now: Instant, span: Span) -> TimeAxis {
     }
 }
 
-/// A constant scale. The picture grows to the right until it is full, and then scrolls.
+/// Returns an axis with a constant scale. The picture grows to the right until it fills the window,
+/// and then scrolls.
 pub(super) fn scrolling(view: &DiagramView, hop: Span, columns: u16) -> TimeAxis {
     let threshold = hop.saturating_mul(2);
     let mut points = measure(
@@ -55,7 +58,7 @@ pub(super) fn scrolling(view: &DiagramView, hop: Span, columns: u16) -> TimeAxis
     with_future(points, threshold, gap_width)
 }
 
-/// Everything from `view.from` to the present, at the scale that fills the window.
+/// Returns an axis from `view.from` to the current time, scaled to fill the window.
 pub(super) fn fitted(view: &DiagramView, hop: Span) -> TimeAxis {
     let threshold = hop.saturating_mul(3);
     let mut points = measure(
@@ -70,7 +73,8 @@ pub(super) fn fitted(view: &DiagramView, hop: Span) -> TimeAxis {
     with_future(points, threshold, GAP * (NOW - MARGIN) / length)
 }
 
-/// The times at which something in the view begins or ends, from `from` to the present, in order.
+/// Returns the sorted times, from `from` to the current time, at which an element of the view
+/// begins or ends.
 fn event_times(view: &DiagramView, from: Instant, bands_max: usize) -> Vec<Instant> {
     let mut times = vec![from, view.to];
     for message in &view.messages {
@@ -95,7 +99,8 @@ fn event_times(view: &DiagramView, from: Instant, bands_max: usize) -> Vec<Insta
 
 /// Gives each time a position in units of [`GAP`].
 fn measure(view: &DiagramView, times: &[Instant], threshold: Span) -> Vec<AxisPoint> {
-    // A gap is idle unless an operation or a quick message spans it. That is known when the gap begins, so gaps never shrink.
+    // A gap is idle unless an operation or a fast message spans it. Whether a gap is idle is known
+    // when it begins, so gaps never shrink.
     let quick = view.messages.iter().filter(|it| {
         matches!(
             it.delivery,
@@ -132,7 +137,8 @@ fn measure(view: &DiagramView, times: &[Instant], threshold: Span) -> Vec<AxisPo
     points
 }
 
-/// Continues an axis beyond the present, ever more compressed, so that every message in flight ends inside the window.
+/// Extends an axis into the future with increasing compression, so that every message in flight
+/// ends inside the window.
 fn with_future(mut points: Vec<AxisPoint>, threshold: Span, gap_width: i64) -> TimeAxis {
     if let Some(&now) = points.last() {
         let room = (TimeAxis::WIDTH - now.position)

@@ -1,4 +1,4 @@
-//! Faults, terms of leadership and downtime as intervals on lanes.
+//! Faults, leadership terms and downtime as intervals on lanes.
 
 use seedbed_sim::{Fault, Instant, NodeId};
 
@@ -6,7 +6,7 @@ use super::Source;
 use crate::session::faults::FaultEntry;
 use crate::view::{BandKind, BandView};
 
-/// The bands that touch the lanes, in drawing order.
+/// Returns the bands that affect the given lanes, in drawing order.
 pub(super) fn all(source: &Source<'_>, lanes: &[NodeId]) -> Vec<BandView> {
     let mut bands = Vec::new();
     let mut add =
@@ -27,7 +27,8 @@ pub(super) fn all(source: &Source<'_>, lanes: &[NodeId]) -> Vec<BandView> {
                 });
             }
         };
-    // A cut between two sites is one fault for each pair of nodes, and one band.
+    // A cut between two sites consists of one fault for each pair of nodes, but is drawn as a
+    // single band.
     let are_alike = |a: &FaultEntry, b: &FaultEntry| {
         let key = |it: &FaultEntry| (it.fault.name(), it.from, it.to, it.id.is_some());
         a.fault.link().is_some() && key(a) == key(b)
@@ -47,7 +48,7 @@ pub(super) fn all(source: &Source<'_>, lanes: &[NodeId]) -> Vec<BandView> {
                     "down".to_owned()
                 });
             }
-            // The trace says when these took effect.
+            // The trace records when these faults took effect.
             Fault::Crash { .. }
             | Fault::CrashAtDiskOperation { .. }
             | Fault::CrashAfterSend { .. }

@@ -1,4 +1,4 @@
-//! The messages and operations of a diagram, and what is left out of a busy one.
+//! Gathers the messages and operations of a diagram, and thins them out if it is busy.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,14 +12,14 @@ use crate::view::{
     TimeAxis,
 };
 
-/// How many of the latest sends, and of the latest operations, are examined.
+/// The number of recent sends, and of recent operations, to examine.
 pub(super) const SCANNED_MAX: usize = 4096;
-/// How many sends, and how many operations, are gathered before thinning.
+/// The maximum number of sends, and of operations, to gather before thinning them out.
 const GATHERED_MAX: usize = 512;
-/// How many of those before a window are examined, because they may end inside it.
+/// The number of items before a window that are examined because they may end inside it.
 const LOOKBACK: usize = 128;
 
-/// Which part of the run to gather.
+/// The part of the run from which to gather items.
 #[derive(Clone, Copy)]
 pub(super) enum Range {
     /// The latest items, without gaps.
@@ -28,14 +28,14 @@ pub(super) enum Range {
     Since(Instant),
 }
 
-/// Fills a view with what passes the filter and has a lane.
+/// A builder that fills a view with the items that pass the filter and have a lane.
 pub(super) struct Content<'a> {
     source: &'a Source<'a>,
     query: &'a DiagramQuery,
     filter: &'a Filter,
     story: &'a Story,
     has_lane: Vec<bool>,
-    /// How many messages the area can show legibly.
+    /// The number of messages that the area can show legibly.
     budget: usize,
 }
 
@@ -62,7 +62,8 @@ impl<'a> Content<'a> {
         }
     }
 
-    /// Replaces the messages and operations of a view. Heartbeats are included only if the filter asks for them.
+    /// Replaces the messages and operations of a view. Heartbeats are included only if the filter
+    /// asks for them.
     pub(super) fn gather(&self, range: Range, view: &mut DiagramView) {
         let index = self.source.index;
         let mut sends = self.sends(&index.sends, range, &mut view.is_thinned);
@@ -97,7 +98,7 @@ impl<'a> Content<'a> {
         view.operations = operations.values().map(|it| self.bar(it)).collect();
     }
 
-    /// Drops everything but the story, unless there is ample room for the rest.
+    /// Drops everything except the highlighted events, unless there is ample room for the rest.
     pub(super) fn prefer_story(&self, view: &mut DiagramView) {
         view.messages.retain(|it| it.left_at >= view.from);
         view.operations.retain(|it| it.to >= view.from);
@@ -110,7 +111,7 @@ impl<'a> Content<'a> {
         view.is_thinned |= view.messages.len() + view.operations.len() < count;
     }
 
-    /// Cuts a view to its window, thins it out, and labels what remains.
+    /// Clips a view to its window, thins it out, and labels what remains.
     pub(super) fn finish(&self, view: &mut DiagramView) {
         view.messages.retain(|it| it.ends_at >= view.from);
         view.operations.retain(|it| it.to >= view.from);
@@ -119,7 +120,7 @@ impl<'a> Content<'a> {
         if !self.filter.needs_operation() {
             self.add_heartbeats(view);
         }
-        // More bars than this are too narrow for labels.
+        // Above this count, the bars are too narrow for labels.
         let has_room = view.operations.len() <= 2 * self.budget;
         for bar in &mut view.operations {
             if (has_room || bar.emphasis == Emphasis::Stressed)
@@ -130,10 +131,11 @@ impl<'a> Content<'a> {
         }
     }
 
-    /// Keeps or drops messages of one origin together, so that what remains are whole exchanges. Ties are broken by a hash of the
-    /// origin, so the same exchanges remain from frame to frame.
+    /// Thins out the messages. Messages with the same origin are kept or dropped together, so that
+    /// exchanges stay complete. Ties are broken by a hash of the origin, so the same exchanges
+    /// remain from frame to frame.
     fn thin(&self, view: &mut DiagramView) {
-        // A line across the whole window clutters it as much as several short ones.
+        // A line that crosses the whole window adds as much clutter as several short lines.
         let position = |at| view.axis.position(at).clamp(0, TimeAxis::WIDTH);
         let cost = |it: &ArrowView| {
             1 + ((position(it.ends_at) - position(it.left_at)) * 6 / TimeAxis::WIDTH) as usize
@@ -170,13 +172,13 @@ impl<'a> Content<'a> {
         });
         for origin in ranked {
             let size = sizes.entry(origin).or_default();
-            // Only an exchange that would fill most of the picture is shown in part.
+            // An exchange is shown partially only if it would otherwise fill most of the picture.
             if *size > room {
                 *size = if room > self.budget / 2 { room } else { 0 };
             }
             room -= *size;
         }
-        // The operations of a pool overlap, so they go with their messages.
+        // The operations of a pool overlap, so they are dropped together with their messages.
         view.operations.retain(|bar| {
             bar.emphasis == Emphasis::Stressed
                 || sizes.get(&bar.event).is_some_and(|it| *it > 0)
@@ -191,7 +193,8 @@ impl<'a> Content<'a> {
         view.is_thinned |= view.messages.len() < count;
     }
 
-    /// Adds heartbeats if all of them fit. On a compressed axis they would be a fence, so there they only fill an empty picture.
+    /// Adds heartbeats if all of them fit. On a compressed axis they would crowd together, so there
+    /// they are added only to an otherwise empty picture.
     fn add_heartbeats(&self, view: &mut DiagramView) {
         let mut is_sampled = false;
         let mut sends = self.sends(
@@ -355,7 +358,8 @@ impl<'a> Content<'a> {
     }
 }
 
-/// The indexes to examine of a list of `count` items, latest first. `first` is the first item of the range.
+/// Returns the indexes to examine in a list of `count` items, latest first. `first` is the first
+/// item of the range.
 fn sample(
     range: Range,
     first: usize,
@@ -364,7 +368,8 @@ fn sample(
 ) -> impl Iterator<Item = usize> + use<> {
     let (start, stride) = match range {
         Range::Latest => (count.saturating_sub(SCANNED_MAX), 1),
-        // The stride changes seldom. It is odd so that it does not pick only requests, or only answers.
+        // The stride rarely changes. It is odd so that it does not select only requests or only
+        // responses.
         Range::Since(_) => (
             first.saturating_sub(LOOKBACK),
             (count - first).div_ceil(GATHERED_MAX).next_power_of_two() | 1,

@@ -1,7 +1,9 @@
-//! Filters by node, kind and key.
+//! Filters the diagram by node, kind and key.
 //!
-//! Words for the same field are alternatives, and all fields must match. A word matches the name that it spells in full or, if there
-//! is none, all names that contain it. A bare word belongs to the first of node, kind and key that it matches.
+//! Several words for the same field are combined with OR, and different fields are combined with
+//! AND. A word matches a name that is equal to it or, if there is no such name, all names that
+//! contain it. A word without a field is tried as a node, a kind and a key, in that order, and the
+//! first match applies.
 
 use seedbed_sim::{EventId, NodeId, RecordKind};
 
@@ -9,17 +11,18 @@ use super::Source;
 use super::content::SCANNED_MAX;
 use crate::history::Operation;
 
-/// How many of the latest operations are searched for names of operations.
+/// The number of recent operations that are searched for operation names.
 const RECENT_OPERATIONS: usize = 256;
 
-/// The messages of this many matching operations are found however long ago they were sent.
+/// The number of matching operations whose messages are looked up regardless of how long ago they
+/// were sent.
 const LATEST_MATCHES: usize = 4;
 
-/// A parsed filter. `None` lets everything pass.
+/// A parsed filter. A field that is `None` matches everything.
 #[derive(Default)]
 pub(super) struct Filter {
     pub(super) nodes: Option<Vec<NodeId>>,
-    /// Kinds of messages and of operations.
+    /// The kinds of messages and operations to match.
     pub(super) kinds: Option<Vec<&'static str>>,
     keys: Vec<KeyPattern>,
     /// The invocations and sends of the latest operations that match by kind or key.
@@ -106,7 +109,7 @@ impl Filter {
         self.nodes.is_none() && !self.needs_operation()
     }
 
-    /// Whether a message's operation can decide if the message passes.
+    /// Returns whether the filter needs to know which operation caused a message.
     pub(super) fn needs_operation(&self) -> bool {
         self.kinds.is_some() || !self.keys.is_empty()
     }
@@ -115,7 +118,8 @@ impl Filter {
         self.nodes.as_ref().is_none_or(|it| it.contains(&node))
     }
 
-    /// Whether kind and key match. A message also has the kind and the key of the operation that caused it.
+    /// Returns whether the kind and the key match. A message also inherits the kind and the key of
+    /// the operation that caused it.
     pub(super) fn allows(&self, kind: &str, operation: Option<&Operation>) -> bool {
         let has_kind = |wanted: &&str| {
             *wanted == kind || operation.is_some_and(|it| it.function.name() == *wanted)
@@ -131,7 +135,7 @@ impl Filter {
     }
 }
 
-/// The indexes of the names that a word matches, ignoring ASCII case.
+/// Returns the indexes of the names that a word matches, ignoring ASCII case.
 fn matches(names: &[&str], word: &str) -> Vec<usize> {
     if let Some(exact) = names.iter().position(|it| it.eq_ignore_ascii_case(word)) {
         return vec![exact];

@@ -1,4 +1,4 @@
-//! Which nodes get a lane.
+//! Chooses the nodes that get a lane in the diagram.
 
 use seedbed_sim::NodeId;
 
@@ -6,12 +6,14 @@ use super::filter::Filter;
 use super::{Source, Story};
 use crate::view::DiagramQuery;
 
-/// How many of the latest sends are searched for the nodes that a filtered node talks to.
+/// The number of recent sends that are searched for the nodes that a filtered node communicates
+/// with.
 const RECENT_SENDS: usize = 1024;
-/// How many of the latest operations are searched for active clients.
+/// The number of recent operations that are searched for active clients.
 const RECENT_OPERATIONS: usize = 64;
 
-/// The lanes from the top (clients, replicas, services), and how many nodes pass the filter.
+/// Returns the lanes from top to bottom (clients, replicas, then services), and the number of nodes
+/// that match the filter.
 pub(super) fn choose(
     source: &Source<'_>,
     query: &DiagramQuery,
@@ -27,7 +29,7 @@ pub(super) fn choose(
     let count = eligible.iter().filter(|it| **it).count();
     let mut capacity = capacity(query.rows, count);
     if query.focus.is_some() && !story.nodes.is_empty() {
-        // Bystanders must not crowd the witness.
+        // Uninvolved nodes must not crowd out the witness.
         let involved = scenario
             .node_ids()
             .filter(|it| story.nodes.contains(it))
@@ -42,7 +44,8 @@ pub(super) fn choose(
     let mut ranked = Vec::from_iter(query.node.map(|it| source.lane(it)));
     ranked.extend(filter.nodes.iter().flatten());
     ranked.extend(story.nodes.iter().map(|it| source.lane(*it)));
-    // The latest match first, each with the nodes that it reached.
+    // Rank the matching operations from latest to earliest, each together with the nodes that it
+    // reached.
     for origin in filter
         .latest_matches
         .iter()
@@ -81,9 +84,10 @@ pub(super) fn choose(
     (from_top.filter(|it| shown.contains(it)).collect(), count)
 }
 
-/// How many lanes to show. They need a row between them, which a small cluster gives up to be seen whole.
+/// Returns the number of lanes to show. Lanes normally have a row between them, but a small cluster
+/// drops that spacing so that all of its nodes fit.
 fn capacity(rows: u16, count: usize) -> usize {
-    // The axis and the key take a row each.
+    // The axis and the legend take one row each.
     let rows = usize::from(rows).saturating_sub(2);
     let crowded = rows.saturating_sub(1).clamp(1, 5);
     if count <= rows * 2 / 3 {
@@ -93,7 +97,8 @@ fn capacity(rows: u16, count: usize) -> usize {
     }
 }
 
-/// By node: whether the filter names it, or it has lately exchanged a message with one that the filter names.
+/// Returns, for each node, whether the filter names it or it has recently exchanged a message with
+/// a node that the filter names.
 fn eligible(source: &Source<'_>, filter: &Filter) -> Vec<bool> {
     let named: Vec<bool> = source
         .plan
@@ -118,7 +123,8 @@ fn eligible(source: &Source<'_>, filter: &Filter) -> Vec<bool> {
     eligible
 }
 
-/// Scripted clients by their latest operation, then the clients of active loads in a fixed order, so that lanes do not flicker.
+/// Returns the scripted clients, ordered by their latest operation, followed by the clients of
+/// active workloads. The workload clients are in a fixed order so that lanes do not flicker.
 fn active_clients(source: &Source<'_>) -> Vec<NodeId> {
     let scenario = &source.plan.scenario;
     let mut clients = Vec::new();

@@ -1,13 +1,16 @@
-//! The live space-time diagram: what to show of a run in a small area.
+//! The live space-time diagram. This module selects the parts of a run to show in a small area.
 //!
-//! [`draw`](crate::draw) reads a whole trace to make one picture. This view is made for every frame, so it reads only a bounded
-//! number of events, which it finds through the [causal index](super::causality).
+//! [`draw`](crate::draw) reads a whole trace to make one picture. This view is rebuilt for every
+//! frame, so it reads only a bounded number of events, which it finds through the [causal
+//! index](super::causality).
 //!
-//! 1. The *story* is what must be seen: the witness in focus, or the causes and effects of the selected event.
-//! 2. [`lanes`] chooses the nodes that fit and pass the [`filter`], those of the story first.
+//! 1. The *story* is the set of events that must be visible: the focused witness, or the causes and
+//!    effects of the selected event.
+//! 2. [`lanes`] chooses the nodes that fit and pass the [`filter`], giving priority to those in the
+//!    story.
 //! 3. [`content`] gathers their messages, operations and [`bands`], and thins out a busy window.
-//! 4. [`axis`] maps time to positions. An operation takes milliseconds and the next may come seconds later, so idle time is
-//!    compressed unless the query gives a span.
+//! 4. [`axis`] maps time to positions. An operation takes milliseconds and the next may come
+//!    seconds later, so idle time is compressed unless the query gives a span.
 
 mod axis;
 mod bands;
@@ -30,10 +33,11 @@ use crate::file::model::Arrivals;
 use crate::history::{self, History, Operation, OperationId};
 use crate::view::{DiagramQuery, DiagramView, PoolView, ReignView};
 
-/// The messages of at most this many operations of a witness are stressed, the latest.
+/// The maximum number of a witness's operations whose messages are highlighted. The latest
+/// operations are chosen.
 const TRACED_OPERATIONS_MAX: usize = 8;
 
-/// What the diagram needs from a run, whatever its protocol.
+/// The protocol-independent data that the diagram needs from a run.
 struct Source<'a> {
     plan: &'a Plan,
     now: Instant,
@@ -43,16 +47,16 @@ struct Source<'a> {
     faults: &'a [FaultEntry],
     reigns: Vec<ReignView>,
     pools: Vec<PoolView>,
-    /// The send and the arrival time of each message in flight.
+    /// The send event and arrival time of each message in flight.
     in_flight: Vec<(EventId, Instant)>,
 }
 
-/// The events to stress.
+/// The events to highlight.
 #[derive(Default)]
 struct Story {
-    /// Its sends and invocations.
+    /// The highlighted send and invocation events.
     events: BTreeSet<EventId>,
-    /// The nodes involved, the most important first. May contain duplicates.
+    /// The nodes involved, most important first. May contain duplicates.
     nodes: Vec<NodeId>,
     from: Option<Instant>,
 }
@@ -83,7 +87,8 @@ fn build(mut source: Source<'_>, query: &DiagramQuery) -> DiagramView {
             .flatten()
             .all(|it| source.plan.scenario.client(*it).is_none())
     {
-        // An open load has many clients that are nearly always idle, so lanes of their own would be empty.
+        // An open-loop workload has many clients that are nearly always idle, so individual lanes
+        // would be empty.
         let scenario = &source.plan.scenario;
         let open = scenario
             .loads
@@ -140,7 +145,7 @@ fn build(mut source: Source<'_>, query: &DiagramQuery) -> DiagramView {
     view
 }
 
-/// Fits the window to a story that begins at `from`.
+/// Fits the window to the highlighted events, which begin at `from`.
 fn fit(content: &Content<'_>, from: Instant, source: &Source<'_>, view: &mut DiagramView) {
     view.from = from;
     view.is_thinned = false;
@@ -150,14 +155,15 @@ fn fit(content: &Content<'_>, from: Instant, source: &Source<'_>, view: &mut Dia
 }
 
 impl Source<'_> {
-    /// The operations in focus that have begun, the paths to their answers, and the other messages that they caused.
+    /// Returns the events to highlight for the focused witness. These are the operations that have
+    /// begun, the paths to their responses, and the other messages that they caused.
     fn witness(&self, query: &DiagramQuery) -> Story {
         let ids = query.focus.iter().flat_map(|it| &it.operations);
         let mut operations: Vec<&Operation> = ids
             .filter(|id| id.index() < self.history.operation_count())
             .map(|id| self.history.operation(*id))
             .collect();
-        // A proof can do without the write whose value a read returned. A reader cannot.
+        // A proof may omit the write whose value a read returned, but a reader needs to see it.
         let sources = operations
             .iter()
             .filter_map(|it| match self.history.source(it.id)? {
@@ -192,7 +198,8 @@ impl Source<'_> {
             self.add(&mut story, operation.invoked_by);
         }
         for operation in traced {
-            // Under group commit, the sync that answers a write and ships it may have another origin.
+            // Under group commit, the sync that acknowledges and ships a write may have been caused
+            // by a different operation.
             let answer = operation
                 .completed
                 .as_ref()
@@ -241,7 +248,8 @@ impl Source<'_> {
         }
     }
 
-    /// The scale of the axis: about the time that a request takes to reach the nearest replica. It is constant in a run.
+    /// Returns the scale of the axis, which is roughly the time that a request takes to reach the
+    /// nearest replica. It is constant throughout a run.
     fn hop(&self) -> Span {
         const HANDLING: Span = Span::from_micros(300);
         let scenario = &self.plan.scenario;
@@ -251,7 +259,7 @@ impl Source<'_> {
         delays.min().unwrap_or_default() + HANDLING
     }
 
-    /// How many operations were invoked before an event.
+    /// Returns the number of operations invoked before an event.
     fn operations_before(&self, event: EventId) -> usize {
         let (mut low, mut high) = (0, self.history.operation_count());
         while low < high {
@@ -265,7 +273,7 @@ impl Source<'_> {
         low
     }
 
-    /// The operation that an event goes back to.
+    /// Returns the operation from which an event originates.
     fn operation_of(&self, event: EventId) -> Option<&Operation> {
         let origin = self.index.origin(event);
         self.trace
@@ -279,7 +287,7 @@ impl Source<'_> {
         self.history.operation(OperationId(index as u32))
     }
 
-    /// The node on whose lane a node is drawn.
+    /// Returns the node on whose lane `node` is drawn.
     fn lane(&self, node: NodeId) -> NodeId {
         self.pools
             .iter()
@@ -287,7 +295,7 @@ impl Source<'_> {
             .map_or(node, |it| it.nodes.start)
     }
 
-    /// The lane of an operation's client.
+    /// Returns the lane of an operation's client.
     fn client(&self, operation: &Operation) -> NodeId {
         self.lane(self.plan.scenario.client_id(operation.session.0 as usize))
     }

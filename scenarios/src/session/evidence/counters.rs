@@ -1,4 +1,5 @@
-//! What became of the additions to a counter. An addition leaves no value of its own, so it is recognised by the request behind it.
+//! Tracks the additions to a counter. An addition leaves no distinct value, so it is identified by
+//! the request that caused it.
 
 use seedbed_sim::NodeId;
 
@@ -6,19 +7,22 @@ use super::{KeyHistory, Recording, ValueChange};
 use crate::history::{Function, History, Operation, Value};
 use crate::trace::What;
 
-/// A handler applies a request at most this many events after its invocation, even if the request was forwarded and retried.
+/// The maximum length of the causal chain from a request's invocation to the handler that applies
+/// it, allowing for forwarding and retries.
 const REQUEST_DEPTH: usize = 16;
 
-/// One counter on all replicas, from its first operation on.
+/// The history of one counter on all replicas, starting at its first operation.
 pub(crate) struct CounterHistory<'a> {
     pub(crate) key: KeyHistory,
-    /// The acknowledged additions, each with the index of the change that first applied it, in that order.
+    /// The acknowledged additions, each with the index of the change that first applied it, in
+    /// order of application.
     applied: Vec<(&'a Operation, usize)>,
-    /// 1 if the acknowledged additions raise the counter, -1 if they lower it.
+    /// The sign of the acknowledged additions, which is 1 if they raise the counter and -1 if they
+    /// lower it.
     direction: i64,
 }
 
-/// A change that took an acknowledged addition away from the replica that had accepted it.
+/// A change that removed an acknowledged addition from the replica that had accepted it.
 pub(crate) struct Setback<'a, 'h> {
     pub(crate) addition: &'a Operation,
     pub(crate) applied: &'h ValueChange,
@@ -26,7 +30,9 @@ pub(crate) struct Setback<'a, 'h> {
 }
 
 impl<'a> CounterHistory<'a> {
-    /// `None` if the key has no acknowledged additions, or has some in each direction: then a value does not show what it lacks.
+    /// Builds the history of a counter. Returns `None` if the key has no acknowledged additions.
+    /// Also returns `None` if it has both positive and negative additions, because the counter's
+    /// value then does not reveal what is missing.
     pub(crate) fn new(run: &'a Recording<'_>, key: &str) -> Option<Self> {
         let direction = direction(&run.history, key)?;
         let mut waiting: Vec<&Operation> = additions(&run.history, key).map(|it| it.0).collect();
@@ -47,19 +53,21 @@ impl<'a> CounterHistory<'a> {
         })
     }
 
-    /// The acknowledged additions with the changes that first applied them, in that order.
+    /// Returns the acknowledged additions with the changes that first applied them, in order of
+    /// application.
     pub(crate) fn applied(&self) -> impl DoubleEndedIterator<Item = (&'a Operation, &ValueChange)> {
         self.applied
             .iter()
             .map(|(addition, index)| (*addition, &self.key.changes[*index]))
     }
 
-    /// Whether one value is further from zero than another.
+    /// Returns whether `value` is further from zero than `other`.
     pub(crate) fn is_ahead(&self, value: Option<&Value>, other: Option<&Value>) -> bool {
         count(value).saturating_mul(self.direction) > count(other).saturating_mul(self.direction)
     }
 
-    /// Whether no other replica had counted as far as this one before a change.
+    /// Returns whether the changed replica's count was ahead of all other replicas' before the
+    /// change.
     pub(crate) fn was_alone(&self, change: &ValueChange) -> bool {
         let mut others = self
             .key
@@ -74,7 +82,8 @@ impl<'a> CounterHistory<'a> {
         })
     }
 
-    /// The setback, on one of the given replicas, that is most likely to have lost an addition: one that no other replica could repair.
+    /// Returns the relevant `Setback` that is most likely to have lost an addition, preferring one
+    /// that no other replica could repair.
     pub(crate) fn setback(
         &self,
         is_relevant: &dyn Fn(&ValueChange) -> bool,
@@ -103,7 +112,8 @@ impl<'a> CounterHistory<'a> {
     }
 }
 
-/// The sum of the additions that were acknowledged before a read began, if the read returned less.
+/// Returns the sum of the additions that were acknowledged before a read began, if the read
+/// returned less than that sum.
 pub(crate) fn missed_sum(history: &History, read: &Operation) -> Option<i64> {
     if read.function != Function::Read || !read.is_ok() {
         return None;
@@ -115,14 +125,14 @@ pub(crate) fn missed_sum(history: &History, read: &Operation) -> Option<i64> {
     (missing.signum() == direction(history, &read.key)?).then_some(sum)
 }
 
-/// Whether clients use a key as a counter.
+/// Returns whether clients use a key as a counter.
 pub(crate) fn is_counter(history: &History, key: &str) -> bool {
     history
         .operations()
         .any(|it| matches!(it.function, Function::Add(_)) && &*it.key == key)
 }
 
-/// A counter that does not exist is 0.
+/// Returns the value of a counter, which is 0 if the counter does not exist.
 pub(crate) fn count(value: Option<&Value>) -> i64 {
     value.and_then(Value::as_int).unwrap_or(0)
 }

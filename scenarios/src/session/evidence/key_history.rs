@@ -1,4 +1,4 @@
-//! The values that one key had on each replica, found by replaying the run.
+//! Replays a run to find the values that one key had on each replica.
 
 use std::ops::Range;
 
@@ -10,9 +10,10 @@ use crate::cluster::values;
 use crate::history::{Operation, Value};
 use crate::trace::{TraceEvent, What};
 
-/// The work that one replay may do, in rows read.
+/// The maximum work for one replay, in rows read.
 const BUDGET_ROWS: usize = 4_000_000;
-/// The cost of a step and of copying a replica, in the same unit.
+/// The cost of a step, expressed as an equivalent number of rows read. The cost of copying a
+/// replica uses the same unit.
 const STEP_COST: usize = 8;
 const COPY_COST: usize = 50;
 const DECIDING_UPDATES: usize = 32;
@@ -25,18 +26,20 @@ pub(crate) struct ValueChange {
     pub(crate) after: Option<Value>,
 }
 
-/// One key on all replicas, over part of a run. A replica that is down keeps its last value until it restarts.
+/// The history of one key on all replicas over part of a run. A replica that is down keeps its last
+/// value until it restarts.
 pub(crate) struct KeyHistory {
     pub(crate) key: String,
-    /// The replicas that are meant to hold the key at the end of the run.
+    /// The replicas that should hold the key at the end of the run.
     pub(crate) replicas: Vec<NodeId>,
-    /// In event order.
+    /// The changes to the key's value, in event order.
     pub(crate) changes: Vec<ValueChange>,
-    /// The handlers in which a replica's log grew to the position of the update that is followed.
+    /// The handlers in which a replica's log reached the position of the tracked update.
     pub(crate) appends: Vec<TraceEvent>,
-    /// The handlers in which that position became durable.
+    /// The handlers in which the tracked update's log position became durable.
     pub(crate) syncs: Vec<TraceEvent>,
-    /// False if the budget ran out. Then the absence of a change proves nothing.
+    /// Whether the replay finished within its budget. If it did not, the absence of a change proves
+    /// nothing.
     pub(crate) is_complete: bool,
     /// The last event that was replayed.
     pub(crate) end: EventId,
@@ -54,7 +57,8 @@ struct ReplicaState {
 }
 
 impl KeyHistory {
-    /// Follows an update from its invocation at least to `through`, and on until all replicas have it or have their final value.
+    /// Tracks an update from its invocation until at least the event `through`. Tracking then
+    /// continues until every replica has either the update or its final value.
     pub(crate) fn of_update(run: &Recording<'_>, update: &Operation, through: EventId) -> Self {
         let position = update.completed.as_ref().map_or(0, |it| it.position);
         let has_arrived = |value: Option<&Value>| includes(&run.history, value, update);
@@ -66,12 +70,14 @@ impl KeyHistory {
         )
     }
 
-    /// Follows a key from an event until its updates have ended and all replicas have their final value.
+    /// Tracks a key from an event until its updates have ended and all replicas have their final
+    /// value.
     pub(crate) fn of_key(run: &Recording<'_>, key: &str, from: EventId) -> Self {
         Self::of_key_until(run, key, from..from, &|_| false)
     }
 
-    /// Follows a key over a range of events, and on until `is_done` holds on all replicas or they have their final value.
+    /// Tracks a key over a range of events, and then until all replicas satisfy `is_done` or have
+    /// their final value.
     pub(crate) fn of_key_until(
         run: &Recording<'_>,
         key: &str,
@@ -81,8 +87,8 @@ impl KeyHistory {
         Self::new(run, key.to_owned()).replay(run, events, 0, is_done)
     }
 
-    /// Follows a key on which the replicas end up differing: that of `culprit`, or else the reported key that diverged first.
-    /// `None` if the budget runs out.
+    /// Tracks a key on which the replicas end up differing. This is the key of `culprit` if given,
+    /// and otherwise the reported key that diverged first. Returns `None` if the budget runs out.
     pub(crate) fn of_divergence(run: &Recording<'_>, culprit: Option<&Operation>) -> Option<Self> {
         if let Some(culprit) = culprit {
             return Self::of_divergent_key(run, &culprit.key);
@@ -96,7 +102,7 @@ impl KeyHistory {
     }
 
     fn of_divergent_key(run: &Recording<'_>, key: &str) -> Option<Self> {
-        // Only the last few updates decide the final values.
+        // Only the last few updates determine the final values.
         let start = run
             .history
             .operations()
@@ -112,7 +118,7 @@ impl KeyHistory {
         .filter(|it| it.is_complete)
     }
 
-    /// The values at the end of the run, without a replay.
+    /// Creates a history that holds only the values at the end of the run, without replaying it.
     pub(crate) fn new(run: &Recording<'_>, key: String) -> Self {
         let mut history = Self {
             replicas: run.replicas_of(&key),
@@ -190,7 +196,7 @@ impl KeyHistory {
         }
     }
 
-    /// The outer `None`: the replica cannot be read.
+    /// Reads the key from a replica. The outer `Option` is `None` if the replica cannot be read.
     fn read(&mut self, now: &dyn Evidence, node: NodeId) -> Option<Option<Value>> {
         let rows = now.rows(node)?;
         self.cost += COPY_COST
@@ -225,7 +231,8 @@ impl KeyHistory {
         }
         let applied =
             |positions: Option<Positions>| positions.map(|it| (it.applied, it.last_epoch));
-        // Reading is slow. Skip it if the replica reports no change; anything unusual, such as installing a copy, leaves a note.
+        // Reading is slow, so skip it if the replica reports no change. Anything unusual, such as
+        // installing a copy, emits a note.
         let is_unchanged = (positions.is_some() || hash.is_some())
             && (applied(positions), hash) == (applied(state.positions), state.hash)
             && !matches!(handler.what, What::Boot { .. })
@@ -248,17 +255,18 @@ impl KeyHistory {
         }
     }
 
-    /// False for a replica that was down throughout.
+    /// Returns whether a replica's value is known. It is unknown if the replica was down throughout
+    /// the replay.
     pub(crate) fn is_known(&self, node: NodeId) -> bool {
         self.states.get(node.index()).is_some_and(|it| it.is_known)
     }
 
-    /// A replica's value where the replay ended.
+    /// Returns a replica's value at the end of the replay.
     pub(crate) fn latest(&self, node: NodeId) -> Option<&Value> {
         self.states.get(node.index())?.value.as_ref()
     }
 
-    /// A replica's value just after an event.
+    /// Returns a replica's value just after an event.
     pub(crate) fn value(&self, node: NodeId, event: EventId) -> Option<&Value> {
         self.changes_at(node)
             .find(|it| it.handler.event > event)
@@ -271,7 +279,8 @@ impl KeyHistory {
             .filter(move |it| it.handler.node == node)
     }
 
-    /// The changes that removed an update from a replica, other than by a later update.
+    /// Returns the changes that removed an update from a replica, excluding overwrites by a later
+    /// update.
     pub(crate) fn removals(&self, run: &Recording<'_>, update: &Operation) -> Vec<&ValueChange> {
         let is_removal = |it: &&ValueChange| {
             shows(it.before.as_ref(), update) && !includes(&run.history, it.after.as_ref(), update)
@@ -279,11 +288,12 @@ impl KeyHistory {
         self.changes.iter().filter(is_removal).collect()
     }
 
-    /// The handler after which two replicas never agree again.
+    /// Returns the handler after which two replicas permanently diverge.
     pub(crate) fn parting(&self, run: &Recording<'_>) -> Option<TraceEvent> {
         let pair = self.differing()?;
-        // Clients' writes to a key may differ for a while and still converge. A row that statements compute has diverged as soon as
-        // one replica gives it a value that the other never reaches.
+        // Keys that clients write may differ for a while and still converge. In contrast, a row
+        // computed by statements has diverged as soon as one replica gives it a value that the
+        // other replica never has.
         if run.history.find_key(&self.key).is_none() {
             let changes = || {
                 self.changes
@@ -314,7 +324,7 @@ impl KeyHistory {
         )
     }
 
-    /// Two replicas whose latest values differ.
+    /// Returns two replicas whose latest values differ.
     pub(crate) fn differing(&self) -> Option<[NodeId; 2]> {
         let first = *self.replicas.first()?;
         let other = self

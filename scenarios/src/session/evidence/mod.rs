@@ -1,7 +1,8 @@
-//! Evidence: the facts of a finished run from which incidents and their causes are derived.
+//! Evidence, meaning the facts of a finished run from which incidents and their causes are derived.
 //!
-//! The trace records that a message was delivered, but not what it contained. To learn where a write was at some moment, a
-//! [`KeyHistory`] replays part of the run and reads the key from a copy of each replica. This works for every protocol.
+//! The trace records that a message was delivered, but not what it contained. To find out which
+//! replicas had a write at some moment, a [`KeyHistory`] replays part of the run and reads the key
+//! from a copy of each replica. This works for every protocol.
 //!
 //! [`Evidence`] gives access to one moment of a run, and [`Recording`] builds queries on it.
 
@@ -32,33 +33,34 @@ use crate::measures::Divergence;
 use crate::trace::{TraceEvent, What};
 use crate::view::{FaultView, IncidentView, Window};
 
-/// Random access to a run at its current position. Not a stable interface.
+/// Random access to a run at its current position. This is not a stable interface.
 pub trait Evidence {
-    /// The number of events so far.
+    /// Returns the number of events so far.
     fn event_count(&self) -> u64;
-    /// An event, if the trace keeps it.
+    /// Returns an event, if the trace stores it.
     fn event(&self, event: EventId) -> Option<TraceEvent>;
-    /// The first event at or after a time.
+    /// Returns the first event at or after the given time.
     fn first_event_at(&self, at: Instant) -> EventId;
-    /// The number of findings of online checkers so far.
+    /// Returns the number of findings that online checkers have made so far.
     fn finding_count(&self) -> usize;
-    /// A replica's log positions, if it is up and has a log.
+    /// Returns a replica's log positions, if it is up and has a log.
     fn positions(&self, node: NodeId) -> Option<Positions>;
-    /// The latest epoch that a replica knows, if it is up and its protocol has epochs.
+    /// Returns the latest epoch that a replica knows of, if it is up and its protocol has epochs.
     fn epoch(&self, node: NodeId) -> Option<u64>;
-    /// A hash of a replica's data, if its protocol keeps one.
+    /// Returns a hash of a replica's data, if its protocol maintains one.
     fn data_hash(&self, node: NodeId) -> Option<u64>;
-    /// A replica's data, read from a copy. `None` if it is down or its disk fails.
+    /// Returns a replica's data, read from a copy, or `None` if the replica is down or its disk
+    /// fails.
     fn rows(&self, node: NodeId) -> Option<Vec<(Bytes, Bytes)>>;
     /// See [`Hosted::replicas_of`](crate::cluster::Hosted::replicas_of).
     fn replicas_of(&self, key: &str, at: Span) -> Option<Vec<NodeId>>;
-    /// The meaning of an event that is a note about a hint or a tombstone.
+    /// Returns the meaning of an event, if it is a note about a hint or a tombstone.
     fn repair_note(&self, event: EventId) -> Option<&RepairNote>;
     /// Returns the leadership terms so far.
     fn terms(&self) -> Terms<'_>;
-    /// Where the replicas differ at the end.
+    /// Returns the differences between the replicas at the end of the run.
     fn divergence(&self) -> Option<&Divergence>;
-    /// A warning for each timed change so far that found nothing to act on.
+    /// Returns a warning for each scheduled change so far that had nothing to act on.
     fn change_warnings(&self) -> &[String];
 }
 
@@ -120,22 +122,22 @@ impl Evidence for Core {
     }
 }
 
-/// A finished run with its whole trace.
+/// A finished run with its full trace.
 pub(crate) struct Recording<'a> {
     pub(crate) scenario: &'a Scenario,
     pub(crate) session: &'a dyn Session,
     pub(crate) evidence: &'a dyn Evidence,
     pub(crate) history: History,
-    /// The faults that began.
+    /// The faults that began during the run.
     pub(crate) faults: Vec<FaultView>,
     pub(crate) last: TraceEvent,
     pub(super) terms: Terms<'a>,
-    /// The work that all replays together may still do, in rows read; `None` once they have exceeded it.
+    /// The remaining budget for all replays, in rows read, or `None` once it has been exceeded.
     rows_left: Cell<Option<usize>>,
 }
 
 impl<'a> Recording<'a> {
-    /// `None` if the session keeps no trace.
+    /// Creates a recording, or returns `None` if the session keeps no trace.
     pub(crate) fn new(scenario: &'a Scenario, session: &'a dyn Session) -> Option<Self> {
         let evidence = session.evidence()?;
         let last = evidence.event(EventId(evidence.event_count()))?;
@@ -153,7 +155,8 @@ impl<'a> Recording<'a> {
         })
     }
 
-    /// Limits the work of all replays together. Once [it is exceeded](Self::is_over_budget), their results are incomplete.
+    /// Limits the total work of all replays. Once [the limit is exceeded](Self::is_over_budget),
+    /// their results are incomplete.
     pub(crate) fn with_budget(self, rows: usize) -> Self {
         self.rows_left.set(Some(rows));
         self
@@ -168,22 +171,22 @@ impl<'a> Recording<'a> {
             .set(self.rows_left.get().and_then(|it| it.checked_sub(rows)));
     }
 
-    /// What [`Session::incidents`] returns, within this recording's budget.
+    /// Returns the same incidents as [`Session::incidents`], but within this recording's budget.
     pub(crate) fn incidents(&self) -> Vec<Arc<IncidentView>> {
         super::incidents::incidents_of(self)
     }
 
-    /// An event of this run; the last one for a number beyond the end.
+    /// Returns an event of this run, or the last event if the ID is past the end.
     pub(crate) fn event(&self, event: EventId) -> TraceEvent {
         self.evidence.event(event).unwrap_or(self.last)
     }
 
-    /// The first event at or after a time.
+    /// Returns the first event at or after the given time.
     pub(crate) fn event_at(&self, at: Instant) -> TraceEvent {
         self.event(self.evidence.first_event_at(at))
     }
 
-    /// The events from one to another, both included.
+    /// Returns the events from `from` to `to`, inclusive.
     pub(crate) fn between(
         &self,
         from: EventId,
@@ -192,20 +195,21 @@ impl<'a> Recording<'a> {
         (from.0.max(1)..to.0 + 1).map(|number| self.event(EventId(number)))
     }
 
-    /// The events of one instant.
+    /// Returns the events at one instant.
     pub(crate) fn events_at(&self, at: Instant) -> impl Iterator<Item = TraceEvent> {
         self.between(self.evidence.first_event_at(at), self.last.event)
             .take_while(move |it| it.at == at)
     }
 
-    /// An event, its cause, the cause of that, and so on.
+    /// Returns an event followed by its chain of causes.
     pub(crate) fn ancestors(&self, event: EventId) -> impl Iterator<Item = TraceEvent> {
         std::iter::successors(self.evidence.event(event), |it| {
             self.evidence.event(it.cause)
         })
     }
 
-    /// Lamport's happens-before: whether a chain of messages leads from one event to another, whatever they contain.
+    /// Returns whether `first` happens before `second` in Lamport's sense, meaning that a chain of
+    /// messages leads from one to the other, regardless of what those messages contain.
     pub(crate) fn happens_before(&self, first: TraceEvent, second: TraceEvent) -> bool {
         let mut reached = vec![None; self.scenario.node_count()];
         reached[first.node.index()] = Some(first.event);
@@ -219,14 +223,14 @@ impl<'a> Recording<'a> {
         first.event < second.event && reached[second.node.index()].is_some()
     }
 
-    /// The epoch that a replica knew just after an event.
+    /// Returns the epoch that a replica knew of just after an event.
     pub(crate) fn epoch(&self, node: NodeId, event: EventId) -> Option<u64> {
         let mut replay = self.session.fork();
         replay.seek_event(event);
         replay.evidence()?.epoch(node)
     }
 
-    /// The sends, notes and replies of a handler.
+    /// Returns the sends, notes and replies of a handler.
     pub(crate) fn outputs(&self, handler: TraceEvent) -> impl Iterator<Item = TraceEvent> {
         let end = handler.at + handler.took().unwrap_or_default();
         self.between(handler.event, self.last.event)
@@ -234,14 +238,14 @@ impl<'a> Recording<'a> {
             .filter(move |it| it.cause == handler.event && it.took().is_none())
     }
 
-    /// The last crash or halt of a node before an event.
+    /// Returns the last crash or halt of a node before an event.
     pub(crate) fn last_stop(&self, node: NodeId, before: EventId) -> Option<TraceEvent> {
         self.between(EventId(1), before).rfind(|it| {
             it.node == node && matches!(it.what, What::Crash { .. } | What::Halt { .. })
         })
     }
 
-    /// The event at which a fault began.
+    /// Returns the event at which a fault began.
     pub(crate) fn fault_start(&self, view: &FaultView) -> TraceEvent {
         self.events_at(view.from)
             .find(|it| matches!(it.what, What::Fault { fault } if Some(fault) == view.id))
@@ -258,14 +262,15 @@ impl<'a> Recording<'a> {
         self.scenario.replica(node).is_some()
     }
 
-    /// The replicas that are meant to hold a key at a time, if the changes that were due by then are complete.
+    /// Returns the replicas that should hold a key at the given time, assuming that all changes due
+    /// by then have completed.
     pub(crate) fn replicas_at(&self, key: &str, at: Instant) -> Vec<NodeId> {
         self.evidence
             .replicas_of(key, at.since(Instant::ZERO))
             .unwrap_or_else(|| self.replicas_of(key))
     }
 
-    /// The replicas that are meant to hold a key at the end of the run.
+    /// Returns the replicas that should hold a key at the end of the run.
     pub(crate) fn replicas_of(&self, key: &str) -> Vec<NodeId> {
         if let Some(replicas) = self.evidence.replicas_of(key, Span::MAX) {
             return replicas;
@@ -281,7 +286,7 @@ impl<'a> Recording<'a> {
             .collect()
     }
 
-    /// The event at which an operation ended.
+    /// Returns the event at which an operation ended.
     pub(crate) fn reply(&self, operation: &Operation) -> TraceEvent {
         operation
             .completed
@@ -289,13 +294,13 @@ impl<'a> Recording<'a> {
             .map_or(self.last, |it| self.event(it.by))
     }
 
-    /// The send of the message that completed an operation.
+    /// Returns the send event of the message that completed an operation.
     pub(crate) fn answer(&self, operation: &Operation) -> Option<TraceEvent> {
         let send = self.ancestors(self.reply(operation).event).nth(2)?;
         (operation.is_ok() && matches!(send.what, What::Send { .. })).then_some(send)
     }
 
-    /// The events that an operation caused until it ended.
+    /// Returns the events that an operation caused before it ended.
     pub(crate) fn descendants(&self, operation: &Operation) -> Vec<TraceEvent> {
         let mut found = vec![self.event(operation.invoked_by)];
         for event in self.between(operation.invoked_by, self.reply(operation).event) {
@@ -309,8 +314,9 @@ impl<'a> Recording<'a> {
         found
     }
 
-    /// The first handler of an operation on the node that was in charge of it: the client if that asked several replicas at once,
-    /// or else the replica that answered.
+    /// Returns the first handler that ran for an operation on its coordinator. The coordinator is
+    /// the client if the client contacted several replicas at once. Otherwise, it is the replica
+    /// that responded.
     pub(crate) fn coordination(&self, operation: &Operation) -> Option<TraceEvent> {
         let answer = self.answer(operation)?;
         let client = self.reply(operation).node;
@@ -333,12 +339,14 @@ impl<'a> Recording<'a> {
         handlers.into_iter().find(|it| it.node == node)
     }
 
-    /// The sends of the replicas' answers on which an operation's result rests: one, or those of a quorum.
+    /// Returns the send events of the replica responses on which an operation's result is based.
+    /// This is either a single response or those of a quorum.
     pub(crate) fn responses(&self, operation: &Operation) -> Vec<TraceEvent> {
         let Some(answer) = self.answer(operation).filter(|it| self.is_replica(it.node)) else {
             return Vec::new();
         };
-        // Where keys are not placed on some of the replicas, a replica answers from its own data.
+        // If the protocol does not place keys on subsets of the replicas, a replica responds from
+        // its own data.
         let has_quorums = self.evidence.replicas_of("", Span::ZERO).is_some();
         let Some(coordinator) = self.coordination(operation).filter(|_| has_quorums) else {
             return vec![answer];
@@ -359,7 +367,8 @@ impl<'a> Recording<'a> {
                 responses.push(self.event(event.cause));
             }
         }
-        // A sync that serves several writes has only one of them as its cause, so the last answer may be no descendant.
+        // A sync that serves several writes has only one of them as its cause, so the last response
+        // may not be a descendant of this operation.
         let counts = coordinator.node != answer.node
             || self
                 .replicas_at(&operation.key, answer.at)

@@ -1,16 +1,18 @@
-//! What a value says about the updates that produced it.
+//! Infers which updates produced a value.
 
 use crate::history::{Function, History, Operation, OperationId, Source, Value};
 
-/// How many operations before a read are searched for an update that its witness does not name.
+/// The number of operations before a read that are searched for an update that the witness does not
+/// name.
 const LOOKBACK_OPERATIONS: u32 = 2_000;
 
-/// The siblings or elements of a value, or the value itself.
+/// Returns the siblings or elements of a value, or the value itself if it has none.
 fn parts(value: Option<&Value>) -> &[Value] {
     value.map_or(&[], |it| it.as_list().unwrap_or(std::slice::from_ref(it)))
 }
 
-/// Whether a value shows the effect of an update. Always false for additions and statements, which leave no recognisable value.
+/// Returns whether a value shows the effect of an update. The result is always false for additions
+/// and statements, which leave no recognisable value.
 pub(crate) fn shows(value: Option<&Value>, update: &Operation) -> bool {
     match &update.function {
         Function::Write(new)
@@ -24,7 +26,8 @@ pub(crate) fn shows(value: Option<&Value>, update: &Operation) -> bool {
     }
 }
 
-/// Whether a value shows an update, or a write that began after the update had taken effect.
+/// Returns whether a value reflects either the given update or a write that began after that update
+/// took effect.
 pub(crate) fn includes(history: &History, value: Option<&Value>, update: &Operation) -> bool {
     shows(value, update)
         || parts(value)
@@ -33,7 +36,7 @@ pub(crate) fn includes(history: &History, value: Option<&Value>, update: &Operat
             .any(|write| history.surely_before(update.id, write))
 }
 
-/// The update that a read should have seen, given the operations of a checker's witness.
+/// Returns the update that a read should have seen, given the operations in a checker's witness.
 pub(crate) fn missed_update<'a>(
     history: &'a History,
     read: &Operation,

@@ -1,4 +1,5 @@
-//! What each write waited for at its leader: first for the leader's own disk, then for followers.
+//! Measures how long each write waits at its leader, first for the leader's own disk and then for
+//! followers.
 
 use std::collections::VecDeque;
 
@@ -7,20 +8,21 @@ use seedbed_sim::{ChunkedVec, Instant};
 
 use crate::report::WriteWait;
 
-/// What one leader has taken in and not acknowledged.
+/// The writes that a leader has accepted but not yet acknowledged.
 #[derive(Clone, Debug)]
 struct Pending {
     written: u64,
-    /// Since when; oldest first.
+    /// The acceptance time of each write that is not yet durable, oldest first.
     undurable: VecDeque<Instant>,
-    /// Since when, and when it was durable.
+    /// For each durable but unconfirmed write, the time at which it was accepted and the time at
+    /// which it became durable.
     unconfirmed: VecDeque<(Instant, Instant)>,
 }
 
-/// The waits of all writes that were acknowledged, in the order in which they were.
+/// The waiting times of all acknowledged writes, in order of acknowledgement.
 #[derive(Clone, Debug)]
 pub(super) struct CommitWaits {
-    /// By replica.
+    /// The pending writes of each replica that is a leader.
     leaders: Vec<Option<Pending>>,
     pub(super) over: ChunkedVec<WriteWait>,
 }
@@ -33,8 +35,9 @@ impl CommitWaits {
         }
     }
 
-    /// What a replica is after an event. `acknowledged` is how far it has acknowledged its log; `None`: it does not lead.
-    /// What was in its log when it began to lead is not counted: nobody waits for it.
+    /// Records a replica's state after an event. `acknowledged` is the log position up to which it
+    /// has acknowledged writes, or `None` if it is not a leader. Entries that were already in its
+    /// log when it became leader are not counted, because no client is waiting for them.
     pub(super) fn observe(
         &mut self,
         replica: usize,
@@ -78,8 +81,8 @@ impl CommitWaits {
 mod tests {
     use super::*;
 
-    /// What each write waited for, in milliseconds, where a leader is seen at these times, and has written, made durable and
-    /// acknowledged so much.
+    /// Returns each write's waiting times in milliseconds. `seen` lists observations of a leader,
+    /// each with a time and its written, durable and acknowledged positions.
     fn waits(seen: &[(u64, [u64; 3])]) -> Vec<(u64, u64)> {
         let mut waits = CommitWaits::new(1);
         for (millis, [written, durable, acknowledged]) in seen {

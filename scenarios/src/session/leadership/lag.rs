@@ -1,39 +1,40 @@
-//! How far each replica has got, over time: the source of lag charts and lag summaries.
+//! Tracks each replica's log position over time, for lag charts and lag summaries.
 
 use seedbed_protocols::inspect::Positions;
 use seedbed_sim::{ChunkedVec, Instant, Span};
 
 use super::lag_points::{Point, Points};
 
-/// From this instant on, the end of the replicated log was here.
+/// The position of the end of the replicated log, from a given instant onwards.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Tip {
     at: Instant,
     end: End,
-    /// The first tip since the log last lost its end: from there to here the end only grows.
+    /// The index of the first `Tip` since the log was last truncated. From that `Tip` to this one,
+    /// the log only grows.
     grows_from: usize,
 }
 
-/// An end of the log: after so many entries, which take so many bytes.
+/// The length of the log, in entries and in bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct End {
     written: u64,
     bytes: u64,
 }
 
-/// How far one replica was behind.
+/// The amount by which a replica lags.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(in crate::session) struct Lag {
-    /// Entries that it lacked.
+    /// The number of entries that the replica lacks.
     pub(in crate::session) entries: u64,
-    /// Their bytes.
+    /// The size of the missing entries, in bytes.
     pub(in crate::session) bytes: u64,
-    /// How long the oldest of them had been in the log.
+    /// The time for which the oldest missing entry has been in the log.
     pub(in crate::session) time: Span,
 }
 
 impl Lag {
-    /// The larger of each measure. `None` stands for a replica that was down.
+    /// Returns the larger value of each measure. `None` represents a replica that was down.
     pub(super) fn worse(one: Option<Self>, other: Option<Self>) -> Option<Self> {
         let (Some(one), Some(other)) = (one, other) else {
             return one.or(other);
@@ -54,7 +55,7 @@ impl End {
         }
     }
 
-    /// The bytes of so many of these entries, if all are alike.
+    /// Returns the size in bytes of `entries` entries, assuming that all entries are the same size.
     fn share(self, entries: u64) -> u64 {
         if entries == 0 {
             return 0;
@@ -64,30 +65,31 @@ impl End {
     }
 }
 
-/// The positions of all replicas, over time. The end of the log is the furthest that any replica has written; of one
-/// that is down only what was durable counts, since the rest is lost. So the end falls back when the one replica that
-/// had written further crashes. After a failover, what only earlier leaders wrote no longer counts.
+/// The positions of all replicas over time. The end of the log is the furthest position that any
+/// replica has written. For a replica that is down, only durable entries count, because the rest
+/// are lost. The end therefore moves backwards if the only replica that had written further
+/// crashes. After a failover, entries that only earlier leaders wrote no longer count.
 #[derive(Clone, Debug)]
 pub(super) struct LagLog {
     tips: ChunkedVec<Tip>,
-    /// When the log lost its end, and the index of that tip.
+    /// The time of each truncation of the log, and the index of the corresponding `Tip`.
     truncations: Vec<(Instant, usize)>,
     replicas: Vec<Points>,
-    /// How far each replica has written, or what it keeps while it is down.
+    /// The log positions of each replica or, while it is down, the positions that it retains.
     keeps: Vec<Positions>,
-    /// What each has appended to its log since it started, in bytes.
+    /// The number of bytes that each replica has appended to its log since it started.
     appended_bytes: Vec<u64>,
     /// The latest epoch, and its leader.
     leader: Option<(u64, usize)>,
-    /// The epoch in which the leader last changed; 0 if it never has.
+    /// The epoch in which the leader last changed, or 0 if it has never changed.
     failover_epoch: u64,
-    /// Whether the end has yet to follow that change.
+    /// Whether the end of the log has yet to be updated for the last change of leader.
     is_end_outdated: bool,
 }
 
 impl LagLog {
     pub(super) fn new(replicas: usize) -> Self {
-        // Nothing is written yet, so nobody is behind.
+        // Nothing has been written yet, so no replica lags.
         let mut beginning = Points::default();
         beginning.push(Point {
             at: Instant::ZERO,
@@ -106,7 +108,7 @@ impl LagLog {
         }
     }
 
-    /// A replica leads in this epoch. It takes effect with the next observation.
+    /// Records that a replica is the leader in `epoch`. This takes effect at the next observation.
     pub(super) fn observe_leader(&mut self, replica: usize, epoch: u64) {
         match self.leader {
             Some((latest, _)) if latest >= epoch => return,
@@ -118,7 +120,8 @@ impl LagLog {
         self.leader = Some((epoch, replica));
     }
 
-    /// How far a replica has written; 0 if its log may end in entries that a failover has abandoned.
+    /// Returns a replica's written position, or 0 if its log may end in entries that a failover has
+    /// abandoned.
     fn written(&self, replica: usize) -> u64 {
         let log = self.keeps[replica];
         let leads = self.leader.is_some_and(|(_, leader)| leader == replica);
@@ -129,7 +132,8 @@ impl LagLog {
         }
     }
 
-    /// A replica may have moved, and has appended so many bytes to its log since it started.
+    /// Records a replica's current positions, and the number of bytes that it has appended to its
+    /// log since it started.
     pub(super) fn observe(
         &mut self,
         replica: usize,
@@ -160,7 +164,8 @@ impl LagLog {
             let here = self.tips.len();
             let grows_from = last.filter(|_| grows).map_or(here, |tip| tip.grows_from);
             let bytes = if written > last_end.written {
-                // What it has appended may have been there in part, on replicas that are ahead of it.
+                // Some of the appended entries may already exist on replicas that are further
+                // ahead.
                 let appended = appended_bytes.checked_sub(bytes_before);
                 let news = End {
                     written: written.saturating_sub(before.written),
@@ -188,23 +193,24 @@ impl LagLog {
         }
     }
 
-    /// How many tips there were at `at`.
+    /// Returns the number of `Tip`s recorded at or before `at`.
     fn tips_at(&self, at: Instant) -> usize {
         self.tips.partition_point(|tip| tip.at <= at)
     }
 
-    /// The end of the log after so many tips.
+    /// Returns the end of the log after the first `tips` recorded changes to it.
     fn end_after(&self, tips: usize) -> End {
         let last = tips.checked_sub(1).and_then(|last| self.tips.get(last));
         last.map_or(End::default(), |tip| tip.end)
     }
 
-    /// With which tip the log came to hold entry number `index` that it still holds after so many tips, and its end before
-    /// that.
+    /// Returns the `Tip` that added entry number `index`, together with the end of the log just
+    /// before that `Tip`. The log is taken as it stood after the first `tips` recorded changes.
     fn tip_of(&self, index: u64, tips: usize) -> Option<(&Tip, End)> {
         let mut end = tips;
         let mut found = None;
-        // An entry that was there when the log lost its end is older than that: look further back.
+        // An entry that survived a truncation was added before that truncation, so continue the
+        // search further back.
         while let Some(last) = end.checked_sub(1).and_then(|last| self.tips.get(last)) {
             if last.end.written < index {
                 break;
@@ -222,8 +228,8 @@ impl LagLog {
         Some((tip, before.flatten().map_or(End::default(), |it| it.end)))
     }
 
-    /// How many bytes the first `written` entries of the log take. Of entries that came together each is taken to be as long as
-    /// the others.
+    /// Returns the size in bytes of the first `written` entries. Entries that were appended
+    /// together are assumed to be the same size.
     fn bytes_up_to(&self, written: u64) -> u64 {
         match self.tip_of(written, self.tips.len()) {
             Some((tip, before)) => {
@@ -233,8 +239,9 @@ impl LagLog {
         }
     }
 
-    /// The first of the tips from `from` to before `to`, which only grow and the last of which suffices, to reach `index`. It is
-    /// mostly near the end, so that is where the search begins.
+    /// Returns the first `Tip` in `from..to` that reaches `index`. The log must only grow within
+    /// this range, and the last `Tip` must reach `index`. The search starts at the end of the
+    /// range, because the result is usually near the end.
     fn first_tip_with(&self, index: u64, from: usize, to: usize) -> usize {
         let (mut low, mut high) = (from, to);
         let mut back = 1;
@@ -260,7 +267,8 @@ impl LagLog {
         low
     }
 
-    /// How far behind a replica that has applied so much is at `at`, after so many tips.
+    /// Returns the lag at time `at` of a replica that has applied `applied` entries. The log is
+    /// taken as it stood after the first `tips` recorded changes.
     fn lag(&self, applied: u64, tips: usize, at: Instant) -> Lag {
         let end = self.end_after(tips);
         if applied >= end.written {
@@ -277,18 +285,19 @@ impl LagLog {
         }
     }
 
-    /// How far a replica is behind at `at`; `None` while it is down.
+    /// Returns a replica's lag at `at`, or `None` if it was down.
     pub(super) fn at(&self, replica: usize, at: Instant) -> Option<Lag> {
         let points = &self.replicas[replica];
         let applied = points.applied_after(points.count_at(at))?;
         Some(self.lag(applied, self.tips_at(at), at))
     }
 
-    /// The furthest that a replica was behind from `from` to `to`; `None` when it was down all the time.
+    /// Returns a replica's worst lag between `from` and `to`, or `None` if it was down throughout.
     pub(super) fn worst(&self, replica: usize, from: Instant, to: Instant) -> Option<Lag> {
         let points = &self.replicas[replica];
         let lag_after = |count, tips, at| Some(self.lag(points.applied_after(count)?, tips, at));
-        // Lag grows until the replica moves or the log loses its end, so it peaks just before one of these, or at `to`.
+        // Lag grows until the replica advances or the log is truncated, so it peaks just before one
+        // of these events or at `to`.
         let end = points.count_at(to);
         let worst = Lag::worse(
             points.peak(points.count_at(from)..end),
@@ -320,8 +329,9 @@ mod tests {
         })
     }
 
-    /// A leader writes entries of 100, 50 and 1,000 bytes at 10, 20 and 30 ms; a follower applies the first at 25 and all at 50, and is down from
-    /// 60 to 70.
+    /// Builds a log in which a leader writes entries of 100, 50 and 1,000 bytes at 10, 20 and 30
+    /// ms. A follower applies the first entry at 25 ms and the rest at 50 ms, and is down from 60
+    /// to 70 ms.
     fn log() -> LagLog {
         let mut log = LagLog::new(2);
         log.observe(0, ms(0), at(0, 0), 0);
@@ -351,7 +361,7 @@ mod tests {
         assert_eq!(log.at(0, ms(40)).map(|lag| lag.entries), Some(0));
     }
 
-    /// A leader that crashes loses what it had not synced: nobody lacks that any more.
+    /// A leader that crashes loses its unsynced entries, which then no longer count as lag.
     #[test]
     fn what_the_leader_has_lost_is_no_lag() {
         let mut log = LagLog::new(2);
@@ -402,7 +412,8 @@ mod tests {
         );
     }
 
-    /// A replica that overtakes the others brings more than what is new. What came in one go is divided evenly.
+    /// When a replica overtakes the others, some of the entries that it appends are not new. The
+    /// size of entries that were appended together is divided evenly among them.
     #[test]
     fn entries_that_came_together_are_taken_to_be_alike() {
         let mut log = LagLog::new(3);
@@ -415,7 +426,8 @@ mod tests {
         );
     }
 
-    /// Several blocks of points, with crashes of the follower and of a leader that loses the end of its log.
+    /// The test covers several blocks of points, with crashes of the follower and of a leader that
+    /// loses the end of its log.
     #[test]
     fn the_worst_of_any_range_is_the_worst_of_its_instants() {
         let mut log = LagLog::new(2);

@@ -1,4 +1,5 @@
-//! One replica's positions over time, stored so that its worst lag in any range is found without visiting every point.
+//! One replica's positions over time, stored so that its worst lag in any range can be found
+//! without visiting every point.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -9,17 +10,17 @@ use super::lag::Lag;
 
 const BLOCK_LEN: usize = 128;
 
-/// From this instant on, a replica had applied so many entries.
+/// The number of entries that a replica had applied from a given instant onwards.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Point {
     pub(super) at: Instant,
-    /// `None` while it was down.
+    /// The number of applied entries, or `None` while the replica was down.
     pub(super) applied: Option<u64>,
-    /// Its lag just before it moved here; `None` if it was down.
+    /// The replica's lag just before this point, or `None` if it was down.
     pub(super) peak: Option<Lag>,
 }
 
-/// Points in order of time. Forks share the full blocks.
+/// A list of points in chronological order. Blocks that are full are shared between forks.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Points {
     blocks: Arc<Vec<Block>>,
@@ -50,19 +51,20 @@ impl Points {
         self.tail.last()
     }
 
-    /// How many points there are at or before `at`.
+    /// Returns the number of points at or before `at`.
     pub(super) fn count_at(&self, at: Instant) -> usize {
         let block = self.blocks.partition_point(|block| block.last_at <= at);
         block * BLOCK_LEN + self.block(block).partition_point(|point| point.at <= at)
     }
 
-    /// What the replica had applied after `count` points; `None` if it was down.
+    /// Returns the number of entries that the replica had applied after `count` points, or `None`
+    /// if it was down.
     pub(super) fn applied_after(&self, count: usize) -> Option<u64> {
         let index = count.checked_sub(1)?;
         self.block(index / BLOCK_LEN)[index % BLOCK_LEN].applied
     }
 
-    /// The highest peak of these points.
+    /// Returns the highest peak in a range of points.
     pub(super) fn peak(&self, Range { mut start, end }: Range<usize>) -> Option<Lag> {
         let mut peak = None;
         while start < end {

@@ -1,4 +1,5 @@
-//! The lag of all replicas. Each partition has a log of its own, so a replica is behind the others of its partition only.
+//! Tracks the lag of all replicas. Each partition has its own log, so a replica's lag is relative
+//! to its own partition.
 
 use std::sync::Arc;
 
@@ -7,16 +8,16 @@ use seedbed_sim::{Instant, NodeId};
 
 use super::lag::{Lag, LagLog};
 
-/// The positions of all replicas, over time, by partition.
+/// The positions of all replicas over time, grouped by partition.
 #[derive(Clone, Debug)]
 pub(in crate::session) struct Lags {
     partitions: Vec<LagLog>,
-    /// By replica: its partition, and its number there.
+    /// For each replica, its partition and its index within that partition.
     places: Arc<[(usize, usize)]>,
 }
 
 impl Lags {
-    /// Of these partitions, which have each replica once.
+    /// Creates a tracker for the given partitions, which must contain each replica exactly once.
     pub(in crate::session) fn new(partitions: &[Vec<NodeId>]) -> Self {
         let mut places = vec![(0, 0); partitions.iter().map(Vec::len).sum()];
         for (partition, replicas) in partitions.iter().enumerate() {
@@ -33,7 +34,8 @@ impl Lags {
         }
     }
 
-    /// A replica may have moved, and has appended so many bytes to its log since it started.
+    /// Records a replica's current positions, and the number of bytes that it has appended to its
+    /// log since it started.
     pub(in crate::session) fn observe(
         &mut self,
         replica: usize,
@@ -45,24 +47,24 @@ impl Lags {
         self.partitions[partition].observe(number, at, positions, appended_bytes);
     }
 
-    /// A replica leads its partition in this epoch.
+    /// Records that a replica is the leader of its partition in `epoch`.
     pub(in crate::session) fn observe_leader(&mut self, replica: usize, epoch: u64) {
         let (partition, number) = self.places[replica];
         self.partitions[partition].observe_leader(number, epoch);
     }
 
-    /// The partition that a replica belongs to, by its number.
+    /// Returns the index of the partition to which a replica belongs.
     pub(in crate::session) fn partition(&self, replica: usize) -> usize {
         self.places[replica].0
     }
 
-    /// How far a replica is behind at `at`; `None` while it is down.
+    /// Returns a replica's lag at `at`, or `None` if it was down.
     pub(in crate::session) fn at(&self, replica: usize, at: Instant) -> Option<Lag> {
         let (partition, number) = self.places[replica];
         self.partitions[partition].at(number, at)
     }
 
-    /// The furthest that a replica was behind from `from` to `to`; `None` when it was down all the time.
+    /// Returns a replica's worst lag between `from` and `to`, or `None` if it was down throughout.
     pub(in crate::session) fn worst(
         &self,
         replica: usize,

@@ -1,4 +1,4 @@
-//! The replicated logs beside each other, for those who look at them: how far they agree, and where they part.
+//! Compares the replicated logs for display, showing how far they agree and where they diverge.
 
 use std::collections::BTreeSet;
 
@@ -14,9 +14,11 @@ use crate::view::{
     BarsView, FactView, MarkView, PartKind, PartView, PlacesView, RowView, SectionView,
 };
 
-/// The logs of all replicas beside each other, of those that are down as their disks have it: an entry a box, with its epoch.
-/// Two entries of one place and one epoch are the same entry, since an epoch has one leader and a leader writes a place once. So
-/// epochs are all that there is to compare. Each partition has logs of its own. `None` where no replica has a log to look at.
+/// Returns a chart of all replicas' logs, with one box per entry labelled with its epoch, or `None`
+/// if no replica has a log. The log of a replica that is down is read from its disk. Comparing
+/// epochs is sufficient, because an epoch has one leader and a leader writes each position once.
+/// Two entries with the same position and epoch are therefore identical. Each partition's logs are
+/// compared separately.
 pub(in crate::session) fn section(
     plan: &Plan,
     core: &Core,
@@ -45,12 +47,12 @@ pub(in crate::session) fn section(
 struct ReplicaLog {
     node: NodeId,
     name: String,
-    /// `None` while the replica is down.
+    /// The replica's role, or `None` while the replica is down.
     role: Option<Role>,
     status: LogStatus,
-    /// The latest leader, by its label; empty where nobody leads.
+    /// The label of the latest leader, or an empty string if there is no leader.
     leader: String,
-    /// What the replica holds and that leader does not, and what will be cut off.
+    /// The entries that the replica holds but the latest leader does not, which will be truncated.
     astray: Vec<Stretch>,
 }
 
@@ -84,7 +86,8 @@ fn replica_log(plan: &Plan, core: &Core, id: NodeId, cache: &mut ViewCache) -> O
     })
 }
 
-/// Finds what each log holds and the latest leader's does not. Where the leader never changes, there are no reigns to name it.
+/// Finds the entries of each log that the latest leader's log lacks. If the leader never changes,
+/// there are no leadership terms, so the leader is identified by its state.
 fn compare_with_leader(logs: &mut [ReplicaLog], leader: Option<&str>) {
     let leads = |it: &&ReplicaLog| match leader {
         Some(name) => it.name == name,
@@ -141,7 +144,8 @@ fn section_of(logs: &[ReplicaLog], parts_after: Option<u64>) -> SectionView {
     }
 }
 
-/// What a replica holds, and below it what its leader does not have and what was cut off.
+/// Returns a row for a replica's entries, followed by rows for the entries that its leader lacks
+/// and those that were truncated.
 fn rows(log: &ReplicaLog, epochs: &[u64]) -> Vec<RowView> {
     let row = |name: &str, note: String, parts| RowView {
         name: name.to_owned(),
@@ -150,7 +154,7 @@ fn rows(log: &ReplicaLog, epochs: &[u64]) -> Vec<RowView> {
         may_go: false,
     };
     let held = |stretch: &Stretch| {
-        // Epochs take turns, so that one can be told from the next.
+        // Consecutive epochs alternate in style so that they can be distinguished.
         let kind = match epochs.iter().position(|it| *it == stretch.epoch) {
             Some(turn) if turn % 2 == 1 => PartKind::Other,
             _ => PartKind::Live,
@@ -198,7 +202,8 @@ fn part(kind: PartKind, stretch: &Stretch, label: String) -> PartView {
     }
 }
 
-/// `entry 4 of epoch 2`, `entries 1 to 3 of epoch 1, entry 4 of epoch 2`.
+/// Describes ranges of entries, such as `entry 4 of epoch 2` or
+/// `entries 1 to 3 of epoch 1, entry 4 of epoch 2`.
 fn in_words(stretches: &[Stretch]) -> String {
     let words = |it: &Stretch| {
         let Stretch { epoch, first, last } = it;
@@ -211,10 +216,11 @@ fn in_words(stretches: &[Stretch]) -> String {
     words.join(", ")
 }
 
-/// How many parked writes of a replica are named.
+/// The maximum number of parked writes listed for a replica.
 const PARKED_SHOWN: usize = 5;
 
-/// What a replica has parked: `parked: order-17 = two books, order-18 deleted`; `None` where that is nothing.
+/// Describes a replica's parked writes, such as `parked: order-17 = two books, order-18 deleted`.
+/// Returns `None` if there are none.
 fn parked_in_words(parked: &[ParkedWrite]) -> Option<String> {
     let write = |it: &ParkedWrite| {
         let key = String::from_utf8_lossy(&it.key);
@@ -234,14 +240,14 @@ fn parked_in_words(parked: &[ParkedWrite]) -> Option<String> {
     (!words.is_empty()).then(|| format!("parked: {}{more}", words.join(", ")))
 }
 
-/// The last entry up to which two logs agree.
+/// Returns the last entry up to which two logs agree.
 fn agrees_to(one: &[Stretch], other: &[Stretch]) -> u64 {
     let end = |log: &[Stretch]| log.last().map_or(0, |it| it.last);
     let both = end(one).min(end(other));
     first_difference(one, other).map_or(both, |index| index - 1)
 }
 
-/// What a log holds and that of its leader does not.
+/// Returns the entries that a log holds but its leader's log does not.
 fn astray(log: &[Stretch], leader: &[Stretch]) -> Vec<Stretch> {
     let agrees_to = agrees_to(log, leader);
     let later = log.iter().filter(|it| it.last > agrees_to);
@@ -252,7 +258,8 @@ fn astray(log: &[Stretch], leader: &[Stretch]) -> Vec<Stretch> {
     rest.collect()
 }
 
-/// The first entry that both hold, in different epochs. Stretches are constant, so the difference begins where one of them does.
+/// Returns the first position at which the two logs have entries from different epochs. The epoch
+/// is constant within a `Stretch`, so only the start of each `Stretch` needs to be checked.
 fn first_difference(one: &[Stretch], other: &[Stretch]) -> Option<u64> {
     let epoch = |log: &[Stretch], index: u64| {
         let found = log.iter().find(|it| (it.first..=it.last).contains(&index));
@@ -266,7 +273,8 @@ fn first_difference(one: &[Stretch], other: &[Stretch]) -> Option<u64> {
     begins.filter(differs).min()
 }
 
-/// The last entry before the first at which two logs hold something else; `None`: as far as they go, they agree.
+/// Returns the last position before any two logs diverge, or `None` if they agree wherever they
+/// overlap.
 fn parts_after(logs: &[ReplicaLog]) -> Option<u64> {
     let pairs = logs.iter().enumerate().flat_map(|(index, one)| {
         let later = &logs[index + 1..];
@@ -281,7 +289,7 @@ fn parts_after(logs: &[ReplicaLog]) -> Option<u64> {
 mod tests {
     use super::*;
 
-    /// A log by the epochs of its entries, a digit each.
+    /// Builds a log from a string in which each digit is the epoch of one entry.
     fn log(epochs: &str) -> Vec<Stretch> {
         let mut log: Vec<Stretch> = Vec::new();
         for (index, digit) in (1..).zip(epochs.chars()) {

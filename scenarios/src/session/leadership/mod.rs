@@ -1,8 +1,8 @@
 //! Everything that a session knows about leaders and their replicated logs.
 //!
-//! Nodes report their log positions and whether they lead through [`Inspect`]. A family whose
-//! nodes report neither gets no output from this module. The rest of the session only passes
-//! events in and takes these results out:
+//! Nodes use [`Inspect`] to report their log positions and whether they are the leader. This module
+//! produces no output for a protocol family whose nodes report neither. The rest of the session
+//! only passes in events and retrieves these results:
 //!
 //! | result | source |
 //! |---|---|
@@ -155,7 +155,8 @@ pub(super) fn failovers(plan: &Plan, core: &Core) -> Vec<Failover> {
         .collect()
 }
 
-/// Returns the writes that a replica has truncated from its log and kept.
+/// Returns the writes that a replica has truncated from its log but has set aside rather than
+/// discarded.
 fn parked(plan: &Plan, core: &Core, id: NodeId) -> Vec<Parked> {
     let log = core.cluster.log_status(id).unwrap_or_default();
     log.parked

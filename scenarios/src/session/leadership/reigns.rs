@@ -1,7 +1,9 @@
-//! Who led when, in clusters whose leader can change: the source of failovers in reports and of epochs on timelines.
+//! Tracks leadership terms in clusters whose leader can change. The failovers in reports and the
+//! epochs on timelines are derived from these terms.
 //!
-//! Nobody asks a replica whether it could acknowledge a write. It could not while it was down or paused; and neither from
-//! the moment on at which it had something to acknowledge and got no further.
+//! A replica's ability to acknowledge writes is inferred rather than queried. A replica counts as
+//! unable to acknowledge writes while it is down or paused, and from the moment that it stops
+//! making progress on its unacknowledged writes.
 
 use std::sync::Arc;
 
@@ -10,34 +12,35 @@ use seedbed_sim::Instant;
 
 use crate::failovers::Reign;
 
-/// A replica as it was after its last event.
+/// The state of a replica after its latest event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Seen {
     pub(super) at: Instant,
-    /// The last entry of its log.
+    /// The position of the last entry in the replica's log.
     pub(super) written: u64,
     pub(super) leads: Option<Leading>,
     pub(super) is_paused: bool,
 }
 
-/// What is watched of a leader.
+/// The tracked state of a leader.
 #[derive(Clone, Copy, Debug)]
 struct Watched {
-    /// Its reign, by its number in the list.
+    /// The index of the leader's term in the list.
     reign: usize,
     epoch: u64,
     acknowledged: u64,
-    /// Since when it has got no further, though there was something to acknowledge; `None`: there is nothing.
+    /// The time since which the leader has made no progress despite having unacknowledged writes,
+    /// or `None` if it has no such writes.
     stuck_since: Option<Instant>,
 }
 
-/// All reigns of a partition in a run. Each has a leader of its own.
+/// All leadership terms of one partition in a run. Each partition has its own leader.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reigns {
     all: Vec<Reign>,
-    /// By replica.
+    /// The tracked state of each replica that is a leader.
     leaders: Vec<Option<Watched>>,
-    /// Since when nobody could acknowledge a write, as far as those tell that lead no more.
+    /// The last time at which any former leader was able to acknowledge a write.
     last_able: Option<Instant>,
     suspected_at: Option<Instant>,
 }
@@ -50,17 +53,18 @@ impl Reigns {
         }
     }
 
-    /// In the order in which they began.
+    /// Returns the terms in the order in which they began.
     pub(super) fn all(&self) -> &[Reign] {
         &self.all
     }
 
-    /// Somebody takes the leader for gone.
+    /// Records that a node suspects that the leader has failed.
     pub(super) fn suspect(&mut self, at: Instant) {
         self.suspected_at.get_or_insert(at);
     }
 
-    /// What a replica is after an event. `log` tells what its log is made of, and is asked where a reign begins.
+    /// Records a replica's state after an event. `log` returns the structure of its log, and is
+    /// called only when a term begins.
     pub(super) fn observe(
         &mut self,
         (replica, name): (usize, &Arc<str>),
@@ -121,7 +125,7 @@ impl Reigns {
         }
     }
 
-    /// A leader can acknowledge writes for the first time.
+    /// Records that a leader has become able to acknowledge writes for the first time.
     fn is_able(&mut self, replica: usize, at: Instant) {
         let others = self.leaders.iter().enumerate();
         let others = others.filter(|(other, _)| *other != replica);
@@ -135,12 +139,12 @@ impl Reigns {
     }
 }
 
-/// The last entry of a log by the ends of its epochs.
+/// Returns the position of a log's last entry, given the last position of each epoch.
 fn last_of(ends: &[(u64, u64)]) -> u64 {
     ends.last().map_or(0, |(_, last)| *last)
 }
 
-/// Since when a leader has got no further, though there is something to acknowledge.
+/// Returns the time since which a leader has made no progress despite having unacknowledged writes.
 fn stuck_since(before: &Watched, acknowledged: u64, seen: &Seen) -> Option<Instant> {
     let waits = seen.written > acknowledged;
     if seen.is_paused {
@@ -162,7 +166,7 @@ mod tests {
         Instant::from_millis(millis)
     }
 
-    /// A cluster in which it is said by hand who leads.
+    /// A test cluster whose leaders are set manually.
     struct Cluster {
         reigns: Reigns,
         names: Vec<Arc<str>>,
@@ -176,8 +180,8 @@ mod tests {
             }
         }
 
-        /// A replica that leads in an epoch, has written and acknowledged so much, and whose log has so many entries of
-        /// earlier epochs.
+        /// Records that a replica leads in `epoch`. `upto` holds its written and acknowledged
+        /// positions.
         fn leads(&mut self, replica: usize, millis: u64, epoch: u64, upto: (u64, u64)) {
             self.sees(replica, millis, Some(epoch), upto, false);
         }
@@ -214,14 +218,16 @@ mod tests {
                 .observe((replica, &self.names[replica]), seen, log);
         }
 
-        /// When the latest reign could acknowledge, and since when nobody could.
+        /// Returns the time at which the latest leader became able to acknowledge writes, and the
+        /// start of the preceding period in which no leader could do so.
         fn latest(&self) -> (Option<Instant>, Option<Instant>) {
             let reign = self.reigns.all().last().expect("somebody led");
             (reign.able_at, reign.nobody_since)
         }
     }
 
-    /// A leads from 10 ms on, and has acknowledged the first entry of its reign at 12.
+    /// Returns a cluster in which A becomes leader at 10 ms and acknowledges the first entry of its
+    /// term at 12 ms.
     fn led_by_a() -> Cluster {
         let mut cluster = Cluster::new();
         cluster.leads(0, 10, 1, (1, 0));

@@ -17,7 +17,7 @@ impl<'a> Terms<'a> {
     }
 }
 
-/// A leader and a later one.
+/// The leadership terms of a leader and of one of its successors.
 #[derive(Clone, Copy)]
 pub(crate) struct Succession<'a> {
     pub(crate) old: &'a Reign,
@@ -25,12 +25,12 @@ pub(crate) struct Succession<'a> {
 }
 
 impl<'a> Recording<'a> {
-    /// The event at which a replica began to lead.
+    /// Returns the event at which a replica became the leader.
     pub(crate) fn promotion(&self, reign: &Reign) -> TraceEvent {
         self.leader_event(reign, reign.from)
     }
 
-    /// The event at which it stopped.
+    /// Returns the event at which a replica stopped being the leader.
     pub(crate) fn demotion(&self, reign: &Reign) -> Option<TraceEvent> {
         Some(self.leader_event(reign, reign.to?))
     }
@@ -45,7 +45,7 @@ impl<'a> Recording<'a> {
             .unwrap_or(handler)
     }
 
-    /// The failover that lost an acknowledged update.
+    /// Returns the failover that lost an acknowledged update.
     pub(crate) fn losing_failover(&self, update: &Operation) -> Option<Succession<'a>> {
         let (old, new) = self
             .terms
@@ -55,7 +55,8 @@ impl<'a> Recording<'a> {
         Some(Succession { old, new })
     }
 
-    /// The reign in which a replica handled an event, and the next reign that could acknowledge writes.
+    /// Returns the leadership term during which a replica handled an event, and the next term whose
+    /// leader could acknowledge writes.
     pub(crate) fn succession(&self, event: TraceEvent) -> Option<Succession<'a>> {
         let name = self.scenario.name(event.node);
         self.terms.0.iter().find_map(|reigns| {
@@ -70,7 +71,8 @@ impl<'a> Recording<'a> {
         })
     }
 
-    /// The two leaders, if an operation was answered by one that had already been replaced.
+    /// Returns the old and the new leader, if an operation was answered by a leader that had
+    /// already been replaced.
     pub(crate) fn answered_by_deposed(&self, operation: &Operation) -> Option<Succession<'a>> {
         let answer = self.answer(operation)?;
         self.succession(answer).filter(|it| it.new.from < answer.at)

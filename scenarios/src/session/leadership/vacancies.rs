@@ -1,4 +1,4 @@
-//! When nobody was appointed to lead, and what the arbiter waited for.
+//! Tracks the periods in which no leader was appointed, and what the arbiter was waiting for.
 
 use std::sync::Arc;
 
@@ -7,22 +7,24 @@ use seedbed_sim::Instant;
 
 use crate::failovers::Vacancy;
 
-/// All vacancies of a run. There is one arbiter at most.
+/// All periods of a run in which the arbiter could not appoint a leader. A cluster has at most one
+/// arbiter.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Vacancies {
     all: Vec<Vacancy>,
-    /// Since when the arbiter has sought a leader.
+    /// The time since which the arbiter has been seeking a leader.
     seeks_since: Option<Instant>,
 }
 
 impl Vacancies {
-    /// In their order.
+    /// Returns the vacancies in chronological order.
     pub(super) fn all(&self) -> &[Vacancy] {
         &self.all
     }
 
-    /// What an arbiter that is up is doing after an event. One that has only asked and not been disappointed tells of no vacancy:
-    /// each failover takes so long.
+    /// Records the state of a running arbiter after an event. Time that the arbiter spends merely
+    /// waiting for its first responses does not count as a vacancy, because every failover includes
+    /// that wait.
     pub(super) fn observe(&mut self, at: Instant, arbiter: &Arc<str>, seeking: Option<Seeking>) {
         let open = self.all.last_mut().filter(|it| it.to.is_none());
         let Some(seeking) = seeking else {
@@ -66,7 +68,8 @@ mod tests {
         })
     }
 
-    /// From when to when nobody was appointed, and why, where the arbiter is seen like this, a millisecond apart.
+    /// Returns the start, end and reason of each vacancy, given observations of the arbiter one
+    /// millisecond apart.
     fn vacancies(seen: &[Option<Seeking>]) -> Vec<(u64, Option<u64>, String)> {
         let mut vacancies = Vacancies::default();
         for (millis, seeking) in (0..).zip(seen) {

@@ -1,4 +1,4 @@
-//! Faults as sentences of a story.
+//! Describes faults as the sentences of a story.
 
 use std::collections::BTreeSet;
 
@@ -9,10 +9,11 @@ use crate::report::StoryLine;
 use crate::report::text::{list, plural};
 use crate::session::faults::FaultEntry;
 
-/// A longer list of nodes is cut.
+/// The maximum number of node names in a list. A longer list is truncated.
 const NAMES_MAX: usize = 6;
 
-/// A line for each fault that began. Faults of one kind that begin and end together share a line where they can.
+/// Returns a line for each fault that began. Faults of the same kind that begin and end together
+/// share a line if possible.
 pub(super) fn lines(entries: &[FaultEntry], names: &[String]) -> Vec<StoryLine> {
     let begun: Vec<&FaultEntry> = entries.iter().filter(|it| it.id.is_some()).collect();
     let groups = begun.chunk_by(|one, next| {
@@ -41,7 +42,8 @@ pub(super) fn lines(entries: &[FaultEntry], names: &[String]) -> Vec<StoryLine> 
     lines
 }
 
-/// One sentence for several crashes, several replaced disks, or all links between two sets of nodes.
+/// Returns a single sentence that describes several crashes, several disk replacements, or the
+/// cutting of all links between two sets of nodes.
 fn shared_sentence(group: &[&FaultEntry], names: &[String]) -> Option<String> {
     if group.len() < 2 || group[0].by.is_some() {
         return None;
@@ -63,7 +65,8 @@ fn shared_sentence(group: &[&FaultEntry], names: &[String]) -> Option<String> {
     }
 }
 
-/// The two sets of nodes, if the faults cut exactly the links between them, in both directions.
+/// Returns two sets of nodes if the faults cut exactly the links between those sets, in both
+/// directions.
 fn sides_of_cuts(group: &[&FaultEntry]) -> Option<[Vec<NodeId>; 2]> {
     let mut links = BTreeSet::new();
     for entry in group {
@@ -86,7 +89,7 @@ fn sides_of_cuts(group: &[&FaultEntry]) -> Option<[Vec<NodeId>; 2]> {
     is_complete.then_some([near, far])
 }
 
-/// A sentence that can continue with `until …`.
+/// Describes a fault in a sentence that can be continued with `until …`.
 fn sentence(entry: &FaultEntry, names: &[String]) -> String {
     let name = |node: &NodeId| &names[node.index()];
     let messages = |link: &LinkTarget| {

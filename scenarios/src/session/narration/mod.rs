@@ -1,7 +1,8 @@
-//! From a finished run to its story: scripted operations, faults, changes, failovers and milestones, in order of time.
+//! Builds the story of a finished run, which lists scripted operations, faults, changes, failovers
+//! and milestones in chronological order.
 //!
-//! Generated operations are too many to list, so the report summarises them instead. The story is complete; the report decides
-//! which lines it has room for.
+//! There are too many generated operations to list, so the report summarises them instead. The
+//! story is otherwise complete, and the report decides which lines it has room for.
 
 mod faults;
 mod operations;
@@ -23,13 +24,14 @@ use crate::measures::grouped;
 use crate::report::text::{list, nanos};
 use crate::report::{FailoverReport, GeneratedValues, NarratedReport, StoryLine};
 
-/// Milestones that are closer together than this can share a line.
+/// The interval within which milestones can share a line.
 const SAME_MOMENT: Span = Span::from_millis(20);
 
-/// A series of milestones that needs more lines than this gets only one.
+/// The maximum number of lines for a series of milestones. A longer series is reduced to a single
+/// line.
 const SERIES_LINES_MAX: usize = 3;
 
-/// The report of a finished run, with its story.
+/// Returns the report of a finished run, with its story.
 pub(super) fn narrated_report(plan: &Plan, core: &Core) -> NarratedReport {
     let report = report(plan, core, Telling::Explained);
     let history = &core.lifecycle.history;
@@ -60,7 +62,8 @@ pub(super) fn narrated_report(plan: &Plan, core: &Core) -> NarratedReport {
     }
 }
 
-/// The loads whose values the text renames. A load is left out if a step writes something that looks like one of its values.
+/// Returns the workloads whose values are renamed in the text. A workload is excluded if a step
+/// writes something that looks like one of its values.
 fn generated_values(scenario: &Scenario) -> GeneratedValues {
     let is_imitated = |load: &Load| {
         let mut values = scenario
@@ -78,13 +81,14 @@ fn generated_values(scenario: &Scenario) -> GeneratedValues {
     }
 }
 
-/// Whether a load asked for the operation. A step can borrow a client from a load.
+/// Returns whether a workload issued the operation. Checking the client is not enough, because a
+/// step can borrow a workload client.
 fn is_generated(scenario: &Scenario, operation: &Operation) -> bool {
     let load = scenario.clients[operation.session.0 as usize].load;
     load.is_some_and(|load| scenario.loads[load].name == *operation.load)
 }
 
-/// What a story calls the user of a client.
+/// Returns the name that a story uses for a client's user.
 pub(super) fn user_name(client: &Client) -> String {
     if client.user.starts_with(|c: char| c.is_ascii_digit()) {
         format!("user {}", client.user)
@@ -101,7 +105,7 @@ fn changes(plan: &Plan, end: Instant) -> impl Iterator<Item = StoryLine> {
             ChangeAction::Message(selector, action) => {
                 describe_interception(scenario, selector, *action)
             }
-            // The fault's own line says when it ended.
+            // The fault's own line already states when it ended.
             ChangeAction::Lift(_) => return None,
         };
         let at = Instant::ZERO + change.at;
@@ -131,7 +135,8 @@ fn failover(failover: &FailoverReport) -> StoryLine {
     StoryLine::event(at, "failover", text)
 }
 
-/// A line for each milestone. Nodes that do the same one after the other share a line, and a long series gets only one.
+/// Returns a line for each milestone. Nodes that do the same thing in quick succession share a
+/// line, and a long series is reduced to one line.
 fn milestones(plan: &Plan, core: &Core, series: &MilestoneSeries) -> Vec<StoryLine> {
     let subject = |it: &Milestone| match plan.scenario.client(it.node) {
         Some(client) if client.user != client.name => format!("{}'s client", user_name(client)),

@@ -1,4 +1,5 @@
-//! Scripted operations, and the values that they leave behind, as sentences of a story.
+//! Describes scripted operations, and the final values that they produce, as sentences for a run's
+//! narrative.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -19,16 +20,18 @@ use crate::session::core::Core;
 const VALUE_CHARS_MAX: usize = 64;
 const STATEMENT_CHARS_MAX: usize = 120;
 
-/// More siblings or elements than this are only counted.
+/// The maximum number of siblings or elements that are listed. If there are more, only their number
+/// is shown.
 const ELEMENTS_MAX: usize = 5;
 
-/// The story gives the final values only if the script has at most this many keys.
+/// The maximum number of keys that a script can use and still have its final values listed in the
+/// narrative.
 const FINAL_KEYS_MAX: usize = 3;
 
-/// The story says when an operation ended if it took at least this long.
+/// The minimum duration for which the narrative also gives an operation's end time.
 const SLOW: Span = Span::from_millis(50);
 
-/// A line for each scripted operation.
+/// Returns a line for each scripted operation.
 pub(super) fn lines(scenario: &Scenario, core: &Core) -> Vec<StoryLine> {
     let (history, labels) = (&core.lifecycle.history, &core.labels);
     if scenario.steps.is_empty() {
@@ -54,7 +57,8 @@ pub(super) fn lines(scenario: &Scenario, core: &Core) -> Vec<StoryLine> {
         .collect()
 }
 
-/// What the replicas hold in the end, unless the last reads or a violation already show it, or the replicas differ.
+/// Describes the replicas' final contents. Returns `None` if the last reads or a violation already
+/// show them, or if the replicas differ.
 pub(super) fn ending(report: &Report, history: &History, state: &FinalState) -> Option<StoryLine> {
     let has_final_violation = report
         .verdicts
@@ -113,7 +117,7 @@ impl Narrator<'_> {
         StoryLine::operation(operation, topic, text)
     }
 
-    /// The user, and the device if the user has several.
+    /// Returns the name of the user, plus the device if the user has several.
     fn user(&self, operation: &Operation) -> String {
         let clients = &self.scenario.clients;
         let client = &clients[operation.session.0 as usize];
@@ -189,13 +193,14 @@ impl Narrator<'_> {
     }
 }
 
-/// Whether it matters who answered. If each key has its own replicas, several answer together, unless the script picks one.
+/// Returns whether the narrative should name the replica that responded. If each key has its own
+/// set of replicas, several replicas respond together unless the script picks one.
 fn names_replicas(scenario: &Scenario, cluster: &dyn Cluster) -> bool {
     scenario.steps.iter().any(|step| step.replica.is_some())
         || (scenario.replicas.len() > 1 && !cluster.places_keys())
 }
 
-/// The keys that hold sets or lists. Several values under any other key are siblings.
+/// Returns the keys that hold sets or lists. Multiple values under any other key are siblings.
 fn collections(history: &History) -> BTreeSet<&str> {
     history
         .operations()
@@ -204,7 +209,7 @@ fn collections(history: &History) -> BTreeSet<&str> {
         .collect()
 }
 
-/// A value of this operation's key.
+/// Formats a value of the operation's key.
 fn show(operation: &Operation, value: Option<&Value>, collections: &BTreeSet<&str>) -> String {
     let quote = |value: &Value| match value {
         Value::Text(_) => format!("{:?}", shorten(&operation.show(value), VALUE_CHARS_MAX)),

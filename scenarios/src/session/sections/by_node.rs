@@ -1,4 +1,4 @@
-//! Charts with a row for each node, made of what the nodes report about themselves.
+//! Builds charts with one row per node from what the nodes report about themselves.
 //!
 //! ```text
 //!   n0 says  Ring: 0..333, Hints: 2 for n2        Ring            Hints
@@ -7,7 +7,7 @@
 //!                                                  n2 down
 //! ```
 //!
-//! Nothing here knows any title.
+//! This module does not depend on any particular section title.
 
 use seedbed_protocols::inspect::{Extent, Places, Section, State};
 use seedbed_sim::NodeId;
@@ -20,7 +20,8 @@ use crate::session::plan::Plan;
 use crate::session::view_cache::ViewCache;
 use crate::view::{BarsView, FactView, PartKind, PartView, PlacesView, RowView, SectionView};
 
-/// The logs, the stale reads, and a chart for each title that a node reports.
+/// Returns the sections for the logs and the stale reads, and a chart for each title that a node
+/// reports.
 pub(super) fn sections(plan: &Plan, core: &Core, cache: &mut ViewCache) -> Vec<SectionView> {
     let name = |id: NodeId| plan.names[id.index()].clone();
     let node = |id: NodeId| NodeTold {
@@ -38,7 +39,8 @@ pub(super) fn sections(plan: &Plan, core: &Core, cache: &mut ViewCache) -> Vec<S
     sections
 }
 
-/// The latest reads that did not return the latest write, each with how far it was behind; `None`: there are none.
+/// Returns a section that lists the latest stale reads and how far behind each was, or `None` if
+/// there are none.
 fn stale_reads(history: &History, known: Option<&StaleReads>) -> Option<SectionView> {
     let mut reads = known.cloned().unwrap_or_default();
     reads.observe(history);
@@ -67,19 +69,19 @@ fn stale_reads(history: &History, known: Option<&StaleReads>) -> Option<SectionV
     })
 }
 
-/// What a node says of itself.
+/// The sections that a node reports about itself.
 struct NodeTold {
     name: String,
     is_replica: bool,
-    /// `None`: it is down and says nothing.
+    /// The node's sections, or `None` if the node is down.
     sections: Option<Vec<Section>>,
 }
 
-/// A section for each title, in the order in which nodes first name them, with a row for each node that has a part in it and for
-/// each replica that can't be asked.
+/// Returns a section for each title, in the order in which nodes first report them. Each section
+/// has a row for every node that contributes to it and for every replica that is down.
 fn beside_each_other(nodes: &[NodeTold]) -> Vec<SectionView> {
     let mut views: Vec<SectionView> = Vec::new();
-    // What clients have to show is nearer to what their users see.
+    // Clients' sections come first, because they are closer to what users see.
     let clients = nodes.iter().filter(|node| !node.is_replica);
     let in_order = clients.chain(nodes.iter().filter(|node| node.is_replica));
     for section in in_order.flat_map(|node| &node.sections).flatten() {

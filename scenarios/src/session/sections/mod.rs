@@ -1,4 +1,5 @@
-//! Sections: what only some families of protocols have to show, such as quorums, conflicts, logs or a ring.
+//! Sections, which show state that only some protocol families have, such as quorums, conflicts,
+//! logs or a ring.
 //!
 //! ```text
 //!   messages and notes ──► the family's recorder ──► tables, graphs, charts ──┐
@@ -6,11 +7,13 @@
 //!   the replicas' logs ──► session/leadership ──► a chart ────────────────────┘
 //! ```
 //!
-//! A [recorder](crate::cluster::recorder) suits past events, which a node forgets when it crashes. [`by_node`] suits a node's present state, and needs nothing
-//! but the protocol's own code. If both give a section the same title, people are shown the recorder's.
+//! A [recorder](crate::cluster::recorder) is suited to past events, which a node forgets when it
+//! crashes. [`by_node`] is suited to a node's current state, and needs only the protocol's own
+//! code. If both produce a section with the same title, the recorder's section is shown.
 //!
-//! Recording costs time that a sweep should not spend. A session records from the start if it keeps its whole trace, or if it is told to.
-//! Otherwise it replays the run when it is first asked for a section.
+//! Recording takes time, which sweeps should avoid. A session records from the start if it keeps
+//! its whole trace or if recording is requested. Otherwise, it replays the run when a section is
+//! first requested.
 
 mod by_node;
 
@@ -28,10 +31,12 @@ use crate::families::recorders::words;
 use crate::history::History;
 use crate::view::{FactView, HighlightView, ProtocolSection, SectionKind, SectionView, TableCell};
 
-/// The most replicas whose values are read for their cards. A larger cluster has no room for them.
+/// The maximum number of replicas whose values are read for their cards. A larger cluster has no
+/// room to show the values.
 const CARDS_MAX: usize = 24;
 
-/// All sections now. `key` is the selected key; by default, that of the latest operation.
+/// Returns all sections at the current moment. `key` is the selected key, and defaults to the key
+/// of the latest operation.
 pub(super) fn sections(
     plan: &Plan,
     core: &Core,
@@ -42,7 +47,7 @@ pub(super) fn sections(
     for chart in by_node::sections(plan, core, cache) {
         match sections.iter_mut().find(|it| it.title == chart.title) {
             Some(same) => same.is_reported |= chart.is_reported,
-            // Facts without rows are about past events, such as stale reads.
+            // A chart that has facts but no rows describes past events, such as stale reads.
             None => {
                 let is_history = chart.bars.rows.is_empty();
                 sections.push(ProtocolSection::from(chart).with_history(is_history));
@@ -52,8 +57,8 @@ pub(super) fn sections(
     sections
 }
 
-/// All sections as charts, which is the only kind that [`View`](crate::view::View) and [`Report`](crate::report::Report) can hold. The rows
-/// of a table become facts.
+/// Returns all sections as charts, the only kind of section that [`View`](crate::view::View) and
+/// [`Report`](crate::report::Report) can hold. The rows of a table become facts.
 pub(super) fn charts(plan: &Plan, core: &Core, cache: &mut ViewCache) -> Vec<SectionView> {
     let by_node = by_node::sections(plan, core, cache);
     let mut recorded = recorded(plan, core, None);
@@ -112,11 +117,12 @@ fn recorded(plan: &Plan, core: &Core, key: Option<&str>) -> Vec<ProtocolSection>
     core.cluster.recorded_sections(run, &key)
 }
 
-/// Shows a step to the run's recorder.
+/// Passes a step to the run's recorder.
 pub(super) fn record(plan: &Plan, core: &mut Core, nodes: &[NodeId]) {
     let run = run_context(plan, &core.lifecycle.history);
     let highlights = core.cluster.record(run, nodes);
-    // Only a run with a trace can be searched for them.
+    // Highlights are kept only for a run with a full trace, because other runs cannot be searched
+    // for highlights.
     if plan.trace == TraceLevel::Full {
         for (title, summary) in highlights {
             core.highlights.push_back(Arc::new(HighlightView::new(
@@ -129,7 +135,7 @@ pub(super) fn record(plan: &Plan, core: &mut Core, nodes: &[NodeId]) {
     }
 }
 
-/// What each replica stores under a key, in words; `None` where that is not known.
+/// Describes what each replica stores under a key. An element is `None` if the value is unknown.
 pub(super) fn stored_values(plan: &Plan, core: &Core, key: &str) -> Vec<Option<String>> {
     let keys = [Bytes::copy_from_slice(key.as_bytes())];
     let replicas = plan.scenario.node_ids().take(plan.replica_count());

@@ -1,4 +1,5 @@
-//! The table of conflicts: the writes that met, the timestamps or vectors that decided, and what was discarded.
+//! The table of conflicts, which shows the conflicting writes, the timestamps or vectors that
+//! decided each conflict, and the discarded writes.
 //!
 //! ```text
 //!       at  write                   leader    timestamp                   outcome
@@ -25,7 +26,8 @@ use crate::view::{
     ColumnStyle, ProtocolSection, SectionKind, TableCell, TableRow, TableView, Tone,
 };
 
-/// How many of the latest conflicts the table shows, and how many are kept to recognise them when other replicas find them too.
+/// The number of recent conflicts that the table shows. More conflicts are retained, so that they
+/// can be recognised when other replicas detect them too.
 const SHOWN_MAX: usize = 6;
 const KEPT_MAX: usize = 64;
 
@@ -36,12 +38,12 @@ pub(super) struct Conflicts {
     count: u64,
 }
 
-/// A conflict, and what one or more replicas made of it.
+/// A conflict and its resolution by one or more replicas.
 #[derive(Clone)]
 struct Resolution {
     key: Bytes,
     kept: Option<Bytes>,
-    /// In the order in which they were accepted.
+    /// The conflicting writes, in the order in which they were accepted.
     writes: Vec<Contender>,
     replicas: Vec<NodeId>,
 }
@@ -53,13 +55,14 @@ struct Contender {
     leader: NodeId,
     stamp: Stamp,
     value: Option<Bytes>,
-    /// `None` if it is too old to be in the log.
+    /// The accepted change, or `None` if it is too old to be in the log.
     accepted: Option<Accepted>,
     is_discarded: bool,
 }
 
 impl Conflicts {
-    /// A replica has noted a conflict. `writes` are the key's latest. Returns whether no other replica had resolved it in this way.
+    /// Records a conflict that a replica has reported. `writes` are the latest writes to the key.
+    /// Returns whether this replica is the first to resolve the conflict in this way.
     pub(super) fn add(
         &mut self,
         replica: NodeId,
@@ -115,7 +118,7 @@ impl Conflicts {
         true
     }
 
-    /// The table; `None` if there was no conflict.
+    /// Returns the table, or `None` if there were no conflicts.
     pub(super) fn section(
         &self,
         leaders: &BTreeMap<ActorId, NodeId>,
@@ -222,7 +225,7 @@ impl Conflicts {
     }
 }
 
-/// The writes of which a replica has made the value that it keeps.
+/// Returns the writes from which a replica derived the value that it keeps.
 fn winners<'a>(
     replica: NodeId,
     conflict: &Conflict,
@@ -257,7 +260,7 @@ fn winners<'a>(
     if winners.len() + conflict.discarded.len() > 1 {
         return winners;
     }
-    // The value is a merge of the writes that no other had replaced.
+    // The value is a merge of the writes that no other write had replaced.
     let is_latest =
         |write: &&Accepted| !writes.iter().any(|it| is_applied(it) && it.follows(write));
     candidates.into_iter().filter(is_latest).collect()
@@ -307,7 +310,7 @@ impl Resolution {
         TableCell::new(text, Tone::Good)
     }
 
-    /// A write's version vector, for the leaders in the conflict.
+    /// Formats a write's version vector, restricted to the leaders in the conflict.
     fn vector(
         &self,
         write: &Contender,
@@ -332,7 +335,8 @@ impl Resolution {
 }
 
 impl Contender {
-    /// Its timestamp, in the time of the run unless it is a counter.
+    /// Formats the write's timestamp relative to the start of the run, unless it is a logical
+    /// counter.
     fn timestamp(&self, clock: Clock) -> String {
         if clock == Clock::Lamport {
             return self.stamp.to_string();
@@ -359,7 +363,7 @@ impl Contender {
                 (stamp.since(true_time), "fast"),
                 (true_time.since(stamp), "slow"),
             ] {
-                // The handler itself takes some time.
+                // Ignore small differences, because the handler itself takes some time.
                 if error >= Span::from_millis(1) {
                     text += &format!(" (clock {} {word})", words::delay(error));
                 }

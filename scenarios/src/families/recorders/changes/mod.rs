@@ -1,4 +1,5 @@
-//! The changes of a multi-leader cluster: the path of each write to each replica, and the conflicts between writes.
+//! Records the changes in a multi-leader cluster: the path of each write to each replica, and the
+//! conflicts between writes.
 
 mod conflicts;
 mod paths;
@@ -21,24 +22,24 @@ use crate::families::recorders::words;
 use crate::families::recorders::writes::{WRITES_MAX, Write};
 use crate::view::ProtocolSection;
 
-/// How many of the latest changes are followed to each replica.
+/// The number of recent changes whose paths are tracked.
 const PATHS_MAX: usize = 16;
 
 type State<'a> = RunState<'a, Node>;
 
-/// See the [module](self).
+/// The recorder of a multi-leader cluster's changes. See the [module](self).
 #[derive(Clone, Default)]
 pub(in crate::families) struct ChangeLog {
-    /// The changes that were seen so far.
+    /// The changes seen so far.
     known: VersionVector,
     leaders: BTreeMap<ActorId, NodeId>,
-    /// The latest writes of a whole value to each key, oldest first.
+    /// The latest whole-value writes to each key, oldest first.
     writes: imbl::OrdMap<Bytes, Vec<Accepted>>,
     paths: VecDeque<Arc<Path>>,
     conflicts: Conflicts,
 }
 
-/// A change, and when its leader accepted it.
+/// A change and the time at which its leader accepted it.
 #[derive(Clone, Debug)]
 struct Accepted {
     change: Arc<Change>,
@@ -46,7 +47,7 @@ struct Accepted {
 }
 
 impl Accepted {
-    /// The value that it writes; `None` for anything else.
+    /// Returns the value written, or `None` if the change is not a put.
     fn value(&self) -> Option<&Bytes> {
         match &self.change.update {
             Update::Put(value) => Some(value),
@@ -54,7 +55,7 @@ impl Accepted {
         }
     }
 
-    /// Whether its leader had applied the other change.
+    /// Returns whether this change's leader had already applied `other`.
     fn follows(&self, other: &Self) -> bool {
         self.change.after.contains(other.change.dot)
     }
@@ -155,7 +156,8 @@ impl ChangeLog {
         self.paths.push_back(Arc::new(Path::new(accepted)));
     }
 
-    /// The latest writes of a key, each based on the latest ones that its leader had applied.
+    /// Returns the latest writes to a key, each linked to the most recent writes that its leader
+    /// had applied.
     fn writes_of(&self, key: &str, state: &State<'_>) -> Vec<Write> {
         let all = self
             .writes

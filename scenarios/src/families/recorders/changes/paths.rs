@@ -1,4 +1,5 @@
-//! The table of changes: when each write reached each replica, and by way of which others.
+//! The table of changes, which shows when each write reached each replica, and through which other
+//! replicas.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -15,7 +16,7 @@ use crate::view::{
     ColumnStyle, ProtocolSection, SectionKind, TableCell, TableColumn, TableRow, TableView, Tone,
 };
 
-/// A change, and where it has got to.
+/// A change and the replicas that it has reached.
 #[derive(Clone, Debug)]
 pub(super) struct Path {
     pub(super) accepted: Accepted,
@@ -25,7 +26,8 @@ pub(super) struct Path {
 #[derive(Clone, Debug)]
 struct Arrival {
     at: Instant,
-    /// The replicas that it had passed, its leader first. Empty if it came in a copy of all records.
+    /// The replicas through which the change passed, starting with its leader. Empty if it arrived
+    /// in a full copy of the records.
     passed: Arc<[NodeId]>,
     applied_at: Option<Instant>,
 }
@@ -38,7 +40,7 @@ impl Path {
         }
     }
 
-    /// The change has reached a replica.
+    /// Records that the change has reached a replica.
     pub(super) fn arrive(
         path: &mut Arc<Self>,
         replica: NodeId,
@@ -55,7 +57,8 @@ impl Path {
         }
     }
 
-    /// Notes whether a replica has applied the change. A crash can take that back.
+    /// Records whether a replica has applied the change. A replica can lose an applied change in a
+    /// crash.
     pub(super) fn check(
         path: &mut Arc<Self>,
         replica: NodeId,
@@ -116,7 +119,7 @@ impl Path {
     }
 }
 
-/// The table of the latest changes, of `total` in the run.
+/// Returns the table of the latest changes. `total` is the number of changes in the whole run.
 pub(super) fn section(
     paths: &VecDeque<Arc<Path>>,
     total: u64,

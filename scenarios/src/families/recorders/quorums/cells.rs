@@ -1,4 +1,4 @@
-//! Requests in words: the cells of the quorum table, and the summaries of highlights.
+//! Formats requests for the cells of the quorum table and the summaries of highlights.
 
 use bytes::Bytes;
 use seedbed_protocols::kv::{Content, Operation};
@@ -52,7 +52,8 @@ pub(super) fn operation_text(request: &Request, names_key: bool, state: &State<'
     }
 }
 
-/// What a replica answered, what others did in its place, and how it caught up.
+/// Returns the cell that shows a replica's response, the responses of any nodes that stood in for
+/// it, and how it caught up.
 pub(super) fn replica_cell(request: &Request, replica: NodeId, state: &State<'_>) -> TableCell {
     let own = request.responses.iter().rfind(|it| it.node == replica);
     let mut cell = own.map_or(TableCell::new("not asked", Tone::Quiet), |it| {
@@ -87,7 +88,7 @@ pub(super) fn replica_cell(request: &Request, replica: NodeId, state: &State<'_>
         let at = words::moment(at);
         cell.text += &match how {
             CatchUp::ReadRepair if request.is_read => " → repaired".to_owned(),
-            // The row of the read shows it.
+            // The read's own row shows the repair.
             CatchUp::ReadRepair => String::new(),
             CatchUp::Hint if !request.is_read => " → delivered later".to_owned(),
             CatchUp::AntiEntropy if !request.is_read => " → anti-entropy".to_owned(),

@@ -1,4 +1,5 @@
-//! What only a coordinator knows about its requests: their levels, when these are met, and its own answers.
+//! Tracks the request state that only a coordinator has: the consistency levels, the times at which
+//! they are met, and the coordinator's own responses.
 
 use seedbed_protocols::replication::leaderless::RequestProgress;
 use seedbed_sim::NodeId;
@@ -7,7 +8,8 @@ use super::request::{CatchUp, Request, RequestResult, Response};
 use super::{QuorumLog, RequestId, State};
 
 impl QuorumLog {
-    /// Reads a node's new and finished requests, and those that the step may have changed.
+    /// Updates the log with a node's new and finished requests, and with those that the step may
+    /// have changed.
     pub(super) fn follow(&mut self, node: NodeId, numbers: &[u64], state: &State<'_>) {
         let Some(process) = state.process(node) else {
             self.latest_numbers.remove(&node);
@@ -34,7 +36,7 @@ impl QuorumLog {
                 self.update(*id, node, progress, state);
             }
         }
-        // A client can finish more requests in one step than it remembers.
+        // A client can finish more requests in one step than it keeps records of.
         if let Some(open) = self.open.get_mut(&node).filter(|it| it.len() > open_count) {
             let mut gone = std::mem::take(open);
             for progress in process.requests() {

@@ -1,4 +1,5 @@
-//! What messages and notes say about requests: answers, losses, hints, and the records that let a replica catch up.
+//! Extracts information about requests from messages and notes: responses, losses, hints, and the
+//! records that let a replica catch up.
 
 use seedbed_protocols::replication::leaderless::{Message, Node, Note, ring_position};
 use seedbed_protocols::replication::log::Call;
@@ -8,7 +9,7 @@ use super::request::{CatchUp, Hint, Obstacle, Request, RequestResult, Response};
 use super::{InFlight, QuorumLog, RequestId, SentCall, State};
 
 impl QuorumLog {
-    /// Returns the number of the request that the message answers.
+    /// Handles a delivered message, and returns the number of the request to which it responds.
     pub(super) fn on_delivered(
         &mut self,
         from: NodeId,
@@ -33,7 +34,7 @@ impl QuorumLog {
                 };
                 self.catch_up(to, key, record, how, state);
             }
-            // Its client may have had its answer from another coordinator already.
+            // The client may already have received its response from another coordinator.
             Message::Coordinate(_) => self.note_call(message, state),
             Message::HandOver { key, record } => {
                 self.catch_up(to, key, record, CatchUp::Hint, state);
@@ -117,7 +118,8 @@ impl QuorumLog {
                 is_answer,
             },
         );
-        // A connection keeps a message until a cut or a pause is over, so no loss is ever recorded.
+        // A connection holds a message until a link cut or a pause ends, so the message is never
+        // recorded as lost.
         if state.is_cut(from, to) {
             self.on_lost(send, DropReason::Cut);
         } else if !is_answer && state.is_paused(to) {
@@ -125,7 +127,7 @@ impl QuorumLog {
         }
     }
 
-    /// Notes the call that a message to a coordinator carries.
+    /// Records the call that a message to a coordinator carries.
     fn note_call(&mut self, message: &Message, state: &State<'_>) {
         let Message::Coordinate(request) = message else {
             return;
@@ -165,7 +167,7 @@ impl QuorumLog {
         }
     }
 
-    /// A call has ended for which no replica was asked.
+    /// Records a call that ended without any replica being contacted.
     fn end_unasked(
         &mut self,
         call: (NodeId, Call),
@@ -210,7 +212,7 @@ impl QuorumLog {
                 }
                 self.calls.remove(&(node, *call));
             }
-            // A coordinator repairs itself without a message.
+            // A coordinator repairs its own copy without sending a message.
             Note::Repaired { replica, key } if *replica == node => {
                 let finished = state.process(node).into_iter().flat_map(Node::requests);
                 let read = finished
@@ -257,7 +259,7 @@ impl QuorumLog {
     }
 }
 
-/// The number of the request that a message belongs to.
+/// Returns the number of the request to which a message belongs.
 pub(super) fn number_of(message: &Message) -> Option<u64> {
     match message {
         Message::Fetch { request, .. }

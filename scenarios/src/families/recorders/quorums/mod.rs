@@ -1,11 +1,15 @@
-//! The requests of a leaderless cluster: who was asked, who answered what, and what became of replicas that were behind.
+//! Records the requests of a leaderless cluster: which replicas were contacted, how each responded,
+//! and how stale replicas caught up.
 //!
-//! Requests are followed through their messages, also after their coordinator has crashed or stopped waiting. Only what never crosses the
-//! network is read from the coordinator, right after its handler: the level, and its answer to itself.
+//! Requests are tracked through their messages, even after their coordinator has crashed or stopped
+//! waiting. Only the consistency level and the coordinator's own response never cross the network.
+//! These are read from the coordinator directly after its handler runs.
 //!
-//! An answer is *stale* if it lacks a version that another answer has, or that an earlier request had already written or returned.
+//! A response is *stale* if it lacks a version that another response has, or that an earlier
+//! request had already written or returned.
 //!
-//! The log keeps the open requests, the latest ones, and the first and latest notable ones. It counts the others.
+//! The log keeps the open requests, the most recent requests, and the earliest and latest notable
+//! requests. All other requests are only counted.
 
 mod cells;
 mod coordinators;
@@ -29,38 +33,41 @@ use crate::cluster::recorder::{Observed, Recorder, RunState, Step};
 use crate::families::recorders::writes;
 use crate::view::ProtocolSection;
 
-/// How many of the latest finished requests are kept. A run with no more than these is shown whole.
+/// The number of recently finished requests to keep. A run with no more requests than this is shown
+/// in full.
 const RECENT_MAX: usize = 24;
 
-/// How many older notable requests are kept: half of them the first of the run, and half the latest.
+/// The number of older notable requests to keep. Half are the earliest in the run, and half are the
+/// latest.
 const NOTABLE_MAX: usize = 12;
 
-/// Identifies a request in the log. Later requests have higher ones.
+/// The identifier of a request in the log. Later requests have higher identifiers.
 type RequestId = u64;
 
 type State<'a> = RunState<'a, Node>;
 
-/// See the [module](self).
+/// The recorder of a leaderless cluster's requests. See the [module](self).
 #[derive(Clone, Default)]
 pub(in crate::families) struct QuorumLog {
     requests: BTreeMap<RequestId, Arc<Request>>,
     by_key: BTreeSet<(Bytes, RequestId)>,
-    /// By coordinator and the number that its messages carry.
+    /// The requests, indexed by coordinator and by the number in their messages.
     by_number: BTreeMap<(NodeId, u64), RequestId>,
     /// The open requests of each coordinator, by number.
     open: BTreeMap<NodeId, BTreeMap<u64, RequestId>>,
-    /// The open requests that can change without a message, because their coordinator's own disk has yet to answer.
+    /// The open requests that can change without a message, because they are waiting for the
+    /// coordinator's own disk.
     awaiting_disk: BTreeSet<(NodeId, u64)>,
-    /// The number of each coordinator's latest request in this life.
+    /// The number of each coordinator's latest request in its current incarnation.
     latest_numbers: BTreeMap<NodeId, u64>,
     /// Finished requests with their numbers, oldest first.
     recent: VecDeque<(RequestId, u64)>,
     notable: Vec<(RequestId, u64)>,
-    /// The requests that are no longer kept.
+    /// The counts of the requests that are no longer kept.
     dropped: Counts,
-    /// Calls that clients have sent to a coordinator, and still wait for.
+    /// The calls that clients have sent to a coordinator and are still waiting for.
     calls: BTreeMap<(NodeId, Call), SentCall>,
-    /// Messages of requests that are on their way.
+    /// The in-flight messages that belong to requests.
     in_flight: BTreeMap<EventId, InFlight>,
     /// The newest record of each key that a request has written or returned.
     newest: imbl::OrdMap<Bytes, Record>,
@@ -72,7 +79,7 @@ pub(in crate::families) struct QuorumLog {
 struct SentCall {
     at: Instant,
     operation: Operation,
-    /// Whether a coordinator has received it.
+    /// Whether a coordinator has received the call.
     is_received: bool,
 }
 
@@ -106,7 +113,8 @@ impl Counts {
 
 impl Recorder<Node> for QuorumLog {
     fn record(&mut self, step: &Step<'_, Node>, state: &State<'_>) -> Vec<(&'static str, String)> {
-        // An answer may meet a level, and a request must be known before its messages are: hence this order.
+        // The order matters here. A response may satisfy a consistency level, and a request must be
+        // registered before its messages.
         let mut numbers = Vec::new();
         for event in step.events {
             match event {
@@ -145,7 +153,8 @@ impl Recorder<Node> for QuorumLog {
         let Some(&first) = nodes.peek() else {
             return Vec::new();
         };
-        // Each cluster has a ring of its own. The replicas that a node names tell its cluster from the others.
+        // Each cluster has its own ring. Clusters are distinguished by the replicas that their
+        // nodes list.
         let mut clusters: Vec<&Node> = Vec::new();
         for node in nodes
             .filter(|_| table::has_cluster_per_site(state))
@@ -167,7 +176,7 @@ impl Recorder<Node> for QuorumLog {
         let writes = writes::recent_writes(state.history, key);
         let mut sections = versions::sections(state, key, &writes, &replicas_of);
         let mut quorums = table::section(self, &sizes, state);
-        // A single copy has no quorum to speak of.
+        // Quorums are meaningless with a single copy.
         let has_quorums = sizes.replicas.len() > 1;
         quorums.is_reported &= has_quorums;
         sections.insert(if has_quorums { 0 } else { sections.len() }, quorums);
@@ -186,7 +195,7 @@ impl QuorumLog {
         self.requests.get_mut(&id).map(Arc::make_mut)
     }
 
-    /// A request for a client's call, of which nothing else is known yet.
+    /// Creates a request record for a client's call. Nothing else is known about the request yet.
     fn request_of(&mut self, call: (NodeId, Call), key: &Bytes, state: &State<'_>) -> Request {
         let mut sent = self.calls.get_mut(&call);
         let is_retry = sent
@@ -231,7 +240,8 @@ impl QuorumLog {
         }
     }
 
-    /// A node has received a record, which may be what it lacked in earlier requests.
+    /// Handles a node's receipt of a record, which may supply data that the node lacked in earlier
+    /// requests.
     fn catch_up(
         &mut self,
         node: NodeId,
@@ -246,7 +256,8 @@ impl QuorumLog {
         let mut is_news = false;
         for (_, id) in of_key {
             let request = self.requests.get_mut(id).expect("the index matches");
-            // A write that arrives, however late, is answered. Later writes replace a missed one rather than deliver it.
+            // A write that arrives is acknowledged, however late it is. A later write replaces a
+            // missed write, so it does not count as delivering the missed one.
             if (request.is_read || how != CatchUp::Write) && request.is_caught_up_by(node, record) {
                 let response = Arc::make_mut(request)
                     .response_mut(node)
@@ -261,7 +272,7 @@ impl QuorumLog {
         }
     }
 
-    /// A request is over. `failure` is its result unless it has succeeded.
+    /// Marks a request as finished. Its result becomes `failure` unless it has already succeeded.
     fn finish(&mut self, id: RequestId, number: u64, failure: RequestResult, state: &State<'_>) {
         let request = self.request_mut(id).expect("open requests are kept");
         request.is_over = true;
@@ -278,7 +289,7 @@ impl QuorumLog {
         self.drop_oldest();
     }
 
-    /// Counts and forgets a finished request if too many are kept.
+    /// Drops the oldest finished request, adding it to the counts, if too many are kept.
     fn drop_oldest(&mut self) {
         if self.recent.len() <= RECENT_MAX {
             return;
@@ -298,7 +309,8 @@ impl QuorumLog {
         if let Some(coordinator) = request.coordinator {
             self.by_number.remove(&(coordinator, number));
         }
-        // Messages are sent roughly in the order of their requests, so this bounds the map.
+        // Messages are sent roughly in the order of their requests, so this bounds the size of the
+        // map.
         while self
             .in_flight
             .first_key_value()
@@ -308,7 +320,7 @@ impl QuorumLog {
         }
     }
 
-    /// Whether a request is open or among the latest.
+    /// Returns whether a request is open or recently finished.
     fn is_recent(&self, id: RequestId) -> bool {
         self.requests.contains_key(&id) && self.notable.iter().all(|it| it.0 != id)
     }

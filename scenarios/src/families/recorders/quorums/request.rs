@@ -1,4 +1,4 @@
-//! One request to the replicas of a key, as an observer saw it.
+//! An observer's record of one request to the replicas of a key.
 
 use bytes::Bytes;
 use seedbed_protocols::kv::Operation;
@@ -7,30 +7,30 @@ use seedbed_sim::{DropReason, Instant, NodeId, Reason};
 
 #[derive(Clone, Debug)]
 pub(super) struct Request {
-    /// When the client sent it.
+    /// The time at which the client sent the request.
     pub(super) at: Instant,
-    /// When the coordinator asked the replicas.
+    /// The time at which the coordinator contacted the replicas.
     pub(super) began_at: Instant,
-    /// A client, or a replica of another cluster.
+    /// The node that made the request, which is a client or a replica of another cluster.
     pub(super) caller: NodeId,
-    /// `None` if no coordinator received it.
+    /// The coordinator, or `None` if no coordinator received the request.
     pub(super) coordinator: Option<NodeId>,
     pub(super) key: Bytes,
-    /// What the client asked for, unless it coordinates the request itself.
+    /// The client's operation, unless the client coordinates the request itself.
     pub(super) operation: Option<Operation>,
     pub(super) is_read: bool,
-    /// How many replicas must answer, and the name of that level.
+    /// The number of replicas that must respond, and the name of that consistency level.
     pub(super) level: Option<(usize, String)>,
     pub(super) replicas: Vec<NodeId>,
-    /// What it writes, or what it returned.
+    /// The record that the request writes, or that it returned.
     pub(super) record: Option<Record>,
-    /// For a read: the newest record that any request had written or returned when it began.
+    /// For a read, the newest record that any request had written or returned when the read began.
     pub(super) expected: Option<Record>,
     pub(super) responses: Vec<Response>,
     pub(super) hints: Vec<Hint>,
     pub(super) is_met: bool,
     pub(super) result: RequestResult,
-    /// Whether the coordinator has stopped waiting for answers.
+    /// Whether the coordinator has stopped waiting for responses.
     pub(super) is_over: bool,
 }
 
@@ -40,31 +40,32 @@ pub(super) enum RequestResult {
     Succeeded,
     TimedOut,
     CoordinatorCrashed,
-    /// The coordinator asked no replica.
+    /// The coordinator refused the request without contacting any replica.
     Refused(Reason),
     NoCoordinator,
 }
 
-/// A node that was asked.
+/// The response state of a node that the coordinator contacted.
 #[derive(Clone, Debug)]
 pub(super) struct Response {
     pub(super) node: NodeId,
-    /// The replica that it answers for: itself, unless it is a stand-in.
+    /// The replica on whose behalf the node responds. This is the node itself unless it is a
+    /// stand-in.
     pub(super) replica: NodeId,
     pub(super) answered_at: Option<Instant>,
-    /// Whether the answer came while the coordinator still needed answers.
+    /// Whether the response arrived while the coordinator still needed responses.
     pub(super) is_counted: bool,
     pub(super) record: Option<Record>,
     pub(super) digest: Option<u64>,
-    /// Whether it sent its record because its digest differed.
+    /// Whether the node sent its record because its digest differed.
     pub(super) digest_differed: bool,
     pub(super) obstacle: Option<Obstacle>,
     pub(super) is_stale: bool,
-    /// How the node got what it lacked.
+    /// How and when the node obtained its missing data.
     pub(super) caught_up: Option<(CatchUp, Instant)>,
 }
 
-/// Why a node did not answer in time.
+/// The reason why a node did not respond in time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Obstacle {
     Down,
@@ -81,7 +82,7 @@ pub(super) enum CatchUp {
     Write,
 }
 
-/// A hint that a node keeps for a replica, or has refused.
+/// A hint that a node has stored for a replica, or has refused to store.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Hint {
     pub(super) replica: NodeId,
@@ -111,7 +112,7 @@ impl Request {
         self.responses.iter_mut().rfind(|it| it.node == node)
     }
 
-    /// A node's answer has reached the coordinator.
+    /// Records that a node's response has reached the coordinator.
     pub(super) fn answer(&mut self, node: NodeId, at: Instant) -> Option<&mut Response> {
         let is_counted = !self.is_met && !self.is_over;
         let response = self.response_mut(node)?;
@@ -121,7 +122,8 @@ impl Request {
         Some(response)
     }
 
-    /// Marks the answers that lack something of another answer or of an earlier result. Returns the first that it marked.
+    /// Marks the responses that lack data found in another response or an earlier result. Returns
+    /// the first newly marked response.
     pub(super) fn find_stale_answers(&mut self) -> Option<&Response> {
         let answers = self.responses.iter().filter_map(|it| it.record.clone());
         let mut known: Vec<Record> = self.expected.iter().cloned().chain(answers).collect();
@@ -145,7 +147,8 @@ impl Request {
         first.map(|index| &self.responses[index])
     }
 
-    /// Whether `record` gives a node what it lacked: the write that it missed, or what its stale answer was missing.
+    /// Returns whether `record` supplies the write that a node missed, or the data that its stale
+    /// response lacked.
     pub(super) fn is_caught_up_by(&self, node: NodeId, record: &Record) -> bool {
         let response = self.responses.iter().rfind(|it| it.node == node);
         let Some(response) = response.filter(|it| it.caught_up.is_none()) else {
@@ -183,7 +186,7 @@ impl Request {
         !self.hints.is_empty() || self.responses.iter().any(|it| it.node != it.replica)
     }
 
-    /// Whether a table of a long run shows it.
+    /// Returns whether the request is worth showing in the table of a long run.
     pub(super) fn is_notable(&self) -> bool {
         self.has_stale_answer() || self.has_failed() || self.has_hint()
     }

@@ -1,4 +1,5 @@
-//! The quorum table: a row for each request, and a column for each replica or, if they are many, for each site.
+//! Builds the quorum table, which has one row per request and one column per replica. If there are
+//! many replicas, it has one column per site instead.
 //!
 //! ```text
 //!       at  operation on x  replica-1    replica-2  replica-3       result
@@ -20,7 +21,8 @@ use crate::view::{
     ColumnStyle, ProtocolSection, SectionKind, TableCell, TableColumn, TableRow, TableView, Tone,
 };
 
-/// In a long run, the table shows this many of the latest requests beside the notable ones.
+/// The number of most recent requests that the table shows for a long run, in addition to the
+/// notable ones.
 const LATEST_SHOWN: usize = 3;
 
 const LEGEND: &[(&str, &str)] = &[
@@ -73,7 +75,8 @@ pub(super) fn section(log: &QuorumLog, sizes: &QuorumSizes, state: &State<'_>) -
         .with_reported(total > 0)
 }
 
-/// All requests of a short run. Of a long one, the first and latest notable ones, and the latest of all.
+/// Selects the requests to show. A short run shows all of them. A long run shows the first and last
+/// few notable requests, plus the most recent requests.
 fn shown_requests(log: &QuorumLog, total: usize) -> Vec<&Request> {
     let latest = log.requests.len().saturating_sub(LATEST_SHOWN);
     let kept = log.requests.values().map(|it| &**it).enumerate();
@@ -88,7 +91,8 @@ fn shown_requests(log: &QuorumLog, total: usize) -> Vec<&Request> {
     shown
 }
 
-/// `n=3 replicas per key, writes wait for w=2, reads for r=2 · every read overlaps every completed write`.
+/// Summarises the quorum sizes, as in `n=3 replicas per key, writes wait for w=2, reads for r=2 ·
+/// every read overlaps every completed write`.
 fn summary(sizes: &QuorumSizes, state: &State<'_>) -> String {
     let n = sizes.replicas.len();
     let mut sites: Vec<(&str, usize)> = Vec::new();
@@ -183,15 +187,16 @@ fn table(requests: &[&Request], sizes: &QuorumSizes, state: &State<'_>) -> Table
     TableView::new(all_columns, requests.iter().map(row).collect())
 }
 
-/// The replicas of one column.
+/// The replicas that share one column.
 struct Group {
     title: String,
     replicas: Vec<NodeId>,
-    /// Whether the title is the name of its only replica.
+    /// Whether the title is the name of the group's only replica.
     is_replica: bool,
 }
 
-/// A column for each replica of the requests. If they are too many, a column for each site.
+/// Groups the requests' replicas into columns, with one column per replica or, if there are too
+/// many, one per site.
 fn replica_groups(requests: &[&Request], sizes: &QuorumSizes, state: &State<'_>) -> Vec<Group> {
     let mut replicas: Vec<NodeId> = requests.iter().flat_map(|it| it.replicas.clone()).collect();
     if replicas.is_empty() {
@@ -223,7 +228,8 @@ fn replica_groups(requests: &[&Request], sizes: &QuorumSizes, state: &State<'_>)
     groups
 }
 
-/// The answers of a column's replicas. Those that answered alike are named together.
+/// Builds the cell with the responses of a column's replicas. Replicas that gave the same response
+/// are listed together.
 fn group_cell(request: &Request, group: &Group, state: &State<'_>) -> TableCell {
     let mut answers: Vec<(Vec<&str>, TableCell)> = Vec::new();
     for replica in group
