@@ -1,7 +1,9 @@
-//! How CPU time and peak memory grow when the work grows tenfold. Linux only: it reads `/proc`.
+//! Measures how CPU time and peak memory grow when the work grows tenfold. This benchmark reads
+//! `/proc`, so it runs only on Linux.
 //!
-//! Words after `--` select the cases whose names contain them. `SEEDBED=PATH` measures another build of the program. The bench fails
-//! if a case that should be linear is not; `book/src/contributing/performance.md` explains the others.
+//! Arguments after `--` select the cases whose names contain those arguments. `SEEDBED=PATH`
+//! measures another build of the program. The benchmark fails if a case that should scale linearly
+//! does not. `book/src/contributing/performance.md` explains the non-linear cases.
 
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -11,19 +13,21 @@ use std::{env, fs, thread};
 
 use anyhow::{Context, Result, bail};
 
-/// Ten times the work may cost this many times as much.
+/// The maximum factor by which the cost may grow for ten times the work.
 const RATIO_MAX: f64 = 15.0;
 
-/// A command is repeated until it has used this much CPU time, because `/proc` counts in steps of 10 ms.
+/// The minimum CPU time to measure. A command is repeated until it has used this much time, because
+/// `/proc` has a resolution of 10 ms.
 const MEASURED_SECONDS_MIN: f64 = 0.5;
 
-/// A command is stopped at either limit.
+/// The time limit for a command. A command is stopped when it exceeds either this limit or the
+/// memory limit.
 const WALL_TIME_MAX: Duration = Duration::from_secs(30);
 const MEGABYTES_MAX: f64 = 2_000.0;
 
 struct Case {
     name: &'static str,
-    /// The usual size, in `unit`.
+    /// The baseline size, in `unit`.
     size: u32,
     unit: &'static str,
     job: Job,
@@ -32,12 +36,12 @@ struct Case {
 }
 
 enum Job {
-    /// Runs a cluster under an open load. The size is the number of operations.
+    /// Runs a cluster under an open-loop workload. The size is the number of operations.
     Load {
-        /// The cluster's fields, and any tables after it.
+        /// The fields of the cluster's table, followed by any further tables.
         cluster: &'static str,
         rate_per_second: u32,
-        /// The load's other fields, and any tables after it.
+        /// The remaining fields of the workload's table, followed by any further tables.
         load: &'static str,
     },
     /// Starts an idle leaderless cluster. The size is the number of replicas.
@@ -98,7 +102,8 @@ fn cases() -> Vec<Case> {
     vec![
         family("single-leader", "protocol = 'single-leader'", REGISTERS),
         family("chain", CHAIN, REGISTERS),
-        // Each statement reads its table's schema from the start of the log, so a higher rate would overload the simulated leader.
+        // Each statement reads its table's schema from the start of the log, so a higher rate would
+        // overload the simulated leader.
         case("tables", 1_000, "protocol = 'tables'", 10, STATEMENTS),
         family(
             "tables-hash",
@@ -178,7 +183,8 @@ struct Cost {
 }
 
 impl Bench<'_> {
-    /// Measures both sizes. Returns the rest of the table's row, and whether the case meets the goal.
+    /// Measures both sizes. Returns the rest of the table's row, and whether the case meets the
+    /// goal.
     fn compare(&self, case: &Case) -> Result<(String, bool)> {
         let usual = self.measure(&self.prepare(&case.job, case.size)?)?;
         let large = self.measure(&self.prepare(&case.job, 10 * case.size)?)?;
@@ -248,7 +254,7 @@ impl Bench<'_> {
         })
     }
 
-    /// Runs the program to its end, and returns its peak memory in megabytes.
+    /// Runs the program to completion and returns its peak memory in megabytes.
     fn run(&self, arguments: &[&str]) -> Result<f64> {
         let began = Instant::now();
         let errors = self.path("errors.txt");
@@ -260,10 +266,11 @@ impl Bench<'_> {
             .with_context(|| format!("cannot start {}", self.program.display()))?;
         let mut megabytes = 0.0;
         loop {
-            // The figure disappears when the process exits, so the last reading counts.
+            // The memory figure is unavailable once the process has exited, so the last reading is
+            // used.
             megabytes = peak_megabytes(child.id()).unwrap_or(megabytes);
             match child.try_wait()? {
-                // Status 1 is a verdict: a guarantee was violated.
+                // Status 1 only means that a guarantee was violated.
                 Some(status) if matches!(status.code(), Some(0 | 1)) => return Ok(megabytes),
                 Some(status) => bail!("{status}: {}", fs::read_to_string(errors)?.trim()),
                 None if megabytes > MEGABYTES_MAX || began.elapsed() > WALL_TIME_MAX => {
@@ -277,10 +284,11 @@ impl Bench<'_> {
     }
 }
 
-/// The user and system time of all children that have ended.
+/// Returns the user and system time of all child processes that have exited.
 fn children_cpu_seconds() -> Result<f64> {
     let stat = fs::read_to_string("/proc/self/stat").context("this bench needs Linux's /proc")?;
-    // The fields `cutime` and `cstime` are the 14th and 15th after the command's name, in hundredths of a second.
+    // The fields `cutime` and `cstime` are the 14th and 15th after the command's name, in
+    // hundredths of a second.
     let (_, fields) = stat
         .rsplit_once(')')
         .context("/proc/self/stat has no name")?;
@@ -292,7 +300,7 @@ fn children_cpu_seconds() -> Result<f64> {
     Ok(ticks.sum::<Result<f64, _>>()? / 100.0)
 }
 
-/// The peak resident memory of a running process.
+/// Returns the peak resident memory of a running process.
 fn peak_megabytes(process: u32) -> Option<f64> {
     let status = fs::read_to_string(format!("/proc/{process}/status")).ok()?;
     let line = status.lines().find_map(|it| it.strip_prefix("VmHWM:"))?;

@@ -1,6 +1,8 @@
-//! How quickly the lab answers at 200×60, late in a run of 100 nodes and a million events.
+//! Measures the lab's response time on a 200×60 terminal, late in a run with 100 nodes and a
+//! million events.
 //!
-//! A measurement runs from an input to the bytes that a terminal would get. It uses the program's own host and threads.
+//! Each measurement covers the time from an input to the bytes that a terminal would receive. It
+//! uses the program's own host and threads.
 
 use std::io::{self, Sink, Write};
 use std::thread;
@@ -53,7 +55,7 @@ impl Bench {
         bench
     }
 
-    /// Waits for the answer to the last input, and draws it.
+    /// Waits for the response to the last input and draws it.
     fn frame(&mut self) {
         while self.host.is_busy() || self.host.model.progress_of(Work::Playback).is_some() {
             thread::park_timeout(Duration::from_millis(33));
@@ -75,7 +77,7 @@ impl Bench {
             .for_each(|key| self.send(Input::Key(key.into())));
     }
 
-    /// Measures each key by itself, going round `keys`.
+    /// Measures each key press separately, cycling through `keys`.
     fn measure_keys(&mut self, name: &str, rounds: usize, keys: &str) -> io::Result<()> {
         let mut keys = keys.chars().cycle();
         measure(name, rounds, || {

@@ -1,5 +1,6 @@
-//! How much sooner a sweep ends on two threads than on one. Rounds alternate, so that what else the machine does strikes
-//! both alike; the median of the rounds' ratios counts.
+//! Measures how much faster a sweep runs on two threads than on one. The two configurations
+//! alternate, so that background load affects both equally. The result is the median of the ratios
+//! from all rounds.
 
 use std::io::{self, Write};
 use std::process::{Command, Stdio};
@@ -21,7 +22,7 @@ fn seconds(jobs: &str) -> f64 {
 }
 
 fn main() -> io::Result<()> {
-    // Once, to have the program in memory.
+    // A warm-up run loads the program into memory.
     seconds("2");
     let rounds = (0..ROUNDS).map(|_| (seconds("1"), seconds("2")));
     let mut rounds: Vec<(f64, f64)> = rounds.collect();

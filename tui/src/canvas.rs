@@ -1,5 +1,5 @@
-//! What the screen is drawn on. Drawing also records what each area does when it is clicked, so the mouse and the picture
-//! cannot disagree.
+//! The drawing surface for the screen. Drawing also records the click action of each area, so mouse
+//! handling always matches what is shown.
 
 use std::ops::Range;
 
@@ -18,32 +18,32 @@ use crate::theme::{Theme, Tint};
 
 /// A screen that is being drawn.
 pub struct Canvas<'a> {
-    /// Its cells.
+    /// The screen's cells.
     pub buffer: &'a mut Buffer,
-    /// Its colours.
+    /// The colour theme.
     pub theme: Theme,
-    /// What can be clicked. Later areas lie on top.
+    /// The clickable areas. Later areas are on top of earlier ones.
     pub targets: Vec<(Rect, Target)>,
 }
 
-/// What an area does under the mouse.
+/// The effect of clicking or dragging an area.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Target {
     /// Runs a command.
     Command(Command),
-    /// Selects this line of the list under the pointer, or opens it if it is selected.
+    /// Selects the list line under the pointer, or opens that line if it is already selected.
     Line(usize),
     /// Selects the node with this index.
     Node(usize),
-    /// Selects an event, or lists its causes and effects if it is selected.
+    /// Selects an event, or lists its causes and effects if it is already selected.
     Event(EventId),
-    /// Goes to the time under the pointer. The area spans this period, and can be dragged.
+    /// Seeks to the time under the pointer. The area spans the given period, and supports dragging.
     Period(Instant, Instant),
     /// The top edge of this panel's row, which can be dragged.
     TopEdge(PanelId),
     /// The right edge of this panel, which can be dragged.
     RightEdge(PanelId),
-    /// Hides what lies below.
+    /// Does nothing, and blocks clicks on the areas underneath.
     Nothing,
 }
 
@@ -54,8 +54,9 @@ impl From<Action> for Target {
 }
 
 impl Canvas<'_> {
-    /// Writes a line into a row of an area, if there is such a row. A line that is too long ends in `…`. Control characters
-    /// are written out, because keys and values may hold anything.
+    /// Writes a line into a row of an area, if that row exists. A line that is too long is
+    /// truncated with `…`. Control characters are escaped, because keys and values may contain
+    /// anything.
     pub fn put(&mut self, area: Rect, row: u16, line: &Line<'_>) {
         if row >= area.height || area.is_empty() {
             return;
@@ -70,12 +71,12 @@ impl Canvas<'_> {
         }
     }
 
-    /// Writes text of one tint, as [`put`](Self::put) does.
+    /// Like [`put`](Self::put), but writes plain text in a single tint.
     pub fn text(&mut self, area: Rect, row: u16, text: &str, tint: Tint) {
         self.put(area, row, &Line::styled(text, self.theme.style(tint)));
     }
 
-    /// Writes wrapped text from the top of an area.
+    /// Writes wrapped text, starting at the top of an area.
     pub fn paragraph(&mut self, area: Rect, paragraph: &str, tint: Tint) {
         let mut lines = text::wrap(paragraph, usize::from(area.width));
         if lines.len() > usize::from(area.height) && area.height > 0 {
@@ -94,7 +95,8 @@ impl Canvas<'_> {
             .set_style(self.theme.style(tint));
     }
 
-    /// Writes a clickable label at the left of `rest`, which then begins after it.
+    /// Writes a clickable label at the left edge of `rest`, and shrinks `rest` to start after the
+    /// label.
     pub fn button(&mut self, rest: &mut Rect, pieces: &[(&str, Tint)], target: impl Into<Target>) {
         let line: Line<'_> = pieces
             .iter()
@@ -131,7 +133,7 @@ impl Canvas<'_> {
         layout::inside(area)
     }
 
-    /// Draws an empty frame over the screen, and returns the area for its text.
+    /// Draws an empty window on top of the screen, and returns the area for its text.
     pub fn window(&mut self, area: Rect, title: &str) -> Rect {
         Clear.render(area, self.buffer);
         self.buffer.set_style(area, self.theme.background());
@@ -139,7 +141,8 @@ impl Canvas<'_> {
         layout::padded(self.frame(area, title, true))
     }
 
-    /// Says on the border below `area` how many lines of a list are out of sight.
+    /// Draws an indicator on the border below `area`, showing how many lines of a list are scrolled
+    /// out of view.
     pub fn more(&mut self, area: Rect, shown: Range<usize>, total: usize) {
         let mut right = area.right();
         for (count, arrow, by) in [
@@ -157,7 +160,7 @@ impl Canvas<'_> {
     }
 }
 
-/// A copy of one area of a screen.
+/// Returns a copy of one area of a screen.
 pub fn crop(screen: &Buffer, area: Rect) -> Buffer {
     let area = area.intersection(screen.area);
     let cell = |position: Position| screen[position].clone();
@@ -167,7 +170,7 @@ pub fn crop(screen: &Buffer, area: Rect) -> Buffer {
     }
 }
 
-/// A screen as lines of text.
+/// Converts a screen to lines of text.
 pub fn to_text(screen: &Buffer) -> String {
     let mut lines = String::new();
     for row in screen.content.chunks(usize::from(screen.area.width.max(1))) {

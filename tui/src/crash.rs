@@ -1,4 +1,5 @@
-//! What happens when Seedbed itself has a bug: the terminal is given back, and a short message says how to replay it.
+//! Handles panics in Seedbed itself, by restoring the terminal and printing a short message that
+//! explains how to replay the bug.
 
 use std::io::{self, Write};
 use std::panic::{self, AssertUnwindSafe, PanicHookInfo};
@@ -20,26 +21,26 @@ use crate::cli::protocols;
 use crate::model::Lab;
 use crate::text;
 
-/// Where bugs are reported.
+/// The place to report bugs, as named in the crash message.
 const REPORT_TO: &str = "the project's issue tracker";
 
 /// Whether the interface has taken over the terminal.
 static TAKEN: AtomicBool = AtomicBool::new(false);
 
-/// What was going on.
+/// The context to include in a crash message.
 static WATCHED: Mutex<Watched> = Mutex::new(Watched {
     run: None,
     lab: None,
     keys: Vec::new(),
 });
 
-/// What the latest panic said.
+/// The message of the most recent panic.
 static LAST_PANIC: Mutex<String> = Mutex::new(String::new());
 
-/// The status of a program with a bug, as Rust has it.
+/// The exit status after a bug, which is the same as Rust's status for a panic.
 const BUG: u8 = 101;
 
-/// No more keys than this are remembered, the latest.
+/// The maximum number of recent key presses that are remembered.
 const KEYS_MAX: usize = 30;
 
 struct Watched {
@@ -48,28 +49,29 @@ struct Watched {
     keys: Vec<Key>,
 }
 
-/// How to get back to the lab's last frame.
+/// A way to return to the last frame that the lab showed.
 enum Replay {
     Command(String),
-    /// The branch has changes that only a file can hold.
+    /// A branch with changes that can only be reproduced from a file.
     Unsaved(Variant, u64, Instant),
 }
 
-/// Remembers which run is open.
+/// Records which run is open, for use in a crash message.
 pub fn watch(scenario: &str, seed: u64) {
     if let Ok(mut watched) = WATCHED.lock() {
         watched.run = Some((scenario.to_owned(), seed));
     }
 }
 
-/// Remembers the branch and the moment that the lab shows.
+/// Records the branch and the moment that the lab is showing, for use in a crash message.
 pub(crate) fn watch_lab(lab: Option<&Lab>) {
     if let Ok(mut watched) = WATCHED.lock() {
         watched.lab = lab.map(|it| Replay::of(it, it.branches.current));
     }
 }
 
-/// A line for each unsaved branch, with the command that opens it again. A branch that needs a file gets a temporary one.
+/// Returns one line per unsaved branch, with the command that reopens it. A branch that can only be
+/// reopened from a file is first saved to a temporary file.
 pub(crate) fn rescue(lab: &Lab) -> io::Result<Vec<String>> {
     let line = |branch| {
         let command = Replay::of(lab, branch).command()?;
@@ -98,7 +100,7 @@ impl Replay {
             .map_or_else(unsaved, Self::Command)
     }
 
-    /// Rescues an unsaved branch into a temporary file.
+    /// Returns the replay command, first saving the branch to a temporary file if necessary.
     fn command(&self) -> io::Result<String> {
         match self {
             Self::Command(command) => Ok(command.clone()),
@@ -132,12 +134,13 @@ pub(crate) fn watch_key(key: Key) {
     }
 }
 
-/// Remembers that the terminal has to be given back.
+/// Records that the terminal must be restored.
 pub(crate) fn terminal_is_taken() {
     TAKEN.store(true, Ordering::SeqCst);
 }
 
-/// Gives the terminal back, if it is taken. Errors are of no use to anyone here.
+/// Restores the terminal if the interface has taken it over. Errors are ignored, because nothing
+/// can be done about them.
 pub(crate) fn give_terminal_back() {
     if TAKEN.swap(false, Ordering::SeqCst) {
         let _ = execute!(
@@ -150,9 +153,11 @@ pub(crate) fn give_terminal_back() {
     }
 }
 
-/// Performs the program; a panic that nobody catches gives the terminal back and tells the command that replays it.
+/// Runs the program. On an uncaught panic, restores the terminal and prints the command that
+/// replays the bug.
 ///
-/// A panic says nothing by itself, since a session catches those of the nodes it runs, and tells them as findings.
+/// The panic hook itself prints nothing, because a session catches panics in its nodes and reports
+/// them as findings.
 pub fn guard(perform: impl FnOnce() -> ExitCode) -> ExitCode {
     panic::set_hook(Box::new(|info| {
         if let Ok(mut last) = LAST_PANIC.try_lock() {

@@ -1,4 +1,5 @@
-//! The screen as a function of the model. Nothing here reads a clock, a file or the run itself.
+//! Draws the screen as a pure function of the model. This module never reads a clock, a file or the
+//! run itself.
 
 mod catalog;
 mod footer;
@@ -13,7 +14,7 @@ use crate::model::{Command, Lab, Model, Overlay};
 use crate::theme::Tint;
 use crate::{menus, panels};
 
-/// Draws the whole screen into a blank buffer of the model's size, and returns what can be clicked.
+/// Draws the whole screen into a blank buffer of the model's size, and returns the clickable areas.
 pub fn draw(model: &Model, buffer: &mut Buffer) -> Vec<(Rect, Target)> {
     let screen = model.size.area();
     buffer.set_style(screen, model.theme.background());
@@ -48,19 +49,19 @@ pub fn draw(model: &Model, buffer: &mut Buffer) -> Vec<(Rect, Target)> {
     canvas.targets
 }
 
-/// The screen's cells.
+/// Draws the screen into a new buffer.
 pub fn screen(model: &Model) -> Buffer {
     let mut buffer = Buffer::empty(model.size.area());
     draw(model, &mut buffer);
     buffer
 }
 
-/// What can be clicked on the screen.
+/// Returns the clickable areas of the screen.
 pub fn targets(model: &Model) -> Vec<(Rect, Target)> {
     draw(model, &mut Buffer::empty(model.size.area()))
 }
 
-/// What a picture of the screen is called.
+/// Returns the title for a picture of the screen.
 pub fn title(model: &Model) -> String {
     model.lab.as_ref().map_or("The catalog".to_owned(), |lab| {
         format!(
@@ -70,7 +71,8 @@ pub fn title(model: &Model) -> String {
     })
 }
 
-/// The name and the cells of the open page, or else of the focused panel, with its frame.
+/// Returns the name and cells of the open page or, if no page is open, of the focused panel. The
+/// cells include the frame.
 pub fn focused_cells(model: &Model) -> (&'static str, Buffer) {
     let (name, area) = match (model.page(), &model.lab) {
         (Some(page), _) => ("page", Some(page.lay_out(model).1)),
@@ -86,7 +88,8 @@ pub fn focused_cells(model: &Model) -> (&'static str, Buffer) {
     )
 }
 
-/// The whole text of the open page, or else what the focused panel shows.
+/// Returns the full text of the open page or, if no page is open, the visible text of the focused
+/// panel.
 pub fn focused_text(model: &Model) -> String {
     let text = match model.page() {
         Some(page) => page.lay_out(model).0.to_text(),
@@ -104,7 +107,8 @@ pub fn focused_text(model: &Model) -> String {
 fn draw_lab(model: &Model, lab: &Lab, canvas: &mut Canvas<'_>) {
     let layout = layout::lab(model, lab);
     header::draw(model, lab, &layout, canvas);
-    // An edge is two borders thick. Titles and signs on the borders are drawn later, so they lie on top.
+    // A draggable edge covers the borders of both adjacent panels. Titles and symbols on the
+    // borders are drawn later, so they lie on top.
     for (index, row) in layout.rows.iter().enumerate() {
         let (panel, area) = row[0];
         if index > 0 {

@@ -1,6 +1,7 @@
-//! Where things stand on the screen.
+//! Computes the layout of the screen.
 //!
-//! The lab is a stack of rows. From 100 columns on, a row holds two panels:
+//! The lab is a stack of rows. On screens that are at least 100 columns wide, a row can hold two
+//! panels:
 //!
 //! ```text
 //!   header, status, tabs
@@ -13,9 +14,10 @@
 //!   notice or suggestions, hints
 //! ```
 //!
-//! Rows get room in the order of [`BY_NEED`], unless the user has chosen the panels. A panel that is called up by its key is
-//! a *guest*: it replaces the least needed row, or the first row if it needs much room. No size depends on the moment of the
-//! run, so nothing moves while it plays.
+//! Unless the user has chosen the panels, space is allocated to rows in the order of [`BY_NEED`]. A
+//! panel that is opened with its key is a *guest*. It replaces the least important row, or the
+//! first row if it needs a lot of space. Sizes never depend on the current time in the run, so
+//! nothing moves during playback.
 
 use ratatui::layout::{Margin, Position, Rect};
 
@@ -29,28 +31,28 @@ use crate::preferences::HEIGHTS;
 /// A screen's size in cells.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Size {
-    /// Columns.
+    /// The number of columns.
     pub width: u16,
-    /// Lines.
+    /// The number of lines.
     pub height: u16,
 }
 
-/// The smallest screen that anything is drawn on.
+/// The smallest screen size at which the interface is drawn.
 pub const SMALLEST: Size = Size {
     width: 60,
     height: 16,
 };
 
-/// From this width on, panels stand side by side.
+/// The minimum screen width at which panels are placed side by side.
 pub const WIDE: u16 = 100;
 
-/// The columns that the lag chart and the timeline keep for names.
+/// The number of columns that the lag chart and the timeline reserve for names.
 pub const GUTTER: u16 = 17;
 
-/// The share of a row that its left panel takes by default.
+/// The default width of a row's left panel, as a percentage of the row.
 pub const LEFT_PERCENT: u16 = 62;
 
-/// The rows from the top.
+/// The panels in each row, from top to bottom.
 const ROWS: [&[PanelId]; 8] = [
     &[Diagram, Cluster],
     &[Storage],
@@ -62,7 +64,7 @@ const ROWS: [&[PanelId]; 8] = [
     &[Timeline],
 ];
 
-/// The panels of the default layout, the most needed first.
+/// The panels of the default layout, most important first.
 const BY_NEED: [PanelId; 9] = [
     Diagram, Lag, Timeline, Operations, Anomalies, Cluster, InFlight, Nodes, Trace,
 ];
@@ -70,40 +72,40 @@ const BY_NEED: [PanelId; 9] = [
 /// The three parts of every screen.
 #[derive(Clone, Copy, Debug)]
 pub struct Regions {
-    /// Title, and in the lab the status and the tabs.
+    /// The title and, in the lab, the status line and the tabs.
     pub header: Rect,
-    /// Panels, or the catalog.
+    /// The panels or the catalog.
     pub body: Rect,
-    /// The tour, a notice, and hints.
+    /// The tour text, any notice, and the key hints.
     pub footer: Rect,
 }
 
-/// Where the panels stand, row by row.
+/// The positions of the lab's panels, row by row.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LabLayout {
-    /// Each row has one or two panels.
+    /// The rows, each of which has one or two panels.
     pub rows: Vec<Vec<(PanelId, Rect)>>,
 }
 
 impl LabLayout {
-    /// The panels that are shown.
+    /// Returns the visible panels and their areas.
     pub fn panels(&self) -> impl Iterator<Item = (PanelId, Rect)> {
         self.rows.iter().flatten().copied()
     }
 
-    /// Where a panel stands, if it is shown.
+    /// Returns the area of a panel, if it is visible.
     pub fn find(&self, panel: PanelId) -> Option<Rect> {
         self.panels()
             .find_map(|(id, area)| (id == panel).then_some(area))
     }
 
-    /// The panel at a cell.
+    /// Returns the panel that contains a cell.
     pub fn at(&self, cell: Position) -> Option<PanelId> {
         self.panels()
             .find_map(|(id, area)| area.contains(cell).then_some(id))
     }
 
-    /// The index of a panel's row.
+    /// Returns the index of the row that contains a panel.
     pub fn row_of(&self, panel: PanelId) -> Option<usize> {
         self.rows
             .iter()
@@ -112,23 +114,24 @@ impl LabLayout {
 }
 
 impl Size {
-    /// The whole screen.
+    /// Returns the area of the whole screen.
     pub const fn area(self) -> Rect {
         Rect::new(0, 0, self.width, self.height)
     }
 
-    /// Whether both sides are at least those of `other`.
+    /// Returns whether this size is at least as wide and as tall as `other`.
     pub const fn holds(self, other: Self) -> bool {
         self.width >= other.width && self.height >= other.height
     }
 }
 
-/// Divides the screen. One that is too small is laid out as the smallest, and not drawn.
+/// Divides the screen into regions. A screen that is too small is laid out at the minimum size, but
+/// is not drawn.
 pub fn regions(model: &Model) -> Regions {
     divide(model, if model.lab.is_some() { LAB_HEADER } else { 1 })
 }
 
-/// The lines above the panels.
+/// The number of lines above the panels.
 const LAB_HEADER: u16 = 3;
 
 fn divide(model: &Model, header_lines: u16) -> Regions {
@@ -143,7 +146,7 @@ fn divide(model: &Model, header_lines: u16) -> Regions {
     }
 }
 
-/// Places the lab's panels.
+/// Lays out the lab's panels.
 pub fn lab(model: &Model, lab: &Lab) -> LabLayout {
     if lab.zoomed {
         let rows = vec![vec![(lab.focus, regions(model).body)]];
@@ -156,12 +159,12 @@ pub fn lab(model: &Model, lab: &Lab) -> LabLayout {
     }
 }
 
-/// The first of the panels that stay on the screen.
+/// Returns the first permanent panel, ignoring any temporarily opened panel.
 pub fn first_panel(model: &Model, lab: &Lab) -> PanelId {
     arrange(model, lab, None).rows[0][0].0
 }
 
-/// Places the panels that stay on the screen, and a guest.
+/// Lays out the permanent panels and an optional temporarily opened panel, `guest`.
 pub fn arrange(model: &Model, lab: &Lab, guest: Option<PanelId>) -> LabLayout {
     let body = divide(model, LAB_HEADER).body;
     let rows = choose_rows(model, lab, guest, body);
@@ -193,10 +196,10 @@ pub fn arrange(model: &Model, lab: &Lab, guest: Option<PanelId>) -> LabLayout {
     }
 }
 
-/// The lines that the first row keeps, whatever the user has chosen.
+/// The minimum height of the first row, regardless of the user's choices.
 const FIRST_ROW_MIN: u16 = 6;
 
-/// Adds panels in order of need while they fit.
+/// Adds panels in order of importance for as long as they fit.
 fn choose_rows(model: &Model, lab: &Lab, guest: Option<PanelId>, body: Rect) -> Vec<Vec<PanelId>> {
     let is_wide = body.width >= WIDE;
     let chosen = model.preferences.panels.as_deref();
@@ -222,7 +225,7 @@ fn choose_rows(model: &Model, lab: &Lab, guest: Option<PanelId>, body: Rect) -> 
         lines + first.min(body.height - 3) <= body.height
     };
     let mut panels: Vec<PanelId> = guest.into_iter().collect();
-    // A lone leader's lag chart is empty.
+    // The lag chart is empty if the leader is the only replica.
     let is_empty = |panel| panel == Lag && lab.has_followers() && lab.view.lag.is_empty();
     for &panel in wanted
         .iter()
@@ -250,7 +253,8 @@ fn group(panels: &[PanelId], leading: Option<PanelId>, is_wide: bool) -> Vec<Vec
     rows
 }
 
-/// The panel itself, or its substitute: where no replica follows another, the protocol's panel replaces the lag chart.
+/// Returns `panel`, or the panel that replaces it. If the cluster has no followers, the protocol's
+/// panel replaces the lag chart.
 pub fn available(panel: PanelId, lab: &Lab) -> PanelId {
     if panel == Lag && !lab.has_followers() {
         Sections
@@ -265,7 +269,7 @@ fn default_height(panel: PanelId, lab: &Lab, body: Rect) -> u16 {
         Nodes => (lab.view.nodes.len().min(6) as u16 + 3)
             .min(body.height / 3)
             .max(4),
-        // The protocol's panel needs the room more, and lists operations too.
+        // The protocol's panel needs the space more, and it also lists operations.
         Timeline if !lab.has_followers() => (body.height / 9).clamp(3, 6),
         Operations | Anomalies if !lab.has_followers() => (body.height / 6).clamp(5, 8),
         Timeline => (body.height / 7).clamp(3, 6),
@@ -275,41 +279,42 @@ fn default_height(panel: PanelId, lab: &Lab, body: Rect) -> u16 {
     }
 }
 
-/// The first `height` lines of an area, and the rest.
+/// Splits an area into its first `height` lines and the rest.
 pub fn split_top(area: Rect, height: u16) -> (Rect, Rect) {
     let height = height.min(area.height);
     let rest = Rect::new(area.x, area.y + height, area.width, area.height - height);
     (Rect { height, ..area }, rest)
 }
 
-/// The left `percent` of an area, and the rest.
+/// Splits an area into its left `percent` per cent and the rest.
 pub fn split_left(area: Rect, percent: u16) -> (Rect, Rect) {
     let width = (u32::from(area.width) * u32::from(percent) / 100) as u16;
     (Rect { width, ..area }, indented(area, width))
 }
 
-/// An area without its first columns.
+/// Returns an area without its first `columns` columns.
 pub fn indented(area: Rect, columns: u16) -> Rect {
     let columns = columns.min(area.width);
     Rect::new(area.x + columns, area.y, area.width - columns, area.height)
 }
 
-/// One line of an area; empty if there is no such line.
+/// Returns one line of an area, or an empty area if there is no such line.
 pub fn row(area: Rect, index: u16) -> Rect {
     split_top(split_top(area, index).1, 1).0
 }
 
-/// The area inside a frame.
+/// Returns the area inside a frame.
 pub fn inside(frame: Rect) -> Rect {
     frame.inner(Margin::new(1, 1))
 }
 
-/// An area with a free column on either side.
+/// Shrinks an area by one column on each side.
 pub fn padded(area: Rect) -> Rect {
     area.inner(Margin::new(1, 0))
 }
 
-/// A window at the top of `area`, centred. It takes the whole width rather than leave slivers beside it.
+/// Returns a centred window at the top of `area`. The window takes the full width if it would
+/// otherwise leave only thin strips at the sides.
 pub fn window(area: Rect, width: u16, height: usize) -> Rect {
     let width = if width + 10 > area.width {
         area.width

@@ -1,6 +1,6 @@
 #![doc = include_str!("../README.md")]
-//!
-//! The interface draws [views](seedbed_scenarios::view::View) and sends commands; it works out no meaning of its own.
+//! The interface draws [views](seedbed_scenarios::view::View) and sends commands. It does not
+//! interpret runs itself.
 //!
 //! ```text
 //!   keys, mouse, ticks ─► Input ─► update ─► Effect ─► host ─► Session
@@ -8,13 +8,16 @@
 //!            screen ◄─ draw ◄───── Model ◄─── Reply ◄───┘
 //! ```
 //!
-//! - [`model`] is everything the interface knows, [`update`](mod@update) changes it, and [`draw`](mod@draw) turns it into
-//!   cells: [`panels`] with [`menus`] and [`pages`] over them. None of them does I/O, so tests, pictures and a web page use
-//!   them as the terminal does.
-//! - [`actions`] is the one registry of what a user can do; keys, help, hints and the palette all come from it.
-//! - [`host`] holds the run and does what takes time.
-//! - [`cli::main_with`] is the whole program with a protocol of your own added.
-//! - [`cli::explore`] connects the interface to a terminal, and [`web`] to a page of the book.
+//! - [`model`] holds all of the interface's state, [`update`](mod@update) changes that state, and
+//!   [`draw`](mod@draw) renders it as cells, with [`menus`] and [`pages`] drawn over the
+//!   [`panels`]. None of these modules performs I/O, so tests, pictures and a web page can use them
+//!   just as the terminal does.
+//! - [`actions`] is the single registry of user actions. The keys, help, hints and palette are all
+//!   derived from it.
+//! - [`host`] owns the run and performs the time-consuming work.
+//! - [`cli::main_with`] runs the whole program with your own protocol added.
+//! - [`cli::explore`] connects the interface to a terminal, and [`web`] connects it to a page of
+//!   the book.
 
 pub mod actions;
 pub mod canvas;

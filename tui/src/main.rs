@@ -1,4 +1,4 @@
-//! The `seedbed` program; all of it is in the library.
+//! The entry point of the `seedbed` program. All of the logic is in the library.
 
 use std::process::ExitCode;
 

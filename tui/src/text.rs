@@ -1,4 +1,4 @@
-//! Words and numbers in the width there is.
+//! Helpers that fit text and numbers into the available width.
 
 use std::fmt::Write;
 
@@ -14,7 +14,7 @@ pub use pattern::Pattern;
 pub(crate) use time::moment;
 pub use time::{HOUR_NANOS, exact_millis, millis, parse_span, short};
 
-/// How many columns a text takes.
+/// Returns the display width of a text, in columns.
 pub fn width(text: &str) -> usize {
     if text.is_ascii() {
         return text.len();
@@ -22,8 +22,8 @@ pub fn width(text: &str) -> usize {
     Piece::raw(text).width()
 }
 
-/// The text in at most `most` columns; what is cut ends in `…`. Control characters are written out, since keys and values
-/// of a run may hold anything.
+/// Truncates a text to at most `most` columns, marking the cut with `…`. Control characters are
+/// escaped, because keys and values may contain anything.
 pub fn fit(text: &str, most: usize) -> String {
     let clean = visible::line(text).into_owned();
     if width(&clean) <= most {
@@ -45,7 +45,7 @@ pub fn fit(text: &str, most: usize) -> String {
     kept
 }
 
-/// The line with control characters written out.
+/// Returns the line with its control characters escaped.
 pub fn written_out<'a>(line: &'a Line<'_>) -> Line<'a> {
     let pieces = line.spans.iter();
     let pieces = pieces.map(|it| Piece::styled(visible::line(&it.content), it.style));
@@ -55,21 +55,21 @@ pub fn written_out<'a>(line: &'a Line<'_>) -> Line<'a> {
     written_out
 }
 
-/// The text cut or filled with spaces to exactly `columns`.
+/// Left-aligns a text in exactly `columns` columns, truncating it or padding it with spaces.
 pub fn left(text: &str, columns: usize) -> String {
     let mut text = fit(text, columns);
     text.push_str(&" ".repeat(columns.saturating_sub(width(&text))));
     text
 }
 
-/// The same, with the spaces before the text.
+/// Right-aligns a text in exactly `columns` columns, truncating it or padding it with spaces.
 pub fn right(text: &str, columns: usize) -> String {
     let text = fit(text, columns);
     let spaces = columns.saturating_sub(width(&text));
     format!("{}{text}", " ".repeat(spaces))
 }
 
-/// The text in lines of at most `columns`, broken between words where that is possible.
+/// Wraps a text into lines of at most `columns` columns, breaking between words where possible.
 pub fn wrap(text: &str, columns: usize) -> Vec<String> {
     let columns = columns.max(1);
     let mut lines = Vec::new();
@@ -96,12 +96,12 @@ pub fn wrap(text: &str, columns: usize) -> Vec<String> {
     lines
 }
 
-/// A count with its noun: `1 anomaly`, `2 anomalies`.
+/// Formats a count with its noun, as in `1 anomaly` or `2 anomalies`.
 pub fn counted(count: usize, one: &str, many: &str) -> String {
     format!("{count} {}", if count == 1 { one } else { many })
 }
 
-/// A name for a file: the first words of a text, joined by hyphens.
+/// Builds a file name from the first few words of a text, joined by hyphens.
 pub fn file_stem(text: &str) -> String {
     let words: Vec<&str> = text
         .split(|c: char| !c.is_alphanumeric())
@@ -111,7 +111,7 @@ pub fn file_stem(text: &str) -> String {
     words.join("-").to_lowercase()
 }
 
-/// The command that opens a run in the lab.
+/// Returns the command that opens a run in the lab.
 pub fn explore_command(
     source: &str,
     settings: &[String],
@@ -121,7 +121,7 @@ pub fn explore_command(
     explore_command_for(PROGRAM, source, settings, seed, at)
 }
 
-/// Like [`explore_command`], for the program that the shell command `program` starts.
+/// Like [`explore_command`], but uses `program` as the shell command that starts the program.
 pub(crate) fn explore_command_for(
     program: &str,
     source: &str,

@@ -1,7 +1,8 @@
 //! Colours and glyphs.
 //!
-//! The dark and light themes paint their own background and use fixed colours of the 256-colour palette, so their contrast
-//! does not depend on the terminal's settings. Colour never stands alone: a glyph or a word beside it says the same.
+//! The dark and light themes paint their own background and use fixed colours from the 256-colour
+//! palette, so their contrast does not depend on the terminal's settings. Colour is never the only
+//! cue, because a nearby glyph or word always carries the same information.
 
 use std::fmt;
 use std::str::FromStr;
@@ -18,26 +19,26 @@ pub enum Theme {
     Dark,
     /// Dark text on white.
     Light,
-    /// No colours: only bold, dim and reversed text.
+    /// No colours, only bold, dim and reversed text.
     Mono,
 }
 
-/// What a piece of text is, from which its look follows.
+/// The role of a piece of text, which determines its style.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Tint {
     /// Ordinary text.
     Plain,
-    /// Text beside what matters: units, borders, what is past or still ahead.
+    /// Secondary text, such as units, borders, and past or future items.
     Dim,
     /// Headings and keys.
     Strong,
-    /// What is chosen or in focus, and the play head.
+    /// The chosen or focused item, and the playhead.
     Accent,
-    /// What is as it should be.
+    /// A healthy state or a successful result.
     Good,
-    /// What is neither: paused, unknown, waiting.
+    /// A state that is neither good nor bad, such as paused, unknown or waiting.
     Doubtful,
-    /// What went wrong.
+    /// A failure or an error.
     Bad,
     /// The selected line.
     Selected,
@@ -46,10 +47,10 @@ pub enum Tint {
 }
 
 impl Theme {
-    /// Every theme.
+    /// All themes.
     pub const ALL: [Self; 3] = [Self::Dark, Self::Light, Self::Mono];
 
-    /// The style of an empty cell.
+    /// Returns the style of an empty cell.
     pub fn background(self) -> Style {
         match self {
             Self::Dark => self.style(Tint::Plain).bg(Color::Indexed(234)),
@@ -58,7 +59,7 @@ impl Theme {
         }
     }
 
-    /// A line of tinted pieces.
+    /// Builds a line from tinted pieces of text.
     pub fn line(self, pieces: impl IntoIterator<Item = (String, Tint)>) -> Line<'static> {
         pieces
             .into_iter()
@@ -66,7 +67,8 @@ impl Theme {
             .collect()
     }
 
-    /// The style of a piece of text. It replaces the modifiers of whatever it is drawn over.
+    /// Returns the style for a tint. The style replaces the modifiers of the cells that it is drawn
+    /// over.
     pub fn style(self, tint: Tint) -> Style {
         let (dark, light) = match tint {
             Tint::Plain | Tint::Selected => (252, 235),
@@ -118,7 +120,7 @@ impl FromStr for Theme {
     }
 }
 
-/// The glyph, word and tint of a node's state.
+/// Returns the glyph, word and tint for a node's state.
 pub fn node_state(state: NodeState) -> (&'static str, &'static str, Tint) {
     match state {
         NodeState::Up => ("●", "up", Tint::Good),
@@ -128,7 +130,7 @@ pub fn node_state(state: NodeState) -> (&'static str, &'static str, Tint) {
     }
 }
 
-/// The glyph, word and tint of an operation's state.
+/// Returns the glyph, word and tint for an operation's state.
 pub fn operation_state(state: OperationState) -> (&'static str, &'static str, Tint) {
     match state {
         OperationState::Open => ("…", "open", Tint::Dim),
@@ -138,7 +140,7 @@ pub fn operation_state(state: OperationState) -> (&'static str, &'static str, Ti
     }
 }
 
-/// What to say of a run with this many anomalies.
+/// Returns the status text and tint for a run with the given number of anomalies.
 pub fn verdict(anomalies: usize) -> (String, Tint) {
     match anomalies {
         0 => ("✓ no anomalies".to_owned(), Tint::Good),

@@ -1,20 +1,21 @@
-//! The tour: a few steps through the real lab. A step ends when its action is performed, by its key or by Enter.
+//! A short guided tour of the real lab. A step ends when the user performs its action, either with
+//! the action's key or with Enter.
 
 use crate::actions::{Action, TimeAction};
 
-/// The scenario that the steps describe, at seed 1.
+/// The scenario that the tour's steps describe, when run with seed 1.
 pub const SCENARIO: &str = "ddia/5-3";
 
-/// One step.
+/// A step of the tour.
 #[derive(Clone, Copy, Debug)]
 pub struct Step {
-    /// What to look at and what to press.
+    /// The instructions, which say what to look at and which key to press.
     pub text: &'static str,
-    /// The action that leads to the next step; `None` at the last.
+    /// The action that leads to the next step, or `None` for the last step.
     pub action: Option<Action>,
 }
 
-/// All steps.
+/// The steps of the tour, in order.
 pub const STEPS: [Step; 6] = [
     Step {
         text: "Each line is a node, and time runs to the right. A user is about to post a comment. Press n to see what goes wrong.",
@@ -42,11 +43,11 @@ pub const STEPS: [Step; 6] = [
     },
 ];
 
-/// The step that follows an action. The user may skip ahead. `None` ends the tour, because the run will no longer be the one
-/// that it describes.
+/// Returns the step that follows an action. The user may skip ahead. Returns `None` to end the tour
+/// if the action changes the run, because the tour would no longer match the run.
 pub fn step_after(step: usize, action: Action) -> Option<usize> {
     let action = match action {
-        // Each of the scenario's suggestions cures the anomaly.
+        // Any of the scenario's suggestions fixes the anomaly.
         Action::Suggestion(_) => Action::Suggestion(0),
         Action::Time(TimeAction::NextSeed | TimeAction::PreviousSeed | TimeAction::GoTo)
         | Action::Fault(_)

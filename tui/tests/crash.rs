@@ -1,4 +1,5 @@
-//! A bug of the program itself. Alone in its file, since it changes what panics print.
+//! Tests the handling of a bug in the program itself. The test has its own file because it changes
+//! how panics are printed.
 
 use std::process::ExitCode;
 

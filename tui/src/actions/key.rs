@@ -2,43 +2,43 @@
 
 use std::fmt;
 
-/// A key press, free of any terminal library, so that a web page can send it too.
+/// A key press. The type does not depend on any terminal library, so a web page can also send it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Key {
-    /// A character, as typed: capital letters are characters of their own.
+    /// A character as it was typed. Upper-case and lower-case letters are distinct.
     Char(char),
-    /// A character with the control key.
+    /// A character typed while holding the Control key.
     Ctrl(char),
-    /// Enter.
+    /// The Enter key.
     Enter,
-    /// Escape.
+    /// The Escape key.
     Esc,
-    /// Tab.
+    /// The Tab key.
     Tab,
-    /// Shift and tab.
+    /// The Tab key pressed with Shift.
     BackTab,
-    /// Backspace.
+    /// The Backspace key.
     Backspace,
-    /// Arrow up.
+    /// The Up arrow key.
     Up,
-    /// Arrow down.
+    /// The Down arrow key.
     Down,
-    /// Arrow left.
+    /// The Left arrow key.
     Left,
-    /// Arrow right.
+    /// The Right arrow key.
     Right,
-    /// Home.
+    /// The Home key.
     Home,
-    /// End.
+    /// The End key.
     End,
-    /// Page up.
+    /// The Page Up key.
     PageUp,
-    /// Page down.
+    /// The Page Down key.
     PageDown,
 }
 
 impl From<char> for Key {
-    /// The key that a character stands for in `--keys` and in links.
+    /// Returns the key that a character represents in `--keys` and in links.
     fn from(character: char) -> Self {
         match character {
             '\n' | '⏎' => Self::Enter,

@@ -1,7 +1,8 @@
-//! What a user can do: each action with its keys, its words, and where it applies.
+//! The actions that a user can perform, with their keys, descriptions and contexts.
 //!
-//! The key map, the `?` help, the hints in the footer and the `:` palette are all read from [`REGISTRY`], so they cannot
-//! disagree. A new action needs a variant of [`Action`], a line in the registry, and an arm in `update`.
+//! The key map, the `?` help, the hints in the footer and the `:` palette are all derived from
+//! [`REGISTRY`], so they cannot disagree. A new action needs a variant of [`Action`], an entry in
+//! the registry, and a match arm in `update`.
 
 mod key;
 mod registry;
@@ -11,10 +12,10 @@ pub use registry::REGISTRY;
 
 use crate::panels::PanelId;
 
-/// Where keys go.
+/// The part of the interface that receives key presses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Context {
-    /// A run.
+    /// The lab, which shows a run.
     Lab,
     /// The list of scenarios.
     Catalog,
@@ -28,12 +29,12 @@ pub enum Context {
     PageFilter,
     /// The page of branches.
     Branches,
-    /// The page of a sweep.
+    /// The page that shows a sweep.
     Sweep,
 }
 
 impl Context {
-    /// All of them.
+    /// All contexts.
     pub const ALL: [Self; 8] = [
         Self::Lab,
         Self::Catalog,
@@ -45,7 +46,7 @@ impl Context {
         Self::Sweep,
     ];
 
-    /// Its heading in the help.
+    /// Returns the context's heading in the help.
     pub const fn title(self) -> &'static str {
         match self {
             Self::Lab => "In the lab",
@@ -59,13 +60,13 @@ impl Context {
         }
     }
 
-    /// Whether characters are typed text here.
+    /// Returns whether character keys enter text in this context.
     pub const fn takes_text(self) -> bool {
         matches!(self, Self::Filter | Self::PageFilter | Self::Menu)
     }
 }
 
-/// Something a user can do.
+/// An action that a user can perform.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[allow(missing_docs, reason = "the registry says what each does")]
 pub enum Action {
@@ -107,7 +108,7 @@ pub enum Action {
     Quit,
 }
 
-/// A way to another moment or seed.
+/// An action that moves to another time or seed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[allow(missing_docs, reason = "the registry says what each does")]
 pub enum TimeAction {
@@ -130,7 +131,7 @@ pub enum TimeAction {
     PreviousSeed,
 }
 
-/// A way to break or mend the selected node or its links.
+/// An action that breaks or repairs the selected node or its links.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[allow(missing_docs, reason = "the registry says what each does")]
 pub enum FaultAction {
@@ -144,7 +145,7 @@ pub enum FaultAction {
     HealAll,
 }
 
-/// A change to what the panels show.
+/// An action that changes what the panels show.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[allow(missing_docs, reason = "the registry says what each does")]
 pub enum PanelAction {
@@ -163,25 +164,25 @@ pub enum PanelAction {
     Reset,
 }
 
-/// One line of the registry.
+/// An entry in the registry.
 #[derive(Clone, Copy, Debug)]
 pub struct Spec {
-    /// What it does.
+    /// The action that this entry describes.
     pub action: Action,
-    /// Its name in the palette.
+    /// The action's name in the palette.
     pub title: &'static str,
-    /// What it does, for the help.
+    /// The action's description in the help.
     pub description: &'static str,
-    /// The keys that do it. An action without a key is in the palette only.
+    /// The keys that trigger the action. An action without a key is available only in the palette.
     pub keys: &'static [Key],
-    /// Where it applies.
+    /// The contexts in which the action is available.
     pub contexts: &'static [Context],
-    /// Its word in the footer, if it has one.
+    /// The action's hint in the footer, if it has one.
     pub hint: Option<&'static str>,
 }
 
 impl Spec {
-    /// Its keys as the help prints them.
+    /// Returns the names of the action's keys, as shown in the help.
     pub fn key_names(&self) -> String {
         let names: Vec<String> = self.keys.iter().map(Key::to_string).collect();
         names.join(" ")
@@ -189,7 +190,7 @@ impl Spec {
 }
 
 impl Action {
-    /// The name of its first key; empty if it has none.
+    /// Returns the name of the action's first key, or an empty string if it has none.
     pub fn key_name(self) -> String {
         REGISTRY
             .iter()
@@ -199,14 +200,14 @@ impl Action {
     }
 }
 
-/// The action that a key stands for in a context.
+/// Returns the action that a key triggers in a context.
 pub fn lookup(context: Context, key: Key) -> Option<Action> {
     in_context(context)
         .find(|spec| spec.keys.contains(&key))
         .map(|spec| spec.action)
 }
 
-/// The lines of the registry that apply in a context.
+/// Returns the registry entries that apply in a context.
 pub fn in_context(context: Context) -> impl Iterator<Item = &'static Spec> {
     REGISTRY
         .iter()

@@ -14,7 +14,8 @@ const EXPORTING: &[C] = &[C::Lab, C::Page, C::Branches, C::Sweep];
 const READING: &[C] = &[C::Catalog, C::Page, C::Branches, C::Sweep];
 const BROWSING: &[C] = &[C::Lab, C::Catalog, C::Page, C::Branches, C::Sweep];
 
-/// Every action, in the order of the help. Footers show hints in this order while there is room.
+/// All actions, in the order in which the help lists them. Footers show as many hints as fit, in
+/// the same order.
 #[rustfmt::skip]
 pub const REGISTRY: &[Spec] = &[
     // Time and anomalies.
@@ -122,7 +123,7 @@ pub const REGISTRY: &[Spec] = &[
     spec(A::Save, &[C::Branches], &[K::Char('s'), K::Ctrl('s')], "Save", "write the selected branch as a scenario file", Some("save")),
     spec(A::StopSweep, &[C::Sweep], &[K::Char(' ')], "Stop", "stop the sweep, or start it again", Some("stop or restart")),
     spec(A::MoreSeeds, &[C::Sweep], &[K::Char('+'), K::Char('=')], "More seeds", "sweep ten times as many seeds", Some("more seeds")),
-    // The program.
+    // General actions.
     spec(A::Copy, EXPORTING, &[K::Char('y')], "Copy", "copy the focused panel or the page as text", None),
     spec(A::CopyReplay, LAB, &[K::Char('Y')], "Copy the replay command", "copy the command that opens this moment", None),
     spec(A::Picture, EXPORTING, &[K::Char('P')], "Save a picture", "save the focused panel or the page as an image", None),

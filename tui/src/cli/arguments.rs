@@ -1,4 +1,4 @@
-//! What can be typed after `seedbed`.
+//! The command-line arguments of `seedbed`.
 
 pub(super) mod wildcards;
 
@@ -81,12 +81,12 @@ const CHECK_EXAMPLES: &str = "Examples:
     mut_subcommands = exit::document,
 )]
 pub struct Arguments {
-    /// What to do.
+    /// The command to run.
     #[command(subcommand)]
     pub command: Option<Command>,
 }
 
-/// What to do.
+/// A `seedbed` subcommand.
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// List the scenarios in the catalog
@@ -101,7 +101,7 @@ pub enum Command {
     /// Work on the exercises of the course, or grade them
     #[command(after_help = course::EXAMPLES)]
     Course {
-        /// What to do
+        /// The course options
         #[command(flatten)]
         options: course::Options,
     },
@@ -111,20 +111,20 @@ pub enum Command {
   seedbed show ddia/5-3 > my.toml
   seedbed show ddia/5-3 --set routing=leader > my.toml")]
     Show {
-        /// Which scenario
+        /// The scenario to use
         #[command(flatten)]
         which: Which,
         /// Change a setting; can be repeated
         #[arg(long = "set", value_name = "SETTING=VALUE")]
         settings: Vec<Setting>,
     },
-    /// Run a scenario to its end and report what clients saw
+    /// Run a scenario to completion and report what clients saw
     #[command(after_help = RUN_EXAMPLES)]
     Run {
-        /// Which scenario
+        /// The scenario to use
         #[command(flatten)]
         which: Which,
-        /// Which seed
+        /// The seed to use
         #[command(flatten)]
         seed: Seed,
         /// Change a setting, and report what that cured or broke; can be repeated
@@ -133,7 +133,7 @@ pub enum Command {
         /// The output format
         #[arg(long, value_enum, default_value_t)]
         format: Format,
-        /// How to lay out the text report
+        /// The layout of the text report
         #[command(flatten)]
         layout: ReportLayout,
         /// Write every event of the run to this file
@@ -155,7 +155,7 @@ pub enum Command {
     /// Run a scenario with many seeds and count the outcomes
     #[command(after_help = SWEEP_EXAMPLES)]
     Sweep {
-        /// Which scenario
+        /// The scenario to use
         #[command(flatten)]
         which: Which,
         /// The range of seeds, including A and excluding B
@@ -189,10 +189,10 @@ pub enum Command {
     /// Compare settings by running a scenario with the same seeds under each
     #[command(after_help = compare::EXAMPLES)]
     Compare {
-        /// Which scenario
+        /// The scenario to use
         #[command(flatten)]
         which: Which,
-        /// What to compare, and how
+        /// The comparison options
         #[command(flatten)]
         options: compare::Options,
     },
@@ -221,26 +221,26 @@ pub enum Command {
 
 Press ? in the lab to list all keys.")]
     Explore {
-        /// Which scenario
+        /// The scenario to use
         #[command(flatten)]
         which: Which,
-        /// Which seed
+        /// The seed to use
         #[command(flatten)]
         seed: Seed,
-        /// What to change, and how to show it
+        /// The changes to apply and the display options
         #[command(flatten)]
         options: explore::Options,
     },
     /// Reduce a run to a minimal scenario that violates the same check, and explain why
     #[command(after_help = SHRINK_EXAMPLES)]
     Shrink {
-        /// Which scenario
+        /// The scenario to use
         #[command(flatten)]
         which: Which,
-        /// Which seed
+        /// The seed to use
         #[command(flatten)]
         seed: Seed,
-        /// What to keep, how long to search, and where to write it
+        /// The search and output options
         #[command(flatten)]
         options: shrink::Options,
     },
@@ -250,10 +250,10 @@ Press ? in the lab to list all keys.")]
   seedbed picture ddia/5-3 --out lab.png
   seedbed picture ddia/5-3 --size 80x24 --keys 4 > anomalies.svg")]
     Picture {
-        /// Which scenario
+        /// The scenario to use
         #[command(flatten)]
         which: Which,
-        /// Which seed
+        /// The seed to use
         #[command(flatten)]
         seed: Seed,
         /// The virtual time to show, such as 120ms, 1.5s or 3h40m (default: the end of the run)
@@ -265,7 +265,8 @@ Press ? in the lab to list all keys.")]
         /// Keys to press before drawing; ⏎ stands for Enter and ⎋ for Esc
         #[arg(long, value_name = "KEYS", default_value = "")]
         keys: String,
-        /// The file to write: PNG if its name ends in .png, otherwise SVG (default: SVG on standard output)
+        /// The file to write: PNG if its name ends in .png, otherwise SVG (default: SVG on standard
+        /// output)
         #[arg(long, value_name = "FILE")]
         out: Option<PathBuf>,
         /// Replace the file if it exists
@@ -280,13 +281,13 @@ Press ? in the lab to list all keys.")]
 
 By default it draws the first anomaly and what led to it, or the whole run if there is none.")]
     Draw {
-        /// Which scenario
+        /// The scenario to use
         #[command(flatten)]
         which: Which,
-        /// Which seed
+        /// The seed to use
         #[command(flatten)]
         seed: Seed,
-        /// What to draw, and how
+        /// The drawing options
         #[command(flatten)]
         options: DrawOptions,
     },
@@ -296,24 +297,24 @@ By default it draws the first anomaly and what led to it, or the whole run if th
         after_long_help = format!("{CHECK_EXAMPLES}\n\n{}", guarantees())
     )]
     Check {
-        /// Which history, and what is asked of it
+        /// The history and the guarantee to check
         #[command(flatten)]
         options: Box<CheckOptions>,
     },
     /// Predict how many reads are stale with partial quorums
     #[command(after_help = predict::EXAMPLES)]
     Predict {
-        /// What to predict, and from what
+        /// The prediction options
         #[command(flatten)]
         options: Box<predict::Options>,
     },
     /// Use a storage engine as a key-value store in a real directory
     #[command(after_help = store::EXAMPLES)]
     Store {
-        /// Which store
+        /// The store to use
         #[command(flatten)]
         options: store::Options,
-        /// What to do with it
+        /// The command to run on the store
         #[command(subcommand)]
         command: store::Command,
     },
@@ -330,12 +331,12 @@ Editors use the schema to complete fields and flag mistakes. Many find it throug
   seedbed completions zsh > ~/.zfunc/_seedbed
   seedbed completions fish > ~/.config/fish/completions/seedbed.fish")]
     Completions {
-        /// The shell
+        /// The shell to print completions for
         shell: clap_complete::Shell,
     },
 }
 
-/// How to lay out the text report of a run.
+/// The layout options for the text report of a run.
 #[derive(Args, Clone, Copy, Debug)]
 pub struct ReportLayout {
     /// Print the full report: what the scenario teaches, every checker's story and every table
@@ -346,28 +347,33 @@ pub struct ReportLayout {
     pub width: Option<usize>,
 }
 
-/// Which history, and what is asked of it.
+/// The options of `seedbed check`.
 #[derive(Args, Clone, Debug)]
 pub struct CheckOptions {
-    /// The history: JSON Lines, Jepsen's history.edn or history.txt, or Porcupine's JSON; - for standard input
+    /// The history: JSON Lines, Jepsen's history.edn or history.txt, or Porcupine's JSON; - for
+    /// standard input
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
     /// The kind of object that each key holds (default: inferred from the operations)
     #[arg(long, value_name = "MODEL", value_parser = model_parser())]
     pub model: Option<Model>,
-    /// The initial value of each key as JSON, such as 0 or '"a"'; null means absent, and any means unknown
+    /// The initial value of each key as JSON, such as 0 or '"a"'; null means absent, and any means
+    /// unknown
     #[arg(long, value_name = "JSON", default_value = "null", allow_hyphen_values = true, value_parser = parse_initial)]
     pub initial: Initial,
-    /// How to interpret a read that returned null (default: any for Jepsen histories, otherwise initial)
+    /// How to interpret a read that returned null (default: any for Jepsen histories, otherwise
+    /// initial)
     #[arg(long, value_enum)]
     pub null_read: Option<NullRead>,
     /// Which order of events to trust
     #[arg(long, value_name = "ORDER", value_parser = order_parser(), default_value = "real-time")]
     pub order: Order,
-    /// The guarantee to check, or ladder for all (default: linearizable, or sequential with --order session)
+    /// The guarantee to check, or ladder for all (default: linearizable, or sequential with --order
+    /// session)
     #[arg(long, value_name = "GUARANTEE")]
     pub guarantee: Option<String>,
-    /// A limit for the guarantee, such as versions=2, time=50ms or outage=1s, as in a scenario's expectations; can be repeated
+    /// A limit for the guarantee, such as versions=2, time=50ms or outage=1s, as in a scenario's
+    /// expectations; can be repeated
     #[arg(long = "term", value_name = "NAME=VALUE", requires = "guarantee", value_parser = parse_term)]
     pub terms: Vec<(String, String)>,
     /// The final contents of the replicas as JSON, for guarantees that need them
@@ -397,16 +403,16 @@ fn parse_term(text: &str) -> Result<(String, String), String> {
     Ok((name.trim().to_owned(), value.trim().to_owned()))
 }
 
-/// What keys hold at first.
+/// The initial value of the keys.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Initial {
-    /// All of them hold this, or nothing.
+    /// Every key holds this value, or is absent if the value is `None`.
     Value(Option<Value>),
-    /// Nobody knows what each of them holds.
+    /// The initial value of each key is unknown.
     Any,
 }
 
-/// How a history is written.
+/// The file format of a history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum InputFormat {
     /// JSON Lines, one event per line
@@ -427,7 +433,7 @@ impl From<InputFormat> for import::Format {
     }
 }
 
-/// What a read says that returned null.
+/// The meaning of a read that returned null.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum NullRead {
     /// The key was absent
@@ -445,7 +451,7 @@ impl From<NullRead> for checkers::NullRead {
     }
 }
 
-/// When a sweep has seen enough.
+/// The condition on which a sweep stops.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Enough {
     /// At the lowest seed that fails
@@ -455,7 +461,7 @@ pub enum Enough {
     All,
 }
 
-/// Which scenario.
+/// The argument that selects a scenario.
 #[derive(Args, Debug)]
 pub struct Which {
     /// A name from the catalog, or a scenario file of your own
@@ -463,7 +469,7 @@ pub struct Which {
     pub scenario: String,
 }
 
-/// Which seed.
+/// The option that selects a seed.
 #[derive(Args, Clone, Copy, Debug)]
 pub struct Seed {
     /// The seed for all random choices
@@ -471,7 +477,7 @@ pub struct Seed {
     pub seed: u64,
 }
 
-/// For people or for programs.
+/// The output format, which is either text or JSON.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Format {
     /// Human-readable text
@@ -481,7 +487,7 @@ pub enum Format {
     Json,
 }
 
-/// What to draw of a run, and how.
+/// The options of `seedbed draw`.
 #[derive(Args, Clone, Debug)]
 pub struct DrawOptions {
     /// The virtual time at which the window starts, such as 120ms (default: the start of the run)
@@ -493,7 +499,8 @@ pub struct DrawOptions {
     /// Centre the window on an event: anomaly, anomaly:2 for the second one, fault, or fault:2
     #[arg(long, value_name = "WHAT", conflicts_with_all = ["from", "to"])]
     pub around: Option<Around>,
-    /// Draw the history as clients saw it, with a lane for each process and a bar for each operation
+    /// Draw the history as clients saw it, with a lane for each process and a bar for each
+    /// operation
     #[arg(long, conflicts_with_all = ["from", "to"])]
     pub timeline: bool,
     /// Draw the protocol's own state, such as its replicated logs, at this virtual time
@@ -525,7 +532,7 @@ pub enum ImageFormat {
     Png,
 }
 
-/// How a trace is written.
+/// The file format of a trace.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum TraceFormat {
     /// A line of JSON for each event
@@ -535,7 +542,7 @@ pub enum TraceFormat {
     Chrome,
 }
 
-/// The models of the catalog, each with what it is.
+/// Returns a parser for the names of the catalog's models, each with its description for the help.
 fn model_parser() -> impl TypedValueParser<Value = Model> {
     let value = |entry: &models::ModelEntry| PossibleValue::new(entry.name).help(entry.promise);
     PossibleValuesParser::new(models::CATALOG.iter().map(value))
@@ -559,7 +566,7 @@ fn parse_initial(text: &str) -> Result<Initial, String> {
     import::read_value(text).map(Initial::Value)
 }
 
-/// All guarantees, for the help.
+/// Lists all guarantees for the help text.
 fn guarantees() -> String {
     let width = check::judges().map(|it| it.name.len()).max().unwrap_or(0);
     let lines = check::judges().map(|it| format!("  {:width$}  {}", it.name, it.promise));
@@ -582,10 +589,10 @@ fn parse_width(text: &str) -> Result<usize, String> {
         .ok_or_else(|| format!("expected a number of columns, at least {WIDTH_MIN}"))
 }
 
-/// Reads a screen size such as `120x40`.
+/// Parses a screen size such as `120x40`.
 ///
 /// # Errors
-/// If it is malformed, or too small or large to draw.
+/// Returns an error if the size is malformed, or is too small or too large to draw.
 pub fn parse_size(text: &str) -> Result<Size, String> {
     let wrong = || {
         let (width, height) = (SMALLEST.width, SMALLEST.height);

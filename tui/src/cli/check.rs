@@ -1,4 +1,4 @@
-//! `seedbed check`: a history of anybody's, judged.
+//! The `seedbed check` command, which checks a history from any system.
 
 use std::fs::File;
 use std::io::{self, IsTerminal, Read};
@@ -20,13 +20,14 @@ use super::arguments::{CheckOptions, Format, Initial};
 use super::exit::Exit;
 use super::output::{OutputFile, print_as, tell};
 
-/// What stands for standard input.
+/// The file name that means standard input.
 const STDIN: &str = "-";
 
-/// Files are read in pieces of this length.
+/// The size of the chunks in which files are read.
 const PIECE_BYTES: usize = 1 << 16;
 
-/// What the replicas hold in the end is read at once: it is no larger than they are.
+/// The maximum size of the file that holds the replicas' final contents. The file is read in one
+/// piece, because it is no larger than the replicas themselves.
 const FINALS_BYTES_MAX: u64 = 1 << 30;
 
 pub(super) fn check(options: &CheckOptions) -> anyhow::Result<Exit> {
@@ -84,7 +85,8 @@ pub(super) fn check(options: &CheckOptions) -> anyhow::Result<Exit> {
     })
 }
 
-/// Reads that were passed over since the format says so are no matter of the verdict, but whoever means "absent" has to know.
+/// Warns if null reads were ignored because of the input format's default. Such reads do not affect
+/// the verdict, which may surprise a user who intended them to mean that the key was absent.
 fn tell_of_null_reads(options: &CheckOptions, imported: &Imported, setting: &Setting) {
     if options.null_read.is_some() || setting.null_read != NullRead::Any {
         return;
@@ -100,7 +102,7 @@ fn tell_of_null_reads(options: &CheckOptions, imported: &Imported, setting: &Set
     }
 }
 
-/// What messages call a file.
+/// Returns the name of a file as shown in messages.
 fn name(path: &Path) -> String {
     match path.as_os_str() == STDIN {
         true => "standard input".to_owned(),
@@ -198,7 +200,8 @@ fn terms(options: &CheckOptions, asked: Asked) -> anyhow::Result<Terms> {
     }
 }
 
-/// A line of a file, if it can be read again, as standard input can't.
+/// Returns the given line of a file, or `None` if the file cannot be read again, as with standard
+/// input.
 fn nth_line(path: &Path, number: usize) -> Option<String> {
     let mut file = File::open(path)
         .ok()

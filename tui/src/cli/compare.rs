@@ -1,5 +1,6 @@
-//! `seedbed compare`: one scenario under several settings, at the same seeds. What a comparison *is* (designs, pairs, intervals) is in
-//! [`seedbed_scenarios::compare`]; here are the threads, the progress bar and the picture's file.
+//! The `seedbed compare` command, which runs one scenario with several settings at the same seeds.
+//! The comparison logic (designs, pairs and intervals) is in [`seedbed_scenarios::compare`]. This
+//! module adds the threads, the progress bar and the picture file.
 
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
@@ -16,7 +17,7 @@ use super::output::{OutputFile, print_as};
 use super::source::Source;
 use super::{progress, workers};
 
-/// How it is used, for the help.
+/// Usage examples for the help text.
 pub(super) const EXAMPLES: &str = "Examples:
   seedbed compare failover/lost-writes --set acknowledgement=asynchronous,any,majority
   seedbed compare my.toml --set heartbeat=20ms,50ms --set network.delay=1ms,20ms --seeds 1..301
@@ -30,7 +31,7 @@ every combination; the first is the baseline. A single value is compared with th
 To look at one of the designs:
   seedbed show failover/lost-writes --set acknowledgement=majority > my.toml && seedbed explore my.toml";
 
-/// What to compare, and how.
+/// The options of `seedbed compare`.
 #[derive(Args, Debug)]
 pub struct Options {
     /// A setting and the values to compare; can be repeated
@@ -53,7 +54,7 @@ pub struct Options {
     pub format: Format,
 }
 
-/// Compares, and prints what it found.
+/// Runs the comparison and prints the results.
 pub(super) fn compare(scenario: &str, options: &Options) -> anyhow::Result<Exit> {
     let seeds = options.seeds;
     if seeds.count() > SEEDS_MAX {
@@ -87,7 +88,8 @@ pub(super) fn compare(scenario: &str, options: &Options) -> anyhow::Result<Exit>
     })
 }
 
-/// Every design at every seed. Those of one seed follow each other, so that what is left takes as long as the bar says.
+/// Runs every design at every seed. All designs run for one seed before the next seed starts, so
+/// that the progress bar's time estimate is accurate.
 fn run(
     name: &str,
     designs: &[Design],
@@ -110,7 +112,7 @@ fn run(
     Ok(Comparison::new(name, seeds, designs, &of_designs))
 }
 
-/// A scenario's file with settings changed, each to one value.
+/// Returns the text of a scenario file with each of the given settings changed to a single value.
 pub(super) fn changed(source: &Source, settings: &[Setting]) -> anyhow::Result<String> {
     let (text, _) = source.read()?;
     let design = compare::changed_among(source.protocols(), &source.name(), &text, settings)
@@ -118,7 +120,8 @@ pub(super) fn changed(source: &Source, settings: &[Setting]) -> anyhow::Result<S
     Ok(design.text)
 }
 
-/// Mistakes in a file tell their own places.
+/// Converts a design error. Scenario file errors are unwrapped so that they are shown with their
+/// positions.
 fn told(error: DesignError) -> anyhow::Error {
     match error {
         DesignError::Wrong(mistakes) => mistakes.into(),

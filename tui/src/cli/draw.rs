@@ -1,5 +1,5 @@
-//! `seedbed draw`: a space-time diagram of a run, the timeline of its history, its replicated logs, or the versions
-//! of a key, as SVG or PNG.
+//! The `seedbed draw` command, which draws a run's space-time diagram, the timeline of its history,
+//! its replicated logs, or the versions of a key, as SVG or PNG.
 
 use std::io::{self, IsTerminal, Write};
 use std::path::Path;
@@ -19,7 +19,7 @@ use crate::model::Model;
 #[cfg(feature = "png")]
 mod png;
 
-/// Does what the command line asks for.
+/// Draws the picture that the options request.
 pub(super) fn draw(argument: &str, seed: u64, options: &DrawOptions) -> anyhow::Result<Exit> {
     let format = options
         .format
@@ -40,14 +40,15 @@ pub(super) fn draw(argument: &str, seed: u64, options: &DrawOptions) -> anyhow::
     };
     let bytes = match format {
         ImageFormat::Svg => picture.svg(options.theme).into_bytes(),
-        // It can't ask its page what that looks like, so it is light unless it is asked to be dark.
+        // A PNG cannot adapt to the page's colour scheme, so it uses the light theme unless the
+        // dark one is requested.
         ImageFormat::Png => png::encode(&picture, options.theme)?,
     };
     write_image(&bytes, out.as_ref())?;
     Ok(Exit::Done)
 }
 
-/// Writes an image to a file, or else to standard output.
+/// Writes an image to a file, or to standard output if no file is given.
 pub(super) fn write_image(bytes: &[u8], out: Option<&OutputFile>) -> anyhow::Result<()> {
     if let Some(file) = out {
         return file.write(|w| w.write_all(bytes));
@@ -57,7 +58,7 @@ pub(super) fn write_image(bytes: &[u8], out: Option<&OutputFile>) -> anyhow::Res
     Ok(stdout.flush()?)
 }
 
-/// The lab's screen, in the format that the name of the output file asks for.
+/// Renders the lab's screen in the format implied by the name of the output file.
 pub(super) fn screen(model: &Model, path: Option<&Path>) -> anyhow::Result<Vec<u8>> {
     let cells = crate::draw::screen(model);
     match by_name(path) {
@@ -73,7 +74,7 @@ pub(super) fn screen(model: &Model, path: Option<&Path>) -> anyhow::Result<Vec<u
     }
 }
 
-/// What the name of a file says about its format.
+/// Infers the image format from a file name.
 fn by_name(path: Option<&Path>) -> ImageFormat {
     let ending = path.and_then(Path::extension);
     match ending.is_some_and(|ending| ending.eq_ignore_ascii_case("png")) {
@@ -82,10 +83,11 @@ fn by_name(path: Option<&Path>) -> ImageFormat {
     }
 }
 
-/// A space-time diagram of scenario `argument` (a name from the catalog, or a file), as SVG.
+/// Draws a space-time diagram of the scenario `argument` (a catalog name or a file) as SVG.
 ///
 /// # Errors
-/// When there is no such scenario, its file is wrong, or the frame does not fit the run.
+/// Returns an error if the scenario does not exist, its file is invalid, or the frame does not fit
+/// the run.
 pub fn diagram(argument: &str, seed: u64, frame: Frame, theme: Theme) -> anyhow::Result<String> {
     Ok(picture_of_run(argument, seed, frame)?.svg(theme))
 }
@@ -98,7 +100,7 @@ fn picture_of_run(argument: &str, seed: u64, frame: Frame) -> anyhow::Result<Pic
     Ok(draw::picture_of_run(session.as_ref(), frame)?)
 }
 
-/// The replicated logs of scenario `argument` at a moment.
+/// Draws the replicated logs of the scenario `argument` at the given time.
 fn logs(argument: &str, seed: u64, at: Instant) -> anyhow::Result<Picture> {
     let source = Source::find(argument)?;
     crash::watch(&source.name(), seed);
@@ -107,7 +109,7 @@ fn logs(argument: &str, seed: u64, at: Instant) -> anyhow::Result<Picture> {
     Ok(draw::picture_of_sections(session.as_ref()))
 }
 
-/// The versions of a key of scenario `argument`, from its first to its last write.
+/// Draws the versions of a key in the scenario `argument`, from its first write to its last.
 fn versions(argument: &str, seed: u64, key: &str) -> anyhow::Result<Picture> {
     let source = Source::find(argument)?;
     crash::watch(&source.name(), seed);
@@ -120,7 +122,8 @@ fn versions(argument: &str, seed: u64, key: &str) -> anyhow::Result<Picture> {
     })
 }
 
-/// The timeline of the history of scenario `argument`: around an anomaly, if there is one.
+/// Draws the history of the scenario `argument` as a timeline, centred on an anomaly if there is
+/// one.
 fn timeline(argument: &str, seed: u64, around: Option<Around>) -> anyhow::Result<Picture> {
     let wanted = match around {
         None => None,

@@ -1,4 +1,4 @@
-//! How the program ends: the exit statuses, and what each means for each command.
+//! The program's exit statuses, and their meanings for each command.
 
 use std::process::ExitCode;
 
@@ -6,26 +6,26 @@ use clap::Command;
 
 /// | status | meaning |
 /// |--:|---|
-/// | 0 | it was done; where a scenario was run, its expectations hold, at every seed of a sweep; where a history was checked, what was asked holds |
-/// | 1 | a scenario was run, and its expectations do not hold, or one seed gave two different runs; or one of the runs that were compared broke off; or there is nothing to shrink, since no check falls, or nothing smaller was found in time; or a history violates what was asked; or a store has no such key, is found damaged by `verify`, or its engine fails `crash` |
-/// | 2 | bad input: arguments, the file of a scenario, a history or rows, a directory that is no store or a damaged one, a file to write that exists or can't be written |
-/// | 3 | a history was checked, and nobody can say within the budget, or by what it shows |
-/// | 101 | a bug in Seedbed, with a message that says how to replay it |
+/// | 0 | Success. If a scenario was run, its expectations hold (at every seed of a sweep). If a history was checked, the requested guarantee holds. |
+/// | 1 | A negative result. A scenario's expectations do not hold, one seed gave two different runs, or a compared run was aborted. For `shrink`, no check is violated or nothing smaller was found in time. For `check`, the history violates the requested guarantee. For a store, the key does not exist, `verify` found damage, or the engine failed `crash`. |
+/// | 2 | Bad input. The arguments or a file with a scenario, history or rows are invalid, a directory is not a store or is damaged, or an output file already exists or cannot be written. |
+/// | 3 | Undecided. A history could not be decided within the budget or from the information that it contains. |
+/// | 101 | A bug in Seedbed. The message explains how to replay it. |
 ///
-/// A reader who closes the pipe has seen enough: that ends the program with status 0 and without a word.
+/// If the reader closes the output pipe, the program exits silently with status 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exit {
-    /// It was done, and expectations hold.
+    /// The command succeeded, and any expectations hold.
     Done,
-    /// Expectations do not hold, or a run is not the same twice.
+    /// Expectations do not hold, or the same seed gave two different runs.
     NotAsExpected,
-    /// Bad input.
+    /// The input was invalid.
     BadInput,
-    /// Nobody can say.
+    /// The check could not reach a verdict.
     Undecided,
 }
 
-/// The statuses in general, as `seedbed --help` prints them.
+/// The general table of exit statuses, as printed by `seedbed --help`.
 pub const TABLE: &str = "Exit status:
   0  success
   1  the answer is negative, such as an expectation that is not met or a key that does not exist
@@ -33,7 +33,8 @@ pub const TABLE: &str = "Exit status:
   3  the answer is undecided
 The --help of each command lists its own statuses.";
 
-/// The meanings of a command's exit statuses, from 0 upwards. An empty one does not occur.
+/// Returns the meanings of a command's exit statuses, starting at 0. An empty string marks a status
+/// that the command never returns.
 fn meanings(command: &str) -> &'static [&'static str] {
     const BAD_SCENARIO: &str =
         "the arguments or the scenario are invalid, or an output file exists or can't be written";
@@ -119,7 +120,8 @@ fn meanings(command: &str) -> &'static [&'static str] {
     }
 }
 
-/// Ends the `--help` of a command, and that of each of its subcommands, with its own exit statuses.
+/// Appends the relevant exit statuses to the `--help` text of a command and of each of its
+/// subcommands.
 pub(super) fn document(command: Command) -> Command {
     document_below("", command)
 }
@@ -158,7 +160,7 @@ mod tests {
 
     use crate::cli::arguments::Arguments;
 
-    /// The lines of a command's `--help` that describe exit statuses.
+    /// Returns the lines of a command's `--help` that describe exit statuses.
     fn statuses(path: &str) -> Vec<String> {
         let root = Arguments::command();
         let command = path

@@ -1,4 +1,5 @@
-//! The command line. Each command reads its input, asks `scenarios`, and prints; how it ends is in [`exit`].
+//! The command-line interface. Each command reads its input, calls `scenarios` and prints the
+//! result. [`exit`] defines the exit statuses.
 
 pub mod arguments;
 mod check;
@@ -44,19 +45,19 @@ use output::{OutputFile, is_closed_pipe, print, print_as, print_exactly, print_f
 use run_settings::Configured;
 use source::Source;
 
-/// The protocols that [`main_with`] was called with. The libraries receive them as an argument.
+/// The protocols that were passed to [`main_with`]. The library crates receive them as an argument.
 static PROTOCOLS: OnceLock<Protocols> = OnceLock::new();
 
-/// The whole program.
+/// Runs the program and returns its exit status.
 pub fn main() -> ExitCode {
     crash::guard(parse_and_perform)
 }
 
-/// The whole program, for scenario files that name `P` or a built-in protocol. Return its result
-/// from your own `main`.
+/// Runs the whole program, with support for scenario files that name either `P` or a built-in
+/// protocol. Return the result from your own `main`.
 ///
 /// # Panics
-/// If it is called twice in one process.
+/// Panics if called twice in one process.
 pub fn main_with<P: ExternalProtocol>() -> ExitCode {
     PROTOCOLS
         .set(Protocols::with::<P>())
@@ -64,7 +65,7 @@ pub fn main_with<P: ExternalProtocol>() -> ExitCode {
     main()
 }
 
-/// The protocols that this program knows.
+/// Returns the protocols that this program supports.
 pub(crate) fn protocols() -> Protocols {
     PROTOCOLS.get().copied().unwrap_or(Protocols::BUILT_IN)
 }
@@ -73,7 +74,8 @@ fn parse_and_perform() -> ExitCode {
     let arguments = match Arguments::try_parse() {
         Ok(arguments) => arguments,
         Err(error) => {
-            // Help and version are no mistakes. A pipe that closes on them has seen enough.
+            // Requests for help or the version are not errors. Nor is it an error if the output
+            // pipe closes while the help or version is being printed.
             let exit = if error.use_stderr() {
                 Exit::BadInput
             } else {
@@ -93,7 +95,8 @@ fn parse_and_perform() -> ExitCode {
     }
 }
 
-/// An error as the person reads it: mistakes in a file tell their own places, and have colours of ours.
+/// Formats an error for the user. Errors in a file include their own positions and use Seedbed's
+/// colours.
 fn in_words(error: &anyhow::Error) -> String {
     let coloured = io::stderr().is_terminal() && colours_are_wanted();
     let mistakes = match error.downcast_ref() {
@@ -117,7 +120,7 @@ fn in_words(error: &anyhow::Error) -> String {
     }
 }
 
-/// What <https://no-color.org> asks for.
+/// Returns whether colours are enabled, following <https://no-color.org>.
 fn colours_are_wanted() -> bool {
     std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
 }
@@ -260,10 +263,10 @@ fn perform(command: Option<Command>) -> anyhow::Result<Exit> {
     }
 }
 
-/// The version of the JSON form of the list.
+/// The version of the list's JSON format.
 const LIST_SCHEMA: u32 = 1;
 
-/// The catalog as JSON.
+/// The JSON representation of the catalog.
 #[derive(Serialize)]
 struct List {
     schema: u32,
@@ -293,7 +296,7 @@ fn list(format: Format) -> anyhow::Result<Exit> {
     Ok(Exit::Done)
 }
 
-/// Runs it twice, and tells how the runs differ where they do.
+/// Runs a scenario twice and returns whether the runs match. Prints the difference if they do not.
 fn is_the_same_twice(source: &Configured, seed: u64) -> anyhow::Result<bool> {
     crash::watch(&source.name, seed);
     let scenario = &source.scenario;

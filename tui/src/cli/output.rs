@@ -1,4 +1,5 @@
-//! Writing: to standard output, which may close at any time, and to files, which are whole or not there.
+//! Output to standard output, which may close at any time, and to files, which are written
+//! atomically.
 
 use std::fs::{self, File};
 use std::io::{self, BufWriter, IsTerminal, Write};
@@ -9,18 +10,19 @@ use seedbed_scenarios::{report, visible};
 
 use super::arguments::Format;
 
-/// Prints text for people to standard output. What it holds of scenarios and histories does nothing to their terminal.
+/// Prints human-readable text to standard output. Control characters are escaped, so that text from
+/// scenarios and histories cannot affect the terminal.
 ///
 /// # Errors
-/// When it can't be written; a closed pipe is told apart by [`is_closed_pipe`].
+/// Returns an error if the write fails. Use [`is_closed_pipe`] to recognise a closed pipe.
 pub fn print(text: &str) -> anyhow::Result<()> {
     print_exactly(&visible::text(text))
 }
 
-/// Prints an answer in the format that was asked for.
+/// Prints a result in the requested format.
 ///
 /// # Errors
-/// As [`print()`].
+/// Returns the same errors as [`print()`].
 pub fn print_as(format: Format, answer: &str) -> anyhow::Result<()> {
     match format {
         Format::Text => print(answer),
@@ -28,15 +30,16 @@ pub fn print_as(format: Format, answer: &str) -> anyhow::Result<()> {
     }
 }
 
-/// Prints a file's text: byte by byte, unless a terminal shows it.
+/// Prints the text of a file. The bytes are written unchanged unless standard output is a terminal.
 ///
 /// # Errors
-/// As [`print()`].
+/// Returns the same errors as [`print()`].
 pub fn print_file(text: &str) -> anyhow::Result<()> {
     Ok(DataOutput::stdout().write_lines(text.as_bytes())?)
 }
 
-/// Standard output for users' data: byte by byte in a pipe or file, and with control characters written out on a terminal.
+/// A writer for user data on standard output. It writes exact bytes to a pipe or file, and escapes
+/// control characters on a terminal.
 pub(super) struct DataOutput {
     stdout: io::StdoutLock<'static>,
     is_terminal: bool,
@@ -51,7 +54,7 @@ impl DataOutput {
         }
     }
 
-    /// Writes and flushes text that ends with a whole character.
+    /// Writes and flushes text, which must end on a character boundary.
     pub(super) fn write_lines(&mut self, lines: &[u8]) -> io::Result<()> {
         if self.is_terminal {
             let text = String::from_utf8_lossy(lines);
@@ -63,15 +66,15 @@ impl DataOutput {
     }
 }
 
-/// Tells people something beside the answer, on standard error. Nobody has to listen.
+/// Prints an informational message to standard error. Write errors are ignored.
 pub fn tell(text: &str) {
     let _ = writeln!(io::stderr(), "{}", visible::text(text));
 }
 
-/// Prints to standard output, byte by byte.
+/// Prints text to standard output, byte for byte.
 ///
 /// # Errors
-/// As [`print()`].
+/// Returns the same errors as [`print()`].
 pub fn print_exactly(text: &str) -> anyhow::Result<()> {
     let mut stdout = io::stdout().lock();
     stdout.write_all(text.as_bytes())?;
@@ -79,7 +82,8 @@ pub fn print_exactly(text: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The width at which to wrap standard output: the terminal's, or a fixed one so that pipes and files always get the same bytes.
+/// Returns the width at which to wrap standard output. This is the terminal's width or, for pipes
+/// and files, a fixed width so that the output is always the same.
 pub fn width() -> usize {
     match io::stdout().is_terminal().then(crossterm::terminal::size) {
         Some(Ok((columns, _))) if columns > 0 => usize::from(columns),
@@ -87,7 +91,7 @@ pub fn width() -> usize {
     }
 }
 
-/// Whether an error only means that the reader has seen enough.
+/// Returns whether an error was caused solely by the reader closing the pipe.
 pub fn is_closed_pipe(error: &anyhow::Error) -> bool {
     let closed = |cause: &io::Error| cause.kind() == io::ErrorKind::BrokenPipe;
     error
@@ -101,17 +105,17 @@ pub fn is_closed_pipe(error: &anyhow::Error) -> bool {
 pub struct OutputFile {
     path: PathBuf,
     replace: bool,
-    /// It is a device or a pipe, which nothing can be renamed over.
+    /// Whether the path is a device or a pipe, which cannot be replaced by a rename.
     special: bool,
 }
 
 impl OutputFile {
-    /// Looks whether the file may be written, before any work is done for it.
+    /// Checks that the file may be written, so that problems are reported before any work is done.
     ///
     /// # Errors
-    /// When it exists and `force` does not hold, or when its folder does not exist.
+    /// Returns an error if the file exists and `force` is false, or if its folder does not exist.
     pub fn new(path: &Path, force: bool) -> anyhow::Result<Self> {
-        // What a symbolic link points at is what is meant.
+        // Follow symbolic links, so that the target is written rather than the link.
         let path = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
         let special = match fs::metadata(&path) {
             Ok(found) if found.is_dir() => {
@@ -138,10 +142,12 @@ impl OutputFile {
         })
     }
 
-    /// Lets `write` write it. It goes to a temporary file in the same folder, which takes the name once it is whole.
+    /// Writes the file by calling `write`. The data goes to a temporary file in the same folder,
+    /// which is renamed once it is complete.
     ///
     /// # Errors
-    /// When it can't be written; then there is nothing new under its name.
+    /// Returns an error if the file cannot be written. In that case, nothing new appears under its
+    /// name.
     pub fn write(
         &self,
         write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
@@ -163,7 +169,7 @@ impl OutputFile {
         #[cfg(unix)]
         {
             use std::os::unix::fs::PermissionsExt;
-            // As for any new file: what the umask leaves.
+            // Use the normal permissions for a new file, as restricted by the umask.
             builder.permissions(fs::Permissions::from_mode(0o666));
         }
         let file = builder.tempfile_in(folder(&self.path)).with_context(told)?;

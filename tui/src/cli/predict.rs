@@ -1,5 +1,6 @@
-//! `seedbed predict`: how likely reads return the latest write, by how long messages take. What is
-//! predicted, and how, is in [`seedbed_scenarios::prediction`]; here are the threads and the files.
+//! The `seedbed predict` command, which uses message latencies to predict how likely a read is to
+//! return the latest write. The model is in [`seedbed_scenarios::prediction`]. This module adds the
+//! threads and the file handling.
 
 use std::fs::File;
 use std::io::Read;
@@ -21,7 +22,7 @@ use super::exit::Exit;
 use super::output::{OutputFile, print_as, tell};
 use super::{progress, workers};
 
-/// How it is used, for the help.
+/// Usage examples for the help text.
 pub(super) const EXAMPLES: &str = "Examples:
   seedbed predict --n 3 --all --write-latency '{ distribution = \"exponential\", mean = \"5ms\" }'
   seedbed predict --n 3 --r 1 --w 1 --write-latency \"@writes.txt\" --read-latency \"@reads.txt\"
@@ -34,16 +35,16 @@ latencies: a list, the output of ping, a latency log of fio, or the percentiles 
 A list has one latency per line, in milliseconds unless the line or a heading such as latency_us
 names another unit. PowerShell needs the quotes around @FILE.";
 
-/// What to predict, and from what.
+/// The options of `seedbed predict`.
 #[derive(Args, Debug)]
 pub struct Options {
-    /// How many replicas have each key
+    /// The number of replicas that store each key
     #[arg(long, value_name = "N")]
     pub n: usize,
-    /// How many of them a read waits for
+    /// The number of replicas that a read waits for
     #[arg(long, value_name = "R", required_unless_present = "all")]
     pub r: Option<usize>,
-    /// How many of them a write waits for
+    /// The number of replicas that a write waits for
     #[arg(long, value_name = "W", required_unless_present = "all")]
     pub w: Option<usize>,
     /// Compare every r and w
@@ -52,13 +53,13 @@ pub struct Options {
     /// The time for a write to reach a replica and become readable there
     #[arg(long, value_name = "DIST")]
     pub write_latency: String,
-    /// The time for its acknowledgement to return (default: the write latency)
+    /// The time for a write's acknowledgement to return (default: the write latency)
     #[arg(long, value_name = "DIST")]
     pub ack_latency: Option<String>,
     /// The time for a read to reach a replica (default: the write latency)
     #[arg(long, value_name = "DIST")]
     pub read_latency: Option<String>,
-    /// The time for its response to return (default: the write latency)
+    /// The time for a read's response to return (default: the write latency)
     #[arg(long, value_name = "DIST")]
     pub response_latency: Option<String>,
     /// The number of replicas in each site, such as 2,1 (default: all in one site)
@@ -85,7 +86,7 @@ pub struct Options {
     /// The number of writes and reads to sample
     #[arg(long, value_name = "N", default_value_t = 1_000_000)]
     pub samples: u64,
-    /// Which seed
+    /// The seed to use
     #[command(flatten)]
     pub seed: arguments::Seed,
     /// The number of threads
@@ -102,7 +103,7 @@ pub struct Options {
     pub force: bool,
 }
 
-/// Predicts, and prints what it found.
+/// Runs the prediction and prints the results.
 pub(super) fn predict(options: &Options) -> anyhow::Result<Exit> {
     let quorums = match (options.r, options.w) {
         (Some(r), Some(w)) => Quorums::One(Quorum::new(options.n, r, w)?),
@@ -162,7 +163,8 @@ fn latency(option: &'static str, typed: &str) -> anyhow::Result<Latency> {
     }
     let context = || format!("can't read {path}, which {option} names");
     let mut bytes = Vec::new();
-    // One byte more than is allowed is enough to know; a device would give bytes for ever.
+    // Stop one byte past the limit. That is enough to detect an oversized file, and a device file
+    // could otherwise supply bytes forever.
     let file = File::open(Path::new(path)).with_context(context)?;
     file.take(MEASURED_BYTES_MAX as u64 + 1)
         .read_to_end(&mut bytes)
@@ -180,8 +182,8 @@ fn latency(option: &'static str, typed: &str) -> anyhow::Result<Latency> {
     Ok(file.latency)
 }
 
-/// Simulates all batches. What they find is added up, and so it does not matter which thread is
-/// done first.
+/// Simulates all batches. Their results are summed, so the order in which the threads finish does
+/// not matter.
 fn simulate(model: &Model, jobs: usize) -> anyhow::Result<Report> {
     let sum = Mutex::new(Tally::new(model));
     let bar = progress::bar(model.samples(), 0);
@@ -197,7 +199,7 @@ fn simulate(model: &Model, jobs: usize) -> anyhow::Result<Report> {
     Ok(model.report(&sum.into_inner().unwrap_or_else(PoisonError::into_inner)))
 }
 
-/// Measures in the simulator what was predicted.
+/// Measures the predicted quantities in the simulator, and adds the results to the report.
 fn measure(report: &mut Report, writes: u64, jobs: usize) -> anyhow::Result<()> {
     let experiment = Experiment::new(report, writes);
     let bar = progress::bar(experiment.writes(), 0);

@@ -1,10 +1,11 @@
-//! The bar that says how far a long command is.
+//! Progress bars for long-running commands.
 
 use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
-/// How long a search has taken whose end nobody knows, and how many runs; nothing where standard error is no terminal.
+/// Returns a spinner that shows the elapsed time and the number of runs of an open-ended search. It
+/// is hidden unless standard error is a terminal.
 pub(super) fn search() -> ProgressBar {
     let bar = ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr_with_hz(4));
     let style = ProgressStyle::with_template("{spinner} {elapsed_precise} {human_pos} runs{msg}");
@@ -13,7 +14,8 @@ pub(super) fn search() -> ProgressBar {
     bar
 }
 
-/// How many of `all` runs are done, how fast, and how long it will take; nothing where standard error is no terminal.
+/// Returns a bar that shows how many of `all` runs are done, their rate, and the time remaining. It
+/// is hidden unless standard error is a terminal.
 pub(super) fn bar(all: u64, done: u64) -> ProgressBar {
     let bar = ProgressBar::with_draw_target(Some(all), ProgressDrawTarget::stderr_with_hz(4));
     let template =

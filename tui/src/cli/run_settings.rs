@@ -1,4 +1,5 @@
-//! `seedbed run --set`: runs a scenario with changed settings, and says what the change cured or broke.
+//! The `seedbed run --set` option, which runs a scenario with changed settings and reports what the
+//! change fixed or broke.
 
 use seedbed_scenarios::file::{self, Scenario, edit};
 use seedbed_scenarios::report::{ChangedRun, NarratedReport};
@@ -12,19 +13,20 @@ use super::output::{self, print_as};
 use super::source::Source;
 use crate::text::explore_command_for;
 
-/// A scenario with the settings of the command line applied.
+/// A scenario with the command-line settings applied.
 pub(super) struct Configured {
     pub(super) name: String,
     pub(super) scenario: Scenario,
-    /// The scenario as its file has it; `None` if there are no settings.
+    /// The unchanged scenario, or `None` if no settings were given.
     original: Option<Scenario>,
     settings: Vec<String>,
-    /// The settings, of the file or the command line, that have no effect.
+    /// Warnings about settings, in the file or on the command line, that have no effect.
     warnings: Vec<String>,
 }
 
 impl Configured {
-    /// Reads the source only once, because it may be a pipe.
+    /// Loads the scenario and applies the settings. The source is read only once, because it may be
+    /// a pipe.
     pub(super) fn load(source: &Source, settings: Vec<String>) -> anyhow::Result<Self> {
         let (name, (text, original)) = (source.name(), source.read()?);
         let ((text, scenario), original) = if settings.is_empty() {
@@ -44,7 +46,8 @@ impl Configured {
         })
     }
 
-    /// Prints the report of its run, with the cause of any anomaly. With settings, it first runs the original scenario for comparison.
+    /// Prints the report of a run, with the cause of any anomaly. If settings were changed, first
+    /// runs the original scenario for comparison.
     pub(super) fn print(
         &self,
         mut report: NarratedReport,

@@ -1,4 +1,5 @@
-//! `seedbed shrink`: the shortest story, on as many processors as there are, or the shortest until somebody has had enough.
+//! The `seedbed shrink` command, which uses all processors to search for the smallest scenario. If
+//! it is stopped early, it keeps the smallest scenario found so far.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -22,15 +23,15 @@ use super::source::Source;
 use super::workers::Many;
 use crate::crash;
 
-/// What to keep, how long to search, and where to write it.
+/// The options of `seedbed shrink`.
 #[derive(Args, Debug)]
 pub struct Options {
     /// The check that must stay violated (default: that of the first unmet expectation, or else the
     /// first violated check)
     #[arg(long, value_name = "VERDICT")]
     pub keep: Option<String>,
-    /// Also change settings that affect the cluster's guarantees: when it acknowledges, where clients read, and who
-    /// may lead
+    /// Also change settings that affect the cluster's guarantees: when it acknowledges, where
+    /// clients read, and who may lead
     #[arg(long)]
     pub any_design: bool,
     /// Stop after this long and keep the smallest scenario so far, as Ctrl-C does
@@ -94,7 +95,8 @@ pub(super) fn shrink(scenario: &str, seed: u64, options: &Options) -> anyhow::Re
     Ok(Exit::Done)
 }
 
-/// Shows how far the search is, and ends it when its time is up or somebody interrupts it.
+/// An observer that shows the search's progress, and stops the search when time runs out or the
+/// user interrupts it.
 struct Onlooker {
     bar: ProgressBar,
     until: Option<Instant>,
@@ -102,11 +104,13 @@ struct Onlooker {
 }
 
 impl Onlooker {
-    /// The first signal ends the search, and the second one the program.
+    /// Installs the signal handlers. The first signal stops the search, and the second exits the
+    /// program.
     fn new(lasts: Option<Duration>) -> anyhow::Result<Self> {
         let interrupted = Arc::new(AtomicBool::new(false));
         for signal in [SIGINT, SIGTERM] {
-            // Shells know a program that a signal ended by 128 and the signal's number.
+            // By shell convention, a program that is ended by a signal exits with 128 plus the
+            // signal number.
             flag::register_conditional_shutdown(signal, 128 + signal, Arc::clone(&interrupted))
                 .and_then(|_| flag::register(signal, Arc::clone(&interrupted)))
                 .context("can't listen for Ctrl-C")?;

@@ -1,4 +1,4 @@
-//! What a person means by a scenario: a name of the catalog, or a file.
+//! Resolves a scenario argument to a catalog entry or a file.
 
 use std::fs::File;
 use std::io::Read;
@@ -9,21 +9,23 @@ use seedbed_scenarios::catalog;
 use seedbed_scenarios::encoding;
 use seedbed_scenarios::file::{self, FILE_BYTES_MAX, Protocols, Scenario};
 
-/// Where a scenario comes from.
+/// The origin of a scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Source {
-    /// The catalog.
+    /// An entry in the catalog.
     Catalog(&'static catalog::Entry),
-    /// A file.
+    /// A scenario file.
     File(PathBuf),
 }
 
 impl Source {
-    /// Finds out what is meant. The exact name of a scenario wins, since such names hold slashes too; then what ends in
-    /// `.toml` or holds a path separator is a file.
+    /// Resolves a scenario argument. An exact catalog name takes precedence, because such names
+    /// also contain slashes. Otherwise, an argument that ends in `.toml` or contains a path
+    /// separator is treated as a file.
     ///
     /// # Errors
-    /// When it is neither; the error says what it was taken for, and which scenario's name comes near.
+    /// Returns an error if the argument is neither a catalog name nor a file. The error explains
+    /// how the argument was interpreted, and suggests a similar scenario name.
     pub fn find(argument: &str) -> anyhow::Result<Self> {
         if let Ok(entry) = catalog::find(argument) {
             return Ok(Self::Catalog(entry));
@@ -50,7 +52,7 @@ impl Source {
         bail!("no scenario in the catalog is called {argument:?}. {hint}");
     }
 
-    /// What reports and replay commands call it.
+    /// Returns the name that reports and replay commands use for the scenario.
     pub fn name(&self) -> String {
         match self {
             Self::Catalog(entry) => entry.name.to_owned(),
@@ -58,7 +60,8 @@ impl Source {
         }
     }
 
-    /// The protocols that its text may name. An external protocol never replaces one in the catalog.
+    /// Returns the protocols that the scenario's text may name. A catalog scenario always uses the
+    /// built-in protocols, never an external replacement.
     pub(super) fn protocols(&self) -> Protocols {
         match self {
             Self::Catalog(_) => Protocols::BUILT_IN,
@@ -66,10 +69,11 @@ impl Source {
         }
     }
 
-    /// The file's text, as it was written.
+    /// Returns the source text of the scenario file.
     ///
     /// # Errors
-    /// When it can't be read, is longer than a scenario may be, or is not text.
+    /// Returns an error if the file cannot be read, exceeds the size limit for scenarios, or is not
+    /// text.
     pub fn text(&self) -> anyhow::Result<String> {
         let path = match self {
             Self::Catalog(entry) => return Ok(entry.text.to_owned()),
@@ -77,7 +81,8 @@ impl Source {
         };
         let told = || format!("can't read {}", path.display());
         let mut bytes = Vec::new();
-        // One byte more than is allowed is enough to know; a device would give bytes for ever.
+        // Stop one byte past the limit. That is enough to detect an oversized file, and a device
+        // file could otherwise supply bytes forever.
         let most = FILE_BYTES_MAX as u64 + 1;
         let file = File::open(path).with_context(told)?;
         file.take(most).read_to_end(&mut bytes).with_context(told)?;
@@ -90,18 +95,19 @@ impl Source {
         Ok(encoding::decode(&path.display().to_string(), &bytes)?)
     }
 
-    /// The scenario.
+    /// Reads and parses the scenario.
     ///
     /// # Errors
-    /// As [`text`](Self::text), and all that is wrong in the file, as a [`ScenarioErrors`](file::ScenarioErrors).
+    /// Returns the same errors as [`text`](Self::text), or a
+    /// [`ScenarioErrors`](file::ScenarioErrors) that lists every error in the file.
     pub fn load(&self) -> anyhow::Result<Scenario> {
         Ok(self.read()?.1)
     }
 
-    /// The file's text and the scenario that it is, read once.
+    /// Returns both the file's text and the parsed scenario, reading the file only once.
     ///
     /// # Errors
-    /// As [`load`](Self::load).
+    /// Returns the same errors as [`load`](Self::load).
     pub fn read(&self) -> anyhow::Result<(String, Scenario)> {
         let text = self.text()?;
         let scenario = match self {
@@ -112,7 +118,7 @@ impl Source {
     }
 }
 
-/// The scenario that a person may have meant.
+/// Returns the name of the scenario that the user may have meant.
 fn suggestion(argument: &str) -> Option<&'static str> {
     let name = argument.strip_suffix(".toml").unwrap_or(argument);
     catalog::find(name).map_or_else(|unknown| unknown.suggestion, |entry| Some(entry.name))

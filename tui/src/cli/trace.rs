@@ -1,4 +1,5 @@
-//! A run's trace as a file: [JSON Lines](jsonl), or [what Perfetto opens](chrome).
+//! Writes a run's trace to a file, as [JSON Lines](jsonl) or in [the format that Perfetto
+//! opens](chrome).
 
 use std::io::{self, Write};
 

@@ -1,9 +1,11 @@
-//! The worker threads of sweeps, comparisons, shrinking and the lab: the one place where many worlds run at once.
+//! The worker threads for sweeps, comparisons, shrinking and the lab. This is the only place where
+//! many worlds run at once.
 //!
-//! Each world runs on one thread from its beginning to its end, and shares nothing with the others, so threads can't
-//! change what comes of it. What they do change is the order in which runs are finished; an [`Order`] takes that away
-//! again. Workers begin at most so many seeds ahead of the one that is waited for, so that one long run does not make
-//! the others pile up in memory.
+//! Each world runs on a single thread from start to finish and shares nothing with the others, so
+//! threading cannot change its result. Threading does change the order in which runs finish, so an
+//! [`Order`] puts the results back in seed order. Workers may run only a limited number of seeds
+//! ahead of the lowest unfinished seed, so that one long run does not cause other results to pile
+//! up in memory.
 
 use std::num::NonZeroUsize;
 use std::sync::mpsc::{Receiver, channel};
@@ -18,7 +20,8 @@ use seedbed_scenarios::sweep::{Order, Ran, Seeds, Until};
 
 use crate::host::Job;
 
-/// Runs candidates for a shorter run on all processors. Which of them is taken does not hang on how many these are.
+/// An executor that runs shrinking candidates on all processors. The choice of candidate does not
+/// depend on the number of processors.
 pub(super) struct Many;
 
 impl Hands for Many {
@@ -30,7 +33,7 @@ impl Hands for Many {
     }
 }
 
-/// Runs a job of the lab on a new thread, which unparks this one when it is done.
+/// Runs a lab job on a new thread, which unparks the calling thread when the job is done.
 pub(super) fn in_background(mut job: Job) {
     let caller = thread::current();
     thread::spawn(move || {
@@ -39,17 +42,19 @@ pub(super) fn in_background(mut job: Job) {
     });
 }
 
-/// The most threads that `--jobs` starts, unless there are more processors than this.
+/// The maximum number of threads that `--jobs` starts, unless the machine has more processors than
+/// this.
 const JOBS_MAX: usize = 256;
 
-/// The help of a `--jobs` option.
+/// Returns the help text for a `--jobs` option.
 pub(super) fn help(what: &str) -> String {
     format!(
         "{what} (default: one per processor; at most {JOBS_MAX}, or the default if that is more)"
     )
 }
 
-/// The number of threads that may be used: as many as were asked for, within the limit, or one for each processor.
+/// Returns the number of threads to use. This is the requested number, capped at the limit, or one
+/// per processor by default.
 pub(super) fn count(asked: Option<NonZeroUsize>) -> usize {
     let processors = thread::available_parallelism().map_or(1, NonZeroUsize::get);
     asked.map_or(processors, |asked| {
@@ -57,10 +62,10 @@ pub(super) fn count(asked: Option<NonZeroUsize>) -> usize {
     })
 }
 
-/// What comes of so many runs, in their order. All of it is kept.
+/// Calls `run` for each index below `runs` in parallel, and returns all results in index order.
 ///
 /// # Errors
-/// When threads can't be had.
+/// Returns an error if the threads cannot be started.
 pub(super) fn all<T: Send>(
     runs: usize,
     jobs: usize,
@@ -69,7 +74,7 @@ pub(super) fn all<T: Send>(
     Ok(pool(jobs, runs as u64)?.install(|| (0..runs).into_par_iter().map(&run).collect()))
 }
 
-/// A pool with no more threads than runs.
+/// Creates a thread pool with no more threads than there are runs.
 fn pool(jobs: usize, runs: u64) -> anyhow::Result<ThreadPool> {
     let jobs = (jobs as u64).min(runs).max(1) as usize;
     rayon::ThreadPoolBuilder::new()
@@ -78,14 +83,15 @@ fn pool(jobs: usize, runs: u64) -> anyhow::Result<ThreadPool> {
         .with_context(|| format!("can't start {jobs} worker threads"))
 }
 
-/// How many seeds a worker may be ahead.
+/// The maximum number of seeds that the workers may run ahead, per worker.
 const AHEAD: u64 = 64;
 
-/// Runs the seeds on `jobs` threads, and hands what comes of them to `take` in the order of seeds, on this thread. It ends
-/// after the last seed, or after the lowest that fails where that is enough.
+/// Runs the seeds on `jobs` threads, and passes the results to `take` in seed order on the calling
+/// thread. Stops after the last seed or, with `Until::First`, after the lowest failing seed.
 ///
 /// # Errors
-/// When threads can't be had, or when `take` fails; then workers finish the runs that they are at, and no more.
+/// Returns an error if the threads cannot be started or if `take` fails. In the latter case,
+/// workers finish their current runs and start no new ones.
 pub(super) fn run_all(
     (seeds, until): (Seeds, Until),
     jobs: usize,
@@ -108,7 +114,7 @@ pub(super) fn run_all(
     })
 }
 
-/// Takes what workers send until all of it has come.
+/// Receives the workers' results until all of them have arrived.
 fn collect(
     mut order: Order,
     course: &Course,
@@ -128,7 +134,7 @@ fn collect(
     Ok(())
 }
 
-/// Which seed is next for whoever asks.
+/// A queue that hands out the next seed to each worker.
 struct Course {
     state: Mutex<State>,
     moved: Condvar,
@@ -138,7 +144,7 @@ struct Course {
 struct State {
     next: u64,
     end: u64,
-    /// The lowest seed that has not been handed out in order.
+    /// The lowest seed whose result has not been delivered yet.
     awaited: u64,
 }
 
@@ -155,7 +161,8 @@ impl Course {
         }
     }
 
-    /// Waits while the next seed is too far ahead. The worker that has the awaited seed never waits here.
+    /// Returns the next seed to run, blocking while that seed is too far ahead. The worker that is
+    /// running the lowest unfinished seed never blocks here.
     fn next_seed(&self) -> Option<u64> {
         let state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let too_far =
@@ -188,7 +195,7 @@ mod tests {
     use std::sync::atomic::{AtomicU64, Ordering};
 
     fn ran(seed: u64, failing: bool) -> Ran {
-        // Every seventh takes long, so that others overtake it.
+        // Every seventh seed is slow, so that others overtake it.
         if seed % 7 == 1 {
             (0..20_000_u64).fold(seed, |a, b| std::hint::black_box(a ^ b));
         }
@@ -246,7 +253,7 @@ mod tests {
         let run = |seed| {
             let count = begun.fetch_add(1, Ordering::SeqCst) + 1;
             if seed == 1 {
-                // The others go on meanwhile, as far as they may.
+                // Wait until the other workers have run as far ahead as they may.
                 let limit = AHEAD * jobs as u64;
                 while begun.load(Ordering::SeqCst) < limit {
                     thread::yield_now();

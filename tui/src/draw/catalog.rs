@@ -1,4 +1,5 @@
-//! The catalog: the tour, the scenarios by chapter, and the card of the selected one.
+//! The catalog screen, which shows the tour, the scenarios by chapter, and a card for the selected
+//! scenario.
 
 use ratatui::layout::Rect;
 
@@ -14,7 +15,7 @@ use crate::theme::Tint;
 const TOUR_TITLE: &str = "A one-minute tour of the lab";
 const TOUR_CARD: &str = "Watch a user lose sight of their own comment, ask why, change one setting, and compare the two runs.\n\nPress Enter to start.";
 
-/// From this width on, the card stands beside the list.
+/// The minimum width at which the card is shown beside the list.
 const SIDE_BY_SIDE: u16 = 160;
 const LIST_LINES_MIN: u16 = 6;
 
@@ -101,15 +102,15 @@ fn draw_list(model: &Model, frame: Rect, canvas: &mut Canvas<'_>) {
     );
 }
 
-/// A line of the list.
+/// A line of the scenario list.
 struct Row {
-    /// The index among the shown entries; `None` for a chapter's heading.
+    /// The index among the shown entries, or `None` for a chapter heading.
     entry: Option<usize>,
     name: String,
     title: String,
 }
 
-/// Long titles wrap, so none is cut.
+/// Returns the lines of the list. Long titles are wrapped rather than truncated.
 fn rows(shown: &[Option<&Entry>], has_headings: bool, width: usize) -> Vec<Row> {
     let topic = |entry: &Option<&Entry>| entry.map_or("Start here", |it| it.topic);
     let (mut rows, mut index) = (Vec::new(), 0);

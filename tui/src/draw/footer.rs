@@ -1,4 +1,5 @@
-//! The lines below the panels: a notice or the scenario's suggestions, and hints. During the tour, its text.
+//! The lines below the panels, which show key hints and either a notice or the scenario's
+//! suggestions. During the tour, they show the tour's text.
 
 use ratatui::layout::Rect;
 
@@ -25,7 +26,7 @@ pub(super) fn draw(model: &Model, canvas: &mut Canvas<'_>) {
         ),
         // A menu shows notices itself.
         _ if model.context() == Context::Menu => {}
-        // A long notice also takes the line of the hints, until the next key.
+        // A long notice also takes over the hint line until the next key press.
         (_, Some(notice), _) if text::width(&notice.text) > usize::from(footer.width) => {
             return canvas.paragraph(footer, &notice.text, notice.tint);
         }
@@ -73,7 +74,7 @@ fn draw_suggestions(model: &Model, mut line: Rect, canvas: &mut Canvas<'_>) {
     }
 }
 
-/// As many hints as fit. The palette, the help and the way out always do.
+/// Draws as many key hints as fit. The hints for the palette, help and leaving are always included.
 fn draw_hints(context: Context, mut line: Rect, canvas: &mut Canvas<'_>) {
     let is_essential = |spec: &Spec| {
         matches!(

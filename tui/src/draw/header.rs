@@ -1,4 +1,4 @@
-//! The three lines above the panels: the scenario, the state of the run, and the tabs.
+//! The three lines above the panels, which show the scenario, the state of the run, and the tabs.
 
 use ratatui::layout::Rect;
 
@@ -17,7 +17,8 @@ pub(super) fn draw(model: &Model, lab: &Lab, layout: &LabLayout, canvas: &mut Ca
     draw_tabs(lab, layout, layout::row(header, 2), canvas);
 }
 
-/// A branch's name replaces the title, which may no longer be true.
+/// Draws the title line. A branch's name replaces the scenario's title, which may no longer be
+/// accurate.
 fn draw_title(lab: &Lab, mut line: Rect, canvas: &mut Canvas<'_>) {
     if line.width >= WIDE {
         let extent = if lab.view.ended.is_some() {
@@ -63,7 +64,7 @@ fn draw_status(model: &Model, lab: &Lab, mut line: Rect, canvas: &mut Canvas<'_>
         Action::Time(TimeAction::NextAnomaly),
         canvas,
     );
-    // Expectations describe the original only.
+    // Expectations apply only to the original branch.
     let mut expectations = lab.outcome.iter().flat_map(|it| &it.expectations);
     if lab.branches.current == 0 && expectations.any(|it| it.met == Some(false)) {
         button_at_right(
@@ -106,7 +107,8 @@ fn button_at_right(line: &mut Rect, label: (&str, Tint), action: Action, canvas:
     line.width = left.saturating_sub(2);
 }
 
-/// Panels on the screen have their names in their frames, so on a narrow screen the tabs name only the others.
+/// Draws the tabs. Visible panels have their names in their frames, so on a narrow screen only the
+/// hidden panels get tabs.
 fn draw_tabs(lab: &Lab, layout: &LabLayout, mut line: Rect, canvas: &mut Canvas<'_>) {
     let width = |panel: &Panel| panel.title.len() + 4;
     let all_fit = panels::of_run(lab).map(width).sum::<usize>() <= usize::from(line.width) + 2;

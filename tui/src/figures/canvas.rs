@@ -8,7 +8,7 @@ use super::Hit;
 use crate::text;
 use crate::theme::{Theme, Tint};
 
-/// A cell, counted from the top left corner of the canvas. It may lie outside.
+/// A cell position relative to the top left corner of the canvas. It may lie outside the canvas.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Point {
     pub(super) x: i32,
@@ -22,11 +22,11 @@ pub(super) struct Dot {
     pub(super) y: f32,
 }
 
-/// How a line is drawn.
+/// The style of a line.
 #[derive(Clone, Copy)]
 pub(super) struct Pen {
     pub(super) tint: Tint,
-    /// The distance between dots: 1 for a solid line.
+    /// The distance between dots, which is 1 for a solid line.
     pub(super) spacing: usize,
     pub(super) hit: Hit,
 }
@@ -34,10 +34,10 @@ pub(super) struct Pen {
 #[derive(Clone, Copy, PartialEq)]
 enum Content {
     Empty,
-    /// A lane or a frame, which anything may cover.
+    /// Part of a lane or a frame. Anything may be drawn over it.
     Rule,
     Dots(u8),
-    /// Lines pass behind it, and labels avoid it.
+    /// Text. Lines pass behind it, and labels avoid it.
     Text,
 }
 
@@ -84,7 +84,7 @@ impl Dot {
         }
     }
 
-    /// How many steps a line to `other` takes.
+    /// Returns the number of steps in a line to `other`.
     pub(super) fn steps_to(self, other: Self) -> usize {
         (other.x - self.x)
             .abs()
@@ -136,7 +136,7 @@ impl<'a> Canvas<'a> {
         self.put(at, glyph, tint, Content::Text);
     }
 
-    /// Writes text, cut at the right edge, and returns its width.
+    /// Writes text, clipped at the right edge, and returns its width.
     pub(super) fn text(&mut self, at: Point, text: &str, tint: Tint) -> i32 {
         let Some(index) = self.index(at) else {
             return 0;
@@ -150,7 +150,7 @@ impl<'a> Canvas<'a> {
         i32::from(end - x)
     }
 
-    /// Gives a cell the background of a fault.
+    /// Gives a cell the background colour that marks a fault.
     pub(super) fn shade(&mut self, at: Point) {
         let colour = match self.theme {
             Theme::Dark => Color::Indexed(236),
@@ -187,14 +187,15 @@ impl<'a> Canvas<'a> {
         self.hit(at, 1, pen.hit);
     }
 
-    /// Whether a cell is on the canvas and holds no text.
+    /// Returns whether a cell is on the canvas and contains no text.
     pub(super) fn is_free(&self, at: Point) -> bool {
         self.index(at)
             .is_some_and(|index| self.contents[index] != Content::Text)
     }
 
-    /// The first of the places where a label of `columns` covers the fewest cells of lines, and at most `covered_max`. A label never
-    /// touches other text.
+    /// Returns the position in `places` at which a label `columns` wide covers the fewest cells
+    /// that contain lines, preferring the first on a tie. The label may cover at most `covered_max`
+    /// such cells, and never touches other text.
     pub(super) fn find_room(
         &self,
         places: &[Point],

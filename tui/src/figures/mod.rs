@@ -1,10 +1,12 @@
-//! The two pictures of the lab: the space-time [`diagram`] and the [`cluster`].
+//! The lab's two figures, the space-time [`diagram`] and the [`cluster`].
 //!
-//! Both are pure functions from views to cells. They draw only inside the area that they are given, whatever its size, and return the
-//! regions that can be clicked. The session decides what to show; a figure decides where it goes.
+//! Both are pure functions from views to cells. They draw only inside the given area, whatever its
+//! size, and return the clickable regions. The session decides what to show, and a figure decides
+//! where to put it.
 //!
-//! Lines are braille dots, two by four in a cell, on a [`canvas`] that remembers what each cell holds. Labels never overwrite each
-//! other: one that finds no room is shortened or left out. Colour always repeats what a glyph, a line style or a word says.
+//! Lines are drawn as braille dots, two by four per cell, on a [`canvas`] that tracks each cell's
+//! contents. Labels never overwrite each other, so a label that does not fit is shortened or
+//! omitted. Colour is never the only cue. It always repeats a glyph, a line style or a word.
 
 mod canvas;
 pub mod cluster;
@@ -15,7 +17,8 @@ mod tests;
 
 use seedbed_sim::{EventId, Instant, NodeId};
 
-/// What a region of a figure stands for. Where regions overlap, the later one wins.
+/// The object that a clickable region of a figure represents. Where regions overlap, the one added
+/// later takes precedence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Hit {
     /// A node.

@@ -5,7 +5,7 @@ use seedbed_scenarios::view::{MessageKind, NodeState, NodeView, PoolView};
 use super::canvas::{Canvas, Point, width};
 use crate::theme::{Tint, node_state};
 
-/// The glyph of a node: its role while it is up, and otherwise its state.
+/// Returns a node's glyph, which shows its role while it is up and its state otherwise.
 pub(super) fn node_glyph(node: &NodeView) -> (&'static str, Tint) {
     let (glyph, _, tint) = node_state(node.state);
     match node.role.as_str() {
@@ -17,7 +17,7 @@ pub(super) fn node_glyph(node: &NodeView) -> (&'static str, Tint) {
     }
 }
 
-/// The same as a word.
+/// Returns a word for a node's role while it is up, and for its state otherwise.
 pub(super) fn node_word(node: &NodeView) -> (&str, Tint) {
     let (_, word, tint) = node_state(node.state);
     if node.state == NodeState::Up {
@@ -27,7 +27,7 @@ pub(super) fn node_word(node: &NodeView) -> (&str, Tint) {
     }
 }
 
-/// The name of a node, or of its pool.
+/// Returns a node's name, or the name of its pool if it belongs to one.
 pub(super) fn full_name<'a>(node: &'a NodeView, pools: &'a [PoolView]) -> &'a str {
     pools
         .iter()
@@ -35,7 +35,8 @@ pub(super) fn full_name<'a>(node: &'a NodeView, pools: &'a [PoolView]) -> &'a st
         .map_or(&node.name, |it| &it.name)
 }
 
-/// A name in at most `columns`. A number at its end is kept, because it is what tells nodes apart.
+/// Shortens a node's name to at most `columns` columns. A trailing number is kept, because it
+/// distinguishes the nodes.
 pub(super) fn node_name(node: &NodeView, pools: &[PoolView], columns: i32) -> String {
     let fit = |text, columns: i32| crate::text::fit(text, columns.max(0) as usize);
     let name = full_name(node, pools);
@@ -55,7 +56,8 @@ pub(super) fn kind_tint(kind: MessageKind) -> Tint {
     kind.number.map_or(Tint::Dim, Tint::Category)
 }
 
-/// The kinds of messages in a figure, each with a distinct abbreviation: `a` for `append`, `ao` for `append-ok`.
+/// The legend for the kinds of message in a figure. Each kind has a distinct abbreviation, such as
+/// `a` for `append` and `ao` for `append-ok`.
 pub(super) struct Key {
     entries: Vec<(MessageKind, String)>,
     promoted: Vec<MessageKind>,
@@ -95,12 +97,13 @@ impl Key {
             .map_or("", |it| &it.1)
     }
 
-    /// Marks a kind whose abbreviation is in the picture, so that a key that is too long drops others first.
+    /// Gives priority to a message kind whose abbreviation appears in the picture. If the legend is
+    /// too long, other kinds are dropped first.
     pub(super) fn promote(&mut self, kind: MessageKind) {
         self.promoted.push(kind);
     }
 
-    /// The columns that [`draw`](Self::draw) needs.
+    /// Returns the number of columns that [`draw`](Self::draw) needs.
     pub(super) fn width(&self) -> i32 {
         self.entries
             .iter()
@@ -108,7 +111,7 @@ impl Key {
             .sum()
     }
 
-    /// Draws the key in one row, up to the column `end`.
+    /// Draws the legend in one row, up to the column `end`.
     pub(super) fn draw(&self, canvas: &mut Canvas<'_>, mut at: Point, end: i32) {
         let fits = at.x + self.width() <= end + 1;
         let (first, rest): (Vec<_>, Vec<_>) = self
@@ -123,7 +126,7 @@ impl Key {
                 return;
             }
             at.x += canvas.text(at, code, kind_tint(*kind));
-            // Without it, the key reads like the hints for the keyboard.
+            // Without the equals sign, the legend would look like the keyboard hints.
             at.x += canvas.text(at, "=", Tint::Dim);
             at.x += canvas.text(at, kind.name, Tint::Dim) + 2;
         }

@@ -1,4 +1,4 @@
-//! The figures of real runs, drawn without colour.
+//! Tests of the figures of real runs, drawn without colour.
 
 use ratatui::buffer::{Buffer, Cell};
 use ratatui::layout::Rect;
@@ -16,7 +16,7 @@ struct Drawing {
 }
 
 impl Drawing {
-    /// Draws inside a margin, and checks that cells and regions stay out of it.
+    /// Draws a figure inside a margin, and checks that no cell or region extends into the margin.
     fn new(columns: u16, rows: u16, draw: impl Fn(Rect, &mut Buffer) -> Vec<(Rect, Hit)>) -> Self {
         let area = Rect::new(2, 1, columns, rows);
         let mut buffer = Buffer::empty(Rect::new(0, 0, columns + 4, rows + 2));
@@ -40,7 +40,7 @@ impl Drawing {
         }
     }
 
-    /// The column and row of the first occurrence of a text.
+    /// Returns the column and row of the first occurrence of `text`.
     #[track_caller]
     fn find(&self, text: &str) -> (u16, u16) {
         let found = self

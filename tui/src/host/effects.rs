@@ -1,4 +1,4 @@
-//! Carrying out each effect.
+//! Executes each kind of effect.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -22,7 +22,7 @@ use crate::text::{self, Pattern};
 use crate::update::{Effect, Input, Reply, receive};
 use crate::{theme, tour};
 
-/// A sweep's job runs seeds until it has seen this many events, and then yields.
+/// The number of events after which a sweep's job stops running seeds and yields.
 const SWEEP_SLICE_EVENTS: u64 = 10_000;
 
 /// A request to open a scenario of the catalog, for a lab that has the nodes of its protocol.
@@ -36,7 +36,7 @@ pub struct Handover {
     pub(crate) is_tour: bool,
 }
 
-/// Whether an effect has to wait for the lookahead.
+/// Returns whether an effect must wait for the lookahead.
 pub(super) fn needs_the_end(effect: &Effect) -> bool {
     use Effect as E;
     matches!(
@@ -134,7 +134,7 @@ impl Host {
         self.tasks.start(&*self.platform, work, vec![job]);
     }
 
-    /// Starts the task of an effect that may take long.
+    /// Starts the task for an effect that may take a long time.
     fn start(&mut self, effect: Effect) {
         let (Some(session), Some(lab)) = (&self.session, &self.model.lab) else {
             return;
@@ -183,7 +183,8 @@ impl Host {
                 (Work::Command, save(lab, branch, opener, finished, file))
             }
             Effect::Explain(incident) => {
-                // Reruns would run the correct code, and so explain another run.
+                // Skip the reruns, because they would use the code without the planted bug and so
+                // explain a different run.
                 let stages = if opener.has_bug() {
                     &[]
                 } else {
@@ -247,7 +248,7 @@ impl Host {
                         live().add(&line);
                     }
                 }
-                // Sending under the lock keeps the views in order.
+                // Send while holding the lock, so that the views arrive in order.
                 let live = live();
                 if !goes_on || reporter.is_drained() {
                     reporter.send(Message::Reply(Reply::Swept(live.view())));
@@ -260,7 +261,8 @@ impl Host {
     }
 }
 
-/// Lists the settings with the values that the user gave them last, whether from the start or in a fork.
+/// Returns a task that lists the settings with their latest values. This includes changes made from
+/// the start of the run and changes made partway through.
 fn list_settings(lab: &Lab) -> Slices {
     let variant = lab.branches.current().variant.clone();
     let mut forked = Vec::new();
@@ -276,7 +278,8 @@ fn list_settings(lab: &Lab) -> Slices {
     })
 }
 
-/// A branch without a `finished` run is replayed first.
+/// Returns a task that saves a branch. If no `finished` run is available, the branch is replayed
+/// first.
 fn save(
     lab: &Lab,
     branch: usize,
@@ -307,7 +310,8 @@ fn save(
     })
 }
 
-/// Each slice is one stage, so the cause is on the screen before the first rerun starts.
+/// Returns a task that explains an incident. Each slice runs one stage, so the cause is on the
+/// screen before the first rerun starts.
 fn explain(
     lab: &Lab,
     finished: Box<dyn Session>,

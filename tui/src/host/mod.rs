@@ -1,13 +1,16 @@
-//! Between the interface and the run: carries out [`Effect`]s and answers with [`Reply`]s.
+//! The host, which connects the interface to the run. It executes [`Effect`]s and responds with
+//! [`Reply`]s.
 //!
-//! The terminal, the web page, pictures and tests all drive a run through a [`Host`], so they cannot differ.
+//! The terminal, the web page, pictures and tests all drive a run through a [`Host`], so they all
+//! behave the same.
 //!
-//! - Whatever may outlast a frame is a task that works on a fork of the run. Stopping it just drops the fork.
-//! - Inputs are handled in order. One that arrives while the previous one is being carried out waits, so typing ahead gives
-//!   the same result as typing slowly.
-//! - Every run is also run to its end in the background. This *lookahead* finds the anomalies, and its checkpoints make every
-//!   later jump short.
-//! - Only the current branch is kept running. Switching to another one replays it.
+//! - Any work that may take longer than a frame runs as a task on a fork of the run. Stopping the
+//!   task simply drops the fork.
+//! - Inputs are handled in order. An input waits until the previous input has been handled, so
+//!   typing ahead gives the same result as typing slowly.
+//! - Every run is also simulated to completion in the background. This *lookahead* finds the
+//!   anomalies, and its checkpoints make every later jump fast.
+//! - Only the current branch is kept running. Switching to another branch replays it.
 
 mod effects;
 mod platform;
@@ -32,26 +35,27 @@ use crate::model::{Goal, Model, Progress, Query, Work};
 use crate::theme::Tint;
 use crate::update::{Effect, Input, Reply, receive, update};
 
-/// Whether the program goes on.
+/// Whether the program continues or exits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use]
 pub enum Flow {
-    /// It does.
+    /// The program continues.
     GoOn,
-    /// The user wants to leave.
+    /// The user has asked to exit.
     Leave,
 }
 
-/// Holds the model, the open run and the work on it.
+/// The owner of the model, the open run and the tasks that work on it.
 pub struct Host {
-    /// What the screen shows.
+    /// The state that the screen shows.
     pub model: Model,
     platform: Box<dyn Platform>,
     opener: Opener,
     session: Option<Box<dyn Session>>,
-    /// A fork of the session at its end, once the lookahead has got there.
+    /// A fork of the session at the end of the run, available once the lookahead has finished.
     finished: Option<Box<dyn Session>>,
-    /// The query that the model's snapshot answers; `None` if the run has moved since.
+    /// The query that produced the model's snapshot, or `None` if the run's position has changed
+    /// since then.
     answered: Option<Query>,
     tasks: Tasks,
     effects: VecDeque<Effect>,
@@ -61,7 +65,7 @@ pub struct Host {
 }
 
 impl Host {
-    /// A host without a run.
+    /// Creates a host with no open run.
     pub fn new(model: Model, platform: Box<dyn Platform>) -> Self {
         Self {
             model,
@@ -77,7 +81,8 @@ impl Host {
         }
     }
 
-    /// Opens a scenario at its start. An exercise's planted bug stays in all of its branches and seeds.
+    /// Opens a scenario at its start. An exercise's planted bug applies to all of its branches and
+    /// seeds.
     pub fn open(&mut self, variant: Variant, seed: u64, exercise: Option<Simulation>) {
         self.opener = Opener::new(exercise);
         self.start_run(variant, seed);
@@ -103,10 +108,10 @@ impl Host {
         self.refresh();
     }
 
-    /// Makes a branch of the run that was just opened, with these settings.
+    /// Creates a branch of the newly opened run with the given settings.
     ///
     /// # Errors
-    /// If a setting is invalid.
+    /// Returns an error if a setting is invalid.
     pub fn set(&mut self, settings: &[String]) -> Result<(), String> {
         if let (Some(lab), Some(session), [_, ..]) = (&self.model.lab, &self.session, settings) {
             let branching = runs::Branching::new(lab, 0, Change::Set(settings.to_vec()));
@@ -118,13 +123,13 @@ impl Host {
         Ok(())
     }
 
-    /// Goes to a moment without a key.
+    /// Moves the run to `goal` without a key press.
     pub fn seek(&mut self, goal: Goal) {
         self.effects.push_back(Effect::Travel(goal));
         let _ = self.poll();
     }
 
-    /// Changes the size of the screen at once.
+    /// Changes the size of the screen immediately.
     pub fn resize(&mut self, size: Size) {
         self.model.size = size;
         self.refresh();
@@ -147,10 +152,11 @@ impl Host {
         self.poll()
     }
 
-    /// Presses keys on a platform without threads. Each waits for the open page to be complete.
+    /// Simulates key presses on a platform without threads. Before each key press, waits until the
+    /// open page has finished loading.
     ///
     /// # Errors
-    /// If a key leaves the lab.
+    /// Returns an error if a key exits the lab.
     pub fn press(&mut self, keys: &str) -> Result<(), String> {
         for key in keys.chars() {
             if self.model.page().is_some() {
@@ -163,7 +169,7 @@ impl Host {
         Ok(())
     }
 
-    /// Takes in what tasks have reported, and goes on with whatever waited for it.
+    /// Processes messages from the tasks, and resumes any work that was waiting for those messages.
     pub fn poll(&mut self) -> Flow {
         loop {
             self.tasks.run_to_end(Work::Command);
@@ -201,29 +207,30 @@ impl Host {
         Flow::GoOn
     }
 
-    /// Does a slice of each background task, on a platform without threads. Returns whether there was any.
+    /// Runs one slice of each background task, on a platform without threads. Returns whether there
+    /// was any work.
     pub fn work(&mut self) -> bool {
         let worked = self.tasks.run_slices();
         let _ = self.poll();
         worked
     }
 
-    /// Does all background work, on a platform without threads.
+    /// Completes all background work, on a platform without threads.
     pub fn finish(&mut self) {
         while self.work() {}
     }
 
-    /// Whether the last input is still being carried out.
+    /// Returns whether the last input is still being handled.
     pub fn is_busy(&self) -> bool {
         self.tasks.has(Work::Command) || !self.effects.is_empty() || !self.inputs.is_empty()
     }
 
-    /// Whether the screen will change without any input.
+    /// Returns whether the screen will change without any input.
     pub fn is_active(&self) -> bool {
         self.model.is_playing() || !self.model.progress.is_empty()
     }
 
-    /// Gives up what the last input asked for, and the inputs that waited for it.
+    /// Cancels the work for the last input, and discards the inputs that were waiting for it.
     pub fn stop(&mut self) {
         if self.awaits_lookahead() {
             self.tasks.stop(Work::Lookahead);
@@ -242,7 +249,7 @@ impl Host {
             && self.effects.front().is_some_and(effects::needs_the_end)
     }
 
-    /// Whether the next input is meant for a page that is still empty. Esc need not wait.
+    /// Returns whether the next input must wait for a page that is still empty. Esc never waits.
     fn awaits_page(&self) -> bool {
         let is_empty = self.model.lab.as_ref().is_some_and(|lab| {
             let is_explained = lab
@@ -301,7 +308,8 @@ impl Host {
         }
     }
 
-    /// Frees a session on another thread if there is one, because a large one takes milliseconds.
+    /// Frees a session on another thread if possible, because freeing a large session takes
+    /// milliseconds.
     fn discard(&mut self, mut session: Option<Box<dyn Session>>) {
         self.answered = None;
         if session.is_some() {
@@ -312,7 +320,8 @@ impl Host {
         }
     }
 
-    /// Answers the model's query if it or the run has changed. The query depends on the view, so that may take a second round.
+    /// Updates the model's snapshot if the query or the run has changed. The query depends on the
+    /// view that it returns, so it may have to be repeated.
     fn refresh(&mut self) {
         for _ in 0..3 {
             let (Some(session), Some(lab)) = (&self.session, &self.model.lab) else {

@@ -1,4 +1,5 @@
-//! What differs between a terminal and a web page: threads, files and the clipboard.
+//! The services that differ between a terminal and a web page, namely threads, files and the
+//! clipboard.
 
 use ratatui::buffer::Buffer;
 use seedbed_scenarios::experiment::Variant;
@@ -8,7 +9,7 @@ use seedbed_scenarios::session::Session;
 use seedbed_scenarios::view::{ExplanationView, IncidentView};
 use seedbed_sim::Seed;
 
-/// Work in slices. Each call does one, and returns whether more remain.
+/// Work that is done in slices. Each call runs one slice and returns whether more remain.
 pub type Job = Box<dyn FnMut() -> bool + Send>;
 
 /// A stage of an explanation that reruns the scenario.
@@ -23,19 +24,21 @@ pub type Stage = fn(
 
 const NEEDS_TERMINAL: &str = "This works only in the terminal.";
 
-/// The services of the surroundings. Errors are one line for the user. The defaults offer none.
+/// The services that the environment provides. Errors are one-line messages for the user. The
+/// default methods provide none of the services.
 pub trait Platform {
-    /// Runs a job on another thread, or hands it back if it cannot.
+    /// Runs a job on another thread, or returns the job if that is not possible.
     fn spawn(&self, job: Job) -> Option<Job> {
         Some(job)
     }
 
-    /// How many jobs a sweep should use.
+    /// Returns the number of jobs that a sweep should use.
     fn processors(&self) -> usize {
         1
     }
 
-    /// The stages that follow the tracing of a cause. The default leaves out shrinking, which cannot be stopped without threads.
+    /// Returns the explanation stages that run after the cause has been traced. The default omits
+    /// shrinking, which cannot be interrupted without threads.
     fn explanation_stages(&self) -> &'static [Stage] {
         &[why::confirm]
     }
@@ -50,7 +53,8 @@ pub trait Platform {
         Err(NEEDS_TERMINAL.to_owned())
     }
 
-    /// Writes cells as an image under a free name that begins with `stem`, and returns that name.
+    /// Saves cells as an image under an unused file name that begins with `stem`, and returns that
+    /// name.
     fn save_picture(&self, _stem: &str, _cells: &Buffer) -> Result<String, String> {
         Err(NEEDS_TERMINAL.to_owned())
     }

@@ -1,4 +1,4 @@
-//! What the host does with a session: open it, move it, branch from it and look at it.
+//! The host's operations for opening, seeking, branching and viewing a session.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,16 +13,18 @@ use super::tasks::{Message, Reporter, Slices};
 use crate::model::{Branch, Fork, Goal, Lab, Moment, Origin, Outcome, Query, Snapshot};
 use crate::update::Reply;
 
-/// The steps between two reports of progress.
+/// The number of steps between two progress reports.
 const SLICE_STEPS: u64 = 4_096;
 
-/// The most events that are simulated between a key and its frame without a task.
+/// The maximum number of events that are simulated inline, without a task, between a key press and
+/// its frame.
 const INLINE_EVENTS_MAX: u64 = 2_500;
 
-/// A lookahead that nobody waits for ends after this many steps, because a trace takes memory.
+/// The maximum number of steps that a lookahead runs when nothing is waiting for its result. The
+/// limit exists because the trace uses memory.
 pub(super) const UNASKED_STEPS_MAX: u64 = 2_000_000;
 
-/// Opens runs, with an exercise's planted bug if there is one.
+/// A factory that opens runs, with an exercise's planted bug if there is one.
 #[derive(Clone, Default)]
 pub(super) struct Opener(Option<Arc<OpenWithBug>>);
 
@@ -83,7 +85,7 @@ impl Branching {
         }
     }
 
-    /// Edits the scenario and replays it up to where `session` stands.
+    /// Edits the scenario and replays it up to the current position of `session`.
     pub(super) fn run(
         self,
         opener: &Opener,
@@ -112,7 +114,8 @@ impl Branching {
     }
 }
 
-/// Moves a session to a goal. A long way forward is taken in slices, and fails if the task is stopped.
+/// Moves a session to a goal. A long move forward is done in slices, and fails if the task is
+/// stopped.
 pub(super) fn travel(
     session: &mut dyn Session,
     goal: Goal,
@@ -133,7 +136,7 @@ pub(super) fn travel(
     Ok(())
 }
 
-/// Moves a session to a goal in one go.
+/// Moves a session to a goal in a single step.
 pub(super) fn jump(session: &mut dyn Session, goal: Goal) {
     match goal {
         Goal::Step(step) => session.seek(step),
@@ -149,8 +152,8 @@ pub(super) fn jump(session: &mut dyn Session, goal: Goal) {
     }
 }
 
-/// Whether a goal lies so few steps ahead that a fork would cost more than taking them. The last step is never cheap, because
-/// the final checks run in it.
+/// Returns whether a goal is so close that stepping to it costs less than a fork. The last step is
+/// never cheap, because it runs the final checks.
 pub(super) fn is_just_ahead(session: &dyn Session, finished: &dyn Session, goal: Goal) -> bool {
     match goal {
         Goal::Step(step) => step == session.position() + 1 && step < finished.position(),
@@ -162,7 +165,8 @@ pub(super) fn is_just_ahead(session: &dyn Session, finished: &dyn Session, goal:
     }
 }
 
-/// Whether a goal lies more than a slice ahead. It is then quicker to reach from the end, by way of a checkpoint.
+/// Returns whether a goal is more than one slice ahead. It is quicker to reach such a goal from one
+/// of the finished run's checkpoints.
 pub(super) fn is_far_ahead(session: &dyn Session, goal: Goal, duration: Span) -> bool {
     match goal {
         Goal::Step(step) | Goal::Moment(Moment { step, .. }) => {
@@ -183,7 +187,7 @@ fn progress(session: &dyn Session, duration: Span) -> String {
     format!("running, {}%", percent.min(99))
 }
 
-/// Runs a fork to its end, unless that takes more than `steps_max`.
+/// Returns a task that runs a fork to its end, giving up after `steps_max` steps.
 pub(super) fn lookahead(mut session: Box<dyn Session>, duration: Span, steps_max: u64) -> Slices {
     let limit = session.position().saturating_add(steps_max);
     Box::new(move |reporter| {
@@ -238,7 +242,7 @@ fn outcome(finished: &dyn Session) -> Outcome {
     }
 }
 
-/// A view that is enough to lay out the screen.
+/// Returns a minimal view, which is enough to lay out the screen.
 pub(super) fn plain_view(session: &dyn Session) -> Box<View> {
     Box::new(session.view(Window::plain(session.now(), session.now())))
 }
@@ -280,7 +284,7 @@ pub(super) fn answer(session: &dyn Session, query: &Query) -> Reply {
     Reply::Viewed(Box::new(session.view(query.window)), Box::new(snapshot))
 }
 
-/// The event on a line of the trace.
+/// Returns the event on the given line of the trace.
 pub(super) fn event_at(index: usize) -> EventId {
     EventId(index as u64 + 1)
 }

@@ -1,4 +1,4 @@
-//! Work that reports its progress and can be stopped, with or without threads.
+//! Tasks, which report their progress and can be stopped, with or without threads.
 
 use std::any::Any;
 use std::collections::VecDeque;
@@ -11,17 +11,17 @@ use super::{Job, Platform};
 use crate::model::{Outcome, Progress, Work};
 use crate::update::Reply;
 
-/// What a task sends to the host.
+/// A message from a task to the host.
 pub(super) enum Message {
-    /// Something for the model.
+    /// A reply for the model.
     Reply(Reply),
-    /// The same run at another moment.
+    /// The current run, after seeking to a different position.
     Moved(Box<dyn Session>),
-    /// Another run, and what to tell the model about it.
+    /// A different run, together with the reply that notifies the model of the replacement.
     Replaced(Box<dyn Session>, Reply),
     /// The run at its end.
     Finished(Box<dyn Session>, Outcome),
-    /// A scenario file to write, and the digest that it replays to.
+    /// A scenario file to write, and the digest that replaying it produces.
     Save {
         branch: usize,
         file: String,
@@ -30,7 +30,7 @@ pub(super) enum Message {
     },
 }
 
-/// Does one slice of a task, and returns whether more remain.
+/// A function that runs one slice of a task and returns whether more remain.
 pub(super) type Slices = Box<dyn FnMut(&Reporter) -> bool + Send>;
 
 /// A task's connection to the host.
@@ -51,14 +51,14 @@ impl Reporter {
         self.mailbox().messages.push_back(message);
     }
 
-    /// Says how far the work has come, and returns whether to go on.
+    /// Reports the task's progress, and returns whether the task should continue.
     pub(super) fn progress(&self, text: String) -> bool {
         let mut mailbox = self.mailbox();
         mailbox.progress = text;
         !mailbox.is_stopped
     }
 
-    /// Whether the host has taken everything that was sent.
+    /// Returns whether the host has received every message that was sent.
     pub(super) fn is_drained(&self) -> bool {
         self.mailbox().messages.is_empty()
     }
@@ -81,7 +81,7 @@ impl Reporter {
     }
 }
 
-/// Dropping a task stops it, and nothing that it has sent arrives any more.
+/// A running task. Dropping it stops the task and discards its undelivered messages.
 struct Task {
     work: Work,
     reporter: Reporter,
@@ -103,12 +103,12 @@ impl Task {
     }
 }
 
-/// The work that is under way.
+/// The tasks in progress.
 #[derive(Default)]
 pub(super) struct Tasks(Vec<Task>);
 
 impl Tasks {
-    /// Starts a task of one or more jobs, in place of any other of its kind.
+    /// Starts a task with one or more jobs, replacing any other task of the same kind.
     pub(super) fn start(&mut self, platform: &dyn Platform, work: Work, jobs: Vec<Slices>) {
         self.stop(work);
         let reporter = Reporter::default();
@@ -133,7 +133,8 @@ impl Tasks {
         self.0.iter().any(|task| task.work == work)
     }
 
-    /// Finishes a task on this thread. Returns `false` if there is none, or another thread has it.
+    /// Finishes a task on this thread. Returns `false` if there is no such task or another thread
+    /// is running it.
     pub(super) fn run_to_end(&mut self, work: Work) -> bool {
         let Some(task) = self
             .0
@@ -146,14 +147,15 @@ impl Tasks {
         true
     }
 
-    /// Does a slice of every job that no thread has, and returns whether there was one.
+    /// Runs one slice of every job that no thread has taken. Returns whether there was such a job.
     pub(super) fn run_slices(&mut self) -> bool {
         self.0
             .iter_mut()
             .fold(false, |any, task| task.run_slice() | any)
     }
 
-    /// Takes one message. A task's panic continues here, where the program can restore the terminal.
+    /// Returns the next message. A task's panic is resumed here, where the program can restore the
+    /// terminal.
     pub(super) fn next_message(&mut self) -> Option<Message> {
         self.0.retain(|task| {
             let mut mailbox = task.reporter.mailbox();
@@ -176,7 +178,8 @@ impl Tasks {
     }
 }
 
-/// A job of one slice, whose error is a refusal.
+/// Wraps `job` as a task that runs in a single slice. Any error is sent to the host as a refusal
+/// message.
 pub(super) fn once(
     job: impl FnOnce(&Reporter) -> Result<Message, String> + Send + 'static,
 ) -> Slices {

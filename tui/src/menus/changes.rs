@@ -1,4 +1,4 @@
-//! The menus that change a run: settings, faults, messages and operations.
+//! The menus that modify a run by changing its settings, faults, messages and operations.
 
 use seedbed_scenarios::experiment::{self, Change, MessageAction};
 use seedbed_scenarios::nemesis;
@@ -9,7 +9,7 @@ use super::{Item, MenuKind, matching, typed_span};
 use crate::model::{Command, Lab};
 use crate::text::{self, Pattern};
 
-/// The times offered for a delay or a held message, the most useful first.
+/// The times offered for a delay or a held message, most useful first.
 const DELAYS_MILLIS: [u64; 5] = [100, 5, 20, 500, 2_000];
 
 pub(super) fn settings(lab: &Lab) -> Vec<Item> {
@@ -24,7 +24,7 @@ pub(super) fn settings(lab: &Lab) -> Vec<Item> {
     lab.settings.iter().flatten().map(item).collect()
 }
 
-/// The listed values that begin with what was typed, and the typed value itself.
+/// Returns the predefined values that match the typed text, plus the typed value itself.
 pub(super) fn values(lab: &Lab, path: &str, typed: &str) -> Vec<Item> {
     let Some(setting) = lab.settings.iter().flatten().find(|it| it.path == path) else {
         return Vec::new();
@@ -50,7 +50,7 @@ pub(super) fn values(lab: &Lab, path: &str, typed: &str) -> Vec<Item> {
             .note(format!("{mark}{}", it.meaning))
             .detail(&**detail)
     });
-    // A number is meant as it is: 5ms is not the start of 25ms.
+    // A typed number must match exactly, so that 5ms does not match 25ms.
     let is_word = !typed.contains(|c: char| c.is_ascii_digit());
     let pattern = Pattern::new(typed);
     let mut items = Pattern::best_first(listed.filter(|it| is_word || it.title == typed), |it| {
@@ -70,7 +70,8 @@ pub(super) fn assignment(lab: &Lab, typed: &str) -> Item {
         .detail("PATH=VALUE, as for --set. Without a value, the setting is removed.")
 }
 
-/// At either end of a run there is nothing to fork.
+/// Returns the command that applies an assignment. At the start or end of a run there is nothing to
+/// fork, so the assignment applies from the start.
 fn set(lab: &Lab, assignment: String) -> Command {
     if lab.view.step == 0 || lab.view.ended.is_some() {
         Command::Change(Change::Set(vec![assignment]))
@@ -100,7 +101,7 @@ pub(super) fn fault_kinds() -> Vec<Item> {
         .collect()
 }
 
-/// An item for each link of the selected node, and one for all of them.
+/// Returns an item for each of the selected node's links, and one for all of them.
 pub(super) fn links(lab: &Lab, item: fn(&Lab, NodeId, &[NodeId]) -> Item) -> Vec<Item> {
     let node = lab.selected_node().id;
     let others: Vec<NodeId> = lab
@@ -156,7 +157,8 @@ pub(super) fn delays(node: NodeId, others: &[NodeId], typed: &str) -> Vec<Item> 
     })
 }
 
-/// The item for the typed time, or else `items` and some usual times.
+/// If the user has typed a time, returns the item for that time. Otherwise, returns `items`
+/// followed by some common times.
 fn timed(mut items: Vec<Item>, typed: &str, item: &dyn Fn(Span) -> Item) -> Vec<Item> {
     if let Some(span) = typed_span(typed) {
         return vec![item(span)];
@@ -165,7 +167,7 @@ fn timed(mut items: Vec<Item>, typed: &str, item: &dyn Fn(Span) -> Item) -> Vec<
     matching(items, typed)
 }
 
-/// The active cuts and delays between a node and any of the others, in either direction.
+/// Returns the active cuts and delays between `node` and any of `others`, in either direction.
 pub fn link_faults<'a>(
     lab: &'a Lab,
     node: NodeId,
@@ -180,7 +182,7 @@ pub fn link_faults<'a>(
     })
 }
 
-/// Whether a fault cuts a link.
+/// Returns whether a fault cuts a link.
 pub fn is_cut(fault: &FaultView) -> bool {
     matches!(fault.fault, Fault::Cut { .. })
 }

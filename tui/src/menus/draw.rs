@@ -1,4 +1,4 @@
-//! A menu on the screen.
+//! Draws a menu on the screen.
 
 use std::ops::Range;
 
@@ -15,7 +15,8 @@ use crate::theme::{Theme, Tint};
 const WIDTH: u16 = 100;
 const LIST_LINES_MAX: usize = 18;
 const DETAIL_LINES: u16 = 3;
-/// With the frame, the prompt and a rule.
+/// The number of lines used by everything except the list: the detail text, the frame, the prompt
+/// and a rule.
 const OTHER_LINES: u16 = DETAIL_LINES + 4;
 
 /// Draws a menu over the body of the screen.
@@ -50,7 +51,8 @@ pub fn draw(model: &Model, menu: &Menu, canvas: &mut Canvas<'_>) {
     }
 }
 
-/// The visible items, and their lines, each with its item's index. Notes wrap if the whole list still fits.
+/// Returns the range of visible items and their lines, each with its item's index. Notes are
+/// wrapped if the whole list still fits.
 fn list_lines(
     menu: &Menu,
     theme: Theme,

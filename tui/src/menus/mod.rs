@@ -1,6 +1,8 @@
-//! The palette and every other menu: a line to type in, a list that it narrows, and a description of the selected item.
+//! The palette and all other menus. Each has an input line, a list that the input filters, and a
+//! description of the selected item.
 //!
-//! A menu only lists [`Command`]s. One that needs another argument opens the next menu, and Esc returns from that.
+//! A menu only lists [`Command`]s. A command that needs another argument opens the next menu, and
+//! Esc returns to the previous menu.
 //!
 //! ```text
 //!   : routing ─► cluster.routing ─► leader ─► from the start | from now on
@@ -22,52 +24,52 @@ use crate::text::{Pattern, parse_span};
 /// An open menu.
 #[derive(Clone, Debug)]
 pub struct Menu {
-    /// What it is for.
+    /// The kind of menu.
     pub kind: MenuKind,
-    /// What was typed.
+    /// The text that the user has typed.
     pub query: String,
-    /// What matches that.
+    /// The items that match the query.
     pub items: Vec<Item>,
-    /// The selected item.
+    /// The index of the selected item.
     pub selected: usize,
-    /// Which random variant of the selected fault is proposed.
+    /// The number of the random variant currently offered for the selected fault.
     pub variant: u64,
-    /// The menu or page that led here.
+    /// The menu or page from which this menu was opened.
     pub previous: Option<Box<Overlay>>,
 }
 
-/// What a menu is for.
+/// The purpose of a menu.
 #[derive(Clone, Debug, PartialEq)]
 pub enum MenuKind {
-    /// Actions, settings and faults.
+    /// The palette of actions, settings and faults.
     Palette,
-    /// Settings.
+    /// The list of settings.
     Settings,
     /// The values of the setting with this path.
     Values(String),
-    /// Whether this assignment applies from the start or from now on.
+    /// The choice of whether this assignment applies from the start or from now on.
     When(String),
-    /// Kinds of faults, with this text already typed.
+    /// The list of fault kinds, with the given text already entered as the filter.
     Faults(&'static str),
-    /// The links of the selected node, to cut or heal.
+    /// The selected node's links, for cutting or healing.
     CutLink,
-    /// The same, to delay.
+    /// The selected node's links, for adding a delay.
     DelayLink,
-    /// What can be done to the link between two nodes.
+    /// The actions for the link between two nodes.
     Link(NodeId, NodeId),
-    /// How much delay to add between a node and some others.
+    /// The choice of delay to add between a node and some other nodes.
     Delay(NodeId, Vec<NodeId>),
-    /// Messages in flight.
+    /// The messages in flight.
     Messages,
-    /// What becomes of the message with this index.
+    /// The actions for the message with this index.
     Fate(usize),
-    /// Clients.
+    /// The list of clients.
     Clients,
-    /// What this client asks.
+    /// The operation for this client to perform.
     Operation(NodeId),
-    /// A time, event, step, seed or bookmark.
+    /// The time, event, step, seed or bookmark to go to.
     GoTo,
-    /// The speed of playback.
+    /// The playback speed.
     Speed,
     /// The panels that stay on the screen.
     Panels,
@@ -75,22 +77,22 @@ pub enum MenuKind {
     Search,
     /// The name of the branch with this index.
     Rename(usize),
-    /// The file to save it as.
+    /// The file name under which to save the branch with this index.
     Save(usize),
-    /// Whether to leave the run.
+    /// The confirmation for leaving the run.
     Leave,
 }
 
 /// One line of a menu.
 #[derive(Clone, Debug)]
 pub struct Item {
-    /// Its name.
+    /// The item's name.
     pub title: String,
-    /// A short text beside it: its key, value or meaning.
+    /// A short text shown beside the name, such as the item's key, value or meaning.
     pub note: String,
-    /// Shown below the list while it is selected.
+    /// The text shown below the list while the item is selected.
     pub detail: String,
-    /// What choosing it does.
+    /// The command to run when the item is chosen.
     pub command: Command,
 }
 
@@ -135,7 +137,7 @@ impl Menu {
         menu
     }
 
-    /// Lists the items again, after the query or the model has changed.
+    /// Rebuilds the list of items after the query or the model has changed.
     pub fn refresh(&mut self, model: &Model) {
         let typed = self.query.trim();
         self.items = match &model.lab {
@@ -218,7 +220,7 @@ impl MenuKind {
     }
 }
 
-/// The scenario's suggestions, then the actions of the screen.
+/// Returns the scenario's suggestions, followed by the actions of the current screen.
 fn action_items(model: &Model) -> Vec<Item> {
     let suggested = model
         .open_suggestions()
@@ -247,7 +249,8 @@ fn matching(items: Vec<Item>, typed: &str) -> Vec<Item> {
     Pattern::best_first(items, |item| pattern.rank(&item.title, &[&item.detail]))
 }
 
-/// A typed time, which may have a space before its unit as it does on the screen. A bare number is milliseconds.
+/// Parses a typed time, which may have a space before its unit as it does on the screen. A bare
+/// number means milliseconds.
 fn typed_span(typed: &str) -> Option<Span> {
     let typed = typed.replace(' ', "");
     parse_span(&typed)

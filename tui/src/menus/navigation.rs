@@ -1,4 +1,5 @@
-//! The menus that leave the run as it is: going somewhere, choosing panels, naming, saving and leaving.
+//! The menus that do not change the run. They cover navigation, choosing panels, naming, saving and
+//! leaving.
 
 use seedbed_sim::{EventId, Instant, Span};
 

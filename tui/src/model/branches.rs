@@ -5,64 +5,65 @@ use seedbed_scenarios::file::model::Suggestion;
 
 use super::Moment;
 
-/// The original scenario, and every branch made from it.
+/// The original scenario and every branch derived from it.
 #[derive(Clone, Debug)]
 pub struct Branches {
-    /// In order of creation, so the original is first. Undoing removes nothing.
+    /// All branches in order of creation, starting with the original. Undoing a change does not
+    /// remove its branch.
     pub all: Vec<Branch>,
-    /// The one that the lab shows.
+    /// The index of the branch that the lab shows.
     pub current: usize,
-    /// The one that it is compared with.
+    /// The index of the branch with which the current branch is compared.
     pub baseline: Option<usize>,
-    /// Those that were undone, the latest last.
+    /// The indexes of the undone branches, most recent last.
     pub undone: Vec<usize>,
 }
 
 /// One version of the scenario.
 #[derive(Clone, Debug)]
 pub struct Branch {
-    /// The description of its change, until the user renames it.
+    /// The branch's name, which is the description of its change unless the user has renamed it.
     pub name: String,
-    /// Whether the user has named it, and so cares about it.
+    /// Whether the user has named the branch, which marks it as worth keeping.
     pub is_named: bool,
-    /// Its scenario.
+    /// The branch's scenario.
     pub variant: Variant,
-    /// How it was made; `None` for the original.
+    /// The change that created the branch, or `None` for the original.
     pub origin: Option<Origin>,
-    /// How many anomalies it has at the current seed, once that is known.
+    /// The number of anomalies at the current seed, once it is known.
     pub anomalies: Option<usize>,
-    /// How many operations succeeded when it last ran to its end.
+    /// The number of operations that succeeded when the branch last ran to completion.
     pub served: usize,
-    /// The file that it was saved as.
+    /// The file to which the branch was saved.
     pub saved_as: Option<String>,
-    /// The suggestions that would change nothing in it.
+    /// The suggestions that would have no effect on this branch.
     redundant: Vec<Suggestion>,
 }
 
-/// The change that made a branch.
+/// The change that created a branch.
 #[derive(Clone, Debug)]
 pub struct Origin {
     /// The branch that was changed.
     pub parent: usize,
     /// The change.
     pub change: Change,
-    /// The change in words.
+    /// A description of the change.
     pub description: String,
-    /// Where it was made, if that was in mid-run and at the current seed.
+    /// The point at which the change was made, if it was made during a run at the current seed.
     pub fork: Option<Fork>,
 }
 
-/// The place at which a branch leaves its parent.
+/// The point at which a branch diverges from its parent.
 #[derive(Clone, Copy, Debug)]
 pub struct Fork {
-    /// In the parent, when the user made the change.
+    /// The moment in the parent branch at which the user made the change.
     pub before: Moment,
-    /// In the branch, when it has taken effect.
+    /// The moment in the branch at which the change has taken effect.
     pub after: Moment,
 }
 
 impl Branch {
-    /// A branch that has not been run yet.
+    /// Creates a branch that has not been run yet.
     pub fn new(variant: Variant, origin: Option<Origin>) -> Self {
         Self {
             name: origin
@@ -79,14 +80,14 @@ impl Branch {
         }
     }
 
-    /// The branch that it was made from.
+    /// Returns the index of the branch from which this one was derived.
     pub fn parent(&self) -> Option<usize> {
         self.origin.as_ref().map(|origin| origin.parent)
     }
 }
 
 impl Branches {
-    /// Only the original.
+    /// Creates a tree that contains only the original scenario.
     pub fn new(original: Variant) -> Self {
         Self {
             all: vec![Branch::new(original, None)],
@@ -96,17 +97,17 @@ impl Branches {
         }
     }
 
-    /// The branch that the lab shows.
+    /// Returns the branch that the lab shows.
     pub fn current(&self) -> &Branch {
         &self.all[self.current]
     }
 
-    /// The same, to change it.
+    /// Returns a mutable reference to the branch that the lab shows.
     pub fn current_mut(&mut self) -> &mut Branch {
         &mut self.all[self.current]
     }
 
-    /// Adds a branch and makes it current. Repeating a change finds the existing branch.
+    /// Adds a branch and makes it current. Repeating a change reuses the existing branch.
     pub fn add(&mut self, branch: Branch) {
         let is_same = |it: &Branch| {
             it.parent() == branch.parent() && it.variant.text() == branch.variant.text()
@@ -120,7 +121,7 @@ impl Branches {
         }
     }
 
-    /// Makes a branch current, and compares it with the one that was.
+    /// Makes a branch current. The previously current branch becomes the baseline for comparison.
     pub fn switch(&mut self, index: usize) {
         if index == self.current {
             return;
@@ -134,7 +135,7 @@ impl Branches {
         self.current = index;
     }
 
-    /// Forgets what was true of one seed only.
+    /// Clears all data that is specific to the current seed.
     pub fn forget_seed(&mut self) {
         for branch in &mut self.all {
             branch.anomalies = None;
@@ -144,7 +145,7 @@ impl Branches {
         }
     }
 
-    /// The changes from the original to a branch, in order.
+    /// Returns the changes that lead from the original to a branch, in order.
     pub fn changes(&self, index: usize) -> Vec<&Origin> {
         let origin = |index: usize| self.all[index].origin.as_ref();
         let mut changes: Vec<_> =
@@ -153,15 +154,16 @@ impl Branches {
         changes
     }
 
-    /// Whether the current branch already has the change that a suggestion makes.
+    /// Returns whether the current branch already includes a suggestion's change.
     pub fn is_in_effect(&self, suggestion: &Suggestion) -> bool {
-        // An assignment that adds or removes a table would change the scenario again.
+        // Check the earlier changes too, because repeating an assignment that adds or removes a
+        // table would change the scenario again.
         let was_made = |it: &&Origin| matches!(&it.change, Change::Set(set) if suggestion.set.iter().all(|it| set.contains(it)));
         self.current().redundant.contains(suggestion)
             || self.changes(self.current).iter().any(was_made)
     }
 
-    /// A branch's changes that `--set` can repeat.
+    /// Returns the changes of a branch that `--set` can reproduce.
     pub fn settings(&self, index: usize) -> Vec<String> {
         let mut settings = Vec::new();
         for origin in self.changes(index) {
@@ -172,13 +174,13 @@ impl Branches {
         settings
     }
 
-    /// Whether [`settings`](Self::settings) are all of a branch's changes.
+    /// Returns whether [`settings`](Self::settings) covers all of a branch's changes.
     pub fn has_only_settings(&self, index: usize) -> bool {
         let changes = self.changes(index);
         changes.iter().all(|it| matches!(it.change, Change::Set(_)))
     }
 
-    /// The branches that hold changes that no file has. An unnamed one on the way to another does not count.
+    /// Returns the branches with unsaved changes. Unnamed intermediate branches are excluded.
     pub fn unsaved(&self) -> Vec<usize> {
         let is_leaf = |index| self.all.iter().all(|it| it.parent() != Some(index));
         (1..self.all.len())

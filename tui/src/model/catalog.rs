@@ -1,4 +1,4 @@
-//! The list of scenarios, by chapter of the course.
+//! The list of scenarios, grouped by course chapter.
 
 use seedbed_scenarios::catalog;
 use seedbed_scenarios::experiment::Change;
@@ -16,38 +16,39 @@ pub struct Catalog {
     pub entries: Vec<Entry>,
     /// The search text.
     pub filter: String,
-    /// Whether the user is typing it.
+    /// Whether the user is typing the search text.
     pub typing: bool,
-    /// An index into [`shown`](Self::shown).
+    /// The selected line, as an index into [`shown`](Self::shown).
     pub selected: usize,
 }
 
-/// A scenario's card. Its serialised fields are those of `seedbed list --format json`.
+/// The summary of a scenario shown on its card. The serialised fields match the output of
+/// `seedbed list --format json`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Entry {
-    /// The name by which it is run: `ddia/5-3`.
+    /// The name used to run the scenario, such as `ddia/5-3`.
     pub name: String,
-    /// Its title.
+    /// The scenario's title.
     pub title: String,
-    /// The part of DDIA or the paper that it comes from.
+    /// The part of DDIA, or the paper, on which the scenario is based.
     pub chapter: String,
-    /// What it teaches.
+    /// The lesson that the scenario teaches.
     pub teaches: String,
-    /// What to change to see it come out differently; may be empty.
+    /// Advice on what to change to get a different outcome. May be empty.
     #[serde(rename = "try")]
     pub try_next: String,
-    /// What it expects, a line each.
+    /// The scenario's expectations, one per line.
     pub expectations: Vec<String>,
-    /// The changes that one key makes.
+    /// The suggested changes, each of which is applied with a single key.
     #[serde(skip)]
     pub suggestions: Vec<Suggestion>,
-    /// The chapter of the course under which the catalog lists it.
+    /// The course chapter under which the catalog lists the scenario.
     #[serde(skip)]
     pub topic: &'static str,
 }
 
 impl Entry {
-    /// The card of a scenario.
+    /// Creates the card for a scenario.
     pub fn new(name: &str, scenario: &Scenario) -> Self {
         Self {
             name: name.to_owned(),
@@ -61,7 +62,7 @@ impl Entry {
         }
     }
 
-    /// The suggestion that made a branch, if one did.
+    /// Returns the suggestion that created a branch, if any.
     pub fn suggestion_of(&self, origin: &Origin) -> Option<&Suggestion> {
         match &origin.change {
             Change::Set(assignments) => self.suggestions.iter().find(|it| it.set == *assignments),
@@ -83,7 +84,8 @@ impl Catalog {
         }
     }
 
-    /// The lines that match the search, those that match by name first. `None` stands for the tour.
+    /// Returns the lines that match the search, with name matches first. A `None` entry represents
+    /// the tour.
     pub fn shown(&self) -> Vec<Option<&Entry>> {
         let pattern = Pattern::new(&self.filter);
         if pattern.is_empty() {
@@ -96,7 +98,7 @@ impl Catalog {
         ranked.into_iter().map(Some).collect()
     }
 
-    /// The selected scenario; `None` on the tour, or if nothing matches.
+    /// Returns the selected scenario, or `None` if the tour is selected or nothing matches.
     pub fn current(&self) -> Option<&Entry> {
         self.shown().get(self.selected).copied().flatten()
     }

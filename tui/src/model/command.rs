@@ -1,4 +1,4 @@
-//! What a line of a menu, a link on a page or a click does.
+//! The commands that menu items, links and mouse clicks trigger.
 
 use seedbed_scenarios::experiment::Change;
 use seedbed_sim::{EventId, Instant, Span};
@@ -10,60 +10,61 @@ use crate::panels::PanelId;
 /// An action with its arguments.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Command {
-    /// Perform an action of the registry.
+    /// Performs an action from the registry.
     Do(Action),
-    /// Open a menu.
+    /// Opens a menu.
     Menu(MenuKind),
-    /// Change the run, which makes a branch.
+    /// Changes the run, creating a branch.
     Change(Change),
-    /// Go to another moment.
+    /// Moves to another moment.
     Travel(Goal),
-    /// Go to an event and select it, with this caption.
+    /// Moves to an event and selects it, showing the given caption.
     ShowEvent(EventId, String),
-    /// List the causes and effects of an event.
+    /// Lists the causes and effects of an event.
     Inspect(EventId),
-    /// Switch to the branch with this index.
+    /// Switches to the branch with the given index.
     Switch(usize),
-    /// Start again with this seed.
+    /// Restarts the run with the given seed.
     Seed(u64),
-    /// Play this much virtual time per second.
+    /// Sets the playback speed, in virtual time per real second.
     Speed(Span),
-    /// Keep a panel on the screen, or remove it.
+    /// Adds a panel to the screen or removes it.
     TogglePanel(PanelId),
-    /// Name the branch with this index.
+    /// Renames the branch with the given index.
     Rename(usize, String),
-    /// Save the branch with this index under this file name.
+    /// Saves the branch with the given index under the given file name.
     Save(usize, String),
-    /// Filter the focused panel.
+    /// Filters the focused panel.
     Search(String),
-    /// Leave the run without asking again.
+    /// Leaves the run without further confirmation.
     Discard,
-    /// Do nothing but close the menu.
+    /// Closes the menu without doing anything else.
     Cancel,
-    /// Explain why this cannot be done, and keep the menu open.
+    /// Explains why the command is unavailable, and keeps the menu open.
     Refuse(String),
 }
 
-/// A place in a run. Several steps can share an instant, and time passes between steps, so it takes both to name one.
+/// A position in a run. It needs both a time and a step, because several steps can share an instant
+/// and time passes between steps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Moment {
-    /// Virtual time.
+    /// The virtual time.
     pub at: Instant,
-    /// The steps taken.
+    /// The number of steps taken.
     pub step: u64,
 }
 
-/// Where to go in a run.
+/// A destination in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Goal {
-    /// Just after this step; 0 is the start.
+    /// The position just after the given step. Step 0 is the start of the run.
     Step(u64),
-    /// After all steps up to this instant.
+    /// The position after all steps up to the given instant.
     Time(Instant),
-    /// Just after the step that records this event.
+    /// The position just after the step that records the given event.
     Event(EventId),
-    /// Exactly this moment.
+    /// An exact moment.
     Moment(Moment),
-    /// The end, after healing and settling.
+    /// The end of the run, after healing and settling.
     End,
 }

@@ -1,4 +1,4 @@
-//! An open run, and how the user looks at it.
+//! The state of an open run and of the user's view of it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,31 +19,31 @@ use crate::text;
 pub struct Lab {
     /// The card of the original scenario.
     pub card: Entry,
-    /// Its versions.
+    /// The versions of the scenario.
     pub branches: Branches,
-    /// The run at this moment.
+    /// The view of the run at the current moment.
     pub view: View,
-    /// What else the panels asked for at this moment.
+    /// The additional data that the panels requested for the current moment.
     pub snapshot: Snapshot,
-    /// How the run ends, once the lookahead has found out.
+    /// The outcome of the run, once the lookahead has determined it.
     pub outcome: Option<Outcome>,
     /// The latest explanation.
     pub explanation: Option<Explanation>,
-    /// The current branch beside the baseline.
+    /// The comparison of the current branch with the baseline.
     pub comparison: Option<ComparisonView>,
     /// The latest sweep of the current branch.
     pub sweep: Option<SweepView>,
-    /// The current branch's settings, once the palette has needed them.
+    /// The current branch's settings, loaded when the palette first needs them.
     pub settings: Option<Vec<SettingView>>,
-    /// Whether virtual time runs.
+    /// Whether playback is on.
     pub playing: bool,
-    /// How much virtual time passes in a real second.
+    /// The amount of virtual time that passes per real second.
     pub speed: Span,
-    /// In order of time.
+    /// The bookmarks, in time order.
     pub bookmarks: Vec<Bookmark>,
-    /// The panel that keys act on.
+    /// The panel that receives key presses.
     pub focus: PanelId,
-    /// A panel that was called up by its key, although the layout does not include it.
+    /// A panel that is not in the layout but was opened with its key.
     pub guest: Option<PanelId>,
     /// Whether the focused panel is shown alone.
     pub zoomed: bool,
@@ -53,48 +53,51 @@ pub struct Lab {
     pub event: Option<EventId>,
     /// The selected anomaly, as an index into [`incidents`](Self::incidents).
     pub incident: usize,
-    /// In the storage panel, how many replicas lie between the selected one and the one beside it.
+    /// In the storage panel, the number of replicas between the selected replica and the one shown
+    /// beside it.
     pub beside: usize,
-    /// The section that the protocol's panel begins with.
+    /// The index of the section shown first in the protocol panel.
     pub section: usize,
-    /// What the lag chart counts.
+    /// The unit of the lag chart.
     pub lag_unit: LagUnit,
-    /// The period that the diagram shows; `None` fits it to what happens.
+    /// The period that the diagram shows, or `None` to fit it to the events.
     pub diagram_span: Option<Span>,
-    /// The same for the lag chart.
+    /// The period that the lag chart shows, or `None` to fit it to the events.
     pub chart_span: Option<Span>,
     lists: [List; panels::CATALOG.len()],
 }
 
-/// What is known of a run from having run a fork of it to the end.
+/// The results of running a fork of the run to completion.
 #[derive(Clone, Debug)]
 pub struct Outcome {
-    /// What goes wrong, in order.
+    /// The run's incidents, in order.
     pub incidents: Vec<Arc<IncidentView>>,
-    /// Other moments that are worth a look, in order.
+    /// Other noteworthy moments, in order.
     pub highlights: Vec<Arc<HighlightView>>,
-    /// How many events it has.
+    /// The total number of events.
     pub events: u64,
-    /// How many operations succeed.
+    /// The number of successful operations.
     pub served: usize,
-    /// Why the run broke off, if it did. It has then not shown that anything holds.
+    /// The reason why the run was aborted, if it was. An aborted run does not show that any
+    /// guarantee holds.
     pub broke_off: Option<String>,
     /// The changes that have no effect in this run.
     pub warnings: Vec<String>,
-    /// The invocation of each operation that proves an anomaly, and the event of the first such anomaly.
+    /// Maps the invocation event of each witness operation to the event of the first anomaly that
+    /// the operation proves.
     pub witnesses: BTreeMap<EventId, EventId>,
-    /// How the scenario's expectations come out.
+    /// The results of the scenario's expectations.
     pub expectations: Vec<ExpectationView>,
-    /// The period outside of which the lag chart is empty.
+    /// The period during which the lag chart has data to show.
     pub lagging: Option<(Instant, Instant)>,
 }
 
-/// Why an anomaly happened.
+/// The explanation of an anomaly.
 #[derive(Clone, Debug)]
 pub struct Explanation {
-    /// Its index among the incidents.
+    /// The anomaly's index among the incidents.
     pub incident: usize,
-    /// What is known so far.
+    /// The results of the stages that have run so far.
     pub view: ExplanationView,
     /// Whether all stages have run.
     pub is_complete: bool,
@@ -105,24 +108,25 @@ pub struct Explanation {
 pub struct Bookmark {
     /// The moment.
     pub moment: Moment,
-    /// The branch in which it was set.
+    /// The branch in which the bookmark was set.
     pub branch: usize,
-    /// The seed at which it was set.
+    /// The seed at which the bookmark was set.
     pub seed: u64,
 }
 
-/// The user's place in a panel.
+/// The cursor and search state of a panel.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct List {
-    /// The selected line, or the first one in a panel that only scrolls. Without one, operations and trace follow the latest.
+    /// The selected line, or the first visible line in a panel that only scrolls. If this is
+    /// `None`, the operations and trace panels follow the latest line.
     pub cursor: Option<usize>,
     /// The search text.
     pub filter: String,
-    /// For long lists, the indexes of all lines of the run that match it.
+    /// For long lists, the indexes of all lines in the run that match the search.
     pub matches: Option<Arc<[usize]>>,
 }
 
-/// What the lag chart counts.
+/// The unit of the lag chart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LagUnit {
     /// Log entries.
@@ -133,7 +137,7 @@ pub enum LagUnit {
     Bytes,
 }
 
-/// The speeds up to a minute of virtual time per real second.
+/// The playback speeds, up to one minute of virtual time per real second.
 pub const SPEEDS: [Span; 16] = [
     Span::from_micros(100),
     Span::from_micros(200),
@@ -153,18 +157,19 @@ pub const SPEEDS: [Span; 16] = [
     Span::from_secs(60),
 ];
 
-/// All speeds that `+` and `-` step through: [`SPEEDS`], then those for runs of hours and days.
+/// Returns all the speeds that `+` and `-` step through. These are [`SPEEDS`], followed by faster
+/// speeds for runs that last hours or days.
 pub(crate) fn speeds() -> impl DoubleEndedIterator<Item = Span> {
     SPEEDS
         .into_iter()
         .chain([600, 3_600, 6 * 3_600, 24 * 3_600].map(Span::from_secs))
 }
 
-/// A run is played in about this many real seconds, unless the user chooses another speed.
+/// The approximate playback time of a run, in real seconds, unless the user chooses another speed.
 const COMFORTABLE_SECS: u64 = 25;
 
 impl Lab {
-    /// A run that was just opened.
+    /// Creates the state for a newly opened run.
     pub fn new(variant: Variant, view: View) -> Self {
         let comfortable = Span::from_nanos(view.duration.as_nanos() / COMFORTABLE_SECS);
         Self {
@@ -212,34 +217,36 @@ impl Lab {
         }
     }
 
-    /// The user's place in a panel.
+    /// Returns the cursor and search state of a panel.
     pub fn list(&self, panel: PanelId) -> &List {
         &self.lists[panel as usize]
     }
 
-    /// The same, to change it.
+    /// Returns a mutable reference to the cursor and search state of a panel.
     pub fn list_mut(&mut self, panel: PanelId) -> &mut List {
         &mut self.lists[panel as usize]
     }
 
-    /// The anomalies of the whole run, including those ahead; empty until the outcome is known.
+    /// Returns the anomalies of the whole run, including future ones. The list is empty until the
+    /// outcome is known.
     pub fn incidents(&self) -> &[Arc<IncidentView>] {
         self.outcome.as_ref().map_or(&[], |it| &it.incidents)
     }
 
-    /// Why the run breaks off, if that is known.
+    /// Returns the reason why the run was aborted, if known.
     pub fn breakdown(&self) -> Option<String> {
         let why = self.outcome.as_ref()?.broke_off.as_ref()?;
         Some(format!("The run aborts: {why}."))
     }
 
-    /// How many anomalies have happened by now.
+    /// Returns the number of anomalies that have occurred so far.
     pub fn incidents_passed(&self) -> usize {
         self.incidents()
             .partition_point(|it| it.event.0 <= self.view.events)
     }
 
-    /// Whether an operation proves an anomaly that has happened by now. A final checker's proof is known only from the lookahead.
+    /// Returns whether an operation proves an anomaly that has already occurred. For checkers that
+    /// run only at the end, this information comes from the lookahead.
     pub fn is_in_witness(&self, operation: &OperationView) -> bool {
         let anomaly = self
             .outcome
@@ -248,24 +255,24 @@ impl Lab {
         operation.in_witness || anomaly.is_some_and(|it| it.0 <= self.view.events)
     }
 
-    /// The node that fault keys act on.
+    /// Returns the selected node, to which the fault keys apply.
     pub fn selected_node(&self) -> &NodeView {
         &self.view.nodes[self.node]
     }
 
-    /// Whether any replica follows another, so that there are logs and lag to look at.
+    /// Returns whether any replica follows another, so that there are logs and lag to show.
     pub fn has_followers(&self) -> bool {
         let replicas = self.view.nodes.iter().filter(|node| node.is_replica);
         let is_lone_leader = replicas.count() < 2 && self.view.nodes[0].role != "replica";
         !self.view.lag.is_empty() || is_lone_leader
     }
 
-    /// A node's name.
+    /// Returns a node's name.
     pub fn name(&self, node: NodeId) -> &str {
         self.view.nodes.get(node.index()).map_or("?", |it| &it.name)
     }
 
-    /// Where the run stands.
+    /// Returns the current position in the run.
     pub fn moment(&self) -> Moment {
         Moment {
             at: self.view.now,
@@ -273,7 +280,7 @@ impl Lab {
         }
     }
 
-    /// The place in another branch that corresponds to this moment.
+    /// Returns the position in another branch that corresponds to the current moment.
     pub fn same_time(&self) -> Goal {
         match (self.view.step, &self.view.ended) {
             (0, _) => Goal::Step(0),
@@ -282,7 +289,8 @@ impl Lab {
         }
     }
 
-    /// Where a bookmark leads. Its step means nothing in another run.
+    /// Returns the destination of a bookmark. If the bookmark was set in a different run, only its
+    /// time is used, because its step number does not apply to this run.
     pub fn goal_of(&self, bookmark: Bookmark) -> Goal {
         if (bookmark.branch, bookmark.seed) == (self.branches.current, self.view.seed) {
             Goal::Moment(bookmark.moment)
@@ -291,12 +299,13 @@ impl Lab {
         }
     }
 
-    /// The end of the timeline: the scenario's duration, or now if the run is settling.
+    /// Returns the end of the timeline, which is the scenario's duration or, while the run is
+    /// settling, the current time.
     pub fn end(&self) -> Instant {
         (Instant::ZERO + self.view.duration).max(self.view.now)
     }
 
-    /// The period that the lag chart shows.
+    /// Returns the period that the lag chart shows.
     pub fn chart_period(&self) -> (Instant, Instant) {
         let Some(span) = self.chart_span else {
             let lagging = self.outcome.as_ref().and_then(|it| it.lagging);
@@ -307,7 +316,7 @@ impl Lab {
         (to - span, to)
     }
 
-    /// The faults that hold now and can be lifted.
+    /// Returns the active faults that can be lifted.
     pub fn active_faults(&self) -> impl Iterator<Item = &FaultView> {
         self.view
             .faults
@@ -315,7 +324,8 @@ impl Lab {
             .filter(|it| it.active && it.id.is_some())
     }
 
-    /// The command that opens a branch at this moment; `None` if the branch must be saved first.
+    /// Returns the command that opens a branch at the current moment, or `None` if the branch must
+    /// be saved first.
     pub fn replay_command(&self, branch: usize) -> Option<String> {
         let (source, settings) = match &self.branches.all[branch].saved_as {
             Some(file) => (file, Vec::new()),

@@ -1,7 +1,7 @@
-//! Everything that the interface knows. The screen is a function of this and nothing else.
+//! The state of the interface. The screen is drawn from this state alone.
 //!
-//! The run itself is not here. The model says what it has room to show in a [`Query`], and holds the [`Snapshot`] that the
-//! host answers with.
+//! The model does not contain the run itself. It requests the data that fits on the screen with a
+//! [`Query`], and stores the [`Snapshot`] that the host returns.
 
 mod branches;
 mod catalog;
@@ -32,65 +32,66 @@ use crate::theme::{Theme, Tint};
 pub struct Model {
     /// The screen's size in cells.
     pub size: Size,
-    /// The theme in use, which a flag or `NO_COLOR` may have chosen over the preferred one.
+    /// The active theme. A flag or `NO_COLOR` can override the preferred theme.
     pub theme: Theme,
-    /// What is remembered between starts.
+    /// The preferences that persist between launches.
     pub preferences: Preferences,
     /// The scenarios that can be opened.
     pub catalog: Catalog,
-    /// The open run. Without one, the catalog is shown.
+    /// The open run. The catalog is shown if no run is open.
     pub lab: Option<Lab>,
-    /// What lies over the screen.
+    /// The menu or page that covers the screen, if any.
     pub overlay: Option<Overlay>,
-    /// One line for the user, until the next key.
+    /// A one-line message, shown until the next key press.
     pub notice: Option<Notice>,
     /// The current step of the tour.
     pub tour: Option<usize>,
-    /// The work that is under way.
+    /// The work in progress.
     pub progress: Vec<Progress>,
-    /// What the mouse button went down on, if that can be dragged.
+    /// The draggable element on which the mouse button was pressed, if any.
     pub dragging: Option<(Rect, Target)>,
-    /// Where leaving the run leads.
+    /// The context to which the user returns on leaving the run.
     pub parent: Parent,
 }
 
-/// What the lab was opened from.
+/// The context from which the lab was opened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Parent {
     /// The catalog.
     Catalog,
     /// The command line.
     Shell,
-    /// A web page. Leaving only returns the keyboard to the page, so it loses nothing.
+    /// A web page. Leaving only returns keyboard focus to the page, so nothing is lost.
     WebPage,
 }
 
-/// What lies over the screen.
+/// A window that covers the screen.
 #[derive(Clone, Debug)]
 pub enum Overlay {
-    /// Something to choose or type.
+    /// A menu for choosing or typing a command.
     Menu(Menu),
-    /// Something to read.
+    /// A page of text.
     Page(Page),
 }
 
-/// One line for the user.
+/// A one-line message for the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Notice {
-    /// How it looks.
+    /// The message's colour.
     pub tint: Tint,
-    /// The line.
+    /// The message's text.
     pub text: String,
 }
 
-/// A kind of work that may take longer than a frame. At most one of each kind is under way.
+/// A kind of work that may take longer than a frame. At most one task of each kind runs at a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Work {
-    /// What the last key asked for. Later keys wait for it, and Esc stops it.
+    /// Executing the command for the last key press. Later key presses wait for it to finish, and
+    /// Esc cancels it.
     Command,
-    /// The next frame of a run that plays. Any key stops it.
+    /// Computing the next frame during playback. Any key stops it.
     Playback,
-    /// Running a fork to the end, to learn the [`Outcome`].
+    /// Running a fork to completion to determine the [`Outcome`].
     Lookahead,
     /// Explaining an anomaly.
     Explanation,
@@ -100,17 +101,17 @@ pub enum Work {
     Sweep,
 }
 
-/// How far some work has come.
+/// The progress of a task.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Progress {
-    /// Which work.
+    /// The kind of work.
     pub work: Work,
-    /// In words, such as `running, 40%`.
+    /// A description of the progress, such as `running, 40%`.
     pub text: String,
 }
 
 impl Model {
-    /// An empty catalog on a screen of this size.
+    /// Creates a model with an empty catalog and the given screen size.
     pub fn new(size: Size, theme: Theme, parent: Parent) -> Self {
         Self {
             size,
@@ -127,7 +128,7 @@ impl Model {
         }
     }
 
-    /// Where keys go.
+    /// Returns the context that receives key presses.
     pub fn context(&self) -> Context {
         match &self.overlay {
             Some(Overlay::Menu(_)) => Context::Menu,
@@ -142,7 +143,7 @@ impl Model {
         }
     }
 
-    /// The screen under the overlay.
+    /// Returns the context of the screen beneath any overlay.
     pub fn screen(&self) -> Context {
         match self.lab {
             Some(_) => Context::Lab,
@@ -150,7 +151,7 @@ impl Model {
         }
     }
 
-    /// The page that is open.
+    /// Returns the open page, if any.
     pub fn page(&self) -> Option<&Page> {
         match &self.overlay {
             Some(Overlay::Page(page)) => Some(page),
@@ -158,7 +159,7 @@ impl Model {
         }
     }
 
-    /// The card of the open run, or of the scenario that is selected in the catalog.
+    /// Returns the summary card for the open run, or for the scenario selected in the catalog.
     pub fn card(&self) -> Option<&Entry> {
         match &self.lab {
             Some(lab) => Some(&lab.card),
@@ -166,7 +167,7 @@ impl Model {
         }
     }
 
-    /// The card's suggestions with their numbers, except those that are already in effect.
+    /// Returns the card's suggestions with their numbers, except those that are already in effect.
     pub fn open_suggestions(&self) -> Vec<(u8, &Suggestion)> {
         let all = self.card().map_or(&[][..], |card| &card.suggestions);
         let is_open = |it: &Suggestion| {
@@ -180,12 +181,12 @@ impl Model {
             .collect()
     }
 
-    /// Whether virtual time runs. It waits while a menu or a page is open.
+    /// Returns whether virtual time is advancing. Playback pauses while a menu or a page is open.
     pub fn is_playing(&self) -> bool {
         self.overlay.is_none() && self.lab.as_ref().is_some_and(|lab| lab.playing)
     }
 
-    /// How far this work has come; `None` if it is not under way.
+    /// Returns the progress of the given work, or `None` if it is not running.
     pub fn progress_of(&self, work: Work) -> Option<&str> {
         let progress = self.progress.iter().find(|it| it.work == work)?;
         Some(&progress.text)

@@ -1,5 +1,5 @@
-//! What the panels ask of the run, and the answer. Only what is on the screen is asked for, so a frame costs the same
-//! however long the run is.
+//! The panels' queries about the run, and the responses. Only visible data is requested, so the
+//! cost of a frame does not depend on the length of the run.
 
 use std::sync::Arc;
 
@@ -12,31 +12,31 @@ use super::{Lab, Model};
 use crate::layout::{self, GUTTER};
 use crate::panels::{self, PanelId};
 
-/// What the visible panels need.
+/// A request for the data that the visible panels need.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Query {
-    /// For the view.
+    /// The window for the main view.
     pub window: Window,
-    /// For the space-time diagram.
+    /// The query for the space-time diagram.
     pub diagram: Option<DiagramQuery>,
     /// Whether the cluster is shown.
     pub cluster: bool,
     /// Whether the protocol's sections are shown.
     pub sections: bool,
-    /// For the list of operations.
+    /// The query for the list of operations.
     pub operations: RowsQuery,
-    /// For the trace.
+    /// The query for the trace.
     pub trace: RowsQuery,
 }
 
-/// Asks for a screenful of a long list.
+/// A request for one screenful of a long list.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RowsQuery {
-    /// The line that must be included; `None` for the last.
+    /// The line that must be included, or `None` for the last line.
     pub cursor: Option<usize>,
-    /// How many lines there is room for.
+    /// The number of lines that fit.
     pub room: usize,
-    /// The sorted indexes that the list is narrowed to.
+    /// The sorted indexes of the items that match the filter.
     pub matches: Option<Arc<[usize]>>,
 }
 
@@ -51,7 +51,7 @@ pub struct Rows<T> {
     pub items: Vec<T>,
 }
 
-/// The answer to a [`Query`], besides the view.
+/// The response to a [`Query`], excluding the main view.
 #[derive(Clone, Debug, Default)]
 pub struct Snapshot {
     /// The digest of the trace so far.
@@ -62,18 +62,18 @@ pub struct Snapshot {
     pub cluster: ClusterView,
     /// The protocol's sections.
     pub sections: Vec<ProtocolSection>,
-    /// The key of the selected operation, or else of the latest.
+    /// The key of the selected operation or, if none is selected, of the latest operation.
     pub key: Option<String>,
-    /// What each replica stores under that key.
+    /// The value that each replica stores for `key`.
     pub values: Vec<Option<String>>,
-    /// Operations.
+    /// The visible operations.
     pub operations: Rows<OperationView>,
-    /// Events.
+    /// The visible trace events.
     pub trace: Rows<LogLine>,
 }
 
 impl Query {
-    /// What the screen has room for.
+    /// Builds a query for the data that fits on the screen.
     pub fn of(model: &Model, lab: &Lab) -> Self {
         let layout = layout::lab(model, lab);
         let inside = |panel| layout.find(panel).map(layout::inside);
@@ -98,7 +98,8 @@ impl Query {
                 focus: anomaly_in_focus(lab),
                 columns: area.width,
                 rows: area.height,
-                // The first node is selected by default, which is no reason to displace another.
+                // The first node is selected by default, so its selection should not displace
+                // another lane.
                 node: (lab.node > 0).then(|| lab.selected_node().id),
             }),
             cluster: inside(PanelId::Cluster).is_some(),
@@ -109,7 +110,8 @@ impl Query {
     }
 }
 
-/// The selected anomaly, while the user stands at it or at an event of its explanation.
+/// Returns the selected anomaly if the current position is at that anomaly or at an event in its
+/// explanation.
 fn anomaly_in_focus(lab: &Lab) -> Option<Arc<AnomalyView>> {
     let incident = lab.incidents().get(lab.incident)?;
     let is_explained_here = lab
@@ -128,7 +130,7 @@ fn anomaly_in_focus(lab: &Lab) -> Option<Arc<AnomalyView>> {
 }
 
 impl RowsQuery {
-    /// Fetches the lines from a list that has `count` items so far.
+    /// Fetches the requested lines from a list that currently has `count` items.
     pub fn fetch<T>(&self, count: usize, item: impl Fn(usize) -> Option<T>) -> Rows<T> {
         let matches = self.matches.as_deref();
         let total = matches.map_or(count, |it| it.partition_point(|index| *index < count));
@@ -146,7 +148,7 @@ impl RowsQuery {
 }
 
 impl<T: Clone> Rows<T> {
-    /// A screenful of a short list, narrowed to `matches`.
+    /// Returns one screenful of a short list, filtered to `matches`.
     pub fn of(list: &[T], matches: Vec<usize>, cursor: usize, room: u16) -> Self {
         let query = RowsQuery {
             cursor: Some(cursor),
@@ -156,7 +158,7 @@ impl<T: Clone> Rows<T> {
         query.fetch(list.len(), |index| list.get(index).cloned())
     }
 
-    /// The item at a position of the list, or the last one.
+    /// Returns the item at the given list position, falling back to the last item.
     pub fn at(&self, cursor: Option<usize>) -> Option<&T> {
         cursor
             .and_then(|cursor| self.items.get(cursor.checked_sub(self.first)?))

@@ -1,4 +1,4 @@
-//! The list of branches, and the current one beside its baseline.
+//! The page that lists the branches and compares the current branch with its baseline.
 
 use seedbed_scenarios::view::{ComparisonView, PairView, Trend};
 
@@ -7,7 +7,7 @@ use crate::model::{Branches, Command, Lab, Model, Work};
 use crate::text;
 use crate::theme::{self, Tint};
 
-/// The first links of the page are the branches, in order.
+/// Writes the page. Its first links are the branches, in order.
 pub(super) fn write(model: &Model, lab: &Lab, document: &mut Document) {
     let branches = &lab.branches;
     document.title = format!(
@@ -102,13 +102,14 @@ fn write_comparison(comparison: &ComparisonView, names: &[String; 2], document: 
     write_table("Unchanged", &same, names, document);
 }
 
-/// Two columns. A table without a title lists events, and marks only the first that differs.
+/// Writes a two-column table. A table without a title lists events, and marks only the first event
+/// that differs.
 fn write_table(title: &str, pairs: &[PairView], names: &[String; 2], document: &mut Document) {
     let Some(label_width) = pairs.iter().map(|it| text::width(&it.label)).max() else {
         return;
     };
     let label_width = label_width.max(title.len()).min(document.width * 2 / 5 - 1) + 2;
-    // The dividers of all tables line up.
+    // Align the dividers of all tables.
     let right_side = document.width * 2 / 5;
     let side = document.width - right_side - 3 - label_width;
     if !title.is_empty() {

@@ -1,4 +1,4 @@
-//! A scenario's card: what it teaches, what to try next, and what it expects.
+//! A scenario's card, which describes its lesson, suggested changes and expectations.
 
 use super::Document;
 use crate::actions::Action;
@@ -21,7 +21,7 @@ pub fn write(model: &Model, document: &mut Document) {
     let outcome = model.lab.as_ref().and_then(|lab| lab.outcome.as_ref());
     let judged = outcome.map_or(&[][..], |it| &it.expectations);
     for expected in &card.expectations {
-        // No ✓ or ✗ here: an expected violation that is gone is no failure.
+        // Avoid ✓ and ✗ here, because the absence of an expected violation is not a failure.
         let (glyph, tint, remark) = match judged
             .iter()
             .find(|it| it.text == *expected)
@@ -35,7 +35,8 @@ pub fn write(model: &Model, document: &mut Document) {
     }
 }
 
-/// Writes a card in at most `room` lines. The lesson is shortened so that the suggestions always show.
+/// Writes a card in at most `room` lines. The lesson is shortened so that the suggestions are
+/// always visible.
 pub fn write_short(card: &Entry, room: usize, document: &mut Document) {
     document.paragraph(&card.teaches, Tint::Plain);
     document.shorten(room.saturating_sub(card.suggestions.len() + 2));
@@ -45,7 +46,8 @@ pub fn write_short(card: &Entry, room: usize, document: &mut Document) {
 }
 
 fn write_try_next(card: &Entry, suggestions: &[(u8, &Suggestion)], document: &mut Document) {
-    // The advice describes the suggestions, so it may recommend one that is already in effect.
+    // Omit the advice if any suggestion is already in effect, because the advice might recommend
+    // that suggestion.
     let advice = if suggestions.len() == card.suggestions.len() {
         card.try_next.as_str()
     } else {

@@ -1,4 +1,4 @@
-//! Wrapped lines, some of which are links.
+//! A document of wrapped lines, some of which are links.
 
 use std::ops::Range;
 
@@ -13,33 +13,33 @@ use crate::theme::{Theme, Tint};
 /// The contents of a page.
 #[derive(Clone, Debug)]
 pub struct Document {
-    /// The title of its frame.
+    /// The title shown in the page's frame.
     pub title: String,
-    /// Its lines.
+    /// The document's lines.
     pub lines: Vec<Line<'static>>,
-    /// Its links, from the top.
+    /// The document's links, from top to bottom.
     pub links: Vec<Link>,
     pub(super) width: usize,
     theme: Theme,
-    /// The lines that a search keeps or drops together, such as those of a paragraph.
+    /// The groups of lines, such as paragraphs, that a search keeps or drops together.
     blocks: Vec<Range<usize>>,
     /// The first line of each heading.
     headings: Vec<usize>,
 }
 
-/// Lines that can be opened.
+/// A range of lines that acts as a link.
 #[derive(Clone, Debug)]
 pub struct Link {
-    /// Which lines.
+    /// The lines that the link covers.
     pub lines: Range<usize>,
-    /// The key that opens it; may be empty.
+    /// The key that opens the link. May be empty.
     pub key: String,
-    /// What opening it does.
+    /// The command that the link runs.
     pub command: Command,
 }
 
 impl Document {
-    /// An empty document with lines of this width.
+    /// Creates an empty document with the given line width.
     pub fn new(theme: Theme, width: u16) -> Self {
         Self {
             title: String::new(),
@@ -61,7 +61,7 @@ impl Document {
         self.lines.push(self.theme.line(pieces));
     }
 
-    /// Makes one block of the lines from `start` on.
+    /// Merges the lines from `start` onwards into one block.
     pub(super) fn join_from(&mut self, start: usize) {
         self.blocks
             .truncate(self.blocks.partition_point(|it| it.start < start));
@@ -104,7 +104,7 @@ impl Document {
         self.link_from(start, key, command);
     }
 
-    /// Makes a link of the lines from `start` on.
+    /// Turns the lines from `start` onwards into a link.
     pub(super) fn link_from(&mut self, start: usize, key: &str, command: Command) {
         self.links.push(Link {
             lines: start..self.lines.len(),
@@ -113,7 +113,7 @@ impl Document {
         });
     }
 
-    /// The next free digit; empty after 9.
+    /// Returns the next digit that no link uses, or an empty string if 1 to 9 are all taken.
     pub(super) fn next_digit(&self) -> String {
         ('1'..='9')
             .map(String::from)
@@ -121,7 +121,7 @@ impl Document {
             .unwrap_or_default()
     }
 
-    /// Drops the lines after the first `count`, and marks the cut.
+    /// Keeps only the first `count` lines, and marks the truncation.
     pub(super) fn shorten(&mut self, count: usize) {
         if self.lines.len() > count {
             self.lines.truncate(count);
@@ -132,7 +132,8 @@ impl Document {
         }
     }
 
-    /// The blocks that match, under their headings. A heading that matches keeps its whole section.
+    /// Returns the blocks that match, under their headings. If a heading matches, its whole section
+    /// is kept.
     pub(super) fn matching(self, pattern: &Pattern) -> Self {
         let mut found = Self::new(self.theme, self.width as u16);
         let (mut heading, mut keeps_section) = (None, false);
@@ -172,12 +173,13 @@ impl Document {
         }
     }
 
-    /// The whole document as text.
+    /// Returns the whole document as plain text.
     pub fn to_text(&self) -> String {
         self.lines.iter().map(|line| format!("{line}\n")).collect()
     }
 
-    /// Draws the lines from `scroll` on, and returns which they were. The marker goes into the column left of `area`.
+    /// Draws the lines from `scroll` onwards and returns the range that was drawn. The selection
+    /// marker is drawn in the column to the left of `area`.
     pub fn draw(
         &self,
         scroll: usize,

@@ -1,4 +1,5 @@
-//! The help: the columns and symbols of the focused panel, every key, and then the other panels.
+//! The help page, which lists the focused panel's columns and symbols, then every key, and then the
+//! other panels.
 
 use super::Document;
 use crate::actions::{self, Context};

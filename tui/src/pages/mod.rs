@@ -1,7 +1,9 @@
-//! Pages that lie over the lab: help, a scenario's card, why, an event's causes, branches and a sweep.
+//! The pages that are shown over the lab: help, a scenario's card, an explanation, an event's
+//! causes, the branches and a sweep.
 //!
-//! A page is a [`Document`] that is written from the model for each frame, so it fills in as background work reports. Some of
-//! its lines are links. The arrow keys, digits, the mouse, searching and copying work the same way on every page.
+//! A page is a [`Document`] that is rebuilt from the model for each frame, so it updates as
+//! background work progresses. Some of its lines are links. The arrow keys, digit keys, mouse,
+//! search and copying work the same way on every page.
 
 mod branches;
 mod card;
@@ -25,41 +27,41 @@ use crate::text::Pattern;
 /// An open page.
 #[derive(Clone, Debug)]
 pub struct Page {
-    /// What it shows.
+    /// The kind of page.
     pub kind: PageKind,
-    /// Its first visible line.
+    /// The index of the first visible line.
     pub scroll: usize,
     /// The selected link.
     pub selected: usize,
     /// The search text.
     pub filter: String,
-    /// Whether keys go to the search text.
+    /// Whether key presses go to the search text.
     pub typing: bool,
 }
 
-/// What a page shows.
+/// The kind of content that a page shows.
 #[derive(Clone, Debug, PartialEq)]
 pub enum PageKind {
-    /// The focused panel's symbols, and all keys.
+    /// The focused panel's symbols and all key bindings.
     Help,
-    /// What the scenario teaches, suggests and expects.
+    /// The scenario's lesson, suggestions and expectations.
     Card,
-    /// Why the selected anomaly happened.
+    /// The explanation of the selected anomaly.
     Why,
     /// The causes and effects of an event.
     Event(CausalityView),
-    /// The branches, and two of them side by side.
+    /// The list of branches, with a side-by-side comparison of two of them.
     Branches,
     /// A sweep of the current branch.
     Sweep,
 }
 
-/// Prose is hard to read in longer lines.
+/// The maximum width of a prose page. Longer lines are hard to read.
 const PROSE_WIDTH: u16 = 100;
 const TABLE_WIDTH: u16 = 170;
 
 impl Page {
-    /// A page, at its top.
+    /// Creates a page, scrolled to the top.
     pub fn new(kind: PageKind) -> Self {
         Self {
             kind,
@@ -70,12 +72,12 @@ impl Page {
         }
     }
 
-    /// Whether a search has begun.
+    /// Returns whether a search is active.
     pub fn is_searched(&self) -> bool {
         self.typing || !self.filter.is_empty()
     }
 
-    /// Writes the page, and says where its frame stands.
+    /// Builds the page's document and returns it with the position of its frame.
     pub fn lay_out(&self, model: &Model) -> (Document, Rect) {
         let body = layout::regions(model).body;
         let is_table = matches!(self.kind, PageKind::Branches | PageKind::Sweep);
@@ -103,7 +105,7 @@ impl Page {
         (document, frame)
     }
 
-    /// Selects the neighbouring link if it is in sight, and scrolls otherwise.
+    /// Selects the adjacent link if it is visible, and scrolls otherwise.
     pub fn shift(&mut self, model: &Model, by: isize) {
         let (document, frame) = self.lay_out(model);
         let room = usize::from(layout::inside(frame).height);
@@ -133,7 +135,7 @@ impl Page {
             .unwrap_or(self.selected);
     }
 
-    /// Selects a link and scrolls it into sight.
+    /// Selects a link and scrolls it into view.
     pub fn select(&mut self, model: &Model, link: usize) {
         let (document, frame) = self.lay_out(model);
         let line = document.links.get(link).map_or(0, |it| it.lines.start);

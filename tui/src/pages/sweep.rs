@@ -1,4 +1,4 @@
-//! A sweep of the current branch, as it runs.
+//! The page that shows a running sweep of the current branch.
 
 use seedbed_scenarios::view::{GuaranteeCountView, HistogramView, SweepView};
 
@@ -28,7 +28,7 @@ pub(super) fn write(model: &Model, lab: &Lab, filter: &str, document: &mut Docum
             Tint::Strong,
         ),
     ]);
-    // The page lists only a few seeds, but a search can name any.
+    // The page lists only a few seeds, but the user can search for any seed.
     if let Ok(seed) = filter.trim_start_matches("seed").trim().parse() {
         document.link(
             "",

@@ -1,4 +1,4 @@
-//! Why an anomaly happened, and the causes and effects of any event.
+//! The pages that explain an anomaly and list the causes and effects of an event.
 
 use seedbed_scenarios::view::{CausalityView, ExplanationView, LogLine, StatementView};
 
@@ -42,7 +42,7 @@ pub(super) fn write(model: &Model, lab: &Lab, document: &mut Document) {
     }
 }
 
-/// The parts of an explanation under their headings, the cause first.
+/// Returns the parts of an explanation with their headings, starting with the cause.
 pub fn explanation_parts(explanation: &ExplanationView) -> [(&str, &[StatementView]); 4] {
     [
         ("Cause", &explanation.cause),
@@ -75,7 +75,8 @@ fn write_statements(heading: &str, statements: &[StatementView], document: &mut 
     }
 }
 
-/// The event's own link comes right after those of its causes.
+/// Writes the page for an event. The link to the event itself directly follows the links to its
+/// causes.
 pub(super) fn write_event(causality: &CausalityView, document: &mut Document) {
     let event = &causality.event;
     document.title = format!(

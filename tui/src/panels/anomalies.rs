@@ -1,4 +1,4 @@
-//! What goes wrong in the whole run, including what lies ahead.
+//! The panel that lists the anomalies of the whole run, including future ones.
 
 use ratatui::layout::Rect;
 
@@ -31,14 +31,14 @@ fn matches(lab: &Lab) -> Option<&[usize]> {
     lab.list(PanelId::Anomalies).matches.as_deref()
 }
 
-/// The line of the selected anomaly among those that match the search.
+/// Returns the position of the selected anomaly among those that match the search.
 pub fn selected_line(lab: &Lab) -> usize {
     matches(lab).map_or(lab.incident, |it| {
         it.partition_point(|index| *index < lab.incident)
     })
 }
 
-/// The list, with the selected anomaly's summary below its line.
+/// Draws the list, with the selected anomaly's summary below its line.
 fn draw(_: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
     let incidents = lab.incidents();
     let Some(selected) = incidents.get(lab.incident) else {

@@ -1,9 +1,9 @@
-//! Bars of block characters: an eighth of a line is the smallest step.
+//! Bars drawn with block characters, at a resolution of one eighth of a line.
 
 const EIGHTHS: [&str; 9] = [" ", "▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"];
 
-/// The cell of a bar in one of its lines: `row` counts from the top of `rows`. A value above zero shows at least an
-/// eighth.
+/// Returns the character for one line of a bar that is `rows` lines tall. `row` counts from the
+/// top. A non-zero value fills at least one eighth of a line.
 pub fn cell(value: u64, most: u64, row: u16, rows: u16) -> &'static str {
     let eighths = u128::from(rows) * 8;
     let scaled = u128::from(value) * eighths / u128::from(most.max(1));
@@ -13,7 +13,8 @@ pub fn cell(value: u64, most: u64, row: u16, rows: u16) -> &'static str {
     EIGHTHS[here as usize]
 }
 
-/// As [`cell`], but a full bar leaves a quarter of its top line free, so that it does not touch the chart above.
+/// Behaves like [`cell`], but a full bar leaves a quarter of its top line empty so that it does not
+/// touch the chart above.
 pub fn stacked_cell(value: u64, most: u64, row: u16, rows: u16) -> &'static str {
     let quarters = u64::from(rows) * 4;
     cell(
@@ -24,14 +25,14 @@ pub fn stacked_cell(value: u64, most: u64, row: u16, rows: u16) -> &'static str 
     )
 }
 
-/// The column of a plot in which a value of `0..=most` falls.
+/// Returns the plot column for a value in `0..=most`.
 pub fn place(value: u64, most: u64, columns: u16) -> u16 {
     let scaled = u128::from(value.min(most)) * u128::from(columns) / u128::from(most.max(1));
     (scaled as u16).min(columns.saturating_sub(1))
 }
 
-/// A line of `columns` cells of `fill` with labels at its beginning, middle (where given) and end, and a place left free
-/// for a mark at `mark`: labels make room for it.
+/// Returns an axis of `columns` cells filled with `fill`, with optional labels at its start, middle
+/// and end. The labels are moved aside to leave column `mark` free for a marker.
 pub fn axis(columns: u16, fill: char, labels: [Option<&str>; 3], mark: u16) -> String {
     let columns = usize::from(columns);
     let mark = usize::from(mark);

@@ -1,4 +1,4 @@
-//! Rows of boxes, and facts below them: what the panels of storage and of sections share.
+//! Draws rows of boxes with facts below them. The storage and sections panels share this code.
 
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
@@ -9,7 +9,7 @@ use crate::model::Model;
 use crate::text;
 use crate::theme::Tint;
 
-/// Names of rows take so many columns at the most.
+/// The maximum width of a row's name, in columns.
 const NAME_MAX: usize = 16;
 
 fn tint(kind: Option<PartKind>) -> Tint {
@@ -22,7 +22,8 @@ fn tint(kind: Option<PartKind>) -> Tint {
     }
 }
 
-/// What boxes and places mean, in words; empty where that is clear.
+/// Describes the meaning of the boxes and their positions. The result is empty if they need no
+/// explanation.
 pub(super) fn legend(bars: &BarsView) -> String {
     let kinds = bars.legend.iter();
     let kinds = kinds.map(|(kind, words)| format!("{} {words}", kind.sign()));
@@ -38,7 +39,7 @@ pub(super) fn draw(model: &Model, bars: &BarsView, area: Rect, canvas: &mut Canv
     let name = names.unwrap_or(0).min(NAME_MAX) + 1;
     let room = usize::from(area.width).saturating_sub(name);
     let notes = bars.rows.iter().map(|row| text::width(&row.note)).max();
-    // Boxes have half the room at least.
+    // The boxes get at least half of the width.
     let note = notes.unwrap_or(0).min(room / 2);
     let columns = Columns::thousandths(room.saturating_sub(note + 1));
     for (index, row) in rows.iter().enumerate() {
@@ -56,7 +57,7 @@ pub(super) fn draw(model: &Model, bars: &BarsView, area: Rect, canvas: &mut Canv
     }
 }
 
-/// What stands where rows have no room.
+/// Returns the line shown in place of the rows that do not fit.
 pub(super) fn more(model: &Model, hidden: usize) -> Line<'static> {
     let words = match hidden {
         1 => "… 1 more row not shown".to_owned(),
@@ -65,7 +66,8 @@ pub(super) fn more(model: &Model, hidden: usize) -> Line<'static> {
     Line::styled(words, model.theme.style(Tint::Dim))
 }
 
-/// The rows that there is room for, and how many there is none for: those that may go first, then the last.
+/// Returns the rows that fit and the number omitted. Rows marked `may_go` are omitted first,
+/// followed by the last rows.
 pub(super) fn chosen(all: &[RowView], room: usize) -> (Vec<&RowView>, usize) {
     let mut rows: Vec<&RowView> = all.iter().collect();
     if rows.len() <= room {
@@ -80,7 +82,7 @@ pub(super) fn chosen(all: &[RowView], room: usize) -> (Vec<&RowView>, usize) {
     (rows, hidden)
 }
 
-/// The characters of a row, in their colours.
+/// Converts the cells of a row to coloured spans.
 pub(super) fn spans_of(model: &Model, cells: &[Cell]) -> Vec<Span<'static>> {
     let runs = cells.chunk_by(|a, b| tint(a.kind) == tint(b.kind));
     let span = |run: &[Cell]| {
@@ -90,14 +92,14 @@ pub(super) fn spans_of(model: &Model, cells: &[Cell]) -> Vec<Span<'static>> {
     runs.map(span).collect()
 }
 
-/// A label, and how many columns are kept for it.
+/// A label and the number of columns reserved for it.
 #[derive(Clone, Copy)]
 pub(super) struct Label<'a> {
     pub(super) text: &'a str,
     pub(super) columns: usize,
 }
 
-/// A text in as many lines as it takes; its label stands before the first.
+/// Wraps text into as many lines as needed, with the label before the first line.
 pub(super) fn labelled(
     model: &Model,
     label: Label<'_>,

@@ -1,4 +1,4 @@
-//! Messages on their way, the soonest first: what will happen next.
+//! The panel that lists messages in flight in order of arrival, showing what will happen next.
 
 use ratatui::layout::Rect;
 use seedbed_scenarios::view::MessageView;
@@ -31,7 +31,7 @@ const COLUMNS: &[Column<MessageView>] = &[
     column("sent at ms", "when it left", Number(10), 2, |lab, it| (text::moment(it.left_at, lab.view.duration), Tint::Dim)),
 ];
 
-/// The indexes of the messages that match the search.
+/// Returns the indexes of the messages that match the search.
 pub fn matching(lab: &Lab) -> Vec<usize> {
     let pattern = PanelId::InFlight.pattern(lab);
     let is_match =

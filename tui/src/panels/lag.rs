@@ -1,4 +1,5 @@
-//! How far each follower is behind, over time: one band of bars each, all to one scale.
+//! The panel that charts each follower's lag over time. Each follower has a band of bars, and all
+//! bands use the same scale.
 
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
@@ -54,7 +55,7 @@ fn matching(lab: &Lab) -> Vec<&LagSeries> {
         .collect()
 }
 
-/// The lines that the axis leaves.
+/// Returns the number of lines left for the bands above the axis.
 fn band_rows(area: Rect) -> usize {
     usize::from(area.height.saturating_sub(1).max(1))
 }
@@ -93,7 +94,7 @@ fn draw_band(
     canvas: &mut Canvas<'_>,
 ) {
     let style = |tint| model.theme.style(tint);
-    // A gap of one line between bands, where there is room for it.
+    // Leave a one-line gap between bands if there is room.
     let rows = if band.height > 2 {
         band.height - 1
     } else {
@@ -133,7 +134,7 @@ fn draw_band(
     }
 }
 
-/// From when to when, with a mark for now, or an arrow towards it.
+/// Draws the time axis, with a marker at the current time or an arrow pointing towards it.
 fn draw_axis(lab: &Lab, line: Rect, canvas: &mut Canvas<'_>) {
     let (from, to, now) = (lab.view.window.from, lab.view.window.to, lab.view.now);
     let column = bars::place(
@@ -157,7 +158,7 @@ fn draw_axis(lab: &Lab, line: Rect, canvas: &mut Canvas<'_>) {
     canvas.glyph(line.x + column, line.y, mark, Tint::Accent);
 }
 
-/// One value a column, in the unit that was chosen.
+/// Returns one value per column, in the selected unit.
 fn values(series: &LagSeries, unit: LagUnit) -> Vec<Option<u64>> {
     match unit {
         LagUnit::Entries => series.entries.clone(),
@@ -179,7 +180,7 @@ fn largest(lab: &Lab) -> u64 {
     all.flatten().max().unwrap_or(0)
 }
 
-/// How many columns of a chart the run has got to.
+/// Returns the number of chart columns that the run has reached.
 fn reached(lab: &Lab, columns: usize) -> usize {
     let (from, to) = (lab.view.window.from, lab.view.window.to);
     if lab.view.now < from {
@@ -193,7 +194,7 @@ fn reached(lab: &Lab, columns: usize) -> usize {
     )) + 1
 }
 
-/// How far the follower is behind now, in words.
+/// Formats the follower's current lag.
 fn latest(lab: &Lab, series: &LagSeries) -> String {
     let node = lab.view.nodes.iter().find(|n| n.id == series.node);
     match (lab.lag_unit, node) {

@@ -1,10 +1,11 @@
-//! Who led when, as lanes of the timeline: a lane for each replica that has led, or one for all where there is no room.
+//! Draws leadership terms as lanes of the timeline. Each replica that has been leader gets its own
+//! lane or, if space is short, they all share one.
 //!
 //! ```text
-//!   leader            1━━━━━━━━‡‡‡‡              leads in epoch 1, and goes on though deposed
+//!   leader            1━━━━━━━━‡‡‡‡              leads in epoch 1, and continues after being deposed
 //!   follower-1                 2━━━━━━━━━━━      leads in epoch 2
 //!
-//!   leaders           1━━━━━━━━‡‡‡‡━━━━━━━━      the same in one lane
+//!   leaders           1━━━━━━━━‡‡‡‡━━━━━━━━      both terms in one lane
 //! ```
 
 use ratatui::text::{Line, Span};
@@ -15,10 +16,10 @@ use crate::layout::GUTTER;
 use crate::model::{Lab, Model};
 use crate::theme::Tint;
 
-/// What tells a leader that another has deposed, and that does not know it.
+/// The symbol for a leader that has been deposed but does not know it.
 pub(crate) const DEPOSED: &str = "‡";
 
-/// The lanes, no more than there is room for.
+/// Returns at most `room` lanes.
 pub(super) fn lines(model: &Model, lab: &Lab, room: usize, width: u16) -> Vec<Line<'static>> {
     let mut lanes = lanes(lab);
     if lanes.len() > room {
@@ -29,7 +30,7 @@ pub(super) fn lines(model: &Model, lab: &Lab, room: usize, width: u16) -> Vec<Li
     lanes.iter().map(line).collect()
 }
 
-/// Who has led, each with their reigns, in the order in which they first did.
+/// Groups the leadership terms by replica, in the order in which the replicas first became leader.
 fn lanes(lab: &Lab) -> Vec<(&str, Vec<&ReignView>)> {
     let mut lanes: Vec<(&str, Vec<&ReignView>)> = Vec::new();
     for reign in &lab.view.reigns {
@@ -54,7 +55,7 @@ fn lane(model: &Model, lab: &Lab, name: &str, reigns: &[&ReignView], width: u16)
             *cell = (digit.unwrap_or("━").to_owned(), Tint::Good);
         }
     }
-    // Last, so that nothing hides it.
+    // Periods in which a leader had been deposed are drawn last, so that nothing hides them.
     for reign in reigns {
         if let Some(deposed_at) = reign.deposed_at {
             for cell in &mut cells[at(deposed_at)..=until(reign)] {

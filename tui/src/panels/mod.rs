@@ -1,10 +1,10 @@
-//! The panels of the lab, a file each, and what they share.
+//! The lab's panels, one per file, and the code that they share.
 //!
-//! A panel draws what the views say. It works out where things go on the screen, and nothing about the run: no quorum, no
-//! leadership, no staleness.
+//! A panel draws the contents of views. It computes only the screen layout, and derives no facts
+//! about the run, such as quorums, leadership or staleness.
 //!
-//! A new panel needs a file with its [`Panel`], a variant of [`PanelId`], a line in [`CATALOG`], a key in the registry of
-//! actions, and a row in [`layout`].
+//! A new panel needs a file with its [`Panel`], a variant of [`PanelId`], a line in [`CATALOG`], a
+//! key in the registry of actions, and a row in [`layout`].
 
 mod anomalies;
 pub mod bars;
@@ -34,7 +34,7 @@ use crate::layout;
 use crate::model::{Lab, Model};
 use crate::text::{self, Pattern};
 
-/// A panel of the lab. The order is that of [`CATALOG`].
+/// The identifier of a panel. The variants are in the same order as [`CATALOG`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[allow(missing_docs, reason = "each panel describes itself")]
 pub enum PanelId {
@@ -51,25 +51,26 @@ pub enum PanelId {
     Sections,
 }
 
-/// Columns or symbols, each with its meaning.
+/// A list of columns or symbols, each with its meaning.
 pub type Legend = Vec<(&'static str, &'static str)>;
 
-/// What the program knows of a panel.
+/// The definition of a panel.
 #[derive(Clone, Copy)]
 pub struct Panel {
-    /// Which one.
+    /// The panel's identifier.
     pub id: PanelId,
-    /// Its title.
+    /// The panel's title.
     pub title: &'static str,
-    /// What it shows, for the help.
+    /// A description of the panel, for the help page.
     pub about: &'static str,
-    /// Its columns and symbols, for the help.
+    /// Returns the panel's columns and symbols, for the help page.
     pub legend: fn() -> Legend,
-    /// What its frame says after the title; may be empty.
+    /// Returns the text that follows the title in the panel's frame. May be empty.
     aside: fn(&Lab) -> String,
-    /// How many positions the arrow keys can reach, given the area inside its frame.
+    /// Returns the number of positions that the arrow keys can reach, given the area inside the
+    /// frame.
     line_count: fn(&Model, &Lab, Rect) -> usize,
-    /// Draws the inside of its frame.
+    /// Draws the panel's contents inside its frame.
     draw: fn(&Model, &Lab, Rect, &mut Canvas<'_>),
 }
 
@@ -89,35 +90,35 @@ pub const CATALOG: [Panel; 11] = [
 ];
 
 impl PanelId {
-    /// What the program knows of it.
+    /// Returns the panel's definition.
     pub fn panel(self) -> &'static Panel {
         &CATALOG[self as usize]
     }
 
-    /// The action that shows it.
+    /// Returns the action that shows the panel.
     pub fn action(self) -> Action {
         Action::Panel(PanelAction::Focus(self))
     }
 
-    /// The key that shows it.
+    /// Returns the name of the key that shows the panel.
     pub fn key_name(self) -> String {
         self.action().key_name()
     }
 
-    /// What the user searches for in it.
+    /// Returns the panel's current search pattern.
     fn pattern(self, lab: &Lab) -> Pattern {
         Pattern::new(&lab.list(self).filter)
     }
 }
 
-/// The panels that this run has something for.
+/// Returns the panels that are relevant to this run.
 pub fn of_run(lab: &Lab) -> impl Iterator<Item = &'static Panel> {
     CATALOG
         .iter()
         .filter(|panel| layout::available(panel.id, lab) == panel.id)
 }
 
-/// How many positions the arrow keys can reach in the focused panel.
+/// Returns the number of positions that the arrow keys can reach in the focused panel.
 pub fn line_count(model: &Model, lab: &Lab, inside: Rect) -> usize {
     (lab.focus.panel().line_count)(model, lab, inside)
 }
@@ -131,7 +132,7 @@ pub fn draw(id: PanelId, model: &Model, lab: &Lab, frame: Rect, canvas: &mut Can
         "" => (panel.aside)(lab),
         filter => format!("only “{filter}”"),
     };
-    // Parts that do not fit are left out whole.
+    // Parts that do not fit are omitted rather than truncated.
     let mut title = name.clone();
     for part in aside.split(" · ").filter(|part| !part.is_empty()) {
         if text::width(&title) + text::width(part) + 7 <= usize::from(frame.width) {
@@ -146,19 +147,19 @@ pub fn draw(id: PanelId, model: &Model, lab: &Lab, frame: Rect, canvas: &mut Can
     }
 }
 
-/// The first line to show so that the selected one can be seen among `room` lines.
+/// Returns the first line to show so that the selected line is visible within `room` lines.
 pub fn first_shown(selected: usize, count: usize, room: usize) -> usize {
     selected
         .saturating_sub(room.saturating_sub(1) / 2)
         .min(count.saturating_sub(room))
 }
 
-/// What stands before a line of a list.
+/// Returns the selection marker that precedes a line of a list.
 pub fn marker(is_selected: bool) -> &'static str {
     if is_selected { "► " } else { "  " }
 }
 
-/// The first line to show of a panel that scrolls and has no selection.
+/// Returns the first line to show in a panel that scrolls but has no selection.
 fn scroll(lab: &Lab, panel: PanelId, count: usize, room: usize) -> usize {
     lab.list(panel)
         .cursor

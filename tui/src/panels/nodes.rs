@@ -1,4 +1,4 @@
-//! The nodes, a line each: what they are, whether they run, how far they have got, what they are doing.
+//! The panel that lists each node's role, state, log position and current activity.
 
 use ratatui::layout::Rect;
 use seedbed_scenarios::view::{NodeState, NodeView};
@@ -24,7 +24,7 @@ pub(super) const PANEL: Panel = Panel {
 
 const SITE: &str = "site";
 
-/// Columns about the replicated log.
+/// The columns that describe the replicated log.
 const OF_LOGS: [&str; 5] = ["written", "durable", "applied", "behind", "for"];
 
 #[rustfmt::skip]
@@ -49,7 +49,7 @@ const COLUMNS: &[Column<NodeView>] = &[
     column("doing", "what it is doing or waiting for", Rest(22), 2, |_, it| (it.doing.clone(), Tint::Dim)),
 ];
 
-/// The indexes of the nodes that match the search.
+/// Returns the indexes of the nodes that match the search.
 pub fn matching(lab: &Lab) -> Vec<usize> {
     let pattern = PanelId::Nodes.pattern(lab);
     let is_match = |it: &&NodeView| {
@@ -106,7 +106,8 @@ fn lag(amount: String) -> (String, Tint) {
     (amount, tint)
 }
 
-/// A position in the log. Clients have none, and a node that is down cannot be asked.
+/// Formats a log position. The cell is blank for clients, which have no log, and for nodes that are
+/// down and cannot be inspected.
 fn position(node: &NodeView, value: u64) -> (String, Tint) {
     if node.is_replica && !matches!(node.state, NodeState::Down | NodeState::Starting) {
         (value.to_string(), Tint::Plain)

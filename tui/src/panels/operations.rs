@@ -1,4 +1,4 @@
-//! The clients' operations. Those that prove an anomaly are marked.
+//! The panel that lists the clients' operations and marks those that prove an anomaly.
 
 use seedbed_scenarios::view::OperationView;
 

@@ -1,4 +1,4 @@
-//! The two [`figures`](crate::figures) as panels.
+//! The panels that show the two [`figures`](crate::figures).
 
 use ratatui::layout::Rect;
 

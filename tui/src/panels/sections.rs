@@ -1,7 +1,9 @@
-//! The sections of a protocol's family, whatever they are: quorums, conflicts, versions, logs, a ring.
+//! The panel that shows a protocol family's sections, such as quorums, conflicts, versions, logs or
+//! a hash ring.
 //!
-//! The frame has the title of the first section, and `b` puts the next one there. A table that comes first is cut to the panel's height, so
-//! that its latest rows stay in view while the run plays. Scrolling or zooming shows all of its rows.
+//! The frame shows the title of the first section, and `b` moves the next section to the top. If
+//! the first section is a table, it is truncated to the panel's height so that its latest rows stay
+//! visible during playback. Scrolling or zooming shows all of its rows.
 
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
@@ -47,11 +49,12 @@ pub(super) const PANEL: Panel = Panel {
     draw,
 };
 
-/// Names take so many columns at the most, and so many at least, so that nothing moves when a log begins later.
+/// The maximum width of a name, in columns. There is also a minimum width, so that the layout does
+/// not shift when a log's first entry changes.
 const NAME_MAX: usize = 24;
 const NAME_MIN: usize = 16;
 
-/// The title of the section that is shown first, where one is.
+/// Returns the title of the first section shown, if there is one.
 pub(super) fn title(lab: &Lab) -> Option<&str> {
     in_order(lab).next().map(|section| &*section.title)
 }
@@ -64,7 +67,7 @@ fn aside(lab: &Lab) -> String {
     }
 }
 
-/// The sections, beginning with the one that was chosen.
+/// Returns the sections, starting with the selected one.
 fn in_order(lab: &Lab) -> impl Iterator<Item = &ProtocolSection> {
     let sections = &lab.snapshot.sections;
     let first = lab.section % sections.len().max(1);
@@ -91,7 +94,8 @@ fn draw(model: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
     canvas.more(area, first..first + room, lines.len());
 }
 
-/// Draws the rows of a table that fit, and the sections that fit whole below it. Notes that do not fit go on the frame.
+/// Draws as many rows of a table as fit, followed by any sections that fit entirely. Notes that do
+/// not fit are drawn on the frame.
 fn draw_cut(
     model: &Model,
     lab: &Lab,
@@ -135,7 +139,7 @@ fn draw_cut(
     }
 }
 
-/// The lines of all sections that match the search.
+/// Returns the lines of all sections, filtered by the search.
 fn lines(model: &Model, lab: &Lab, width: u16) -> Vec<Line<'static>> {
     let mut lines = Vec::new();
     for (index, section) in in_order(lab).enumerate() {
@@ -151,7 +155,7 @@ fn lines(model: &Model, lab: &Lab, width: u16) -> Vec<Line<'static>> {
     lines
 }
 
-/// An empty line, the section's heading, and the section.
+/// Returns a section's lines, preceded by a blank line and its heading.
 fn titled_lines(model: &Model, section: &ProtocolSection, width: usize) -> Vec<Line<'static>> {
     let mut heading = vec![(section.title.clone(), Tint::Strong)];
     if !section.summary.is_empty() {
@@ -177,7 +181,7 @@ fn section_lines(model: &Model, section: &ProtocolSection, width: usize) -> Vec<
     lines
 }
 
-/// A table or a graph in at most `lines_max` lines. A chart gives none.
+/// Lays out a table or a graph in at most `lines_max` lines. A chart produces no lines.
 fn lay_out(section: &ProtocolSection, width: usize, lines_max: usize) -> TableLines {
     let table = section.to_table().unwrap_or_default();
     table.lines(width, lines_max, &text::width)
@@ -206,7 +210,7 @@ fn note_lines(model: &Model, notes: &[String], width: usize) -> Vec<Line<'static
         .collect()
 }
 
-/// Rows come first, then facts, then what boxes stand for.
+/// Returns the lines of a chart: its rows, then its facts, and then its legend.
 fn chart_lines(model: &Model, section: &SectionView, width: usize) -> Vec<Line<'static>> {
     let rows = section.bars.rows.iter().map(|row| text::width(&row.name));
     let facts = section.facts.iter().map(|fact| text::width(&fact.label));
@@ -215,7 +219,7 @@ fn chart_lines(model: &Model, section: &SectionView, width: usize) -> Vec<Line<'
     let room = width.saturating_sub(name);
     let named = section.bars.rows.iter().filter(|row| !row.name.is_empty());
     let note = named.map(|row| text::width(&row.note)).max().unwrap_or(0);
-    // Boxes have half the room at least.
+    // The boxes get at least half of the width.
     let note = note.min(room / 2);
     let columns = section.columns(room.saturating_sub(note + 2));
 
@@ -241,7 +245,8 @@ fn chart_lines(model: &Model, section: &SectionView, width: usize) -> Vec<Line<'
     lines
 }
 
-/// The number of the first place, where places are counted, and the marks, a line each where they would meet.
+/// Returns the lines of the axis, which shows the marks. If positions are numbered, it also shows
+/// the first position. Marks that would overlap are placed on separate lines.
 fn axis(
     model: &Model,
     section: &SectionView,
@@ -258,7 +263,7 @@ fn axis(
         let Some(column) = columns.at(mark.at) else {
             continue;
         };
-        // Words that do not fit after their mark stand before it.
+        // A label that does not fit after its mark is placed before it.
         let length = text::width(&mark.words) + 1;
         let (column, words) = match column.checked_sub(length) {
             Some(start) if name + column + length >= width => (start, format!("{} ▼", mark.words)),
@@ -281,7 +286,7 @@ fn axis(
 fn row_line(model: &Model, row: &RowView, columns: Columns, name: usize) -> Line<'static> {
     let named = !row.name.is_empty();
     let cells = columns.cells(row);
-    // What belongs to the row above is told right behind the places that it is about.
+    // The note of an unnamed row directly follows the positions that it describes.
     let gap = match named {
         true => columns.count().saturating_sub(cells.len()) + 2,
         false => 1,

@@ -1,4 +1,4 @@
-//! Lists with columns. Where the width is small, the columns that matter least are left out.
+//! Lists with columns. If space is short, the least important columns are omitted.
 
 use ratatui::layout::Rect;
 use seedbed_sim::Span;
@@ -13,22 +13,22 @@ use crate::theme::Tint;
 /// A column of a list of `T`.
 pub(super) struct Column<T> {
     pub(super) title: &'static str,
-    /// For the help.
+    /// A description of the column, for the help page.
     meaning: &'static str,
     width: Width,
-    /// Lower ranks are kept longer.
+    /// The column's priority. Columns with higher ranks are omitted first.
     rank: u8,
     cell: fn(&Lab, &T) -> (String, Tint),
 }
 
-/// A column's least width, and what it does with more.
+/// A column's minimum width, and how it uses additional space.
 #[derive(Clone, Copy)]
 pub(super) enum Width {
-    /// Right-aligned. Grows rather than cut a number.
+    /// A right-aligned column that grows rather than truncating a number.
     Number(usize),
-    /// Left-aligned. Grows to its longest cell if there is room.
+    /// A left-aligned column that grows to fit its longest cell if there is room.
     Name(usize),
-    /// Left-aligned. Takes the room that is left.
+    /// A left-aligned column that takes all remaining space.
     Rest(usize),
 }
 
@@ -52,7 +52,7 @@ pub(super) fn legend<T>(columns: &[Column<T>]) -> Legend {
     columns.iter().map(|it| (it.title, it.meaning)).collect()
 }
 
-/// A column with the cells that are on the screen.
+/// A column with its visible cells.
 struct Cells {
     title: &'static str,
     width: Width,
@@ -60,7 +60,7 @@ struct Cells {
     cells: Vec<(String, Tint)>,
 }
 
-/// Draws the headings, a clickable line for each item, and how many more there are.
+/// Draws the headings, a clickable line for each item, and the number of items that are not shown.
 pub(super) fn draw<'a, T: 'a>(
     lab: &Lab,
     columns: impl IntoIterator<Item = &'a Column<T>>,
@@ -71,7 +71,7 @@ pub(super) fn draw<'a, T: 'a>(
 ) {
     let is_long_run = lab.view.duration >= Span::LONG;
     let cells = |it: &Column<T>| Cells {
-        // In a long run, each moment has its own units; see `text::moment`.
+        // In a long run, each time includes its own unit. See `text::moment`.
         title: match it.title.strip_suffix(" ms") {
             Some(title) if is_long_run => title,
             _ => it.title,
@@ -114,7 +114,7 @@ fn draw_cells(columns: &[Cells], mut area: Rect, canvas: &mut Canvas<'_>) {
     }
 }
 
-/// The width of each column; zero for those that are left out.
+/// Returns the width of each column, which is zero for omitted columns.
 fn widths(columns: &[Cells], total: usize, gap: usize) -> Vec<usize> {
     let mut widths = vec![0; columns.len()];
     let mut room = total + gap;

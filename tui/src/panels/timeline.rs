@@ -1,4 +1,5 @@
-//! The whole run from left to right: leaders and faults as lanes, above a ruler with anomalies, bookmarks and now.
+//! The timeline panel, which shows the whole run from left to right. Lanes for leaders and faults
+//! appear above a ruler that marks anomalies, bookmarks and the current time.
 
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
@@ -79,7 +80,8 @@ fn draw(model: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
         .push((plot, Target::Period(Instant::ZERO, lab.end())));
 }
 
-/// Who leads, and when replicas differ. They leave a lane for faults.
+/// Returns the lanes that show the leaders and the periods in which replicas differ, leaving one
+/// lane free for faults.
 fn upper_lanes(model: &Model, lab: &Lab, area: Rect) -> Vec<Line<'static>> {
     let room =
         usize::from(area.height).saturating_sub(1 + usize::from(!lab.view.faults.is_empty()));
@@ -97,7 +99,8 @@ fn upper_lanes(model: &Model, lab: &Lab, area: Rect) -> Vec<Line<'static>> {
     lines
 }
 
-/// The faults that match the search. Those that begin and end together, such as the cuts between two sites, share a lane.
+/// Returns the faults that match the search, grouped into lanes. Faults that begin and end
+/// together, such as the cuts between two sites, share a lane.
 fn faults(lab: &Lab) -> Vec<Vec<&FaultView>> {
     let pattern = PanelId::Timeline.pattern(lab);
     let matching: Vec<_> = lab
@@ -113,7 +116,8 @@ fn faults(lab: &Lab) -> Vec<Vec<&FaultView>> {
         .collect()
 }
 
-/// A lane for each fault. Those that get none are drawn on the ruler, so that no fault is invisible.
+/// Draws a lane for each fault. Faults that do not get a lane are drawn on the ruler, so that every
+/// fault is visible.
 fn draw_faults(lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
     let plot = layout::indented(area, GUTTER);
     let (faults, room) = (faults(lab), usize::from(area.height - 1));
@@ -129,7 +133,7 @@ fn draw_faults(lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
                 0 => fault.what.clone(),
                 others => format!("{} and {others} more", fault.what),
             };
-            // The name may run up to its bar, or stand after it if there is more room there.
+            // The name goes before its bar, or after it if there is more room there.
             let before = Rect {
                 width: GUTTER + from as u16 - 1,
                 ..area

@@ -1,4 +1,4 @@
-//! The events in words, each with the event that caused it.
+//! The panel that describes each trace event and shows the event that caused it.
 
 use seedbed_scenarios::view::LogLine;
 use seedbed_sim::EventId;
@@ -33,7 +33,7 @@ const COLUMNS: &[Column<LogLine>] = &[
     column("what", "what happened", Rest(46), 0, |_, it| (it.text.clone(), tint(&it.kind))),
 ];
 
-/// How an event of a kind looks. The line's own words say the same.
+/// Returns the colour for a kind of event. The line's text conveys the same information.
 fn tint(kind: &str) -> Tint {
     match kind {
         "drop" | "crash" | "halt" => Tint::Bad,

@@ -5,7 +5,7 @@ use ratatui::style::{Color, Modifier};
 
 use crate::text;
 
-/// Red, green and blue.
+/// A colour, as red, green and blue components.
 pub(super) type Rgb = [u8; 3];
 
 /// The opacity of dim text.
@@ -15,7 +15,7 @@ const DEFAULT_BACKGROUND: Rgb = [0x16, 0x19, 0x1f];
 const TEXT_ON_DARK: Rgb = [0xd8, 0xde, 0xe9];
 const TEXT_ON_LIGHT: Rgb = [0x14, 0x18, 0x1d];
 
-/// The sixteen colours that each terminal defines for itself, chosen here for the default background.
+/// RGB values for the sixteen terminal-defined colours, chosen to suit the default background.
 const NAMED: [(Color, u32); 16] = [
     (Color::Black, 0x2b303b),
     (Color::Red, 0xff6b6b),
@@ -35,7 +35,7 @@ const NAMED: [(Color, u32); 16] = [
     (Color::White, 0xffffff),
 ];
 
-/// How a symbol is painted. Reversed text has its colours already swapped.
+/// The style of a symbol. The colours of reversed text have already been swapped.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct CellStyle {
     pub foreground: Rgb,
@@ -48,15 +48,15 @@ pub(super) struct CellStyle {
 /// A symbol in a row.
 pub(super) struct Symbol<'a> {
     pub text: &'a str,
-    /// Counted from the left edge of the buffer.
+    /// The symbol's column, counted from the left edge of the buffer.
     pub column: usize,
-    /// In cells: two for a wide character.
+    /// The symbol's width in cells, which is two for a wide character.
     pub width: usize,
     pub style: CellStyle,
 }
 
-/// A colour as pictures show it, in red, green and blue. Indexes from 16 follow xterm's palette. [`Color::Reset`] has no
-/// colour of its own.
+/// Returns the RGB value that pictures use for a colour. Indexes from 16 upwards follow xterm's
+/// palette. [`Color::Reset`] has no value of its own.
 pub fn rgb(colour: Color) -> Option<[u8; 3]> {
     Some(match colour {
         Color::Reset => return None,
@@ -76,7 +76,7 @@ pub fn rgb(colour: Color) -> Option<[u8; 3]> {
     })
 }
 
-/// The background that most cells have.
+/// Returns the most common background colour.
 pub(super) fn background(buffer: &Buffer) -> Rgb {
     let mut counts: Vec<(Color, usize)> = Vec::new();
     for run in buffer.content.chunk_by(|left, right| left.bg == right.bg) {
@@ -92,7 +92,7 @@ pub(super) fn background(buffer: &Buffer) -> Rgb {
         .unwrap_or(DEFAULT_BACKGROUND)
 }
 
-/// The symbols of each row, without the cells that wide characters cover.
+/// Returns the symbols of each row, skipping the cells that wide characters cover.
 pub(super) fn rows(buffer: &Buffer, background: Rgb) -> impl Iterator<Item = Vec<Symbol<'_>>> {
     let columns = usize::from(buffer.area.width.max(1));
     buffer.content.chunks(columns).map(move |cells| {

@@ -1,8 +1,9 @@
-//! A screen as a picture: [`svg()`] for pages, and PNG for everything else.
+//! Renders a screen as an image, using [`svg()`] for web pages and PNG for everything else.
 //!
-//! Both formats put cells on a grid, in the colours of the buffer (`cells.rs`). Box-drawing characters, blocks, triangles
-//! and braille are drawn as shapes (`shapes.rs`), because fonts lack some of them and leave gaps between the others.
-//! `raster.rs` turns outlines into pixels and pixels into a PNG file, for screens and for `seedbed draw`.
+//! Both formats place cells on a grid, using the buffer's colours (`cells.rs`). Box-drawing
+//! characters, blocks, triangles and braille are drawn as shapes (`shapes.rs`), because fonts lack
+//! some of them and leave gaps between the others. `raster.rs` turns outlines into pixels and
+//! pixels into a PNG file, both for screens and for `seedbed draw`.
 
 mod cells;
 #[cfg(all(feature = "png", not(target_family = "wasm")))]

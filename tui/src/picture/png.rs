@@ -1,4 +1,5 @@
-//! A screen as PNG. Each distinct cell is painted once, as a tile, and then copied to wherever it occurs.
+//! Renders a screen as PNG. Each distinct cell is painted once as a tile, which is then copied
+//! wherever that cell occurs.
 
 use std::collections::BTreeMap;
 
@@ -11,15 +12,16 @@ use super::cells::{self, DIM_OPACITY, Rgb, Symbol};
 use super::raster::{self, Outline, PixelFormat, Pixels};
 use super::shapes::{CELL_HEIGHT, CELL_WIDTH, Shape, Shapes};
 
-// All in pixels.
+// These dimensions are in pixels.
 const TILE_WIDTH: usize = 12;
 const TILE_HEIGHT: usize = 24;
 const MARGIN: usize = 12;
 const BASELINE: f32 = 19.0;
-/// At this size a letter is one tile wide, and lowercase letters are a whole number of pixels high.
+/// The font size at which a letter is one tile wide and lowercase letters are a whole number of
+/// pixels high.
 const FONT_SIZE: f32 = 20.0;
 
-/// The screen as a PNG file, with 12 × 24 pixels per cell and a margin of 12 pixels.
+/// Renders the screen as a PNG file, with 12 × 24 pixels per cell and a margin of 12 pixels.
 pub fn png(buffer: &Buffer) -> Vec<u8> {
     let background = cells::background(buffer);
     let fonts = Fonts::new();
@@ -42,7 +44,8 @@ pub fn png(buffer: &Buffer) -> Vec<u8> {
         .collect();
 
     let width = usize::from(buffer.area.width) * TILE_WIDTH + 2 * MARGIN;
-    // A palette leaves a third of the bytes to compress, which is where the time goes.
+    // Compression takes most of the time, and using a palette reduces the data to be compressed by
+    // two thirds.
     let mut palette = vec![background];
     if let Some(tiles) = to_indexed(&tiles, &mut palette) {
         raster::encode(
@@ -97,7 +100,8 @@ fn push_shape(path: &mut Vec<Command>, shape: &Shape) {
             width,
             height,
         } => {
-            // Edges on whole pixels keep lines crisp. Rounding slightly outwards keeps heavy lines thicker than light ones.
+            // Aligning edges to whole pixels keeps lines crisp. Rounding slightly outwards keeps
+            // heavy lines thicker than light ones.
             let (left, top) = ((pixel_x(x) - 0.1).round(), (pixel_y(y) - 0.1).round());
             let right = (pixel_x(x + width) + 0.1).round();
             let bottom = (pixel_y(y + height) + 0.1).round();
@@ -116,7 +120,8 @@ fn push_shape(path: &mut Vec<Command>, shape: &Shape) {
     }
 }
 
-/// Replaces colours by their indexes in `palette`, which grows as needed. Returns `None` if 256 colours are not enough.
+/// Replaces colours with their indexes in `palette`, which grows as needed. Returns `None` if there
+/// are more than 256 colours.
 fn to_indexed(tiles: &[Vec<Rgb>], palette: &mut Vec<Rgb>) -> Option<Vec<Vec<u8>>> {
     let key = |[red, green, blue]: Rgb| u32::from_be_bytes([0, red, green, blue]);
     let mut indexes: BTreeMap<u32, usize> = palette.iter().copied().map(key).zip(0..).collect();
@@ -155,7 +160,8 @@ fn assemble(rows: &[Vec<usize>], tiles: &[Vec<u8>], width: usize, background: &[
     image
 }
 
-/// Fonts in the order in which a character is looked up: bold, regular, and a proportional font with more symbols.
+/// The fonts, in the order in which they are searched for a character: bold, regular, and a
+/// proportional font with more symbols.
 struct Fonts([Face<'static>; 3]);
 
 impl Fonts {
@@ -170,12 +176,13 @@ impl Fonts {
         )
     }
 
-    /// Adds a character and its combining marks to a path, centred in the tile and shrunk if they are too wide.
+    /// Adds a character and its combining marks to a path, centred in the tile and shrunk if they
+    /// are too wide.
     fn push_glyphs(&self, path: &mut Vec<Command>, symbol: &Symbol<'_>) {
         let fonts = &self.0[usize::from(!symbol.style.bold)..];
         let room = (symbol.width * TILE_WIDTH) as f32;
         for c in symbol.text.chars() {
-            // Glyph 0 is the box that stands for a missing character.
+            // Glyph 0 is the box that represents a missing character.
             let (font, glyph) = fonts
                 .iter()
                 .find_map(|font| Some((font, font.glyph_index(c)?)))

@@ -1,20 +1,21 @@
-//! The rasteriser and the PNG encoder. Both are pure Rust and the fonts are built in, so a picture is the same everywhere.
+//! The rasteriser and the PNG encoder. Both are pure Rust and the fonts are built in, so a picture
+//! is the same everywhere.
 
 use seedbed_scenarios::draw::Paint;
 use ttf_parser::{Face, OutlineBuilder};
 use zeno::{Command, Mask, PathBuilder, Style, Transform};
 
-/// An image that paths are painted on.
+/// An image on which paths are painted.
 pub(crate) struct Pixels {
     pub width: usize,
     height: usize,
-    /// Pixels per unit of a path.
+    /// The number of pixels per unit of path coordinates.
     scale: f32,
-    /// Premultiplied red, green, blue and opacity, in rows from the top.
+    /// The pixels as premultiplied RGBA values, row by row from the top.
     pub colours: Vec<[u8; 4]>,
 }
 
-/// What the bytes of a pixel mean.
+/// The encoding of a pixel's bytes.
 #[derive(Clone, Copy)]
 pub(super) enum PixelFormat<'a> {
     /// One index into a palette of at most 256 colours.
@@ -24,7 +25,7 @@ pub(super) enum PixelFormat<'a> {
 }
 
 impl Pixels {
-    /// A transparent image.
+    /// Creates a transparent image.
     pub(crate) fn new(width: usize, height: usize, scale: f32) -> Self {
         Self {
             width,
@@ -54,7 +55,7 @@ impl Pixels {
                 continue;
             };
             for ((&cover, paint), x) in line.iter().zip(&paints).zip(place.left..) {
-                // Sixteen levels of antialiasing look as smooth as 256, and halve the file.
+                // Sixteen levels of antialiasing look as smooth as 256, and halve the file size.
                 let cover = cover.saturating_add(8) / 17 * 17;
                 if cover == 0 || x < 0 || x as usize >= self.width {
                     continue;
@@ -71,9 +72,10 @@ impl Pixels {
     }
 }
 
-/// Rows of `width` pixels as a PNG file (W3C, *Portable Network Graphics Specification*, third edition, 2025).
+/// Encodes rows of `width` pixels as a PNG file (W3C, *Portable Network Graphics Specification*,
+/// third edition, 2025).
 pub(super) fn encode(bytes: &[u8], width: usize, format: PixelFormat<'_>) -> Vec<u8> {
-    /// Lines and text compress best unfiltered.
+    /// The PNG filter type for unfiltered rows. Lines and text compress best without a filter.
     const NO_FILTER: u8 = 0;
     const COMPRESSION_LEVEL: u8 = 6;
     let (colour_type, pixel_bytes) = match format {
@@ -89,7 +91,7 @@ pub(super) fn encode(bytes: &[u8], width: usize, format: PixelFormat<'_>) -> Vec
         filtered.extend_from_slice(row);
     }
     let mut file = b"\x89PNG\r\n\x1a\n".to_vec();
-    // Eight bits per sample, the standard compression and filters, no interlacing.
+    // Use eight bits per sample, the standard compression and filter methods, and no interlacing.
     let layout = [8, colour_type, 0, 0, 0];
     push_chunk(&mut file, b"IHDR", &[size.as_flattened(), &layout].concat());
     if let PixelFormat::Indexed(palette) = format {
@@ -111,7 +113,8 @@ fn push_chunk(file: &mut Vec<u8>, kind: &[u8; 4], data: &[u8]) {
     file.extend(checksum.to_be_bytes());
 }
 
-/// A colour that covers a part of what is below (Porter and Duff, *Compositing Digital Images*, SIGGRAPH 1984).
+/// Composites a paint with partial coverage over an existing colour (Porter and Duff, *Compositing
+/// Digital Images*, SIGGRAPH 1984).
 fn over(below: [u8; 4], paint: &Paint, cover: u8) -> [u8; 4] {
     let [red, green, blue] = paint.rgb;
     let opacity = (f64::from(cover) * paint.opacity).round() as u32;
@@ -129,7 +132,7 @@ fn over(below: [u8; 4], paint: &Paint, cover: u8) -> [u8; 4] {
     }
 }
 
-/// A colour as files have it, not multiplied with its opacity.
+/// Converts a premultiplied colour to the straight-alpha form that files use.
 fn unpremultiplied(colour: [u8; 4]) -> [u8; 4] {
     let opacity = u32::from(colour[3]);
     match opacity {
@@ -147,7 +150,8 @@ pub(crate) fn font(bytes: &'static [u8]) -> Face<'static> {
     Face::parse(bytes, 0).expect("the built-in fonts are valid")
 }
 
-/// Adds a glyph to a path, with its origin at `(x, y)`. A font's y axis points up, and a picture's points down.
+/// An outline builder that adds a glyph to a path, with the glyph's origin at `(x, y)`. A font's y
+/// axis points up, whereas a picture's points down.
 pub(crate) struct Outline<'a> {
     pub path: &'a mut Vec<Command>,
     pub x: f32,

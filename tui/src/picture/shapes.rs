@@ -1,12 +1,12 @@
-//! Characters that are drawn as shapes, in the units of the SVG.
+//! Draws certain characters as shapes rather than text. Coordinates are in SVG units.
 
 pub(super) const CELL_WIDTH: f64 = 8.4;
 pub(super) const CELL_HEIGHT: f64 = 17.0;
 const CENTRE_X: f64 = CELL_WIDTH / 2.0;
 const CENTRE_Y: f64 = CELL_HEIGHT / 2.0;
 
-/// Unicode's box-drawing block. Each character is followed by the weights of its left, right, upper and lower arms:
-/// 0 for none, 1 for light, 2 for heavy and 3 for double.
+/// Unicode's box-drawing block. Each character is followed by the weights of its left, right, upper
+/// and lower arms: 0 for none, 1 for light, 2 for heavy and 3 for double.
 const BOX_ARMS: &str = "\
     ─1100 ━2200 │0011 ┃0022 ┄1100 ┅2200 ┆0011 ┇0022 ┈1100 ┉2200 ┊0011 ┋0022 ┌0101 ┍0201 ┎0102 ┏0202 \
     ┐1001 ┑2001 ┒1002 ┓2002 └0110 ┕0210 ┖0120 ┗0220 ┘1010 ┙2010 ┚1020 ┛2020 ├0111 ┝0211 ┞0121 ┟0112 \
@@ -17,7 +17,7 @@ const BOX_ARMS: &str = "\
     ╠0333 ╡3011 ╢1033 ╣3033 ╤3301 ╥1103 ╦3303 ╧3310 ╨1130 ╩3330 ╪3311 ╫1133 ╬3333 ╭0101 ╮1001 ╯1010 \
     ╰0110 ╱0000 ╲0000 ╳0000 ╴1000 ╵0010 ╶0100 ╷0001 ╸2000 ╹0020 ╺0200 ╻0002 ╼1200 ╽0012 ╾2100 ╿0021";
 const DOUBLE: u8 = 3;
-/// From the axis of a double line to each of its two lines.
+/// The distance from the centre of a double line to each of its two strokes.
 const DOUBLE_OFFSET: f64 = 1.4;
 
 /// A filled shape. `y` is measured from the top of the row.
@@ -36,7 +36,7 @@ pub(super) enum Shape {
     Polygon(Vec<(f64, f64)>),
 }
 
-/// Collects the shapes of a row.
+/// A collector for the shapes of one row.
 #[derive(Default)]
 pub(super) struct Shapes {
     pub list: Vec<Shape>,
@@ -60,7 +60,8 @@ impl Axis {
 }
 
 impl Shapes {
-    /// Adds the shapes of a symbol whose cell begins at `left`. Returns `false` if the symbol is text.
+    /// Adds the shapes of a symbol whose cell begins at `left`. Returns `false` if the symbol is
+    /// text.
     pub(super) fn add_symbol(&mut self, symbol: &str, left: f64) -> bool {
         let mut chars = symbol.chars();
         let (Some(c), None) = (chars.next(), chars.next()) else {
@@ -124,7 +125,8 @@ impl Shapes {
         self.rect(0.0, CELL_HEIGHT - 2.0, width, 1.0);
     }
 
-    /// A quarter circle that joins two edges of the cell. The signs are positive for the right and the lower edge.
+    /// Adds a quarter circle that joins two edges of the cell. Positive signs select the right and
+    /// the bottom edge.
     fn rounded_corner(&mut self, sign_x: f64, sign_y: f64) {
         const SINES: [f64; 6] = [0.0, 0.309, 0.588, 0.809, 0.951, 1.0];
         let on_arc = |step: usize, radius: f64| {
@@ -166,7 +168,8 @@ impl Shapes {
         }
     }
 
-    /// The two arms along an axis. They reach far enough past the centre to form clean joints with the `crossing` arms.
+    /// Adds the two arms along an axis. They extend far enough past the centre to form clean joints
+    /// with the `crossing` arms.
     fn arms(&mut self, axis: Axis, weights: [u8; 2], crossing: [u8; 2]) {
         let overshoot = match crossing[0].max(crossing[1]) {
             DOUBLE => DOUBLE_OFFSET + 0.5,
@@ -189,7 +192,8 @@ impl Shapes {
         }
     }
 
-    /// A straight line. Its ends and its sideways offset are measured from the centre of the cell.
+    /// Adds a straight line. Its ends and its sideways offset are measured from the centre of the
+    /// cell.
     fn line(&mut self, axis: Axis, ends: [f64; 2], offset: f64, thickness: f64) {
         let (start, length) = (ends[0].min(ends[1]), (ends[0] - ends[1]).abs());
         let side = offset - thickness / 2.0;
@@ -212,7 +216,7 @@ impl Shapes {
         }
     }
 
-    /// A shade is drawn as stripes, because a path has only one opacity.
+    /// Draws a shade character as stripes, because a path can have only one opacity.
     fn shade(&mut self, coverage: f64) {
         for stripe in 0..4 {
             self.block(0.0, f64::from(stripe) / 4.0 + 0.05, 1.0, coverage / 4.0);
@@ -220,7 +224,7 @@ impl Shapes {
     }
 
     fn braille(&mut self, bits: u32) {
-        /// The column and row of each bit's dot.
+        /// The column and row of the braille dot that each bit represents.
         const DOTS: [(u8, u8); 8] = [
             (0, 0),
             (0, 1),
@@ -239,12 +243,12 @@ impl Shapes {
         }
     }
 
-    /// A triangle whose tip is at `(x, y)` from the centre of the cell.
+    /// Adds a triangle whose tip is at the offset `(x, y)` from the centre of the cell.
     fn triangle(&mut self, x: f64, y: f64) {
         self.polygon(&[(x, y), (-x - y, x - y), (y - x, -x - y)]);
     }
 
-    /// A rectangle in fractions of the cell.
+    /// Adds a rectangle whose position and size are given as fractions of the cell.
     fn block(&mut self, x: f64, y: f64, width: f64, height: f64) {
         self.rect(
             x * CELL_WIDTH,
@@ -254,7 +258,8 @@ impl Shapes {
         );
     }
 
-    /// Adds a rectangle, or widens a recent one that it continues, so that a border or a bar is one shape.
+    /// Adds a rectangle, or extends a recent adjoining one, so that a border or a bar becomes a
+    /// single shape.
     fn rect(&mut self, x: f64, y: f64, width: f64, height: f64) {
         let x = self.left + x;
         for shape in self.list.iter_mut().rev().take(4) {
@@ -287,7 +292,7 @@ impl Shapes {
         });
     }
 
-    /// A polygon whose points are measured from the centre of the cell.
+    /// Adds a polygon whose points are measured from the centre of the cell.
     fn polygon(&mut self, points: &[(f64, f64)]) {
         let placed = points
             .iter()

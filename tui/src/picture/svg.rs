@@ -1,4 +1,5 @@
-//! A screen as SVG. Each word is stretched to its cells, so the grid holds whatever font the reader has.
+//! Renders a screen as SVG. Each word is stretched to fit its cells, so the grid stays aligned in
+//! any font.
 
 use std::fmt::Write;
 
@@ -8,12 +9,13 @@ use seedbed_scenarios::visible;
 use super::cells::{self, CellStyle, DIM_OPACITY, Rgb, Symbol};
 use super::shapes::{CELL_HEIGHT, CELL_WIDTH, Shape, Shapes};
 
-/// Around the screen.
+/// The margin around the screen.
 const MARGIN: f64 = 12.0;
-/// From the top of a cell to its baseline.
+/// The distance from the top of a cell to its baseline.
 const ASCENT: f64 = 13.0;
 
-/// The screen as an SVG document, on the background that most of its cells have.
+/// Renders the screen as an SVG document, using the most common cell background as the page
+/// background.
 pub fn svg(buffer: &Buffer, title: &str) -> String {
     let width = f64::from(buffer.area.width) * CELL_WIDTH + 2.0 * MARGIN;
     let height = f64::from(buffer.area.height) * CELL_HEIGHT + 2.0 * MARGIN;
@@ -40,7 +42,7 @@ pub fn svg(buffer: &Buffer, title: &str) -> String {
     out
 }
 
-// Here and below: writing to a string can't fail.
+// The functions below ignore write errors, because writing to a string cannot fail.
 fn write_background(out: &mut String, run: &[Symbol<'_>], top: f64) {
     let _ = writeln!(
         out,
@@ -51,7 +53,8 @@ fn write_background(out: &mut String, run: &[Symbol<'_>], top: f64) {
     );
 }
 
-/// Writes symbols of one style: a text for each word, and one path for all shapes.
+/// Writes a run of symbols that share a style, as one text element per word and a single path for
+/// all shapes.
 fn write_run(out: &mut String, run: &[Symbol<'_>], top: f64) {
     let style = run[0].style;
     let mut shapes = Shapes::default();
@@ -103,7 +106,8 @@ fn write_shape(out: &mut String, shape: &Shape, top: f64) {
             width,
             height,
         } => {
-            // Renderers leave a seam between shapes that only touch, so a shape at the bottom overlaps the next row.
+            // Renderers leave a seam between shapes that only touch, so a shape at the bottom of a
+            // row overlaps the next row.
             let overlap = if y + height >= CELL_HEIGHT { 0.4 } else { 0.0 };
             let _ = write!(
                 out,

@@ -1,4 +1,5 @@
-//! Changing a run: settings, faults, messages and operations; undoing, comparing, sweeping and saving.
+//! Tests of changing a run's settings, faults, messages and operations, and of undoing, comparing,
+//! sweeping and saving.
 
 use seedbed_scenarios::experiment::Variant;
 use seedbed_scenarios::nemesis;
@@ -50,7 +51,8 @@ fn a_change_that_is_in_effect_is_not_suggested() {
         .hides("Try next");
     driven.type_keys("⎋i").hides("Try next");
 
-    // The same setting counts if it was made in other words.
+    // A suggestion also counts as applied if the user made the same change but wrote it
+    // differently.
     let by_hand = Variant::parse(
         "ddia/5-3",
         seedbed_scenarios::catalog::find("ddia/5-3").unwrap().text,
@@ -213,12 +215,12 @@ fn every_kind_of_fault_can_be_injected_and_healed() {
         let [fault] = &driven.active_faults()[..] else {
             panic!("{}:\n{}", kind.name, driven.screen());
         };
-        // Which nodes a shape means is settled when it begins.
+        // The nodes that a partition shape refers to are resolved when the fault begins.
         let settled = (kind.name, fault.name()) == ("partition-shape", "unreachable");
         assert!(settled || fault.name() == kind.name, "{fault:?}");
         assert_eq!(driven.type_keys("H").active_faults(), []);
     }
-    // Clients have nothing on a disk.
+    // Clients store nothing on disk.
     driven
         .type_keys("\t\t:bit-rot⏎⏎")
         .shows("× bit-rot does not apply");

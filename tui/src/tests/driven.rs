@@ -1,4 +1,4 @@
-//! The interface under test, with a platform that records what it is asked to do.
+//! A test driver for the interface, with a platform that records the requests made to it.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -19,13 +19,13 @@ use crate::theme::Theme;
 use crate::update::Input;
 use crate::{canvas, draw, text};
 
-/// What has left the program.
+/// A record of everything that the program has sent to the platform.
 #[derive(Default)]
 pub(super) struct Outside {
-    /// Each file's name and text. A picture is the text of its cells.
+    /// The name and text of each saved file. A picture is recorded as the text of its cells.
     pub(super) files: Vec<(String, String)>,
     pub(super) clipboard: String,
-    /// If present, jobs wait here as if for slow threads.
+    /// The queued jobs. If this is `Some`, jobs wait here as if their threads were slow.
     pub(super) jobs: Option<Vec<Job>>,
 }
 
@@ -63,7 +63,8 @@ impl Platform for Rc<RefCell<Outside>> {
     }
 }
 
-/// The interface. Each input is followed by all the work that it starts.
+/// The interface under test. After each input, all the work that the input starts is run to
+/// completion.
 pub(crate) struct Driven {
     pub(super) host: Host,
     pub(super) outside: Rc<RefCell<Outside>>,
@@ -125,7 +126,7 @@ impl Driven {
         self.press(&keys.chars().map(Key::from).collect::<Vec<_>>())
     }
 
-    /// The first cell of the last occurrence of a text.
+    /// Returns the screen position at which the last occurrence of `wanted` starts.
     #[track_caller]
     pub(super) fn find(&self, wanted: &str) -> Position {
         let screen = self.screen();
@@ -155,7 +156,8 @@ impl Driven {
         self
     }
 
-    /// The screen's cells. The digest is zeroed: it has tests of its own, and changes with every change of the world.
+    /// Returns the screen's cells. The digest is zeroed, because it has its own tests and changes
+    /// whenever the simulator does.
     pub(super) fn cells(&self) -> Buffer {
         let mut model = self.host.model.clone();
         if let Some(lab) = &mut model.lab {
@@ -171,7 +173,7 @@ impl Driven {
             .collect()
     }
 
-    /// The focused panel or the open page.
+    /// Returns the text of the focused panel or the open page.
     pub(super) fn focused(&self) -> String {
         canvas::to_text(&draw::focused_cells(&self.host.model).1)
     }

@@ -1,4 +1,5 @@
-//! Who leads, and who has which entries: on the timeline, among the nodes, and in the logs.
+//! Tests how the timeline, the node table and the logs show which replica is the leader and which
+//! entries each replica has.
 
 use super::{Driven, LARGE, SMALL};
 use crate::actions::Key;

@@ -1,4 +1,5 @@
-//! Tests of the interface: over real runs, and with views written by hand for what no run shows.
+//! Tests of the interface. They use real runs, and hand-written views for cases that no run
+//! produces.
 
 mod branches;
 mod driven;

@@ -1,4 +1,4 @@
-//! Everything on the screen answers the mouse.
+//! Tests that everything on the screen responds to the mouse.
 
 use ratatui::layout::Position;
 use seedbed_sim::Instant;

@@ -1,4 +1,4 @@
-//! Finding one's way: the tour, the catalog, panels, lists, help and leaving.
+//! Tests navigation, including the tour, the catalog, panels, lists, help and quitting.
 
 use super::{Driven, HUGE, LARGE, SMALL};
 use crate::actions::{Action, Context, Key, REGISTRY};

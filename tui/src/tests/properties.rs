@@ -1,4 +1,5 @@
-//! No size of the screen and no sequence of inputs makes the interface panic. `PROPTEST_CASES` asks for more cases.
+//! Tests that no screen size or sequence of inputs makes the interface panic. Set `PROPTEST_CASES`
+//! to run more cases.
 
 use std::time::Duration;
 
@@ -15,7 +16,7 @@ use crate::panels::{CATALOG, PanelId};
 use crate::preferences::{HEIGHTS, Preferences, WIDTHS};
 use crate::update::Input;
 
-/// Short runs of every family.
+/// Short scenarios from every protocol family.
 const SCENARIOS: &[&str] = &[
     "ddia/5-3",
     "ddia/5-5",
@@ -25,7 +26,7 @@ const SCENARIOS: &[&str] = &[
     "chain/removed-tail",
 ];
 
-/// What random keys would hardly ever type.
+/// Key sequences that random typing would hardly ever produce.
 const PHRASES: &[&str] = &[
     "⎋",
     "⏎",

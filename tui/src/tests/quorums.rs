@@ -1,4 +1,4 @@
-//! Leaderless clusters on the screen.
+//! Tests the display of leaderless clusters.
 
 use super::{Driven, LARGE, SMALL};
 

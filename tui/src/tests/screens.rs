@@ -1,7 +1,7 @@
-//! Snapshots of every panel and screen, at three sizes and in all themes.
+//! Snapshot tests of every panel and screen, at three sizes and in all themes.
 //!
-//! All themes must draw the same characters, so a snapshot holds them once. Below them, each theme lists its styles with the
-//! number of cells and a checksum of their positions.
+//! All themes must draw the same characters, so a snapshot stores the characters only once. It then
+//! lists the styles of each theme, with the number of cells and a checksum of their positions.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -50,7 +50,7 @@ fn styles(cells: &Buffer, theme: Theme) -> String {
     styles.collect::<Vec<_>>().join(", ")
 }
 
-/// A theme's background, then its colours of text.
+/// Returns a theme's background colour, followed by its text colours.
 pub(crate) fn colours(theme: Theme) -> Vec<Color> {
     use Tint::*;
     let tints = [Plain, Dim, Strong, Accent, Good, Doubtful, Bad]
@@ -121,7 +121,7 @@ fn a_screen_that_is_too_small_says_so_and_takes_no_keys() {
     assert_eq!(driven.step(), 0);
 }
 
-/// WCAG 2, success criterion 1.4.3.
+/// Checks the contrast required by WCAG 2, success criterion 1.4.3.
 #[test]
 fn every_colour_can_be_read_on_its_background() {
     let luminance = |colour| {

@@ -1,4 +1,5 @@
-//! A section that no family has goes through the panel, the report's text and JSON, and the picture: none of them knows any by name.
+//! Tests that the panel, the text and JSON reports and the picture can all handle a section that no
+//! protocol family defines. None of them may depend on a section's name.
 
 use seedbed_scenarios::catalog;
 use seedbed_scenarios::draw::{self, Theme};
@@ -38,7 +39,7 @@ fn fact(label: &str, text: &str) -> FactView {
     }
 }
 
-/// Places that are counted, marks, rows that belong to others, and facts.
+/// Returns a section with numbered positions, marks, subordinate rows and facts.
 fn tides() -> SectionView {
     use PartKind::{Dead, Live, Other, Wrong};
     SectionView {
@@ -74,7 +75,7 @@ fn tides() -> SectionView {
     }
 }
 
-/// Places in thousandths, and nothing else.
+/// Returns a minimal section whose positions are in thousandths.
 fn shore() -> SectionView {
     let sand = [
         part(PartKind::Live, 0, 400, "sand"),
@@ -90,7 +91,7 @@ fn shore() -> SectionView {
     }
 }
 
-/// The panel on a screen of this size, after these keys.
+/// Returns the text of the panel on a screen of the given size, after typing `keys`.
 fn panel(size: Size, sections: &[SectionView], keys: &str) -> String {
     let mut driven = Driven::at("ddia/5-3", 100, size);
     driven.type_keys(keys).lab_mut().snapshot.sections =

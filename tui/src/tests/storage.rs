@@ -1,4 +1,4 @@
-//! The storage panel: with storage written by hand, and over real runs.
+//! Tests the storage panel with hand-written storage views and with real runs.
 
 use seedbed_scenarios::view::*;
 use seedbed_sim::NodeId;
@@ -43,7 +43,7 @@ fn row(name: &str, note: &str, parts: &[PartView]) -> RowView {
     }
 }
 
-/// An LSM tree that flushes and merges.
+/// Returns an LSM tree that is flushing and merging.
 fn lsm() -> ShapeView {
     use PartKind::{Busy, Live, Mark};
     ShapeView::Bars(BarsView {
@@ -90,7 +90,7 @@ fn lsm() -> ShapeView {
     })
 }
 
-/// Segments, of which two are merged.
+/// Returns a set of segments, two of which are being merged.
 fn segments() -> ShapeView {
     use PartKind::{Busy, Dead, Live, Mark};
     ShapeView::Bars(BarsView {
@@ -298,7 +298,7 @@ fn lsm_store() -> StorageView {
     store(1, "lsm", about, Some(inside(lsm())))
 }
 
-/// The lab with its storage panel in focus, and in it as many of these as there is room for.
+/// Opens the lab with the storage panel focused, showing as many of `stores` as fit.
 fn showing(size: Size, stores: &[StorageView]) -> Driven {
     let mut driven = Driven::at("ddia/5-3", 100, size);
     driven.type_keys("8");

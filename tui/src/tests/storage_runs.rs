@@ -1,11 +1,11 @@
-//! The storage panel over a real run, with five engines side by side.
+//! Tests the storage panel on a real run with five engines side by side.
 
 use super::{Driven, LARGE, SMALL};
 use crate::actions::Key;
 
 const SCENARIO: &str = "src/tests/engines.toml";
 
-/// What must be seen of each engine, whatever its numbers are.
+/// The text that must be visible for each engine, regardless of the measured values.
 const SEEN: [(&str, &[&str]); 5] = [
     (
         "tree  btree",
@@ -54,7 +54,7 @@ fn storage_alone_on_the_screen_says_more() {
 fn every_step_back_shows_storage_as_it_was() {
     let mut driven = Driven::at(SCENARIO, 600, LARGE);
     driven.type_keys("8");
-    // From a step on: between two steps time goes by too.
+    // Start exactly at a step, because time also passes between steps.
     driven.press(&[Key::Right]);
     let mut screens = vec![driven.screen()];
     for _ in 0..200 {

@@ -1,4 +1,4 @@
-//! Work on other threads. The tests play those threads, so nothing depends on timing.
+//! Tests background work. The tests stand in for the worker threads, so nothing depends on timing.
 
 use super::{Driven, SMALL};
 use crate::actions::Key;
@@ -13,7 +13,7 @@ fn with_slow_threads(scenario: &str) -> Driven {
     driven
 }
 
-/// Lets each thread do one slice, and returns how many go on.
+/// Runs one slice of each job, and returns the number of unfinished jobs.
 fn slice(driven: &mut Driven) -> usize {
     let mut jobs: Vec<Job> = driven.outside.borrow_mut().jobs.take().unwrap();
     jobs.retain_mut(|job| job());

@@ -1,4 +1,4 @@
-//! Moving through a run, and asking why.
+//! Tests moving through a run and requesting explanations.
 
 use std::time::Duration;
 

@@ -1,26 +1,26 @@
-//! Searching, the same way in every list.
+//! The search logic that all lists share.
 
-/// Words that must all occur, in any order and case. Hyphens and underscores count as spaces, so `split brain` finds
-/// `split-brain`, and `split-brain` finds `split brain`.
+/// A set of words that must all occur, in any order and ignoring case. Hyphens and underscores
+/// count as spaces, so `split brain` finds `split-brain` and vice versa.
 #[derive(Clone, Debug)]
 pub struct Pattern {
     words: Vec<String>,
 }
 
 impl Pattern {
-    /// Reads what the user typed.
+    /// Parses the text that the user typed.
     pub fn new(typed: &str) -> Self {
         Self {
             words: typed.split_whitespace().map(fold).collect(),
         }
     }
 
-    /// Whether it matches everything.
+    /// Returns whether the pattern is empty, in which case it matches everything.
     pub fn is_empty(&self) -> bool {
         self.words.is_empty()
     }
 
-    /// Whether each word occurs in one of the fields.
+    /// Returns whether every word occurs in at least one of the fields.
     pub fn matches(&self, fields: &[&str]) -> bool {
         self.is_empty() || {
             let text = fold(&fields.join("\n"));
@@ -28,7 +28,9 @@ impl Pattern {
         }
     }
 
-    /// How well something matches, the lower the better: a part of its name exactly, the start of one, its name, or anything.
+    /// Ranks how well an item matches, where lower is better. The order from best to worst is: an
+    /// exact match of a component of `name`, a prefix of a component, any match in `name`, and a
+    /// match that involves `others`.
     pub fn rank(&self, name: &str, others: &[&str]) -> Option<usize> {
         if self.is_empty() {
             return Some(0);
@@ -45,7 +47,8 @@ impl Pattern {
         name.split(['.', '/']).chain([&*name]).map(rank_part).min()
     }
 
-    /// The items that have a [`rank`](Self::rank), the best first and otherwise in their order.
+    /// Returns the items that have a [`rank`](Self::rank), best first. Items of equal rank keep
+    /// their order.
     pub fn best_first<T>(
         items: impl IntoIterator<Item = T>,
         rank: impl Fn(&T) -> Option<usize>,

@@ -1,12 +1,12 @@
-//! Times as the lab shows them and as users type them.
+//! Formats times for the lab, and parses the times that users type.
 
 use seedbed_scenarios::view::ticks;
 use seedbed_sim::{Instant, Span};
 
-/// An hour in nanoseconds.
+/// The number of nanoseconds in an hour.
 pub const HOUR_NANOS: u64 = 3_600_000_000_000;
 
-/// The units of a typed time, in nanoseconds.
+/// The units that a typed time may use, with their lengths in nanoseconds.
 const UNITS: [(&str, u64); 9] = [
     ("ns", 1),
     ("us", 1_000),
@@ -19,16 +19,18 @@ const UNITS: [(&str, u64); 9] = [
     ("d", 24 * HOUR_NANOS),
 ];
 
-/// A typed time is shorter than this, about 31 years.
+/// The exclusive upper limit on a typed time, which is about 31 years.
 const TYPED_NANOS_LIMIT: u64 = 1_000_000_000_000_000_000;
 
-/// Milliseconds with three decimals and no unit, for columns under a heading.
+/// Formats an instant as milliseconds with three decimal places. The unit is omitted, for use in
+/// columns with a heading.
 pub fn millis(at: Instant) -> String {
     let micros = at.as_nanos() / 1_000;
     format!("{}.{:03}", micros / 1_000, micros % 1_000)
 }
 
-/// A moment in a list: [`millis`] in a short run, and days, hours and minutes with their units in a long one.
+/// Formats an instant for a list. Uses [`millis`] in a short run, and days, hours and minutes with
+/// their units in a long one.
 pub(crate) fn moment(at: Instant, run_duration: Span) -> String {
     if run_duration < Span::LONG {
         millis(at)
@@ -37,8 +39,8 @@ pub(crate) fn moment(at: Instant, run_duration: Span) -> String {
     }
 }
 
-/// A span with its unit, in at most three digits: `3.25 ms` stays, `12.345678 ms` becomes `12.3 ms`. A long span has its two
-/// largest units: `3 h 30 min`.
+/// Formats a span with its unit and at most three digits. For example, `3.25 ms` is unchanged and
+/// `12.345678 ms` becomes `12.3 ms`. A long span uses its two largest units, as in `3 h 30 min`.
 pub fn short(span: Span) -> String {
     let nanos = span.as_nanos();
     let (unit_nanos, unit) = match nanos {
@@ -61,7 +63,7 @@ pub fn short(span: Span) -> String {
     format!("{whole}{point}{fraction} {unit}")
 }
 
-/// Milliseconds with as many decimals as it takes to lose no nanosecond.
+/// Formats an instant as milliseconds, with enough decimal places to preserve nanosecond precision.
 pub fn exact_millis(at: Instant) -> String {
     let nanos = at.as_nanos();
     format!("{}.{:06}", nanos / 1_000_000, nanos % 1_000_000)
@@ -70,7 +72,8 @@ pub fn exact_millis(at: Instant) -> String {
         .to_owned()
 }
 
-/// A moment as one word that [`parse_span`] reads back exactly: `120ms`, `6h2.5ms`.
+/// Formats an instant as a single word that [`parse_span`] parses back exactly, such as `120ms` or
+/// `6h2.5ms`.
 pub(super) fn argument(at: Instant) -> String {
     if at.since(Instant::ZERO) < Span::LONG {
         format!("{}ms", exact_millis(at))
@@ -79,10 +82,11 @@ pub(super) fn argument(at: Instant) -> String {
     }
 }
 
-/// Reads a time such as `120ms`, `1.5s` or `3h40m`. If it has several parts, the largest unit comes first.
+/// Parses a time such as `120ms`, `1.5s` or `3h40m`. If it has several parts, the largest unit must
+/// come first.
 ///
 /// # Errors
-/// If a part is not a number with a unit, or the time is too long.
+/// Returns an error if a part is not a number with a unit, or if the time is too long.
 pub fn parse_span(text: &str) -> Result<Span, String> {
     let nanos = sum_of_parts(text).ok_or(
         "a time is a number with a unit (ns, us, ms, s, m, h or d), such as 120ms, 1.5s or 3h40m",
@@ -111,7 +115,7 @@ fn sum_of_parts(mut rest: &str) -> Option<u128> {
     }
 }
 
-/// A decimal number of units in nanoseconds, rounded down.
+/// Converts a decimal number of units to nanoseconds, rounding down.
 fn scaled(number: &str, unit_nanos: u128) -> Option<u128> {
     let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
     let is_digits = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());

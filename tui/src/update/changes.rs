@@ -1,4 +1,4 @@
-//! Keys that make a branch or move between branches.
+//! Handles the keys that create a branch or switch between branches.
 
 use seedbed_scenarios::experiment::Change;
 use seedbed_scenarios::view::{FaultView, NodeState};
@@ -27,7 +27,8 @@ pub(super) fn fault(model: &mut Model, action: FaultAction) -> Reaction {
             return Err(format!("{name} is already down."));
         }
         FaultAction::Crash => Change::Inject(vec![Fault::Crash { node }]),
-        // A node that stopped itself is down without a fault. Crashing it makes one that can be lifted.
+        // A node that stopped itself is down, but has no fault. Crashing the node creates a fault
+        // that can then be lifted.
         FaultAction::Restart if is_down => restart.ok_or(format!(
             "{name} stopped itself. Press c, then r, to restart it."
         ))?,
@@ -59,7 +60,7 @@ fn is_crash_of(fault: &Fault, wanted: NodeId) -> bool {
     matches!(fault, Fault::Crash { node } | Fault::CrashAtDiskOperation { node, .. } if *node == wanted)
 }
 
-/// Asks which client only if that is not clear.
+/// Opens the menu of operations, first asking for a client if the choice is ambiguous.
 pub(super) fn operation(model: &mut Model) -> Reaction {
     let lab = lab(model)?;
     let scenario = lab.branches.current().variant.scenario();
@@ -73,7 +74,8 @@ pub(super) fn operation(model: &mut Model) -> Reaction {
     open_menu(model, menu)
 }
 
-/// Suggestions are alternatives, so one replaces another that was the last change.
+/// Applies one of the scenario's suggestions. Suggestions are alternatives, so if the last change
+/// was also a suggestion, the new one replaces it.
 pub(super) fn suggestion(model: &Model, number: u8) -> Reaction {
     let card = model.card().ok_or("Select a scenario first.")?;
     let suggestion = card
@@ -89,7 +91,7 @@ pub(super) fn suggestion(model: &Model, number: u8) -> Reaction {
     let mut changes = lab.branches.changes(lab.branches.current);
     let replaced = changes.pop_if(|it| card.suggestion_of(it).is_some());
     let parent = replaced.map_or(lab.branches.current, |it| it.parent);
-    // Suggestions name tables by their numbers in the original file.
+    // Suggestions refer to tables by their numbers in the original file.
     let renumbers = |assignment: &String| {
         assignment
             .strip_suffix('=')
@@ -130,7 +132,8 @@ pub(super) fn redo(lab: &Lab) -> Reaction {
 }
 
 pub(super) fn switch(lab: &Lab, branch: usize) -> Reaction {
-    // From the moment of a change, go to where it has taken effect.
+    // If the lab is at the moment of a change, go to the point at which the change has taken
+    // effect.
     let goal = match lab.branches.all[branch]
         .origin
         .as_ref()

@@ -1,4 +1,4 @@
-//! Moving through lists, searching them, and opening their lines.
+//! Handles navigating and searching lists, and opening their lines.
 
 use super::panels::current_layout;
 use super::{Effect, NOTHING, Reaction, lab, overlays, perform, run, time};
@@ -8,13 +8,13 @@ use crate::menus::MenuKind;
 use crate::model::{Command, Lab, List, Model, Overlay};
 use crate::panels::{self, PanelId};
 
-/// An index moved within a list of `count` items.
+/// Moves an index by `by`, keeping it within a list of `count` items.
 pub(super) fn moved(index: usize, by: isize, count: usize) -> usize {
     let last = count.saturating_sub(1);
     index.min(last).saturating_add_signed(by).min(last)
 }
 
-/// Moves by some lines in whatever has the focus; down if positive.
+/// Moves the selection in the focused element by `by` lines. Positive values move down.
 pub(super) fn shift(model: &mut Model, by: isize) -> Reaction {
     if model.overlay.is_some() {
         return overlays::shift(model, by);
@@ -29,7 +29,7 @@ pub(super) fn shift(model: &mut Model, by: isize) -> Reaction {
     NOTHING
 }
 
-/// The selected line of the focused panel, counted among those that match its search.
+/// Returns the index of the focused panel's selected line, among the lines that match its search.
 pub(super) fn selected_line(lab: &Lab) -> usize {
     let cursor = lab.list(lab.focus).cursor;
     match lab.focus {
@@ -62,7 +62,7 @@ pub(super) fn select_line(lab: &mut Lab, line: usize) {
     }
 }
 
-/// Opens the selected line of whatever has the focus.
+/// Opens the selected line of the focused element.
 pub(super) fn confirm(model: &mut Model) -> Reaction {
     match (&mut model.overlay, &model.lab) {
         (Some(Overlay::Menu(menu)), _) => {
@@ -146,7 +146,8 @@ pub(super) fn begin_search(model: &mut Model) -> Reaction {
     }
 }
 
-/// Long lists are searched once, by the host. The others are filtered as they are drawn.
+/// Applies a search to the focused panel. The host searches long lists once, whereas other lists
+/// are filtered as they are drawn.
 pub(super) fn search(lab: &mut Lab, filter: String) -> Reaction {
     let is_long = matches!(
         lab.focus,

@@ -1,7 +1,7 @@
-//! How the model changes: an [`Input`] or a [`Reply`] comes in, and [`Effect`]s go out.
+//! Updates the model in response to an [`Input`] or a [`Reply`], and produces [`Effect`]s.
 //!
-//! Nothing here touches a terminal, a clock or a session. Keys become actions, and actions, menu items, links and clicks all
-//! become [`Command`]s.
+//! This module never touches a terminal, a clock or a session. Keys are mapped to actions. Actions,
+//! menu items, links and clicks are all mapped to [`Command`]s.
 
 mod changes;
 mod lists;
@@ -29,42 +29,42 @@ use crate::panels::PanelId;
 use crate::theme::{Theme, Tint};
 use crate::tour;
 
-/// What the user or the clock does.
+/// An input from the user or the clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Input {
     /// A key was pressed.
     Key(Key),
-    /// An action was asked for without its key.
+    /// An action was requested directly, without a key press.
     Do(Action),
-    /// The mouse button went down on a cell.
+    /// The mouse button was pressed on a cell.
     Click(Position),
-    /// The mouse moved to a cell with its button down.
+    /// The mouse moved to a cell while its button was held down.
     Drag(Position),
-    /// The wheel turned over a cell, by this many lines down.
+    /// The mouse wheel scrolled down by the given number of lines over a cell.
     Wheel(Position, i32),
-    /// This much real time passed.
+    /// The given amount of real time passed.
     Tick(Duration),
 }
 
-/// What the interface asks of its host.
+/// A request from the interface to its host.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Effect {
-    /// Open this scenario of the catalog.
+    /// Open the named scenario from the catalogue.
     Open(String),
     /// Replay a branch.
     Load {
-        /// Its index.
+        /// The index of the branch.
         branch: usize,
-        /// With this seed.
+        /// The seed to replay with.
         seed: u64,
-        /// Up to here.
+        /// The point up to which to replay.
         goal: Goal,
     },
-    /// Make a branch from the one with this index.
+    /// Create a branch by applying a change to the branch with this index.
     Change(usize, Change),
-    /// Go to another moment.
+    /// Go to another moment in the run.
     Travel(Goal),
-    /// Play on up to this instant.
+    /// Continue playback up to this instant.
     Play(Instant),
     /// Perform this action once the run's outcome is known.
     AfterLookahead(Action),
@@ -72,17 +72,17 @@ pub enum Effect {
     Explain(usize),
     /// List the causes and effects of an event.
     Inspect(EventId),
-    /// Compare the current branch with the one with this index.
+    /// Compare the current branch with the branch that has this index.
     Compare(usize),
-    /// Run the current branch at this many seeds.
+    /// Run the current branch with this many different seeds.
     Sweep(u64),
-    /// Stop some work.
+    /// Stop the given background work.
     Stop(Work),
     /// Find the lines of a long list that match this text.
     Search(PanelId, String),
     /// List the current branch's settings.
     ListSettings,
-    /// Propose a fault of a kind for a node: the variant with this number.
+    /// Propose a fault of the given kind for a node. The number selects the variant.
     Propose(&'static Kind, NodeId, u64),
     /// Save the branch with this index under this name.
     Save(usize, String),
@@ -90,18 +90,18 @@ pub enum Effect {
     Copy(String),
     /// Save a picture of the open page or the focused panel.
     Picture,
-    /// Let go of the run.
+    /// Close the run.
     Close,
-    /// Leave the program.
+    /// Quit the program.
     Quit,
 }
 
-/// Effects, or why the user's wish cannot be met.
+/// The effects of an input, or a message that explains why the request cannot be carried out.
 type Reaction = Result<Vec<Effect>, String>;
 
 const NOTHING: Reaction = Ok(Vec::new());
 
-/// Changes the model for an input, and says what to do about it.
+/// Updates the model for an input, and returns the effects for the host to perform.
 pub fn update(model: &mut Model, input: Input) -> Vec<Effect> {
     let hit = match input {
         Input::Click(cell) => mouse::target_at(model, cell),
@@ -133,7 +133,8 @@ fn press(model: &mut Model, key: Key) -> Reaction {
     let context = model.context();
     let tour_action = model.tour.and_then(|step| tour::STEPS[step].action);
     match (actions::lookup(context, key), key) {
-        // Nothing is drawn, so nothing may happen unseen.
+        // The screen is too small to draw, so allow only quitting. The user could not see the
+        // effect of any other action.
         (action, _) if !model.size.holds(SMALLEST) => Ok(Vec::from_iter(
             (action == Some(Action::Leave)).then_some(Effect::Quit),
         )),
@@ -141,7 +142,7 @@ fn press(model: &mut Model, key: Key) -> Reaction {
         (None, Key::Char(typed)) if context.takes_text() => {
             overlays::edit_text(model, &|text| text.push(typed))
         }
-        // The key that the tour names works even if the user has opened or closed a page.
+        // The key that the tour asks for works even if the user has opened or closed a page.
         _ if tour_action.is_some_and(|it| it.key_name() == key.to_string()) => {
             act(model, Action::Confirm)
         }
@@ -149,7 +150,7 @@ fn press(model: &mut Model, key: Key) -> Reaction {
     }
 }
 
-/// Performs an action, and moves the tour on if it waited for that.
+/// Performs an action, and advances the tour if it was waiting for that action.
 fn act(model: &mut Model, action: Action) -> Reaction {
     let Some(step) = model.tour.filter(|_| !model.context().takes_text()) else {
         return perform(model, action);
@@ -232,7 +233,8 @@ fn perform(model: &mut Model, action: Action) -> Reaction {
     }
 }
 
-/// Runs a command. A menu stays open for those that can still fail, so that the user can correct what they typed.
+/// Runs a command. If the command can still fail, the menu stays open so that the user can correct
+/// their input.
 fn run(model: &mut Model, command: Command) -> Reaction {
     let keeps_overlay = matches!(
         command,
@@ -285,7 +287,7 @@ fn run(model: &mut Model, command: Command) -> Reaction {
     NOTHING
 }
 
-/// Takes back the innermost thing that is open, and asks before it leaves a run.
+/// Closes the innermost open element. Asks for confirmation before leaving a run.
 fn back(model: &mut Model) -> Reaction {
     match (model.overlay.take(), &mut model.lab) {
         (Some(Overlay::Menu(menu)), _) => {

@@ -1,4 +1,4 @@
-//! The mouse. What a cell does is recorded while the screen is drawn.
+//! Handles mouse input. The action for each cell is recorded while the screen is drawn.
 
 use ratatui::layout::{Position, Rect};
 use seedbed_sim::Span;
@@ -12,10 +12,11 @@ use crate::model::{Command, Model, Overlay};
 use crate::panels::PanelId;
 use crate::preferences::HEIGHTS;
 
-/// `hit` is what was on the screen at that cell.
+/// Handles a click. `hit` is the click target that was displayed at that cell.
 pub(super) fn click(model: &mut Model, cell: Position, hit: Option<(Rect, Target)>) -> Reaction {
     model.dragging = None;
-    // A panel's title focuses it by itself, and zooms it if it had the focus.
+    // A panel's title has its own action, which focuses the panel or, if the panel already has the
+    // focus, zooms it.
     if !matches!(
         hit,
         Some((_, Target::Command(Command::Do(Action::Panel(_)))))
@@ -43,7 +44,7 @@ pub(super) fn click(model: &mut Model, cell: Position, hit: Option<(Rect, Target
     NOTHING
 }
 
-/// What a cell of the current screen does.
+/// Returns the click target at a cell of the current screen.
 pub(super) fn target_at(model: &Model, cell: Position) -> Option<(Rect, Target)> {
     draw::targets(model)
         .into_iter()

@@ -1,4 +1,4 @@
-//! Opening menus and pages, and working in them.
+//! Opens menus and pages, and handles input in them.
 
 use seedbed_scenarios::nemesis;
 
@@ -9,7 +9,7 @@ use crate::menus::{Menu, MenuKind};
 use crate::model::{Command, Model, Overlay, Work};
 use crate::pages::{Page, PageKind};
 
-/// The seeds of a first sweep, and of the largest.
+/// The number of seeds in an initial sweep. `SEEDS_MAX` is the number in the largest sweep.
 const SEEDS: u64 = 100;
 const SEEDS_MAX: u64 = 10_000_000;
 
@@ -25,13 +25,13 @@ pub(super) fn open_menu(model: &mut Model, kind: MenuKind) -> Reaction {
     propose(model)
 }
 
-/// Opens a menu for the branch under the cursor, or else for the current one.
+/// Opens a menu for the branch under the cursor, or for the current branch if there is none.
 pub(super) fn open_branch_menu(model: &mut Model, kind: fn(usize) -> MenuKind) -> Reaction {
     let branch = other_selected_branch(model).unwrap_or(lab(model)?.branches.current);
     open_menu(model, kind(branch))
 }
 
-/// Closes what is open, and returns to the page or the question that led to it.
+/// Closes the open menu, and returns to the page or prompt that led to it.
 pub(super) fn finish_menu(model: &mut Model) {
     if let Some(Overlay::Menu(menu)) = model.overlay.take() {
         model.overlay = menu.previous.map(|previous| match *previous {
@@ -49,7 +49,7 @@ pub(super) fn refresh_menu(model: &mut Model) {
     model.overlay = overlay;
 }
 
-/// Edits what is typed in a menu, or in the search of a page or the catalog.
+/// Edits the text typed into a menu, or into the search field of a page or the catalogue.
 pub(super) fn edit_text(model: &mut Model, edit: &dyn Fn(&mut String)) -> Reaction {
     if let Some(Overlay::Menu(menu)) = &mut model.overlay {
         edit(&mut menu.query);
@@ -85,7 +85,7 @@ pub(super) fn vary(model: &mut Model, by: i8) -> Reaction {
     propose(model)
 }
 
-/// In the menu of faults, asks for a fault of the selected kind.
+/// Requests a proposed fault of the selected kind, if the fault menu is open.
 fn propose(model: &Model) -> Reaction {
     if let (Some(Overlay::Menu(menu)), Some(lab)) = (&model.overlay, &model.lab)
         && let (MenuKind::Faults(_), Some(item)) = (&menu.kind, menu.items.get(menu.selected))
@@ -111,7 +111,8 @@ pub(super) fn open_page_at(model: &mut Model, kind: PageKind, link: usize) {
     model.overlay = Some(Overlay::Page(page));
 }
 
-/// The background work that fills the open page. Closing the page stops it; covering it with a menu does not.
+/// Returns the background work that fills the open page. Closing the page stops that work, but
+/// covering the page with a menu does not.
 pub(super) fn work_of_page(model: &Model) -> Option<Work> {
     let mut overlay = model.overlay.as_ref()?;
     let page = loop {
@@ -128,7 +129,7 @@ pub(super) fn work_of_page(model: &Model) -> Option<Work> {
     }
 }
 
-/// Opens the link with this digit, or the selected one.
+/// Opens the link marked with `digit`, or the selected link if no digit is given.
 pub(super) fn follow(model: &mut Model, digit: Option<u8>) -> Reaction {
     let Some(page) = model.page() else {
         return NOTHING;
@@ -176,7 +177,7 @@ pub(super) fn branches(model: &mut Model) -> Reaction {
     Ok(baseline.map(Effect::Compare).into_iter().collect())
 }
 
-/// The branch under the cursor on the page of branches, unless it is the current one.
+/// Returns the branch under the cursor on the page of branches, unless it is the current branch.
 fn other_selected_branch(model: &Model) -> Option<usize> {
     let (page, lab) = (model.page()?, model.lab.as_ref()?);
     match page.lay_out(model).0.links.get(page.selected)?.command {
@@ -193,7 +194,8 @@ pub(super) fn choose_baseline(model: &mut Model) -> Reaction {
     Ok(vec![Effect::Compare(baseline)])
 }
 
-/// Coming back from one of its seeds, the user finds the sweep as it was.
+/// Opens the sweep page and handles its actions. An existing sweep is kept, so the user can return
+/// to it after viewing one of its seeds.
 pub(super) fn sweep(model: &mut Model, action: Action) -> Reaction {
     let is_running = model.progress_of(Work::Sweep).is_some();
     let seeds = lab(model)?.sweep.as_ref().map(|sweep| sweep.seeds);

@@ -1,4 +1,4 @@
-//! Choosing, zooming and resizing panels.
+//! Handles choosing, zooming and resizing panels.
 
 use seedbed_sim::{Instant, Span};
 
@@ -10,7 +10,7 @@ use crate::model::{Lab, LagUnit, List, Model};
 use crate::panels::{self, PanelId};
 use crate::preferences::{HEIGHTS, Preferences, WIDTHS};
 
-/// The shortest period that a chart zooms to.
+/// The shortest period to which a chart can be zoomed.
 const SPAN_MIN: Span = Span::from_micros(10);
 
 pub(super) fn act(model: &mut Model, action: PanelAction) -> Reaction {
@@ -60,12 +60,12 @@ pub(super) fn act(model: &mut Model, action: PanelAction) -> Reaction {
     NOTHING
 }
 
-/// The layout of the open run.
+/// Returns the layout of the open run.
 pub(super) fn current_layout(model: &Model) -> Option<LabLayout> {
     model.lab.as_ref().map(|lab| layout::lab(model, lab))
 }
 
-/// Focuses a panel, and calls it up if it is not on the screen.
+/// Focuses a panel, bringing it onto the screen if necessary.
 pub(super) fn focus(model: &mut Model, panel: PanelId) {
     let Some(mut lab) = model.lab.take() else {
         return;
@@ -82,7 +82,8 @@ pub(super) fn focus(model: &mut Model, panel: PanelId) {
     model.lab = Some(lab);
 }
 
-/// Clears the innermost of selection, search, zoom and guest; `false` if there is none.
+/// Undoes the first of these that applies: the selection and search, the zoom, or the display of a
+/// temporary (guest) panel. Returns `false` if there was nothing to undo.
 pub(super) fn step_out(model: &mut Model) -> bool {
     let first = model
         .lab
@@ -145,7 +146,8 @@ pub(super) fn toggle(model: &mut Model, panel: PanelId) -> Reaction {
     NOTHING
 }
 
-/// The first row takes what the others leave, so it grows at the cost of the tallest of them.
+/// Changes the height of the focused row. The first row takes up the remaining space, so growing it
+/// means shrinking the tallest of the other rows.
 fn change_height(model: &mut Model, by: i16) -> Reaction {
     let (layout, row) = focused_row(model)?;
     let ((panel, area), by) = match row {

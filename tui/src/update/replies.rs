@@ -1,4 +1,4 @@
-//! Taking in what the host reports.
+//! Applies the host's replies to the model.
 
 use std::sync::Arc;
 
@@ -21,35 +21,36 @@ pub enum Reply {
     Opened(Variant, Box<View>),
     /// The branch with this index was replayed.
     Loaded(usize, Box<View>),
-    /// A change has made a branch.
+    /// A change created a new branch.
     Branched(Box<Branch>, Box<View>),
-    /// The run as it is now.
+    /// The current state of the run.
     Viewed(Box<View>, Box<Snapshot>),
-    /// How the run ends.
+    /// The outcome of the run, found by looking ahead.
     LookedAhead(Outcome),
     /// A stage of an explanation has finished.
     Explained(Explanation),
     /// The causes and effects of an event.
     Inspected(CausalityView),
-    /// The current branch beside its baseline, which has this many anomalies.
+    /// A comparison of the current branch with its baseline, and the number of anomalies in the
+    /// baseline.
     Compared(ComparisonView, usize),
-    /// The sweep so far.
+    /// The results of the sweep so far.
     Swept(SweepView),
-    /// The indexes of the lines of a panel that match a text.
+    /// The indexes of a panel's lines that match a search string.
     Found(PanelId, String, Arc<[usize]>),
     /// The current branch's settings.
     Settings(Vec<SettingView>),
-    /// A fault of this kind and its description, if it applies to the selected node.
+    /// A proposed fault of this kind and its description, if the kind applies to the selected node.
     Proposed(&'static Kind, Option<(Fault, String)>),
-    /// The branch with this index was saved as this file, which replays to this digest.
+    /// The branch with this index was saved to the named file, whose replay has the given digest.
     Saved(usize, String, u64),
-    /// Something was done.
+    /// A request succeeded, with a message for the user.
     Done(String),
-    /// Something could not be done.
+    /// A request could not be carried out, for the given reason.
     Refused(String),
 }
 
-/// Changes the model for a reply.
+/// Updates the model for a reply from the host.
 pub fn receive(model: &mut Model, reply: Reply) {
     match (reply, &mut model.lab) {
         (Reply::Done(text), _) => model.notify(Tint::Strong, text),
@@ -91,7 +92,8 @@ pub fn receive(model: &mut Model, reply: Reply) {
             viewed(model, *view);
         }
         (Reply::LookedAhead(outcome), Some(lab)) => {
-            // The verdict replaces the notice of the change, unless the user has moved on.
+            // The verdict replaces the notice about the change, unless the user has already moved
+            // on.
             if let Some((text, tint)) = looked_ahead(lab, outcome)
                 && model.notice.is_some()
                 && model.overlay.is_none()
@@ -145,7 +147,7 @@ pub fn receive(model: &mut Model, reply: Reply) {
     }
 }
 
-/// Switches to another branch or seed, and says so.
+/// Switches to another branch or seed, and returns a notice that describes the switch.
 fn loaded(lab: &mut Lab, branch: usize, view: View) -> String {
     let branches = &mut lab.branches;
     let text = if branch == branches.current {
@@ -173,7 +175,8 @@ fn viewed(model: &mut Model, view: View) {
     let before = lab.incidents_passed();
     lab.view = view;
     let passed = lab.incidents_passed();
-    // While the user follows the events of an explanation, its anomaly stays selected.
+    // While the user steps through the events of an explanation, the anomaly being explained stays
+    // selected.
     let follows_time = passed != before && lab.event.is_none();
     if follows_time && lab.incidents()[lab.incident].at != lab.view.now {
         lab.incident = passed.saturating_sub(1);
@@ -187,7 +190,8 @@ fn viewed(model: &mut Model, view: View) {
     }
 }
 
-/// Takes in an outcome. For a new branch, returns what the change did.
+/// Records the outcome of the run. For a new branch, returns a notice that describes the effect of
+/// the change.
 fn looked_ahead(lab: &mut Lab, outcome: Outcome) -> Option<(String, Tint)> {
     let count = outcome.incidents.len();
     lab.branches.current_mut().served = outcome.served;
@@ -211,7 +215,8 @@ fn looked_ahead(lab: &mut Lab, outcome: Outcome) -> Option<(String, Tint)> {
     let before = parent.anomalies.filter(|_| is_new)?;
     let (verdict, tint) = theme::verdict(count);
     let result = format!("{verdict} with “{}”, {before} without", branch.name);
-    // A cluster that answers nobody has no anomalies either.
+    // A cluster that serves no requests also has no anomalies, so mention any drop in served
+    // operations.
     Some(match parent.served.saturating_sub(branch.served) {
         0 => (format!("{result}. L compares; u undoes."), tint),
         _ => {

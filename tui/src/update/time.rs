@@ -1,4 +1,4 @@
-//! Going to another moment or seed.
+//! Handles moving to another time or seed.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use crate::menus::MenuKind;
 use crate::model::{Bookmark, Goal, Lab, Model, speeds};
 use crate::theme::Tint;
 
-/// Time that the program lost beyond this is not made up for.
+/// The maximum real time that one tick accounts for. Playback does not catch up on longer delays.
 const TICK_MAX: Duration = Duration::from_millis(250);
 
 pub(super) fn act(model: &mut Model, action: TimeAction) -> Reaction {
@@ -84,13 +84,15 @@ pub(super) fn act(model: &mut Model, action: TimeAction) -> Reaction {
     travel(lab, goal)
 }
 
-/// The selected anomaly, if it has just happened. Several can share a step, and each gets its turn.
+/// Returns the selected anomaly if it has just happened. Several anomalies can share a step, and
+/// each is visited in turn.
 fn incident_here(lab: &Lab) -> Option<usize> {
     let has_happened = lab.incident < lab.incidents_passed();
     (has_happened && lab.incidents()[lab.incident].at >= lab.view.now).then_some(lab.incident)
 }
 
-/// Going to time zero would take the steps of that instant, which is forward from the start.
+/// Returns the goal for seeking to `at`. Time zero maps to step 0, because seeking by time would
+/// execute that instant's steps and so move past the start.
 pub(super) fn goal_at(at: Instant) -> Goal {
     if at == Instant::ZERO {
         Goal::Step(0)
@@ -141,7 +143,8 @@ pub(super) fn announce_incident(model: &mut Model) {
     }
 }
 
-/// In a run without anomalies, goes to the next or the previous highlight, such as a stale answer or a repair.
+/// In a run without anomalies, goes to the next or the previous highlight, such as a stale answer
+/// or a repair.
 fn show_highlight(model: &mut Model, is_forward: bool) -> Reaction {
     let lab = lab(model)?;
     let (all, now) = (
@@ -164,7 +167,7 @@ fn show_highlight(model: &mut Model, is_forward: bool) -> Reaction {
     effects
 }
 
-/// Good news, unless the run broke off before it could show any.
+/// Reports that the run has no anomalies. If the run was aborted, reports that instead.
 pub(super) fn no_anomalies(model: &mut Model) -> Reaction {
     if let Some(why) = lab(model)?.breakdown() {
         return Err(why);
@@ -176,7 +179,7 @@ pub(super) fn no_anomalies(model: &mut Model) -> Reaction {
     NOTHING
 }
 
-/// Stepping back over a change undoes it.
+/// Goes back one step. Stepping back over a change undoes the change.
 fn step_back(lab: &mut Lab) -> Reaction {
     if let Some(origin) = &lab.branches.current().origin
         && let Some(fork) = origin.fork.filter(|it| it.after.step == lab.view.step)

@@ -1,19 +1,19 @@
-//! What a link to the lab carries. The browser does the percent-encoding.
+//! The contents of a link to the lab. The browser handles percent-encoding.
 
 use seedbed_sim::Instant;
 
 use crate::text;
 
-/// A run and a moment in it. Without `at` and `step`, the moment is the end of the run.
+/// A run and a moment in it. If neither `at` nor `step` is set, the moment is the end of the run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Link {
-    /// The scenario's name in the catalog.
+    /// The scenario's name in the catalogue.
     pub scenario: String,
     /// Changes to the scenario, each as `PATH=VALUE`.
     pub settings: Vec<String>,
-    /// The seed.
+    /// The seed of the run.
     pub seed: u64,
-    /// The virtual time.
+    /// The virtual time of the moment.
     pub at: Option<Instant>,
     /// The step, which distinguishes moments with the same virtual time.
     pub step: Option<u64>,
@@ -22,10 +22,10 @@ pub struct Link {
 }
 
 impl Link {
-    /// Reads the parameters of a link: pairs of a name and a value.
+    /// Parses a link from its parameters, which are name-value pairs.
     ///
     /// # Errors
-    /// If a name is unknown, a number is malformed, or the scenario is missing.
+    /// Returns an error if a name is unknown, a number is malformed, or the scenario is missing.
     pub fn from_parameters(parameters: &[(String, String)]) -> Result<Self, String> {
         let mut link = Self {
             scenario: String::new(),
@@ -61,7 +61,8 @@ impl Link {
         Ok(link)
     }
 
-    /// The inverse of [`from_parameters`](Self::from_parameters).
+    /// Returns the link's parameters. This is the inverse of
+    /// [`from_parameters`](Self::from_parameters).
     pub fn parameters(&self) -> Vec<(String, String)> {
         [("scenario", self.scenario.clone())]
             .into_iter()
@@ -75,7 +76,7 @@ impl Link {
     }
 }
 
-/// Uses integers, so that no nanosecond is rounded away.
+/// Parses a time in milliseconds. Integer arithmetic preserves nanosecond precision.
 fn parse_millis(text: &str) -> Option<Instant> {
     let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
     if whole.is_empty() || fraction.len() > 6 {

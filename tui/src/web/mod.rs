@@ -1,4 +1,4 @@
-//! The interface in a web page: requests come in, and screens go out as SVG.
+//! Hosts the interface in a web page, by accepting requests and returning screens as SVG.
 //!
 //! ```text
 //!   lab.js ─► Request ─► WebLab ─► Host ─► Session
@@ -6,9 +6,10 @@
 //!      └───── Screen ◄─────┘
 //! ```
 //!
-//! This is the counterpart of the terminal's event loop, with the same model, updates and drawing. It does no I/O and is not
-//! specific to WebAssembly: the book's preprocessor opens the same [`Link`] natively to record the picture that a page shows
-//! until the lab starts. `book/lab/` holds the module's exports and the script.
+//! This is the counterpart of the terminal's event loop, with the same model, updates and drawing.
+//! It does no I/O and is not specific to WebAssembly: the book's preprocessor opens the same
+//! [`Link`] natively to record the picture that a page shows until the lab starts. `book/lab/`
+//! holds the module's exports and the script.
 
 mod link;
 #[cfg(test)]
@@ -34,7 +35,8 @@ use crate::{canvas, draw, picture};
 pub use crate::host::Handover;
 pub use link::Link;
 
-/// The actions that a page does not offer. Its colours follow those of the book.
+/// The actions that are unavailable in a web page. They include switching themes, because the page
+/// follows the book's colours.
 const NEED_A_TERMINAL: [Action; 6] = [
     Action::Quit,
     Action::Save,
@@ -44,59 +46,60 @@ const NEED_A_TERMINAL: [Action; 6] = [
     Action::NextTheme,
 ];
 
-/// What a page asks of an open lab.
+/// A request from a web page to an open lab.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Request {
-    /// Press a key, named as in the DOM's `KeyboardEvent.key`. Shift with Tab is `BackTab`.
+    /// Press a key, named as in the DOM's `KeyboardEvent.key`. Shift+Tab is `BackTab`.
     Key(String),
     /// Perform the action with this [`Control::id`].
     Action(usize),
-    /// Click a cell: column and row, from 0.
+    /// Click the cell at the given zero-based column and row.
     Click(u16, u16),
-    /// Move the mouse to a cell with its button down.
+    /// Move the mouse to a cell while its button is held down.
     Drag(u16, u16),
-    /// Change the size of the screen: columns and rows.
+    /// Resize the screen to the given numbers of columns and rows.
     Resize(u16, u16),
-    /// Advance a playing run by this many microseconds of real time, and do a slice of background work.
+    /// Advance a playing run by this many microseconds of real time, and do a slice of background
+    /// work.
     Tick(u64),
-    /// Close the run and list the catalog.
+    /// Close the run and show the catalogue.
     Catalog,
 }
 
-/// Everything that a page shows of the lab.
+/// Everything that a web page needs to display the lab.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Screen {
-    /// The screen as a picture.
+    /// The screen as an SVG picture.
     pub svg: String,
     /// The screen as lines of text, for screen readers.
     pub text: String,
-    /// The digest of the trace so far, in hexadecimal. Empty in the catalog.
+    /// The digest of the trace so far, in hexadecimal. It is empty while the catalogue is shown.
     pub digest: String,
-    /// Whether the lab needs ticks.
+    /// Whether the page must keep sending ticks.
     pub playing: bool,
-    /// The parameters of [`WebLab::link`]. Empty in the catalog.
+    /// The parameters of [`WebLab::link`]. The list is empty while the catalogue is shown.
     pub link: Vec<(String, String)>,
-    /// The actions that apply now, for readers without a keyboard.
+    /// The actions that are currently available, for readers without a keyboard.
     pub controls: Vec<Control>,
 }
 
 /// An action that a page offers in a menu, and possibly as a button.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Control {
-    /// Its index in the registry.
+    /// The action's index in the registry.
     pub id: usize,
-    /// Its name.
+    /// The action's name.
     pub title: &'static str,
-    /// The key that does the same.
+    /// The key that triggers the action.
     pub key: String,
-    /// The label of its button, if it has one.
+    /// The label of the action's button, if it has one.
     pub button: Option<&'static str>,
 }
 
-/// One lab in a page.
+/// An instance of the lab in a web page.
 pub struct WebLab {
-    /// The model and its run.
+    /// The host, which holds the model and its run.
     pub host: Host,
 }
 
@@ -110,10 +113,12 @@ impl Platform for WebPage {
 }
 
 impl WebLab {
-    /// Opens the run of a link, goes to its moment and presses its keys.
+    /// Opens the run that a link describes, seeks to the link's moment, and presses the link's
+    /// keys.
     ///
     /// # Errors
-    /// If the scenario is unknown, a setting is invalid, or one of the keys leaves the lab.
+    /// Returns an error if the scenario is unknown, a setting is invalid, or one of the keys exits
+    /// the lab.
     pub fn open(link: &Link, size: Size) -> Result<Self, String> {
         Self::open_with(Nodes::ALL, link, size)
     }
@@ -167,7 +172,8 @@ impl WebLab {
         self.host.handover.take()
     }
 
-    /// Handles a request. Unknown keys and actions are ignored. The lab stays usable after [`Flow::Leave`].
+    /// Handles a request. Unknown keys and actions are ignored. The lab stays usable after
+    /// [`Flow::Leave`].
     pub fn handle(&mut self, request: Request) -> Flow {
         let input = match request {
             Request::Key(name) => key_named(&name).map(Input::Key),
@@ -206,7 +212,8 @@ impl WebLab {
         }
     }
 
-    /// A link to this moment and the panel in focus; `None` in the catalog. It omits changes that were made in mid-run.
+    /// Returns a link to the current moment and the focused panel, or `None` while the catalogue is
+    /// shown. The link omits changes that were made during the run.
     pub fn link(&self) -> Option<Link> {
         let lab = self.host.model.lab.as_ref()?;
         let mut keys = match lab.focus {
@@ -226,7 +233,7 @@ impl WebLab {
         })
     }
 
-    /// Whether [`link`](Self::link) reproduces this run.
+    /// Returns whether [`link`](Self::link) reproduces this run exactly.
     pub fn link_is_exact(&self) -> bool {
         self.host
             .model

@@ -1,4 +1,4 @@
-//! The program in a folder of its own.
+//! A test fixture that runs the program in its own temporary folder.
 
 use std::fs;
 use std::path::PathBuf;
@@ -6,14 +6,14 @@ use std::process::{Command, Output, Stdio};
 
 use serde_json::Value;
 
-/// A folder, and the program that runs in it.
+/// A temporary folder in which the program is run.
 pub(crate) struct Bench {
     folder: tempfile::TempDir,
-    /// What all its arguments begin with.
+    /// The arguments that are prepended to every invocation.
     first: &'static [&'static str],
 }
 
-/// Arguments: a list of them, or a line that is split at its spaces.
+/// Command-line arguments, given either as a list or as a string that is split at spaces.
 pub(crate) trait Words {
     fn words(&self) -> Vec<&str>;
 }
@@ -53,7 +53,7 @@ impl Bench {
         Self::of(&[])
     }
 
-    /// Of one of its commands.
+    /// Creates a fixture for one subcommand, which is given by the leading arguments `first`.
     pub(crate) fn of(first: &'static [&'static str]) -> Self {
         Self {
             folder: tempfile::tempdir().expect("a temporary folder"),
@@ -87,7 +87,7 @@ impl Bench {
         output
     }
 
-    /// Runs it, and demands the exit status.
+    /// Runs the program and asserts that it exits with `status`.
     pub(crate) fn ends<W: Words + ?Sized>(&self, arguments: &W, status: i32) -> Output {
         let output = self.seedbed(arguments);
         assert_eq!(
@@ -101,19 +101,20 @@ impl Bench {
         output
     }
 
-    /// What it prints, where that is done with status 0.
+    /// Runs the program, asserts that it exits with status 0, and returns its standard output.
     pub(crate) fn prints<W: Words + ?Sized>(&self, arguments: &W) -> String {
         text(&self.ends(arguments, 0).stdout)
     }
 
-    /// What it says to bad input: nothing on standard output, and status 2.
+    /// Runs the program on bad input and returns its standard error. Asserts that the status is 2
+    /// and that standard output is empty.
     pub(crate) fn refuses<W: Words + ?Sized>(&self, arguments: &W) -> String {
         let output = self.ends(arguments, 2);
         assert_eq!(text(&output.stdout), "", "{:?}", arguments.words());
         text(&output.stderr)
     }
 
-    /// What it answers in JSON, and its exit status.
+    /// Runs the program with JSON output, and returns the parsed output and the exit status.
     pub(crate) fn answer(&self, arguments: &[&str]) -> (Value, i32) {
         let output = self.seedbed(&[arguments, &["--format", "json"]].concat()[..]);
         let answer = serde_json::from_slice(&output.stdout)

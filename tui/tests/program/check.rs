@@ -1,4 +1,4 @@
-//! `seedbed check` from outside: verdicts, exit statuses, and what it says of bad files.
+//! End-to-end tests of `seedbed check`, covering verdicts, exit statuses and errors for bad files.
 
 use std::fs;
 use std::io::Write;
@@ -8,7 +8,8 @@ use serde_json::Value;
 
 use crate::bench::{Bench, text};
 
-/// Process 0 writes 1, then 2; then process 1 reads what is asked for.
+/// Returns a history in which process 0 writes 1 and then 2, after which process 1 reads the value
+/// `read`.
 fn register(read: &str) -> String {
     format!(
         r#"{{"process":0,"type":"invoke","f":"write","key":"x","value":1}}
@@ -94,7 +95,8 @@ fn the_same_file_gives_the_same_bytes_and_times_go_to_standard_error() {
 #[test]
 fn too_small_a_budget_ends_with_3() {
     let bench = Bench::of(&["check"]);
-    // Each write of the same value, so that no quick way is open, beside the others; then a read that needs them all.
+    // Concurrent appends of the same value prevent the checker from taking any shortcut. The final
+    // read depends on all of them.
     let mut history = String::new();
     for process in 0..12 {
         history += &format!(
@@ -274,7 +276,7 @@ fn the_ladder_tells_of_each_guarantee_and_of_the_lattice() {
             "{name}: {told}"
         );
     }
-    // What is implied never holds less than what implies it.
+    // If a guarantee holds, every guarantee that it implies must also hold.
     for pair in answer["implications"].as_array().expect("pairs") {
         let [stronger, weaker] =
             [0, 1].map(|n| &rung(pair[n].as_str().expect("a name"))["verdict"]);
@@ -322,7 +324,7 @@ fn final_contents_show_what_was_lost() {
     );
 }
 
-// What is not a history, or not one that can be judged.
+// The following tests cover input that is not a history or cannot be checked.
 
 #[test]
 fn a_truncated_file_is_refused_with_its_line() {

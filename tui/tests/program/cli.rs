@@ -1,4 +1,5 @@
-//! The program from outside: good and bad input, exit statuses, pipes and files.
+//! End-to-end tests of the program, covering valid and invalid input, exit statuses, pipes and
+//! files.
 
 use std::fs;
 use std::path::Path;
@@ -9,12 +10,13 @@ use serde_json::Value;
 use crate::bench::{Bench, text};
 
 impl Bench {
-    /// Its report as JSON, and its exit status.
+    /// Runs a scenario, and returns its JSON report and the exit status.
     fn report(&self, scenario: &str) -> (Value, i32) {
         self.answer(&["run", scenario])
     }
 
-    /// A copy of a scenario of the catalog, with one thing changed.
+    /// Writes a copy of a catalogue scenario with `from` replaced by `to`, and returns the file
+    /// name.
     fn edited(&self, scenario: &str, from: &str, to: &str) -> &'static str {
         let original = self.prints(&["show", scenario]);
         assert!(original.contains(from), "{original}");
@@ -175,7 +177,7 @@ fn a_guarantee_that_falls_is_reported_with_its_witness_and_holds_under_other_rou
             .expect("a routing");
         let file = bench.edited(scenario, line, routing);
         let (report, status) = bench.report(file);
-        // It expects the fall that does not come any more.
+        // The status is 1 because the scenario expects a violation that no longer occurs.
         assert_eq!(
             (verdict(&report, check), status),
             (Some(true), 1),
@@ -352,7 +354,7 @@ fn a_history_is_written_for_check_and_judged_there_as_in_the_run() {
         let holds = Some(answer["verdict"] == "holds");
         assert_eq!(holds, verdict(&report, check), "{answer}");
     }
-    // Both tell one story.
+    // The run's report and `seedbed check` must give the same explanation.
     let told = bench.seedbed(&["check", "h.jsonl", "--format", "json"]);
     let told: Value = serde_json::from_slice(&told.stdout).expect("JSON");
     let verdicts = report["verdicts"].as_array().expect("verdicts");
@@ -543,7 +545,7 @@ fn a_diagram_is_drawn_to_a_file_or_to_standard_output() {
     );
 }
 
-/// The width and height that a PNG says it has, and its bytes.
+/// Returns the width and height declared in a PNG file, and the file's bytes.
 fn png(path: &Path) -> (u32, u32, Vec<u8>) {
     let bytes = fs::read(path).expect("a PNG");
     assert_eq!(&bytes[..8], b"\x89PNG\r\n\x1a\n");

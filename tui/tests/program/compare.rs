@@ -1,4 +1,5 @@
-//! Comparisons from outside: what is printed, whatever the threads, and what is said of settings that are wrong.
+//! End-to-end tests of `seedbed compare`, covering its output with any number of threads and its
+//! errors for invalid settings.
 
 use serde_json::Value;
 

@@ -1,4 +1,4 @@
-//! All text in pictures and in coloured messages can be read against its background.
+//! Tests that all text in pictures and in coloured messages is legible against its background.
 
 use ratatui::style::Color;
 use roxmltree::{Document, Node};
@@ -7,7 +7,8 @@ use seedbed_scenarios::file;
 
 use crate::bench::Bench;
 
-/// Web Content Accessibility Guidelines 2.2, section 1.4.3.
+/// The minimum contrast ratio required by the Web Content Accessibility Guidelines 2.2, section
+/// 1.4.3.
 const CONTRAST_MIN: f64 = 4.5;
 
 fn contrast(one: [f64; 3], other: [f64; 3]) -> f64 {
@@ -54,7 +55,8 @@ fn paint_over(below: [f64; 3], shape: Node<'_, '_>, property: &str) -> [f64; 3] 
     })
 }
 
-/// Reads an SVG as a renderer without style sheets does, and returns the texts that are hard to read.
+/// Interprets an SVG as a renderer without style sheet support would, and returns the texts that
+/// are hard to read.
 fn illegible(svg: &str) -> Vec<String> {
     let document = Document::parse(svg).expect("XML");
     let is_shape =
@@ -94,7 +96,7 @@ fn illegible(svg: &str) -> Vec<String> {
     found
 }
 
-/// An adaptive SVG with the colours that its style sheet gives it on a dark page.
+/// Returns an adaptive SVG with the colours that its style sheet would give it on a dark page.
 fn darkened(svg: &str) -> String {
     let colours = |after: &str| {
         let block = svg

@@ -1,4 +1,5 @@
-//! `seedbed course` as a learner and a teacher use it, and the build exercises, which need a compiler.
+//! Tests `seedbed course` as learners and teachers use it, including the build exercises, which
+//! need a compiler.
 
 use std::fs;
 
@@ -34,7 +35,8 @@ fn hand_in(bench: &Bench, learner: &str, name: &str, answer: impl AsRef<[u8]>) -
     path
 }
 
-/// The arguments of the command that follows a label in the output of a check.
+/// Finds the command that follows a label in the output of a check, and returns the command's
+/// arguments.
 fn command_after<'a>(output: &'a str, label: &str) -> &'a str {
     let line = output
         .lines()

@@ -1,4 +1,4 @@
-//! What every family of protocols can be put through, with the least that a family can be.
+//! Tests the features that all protocol families support, using a minimal family.
 
 use crate::bench::Bench;
 
@@ -52,7 +52,8 @@ fn a_family_executes_transactions_on_several_keys() {
     assert!(last.contains(r#""key":"x""#), "{history}");
     assert!(last.contains(r#""value":["2","3"]"#), "{history}");
 
-    // One replica gets no copies, so one transaction is enough to leave the replicas different.
+    // One replica receives no updates, so a single transaction is enough to make the replicas
+    // diverge.
     let diverging = file.replace("replicas = 3", "replicas = 3\ncopies = 1");
     bench.put("diverging.toml", &diverging);
     bench.prints("shrink diverging.toml --seed 1 --keep convergence --out small.toml");
@@ -72,7 +73,8 @@ fn a_family_checks_the_syntax_of_its_own_transactions() {
     );
 }
 
-/// With a setting that is wrong the check falls, and what is left of the scenario has that setting and one write.
+/// An incorrect setting causes a violation, and the shrunk scenario keeps only that setting and one
+/// write.
 #[test]
 fn a_run_of_a_family_is_shrunk_to_what_matters() {
     let bench = Bench::new();
@@ -95,7 +97,8 @@ fn a_run_of_a_family_is_shrunk_to_what_matters() {
     assert_eq!(small.matches("[[step]]").count(), 1, "{small}");
 }
 
-/// What two clients write without having seen each other's value stands side by side until somebody has seen both.
+/// If two clients each write a value without seeing the other's, both values are kept as siblings
+/// until a client has seen both.
 #[test]
 fn replies_carry_several_values_and_writes_say_what_they_replace() {
     let bench = Bench::new();
@@ -156,7 +159,7 @@ fn clients_add_to_numbers_sets_and_lists_where_the_protocol_can() {
     }
 }
 
-/// Who is not there for a key need not have it, and who is there for it must.
+/// A replica must hold a key only if it is responsible for that key.
 #[test]
 fn only_the_replicas_of_a_key_are_compared() {
     let bench = Bench::new();

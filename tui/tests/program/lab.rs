@@ -1,4 +1,4 @@
-//! `seedbed explore`: in a real terminal, and as plain lines.
+//! Tests `seedbed explore` in a real terminal and with plain-text output.
 
 use std::io::{self, Write};
 use std::process::Command;

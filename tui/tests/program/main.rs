@@ -1,5 +1,5 @@
-//! The program from outside: what it prints, its exit statuses, and what it says of bad input. One binary, since each
-//! costs a link.
+//! End-to-end tests of the program's output, exit statuses and error messages. They share one
+//! binary, because each binary must be linked separately.
 
 mod bench;
 mod check;

@@ -1,4 +1,4 @@
-//! Screens as SVG and PNG.
+//! Tests the rendering of screens as SVG and PNG.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -6,7 +6,7 @@ use ratatui::style::Color;
 use seedbed::picture;
 use seedbed::theme::{Theme, Tint};
 
-/// A screen whose origin is not zero, with one line of text.
+/// Returns a screen with a non-zero origin and one line of text.
 fn screen(theme: Theme, text: &str) -> Buffer {
     let mut buffer = Buffer::empty(Rect::new(7, 3, 40, 2));
     buffer.set_style(buffer.area, theme.background());
@@ -62,7 +62,7 @@ fn every_box_character_block_and_triangle_has_its_own_shape() {
 mod png {
     use super::*;
 
-    /// The rows of pixels in an unfiltered PNG file.
+    /// Decodes an unfiltered PNG file into rows of pixels.
     fn decode(file: &[u8]) -> Vec<Vec<[u8; 3]>> {
         let number = |at: usize| u32::from_be_bytes(file[at..at + 4].try_into().unwrap()) as usize;
         let chunk = |kind: &[u8]| {

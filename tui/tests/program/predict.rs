@@ -1,5 +1,5 @@
-//! Predictions from outside: the same bytes whatever the threads, files of measured latencies, and
-//! what is said of mistakes.
+//! End-to-end tests of `seedbed predict`, covering identical output with any number of threads,
+//! files of measured latencies, and error messages.
 
 use std::fs;
 use std::path::Path;
@@ -147,7 +147,7 @@ fn mistakes_name_what_was_expected_and_nothing_is_written() {
     assert_eq!(bench.get("old.svg"), "mine");
 }
 
-/// The arguments of a line as a shell takes them, where it has no quotes but single ones.
+/// Splits a command line into arguments as a shell would. Only single quotes are supported.
 fn arguments(line: &str) -> Vec<&str> {
     let parts = line.split('\'').enumerate();
     parts

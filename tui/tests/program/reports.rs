@@ -1,4 +1,4 @@
-//! Reports tell what happened in a run, and hide no harm.
+//! Tests that reports describe what happened in a run and do not hide any damage.
 
 use std::fmt::Write as _;
 
@@ -7,7 +7,7 @@ use crate::wording::says;
 
 const HEAD: &str = "schema = 1\ntitle = \"Test\"\n";
 
-/// The first part of a short report, on one line.
+/// Returns the first part of a short report as a single line.
 fn opening(report: &str) -> String {
     let (_, rest) = report.split_once("What happened\n").expect("the part");
     let (part, _) = rest.split_once("\noperations ").expect("its last line");
@@ -23,7 +23,7 @@ fn says_in_order(output: &str, phrases: &[&str]) {
     }
 }
 
-/// Runs a scenario that must end with this status.
+/// Runs a scenario, asserts that it exits with `status`, and returns the report.
 fn run(scenario: &str, status: i32) -> String {
     let bench = Bench::new();
     bench.put("my.toml", &format!("{HEAD}{scenario}"));
@@ -61,7 +61,7 @@ fn faults_failovers_and_services_take_their_place_in_the_story() {
             "reads price at cache and gets \"11\"",
         ],
     );
-    // The violation's own story does not list the write again.
+    // The explanation of the violation does not list the write again.
     assert_eq!(
         report.matches("writes price = \"11\"").count(),
         1,
@@ -139,7 +139,7 @@ fn long_runs_are_told_in_hours_and_days() {
     assert!(!report.contains("00000.000 ms"), "{report}");
 }
 
-/// Writers and readers, of which the fault stops only the writers.
+/// Returns a scenario with writers and readers, in which the fault blocks only the writers.
 fn blocked_writes(cluster: &str, node: &str, expectations: &str) -> String {
     format!(
         r#"duration = "5s"

@@ -1,4 +1,5 @@
-//! `seedbed store` from outside: good and bad input, whose directory it is, and processes that are killed.
+//! End-to-end tests of `seedbed store`, covering valid and invalid input, directory ownership and
+//! killed processes.
 
 use std::fs;
 use std::io::{BufRead, BufReader};
@@ -9,7 +10,7 @@ use serde_json::Value;
 
 use crate::bench::{Bench, text};
 
-/// Engines that keep a store.
+/// Returns the engines that can be used for a store.
 fn engines() -> Vec<&'static str> {
     seedbed_scenarios::store::engines()
 }
@@ -181,7 +182,7 @@ fn damage_is_refused_with_its_place_and_told_by_verify() {
     assert_eq!(verified.status.code(), Some(1));
     assert!(text(&verified.stdout).starts_with("the store is damaged: "));
     assert_eq!(bench.prints(&["--salvage", "get", "c"]), "3\n");
-    // What was salvaged is sound from then on, and the damaged store is kept.
+    // The salvaged store passes verification, and the damaged store is kept.
     assert_eq!(bench.prints(&["verify"]), "the store is sound\n");
     assert!(bench.path("s.damaged/hash-00000001-00000001.seg").is_file());
     assert!(!bench.path("s.salvaged").exists());
@@ -263,7 +264,7 @@ fn a_backup_is_whole_while_a_load_goes_on() {
         told.read_line(&mut line).unwrap();
         let (answer, _) = bench.answer(&["backup", "copy"]);
         let copied = answer["rows"].as_u64().unwrap();
-        // It reads on, or nobody could write.
+        // Keep draining the output, or the process would block when writing.
         std::io::copy(&mut told, &mut std::io::sink()).unwrap();
         assert!(load.wait().unwrap().success());
         assert!((1_000..=60_000).contains(&copied), "{engine}: {copied}");
@@ -298,14 +299,14 @@ fn a_reader_who_has_seen_enough_ends_a_scan_quietly() {
     }
 }
 
-/// How many rows the store in a directory has.
+/// Returns the number of rows in the store in a directory.
 fn count_in(dir: &Path) -> u64 {
     let mut count = Command::new(env!("CARGO_BIN_EXE_seedbed"));
     let output = count.args(["store", "count", "--dir"]).arg(dir).output();
     text(&output.unwrap().stdout).trim().parse().unwrap()
 }
 
-/// So many rows as JSON Lines, in order of keys.
+/// Returns `count` rows as JSON Lines, in key order.
 fn rows(count: usize) -> String {
     let value = "v".repeat(100);
     let row = |i| format!("{{\"key\":\"k{i:07}\",\"value\":\"{value}\"}}\n");
@@ -470,7 +471,7 @@ fn a_store_is_used_as_people_are_used_to() {
         table,
         "key,value\nuser/1,Ann\nuser/2,\"Bob, \"\"the\"\" builder\"\n"
     );
-    // What is no text stands among the others, and can be loaded again.
+    // Binary rows are listed among the others, in a form that can be loaded again.
     let rows = run(&["scan"]);
     assert!(
         rows.ends_with("{\"key_hex\":\"ff\",\"value\":\"\\u0000\"}\n"),
@@ -503,7 +504,7 @@ fn tables_are_loaded_as_spreadsheets_save_them() {
     }
 }
 
-/// Another user's store, or one on a read-only mount.
+/// Covers a store that belongs to another user or is on a read-only mount.
 #[cfg(unix)]
 #[test]
 fn a_store_that_may_only_be_read_is_read() {
@@ -521,7 +522,8 @@ fn a_store_that_may_only_be_read_is_read() {
             fs::set_permissions(&folder, fs::Permissions::from_mode(folder_mode)).unwrap();
         };
         allow(0o555, 0o444);
-        // Whoever may do everything is not kept from writing.
+        // File permissions do not stop a privileged user from writing, so skip the test in that
+        // case.
         if fs::write(folder.join("probe"), "").is_ok() {
             fs::remove_file(folder.join("probe")).unwrap();
             allow(0o755, 0o644);

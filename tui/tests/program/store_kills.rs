@@ -1,8 +1,10 @@
-//! `seedbed store` killed hard at random moments: what it has acknowledged is there, and the store is sound.
+//! Kills `seedbed store` at random moments, and checks that all acknowledged data survives and that
+//! the store is intact.
 //!
-//! A killed process loses nothing that it has given to the operating system, so this is about order and recovery: half of
-//! a batch, a merge or a compaction cut short, a manifest on its way to its name. Power loss is another matter; crash images
-//! of recorded operations are for that (`seedbed store crash`).
+//! A killed process loses nothing that it has handed to the operating system, so these tests cover
+//! ordering and recovery. Examples are a half-written batch, an interrupted merge or compaction,
+//! and a manifest that has not yet been renamed. Power loss is tested separately, with crash images
+//! of recorded operations (`seedbed store crash`).
 
 #![allow(clippy::print_stdout, reason = "a run says how far it went")]
 
@@ -15,7 +17,7 @@ use serde_json::Value;
 
 use crate::bench::Bench;
 
-/// How large a run is.
+/// The parameters of a test run.
 struct Run {
     rows: usize,
     kills: u32,
@@ -37,7 +39,8 @@ fn a_process_that_is_killed_loses_nothing_that_it_has_acknowledged() {
 #[test]
 #[ignore = "a long run"]
 fn a_million_keys_survive_twenty_kills() {
-    // The append-only log reads all of its file at each start, and never forgets: the slowest comes last.
+    // The slowest engine runs last. That is the append-only log, which never discards data and
+    // reads its whole file at each start.
     for engine in seedbed_scenarios::store::engines().into_iter().rev() {
         let run = Run {
             rows: 1_000_000,
@@ -50,12 +53,14 @@ fn a_million_keys_survive_twenty_kills() {
 }
 
 impl Run {
-    /// Loads all rows in rounds, each with values of its own, and kills each at a random moment; and at last lets one
-    /// come to its end. Returns how many rows were acknowledged by those that were killed.
+    /// Loads all rows in several rounds, using different values in each round, and kills the
+    /// process at a random moment in each. A final round runs to completion. Returns the number of
+    /// rows that were acknowledged in the interrupted rounds.
     fn kill_again_and_again(&self, engine: &str) -> usize {
         let bench = Bench::of(&["store", "--dir", "s"]);
         let mut random = Stream::named(Seed(self.seed), engine);
-        // The last round that is known to have written each row; 0: none.
+        // For each row, track the last round that is known to have written it, or 0 if there is
+        // none.
         let mut durable = vec![0; self.rows];
         let mut acknowledged = 0;
         for round in 1..=self.kills {
@@ -79,12 +84,12 @@ impl Run {
         acknowledged
     }
 
-    /// The rows of a round, as JSON Lines.
+    /// Returns the rows of a round as JSON Lines.
     fn file(&self, round: u32) -> String {
         let filling = "v".repeat(30);
         let mut text = String::with_capacity(self.rows * 80);
         for number in 0..self.rows {
-            // Writing to a string can't fail.
+            // Writing to a string cannot fail.
             let _ = writeln!(
                 text,
                 "{{\"key\":\"{number:016}\",\"value\":\"{round} {filling}\"}}"
@@ -93,7 +98,8 @@ impl Run {
         text
     }
 
-    /// The store is sound, and each row is of the round that is known to have written it, or of a later one.
+    /// Checks that the store is intact, and that each row comes from the last round known to have
+    /// written it or from a later round.
     fn check(&self, bench: &Bench, place: &str, durable: &[u32], newest: u32) {
         assert_eq!(bench.prints(&["verify"]), "the store is sound\n", "{place}");
         let mut found = vec![0; self.rows];
@@ -116,8 +122,8 @@ impl Run {
     }
 }
 
-/// Loads the rows, and kills the process hard while it writes on after so many acknowledgements. Returns how many rows it
-/// has acknowledged by its end.
+/// Starts loading rows, and kills the process after `batches` acknowledgements, while it is still
+/// writing. Returns the number of rows that the process acknowledged before it died.
 fn kill_after(bench: &Bench, engine: &str, batches: usize) -> usize {
     let arguments = ["--engine", engine, "load", "--acknowledge", "rows.jsonl"];
     let mut child = bench
@@ -128,7 +134,8 @@ fn kill_after(bench: &Bench, engine: &str, batches: usize) -> usize {
     let mut lines = BufReader::new(child.stdout.take().expect("its output")).lines();
     let mut rows = 0;
     let mut take = |line: String| {
-        // `3000 rows are durable`, and `loaded …` where it was faster than the killer.
+        // Lines look like `3000 rows are durable`, or `loaded …` if the load finished before it was
+        // killed.
         if let Some(count) = line.strip_suffix(" rows are durable") {
             rows = count.parse().expect("a number");
         }
@@ -138,7 +145,7 @@ fn kill_after(bench: &Bench, engine: &str, batches: usize) -> usize {
     }
     child.kill().expect("it may be killed");
     child.wait().expect("it ends");
-    // What it had said by then counts too.
+    // Acknowledgements that were printed just before the kill also count.
     for line in lines {
         take(line.expect("a line"));
     }

@@ -1,4 +1,5 @@
-//! Sweeps and merges from outside: threads, shards, interruptions and files that are wrong.
+//! End-to-end tests of sweeps and merges, covering threads, shards, interruptions and invalid
+//! files.
 
 use std::fs::{self, OpenOptions};
 use std::io::Write;
@@ -8,7 +9,8 @@ use serde_json::Value;
 
 use crate::bench::{Bench, text};
 
-/// A client writes and reads its write at a follower, which has got it by then, or has not: that hangs on the seed.
+/// A scenario in which a client writes and then reads from a follower. Whether the follower has the
+/// write by then depends on the seed.
 const COIN: &str = r#"
 schema = 1
 title = "A read that may come too early"
@@ -47,14 +49,15 @@ verdict = "holds"
 "#;
 
 impl Bench {
-    /// With the scenario above in it.
+    /// Creates a fixture that contains the `COIN` scenario.
     fn with_coin() -> Self {
         let bench = Self::new();
         bench.put("coin.toml", COIN);
         bench
     }
 
-    /// What it prints. Nothing goes to standard error, since that is no terminal here.
+    /// Runs the program and returns its standard output. Asserts that standard error, which is not
+    /// a terminal here, stays empty.
     fn says(&self, arguments: &str, status: i32) -> String {
         let output = self.ends(arguments, status);
         assert_eq!(text(&output.stderr), "", "{arguments}");
@@ -62,7 +65,7 @@ impl Bench {
     }
 }
 
-/// The lines of a sweep's file, without its header.
+/// Parses the lines of a sweep file, excluding the header.
 fn lines(file: &str) -> Vec<Value> {
     let lines = file.lines().skip(1);
     lines
@@ -159,7 +162,7 @@ fn a_sweep_counts_what_fails_and_finds_the_first_and_the_shortest() {
     let paste = format!("seedbed explore coin.toml --seed {first}");
     assert!(until.contains(&paste), "{until}");
     bench.ends(&format!("run coin.toml --seed {first}"), 1);
-    // Where no seed fails, the sweep ends well.
+    // A sweep in which no seed fails exits successfully.
     let good = lines
         .iter()
         .find(|l| l["failing"] == false)
@@ -191,7 +194,8 @@ fn a_sweep_that_was_cut_off_anywhere_goes_on_to_the_same_bytes() {
         let whole = fs::read(bench.path("s.jsonl")).expect("a file");
         let ends = whole.iter().enumerate().filter(|(_, byte)| **byte == b'\n');
         let ends: Vec<usize> = ends.map(|(at, _)| at).collect();
-        // Before, at and behind the ends of lines, in the middle of the header, and nothing at all.
+        // Truncate the file before, at and after each line ending, in the middle of the header, and
+        // to zero length.
         let cuts = ends
             .iter()
             .flat_map(|end| [end - 1, *end, end + 1, end + 2]);
@@ -208,13 +212,13 @@ fn a_sweep_that_was_cut_off_anywhere_goes_on_to_the_same_bytes() {
                 "cut at {cut}"
             );
         }
-        // A file system that had given the room and not yet the bytes.
+        // Simulate a file system that had allocated the space but not yet written the data.
         let mut filled = whole[..ends[0] + 30].to_vec();
         filled.extend([0; 100]);
         fs::write(bench.path("s.jsonl"), filled).expect("a file");
         assert_eq!(bench.says(&format!("{sweep} --resume"), 1), told);
         assert_eq!(fs::read(bench.path("s.jsonl")).expect("a file"), whole);
-        // One that does not exist is begun.
+        // Resuming with a missing file starts a new sweep.
         fs::remove_file(bench.path("s.jsonl")).expect("it was there");
         assert_eq!(bench.says(&format!("{sweep} --resume"), 1), told);
     }
@@ -318,7 +322,8 @@ fn a_file_of_another_sweep_or_one_that_is_wrong_is_not_gone_on_with() {
         &twice,
         "s.jsonl:10: seed 8 does not belong in this file",
     );
-    // The last line is run again: a program that has changed would spoil the sweep.
+    // The last recorded seed is rerun, because resuming with a changed program would corrupt the
+    // sweep.
     let last = good.lines().last().unwrap();
     let other = last.replace("\"digest\":\"", "\"digest\":\"f");
     refuses(
@@ -345,7 +350,8 @@ fn a_file_of_another_sweep_or_one_that_is_wrong_is_not_gone_on_with() {
     );
 }
 
-/// The file as older versions wrote it, with the hash of the text of [`COIN`] in its header.
+/// Converts a file to the format that older versions wrote, whose header holds a hash of the
+/// [`COIN`] text.
 fn with_hash_of_text(file: &str) -> String {
     const HASH_OF_COIN: &str = "82c81b7c6e9f3ce89bb96105f3fd6414";
     let header: Value = serde_json::from_str(file.lines().next().unwrap()).unwrap();
@@ -374,7 +380,7 @@ fn rewording_a_scenario_stops_neither_a_resume_nor_a_merge() {
         "shard-2.jsonl",
         &bench.get("shard-2.jsonl").replace('\n', "\r\n"),
     );
-    // No shell expands the wildcard here, as on Windows.
+    // The wildcard is not expanded by a shell here, just as it would not be on Windows.
     assert_eq!(
         bench.says("merge shard-*.jsonl --out merged.jsonl", 1),
         summary
@@ -392,7 +398,8 @@ fn a_file_with_the_hash_of_a_text_is_resumed_only_if_its_runs_are_the_same() {
     bench.says(resume, 1);
     let whole = bench.get("s.jsonl");
     let old = first_lines(&with_hash_of_text(&whole), 5) + "{\"seed\":5,\"fail";
-    // With the same text, the file keeps its header, so it still merges with the other shards.
+    // If the scenario's text is unchanged, the file keeps its header, so it can still be merged
+    // with the other shards.
     bench.put("s.jsonl", &old);
     bench.says(resume, 1);
     assert_eq!(bench.get("s.jsonl"), with_hash_of_text(&whole));
@@ -402,7 +409,7 @@ fn a_file_with_the_hash_of_a_text_is_resumed_only_if_its_runs_are_the_same() {
     assert!(text(&bench.ends(resume, 1).stderr).contains("its seeds were rerun"));
     assert_eq!(bench.get("s.jsonl"), whole);
 
-    // Every digest counts, not only the last.
+    // Every digest is checked, not only the last.
     let digest = lines(&whole)[1]["digest"].as_str().unwrap().to_owned();
     let altered = old.replace(&digest, "0123456789abcdef");
     bench.put("s.jsonl", &altered);
@@ -590,7 +597,7 @@ fn shards_that_do_not_go_together_are_refused_by_file_and_line_and_nothing_is_wr
             assert!(!bench.path("out.jsonl").exists(), "{files}");
         }
     }
-    // All that is left after this is a file that was there before.
+    // An existing output file must be left unchanged.
     bench.put("out.jsonl", "mine");
     let said = bench.refuses("merge 1.jsonl 2.jsonl 3.jsonl --out out.jsonl");
     assert!(said.contains("out.jsonl exists"), "{said}");
@@ -668,7 +675,7 @@ fn who_closes_the_pipe_has_seen_enough() {
     std::io::stdout().flush().expect("nothing");
 }
 
-/// The book shows a scenario and what a sweep of it prints.
+/// Checks the book's example of a scenario and the output of its sweep.
 #[test]
 fn the_books_page_shows_what_the_program_prints() {
     let bench = Bench::with_coin();

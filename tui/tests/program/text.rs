@@ -1,8 +1,10 @@
-//! Text of scenarios and histories stays text, wherever the program shows it.
+//! Tests that text from scenarios and histories cannot act as control codes, wherever the program
+//! shows it.
 
 use crate::bench::{Bench, text};
 
-/// A scenario whose every text reaches for the terminal, and in which a guarantee falls, so that there is a story of it.
+/// A scenario in which every string contains terminal control codes. It violates a guarantee, so
+/// that the report includes an explanation.
 const SCENARIO: &str = r#"schema = 1
 title = "Red \u001b[31m, cleared \u009b2J and \u202ebackwards"
 teaches = "Another name for the window \u001b]0;not yours\u0007."
@@ -43,7 +45,7 @@ check = "read-your-writes-in-real-time"
 verdict = "violated"
 "#;
 
-/// Characters that do something other than to be seen.
+/// Returns the control characters and bidirectional formatting characters in a text.
 fn acting(text: &str) -> Vec<char> {
     let acts = |c: &char| {
         c.is_control() && !matches!(c, '\n' | '\t')
@@ -52,7 +54,8 @@ fn acting(text: &str) -> Vec<char> {
     text.chars().filter(acts).collect()
 }
 
-/// What it prints and says, in which nothing may act on a terminal.
+/// Returns the program's standard output and standard error, asserting that they contain no control
+/// codes.
 fn shown(bench: &Bench, arguments: &str) -> String {
     let output = bench.ends(arguments, 0);
     let shown = text(&output.stdout) + &text(&output.stderr);
@@ -86,7 +89,7 @@ fn what_a_scenario_says_is_written_out() {
 #[test]
 fn files_and_json_hold_what_was_written() {
     let bench = Bench::new();
-    // TOML allows these two as they are.
+    // TOML allows these two characters unescaped.
     let raw = SCENARIO
         .replace("\\u009b2J", "\u{9b}2J")
         .replace("\\u202eb", "\u{202e}b");
@@ -117,7 +120,7 @@ fn what_a_history_says_is_written_out() {
     assert!(acting(&shown).is_empty(), "{shown:?}");
     assert!(shown.contains("[2J\\x9b"), "{shown}");
 
-    // A line that can't be read is shown with its mistake.
+    // A line that cannot be parsed is quoted in the error message.
     bench.put(
         "history.jsonl",
         &(history.concat() + "{\"process\":\u{9b}5}\n"),

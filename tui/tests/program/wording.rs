@@ -1,10 +1,10 @@
-//! Reports that must not mislead: cured anomalies, outages, roles and generated values.
+//! Tests that reports do not mislead about fixed anomalies, outages, roles or generated values.
 
 use serde_json::json;
 
 use crate::bench::{Bench, text};
 
-/// Asserts that the output contains each phrase, wherever its lines break.
+/// Asserts that the output contains each phrase, ignoring line breaks.
 #[track_caller]
 pub(crate) fn says(output: &str, phrases: &[&str]) {
     let joined = output.split_whitespace().collect::<Vec<_>>().join(" ");
@@ -137,7 +137,7 @@ fn reports_of_one_run_agree_on_both_kinds_of_outage() {
 #[test]
 fn stories_give_the_role_of_the_moment_and_files_keep_the_names() {
     let bench = Bench::new();
-    // A key and a value that read like the replica.
+    // Use a key and a value that look like the replica's name.
     let scenario = bench
         .prints("show failover/split-brain")
         .replace("\"price\"", "\"leader\"")

@@ -1,9 +1,11 @@
-//! Wildcards in lists of paths. Unix shells expand them before the program starts; Windows shells do not.
+//! Expands wildcards in lists of paths. Unix shells do this before the program starts, but Windows
+//! shells do not.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Replaces each path that has `*` or `?` by its matches, in order of name. A path that exists or has no match stays as it is.
+/// Replaces each path that contains `*` or `?` with its matches, sorted by name. A path that exists
+/// or has no matches is left unchanged.
 pub(in crate::cli) fn expand(paths: &[PathBuf]) -> Vec<PathBuf> {
     let mut expanded = Vec::new();
     for path in paths {
@@ -38,7 +40,8 @@ fn find(pattern: &Path) -> Vec<PathBuf> {
     found
 }
 
-/// As in Unix shells, a name that begins with a dot matches only a pattern that does too.
+/// Returns the entries of `folder` that match `pattern`. As in Unix shells, a name that begins with
+/// a dot matches only if the pattern also begins with a dot.
 fn entries_matching(folder: &Path, pattern: &str) -> Vec<PathBuf> {
     let entries = fs::read_dir(Path::new(".").join(folder))
         .into_iter()
@@ -56,7 +59,7 @@ fn entries_matching(folder: &Path, pattern: &str) -> Vec<PathBuf> {
 
 fn is_match(pattern: &str, name: &str) -> bool {
     let name: Vec<char> = name.chars().collect();
-    // `matched[i]`: the pattern so far matches the first `i` characters.
+    // `matched[i]` is true if the pattern so far matches the first `i` characters.
     let mut matched = vec![false; name.len() + 1];
     matched[0] = true;
     for symbol in pattern.chars() {

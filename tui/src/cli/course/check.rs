@@ -1,4 +1,5 @@
-//! `seedbed course check`: grade a learner's own answers and explain the results.
+//! The `seedbed course check` command, which grades a learner's own answers and explains the
+//! results.
 
 use anyhow::ensure;
 use seedbed_scenarios::course::{EXERCISES, Exercise, Grade, RunCount, Status};

@@ -1,6 +1,8 @@
-//! Grading a build exercise: compile the answer and the hidden tests in a temporary folder, and run them.
+//! Grades a build exercise by compiling the answer and the hidden tests in a temporary folder and
+//! running them.
 //!
-//! This calls `rustc` and not Cargo, so that a learner's manifest, build script and Cargo settings have no effect on the grade.
+//! This module calls `rustc` rather than Cargo, so that a learner's manifest, build script and
+//! Cargo settings cannot affect the grade.
 
 use std::env::{self, consts::EXE_SUFFIX};
 use std::ffi::OsString;
@@ -12,7 +14,8 @@ use seedbed_scenarios::course::{Exercise, Grade, RunCount, build};
 
 use super::limits::{Ending, Limits};
 
-/// An error means that this machine cannot grade any code; it is never the learner's fault.
+/// Compiles and grades an answer. An error means that this machine cannot grade any code, and is
+/// never the learner's fault.
 pub(super) fn grade(
     exercise: &Exercise,
     source: &str,

@@ -15,9 +15,10 @@ const PROGRESS_FILE: &str = "seedbed-progress.json";
 const FILE_BYTES_MAX: u64 = 256 * 1024;
 
 pub(super) struct Folder {
-    /// Empty for the current directory, so that paths print without `./`.
+    /// The path of the folder. It is empty for the current directory, so that paths print without
+    /// `./`.
     root: PathBuf,
-    /// Whether commands need `--dir` to find it.
+    /// Whether commands need `--dir` to find the folder.
     is_explicit: bool,
 }
 
@@ -44,7 +45,8 @@ impl Folder {
         }
     }
 
-    /// The folder given by `--dir`, or else the one that contains the current directory, or else the default.
+    /// Returns the folder given by `--dir`. Without that option, returns the course folder that
+    /// contains the current directory, or else the default folder.
     pub(super) fn locate(dir: Option<&Path>) -> Self {
         if let Some(dir) = dir {
             return Self::at(dir);
@@ -60,7 +62,7 @@ impl Folder {
         }
     }
 
-    /// Whether it holds any work of the course.
+    /// Returns whether the folder contains any course work.
     pub(super) fn exists(&self) -> bool {
         self.progress_path().is_file() || EXERCISES.iter().any(|it| self.has_started(it))
     }
@@ -100,7 +102,7 @@ impl Folder {
         Ok(())
     }
 
-    /// The exercise whose folder contains the current directory.
+    /// Returns the exercise whose folder contains the current directory.
     pub(super) fn current_exercise(&self) -> Option<&'static Exercise> {
         let current = fs::canonicalize(".").ok()?;
         EXERCISES.iter().find(|it| {
@@ -116,7 +118,7 @@ impl Folder {
         })
     }
 
-    /// A command for an exercise in this folder, ready to paste into a shell.
+    /// Returns a command for an exercise in this folder, ready to paste into a shell.
     pub(super) fn command(&self, verb: &str, exercise: &Exercise) -> String {
         let command = format!("seedbed course {verb} {}", exercise.number());
         if !self.is_explicit {

@@ -1,4 +1,5 @@
-//! `seedbed course grade`: many learners at once. Each answer runs in its own process, and nothing is written to their folders.
+//! The `seedbed course grade` command, which grades many learners at once. Each answer runs in its
+//! own process, and nothing is written to the learners' folders.
 
 use std::env;
 use std::num::NonZeroUsize;
@@ -111,7 +112,7 @@ pub(super) fn grade(options: &Options) -> anyhow::Result<()> {
     })
 }
 
-/// The child process's side of [`grade_isolated`].
+/// Grades one answer in the child process that [`grade_isolated`] starts.
 pub(super) fn grade_one(folder: &Folder, exercise: &Exercise) -> anyhow::Result<()> {
     let file = folder.read_answer(exercise)?;
     let grade = exercise
@@ -120,7 +121,8 @@ pub(super) fn grade_one(folder: &Folder, exercise: &Exercise) -> anyhow::Result<
     print_exactly(&serde_json::to_string(&grade)?)
 }
 
-/// A learner may hand in the course folder itself or the folder that contains it.
+/// Finds the course folder of a submission. A learner may hand in either the course folder itself
+/// or the folder that contains it.
 fn submission(path: &Path) -> anyhow::Result<Folder> {
     ensure!(
         path.symlink_metadata().is_ok(),
@@ -183,7 +185,8 @@ fn csv(learners: &[Learner<'_>]) -> String {
     text
 }
 
-/// Quotes a field as RFC 4180 says, and keeps a spreadsheet from reading it as a formula.
+/// Quotes a field as specified by RFC 4180, and prevents spreadsheets from interpreting it as a
+/// formula.
 fn csv_field(text: &str) -> String {
     let mut field = visible::line(text).into_owned();
     if field.starts_with(['=', '+', '-', '@']) {

@@ -1,4 +1,5 @@
-//! The commands that run nothing: `list`, `start`, `hint`, `solution` and `progress`.
+//! The course commands that do not run anything: `list`, `start`, `hint`, `solution` and
+//! `progress`.
 
 use std::fs;
 

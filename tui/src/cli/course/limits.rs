@@ -1,7 +1,9 @@
-//! Child processes with limits on time, memory and output. The limits contain mistakes; they are not a sandbox.
+//! Runs child processes with limits on time, memory and output. The limits guard against mistakes,
+//! but they are not a sandbox.
 //!
-//! On Unix the shell's `ulimit` sets them, and the shell then replaces itself with the program. The time limit counts processor
-//! time, so that a busy machine does not change a grade. A longer limit on elapsed time stops a process that sleeps.
+//! On Unix, the shell's `ulimit` sets the limits, and the shell then replaces itself with the
+//! program. The time limit counts processor time, so that a busy machine does not change a grade. A
+//! longer limit on elapsed time stops a process that sleeps.
 
 use std::ffi::OsStr;
 use std::io::{Read, Seek, SeekFrom};
@@ -13,10 +15,10 @@ use anyhow::Context;
 use clap::{Args, value_parser};
 use seedbed_scenarios::course::{Grade, Status};
 
-/// Elapsed time may be this many times the limit on processor time.
+/// The limit on elapsed time, as a multiple of the limit on processor time.
 const ELAPSED_FACTOR: u64 = 6;
 const OUTPUT_BYTES_MAX: u64 = 64 << 20;
-/// This much of the end of the output is read.
+/// The maximum number of bytes that are read from the end of the output.
 const KEPT_BYTES_MAX: u64 = 1 << 20;
 
 #[derive(Args, Clone, Copy, Debug)]
@@ -29,7 +31,7 @@ pub(super) struct Limits {
     memory_mib: u64,
 }
 
-/// How a child process ended. The text is its standard output and standard error together.
+/// The outcome of a child process. The text is its combined standard output and standard error.
 pub(super) enum Ending {
     Succeeded(String),
     Failed(String),
@@ -37,18 +39,20 @@ pub(super) enum Ending {
 }
 
 impl Limits {
-    /// The compiler has its own limits, so that tight ones for answers do not stop it.
+    /// The limits for the compiler. They are separate so that tight limits for answers do not stop
+    /// compilation.
     pub(super) const COMPILER: Self = Self {
         seconds: 60,
         memory_mib: 2048,
     };
 
-    /// A command for [`run`](Self::run).
+    /// Creates a command to pass to [`run`](Self::run).
     pub(super) fn command(self, program: impl AsRef<OsStr>) -> Command {
         if !cfg!(unix) {
             return Command::new(program);
         }
-        // `ulimit` fails if the system lacks a limit or has a stricter one already. Neither is a reason not to run.
+        // `ulimit` fails if the system does not support a limit or already has a stricter one. The
+        // program should run in either case.
         let script = format!(
             "{{ ulimit -c 0; ulimit -t {}; ulimit -d {}; }} 2>/dev/null; exec \"$0\" \"$@\"",
             self.seconds,

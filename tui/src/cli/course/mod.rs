@@ -1,4 +1,5 @@
-//! `seedbed course`: the files and processes around [`seedbed_scenarios::course`], which decides the grades.
+//! The `seedbed course` command. This module handles files and processes, and
+//! [`seedbed_scenarios::course`] decides the grades.
 //!
 //! ```text
 //! seedbed-course/              a learner's folder
@@ -6,8 +7,8 @@
 //!   01-lost-reply/             one folder for each exercise that was started
 //! ```
 //!
-//! `check` and `grade` use the same graders. `grade` runs each answer in a child process with limits, and ignores the progress
-//! file, which a learner can edit.
+//! `check` and `grade` use the same graders. `grade` runs each answer in a child process with
+//! limits, and ignores the progress file, which a learner can edit.
 
 mod check;
 mod compile;
@@ -63,7 +64,8 @@ enum Command {
     Start(Selected),
     /// Check an answer
     Check {
-        /// The exercise's number or name [default: the one whose folder you are in, or all that you have started]
+        /// The exercise's number or name [default: the one whose folder you are in, or all that you
+        /// have started]
         #[arg(value_parser = lookup)]
         exercise: Option<&'static Exercise>,
         #[command(flatten)]

@@ -1,4 +1,4 @@
-//! `seedbed-progress.json`: what a learner has done so far.
+//! The `seedbed-progress.json` file, which records what a learner has done so far.
 
 use std::collections::BTreeMap;
 
@@ -14,17 +14,17 @@ const SCHEMA: u32 = 1;
 #[derive(Serialize, Deserialize)]
 pub(super) struct Progress {
     schema: u32,
-    /// By slug.
+    /// The record for each exercise, by slug.
     exercises: BTreeMap<String, Record>,
 }
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Record {
-    /// The digest of the answer that was checked last.
+    /// The digest of the most recently checked answer.
     pub(super) checked: Option<String>,
     pub(super) passed: bool,
-    /// How often a changed answer was checked.
+    /// The number of checks in which the answer differed from the previous one.
     pub(super) attempts: u32,
     pub(super) steps: Option<usize>,
     pub(super) hints: usize,
@@ -59,7 +59,8 @@ impl Progress {
             .unwrap_or_default()
     }
 
-    /// Changes one record and returns it. The file is read again first, since a long check may have overlapped another command.
+    /// Changes one record and returns it. The file is reloaded first, because another command may
+    /// have run during a long check.
     pub(super) fn update(
         folder: &Folder,
         exercise: &Exercise,

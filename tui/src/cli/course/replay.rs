@@ -1,5 +1,5 @@
-//! `seedbed course replay` and `lab`: one of the grader's runs again. `seedbed run` cannot do that, because a scenario file has no
-//! way to ask for a planted bug.
+//! The `seedbed course replay` and `lab` commands, which repeat one of the grader's runs.
+//! `seedbed run` cannot do that, because a scenario file cannot request a planted bug.
 
 use std::io::{self, IsTerminal};
 
@@ -43,7 +43,7 @@ impl Run {
     }
 }
 
-/// The `replay` or `lab` command that selects a run.
+/// Returns the `replay` or `lab` command that reproduces a particular run.
 pub(super) fn command(
     folder: &Folder,
     verb: &str,
@@ -71,7 +71,7 @@ pub(super) fn report(folder: &Folder, run: &Run, layout: ReportLayout) -> anyhow
     } else {
         report.to_short_text(width)
     };
-    // A report suggests `seedbed run`, which would not give this run.
+    // The command that a report normally suggests would not reproduce this run, so it is replaced.
     let command = command(folder, "replay", run.exercise, run.variant(), report.seed);
     print(&text.replace(&replay_command(&report.scenario, report.seed), &command))?;
     Ok(if report.expectations_hold() {

@@ -1,7 +1,8 @@
-//! Pictures as PNG: painted in pure Rust, with a font that comes with the program, so they look the same on every computer.
+//! Renders pictures as PNG. Rendering is done in pure Rust with a bundled font, so pictures look
+//! the same on every computer.
 //!
-//! Letters follow each other in the order of the text, with the kerning of the font. Scripts that join their letters or read
-//! from right to left need more than that; an SVG leaves them to its viewer.
+//! Glyphs are placed in text order, using the font's kerning. That is not enough for scripts that
+//! join their letters or run from right to left. An SVG leaves such text to its viewer.
 
 use seedbed_scenarios::draw::{Anchor, Area, Look, Paint, Pen, Picture, Point, Shape, Theme};
 use ttf_parser::{Face, GlyphId};
@@ -9,17 +10,17 @@ use zeno::{Command, Join, PathBuilder, Stroke, Style};
 
 use crate::picture::raster::{Outline, Pixels, font};
 
-/// Pixels for a unit of the picture.
+/// The number of pixels per picture unit.
 const SCALE: f32 = 2.0;
-/// A larger picture would need too much memory.
+/// The maximum width or height in pixels. A larger picture would need too much memory.
 const SIDE_PIXELS_MAX: usize = 65_535;
 
-/// The bytes of a PNG file.
+/// Encodes a picture as a PNG file.
 pub(super) fn encode(picture: &Picture, theme: Theme) -> anyhow::Result<Vec<u8>> {
     Ok(paint(picture.size(), picture.shapes(theme))?.to_png())
 }
 
-/// Paints shapes on top of each other.
+/// Paints shapes in order, each on top of the previous ones.
 fn paint(size: (f64, f64), shapes: impl Iterator<Item = (Look, Shape)>) -> anyhow::Result<Pixels> {
     let [width, height] =
         [size.0, size.1].map(|length| (length * f64::from(SCALE)).ceil() as usize);
@@ -31,7 +32,8 @@ fn paint(size: (f64, f64), shapes: impl Iterator<Item = (Look, Shape)>) -> anyho
     let fonts = Fonts::new();
     for (look, shape) in shapes {
         let path = path_of(&shape, &look, &fonts);
-        // A halo lies behind its letters, any other line on top of what it goes round.
+        // A text halo is drawn behind the letters, whereas any other outline is drawn on top of the
+        // fill.
         if look.has_halo {
             stroke(&mut pixels, &path, &look);
         }
@@ -67,7 +69,8 @@ fn stroke(pixels: &mut Pixels, path: &[Command], look: &Look) {
     pixels.paint(path, Style::Stroke(stroke), |_| paint);
 }
 
-/// From the colour at the left side of an area to nothing at its right side.
+/// Returns the paint at `x` for a gradient that fades from full colour at the left edge of an area
+/// to transparent at its right edge.
 fn fading(paint: Paint, area: &Area, x: f32) -> Paint {
     let share = (f64::from(x) - area.x) / area.width;
     Paint {
@@ -123,9 +126,11 @@ fn push_line(path: &mut Vec<Command>, points: &[Point]) {
     }
 }
 
-/// A rectangle, clockwise from the left end of its upper side: dashes begin there.
+/// Appends a rectangle to the path. The outline runs clockwise from the left end of the top edge,
+/// which is where a dash pattern begins.
 fn push_area(path: &mut Vec<Command>, area: &Area, radius: f64) {
-    /// From a corner to the handles of a curve that is nearly a quarter of a circle, in radii.
+    /// The distance, in radii, from a corner to the control points of a Bézier curve that
+    /// approximates a quarter circle.
     const TO_HANDLE: f32 = 1.0 - 0.552_284_8;
     let (left, top) = (area.x as f32, area.y as f32);
     let (width, height) = (area.width as f32, area.height as f32);
@@ -161,7 +166,7 @@ fn push_area(path: &mut Vec<Command>, area: &Area, radius: f64) {
     path.close();
 }
 
-/// The two fonts that pictures are written in.
+/// The two fonts used in pictures.
 struct Fonts {
     regular: Face<'static>,
     bold: Face<'static>,
@@ -176,7 +181,7 @@ impl Fonts {
     }
 }
 
-/// A letter, and how far it is from the beginning of its text, in units of its font.
+/// A glyph and its offset from the start of the text, in font units.
 struct Letter {
     glyph: GlyphId,
     from: f32,
@@ -207,18 +212,18 @@ fn push_text(
     }
 }
 
-/// The letters of a text, and how long it is, in units of the font.
+/// Lays out a text, and returns its glyphs and its total width in font units.
 fn set(font: &Face<'_>, words: &str) -> (Vec<Letter>, f32) {
     let mut letters: Vec<Letter> = Vec::new();
     let mut end = 0.0;
     let mut last = ' ';
-    // Any number of blanks is seen as one.
+    // Consecutive spaces are displayed as one.
     for c in words.trim_matches(' ').chars() {
         if c == ' ' && last == ' ' {
             continue;
         }
         last = c;
-        // What the font does not have is a box.
+        // A character that is missing from the font is shown as a box.
         let glyph = font.glyph_index(c).unwrap_or(GlyphId(0));
         if let Some(before) = letters.last() {
             end += kerning(font, before.glyph, glyph);
@@ -229,7 +234,7 @@ fn set(font: &Face<'_>, words: &str) -> (Vec<Letter>, f32) {
     (letters, end)
 }
 
-/// How much farther apart than usual two letters stand.
+/// Returns the extra spacing between two glyphs.
 fn kerning(font: &Face<'_>, left: GlyphId, right: GlyphId) -> f32 {
     let tables = font.tables().kern.iter().flat_map(|kern| kern.subtables);
     let mut horizontal = tables.filter(|table| table.horizontal && !table.variable);
@@ -266,7 +271,7 @@ mod tests {
         paint((100.0, 50.0), shapes.into_iter()).expect("a small picture")
     }
 
-    /// The colour at a place of the picture, where anything is painted.
+    /// Returns the colour at a point of the picture, if that point is painted.
     fn at(pixels: &Pixels, x: f64, y: f64) -> Option<[u8; 3]> {
         let pixel = |length: f64| (length * f64::from(SCALE)) as usize;
         let colour = pixels.colours[pixel(y) * pixels.width + pixel(x)];
@@ -274,7 +279,7 @@ mod tests {
         (opacity == 255).then_some([red, green, blue])
     }
 
-    /// The area that encloses everything that is painted.
+    /// Returns the bounding box of everything that is painted.
     fn inked(pixels: &Pixels) -> Area {
         let wide = pixels.width;
         let colours = pixels.colours.iter().enumerate();
@@ -338,7 +343,7 @@ mod tests {
             )]))
         };
         let start = text(Anchor::Start, "HIH");
-        // Capitals stand on the line, and are 0.73 em high.
+        // Capital letters sit on the baseline and are 0.73 em high.
         assert_eq!(start.y + start.height, 30.0);
         assert!((start.height - 0.73 * 12.0).abs() < 0.6, "{start:?}");
         assert!(start.x > 50.0 && start.x < 52.0, "{start:?}");

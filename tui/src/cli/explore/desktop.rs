@@ -1,4 +1,5 @@
-//! The lab's platform in a terminal: threads, files in the working directory, and the clipboard.
+//! The lab's platform services in a terminal: threads, files in the working directory, and the
+//! clipboard.
 
 use std::io;
 use std::path::Path;
@@ -14,7 +15,7 @@ use crate::cli::workers;
 use crate::host::{Job, Platform, Stage};
 use crate::picture;
 
-/// The platform of `seedbed explore`. A job that ends unparks the thread that started it.
+/// The platform for `seedbed explore`. When a job ends, it unparks the thread that started it.
 #[derive(Clone, Copy, Debug)]
 pub struct Desktop;
 
@@ -54,7 +55,8 @@ impl Platform for Desktop {
         self.save(&file, &image).map(|()| file)
     }
 
-    /// OSC 52 asks the terminal itself, so it also works over SSH.
+    /// Copies text to the clipboard using OSC 52. The terminal itself handles that sequence, so it
+    /// also works over SSH.
     fn copy(&self, text: &str) -> Result<(), String> {
         execute!(
             io::stdout(),

@@ -1,4 +1,5 @@
-//! `seedbed explore` and `seedbed picture`: the lab in a terminal, as plain lines, or as an image.
+//! The `seedbed explore` and `seedbed picture` commands, which show the lab in a terminal, as plain
+//! text or as an image.
 
 mod desktop;
 mod plain;
@@ -45,7 +46,7 @@ pub struct Options {
     plain: bool,
 }
 
-/// `seedbed` without a command. The first start begins with the tour.
+/// Opens the catalog, as `seedbed` does without a command. The first launch starts with the tour.
 pub(super) fn browse() -> anyhow::Result<()> {
     let (mut host, file) = start(None, Parent::Catalog)?;
     host.model.catalog = Catalog::load();
@@ -57,7 +58,8 @@ pub(super) fn browse() -> anyhow::Result<()> {
 
 pub(super) fn explore(argument: &str, seed: u64, options: &Options) -> anyhow::Result<()> {
     let variant = read(argument, seed)?;
-    // This reports a wrong setting in full, where the lab has only one line for it.
+    // Apply the settings here so that an invalid one is reported in full. The lab has only one line
+    // for errors.
     let changed = variant.with_settings(&options.settings)?;
     if options.plain {
         return plain::print_story(&changed, &options.settings, seed);
@@ -82,7 +84,7 @@ pub(super) fn explore(argument: &str, seed: u64, options: &Options) -> anyhow::R
     terminal::run(host, file)
 }
 
-/// `seedbed course lab`.
+/// Opens an exercise in the lab, for `seedbed course lab`.
 pub(super) fn explore_exercise(
     exercise: &Exercise,
     simulation: Simulation,
@@ -98,17 +100,18 @@ pub(super) fn explore_exercise(
     terminal::run(host, file)
 }
 
-/// An exercise's scenario as text that the lab can edit, with the task on its card.
+/// Converts an exercise's scenario to text that the lab can edit, with the task shown on its card.
 fn variant_of(exercise: &Exercise, simulation: &Simulation) -> anyhow::Result<Variant> {
     let mut scenario = simulation.scenario().clone();
     scenario.teaches = exercise.summary();
     Ok(Variant::parse(simulation.name(), &file::write(&scenario))?)
 }
 
-/// The lab without a terminal, at the start of a scenario: a name from the catalog, or a file.
+/// Opens the lab without a terminal, at the start of a scenario. `argument` is a catalog name or a
+/// file.
 ///
 /// # Errors
-/// If there is no such scenario, or its file is invalid.
+/// Returns an error if the scenario does not exist or its file is invalid.
 pub fn open_headless(argument: &str, seed: u64, size: Size) -> anyhow::Result<Host> {
     let mut host = Host::new(
         Model::new(size, Theme::Dark, Parent::Shell),
@@ -118,10 +121,11 @@ pub fn open_headless(argument: &str, seed: u64, size: Size) -> anyhow::Result<Ho
     Ok(host)
 }
 
-/// The lab's screen as an SVG, at virtual time `at` or at the end, after `keys` were pressed.
+/// Draws the lab's screen as SVG, after seeking to virtual time `at` (or to the end) and pressing
+/// `keys`.
 ///
 /// # Errors
-/// As [`open_headless`], and if a key leaves the lab.
+/// Returns the same errors as [`open_headless`], and also fails if a key exits the lab.
 pub fn draw_picture(
     argument: &str,
     seed: u64,
@@ -133,7 +137,7 @@ pub fn draw_picture(
     Ok(picture::svg(&draw::screen(&model), &draw::title(&model)))
 }
 
-/// The lab's state at virtual time `at` or at the end, after `keys` were pressed.
+/// Returns the lab's state after seeking to virtual time `at` (or to the end) and pressing `keys`.
 pub(super) fn model_after_keys(
     argument: &str,
     seed: u64,
@@ -159,7 +163,7 @@ fn read(argument: &str, seed: u64) -> anyhow::Result<Variant> {
     )?)
 }
 
-/// A host for the terminal, with the user's preferences.
+/// Creates a host for the terminal, with the user's preferences.
 fn start(theme: Option<Theme>, parent: Parent) -> anyhow::Result<(Host, PreferencesFile)> {
     ensure!(
         io::stdin().is_terminal() && io::stdout().is_terminal(),
@@ -176,7 +180,8 @@ fn start(theme: Option<Theme>, parent: Parent) -> anyhow::Result<(Host, Preferen
     Ok((Host::new(model, Box::new(Desktop)), file))
 }
 
-/// Many terminals export their colours as `foreground;background`, where 7 and 15 are white.
+/// Chooses a theme to match the terminal. Many terminals export their colours as
+/// `foreground;background`, where 7 and 15 mean white.
 fn theme_of_terminal() -> Theme {
     match std::env::var("COLORFGBG")
         .unwrap_or_default()

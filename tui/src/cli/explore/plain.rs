@@ -1,4 +1,5 @@
-//! `explore --plain`: the lab's story as sentences, one per line, without frames, columns or colours.
+//! The `explore --plain` option, which prints the run's narrative as one sentence per line, without
+//! frames, columns or colours.
 
 use std::sync::Arc;
 
@@ -17,7 +18,8 @@ use crate::cli::protocols;
 use crate::host::Platform;
 use crate::text;
 
-/// A longer run lists only faults, leaders and anomalies.
+/// The maximum number of operations to list. For a longer run, only faults, leaders and anomalies
+/// are listed.
 const OPERATIONS_MAX: usize = 50;
 const ANOMALIES_MAX: usize = 20;
 
@@ -49,7 +51,8 @@ pub(super) fn print_story(variant: &Variant, settings: &[String], seed: u64) -> 
         .suggestions
         .iter()
         .partition(|it| redundant.contains(it) || it.set.iter().all(|it| settings.contains(it)));
-    // The advice describes the suggestions, so it may recommend one that is already in effect.
+    // Omit the advice if any suggestion is already in effect, because the advice might recommend
+    // that suggestion.
     let advice = if in_effect.is_empty() {
         scenario.try_next.as_str()
     } else {
@@ -158,7 +161,7 @@ fn print_explanation(
 ) -> anyhow::Result<()> {
     print(&format!("\nWhy: {} at {}.\n", incident.title, incident.at))?;
     let mut explanation = why::trace(variant.scenario(), run, incident);
-    // Shrinking may take long, so each part is printed as soon as it is known.
+    // Shrinking may take a long time, so each part is printed as soon as it is known.
     print_and_clear(&mut explanation)?;
     for stage in Desktop.explanation_stages() {
         stage(variant, seed, run, incident, &mut explanation, &|_, _| true);

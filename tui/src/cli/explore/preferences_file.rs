@@ -1,4 +1,5 @@
-//! The lab's preferences in `$XDG_CONFIG_HOME/seedbed/lab.toml`. The book's page on the lab describes the format.
+//! Stores the lab's preferences in `$XDG_CONFIG_HOME/seedbed/lab.toml`. The book's page on the lab
+//! describes the format.
 
 use std::ops::{Range, RangeInclusive};
 use std::path::{Path, PathBuf};
@@ -14,14 +15,14 @@ use crate::panels::{CATALOG, PanelId};
 use crate::preferences::{HEIGHTS, Preferences, WIDTHS};
 use crate::text;
 
-/// The file, and what was last read from it or written to it.
+/// The preferences file, together with the values last read from it or written to it.
 #[derive(Debug)]
 pub(super) struct PreferencesFile {
     path: Option<PathBuf>,
     stored: Preferences,
 }
 
-/// Where the file belongs; `None` for a user without a home.
+/// Returns the default path of the file, or `None` if the user has no home directory.
 pub(super) fn default_path() -> Option<PathBuf> {
     let folder = |name| {
         env::var_os(name)
@@ -35,7 +36,7 @@ pub(super) fn default_path() -> Option<PathBuf> {
 }
 
 impl PreferencesFile {
-    /// Reads the file. A missing one means the defaults.
+    /// Reads the file, or uses the defaults if it does not exist.
     pub(super) fn read(path: Option<PathBuf>) -> anyhow::Result<Self> {
         let stored = match &path {
             Some(path) => load(path)?.1,
@@ -48,7 +49,8 @@ impl PreferencesFile {
         &self.stored
     }
 
-    /// Writes only the fields that have changed, so comments and another lab's changes survive. A failure is not retried.
+    /// Writes only the fields that have changed, which preserves comments and changes made by
+    /// another instance of the lab. A failed write is not retried.
     pub(super) fn store(&mut self, preferences: &Preferences) -> anyhow::Result<()> {
         let before = std::mem::replace(&mut self.stored, preferences.clone());
         let Some(path) = self.path.as_ref().filter(|_| before != *preferences) else {

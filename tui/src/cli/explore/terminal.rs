@@ -1,6 +1,7 @@
-//! The event loop: keys, mouse and time in, frames out.
+//! The event loop, which turns keys, mouse events and elapsed time into frames.
 //!
-//! While a run plays or work is under way, it draws about thirty frames a second. Otherwise it sleeps until the next input.
+//! While a run is playing or work is in progress, the loop draws about thirty frames per second.
+//! Otherwise, it sleeps until the next input.
 
 use std::io::{self, BufWriter, Stdout};
 use std::thread;
@@ -27,23 +28,25 @@ use crate::model::Work;
 use crate::theme::Tint;
 use crate::update::Input;
 
-/// Between two drawings while a run plays.
+/// The interval between frames during playback.
 const FRAME: Duration = Duration::from_millis(33);
-/// Work that takes longer than this shows its progress.
+/// The delay after which unfinished work starts to show its progress.
 const PATIENCE: Duration = Duration::from_millis(8);
-/// How long to wait for a key when nothing moves.
+/// The time to wait for input when the screen is idle.
 const IDLE: Duration = Duration::from_secs(3_600);
-/// Preferences are written once the input has paused for this long, so that a drag writes them once.
+/// How long input must be idle before preferences are saved. The delay ensures that they are saved
+/// only once during a mouse drag.
 const STORE_AFTER: Duration = Duration::from_millis(300);
 
-/// Gives the terminal back when it goes, however that comes about.
+/// A guard that restores the terminal when it is dropped for any reason.
 struct Screen {
     terminal: Terminal<CrosstermBackend<BufWriter<Stdout>>>,
 }
 
 impl Screen {
     fn open() -> anyhow::Result<Self> {
-        // The theme already follows `NO_COLOR`, and the user may choose another.
+        // Force colour output, because the theme already respects `NO_COLOR` and the user may
+        // choose a different theme.
         crossterm::style::force_color_output(true);
         crash::terminal_is_taken();
         enable_raw_mode().context("can't take over the terminal")?;
@@ -67,13 +70,14 @@ impl Drop for Screen {
     }
 }
 
-/// Shows the lab in the terminal until the user leaves.
+/// Shows the lab in the terminal until the user quits.
 pub(super) fn run(mut host: Host, mut file: PreferencesFile) -> anyhow::Result<()> {
     let result = event_loop(&mut Screen::open()?, &mut host, &mut file);
     if let Err(error) = file.store(&host.model.preferences) {
         tell(&format!("warning: preferences were not saved: {error:#}"));
     }
-    // Ctrl-C, or a terminal that fails, leaves without asking.
+    // Ctrl-C or a terminal failure exits without asking for confirmation, so save any unsaved
+    // branches here.
     if let Some(lab) = &host.model.lab {
         for line in crash::rescue(lab)? {
             tell(&line);
@@ -100,7 +104,7 @@ fn event_loop(
         }
         crash::watch_lab(host.model.lab.as_ref());
         screen.terminal.draw(|frame| {
-            // The terminal may have changed its size before it has said so.
+            // The terminal may have been resized before the resize event arrives.
             let (width, height) = (frame.area().width, frame.area().height);
             host.resize(Size { width, height });
             draw(&host.model, frame.buffer_mut());
@@ -141,7 +145,8 @@ fn event_loop(
     }
 }
 
-/// Waits for the last input to be carried out, so that quick work never shows its progress.
+/// Waits until the last input has been processed or the deadline passes, so that quick work never
+/// shows a progress indicator.
 fn await_answer(host: &mut Host, deadline: Instant) -> Flow {
     loop {
         let flow = host.poll();
@@ -153,14 +158,14 @@ fn await_answer(host: &mut Host, deadline: Instant) -> Flow {
     }
 }
 
-/// Waits for input at most so long, then takes all there is.
+/// Waits up to `wait` for input, and then returns all pending input.
 fn read(wait: Duration) -> io::Result<Vec<Input>> {
     let mut inputs = Vec::new();
     let mut deadline = Instant::now() + wait;
     while event::poll(deadline.saturating_duration_since(Instant::now()))? {
         let event = event::read()?;
         inputs.extend(translate(&event));
-        // A mouse that only moves is no reason to draw.
+        // Mouse movement alone does not need a redraw.
         let only_moved = matches!(event, Event::Mouse(it) if it.kind == MouseEventKind::Moved);
         if !only_moved {
             deadline = Instant::now();
@@ -188,7 +193,8 @@ fn translate(event: &Event) -> Option<Input> {
 
 fn translate_key(key: &KeyEvent) -> Option<Key> {
     Some(match key.code {
-        // Windows reports AltGr, which many layouts need for `@` and `[`, as Control with Alt.
+        // Windows reports AltGr as Ctrl+Alt, and many keyboard layouts need AltGr to type `@` and
+        // `[`.
         KeyCode::Char(c) if key.modifiers == KeyModifiers::CONTROL => Key::Ctrl(c),
         KeyCode::Char(c) => Key::Char(c),
         KeyCode::Enter => Key::Enter,

@@ -8,7 +8,7 @@ use seedbed_scenarios::{store, workload};
 
 use crate::cli::arguments::{Format, Seed};
 
-/// What to try.
+/// Usage examples for the help text.
 pub const EXAMPLES: &str = "Examples:
   seedbed store --engine hash --dir my-store put greeting hello
   seedbed store --dir my-store get greeting
@@ -20,7 +20,7 @@ pub const EXAMPLES: &str = "Examples:
   seedbed store --engine lsm --dir empty bench --workload fillrandom,readrandom,ycsb-a
   seedbed store simulate --policy levelled,size-tiered --pattern skewed";
 
-/// Which store, and how it is opened.
+/// The options that select a store and control how it is opened.
 #[derive(Args, Debug)]
 pub struct Options {
     /// The storage engine for a new store; an existing store records its own
@@ -45,7 +45,7 @@ fn engines_help() -> String {
     format!("The storage engine for a new store: {engines}; an existing store records its own")
 }
 
-/// When the writes of a store become durable.
+/// The point at which a store's writes become durable.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Durability {
     /// Before each write returns
@@ -67,7 +67,7 @@ impl From<Durability> for store::Durability {
     }
 }
 
-/// How to print what is found.
+/// The output options of a store command.
 #[derive(Args, Clone, Copy, Debug)]
 pub struct Told {
     /// The output format
@@ -75,7 +75,7 @@ pub struct Told {
     pub format: Format,
 }
 
-/// What to do with a store.
+/// A subcommand of `seedbed store`.
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Set a key
@@ -89,7 +89,7 @@ pub enum Command {
         /// Read the value verbatim from a file; - is standard input
         #[arg(long, value_name = "FILE", conflicts_with = "value")]
         file: Option<PathBuf>,
-        /// How to print it
+        /// The output options
         #[command(flatten)]
         told: Told,
     },
@@ -97,7 +97,7 @@ pub enum Command {
     Get {
         /// The key
         key: String,
-        /// How to print it
+        /// The output options
         #[command(flatten)]
         told: Told,
     },
@@ -106,25 +106,25 @@ pub enum Command {
         /// The key
         #[arg(required_unless_present_any = ["from", "to", "prefix"], conflicts_with_all = ["from", "to", "prefix"])]
         key: Option<String>,
-        /// Which keys
+        /// The range of keys to delete
         #[command(flatten)]
         range: KeyRange,
-        /// How to print it
+        /// The output options
         #[command(flatten)]
         told: Told,
     },
     /// Count rows
     Count {
-        /// Which rows
+        /// The range of keys to count
         #[command(flatten)]
         range: KeyRange,
-        /// How to print it
+        /// The output options
         #[command(flatten)]
         told: Told,
     },
     /// Print rows in key order
     Scan {
-        /// Which rows
+        /// The range of keys to scan
         #[command(flatten)]
         range: KeyRange,
         /// The output format
@@ -137,7 +137,8 @@ pub enum Command {
         #[arg(long)]
         reverse: bool,
     },
-    /// Load rows from JSON Lines of {"key": …, "value": …}, or from CSV or TSV with the columns key and value
+    /// Load rows from JSON Lines of {"key": …, "value": …}, or from CSV or TSV with the columns key
+    /// and value
     Load {
         /// The file, which is validated in full before loading; - is standard input
         #[arg(value_name = "FILE.jsonl|FILE.csv|FILE.tsv")]
@@ -148,40 +149,40 @@ pub enum Command {
         /// Print the number of durable rows whenever it increases
         #[arg(long)]
         acknowledge: bool,
-        /// How to print it
+        /// The output options
         #[command(flatten)]
         told: Told,
     },
     /// Print the store's size and resource usage
     Stats {
-        /// How to print it
+        /// The output options
         #[command(flatten)]
         told: Told,
     },
     /// Print or draw the store's internal structure
     Inspect {
-        /// How to print it
+        /// The output options
         #[command(flatten)]
         told: Told,
-        /// Whether to draw it
+        /// The picture options
         #[command(flatten)]
         picture: Picture,
     },
     /// Read the whole store and check its integrity
     Verify {
-        /// How to print it
+        /// The output options
         #[command(flatten)]
         told: Told,
     },
     /// Print the store's files, record by record
     Dump {
-        /// How to print it
+        /// The output options
         #[command(flatten)]
         told: Told,
     },
     /// Run all possible background work, such as merges
     Compact {
-        /// How to print it
+        /// The output options
         #[command(flatten)]
         told: Told,
     },
@@ -190,7 +191,7 @@ pub enum Command {
         /// The new directory
         #[arg(value_name = "NEW")]
         into: PathBuf,
-        /// How to print it
+        /// The output options
         #[command(flatten)]
         told: Told,
     },
@@ -199,32 +200,33 @@ pub enum Command {
         /// The new directory
         #[arg(value_name = "NEW")]
         into: PathBuf,
-        /// How to print it
+        /// The output options
         #[command(flatten)]
         told: Told,
     },
-    /// Run random operations in an empty directory, and check recovery from the states that a power failure could leave
+    /// Run random operations in an empty directory, and check recovery from the states that a power
+    /// failure could leave
     Crash {
-        /// What to try
+        /// The crash test options
         #[command(flatten)]
         options: CrashOptions,
     },
     /// Benchmark workloads, each on a new store in an empty directory
     Bench {
-        /// What to measure
+        /// The benchmark options
         #[command(flatten)]
         options: BenchArguments,
     },
     /// Compare LSM compaction policies on simulated writes, without a store
     Simulate {
-        /// What to simulate
+        /// The simulation options
         #[command(flatten)]
         options: SimulateOptions,
     },
 }
 
 impl Command {
-    /// Whether it leaves the store as it is.
+    /// Returns whether the command leaves the store unchanged.
     pub fn only_reads(&self) -> bool {
         matches!(
             self,
@@ -239,7 +241,7 @@ impl Command {
     }
 }
 
-/// Keys from one up to another.
+/// The options that select a range of keys.
 #[derive(Args, Clone, Debug)]
 pub struct KeyRange {
     /// The smallest key, inclusive
@@ -253,7 +255,7 @@ pub struct KeyRange {
     pub prefix: Option<String>,
 }
 
-/// How rows are printed.
+/// The output format for rows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum RowsFormat {
     /// JSON Lines; binary data is written in hexadecimal, as key_hex or value_hex
@@ -266,10 +268,10 @@ pub enum RowsFormat {
     Tsv,
 }
 
-/// Whether to draw it, and where to.
+/// The options for drawing a picture.
 #[derive(Args, Clone, Debug)]
 pub struct Picture {
-    /// Draw it to this file
+    /// Draw a picture to this file
     #[arg(long, value_name = "FILE.svg")]
     pub svg: Option<PathBuf>,
     /// Replace the picture if it exists
@@ -277,7 +279,7 @@ pub struct Picture {
     pub force: bool,
 }
 
-/// How much to try.
+/// The options of `seedbed store crash`.
 #[derive(Args, Clone, Debug)]
 pub struct CrashOptions {
     /// The minimum number of crash images to check
@@ -292,7 +294,7 @@ pub struct CrashOptions {
     /// The seed of the first history
     #[command(flatten)]
     pub seed: Seed,
-    /// How to print it
+    /// The output options
     #[command(flatten)]
     pub told: Told,
 }
@@ -305,7 +307,7 @@ fn parse_steps(text: &str) -> Result<usize, String> {
     count.ok_or_else(|| "a history has from 1 to 10000 steps".to_owned())
 }
 
-/// What to measure, and how large it is.
+/// The options of `seedbed store bench`.
 #[derive(Args, Clone, Debug)]
 pub struct BenchArguments {
     /// The workloads to run, in order (default: all)
@@ -329,10 +331,10 @@ pub struct BenchArguments {
     /// The number of writes per sync, with --durability group
     #[arg(long, value_name = "N", default_value_t = 1000, value_parser = value_parser!(u64).range(1..))]
     pub sync_every: u64,
-    /// What keys and values grow from
+    /// The seed from which keys and values are generated
     #[command(flatten)]
     pub seed: Seed,
-    /// How to print it
+    /// The output options
     #[command(flatten)]
     pub told: Told,
 }
@@ -356,7 +358,7 @@ fn parse_batch(text: &str) -> Result<usize, String> {
     count.ok_or_else(|| "a batch has from 1 to 10000 writes".to_owned())
 }
 
-/// Which policies to simulate, and under which writes.
+/// The options of `seedbed store simulate`.
 #[derive(Args, Clone, Debug)]
 pub struct SimulateOptions {
     /// The policies to compare
@@ -388,19 +390,20 @@ pub struct SimulateOptions {
     /// Levelled: the size ratio between consecutive levels
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = value_parser!(u64).range(2..=1000))]
     pub growth: u64,
-    /// The number of runs that triggers a merge: in level 0 (levelled), or of similar size (size-tiered)
+    /// The number of runs that triggers a merge: in level 0 (levelled), or of similar size
+    /// (size-tiered)
     #[arg(long, value_name = "N", default_value_t = 4, value_parser = parse_runs)]
     pub runs: usize,
     /// The bytes that background work may read and write per 100 bytes that users write
     #[arg(long, value_name = "PERCENT", default_value_t = 4000, value_parser = value_parser!(u64).range(1..=1_000_000))]
     pub background_percent: u64,
-    /// Which run of the dice
+    /// The seed to use
     #[command(flatten)]
     pub seed: Seed,
-    /// How to print it
+    /// The output options
     #[command(flatten)]
     pub told: Told,
-    /// Whether to draw it
+    /// The picture options
     #[command(flatten)]
     pub picture: Picture,
 }
@@ -413,7 +416,8 @@ fn parse_runs(text: &str) -> Result<usize, String> {
 /// A compaction policy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum PolicyName {
-    /// One run per level, each several times larger than the last: few runs, little space, many rewrites
+    /// One run per level, each several times larger than the last: few runs, little space, many
+    /// rewrites
     Levelled,
     /// Runs of about the same size are merged: few rewrites, more runs, more space
     SizeTiered,
@@ -421,7 +425,7 @@ pub enum PolicyName {
     Never,
 }
 
-/// Which keys are written.
+/// The distribution of the keys that are written.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum WritePattern {
     /// All keys are equally likely
@@ -433,12 +437,13 @@ pub enum WritePattern {
     Skewed,
 }
 
-/// What a file of rows is.
+/// The format of a file of rows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum InputFormat {
     /// JSON Lines
     Jsonl,
-    /// A table, separated by commas, semicolons or tabs as its header is; also called tsv
+    /// A table separated by commas, semicolons or tabs, as detected from its header; also called
+    /// tsv
     #[value(alias = "tsv")]
     Csv,
 }

@@ -1,15 +1,16 @@
-//! Copies of a store, also while another process loads rows into it.
+//! Backs up a store, even while another process is loading rows into it.
 //!
-//! One process has a store at a time. So whoever wants a copy of a store that is in use asks for it, by a file in the directory, and
-//! `load` makes the copy between two batches:
+//! Only one process can have a store open at a time. If the store is in use, `backup` requests a
+//! copy by creating a file in the store's directory, and `load` makes the copy between two batches:
 //!
 //! ```text
 //!   backup                                     load
-//!   BACKUP.new ──► BACKUP: where to ─────────► looks after each batch; copies all rows as they are; BACKUP.done: how many
+//!   BACKUP.new ──► BACKUP: target ───────────► checks after each batch; copies all current rows; BACKUP.done: row count
 //!   prints it ◄──────────────────────────────┘
 //! ```
 //!
-//! Other commands are soon over: then the store is free, and `backup` does it itself.
+//! Other commands finish quickly, so `backup` waits until the store is free and then makes the copy
+//! itself.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -38,7 +39,7 @@ pub(super) fn backup(dir: &Path, into: &Path, told: Told) -> anyhow::Result<()> 
         match FileDisk::open(dir).map_err(StoreError::from) {
             Ok(mut disk) => {
                 withdraw(dir);
-                // Who was asked may have been killed while it copied.
+                // The process that received the request may have been killed while copying.
                 empty(&into)?;
                 let mut store = Store::open(&mut disk, &Opening::default())?;
                 let rows = store.copy_to(&mut FileDisk::open(&into)?)?;
@@ -75,15 +76,16 @@ fn ask(dir: &Path, into: &Path) -> anyhow::Result<()> {
     Ok(fs::rename(making, request)?)
 }
 
-/// Nobody is asked any more.
+/// Withdraws any pending backup request.
 fn withdraw(dir: &Path) {
     for name in [REQUEST.to_owned(), format!("{REQUEST}.done")] {
-        // Where it is not there, all is well.
+        // The file may not exist, which is fine.
         let _ = fs::remove_file(dir.join(name));
     }
 }
 
-/// How many rows were copied, or why it can't be done.
+/// Returns the response to a backup request, if there is one. The response is either the number of
+/// copied rows or an error message.
 fn answer(dir: &Path) -> anyhow::Result<Option<Result<u64, String>>> {
     let path = dir.join(REQUEST).with_extension("done");
     let text = match fs::read_to_string(&path) {
@@ -102,13 +104,15 @@ fn empty(dir: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Makes a copy of an open store, if somebody has asked for one.
+/// Copies an open store if another process has requested a backup.
 pub(super) fn serve(dir: &Path, store: &mut Store<'_>) -> Result<(), StoreError> {
     let request = dir.join(REQUEST);
     let Ok(into) = fs::read_to_string(&request) else {
         return Ok(());
     };
-    // Who asked may have been killed long ago, and the directory be another store's by now; or a copy there was cut short.
+    // Ignore the request unless the target is an empty directory. The requester may have been
+    // killed long ago and the directory reused for another store, or an earlier copy may have been
+    // interrupted.
     if !fs::read_dir(&into).is_ok_and(|mut entries| entries.next().is_none()) {
         let _ = fs::remove_file(&request);
         return Ok(());
@@ -116,7 +120,8 @@ pub(super) fn serve(dir: &Path, store: &mut Store<'_>) -> Result<(), StoreError>
     let copied = FileDisk::open(PathBuf::from(into))
         .map_err(StoreError::from)
         .and_then(|mut disk| store.copy_to(&mut disk));
-    // A copy that failed is no reason to end what this process does. Who asked is told, or finds the store free one day.
+    // A failed copy must not abort this process's own work. The requester either receives the error
+    // or eventually finds the store free.
     let answer = copied.map_or_else(|error| error.to_string(), |rows| rows.to_string());
     let making = request.with_extension("new");
     let _ = fs::remove_file(&request);

@@ -1,4 +1,4 @@
-//! `seedbed store bench`: workloads on a real directory, with a real clock.
+//! The `seedbed store bench` command, which runs workloads on a real directory with a real clock.
 
 use std::fs;
 use std::path::Path;
@@ -17,7 +17,7 @@ use crate::cli::arguments::Format;
 use crate::cli::exit::Exit;
 use crate::cli::output::print_exactly;
 
-/// Runs each workload on a store of its own in the directory, which is removed afterwards.
+/// Runs each workload on its own store in the directory, and removes the store afterwards.
 pub(super) fn bench(options: &Options, dir: &Path, asked: &BenchArguments) -> anyhow::Result<Exit> {
     let workloads: Vec<&Workload> = match asked.workload.is_empty() {
         true => CATALOG.iter().collect(),

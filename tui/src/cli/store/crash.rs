@@ -1,4 +1,5 @@
-//! `seedbed store crash`: crash images of what an engine asked of a real directory.
+//! The `seedbed store crash` command, which checks crash images of an engine's operations on a real
+//! directory.
 
 use std::collections::VecDeque;
 use std::io::{self, IsTerminal};
@@ -14,10 +15,10 @@ use super::arguments::{CrashOptions, Options};
 use super::{take_empty, tell};
 use crate::cli::exit::Exit;
 
-/// So many directories are kept at once: the one that is used, and the one before.
+/// The number of directories that are kept at once, namely the current one and the previous one.
 const DIRECTORIES_MAX: usize = 2;
 
-/// Tries the engine in folders of the directory, which is empty before and afterwards.
+/// Tests the engine in subfolders of the directory. The directory must be empty, and is left empty.
 pub(super) fn crash(options: &Options, dir: &Path, asked: &CrashOptions) -> anyhow::Result<Exit> {
     let mut trial = Trial::of(options.engine.as_deref())?;
     trial.images = asked.images;

@@ -1,4 +1,4 @@
-//! Loading a file of rows.
+//! Loads a file of rows into a store.
 
 use std::cell::RefCell;
 use std::fs::File;
@@ -14,13 +14,13 @@ use serde_json::json;
 use super::arguments::{InputFormat, Told};
 use super::{backup, output, say};
 
-/// So many bytes are read at once.
+/// The number of bytes that are read at a time.
 const CHUNK_BYTES: usize = 1 << 16;
 
-/// What stands for standard input.
+/// The file name that means standard input.
 const STDIN: &str = "-";
 
-/// A file of rows that is checked to its end, and is read a second time to load it.
+/// A file of rows that has been validated in full. It is read a second time for loading.
 pub(super) struct RowsFile {
     name: String,
     file: File,
@@ -30,7 +30,7 @@ pub(super) struct RowsFile {
 }
 
 impl RowsFile {
-    /// Reads a file, or standard input, to its end.
+    /// Reads and validates a whole file, or standard input.
     pub(super) fn check(
         path: &Path,
         format: Option<InputFormat>,
@@ -67,7 +67,7 @@ impl RowsFile {
         Ok(rows)
     }
 
-    /// From the beginning.
+    /// Returns a reader that starts at the beginning of the file.
     fn reader(&self) -> anyhow::Result<Reader<impl FnMut() -> Result<Vec<u8>, String>>> {
         let mut file = &self.file;
         file.seek(SeekFrom::Start(0))?;
@@ -80,7 +80,8 @@ impl RowsFile {
     }
 }
 
-/// A file, and what messages call it. What can be read only once, such as a pipe, is kept in a file without a name.
+/// Opens a file, and returns it with its name for messages. Input that can be read only once, such
+/// as a pipe, is copied to an anonymous temporary file.
 fn open(path: &Path) -> anyhow::Result<(String, File)> {
     let keep = |mut source: &mut dyn Read, name: String| {
         let mut file = tempfile::tempfile().context("can't create a temporary file")?;
@@ -104,7 +105,7 @@ fn open(path: &Path) -> anyhow::Result<(String, File)> {
     }
 }
 
-/// What a file is by its name, if that says it.
+/// Infers the format of a file from its extension, if possible.
 fn named(path: &Path) -> Option<Form> {
     let extension = path.extension()?.to_str()?.to_ascii_lowercase();
     match &*extension {
@@ -114,7 +115,7 @@ fn named(path: &Path) -> Option<Form> {
     }
 }
 
-/// Reads a value, byte by byte.
+/// Reads a value verbatim from a file or from standard input.
 pub(super) fn read_value(path: &Path) -> anyhow::Result<Vec<u8>> {
     let (name, source): (String, Box<dyn Read>) = if path.as_os_str() == STDIN {
         ("standard input".to_owned(), Box::new(io::stdin().lock()))
@@ -134,7 +135,7 @@ pub(super) fn read_value(path: &Path) -> anyhow::Result<Vec<u8>> {
     Ok(value)
 }
 
-/// Writes the rows, with progress where somebody looks.
+/// Writes the rows to the store, showing progress if standard error is a terminal.
 pub(super) fn load(
     store: &mut Store<'_>,
     dir: &Path,
@@ -151,7 +152,7 @@ pub(super) fn load(
     let state = if is_durable { "durable" } else { "written" };
     let mut written = Ok(());
     let mut done = 0;
-    // The file can have changed since it was checked.
+    // The file may have changed since it was validated.
     let mistake = RefCell::new(None);
     let good = rows.reader()?.map_while(|row| match row {
         Ok(row) => Some(row),

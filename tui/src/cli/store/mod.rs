@@ -1,7 +1,7 @@
-//! `seedbed store`: a storage engine by itself, on a real directory.
+//! The `seedbed store` command, which runs a storage engine on its own in a real directory.
 //!
-//! `scenarios` knows what a store is; here it is lent a real directory, files of rows are read, and answers are printed.
-//! Nothing is made or changed before everything that is asked was found to make sense.
+//! The store logic is in `scenarios`. This module supplies a real directory, reads files of rows
+//! and prints results. Nothing is created or changed until the whole request has been validated.
 
 pub mod arguments;
 mod backup;
@@ -32,10 +32,10 @@ pub use arguments::{Command, EXAMPLES, Options};
 use arguments::{KeyRange, RowsFormat, Told};
 use load::RowsFile;
 
-/// Rows are printed once they have so many bytes.
+/// The number of bytes of output that are buffered before they are printed.
 const PRINTED_BYTES: usize = 1 << 16;
 
-/// Does one command on a store.
+/// Runs one command on a store.
 pub(super) fn store(options: &Options, command: &Command) -> anyhow::Result<Exit> {
     if let Command::Simulate { options: asked } = command {
         if options.dir.is_some() {
@@ -91,7 +91,7 @@ pub(super) fn store(options: &Options, command: &Command) -> anyhow::Result<Exit
     }
     match (FileDisk::open(dir), command.only_reads()) {
         (Ok(mut disk), _) => request.answer(Store::open(&mut disk, &opening)),
-        // Whoever may not write may still read.
+        // A user without write permission may still be able to read the store.
         (Err(error), true) => match ReadOnlyDisk::open(dir) {
             Ok(mut disk) => request.answer(Store::open(&mut disk, &opening)),
             Err(_) => Err(error.into()),
@@ -101,7 +101,7 @@ pub(super) fn store(options: &Options, command: &Command) -> anyhow::Result<Exit
     .with_context(place)
 }
 
-/// Looks whether a directory can be opened like this, before anything in it is touched.
+/// Checks that a directory can be opened with the given options, before anything in it is modified.
 fn look(dir: &Path, opening: &Opening) -> anyhow::Result<()> {
     let entries = match fs::read_dir(dir) {
         Ok(entries) => entries,
@@ -119,7 +119,7 @@ fn look(dir: &Path, opening: &Opening) -> anyhow::Result<()> {
     Ok(opening.check(names.filter(|name| *name != FileDisk::LOCK_NAME))?)
 }
 
-/// Makes the directory, which must have nothing in it.
+/// Creates the directory if necessary, and checks that it is empty.
 fn take_empty(dir: &Path) -> anyhow::Result<()> {
     fs::create_dir_all(dir)?;
     if let Some(entry) = fs::read_dir(dir)?.next() {
@@ -129,21 +129,21 @@ fn take_empty(dir: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// What is asked, and what was read for it.
+/// A store command, together with the input that was read for it.
 struct Request<'a> {
     command: &'a Command,
     dir: &'a Path,
     spelling: Spelling,
     rows: Option<RowsFile>,
-    /// Of `put`.
+    /// The value to write, for `put`.
     value: Vec<u8>,
     picture: Option<OutputFile>,
     is_durable: bool,
 }
 
 impl Request<'_> {
-    /// Reads and checks what the command needs besides the store: a file of rows is checked to its end before a store is
-    /// made or changed for it.
+    /// Reads and validates the command's inputs, apart from the store itself. A file of rows is
+    /// validated in full before a store is created or changed.
     fn prepared(mut self) -> anyhow::Result<Self> {
         match self.command {
             Command::Put {
@@ -183,7 +183,8 @@ impl Request<'_> {
         let bytes = |key: &Option<String>| key.as_deref().map(|key| self.bytes(key)).transpose();
         let (mut from, mut to) = (bytes(&range.from)?, bytes(&range.to)?);
         if let Some(prefix) = bytes(&range.prefix)? {
-            // The first key behind all that begin so: the last byte that can be greater is.
+            // Compute the first key after all keys with this prefix, by incrementing the last byte
+            // that can be incremented.
             let last = prefix.iter().rposition(|byte| *byte < u8::MAX);
             to = last.map(|at| {
                 let mut behind = prefix[..=at].to_vec();
@@ -199,7 +200,7 @@ impl Request<'_> {
         })
     }
 
-    /// Does what is asked, where the store can be opened.
+    /// Performs the command, provided that the store could be opened.
     fn answer(&self, store: Result<Store<'_>, StoreError>) -> anyhow::Result<Exit> {
         let mut store = match store {
             Ok(store) => store,
@@ -213,7 +214,8 @@ impl Request<'_> {
         Ok(exit)
     }
 
-    /// The store can't be opened. For `verify` that is an answer, where damage is the reason.
+    /// Handles a store that cannot be opened. The `verify` command reports damage as a result
+    /// rather than as an error.
     fn refused(&self, error: StoreError) -> anyhow::Result<Exit> {
         match self.command {
             Command::Verify { told } if error.is_damage() => damaged(&error, *told),
@@ -323,13 +325,14 @@ impl Request<'_> {
     }
 }
 
-/// Prints an answer, which gets the schema's version as JSON.
+/// Prints a result, adding the schema version to its JSON form.
 fn say(told: Told, text: &str, mut answer: Value) -> anyhow::Result<()> {
     answer["schema"] = SCHEMA.into();
     tell(told, text, &answer)
 }
 
-/// Prints an answer. Only a terminal gets control characters written out, because a value may go on to another program.
+/// Prints a result. Control characters are escaped only on a terminal, because a value may be piped
+/// to another program.
 fn tell(told: Told, text: &str, answer: &Value) -> anyhow::Result<()> {
     match told.format {
         Format::Text => print_file(text),
@@ -392,7 +395,7 @@ fn scan(
     Ok(())
 }
 
-/// Prints the files line by line, as JSON a text for each.
+/// Prints the store's files line by line. In JSON format, each line is a string.
 fn dump(store: &mut Store<'_>, told: Told) -> anyhow::Result<()> {
     let mut out = DataOutput::stdout();
     let mut lines = Vec::with_capacity(2 * PRINTED_BYTES);
@@ -408,12 +411,12 @@ fn dump(store: &mut Store<'_>, told: Told) -> anyhow::Result<()> {
             written = out.write_lines(&lines);
             lines.clear();
         }
-        // Nobody reads on, and the engine would go on to its end.
+        // The reader has closed the pipe, so exit now rather than let the engine finish the dump.
         if matches!(&written, Err(error) if error.kind() == ErrorKind::BrokenPipe) {
             std::process::exit(0);
         }
     });
-    // The records before any damage are printed too.
+    // Even if the store is damaged, print the records that precede the damage.
     written.and_then(|()| out.write_lines(&lines))?;
     Ok(dumped?)
 }

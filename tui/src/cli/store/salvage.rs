@@ -1,4 +1,4 @@
-//! Damaged stores: what can be read of one, as a new store.
+//! Salvages the readable rows of a damaged store into a new store.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -11,10 +11,11 @@ use serde_json::{Value, json};
 use super::arguments::Told;
 use super::{output, say, take_empty};
 
-/// Losses that are told at most, where nobody has asked for them.
+/// The maximum number of losses to report when the user has not explicitly asked for a list of
+/// losses.
 const TOLD_LOSSES: usize = 10;
 
-/// Writes what can be read of the store in `dir` to a new store in `into`.
+/// Copies the readable rows of the store in `dir` to a new store in `into`.
 pub(super) fn salvage(dir: &Path, into: &Path, told: Told) -> anyhow::Result<()> {
     let mut disk = ReadOnlyDisk::open(dir).with_context(|| dir.display().to_string())?;
     let place = || into.display().to_string();
@@ -32,7 +33,8 @@ pub(super) fn salvage(dir: &Path, into: &Path, told: Told) -> anyhow::Result<()>
     say(told, &text, json!({ "rows": rows, "losses": losses }))
 }
 
-/// Reads all of a store; if it is damaged, puts what can be read in its place, and keeps the damaged one beside it.
+/// Verifies a store and, if it is damaged, replaces it with its readable rows. The damaged store is
+/// kept next to the new one.
 pub(super) fn mend(dir: &Path, opening: &Opening) -> anyhow::Result<()> {
     let mut disk = FileDisk::open(dir)?;
     let sound = Store::open(&mut disk, opening).and_then(|mut store| {
@@ -52,7 +54,7 @@ pub(super) fn mend(dir: &Path, opening: &Opening) -> anyhow::Result<()> {
     let Salvaged { rows, losses } = match salvaged {
         Ok(salvaged) => salvaged,
         Err(error) => {
-            // What was begun is of no use, and what it was made from is as it was.
+            // The partial copy is useless, and the original store is unchanged.
             let _ = fs::remove_dir_all(&new);
             return Err(error.into());
         }
@@ -73,7 +75,7 @@ pub(super) fn mend(dir: &Path, opening: &Opening) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A name beside the directory that nothing has yet.
+/// Returns an unused path next to the directory.
 fn beside(dir: &Path, what: &str) -> anyhow::Result<PathBuf> {
     let name = dir.file_name().ok_or_else(|| {
         anyhow!(
@@ -94,7 +96,7 @@ fn beside(dir: &Path, what: &str) -> anyhow::Result<PathBuf> {
         .expect("some name is free"))
 }
 
-/// Puts the new directory in the place of `dir`, which is called `old` from now on.
+/// Renames `dir` to `old`, and moves the directory `new` into its place.
 fn exchange(dir: &Path, new: &Path, old: &Path) -> anyhow::Result<()> {
     let moved = fs::rename(dir, old).and_then(|()| {
         fs::rename(new, dir).inspect_err(|_| {
@@ -107,7 +109,8 @@ fn exchange(dir: &Path, new: &Path, old: &Path) -> anyhow::Result<()> {
             new.display()
         )
     })?;
-    // Names are durable with their directory; where it can't be synced, the file system sees to it.
+    // Syncing the parent directory makes the renames durable. If it cannot be synced, their
+    // durability depends on the file system.
     if let Some(Ok(parent)) = dir.parent().map(File::open) {
         let _ = parent.sync_all();
     }

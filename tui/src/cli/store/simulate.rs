@@ -1,4 +1,4 @@
-//! `seedbed store simulate`: compaction policies side by side, without a store.
+//! The `seedbed store simulate` command, which compares compaction policies without a store.
 
 use seedbed_scenarios::draw::Theme;
 use seedbed_scenarios::store::simulate::{
@@ -60,7 +60,8 @@ fn policy(name: PolicyName, asked: &SimulateOptions) -> Policy {
 }
 
 impl super::arguments::Picture {
-    /// The file for a picture, if one is asked for, looked at before any work is done for it.
+    /// Returns the output file for the picture, if one was requested. The file is checked before
+    /// any work is done.
     pub(super) fn file(&self) -> anyhow::Result<Option<OutputFile>> {
         let file = self
             .svg

@@ -1,10 +1,11 @@
-//! The file that a sweep writes, line by line, and goes on with when it was interrupted.
+//! The sweep's output file, which is written line by line and can be resumed after an interruption.
 //!
-//! Every line is added at the end of the file, and is never edited in place. So a sweep needs no handler
-//! for Ctrl-C: whatever ends it, be it a signal, the battery or the scheduler of a cluster, the file is whole up to its
-//! last line, and that one is torn at worst. [`resume`] drops it.
+//! Lines are only ever appended, never edited in place, so a sweep needs no Ctrl-C handler. Whether
+//! a signal, a flat battery or a cluster scheduler ends the sweep, only the file's last line can be
+//! torn. [`resume`] drops that line.
 //!
-//! A locked file is read only through the handle that holds the lock, because Windows refuses reads through any other.
+//! A locked file is read only through the handle that holds the lock, because Windows rejects reads
+//! through any other handle.
 
 use std::fs::{File, TryLockError};
 use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Write};
@@ -13,19 +14,20 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, bail};
 use seedbed_scenarios::sweep::{Header, Line, Reader, merge};
 
-/// A line of a sweep has a few hundred bytes; a file with longer ones is something else.
+/// The maximum length of a line. A sweep's lines are a few hundred bytes long, so a file with
+/// longer lines is not a sweep file.
 const LINE_BYTES_MAX: u64 = 1 << 20;
 
-/// A file that lines are added to.
+/// A file to which lines are appended.
 pub(super) struct LineFile {
     file: File,
     path: PathBuf,
 }
 
-/// Begins a file with its header.
+/// Creates a file and writes its header.
 ///
 /// # Errors
-/// When it exists and may not be replaced, or can't be written.
+/// Returns an error if the file exists and `replace` is false, or if it cannot be written.
 pub(super) fn create(path: &Path, header: &Header, replace: bool) -> anyhow::Result<LineFile> {
     if path.exists() && !path.is_file() {
         bail!("{} is not a regular file", path.display());
@@ -49,22 +51,24 @@ pub(super) fn create(path: &Path, header: &Header, replace: bool) -> anyhow::Res
     Ok(file)
 }
 
-/// The contents of a file that was interrupted.
+/// The state recovered from the file of an interrupted sweep.
 pub(super) struct Resumed {
     pub(super) file: LineFile,
-    /// It has the file's own header, and has taken all whole lines.
+    /// A reader that was initialised with the file's header and has consumed all complete lines.
     pub(super) reader: Reader,
-    /// The last whole line, and its number in the file.
+    /// The last complete line and its line number.
     pub(super) last: Option<(u64, Line)>,
-    /// The length of the header and the whole lines.
+    /// The length in bytes of the header and the complete lines.
     whole_bytes: u64,
 }
 
-/// Opens a file to continue it, or begins it if there is none. Every whole line goes to `each`. If the header names the same scenario
-/// with another hash, the caller must compare the runs.
+/// Opens a file to resume it, or creates it if it does not exist. Passes every complete line to
+/// `each`. If the header names the same scenario with a different hash, the caller must compare the
+/// runs.
 ///
 /// # Errors
-/// When it is the file of another sweep, a line is wrong, or another program writes to it; then nothing was changed.
+/// Returns an error, without changing the file, if it belongs to another sweep, has an invalid
+/// line, or is being written by another program.
 pub(super) fn resume(
     path: &Path,
     header: &Header,
@@ -82,7 +86,7 @@ pub(super) fn resume(
 }
 
 impl Resumed {
-    /// Drops a torn last line, so that lines can be added.
+    /// Drops a torn last line, so that new lines can be appended.
     pub(super) fn into_file(mut self) -> anyhow::Result<LineFile> {
         let told = || format!("can't resume {}", self.file.path.display());
         self.file
@@ -94,7 +98,8 @@ impl Resumed {
     }
 }
 
-/// Why a file that begins with `found` is not of the sweep that is `wanted`, where it is not.
+/// Checks that the header `found` describes the sweep `wanted`, and returns the reason if it does
+/// not.
 fn same_sweep(found: &Header, wanted: &Header) -> Result<(), String> {
     if found.scenario_hash != wanted.scenario_hash {
         if found.scenario != wanted.scenario {
@@ -129,14 +134,14 @@ fn same_sweep(found: &Header, wanted: &Header) -> Result<(), String> {
 }
 
 impl LineFile {
-    /// Two sweeps that write to one file would spoil it.
+    /// Locks the file, because two sweeps that wrote to it at once would corrupt it.
     fn locked(file: File, path: &Path) -> anyhow::Result<Self> {
         match file.try_lock() {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => {
                 bail!("another sweep is writing to {}", path.display())
             }
-            // A file system without locks can't tell.
+            // A file system without locks cannot detect another writer, so continue anyway.
             Err(TryLockError::Error(_)) => {}
         }
         Ok(Self {
@@ -145,7 +150,7 @@ impl LineFile {
         })
     }
 
-    /// Its lines, from the beginning.
+    /// Returns the file's lines, starting from the beginning.
     pub(super) fn lines(&mut self) -> anyhow::Result<Lines> {
         let told = || format!("can't read {}", self.path.display());
         self.file.rewind().with_context(told)?;
@@ -155,7 +160,8 @@ impl LineFile {
         ))
     }
 
-    /// Reads it as a file of the sweep that `header` describes. Every whole line goes to `each`.
+    /// Reads the file as part of the sweep that `header` describes, and passes every complete line
+    /// to `each`.
     pub(super) fn read(
         mut self,
         header: &Header,
@@ -164,7 +170,8 @@ impl LineFile {
         let mut lines = self.lines()?;
         let first = lines.next()?;
         let Some(first) = first.as_ref().filter(|first| first.is_whole) else {
-            // The header itself is torn, so nothing was done yet. A file that was named by mistake is left alone.
+            // The header itself is torn, so no work has been done yet. An unrelated file that was
+            // named by mistake is left unchanged.
             if first.is_some_and(|torn| !header.to_json().starts_with(torn.valid_prefix())) {
                 bail!("{}: this is not the header of a sweep file", lines.place());
             }
@@ -180,11 +187,12 @@ impl LineFile {
         same_sweep(&found, header).map_err(|why| anyhow::anyhow!("{}: {why}", lines.place()))?;
         let mut reader = Reader::new(found);
         let (mut whole_bytes, mut last) = (lines.bytes, None);
-        // A line without its end is torn, even where nothing but the end is missing.
+        // A line without a newline counts as torn, even if the rest of it is complete.
         while let Some(raw) = lines.next()?.filter(|raw| raw.is_whole) {
             let line = match reader.take(&raw.text) {
                 Ok(line) => line,
-                // A torn line may have got its end from a file system that filled it up.
+                // A torn line may have gained a newline if the file system filled in the rest of
+                // the file.
                 Err(_) if lines.is_at_end()? && Line::from_json(&raw.text).is_err() => break,
                 Err(why) => bail!("{}: {why}", lines.place()),
             };
@@ -199,7 +207,7 @@ impl LineFile {
         })
     }
 
-    /// Replaces its contents. If this is interrupted, the file can still be resumed.
+    /// Replaces the file's contents. If this is interrupted, the file can still be resumed.
     pub(super) fn replace(&mut self, mut contents: File) -> anyhow::Result<()> {
         let told = || format!("can't write {}", self.path.display());
         self.file.set_len(0).with_context(told)?;
@@ -208,7 +216,7 @@ impl LineFile {
         Ok(())
     }
 
-    /// Empties it, and writes the header.
+    /// Empties the file and writes the header.
     fn begin(&mut self, header: &Header) -> anyhow::Result<()> {
         let told = || format!("can't write {}", self.path.display());
         self.file.set_len(0).with_context(told)?;
@@ -216,7 +224,7 @@ impl LineFile {
         self.add(&header.to_json())
     }
 
-    /// Adds a line, by one write.
+    /// Appends a line with a single write.
     pub(super) fn add(&mut self, line: &str) -> anyhow::Result<()> {
         let bytes = format!("{line}\n");
         self.file
@@ -224,7 +232,7 @@ impl LineFile {
             .with_context(|| format!("can't write {}", self.path.display()))
     }
 
-    /// Waits until it is on the disk.
+    /// Waits until the file is durable.
     pub(super) fn sync(&self) -> anyhow::Result<()> {
         self.file
             .sync_all()
@@ -232,25 +240,25 @@ impl LineFile {
     }
 }
 
-/// The lines of a file, from its beginning.
+/// A reader of a file's lines, starting from the beginning.
 pub(super) struct Lines {
     path: PathBuf,
     file: BufReader<File>,
     number: u64,
-    /// How many bytes were read.
+    /// The number of bytes read so far.
     bytes: u64,
 }
 
 /// A line of a file.
 pub(super) struct RawLine {
-    /// Without its end.
+    /// The line's text, without the newline.
     pub(super) text: String,
-    /// Whether it has its end, or the file ended in the middle of it.
+    /// Whether the line ends with a newline, as opposed to being cut off by the end of the file.
     pub(super) is_whole: bool,
 }
 
 impl RawLine {
-    /// The text without a last character that was torn in two.
+    /// Returns the text, dropping the final character if it was only partly written.
     fn valid_prefix(&self) -> &str {
         let rest = self.text.strip_suffix(char::REPLACEMENT_CHARACTER);
         rest.filter(|rest| !rest.is_empty()).unwrap_or(&self.text)
@@ -258,7 +266,7 @@ impl RawLine {
 }
 
 impl Lines {
-    /// `path` is the file's name in messages.
+    /// Creates a reader for `file`. `path` is the name to use in error messages.
     pub(super) fn new(path: &Path, file: File) -> Self {
         Self {
             path: path.to_owned(),
@@ -268,13 +276,14 @@ impl Lines {
         }
     }
 
-    /// Opens a file.
+    /// Opens a file for reading its lines.
     pub(super) fn open(path: &Path) -> anyhow::Result<Self> {
         let file = File::open(path).with_context(|| format!("can't read {}", path.display()))?;
         Ok(Self::new(path, file))
     }
 
-    /// The next line. One that is no UTF-8 comes with what could be read of it, which is no line of a sweep.
+    /// Returns the next line. A line that is not valid UTF-8 is decoded lossily, and will not parse
+    /// as a sweep's line.
     pub(super) fn next(&mut self) -> anyhow::Result<Option<RawLine>> {
         let mut bytes = Vec::new();
         let told = || format!("can't read {}", self.path.display());
@@ -302,10 +311,11 @@ impl Lines {
         }))
     }
 
-    /// The next line of a finished file, as text and checked by `reader`; `None` after the last.
+    /// Returns the next line of a finished file, both as raw text and in the form that `reader` has
+    /// validated. Returns `None` after the last line.
     ///
     /// # Errors
-    /// If the line is wrong or torn, or the file ends before its sweep does.
+    /// Returns an error if the line is invalid or torn, or if the file ends before its sweep does.
     pub(super) fn next_checked(
         &mut self,
         reader: &mut Reader,
@@ -324,12 +334,12 @@ impl Lines {
         &self.path
     }
 
-    /// The file and the number of the line that was read last.
+    /// Returns the file name and the number of the last line read.
     pub(super) fn place(&self) -> String {
         format!("{}:{}", self.path.display(), self.number)
     }
 
-    /// Whether nothing follows.
+    /// Returns whether the end of the file has been reached.
     fn is_at_end(&mut self) -> anyhow::Result<bool> {
         let rest = self.file.fill_buf();
         Ok(rest
@@ -337,7 +347,7 @@ impl Lines {
             .is_empty())
     }
 
-    /// A first line as a header.
+    /// Parses `text` as the file's header line.
     fn told(&self, text: &str) -> anyhow::Result<Header> {
         Header::from_json(text).map_err(|why| anyhow::anyhow!("{}:1: {why}", self.path.display()))
     }

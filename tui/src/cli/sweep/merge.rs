@@ -1,4 +1,4 @@
-//! `seedbed merge`: shards become one sweep again.
+//! The `seedbed merge` command, which combines shards into one sweep.
 
 use std::io;
 use std::path::PathBuf;
@@ -13,17 +13,18 @@ use crate::cli::output::OutputFile;
 use crate::cli::source::Source;
 use crate::cli::workers;
 
-/// A file of lines, its header read.
+/// An input file whose header has been read.
 struct Part {
     name: String,
     header: Header,
     lines: Lines,
 }
 
-/// Reads all files, checks them, writes them to `out` as one, and counts their lines.
+/// Reads and checks all files, writes them to `out` as one file, and tallies their lines.
 ///
 /// # Errors
-/// When files do not go together, one is not complete, or a line is wrong: with file and line. Then nothing is written.
+/// Returns an error with the file and line if the files do not belong together, a file is
+/// incomplete, or a line is invalid. Nothing is written in that case.
 pub(super) fn merge_files(paths: &[PathBuf], out: Option<&OutputFile>) -> anyhow::Result<Tally> {
     let mut parts = Vec::new();
     for path in paths {
@@ -47,7 +48,7 @@ pub(super) fn merge_files(paths: &[PathBuf], out: Option<&OutputFile>) -> anyhow
         copy(&plan, &mut parts, &mut tally, &mut |_| Ok(()))?;
         return Ok(tally);
     };
-    // What is wrong in a file that is read is not the fault of the one that is written.
+    // Read and write errors are kept apart, so that a bad input is not blamed on the output file.
     let (mut unread, mut unwritten) = (None, None);
     let written = out.write(|out| {
         let mut emit = |line: &str| {
@@ -78,7 +79,7 @@ fn plan(parts: &[Part]) -> Result<merge::Plan, merge::Refused> {
     merge::plan(&headers)
 }
 
-/// Whether the files have different hashes, but the same scenario name and expectations.
+/// Returns whether the files have different hashes but the same scenario name and expectations.
 fn has_several_versions(parts: &[Part]) -> bool {
     let first = &parts[0].header;
     let mut headers = parts.iter().map(|it| &it.header);
@@ -88,7 +89,8 @@ fn has_several_versions(parts: &[Part]) -> bool {
         && headers.all(|it| it.scenario == first.scenario && it.expectations == first.expectations)
 }
 
-/// Reruns each file whose hash is not that of the scenario as it is today, and continues with the new lines.
+/// Reruns the seeds of each file whose hash differs from the current scenario's, and replaces that
+/// file's lines with the new results.
 fn update(parts: &mut [Part]) -> anyhow::Result<()> {
     let first = &parts[0].header;
     let (text, scenario) = find_scenario(parts).with_context(|| {
@@ -119,7 +121,8 @@ fn update(parts: &mut [Part]) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The scenario that the files name, and its text: from the catalog, the working directory, or the folder of one of the files.
+/// Finds the scenario that the files name, and returns it with its text. Searches the catalog, the
+/// working directory and the folders that contain the files.
 fn find_scenario(parts: &[Part]) -> Option<(String, Scenario)> {
     let name = &parts[0].header.scenario;
     let beside = parts
@@ -128,7 +131,8 @@ fn find_scenario(parts: &[Part]) -> Option<(String, Scenario)> {
     Source::find(name)
         .into_iter()
         .chain(beside)
-        // The name comes from a file, and reading a pipe or a device might never end.
+        // The name comes from a file and could refer to a pipe or a device, which might never reach
+        // end of file.
         .filter(|source| !matches!(source, Source::File(path) if !path.is_file()))
         .find_map(|source| source.read().ok())
 }
@@ -145,7 +149,8 @@ fn copy(
         let part = &mut parts[*index];
         let mut reader = Reader::new(part.header.clone());
         while let Some((text, line)) = part.lines.next_checked(&mut reader)? {
-            // Later shards could not know that an earlier one would find the first; they are checked all the same.
+            // Later shards could not know that an earlier shard would find the first failure. Their
+            // lines are still validated, but are omitted from the output.
             if !is_enough {
                 emit(&text)?;
                 tally.add(&line);

@@ -1,7 +1,8 @@
-//! `seedbed sweep` and `seedbed merge`: many seeds, on many threads, on many machines, with one result.
+//! The `seedbed sweep` and `seedbed merge` commands, which run many seeds across threads and
+//! machines and produce a single result.
 //!
-//! What a sweep *is* (its lines, their order, its shards, what they add up to) is in
-//! [`seedbed_scenarios::sweep`]; here are the threads, the files and the progress bar.
+//! The sweep logic (lines, ordering, shards and summaries) is in [`seedbed_scenarios::sweep`]. This
+//! module adds the threads, the files and the progress bar.
 
 mod file;
 mod merge;
@@ -22,7 +23,7 @@ use super::{progress, workers};
 use file::LineFile;
 use runner::Runner;
 
-/// What was asked for.
+/// The parameters of a requested sweep.
 #[derive(Debug)]
 pub(super) struct Request {
     pub(super) scenario: String,
@@ -36,18 +37,18 @@ pub(super) struct Request {
     pub(super) format: Format,
 }
 
-/// What becomes of a file that is there already.
+/// The action to take if the output file already exists.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Existing {
-    /// It is refused.
+    /// Keep the file and report an error.
     Keep,
-    /// The sweep goes on with it.
+    /// Resume the sweep from the file.
     Resume,
-    /// It is replaced.
+    /// Replace the file.
     Replace,
 }
 
-/// Sweeps, and prints what it found.
+/// Runs the sweep and prints the results.
 pub(super) fn sweep(request: &Request) -> anyhow::Result<Exit> {
     if request.out.is_none() && request.existing != Existing::Keep {
         bail!("--resume and --force need a file: name it with --out");
@@ -106,7 +107,7 @@ pub(super) fn sweep(request: &Request) -> anyhow::Result<Exit> {
     finish(&tally, request.format)
 }
 
-/// How far a sweep is before it begins.
+/// The starting state of a sweep, which may have been resumed from a file.
 struct Begun {
     file: Option<LineFile>,
     next_seed: u64,
@@ -139,7 +140,8 @@ fn begin(
     let is_same_scenario =
         found.scenario_hash == header.scenario_hash || found.hashes_text(scenario_text);
     let mut is_current = is_same_scenario;
-    // The version does not change with every change of the program, but what a seed gives may.
+    // A change to the program can alter a seed's run without changing the version number, so rerun
+    // the last recorded seed.
     if is_same_scenario && let Some((number, recorded)) = &resumed.last {
         let line = runner.run(header, recorded.seed).line;
         if line.digest != recorded.digest {
@@ -149,7 +151,8 @@ fn begin(
                 line.seed
             );
         }
-        // The same run has other verdicts or measures if those have been corrected.
+        // The same run can produce different verdicts or measures if the code that computes them
+        // has since been fixed.
         is_current = line == *recorded;
     }
     if !is_current {
@@ -173,7 +176,7 @@ fn begin(
     })
 }
 
-/// Merges files, and prints what is in them.
+/// Merges sweep files and prints their summary.
 pub(super) fn merge(
     paths: &[PathBuf],
     out: Option<&OutputFile>,

@@ -1,8 +1,10 @@
-//! Runs the seeds of a sweep, and reruns those of a file to prove that a scenario still gives the recorded runs.
+//! Runs the seeds of a sweep, and reruns a file's seeds to verify that a scenario still produces
+//! the recorded runs.
 //!
-//! A header's hash can differ although the scenario means the same: older files hash the scenario's text, which may have been reworded.
-//! The hash cannot decide that, but the digests of the runs can. The lines are computed afresh, so the result is exactly the file that
-//! this program would have written.
+//! A header's hash can differ even though the scenario has the same meaning, because older files
+//! hash the scenario's text, which may have been reworded. Only the digests of the runs can show
+//! whether the meaning has changed. The lines are computed afresh, so the result is exactly the
+//! file that this program would have written.
 
 use std::fs::File;
 use std::io::{BufWriter, Seek, Write};
@@ -17,7 +19,7 @@ use super::file::Lines;
 use crate::cli::output::tell;
 use crate::cli::{progress, workers};
 
-/// A scenario, and how to run it.
+/// A scenario and the options for running it.
 pub(super) struct Runner<'a> {
     pub(super) scenario: &'a Scenario,
     pub(super) jobs: usize,
@@ -37,10 +39,12 @@ impl Runner<'_> {
         sweep::run(seed, &open, self.repeat)
     }
 
-    /// Reruns `seeds`, whose lines are next in `recorded`. Returns a temporary file with `header` and the new lines, at its start.
+    /// Reruns `seeds`, whose lines come next in `recorded`. Returns a temporary file with `header`
+    /// and the new lines, positioned at its start.
     ///
     /// # Errors
-    /// If a line is missing or invalid, or a run has another digest than its line.
+    /// Returns an error if a line is missing or invalid, or if a run's digest differs from the
+    /// recorded digest.
     pub(super) fn rerun(
         &self,
         header: &Header,
@@ -53,7 +57,8 @@ impl Runner<'_> {
         let mut reader = Reader::new(header.clone());
         let bar = progress::bar(seeds.count(), 0);
         let take = |ran: Ran| {
-            // A recorded sweep can end earlier only at a seed that failed, and that no longer does.
+            // A recorded sweep can end earlier than this rerun only if it stopped at a seed that
+            // used to fail and now passes.
             let Some((_, line)) = recorded.next_checked(&mut reader)? else {
                 bail!(
                     "{}: this seed no longer fails: continue the file with --resume",

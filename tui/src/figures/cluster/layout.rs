@@ -1,8 +1,9 @@
-//! Where each node goes.
+//! The placement of the nodes in the cluster figure.
 //!
-//! Sites divide the area. Within a site, clients and services take a strip at the top or the left, and replicas take the rest in the
-//! cluster's shape. Each level of detail is tried in every orientation, and the first that leaves room for links wins. If none does,
-//! the nodes form a grid.
+//! The area is divided among the sites. Within a site, clients and services occupy a strip at the
+//! top or left, and the replicas fill the remaining space, arranged to match the cluster's
+//! topology. Each level of detail is tried in every orientation, and the first that leaves room for
+//! links is used. If none does, the nodes form a grid.
 
 use seedbed_scenarios::view::{ClusterShape, ClusterView, NodeView, PoolView, View};
 use seedbed_sim::NodeId;
@@ -10,9 +11,10 @@ use seedbed_sim::NodeId;
 use crate::figures::canvas::{Dot, Point, width};
 use crate::figures::symbols::full_name;
 
-/// More replicas than this in one site always form a grid.
+/// The maximum number of replicas that a site can have and still be laid out to match the cluster's
+/// topology. Larger sites always use a grid.
 const SHAPED_MAX: usize = 24;
-/// The clearance, in dots, that leaves room for a link.
+/// The clearance, in dots, that a link needs.
 const LINK_ROOM: i32 = 8;
 
 /// A rectangle of cells.
@@ -24,7 +26,7 @@ pub(super) struct Region {
     pub(super) height: i32,
 }
 
-/// How much a card says, from most to least.
+/// The level of detail of a card. The variants are ordered from most to least detailed.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Detail {
     Framed,
@@ -41,16 +43,16 @@ pub(super) struct Card {
 }
 
 pub(super) struct Layout<'a> {
-    /// The nodes that need a card: of a pool, only the first.
+    /// The nodes that need a card. Only the first node of each pool is included.
     pub(super) nodes: Vec<&'a NodeView>,
-    /// By node; `None` if there is no room for it.
+    /// Each node's card, or `None` if there is no room for it.
     pub(super) cards: Vec<Option<Card>>,
     pub(super) sites: Vec<(&'a str, Region)>,
     /// Whether the cards are too dense for all links to be drawn.
     pub(super) is_grid: bool,
 }
 
-/// A place in a shape. Both coordinates run from 0 to 1.
+/// A position in a shape. Both coordinates range from 0 to 1.
 #[derive(Clone, Copy)]
 struct Spot {
     across: f32,
@@ -85,7 +87,8 @@ impl Region {
         }
     }
 
-    /// A strip of `size` along an edge, and what remains beyond a gap.
+    /// Splits off a strip of `size` along an edge. Returns the strip and the remaining region,
+    /// separated by `gap`.
     fn split(self, edge: Edge, size: i32, gap: i32) -> (Self, Self) {
         let taken = size + gap;
         match edge {
@@ -114,7 +117,7 @@ impl Region {
         }
     }
 
-    /// The distance to another region in dots; negative if they overlap.
+    /// Returns the distance to another region in dots, which is negative if they overlap.
     fn clearance(self, other: Self) -> i32 {
         let x = (other.x - self.x - self.width).max(self.x - other.x - other.width);
         let y = (other.y - self.y - self.height).max(self.y - other.y - other.height);
@@ -123,7 +126,7 @@ impl Region {
 }
 
 impl Detail {
-    /// A card at the origin that suits all of `nodes`.
+    /// Returns a card region at the origin that is large enough for any of `nodes`.
     fn size(self, nodes: &[&NodeView], pools: &[PoolView]) -> Region {
         let name = nodes
             .iter()
@@ -179,7 +182,8 @@ impl<'a> Layout<'a> {
         *self.cards.get(node.index())?
     }
 
-    /// Returns whether there are sites and all their nodes found room.
+    /// Places the nodes by site. Returns `true` only if the cluster has sites and all of their
+    /// nodes fit.
     fn place_sites(
         &mut self,
         nodes: &[&'a NodeView],
@@ -240,7 +244,8 @@ impl<'a> Layout<'a> {
     }
 }
 
-/// Sites in one row, or clockwise in two, so that a ring of sites looks like a ring.
+/// Arranges the sites in one row, or clockwise in two rows so that a ring of sites looks like a
+/// ring.
 fn site_regions(count: i32, area: Region) -> Vec<Region> {
     let row = |count: i32, area: Region| {
         let gap = (area.width / (5 * count)).clamp(1, 20);
@@ -266,13 +271,13 @@ fn site_regions(count: i32, area: Region) -> Vec<Region> {
         .collect()
 }
 
-/// The cards of `nodes`, which list replicas first, in the cluster's shape.
+/// Arranges the cards of `nodes` in the cluster's shape. `nodes` must list the replicas first.
 fn shaped(nodes: &[&NodeView], cluster: &ClusterView, area: Region) -> Option<Vec<Card>> {
     let (replicas, others) = nodes.split_at(nodes.partition_point(|it| it.is_replica));
     if replicas.is_empty() || replicas.len() > SHAPED_MAX {
         return None;
     }
-    // A small cluster in a huge area stays together.
+    // Keep a small cluster compact in a very large area.
     let count = nodes.len() as i32;
     let area = area.inset(
         (area.width - 60 - 12 * count).max(0) / 2,
@@ -350,7 +355,7 @@ fn strip(
         })
 }
 
-/// As many of the nodes as fit, evenly spaced in reading order.
+/// Places as many of the nodes as fit in an evenly spaced grid, in reading order.
 fn grid(nodes: &[&NodeView], pools: &[PoolView], detail: Detail, area: Region) -> Vec<Card> {
     let (size, count) = (detail.size(nodes, pools), nodes.len() as i32);
     let rows_max = area.height / size.height;
@@ -376,7 +381,7 @@ fn grid(nodes: &[&NodeView], pools: &[PoolView], detail: Detail, area: Region) -
     (0..count.min(columns * rows)).map(card).collect()
 }
 
-/// Scales a shape to an area, with its first replica towards `root`.
+/// Scales a shape to fit an area, with the first replica nearest to the edge `root`.
 fn arrange(
     spots: &[Spot],
     detail: Detail,
@@ -417,7 +422,8 @@ fn clearance(cards: &[Card]) -> i32 {
         .unwrap_or(i32::MAX)
 }
 
-/// The ways to arrange the replicas, the most faithful first.
+/// Returns the possible arrangements of the replicas, starting with the one that best reflects the
+/// cluster's topology.
 fn shapes(replicas: &[&NodeView], cluster: &ClusterView) -> Vec<Vec<Spot>> {
     let count = replicas.len();
     let parent = |node: &&NodeView| {
@@ -455,7 +461,8 @@ fn shapes(replicas: &[&NodeView], cluster: &ClusterView) -> Vec<Vec<Spot>> {
     shapes
 }
 
-/// Clockwise from the top. An even number starts half a step earlier, so that four form a rectangle.
+/// Returns positions on a circle, clockwise from the top. An even count starts half a step earlier,
+/// so that four positions form a rectangle.
 fn circle(count: usize) -> Vec<Spot> {
     let start = if count.is_multiple_of(2) { -0.5 } else { 0.0 };
     let spot = |index| {
@@ -468,7 +475,7 @@ fn circle(count: usize) -> Vec<Spot> {
     (0..count).map(spot).collect()
 }
 
-/// A line that turns back after `length` places.
+/// Returns positions along a line that doubles back after `length` positions.
 fn folded(count: usize, length: usize) -> Vec<Spot> {
     let spot = |index: usize| Spot {
         across: (index / length) as f32,
@@ -477,7 +484,8 @@ fn folded(count: usize, length: usize) -> Vec<Spot> {
     (0..count).map(spot).collect()
 }
 
-/// Leaves side by side, and each parent centred above its leaves.
+/// Returns positions in a tree, with the leaves side by side and each parent centred above its
+/// leaves.
 fn tree(parents: &[Option<usize>]) -> Vec<Spot> {
     fn visit(
         parents: &[Option<usize>],
@@ -508,7 +516,7 @@ fn tree(parents: &[Option<usize>]) -> Vec<Spot> {
     spots
 }
 
-/// Stretches one coordinate to run from 0 to 1.
+/// Rescales one coordinate to range from 0 to 1.
 fn normalise(spots: &mut [Spot], coordinate: fn(&mut Spot) -> &mut f32) {
     let values = spots.iter_mut().map(coordinate);
     let (low, high) = values.fold((f32::MAX, f32::MIN), |(low, high), it| {

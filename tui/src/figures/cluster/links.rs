@@ -10,14 +10,17 @@ use crate::figures::symbols::{Key, kind_tint};
 use crate::text;
 use crate::theme::Tint;
 
-/// Up to this many links of a sort are all labelled, or all drawn. Beyond it, only those of the selected node are.
+/// The maximum number of links of one kind to draw or label in full. Above this limit, only the
+/// selected node's links are drawn or labelled.
 const FEW_LINKS: usize = 6;
-/// Up to this many messages carry their letters.
+/// The maximum number of messages for which abbreviations are shown.
 const FEW_MESSAGES: usize = 16;
-/// Among more cards than this, links are straight and pass behind cards.
+/// The maximum number of cards at which links still curve around other cards. Above this limit,
+/// links are straight and pass behind the cards.
 const DETOUR_CARDS_MAX: usize = 16;
 
-/// A quadratic Bézier curve between the centres of two cards, of which the part between their edges is used.
+/// A quadratic Bézier curve between the centres of two cards. Only the part between the cards'
+/// edges is drawn.
 #[derive(Clone, Copy)]
 struct Route {
     from: Dot,
@@ -28,7 +31,8 @@ struct Route {
 }
 
 impl Route {
-    /// The straightest route that avoids other cards. It is the same in both directions.
+    /// Returns the straightest route that avoids other cards. The route is the same in both
+    /// directions.
     fn new(
         canvas: &Canvas<'_>,
         layout: &Layout<'_>,
@@ -118,7 +122,8 @@ impl Route {
     }
 }
 
-/// The one of `glyphs` (right, left, down, up) that points from one dot to another.
+/// Returns the glyph that points from `from` to `to`. `glyphs` holds the right, left, down and up
+/// glyphs.
 fn pointing(from: Dot, to: Dot, glyphs: [&str; 4]) -> &str {
     let (x, y) = (to.x - from.x, to.y - from.y);
     if x.abs() > 2.0 * y.abs() {
@@ -212,13 +217,13 @@ pub(super) fn draw(
     draw_messages(canvas, view, cluster, layout, key, &links);
 }
 
-/// Links that look alike and are drawn as one.
+/// A group of links that look alike and are drawn as one.
 struct Bundle<'a> {
     shortest: &'a LinkView,
     count: usize,
 }
 
-/// Bundles equal links between two cards, and equal undirected links between two sites.
+/// Groups identical links between two cards, and identical undirected links between two sites.
 fn bundles<'a>(view: &View, cluster: &'a ClusterView, layout: &Layout<'_>) -> Vec<Bundle<'a>> {
     let region = |node| layout.card(node).map(|it| it.region);
     let site = |node: NodeId| {
@@ -251,7 +256,7 @@ fn bundles<'a>(view: &View, cluster: &'a ClusterView, layout: &Layout<'_>) -> Ve
             link.is_cut,
             link.is_faulty,
         );
-        // A link between replicas represents its bundle better than a client's does.
+        // Prefer a link between replicas to a client's link as the representative of a bundle.
         let length = (link.flow == Flow::None, from.centre().steps_to(to.centre()));
         match distinct.iter_mut().find(|it| it.0 == look) {
             Some((_, least, bundle)) => {
@@ -283,7 +288,8 @@ fn tint(link: &LinkView) -> Tint {
     }
 }
 
-/// Marks a cut on its link. Delay and loss go beside the link, out of the way of messages.
+/// Labels a link. A cut is marked on the link itself, while delay and loss are shown beside it so
+/// that they do not overlap messages.
 fn label(canvas: &mut Canvas<'_>, link: &LinkView, count: usize, route: Route) {
     let arrow = |from, to| pointing(route.at(from), route.at(to), ["→", "←", "↓", "↑"]);
     let delay = text::short(link.delay);

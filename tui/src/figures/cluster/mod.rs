@@ -1,7 +1,10 @@
-//! The picture of the cluster: nodes in their sites, the links between them, and messages on their way.
+//! The cluster figure, which shows the nodes in their sites, the links between them, and the
+//! messages in flight.
 //!
-//! [`layout`] gives each node a card, as detailed as the area allows. It uses nothing that changes during a run, so cards never move.
-//! [`links`] joins the cards. The last row explains the letters of messages, and describes the selected node if its card cannot.
+//! [`layout`] gives each node a card with as much detail as the area allows. The layout does not
+//! depend on anything that changes during a run, so cards never move. [`links`] connects the cards.
+//! The last row explains the message abbreviations. It also describes the selected node if that
+//! node's card is too small for the description.
 
 mod layout;
 mod links;
@@ -55,7 +58,8 @@ pub const LEGEND: &[(&str, &str)] = &[
     ("‖a", "a message held by a cut"),
 ];
 
-/// Draws the cluster inside `area`, and returns what can be clicked. `values` says what each replica stores under the selected key.
+/// Draws the cluster inside `area`, and returns the clickable regions. `values` holds each
+/// replica's value for the selected key.
 pub fn draw(
     theme: Theme,
     view: &View,
@@ -199,7 +203,7 @@ fn draw_card(
     if detail == Detail::Lines {
         status.append(&mut warnings);
     }
-    // The glyph also gives the role, so the word goes first when room is short.
+    // The glyph also shows the role, so the word is dropped first when space is short.
     let is_redundant = detail == Detail::Lines && node.name.contains(&node.role);
     if (is_redundant || pieces_width(&status) > room) && node.state == NodeState::Up {
         status.remove(0);
@@ -214,7 +218,7 @@ fn draw_card(
     }
 }
 
-/// Role, epoch, position and value.
+/// Returns a node's role, epoch, position and value.
 fn status(node: &NodeView, member: &MemberView, value: Option<&str>) -> Vec<(String, Tint)> {
     let (word, tint) = node_word(node);
     let mut pieces = vec![(word.to_owned(), tint)];
@@ -235,7 +239,7 @@ fn status(node: &NodeView, member: &MemberView, value: Option<&str>) -> Vec<(Str
     pieces
 }
 
-/// Lag, queue and clock error, unless they are zero.
+/// Returns a node's lag, queue length and clock error, omitting those that are zero.
 fn warnings(node: &NodeView) -> Vec<(String, Tint)> {
     let error = Span::from_nanos(node.clock_error_nanos.unsigned_abs());
     let sign = if node.clock_error_nanos < 0 { '-' } else { '+' };
@@ -257,7 +261,7 @@ fn pieces_width(pieces: &[(String, Tint)]) -> i32 {
     pieces.iter().map(|it| width(&it.0) + 1).sum::<i32>() - 1
 }
 
-/// Writes pieces with a space between them in at most `room` columns, and returns their width.
+/// Writes `pieces` separated by spaces in at most `room` columns, and returns their width.
 fn draw_pieces(canvas: &mut Canvas<'_>, at: Point, pieces: &[(String, Tint)], room: i32) -> i32 {
     let mut used = 0;
     for (piece, tint) in pieces {
@@ -271,7 +275,8 @@ fn draw_pieces(canvas: &mut Canvas<'_>, at: Point, pieces: &[(String, Tint)], ro
     used
 }
 
-/// `glyphs` are the four corners in reading order, then the horizontal and the vertical edge.
+/// Draws a frame. `glyphs` holds the four corners in reading order, followed by the horizontal and
+/// vertical edges.
 fn draw_frame<'a>(
     canvas: &mut Canvas<'a>,
     region: Region,

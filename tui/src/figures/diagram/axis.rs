@@ -8,7 +8,7 @@ use crate::figures::Hit;
 use crate::figures::canvas::{Canvas, point, width};
 use crate::theme::Tint;
 
-/// The least distance between the ticks of a linear stretch.
+/// The minimum distance between ticks in a linear section of the axis, in columns.
 const TICK_COLUMNS: f32 = 12.0;
 
 pub(super) fn draw(canvas: &mut Canvas<'_>, plot: &Plot<'_>) {
@@ -25,7 +25,7 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, plot: &Plot<'_>) {
     }
     canvas.text(point(now, row), "┴ now ", Tint::Accent);
 
-    // The linear stretches, which lie between the compressed ones.
+    // Collect the linear sections of the axis, which lie between the compressed sections.
     let mut stretches: Vec<(Instant, Instant)> = Vec::new();
     let mut breaks = Vec::new();
     for pair in diagram.axis.points.windows(2) {
@@ -44,7 +44,7 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, plot: &Plot<'_>) {
             None => stretches.push((from, to)),
         }
     }
-    // Single events between two breaks are labelled last.
+    // Isolated events between two axis breaks are labelled last.
     for is_single in [false, true] {
         for &(from, to) in &stretches {
             if (plot.column(to) - plot.column(from) < 3) == is_single {
@@ -54,7 +54,8 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, plot: &Plot<'_>) {
     }
 }
 
-/// Labels the start of a linear stretch, unless the edge cuts it off, and round times within it.
+/// Labels the round-numbered times within a linear section of the axis. Also labels the start of
+/// the section, unless the edge of the plot cuts it off.
 fn draw_ticks(
     canvas: &mut Canvas<'_>,
     plot: &Plot<'_>,

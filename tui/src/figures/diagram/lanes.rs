@@ -1,4 +1,4 @@
-//! What is drawn on and beside the lanes: names, roles, bands and operations.
+//! Draws the names, roles, bands and operations on and beside the lanes.
 
 use seedbed_scenarios::view::{BandKind, BandView, Emphasis, OperationBarView};
 use seedbed_sim::NodeId;
@@ -10,7 +10,7 @@ use crate::figures::symbols::{node_glyph, node_name, node_word};
 use crate::text;
 use crate::theme::{Tint, operation_state};
 
-/// At most this many bands are labelled.
+/// The maximum number of bands to label.
 const LABELLED_BANDS_MAX: usize = 24;
 
 pub(super) fn draw(canvas: &mut Canvas<'_>, plot: &Plot<'_>, selected: NodeId) {
@@ -32,7 +32,7 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, plot: &Plot<'_>, selected: NodeId) {
         for x in plot.left..now {
             canvas.rule(point(x, lane.row), "─", Tint::Dim);
         }
-        // Early in a run, dashes show the room that the picture will grow into.
+        // Early in a run, dashes mark the space that the picture will grow into.
         for x in now..plot.left + (plot.right - plot.left) * 5 / 6 {
             canvas.rule(point(x, lane.row), "╌", Tint::Dim);
         }
@@ -43,7 +43,7 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, plot: &Plot<'_>, selected: NodeId) {
     }
 }
 
-/// The first glyph of a band, the glyph that fills it, and its tint.
+/// Returns a band's first glyph, its fill glyph and its tint.
 fn band_style(kind: BandKind) -> (&'static str, &'static str, Tint) {
     match kind {
         BandKind::Fault => ("~", "~", Tint::Doubtful),
@@ -106,7 +106,8 @@ pub(super) fn label_bands(canvas: &mut Canvas<'_>, plot: &Plot<'_>) {
     }
 }
 
-/// Writes a replica's present role below its name or, failing that, at the end of its lane. A name may already say it.
+/// Writes each replica's current role below its name or, if there is no room, at the end of its
+/// lane. The role is omitted if the name already contains it.
 pub(super) fn label_roles(canvas: &mut Canvas<'_>, plot: &Plot<'_>) {
     for lane in plot.lanes.iter().filter(|it| it.node.is_replica) {
         let (word, tint) = node_word(lane.node);
@@ -150,7 +151,8 @@ pub(super) fn draw_operations(canvas: &mut Canvas<'_>, plot: &Plot<'_>) {
                 continue;
             };
             let (from, to) = (plot.column(bar.from), plot.column(bar.to));
-            // The cell where an operation begins may hold the outcome of the one before.
+            // The cell in which an operation begins may already show the previous operation's
+            // outcome.
             let is_adjacent = !is_stressed
                 && !canvas.is_free(point(from, row))
                 && canvas.is_free(point(from + 1, row));
@@ -178,7 +180,8 @@ pub(super) fn draw_operations(canvas: &mut Canvas<'_>, plot: &Plot<'_>) {
     }
 }
 
-/// Stressed operations choose their places first, and later ones before earlier ones.
+/// Labels the operations. Emphasised operations are placed first, and later operations before
+/// earlier ones.
 pub(super) fn label_operations(canvas: &mut Canvas<'_>, plot: &Plot<'_>) {
     for is_stressed in [true, false] {
         for bar in plot
@@ -198,7 +201,8 @@ fn label_operation(canvas: &mut Canvas<'_>, plot: &Plot<'_>, bar: &OperationBarV
         return;
     };
     let (from, to) = (plot.column(bar.from), plot.column(bar.to));
-    // A label must not reach over the previous operation of its lane, which needs the room for its own.
+    // A label must not extend over the previous operation in its lane, which needs that space for
+    // its own label.
     let earlier = plot
         .diagram
         .operations
@@ -221,7 +225,8 @@ fn label_operation(canvas: &mut Canvas<'_>, plot: &Plot<'_>, bar: &OperationBarV
     {
         let label = text::fit(format!("{number}{label}").trim_end(), 48);
         let columns = width(&label);
-        // The result of the last operation of a witness is the point of the picture, so it may take that room.
+        // The result of a witness's last operation is the most important part of the picture, so
+        // its label may extend over the previous operation.
         let first = if bar.witness.is_some() {
             first.min(plot.right + 1 - columns).max(plot.left)
         } else {

@@ -1,4 +1,4 @@
-//! Messages as slanted lines between lanes, and their labels.
+//! Draws messages as labelled, slanted lines between lanes.
 
 use seedbed_scenarios::view::{ArrowView, Delivery, Emphasis};
 
@@ -9,15 +9,15 @@ use crate::figures::symbols::{Key, kind_tint};
 use crate::text;
 use crate::theme::Tint;
 
-/// Up to this many messages in flight say when they will arrive.
+/// The maximum number of messages in flight for which arrival times are shown.
 const COUNTDOWNS_MAX: usize = 4;
 
-/// The visible part of a message.
+/// The visible part of a message's line.
 struct Course {
     start: Dot,
-    /// How far it has got.
+    /// The point that the message has reached.
     tip: Dot,
-    /// Where it ends or will end, or where it leaves the plot.
+    /// The point at which the line ends, will end, or leaves the plot.
     end: Dot,
 }
 
@@ -26,7 +26,8 @@ impl Course {
         let start = plot.dot(message.left_at, plot.row(message.from)?);
         let mut end = plot.dot(message.ends_at, plot.row(message.to)?);
         if matches!(message.delivery, Delivery::Lost | Delivery::Held) {
-            // It stops short of the receiver. A message that is lost as it leaves still needs a direction.
+            // The line stops short of the receiver. Even a message that is lost immediately needs a
+            // line long enough to show its direction.
             let rows = (end.y - start.y) / 4.0;
             if rows.abs() > 1.5 {
                 end.y -= 4.0 * rows.signum();
@@ -43,7 +44,8 @@ impl Course {
         let mut tip = at_x(right);
         if message.delivery == Delivery::InFlight {
             tip = at_x(plot.dot(plot.diagram.to, 0).x);
-            // On a lane, the message would seem to have arrived. Keep it in the last gap that it has crossed.
+            // If the tip were drawn on a lane, the message would appear to have arrived, so keep
+            // the tip in the last gap between lanes that it crossed.
             let back = 4.0 * (start.y - end.y).signum();
             let mut rows =
                 (0..((start.y - tip.y) / back).ceil() as i32).map(|it| tip.y + it as f32 * back);
@@ -68,7 +70,7 @@ fn tint(message: &ArrowView) -> Tint {
     }
 }
 
-/// The visible messages, dimmed ones first.
+/// Returns the visible messages, with dimmed messages first.
 fn courses<'a>(plot: &Plot<'a>) -> Vec<(&'a ArrowView, Course)> {
     let messages = plot.diagram.messages.iter();
     let is_dimmed = |it: &&ArrowView| it.emphasis == Emphasis::Dimmed;
@@ -117,7 +119,7 @@ fn draw_head(canvas: &mut Canvas<'_>, plot: &Plot<'_>, message: &ArrowView, cour
         Delivery::Lost | Delivery::Rejected => ("✗", Tint::Bad),
         Delivery::Held | Delivery::Queued => ("‖", Tint::Doubtful),
     };
-    // Where an operation's bar has the cell, the head goes in the row before it.
+    // If an operation's bar occupies the cell, the arrowhead goes in the preceding row.
     let before = course
         .end
         .towards(
@@ -137,7 +139,8 @@ fn draw_head(canvas: &mut Canvas<'_>, plot: &Plot<'_>, message: &ArrowView, cour
     }
 }
 
-/// Names each message beside its line if there is room, and otherwise abbreviates it.
+/// Labels each message beside its line, with its full name if there is room and its abbreviation
+/// otherwise.
 pub(super) fn label(canvas: &mut Canvas<'_>, plot: &Plot<'_>, key: &mut Key) {
     let mut courses = courses(plot);
     if courses.iter().any(|it| it.0.emphasis != Emphasis::Dimmed) {

@@ -1,7 +1,8 @@
-//! The space-time diagram: a lane for each node, with time running to the right.
+//! The space-time diagram, which has a lane for each node and time running to the right.
 //!
-//! From the top, the area holds the lanes, the time axis and the key. Parts claim their cells in order of importance: names and
-//! operations first, then messages, then the labels of bands and messages in the room that is left.
+//! From top to bottom, the area contains the lanes, the time axis and the legend. Cells are
+//! allocated to elements in order of importance. Names and operations come first, followed by
+//! messages. The labels of bands and messages use the remaining space.
 
 mod axis;
 mod lanes;
@@ -57,11 +58,11 @@ pub const LEGEND: &[(&str, &str)] = &[
 const NAME_COLUMNS_MAX: i32 = 16;
 const LANE_GAP_MAX: i32 = 11;
 
-/// Where the lanes and the times of a diagram are on the canvas.
+/// The positions of a diagram's lanes and times on the canvas.
 struct Plot<'a> {
     diagram: &'a DiagramView,
     lanes: Vec<Lane<'a>>,
-    /// The first and the last column to the right of the names.
+    /// The first column to the right of the names. `right` is the last column.
     left: i32,
     right: i32,
     /// The row of the axis. The lanes are above it.
@@ -73,7 +74,7 @@ struct Lane<'a> {
     row: i32,
 }
 
-/// Draws the diagram inside `area`, and returns what can be clicked.
+/// Draws the diagram inside `area`, and returns the clickable regions.
 pub fn draw(
     theme: Theme,
     view: &View,
@@ -107,7 +108,7 @@ pub fn draw(
     canvas.into_hits()
 }
 
-/// The key, and what is left out.
+/// Draws the legend and a note about what is hidden.
 fn draw_footer(canvas: &mut Canvas<'_>, plot: &Plot<'_>, key: &Key) {
     let diagram = plot.diagram;
     let hidden_lanes = diagram.lane_count.saturating_sub(plot.lanes.len());
@@ -144,7 +145,7 @@ impl<'a> Plot<'a> {
             .iter()
             .filter_map(|id| view.nodes.get(id.index()));
         let nodes: Vec<&NodeView> = nodes.take(axis_row as usize).collect();
-        // All nodes count, so that the plot does not move when lanes change.
+        // Measure the names of all nodes, so that the plot does not move when the lanes change.
         let names = view
             .nodes
             .iter()
@@ -166,12 +167,12 @@ impl<'a> Plot<'a> {
             .map(|it| it.row)
     }
 
-    /// Whether a row is part of the plot and holds no lane.
+    /// Returns whether a row is part of the plot and contains no lane.
     fn is_gap(&self, row: i32) -> bool {
         (0..self.axis_row).contains(&row) && self.lanes.iter().all(|it| it.row != row)
     }
 
-    /// An instant on a row. It may lie to the left or right of the plot.
+    /// Returns the position of an instant on a row. It may lie to the left or right of the plot.
     fn dot(&self, at: Instant, row: i32) -> Dot {
         let share = self.diagram.axis.position(at) as f32 / TimeAxis::WIDTH as f32;
         point(self.left, row)
@@ -179,19 +180,20 @@ impl<'a> Plot<'a> {
             .towards(point(self.right, row).centre(), share)
     }
 
-    /// The column of an instant, clamped to the plot.
+    /// Returns the column of an instant, clamped to the plot.
     fn column(&self, at: Instant) -> i32 {
         self.dot(at, 0).cell().x.clamp(self.left, self.right)
     }
 }
 
-/// Spreads lanes over `rows`. The top row is kept for labels. If not every gap can have a row, the upper gaps get them.
+/// Spreads the lanes over `rows` rows, reserving the top row for labels. If there are too few rows
+/// for every gap, the upper gaps take priority.
 fn spread<'a>(nodes: &[&'a NodeView], rows: i32) -> Vec<Lane<'a>> {
     let count = nodes.len() as i32;
     let top = i32::from(rows > count);
     let gaps = (count - 1).max(1);
     let mut spare = rows - count - top;
-    // A row below the last lane holds its role.
+    // Reserve a row below the last lane for its role.
     spare -= i32::from(spare > gaps);
     let gap = (spare / gaps).min(LANE_GAP_MAX);
     let wider = if gap < 3 { spare % gaps } else { 0 };

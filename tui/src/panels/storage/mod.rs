@@ -1,11 +1,12 @@
-//! What a node keeps its keys in: amplification, background work, and the engine's structure. Two nodes stand side by
-//! side where there is room, so that one workload can be watched on two engines.
+//! The panel that shows the amplification, background work and structure of a node's storage
+//! engine. If there is room, two nodes are shown side by side so that two engines can be compared
+//! under one workload.
 //!
 //! ```text
 //!   name, engine               ┐
-//!   amplification, doing       ┘ always there, always in the same lines
-//!   rows of boxes, or a tree     what is left of the room
-//!   legend, facts                at the bottom; those that matter least go first where there is little room
+//!   amplification, doing       ┘ always shown, on fixed lines
+//!   rows of boxes, or a tree     the remaining space
+//!   legend, facts                at the bottom; the least important are dropped first if space is short
 //! ```
 
 use ratatui::layout::{Constraint, Layout, Rect};
@@ -22,10 +23,10 @@ use crate::theme::Tint;
 
 mod tree;
 
-/// The width of labels before facts.
+/// The width of a fact's label.
 const LABEL: usize = 11;
 
-/// From this width on, two nodes stand side by side.
+/// The minimum width at which two nodes are shown side by side.
 pub const TWO_STORES: u16 = 98;
 
 pub(super) const PANEL: Panel = Panel {
@@ -50,7 +51,8 @@ pub(super) const PANEL: Panel = Panel {
     draw,
 };
 
-/// The replicas whose storage is shown: the selected one, or the first if a client is selected, and one beside it.
+/// Returns the replicas whose storage is shown: the selected replica (or the first, if a client is
+/// selected), and a second replica if there is room.
 pub fn stores(lab: &Lab, width: u16) -> [Option<NodeId>; 2] {
     let count = replica_count(lab);
     let first = if lab.node < count { lab.node } else { 0 };
@@ -59,7 +61,7 @@ pub fn stores(lab: &Lab, width: u16) -> [Option<NodeId>; 2] {
     [Some(first), second].map(|index| Some(lab.view.nodes[index?].id))
 }
 
-/// Replicas come first among the nodes.
+/// Returns the number of replicas, which come first among the nodes.
 fn replica_count(lab: &Lab) -> usize {
     lab.view.nodes.partition_point(|node| node.is_replica)
 }
@@ -95,23 +97,24 @@ fn draw(model: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
     }
 }
 
-/// Lines that stay or go together.
+/// A group of lines that are shown or omitted together.
 struct Group {
-    /// Lower ranks are kept longer.
+    /// The group's priority. Groups with higher ranks are omitted first.
     rank: u8,
     lines: Vec<Line<'static>>,
 }
 
-/// Below this width what is under way has two lines.
+/// The panel width below which the description of work in progress takes two lines.
 const NARROW: usize = 70;
 
-/// From this width on the unit stands beside the numbers.
+/// The minimum width at which the unit is shown beside the numbers.
 const WIDE: usize = 92;
 
-/// What amplification counts.
+/// The unit of amplification.
 const UNIT: &str = "disk bytes per byte of user data";
 
-/// What a structure shows beyond its first lines comes before facts of this rank, and after those of a lower one.
+/// The rank of the optional extra lines in the structure diagram. They take priority over facts of
+/// the same rank, but not over facts of a lower rank.
 const SHAPE_RANK: u8 = 2;
 
 fn draw_store(model: &Model, store: &StorageView, area: Rect, canvas: &mut Canvas<'_>) {
@@ -144,7 +147,8 @@ fn draw_store(model: &Model, store: &StorageView, area: Rect, canvas: &mut Canva
     draw_rest(model, store, inside, rest, canvas);
 }
 
-/// The work that is under way: always as many lines, so that what is below stays where it is.
+/// Returns the lines that describe work in progress. The number of lines is fixed, so that the
+/// content below does not move.
 fn doing_lines(model: &Model, fact: &FactView, width: usize) -> Vec<Line<'static>> {
     let room = width.saturating_sub(LABEL);
     let mut words = text::wrap(&fact.text, room).into_iter();
@@ -173,7 +177,7 @@ fn tint(fact: &FactView) -> Tint {
     }
 }
 
-/// The structure, and as many facts below it as there is room for.
+/// Draws the structure, followed by as many facts as fit.
 fn draw_rest(
     model: &Model,
     store: &StorageView,
@@ -229,7 +233,7 @@ fn draw_rest(
 fn heading(model: &Model, store: &StorageView, width: usize) -> Line<'static> {
     let engine = format!(" {} ", store.engine);
     let room = width.saturating_sub(text::width(&store.name) + text::width(&engine) + 1);
-    // What precedes the colon is a description by itself.
+    // The text before the colon is a complete description on its own.
     let about = match store.about.split_once(':') {
         Some((kind, _)) if text::width(&store.about) >= room => kind,
         _ => &store.about,
@@ -245,7 +249,7 @@ fn heading(model: &Model, store: &StorageView, width: usize) -> Line<'static> {
     ])
 }
 
-/// How much the disk has to do for each byte of users.
+/// Returns the line that shows write, read and space amplification.
 fn amplification(model: &Model, inside: &InsideView, width: usize) -> Line<'static> {
     let style = |tint| model.theme.style(tint);
     let mut spans = vec![Span::styled("amplification  ", style(Tint::Dim))];
@@ -265,7 +269,7 @@ fn amplification(model: &Model, inside: &InsideView, width: usize) -> Line<'stat
     Line::from(spans)
 }
 
-/// `3.42 ×`, `≈ 1.30 ×` where it is estimated, `–` where there is none.
+/// Formats a ratio as `3.42 ×`, as `≈ 1.30 ×` if it is estimated, or as `–` if it is unknown.
 fn times(ratio: Ratio) -> String {
     let about = if ratio.is_estimate { "≈ " } else { "" };
     match ratio.hundredths() {
@@ -277,7 +281,7 @@ fn times(ratio: Ratio) -> String {
     }
 }
 
-/// Everything that may stand below the structure, from top to bottom.
+/// Returns all the groups that can appear below the structure, from top to bottom.
 fn groups(model: &Model, store: &StorageView, inside: &InsideView, width: usize) -> Vec<Group> {
     let legend = match &inside.shape {
         ShapeView::Plain => Vec::new(),
@@ -304,7 +308,7 @@ fn groups(model: &Model, store: &StorageView, inside: &InsideView, width: usize)
     groups
 }
 
-/// What happened of late, a line each: the first two matter more than most facts.
+/// Returns the engine's recent events, one per line. The first two take priority over most facts.
 fn events(model: &Model, store: &StorageView, width: usize) -> Vec<Group> {
     let style = |tint| model.theme.style(tint);
     let event = |(index, event): (usize, &EventView)| {
@@ -329,15 +333,15 @@ fn events(model: &Model, store: &StorageView, width: usize) -> Vec<Group> {
         .collect()
 }
 
-/// So many events are told at the most.
+/// The maximum number of events shown.
 const EVENTS_MAX: usize = 5;
 
-/// A fact in as many lines as it takes; its label stands before the first.
+/// Wraps a fact into as many lines as needed, with its label before the first line.
 fn fact_lines(model: &Model, fact: &FactView, width: usize) -> Vec<Line<'static>> {
     labelled(model, &fact.label, &fact.text, tint(fact), width)
 }
 
-/// A text in lines, after a label.
+/// Wraps text into lines, preceded by a label.
 fn labelled(
     model: &Model,
     label: &str,

@@ -1,4 +1,5 @@
-//! A tree of pages: each page a block, as high as it is full, with the way of the last operation.
+//! Draws a tree of pages and the path of the last operation. Each page is a block whose height
+//! shows how full it is.
 
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
@@ -11,13 +12,14 @@ use crate::panels::bars;
 use crate::text;
 use crate::theme::Tint;
 
-/// A block of a page is so wide at the most.
+/// The maximum width of a page's block.
 const BLOCK_MAX: usize = 4;
 
-/// How many lines a tree would like to have, and how many it needs.
+/// Returns the preferred and the minimum number of lines for a tree.
 pub(super) fn lines(tree: &TreeView) -> (usize, usize) {
     let levels = tree.levels.len();
-    // Two for each level, the path, its pages, and how full the leaves are.
+    // Each level takes two lines. The path, each of its pages and the leaf histogram take one line
+    // each.
     let pages = distinct(tree).len();
     (2 * levels + 1 + pages + 1, levels + 1)
 }
@@ -54,7 +56,7 @@ pub(super) fn draw(model: &Model, tree: &TreeView, area: Rect, canvas: &mut Canv
     }
 }
 
-/// The pages of the last operation, each once.
+/// Returns the distinct pages that the last operation visited.
 fn distinct(tree: &TreeView) -> Vec<&PageView> {
     let mut pages: Vec<&PageView> = Vec::new();
     for page in tree.paths.iter().flatten() {
@@ -65,7 +67,7 @@ fn distinct(tree: &TreeView) -> Vec<&PageView> {
     pages
 }
 
-/// The blocks of a level, and the marks below them.
+/// Returns two lines for a tree level: its page blocks, and the markers below them.
 fn level_lines(
     model: &Model,
     level: &TreeLevelView,
@@ -74,7 +76,7 @@ fn level_lines(
 ) -> [Line<'static>; 2] {
     let style = |tint| model.theme.style(tint);
     let wide = (columns / level.pages.len().max(1)).clamp(1, BLOCK_MAX);
-    // A mark for more pages at each end.
+    // Reserve a column at each end for a mark that indicates more pages.
     let fitting = columns.saturating_sub(2) / wide;
     let middle = level.pages.iter().position(|page| page.is_on_path);
     let last_first = level.pages.len().saturating_sub(fitting);
@@ -123,7 +125,7 @@ fn block(page: &PageView) -> (&'static str, Tint) {
     (bars::cell(fill.max(1), 1000, 0, 1), tint)
 }
 
-/// The numbers of the pages that the last operation looked at.
+/// Returns a line with the numbers of the pages that the last operation visited.
 fn path(model: &Model, tree: &TreeView, width: usize) -> Line<'static> {
     let way = |pages: &Vec<PageView>| {
         let numbers: Vec<String> = pages.iter().map(|page| page.page.to_string()).collect();
@@ -158,7 +160,7 @@ fn page_line(model: &Model, page: &PageView, width: usize) -> Line<'static> {
     ])
 }
 
-/// How many of the leaves are how full.
+/// Returns a histogram of how full the leaves are.
 fn fills(model: &Model, tree: &TreeView, width: usize) -> Line<'static> {
     let fills = tree.levels.last().map_or([0; 10], |level| level.fills);
     let most = fills.iter().max().copied().unwrap_or(0);
