@@ -1,4 +1,4 @@
-//! The `seedbed` program, with the counter of `sim/examples/counter` as one more protocol.
+//! The `seedbed` program, extended with the counter protocol from `sim/examples/counter`.
 
 #[path = "../../sim/examples/counter/counter.rs"]
 // ANCHOR: program

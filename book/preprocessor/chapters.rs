@@ -1,4 +1,4 @@
-//! From mdBook's book to mdBook's book, in the JSON that mdBook writes and reads.
+//! Transforms a book in the JSON format that mdBook exchanges with preprocessors.
 
 use std::path::{Path, PathBuf};
 
@@ -7,9 +7,11 @@ use serde_json::Value;
 
 use crate::expand::{Lab, expand};
 
-/// Expands every chapter of a book, or fails with every line that can't be: `book/src/replication-lag.md:12: …`.
+/// Expands every chapter of a book. On failure, the error lists every line that could not be
+/// expanded, in the form `book/src/replication-lag.md:12: …`.
 ///
-/// `input` is what mdBook writes to a preprocessor: a list of its context and its book.
+/// `input` is the JSON that mdBook passes to a preprocessor, which is an array of the context and
+/// the book.
 pub fn expand_book(input: Value, lab: &impl Lab) -> anyhow::Result<Value> {
     let Value::Array(parts) = input else {
         bail!("mdBook writes a list of its context and its book");
@@ -33,7 +35,7 @@ pub fn expand_book(input: Value, lab: &impl Lab) -> anyhow::Result<Value> {
     Ok(book)
 }
 
-/// Chapters may hold chapters; parts and separators have nothing to expand.
+/// Expands chapters and their nested chapters. Part titles and separators have nothing to expand.
 fn expand_items(items: &mut [Value], folder: &Path, lab: &impl Lab, problems: &mut Vec<String>) {
     for chapter in items.iter_mut().filter_map(|item| item.get_mut("Chapter")) {
         match expand(chapter["content"].as_str().unwrap_or_default(), lab) {

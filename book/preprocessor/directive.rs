@@ -1,4 +1,4 @@
-//! What a chapter may ask for, as it is written.
+//! The directives that a chapter can contain, and their syntax.
 
 use seedbed::cli::arguments::parse_size;
 use seedbed::layout::Size;
@@ -8,7 +8,7 @@ use seedbed_scenarios::draw::{Around, Frame};
 use seedbed_scenarios::sweep::Seeds;
 use seedbed_sim::Instant;
 
-/// What one line of a chapter asks for.
+/// A directive on one line of a chapter.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Directive {
     /// The report of a run.
@@ -21,19 +21,19 @@ pub enum Directive {
     Lab(Screen),
     /// A space-time diagram.
     Draw(Draw),
-    /// Designs beside each other, as a table and as a picture.
+    /// A comparison of designs, as a table and as a picture.
     Compare(Compare),
-    /// What all judges say of some histories.
+    /// The verdicts of all checkers on the named histories.
     Verdicts(Vec<String>),
-    /// Which guarantees imply which.
+    /// The implications between guarantees.
     Lattice,
-    /// Which guarantees a scenario keeps, written in several ways.
+    /// The guarantees that hold in each of several variants of a scenario.
     Guarantees(Guarantees),
-    /// What a scenario's leader sends under each kind of replication log.
+    /// The data that a scenario's leader sends with each kind of replication log.
     Logs(String),
-    /// The exercises of a topic.
+    /// The exercises on a topic.
     Exercises(String),
-    /// A reference table, by its name.
+    /// The reference table with the given name.
     Reference(String),
 }
 
@@ -42,26 +42,28 @@ pub enum Directive {
 pub struct Guarantees {
     /// The scenario's name in the catalog.
     pub scenario: String,
-    /// It runs at the seeds from 1 to this one.
+    /// The number of seeds. The scenario runs with each seed from 1 to this number.
     pub seeds: u64,
-    /// What stands in its file, once.
+    /// The text to replace, which must occur exactly once in the scenario's file.
     pub line: String,
-    /// What to put there, one after the other.
+    /// The replacement texts, one for each variant.
     pub ways: Vec<String>,
 }
 
-/// `{{#run SCENARIO [seed=N] [change='TEXT' to='TEXT'] [part='TITLE'] [expect=met|unmet] [shows='TEXT']…}}`
+/// `{{#run SCENARIO [seed=N] [change='TEXT' to='TEXT'] [part='TITLE'] [expect=met|unmet]
+/// [shows='TEXT']…}}`
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Run {
     /// The scenario's name in the catalog.
     pub scenario: String,
-    /// The seed; the program's default where it is left out.
+    /// The seed, or `None` for the program's default.
     pub seed: Option<u64>,
-    /// An edit of the scenario's file before the run.
+    /// An edit to apply to the scenario's file before the run.
     pub change: Option<Change>,
-    /// Which part of the report to show, by its title; all of it where it is left out.
+    /// The title of the part of the report to show, or `None` for the whole report.
     pub part: Option<String>,
-    /// Whether the scenario's expectations must be met or unmet. By default they must be met unless the scenario is edited.
+    /// Whether the scenario's expectations must be met or unmet. By default they must be met unless
+    /// the scenario is edited.
     pub expect_met: Option<bool>,
     /// Phrases that the output must contain.
     pub shows: Vec<String>,
@@ -72,48 +74,50 @@ pub struct Run {
 pub struct Show {
     /// The scenario's name in the catalog.
     pub scenario: String,
-    /// Which lines of the file to show.
+    /// The lines of the file to show.
     pub lines: Option<Lines>,
 }
 
-/// `{{#lab SCENARIO [seed=N] [at_ms=N] [keys='KEYS'] [set='PATH=VALUE']… [shows='TEXT']…}}`, or `#screen` with
-/// `[size=WxH] [theme=NAME] [crop=true]` as well
+/// `{{#lab SCENARIO [seed=N] [at_ms=N] [keys='KEYS'] [set='PATH=VALUE']…
+/// [shows='TEXT']…}}`, or `#screen`, which also accepts `[size=WxH] [theme=NAME] [crop=true]`
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Screen {
     /// The scenario's name in the catalog.
     pub scenario: String,
-    /// The seed; the program's default where it is left out.
+    /// The seed, or `None` for the program's default.
     pub seed: Option<u64>,
-    /// The virtual time to show, in milliseconds; the end of the run where it is left out.
+    /// The virtual time to show, in milliseconds, or `None` for the end of the run.
     pub at_ms: Option<u64>,
-    /// Keys to press before.
+    /// The keys to press before the screen is captured.
     pub keys: String,
     /// Changes to the scenario, each as `PATH=VALUE`.
     pub settings: Vec<String>,
     /// Phrases that the screen must contain.
     pub shows: Vec<String>,
-    /// The size of the screen, if it is not the usual one.
+    /// The size of the screen, or `None` for the default.
     pub size: Option<Size>,
-    /// Its colours.
+    /// The colour theme.
     pub theme: Theme,
     /// Whether to show only the focused panel or the open page.
     pub is_cropped: bool,
 }
 
-/// `{{#draw SCENARIO [seed=N] [change='TEXT' to='TEXT'] [from_ms=N] [to_ms=N] [around=WHAT] [logs_ms=N] [versions=KEY]}}`
+/// `{{#draw SCENARIO [seed=N] [change='TEXT' to='TEXT'] [from_ms=N] [to_ms=N] [around=WHAT]
+/// [logs_ms=N] [versions=KEY]}}`
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Draw {
     /// The scenario's name in the catalog.
     pub scenario: String,
-    /// The seed; the program's default where it is left out.
+    /// The seed, or `None` for the program's default.
     pub seed: Option<u64>,
-    /// An edit of the scenario's file before the run.
+    /// An edit to apply to the scenario's file before the run.
     pub change: Option<Change>,
-    /// Which part of the run.
+    /// The part of the run to draw.
     pub frame: Frame,
-    /// The replicated logs at this moment, in the place of a part of the run.
+    /// The time at which to draw the replicated logs. If set, they are drawn instead of a part of
+    /// the run.
     pub logs_at: Option<Instant>,
-    /// The versions of this key, in the place of a part of the run.
+    /// The key whose versions should be drawn. If set, they are drawn instead of a part of the run.
     pub versions: Option<String>,
 }
 
@@ -124,30 +128,31 @@ pub struct Compare {
     pub scenario: String,
     /// The settings and their values.
     pub settings: Vec<Setting>,
-    /// The same, as the chapter has them.
+    /// The settings as they are written in the chapter.
     pub typed: Vec<String>,
-    /// The seeds.
+    /// The seeds to run.
     pub seeds: Seeds,
 }
 
 /// An edit that a chapter tells its reader to make.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Change {
-    /// What stands in the file, once.
+    /// The text to replace, which must occur exactly once in the file.
     pub from: String,
-    /// What to put there.
+    /// The replacement text.
     pub to: String,
 }
 
 impl Run {
-    /// What a reader types for the scenario: its name, or, where it was edited, a file of their own.
+    /// Returns the name that a reader would type for the scenario. This is the catalog name or, if
+    /// the scenario is edited, the name of the reader's own file.
     pub(crate) fn file_name(&self) -> String {
         file_name(&self.scenario, self.change.as_ref())
     }
 }
 
 impl Draw {
-    /// What a reader types for the scenario, as for [`Run`].
+    /// Returns the name that a reader would type for the scenario, as for [`Run`].
     pub(crate) fn file_name(&self) -> String {
         file_name(&self.scenario, self.change.as_ref())
     }
@@ -164,7 +169,7 @@ fn file_name(scenario: &str, change: Option<&Change>) -> String {
 }
 
 impl Change {
-    /// The file with the edit made, which must be possible in one place only.
+    /// Returns the file's text with the edit applied. The edit must match exactly once.
     pub(crate) fn apply(&self, file: &str) -> Result<String, String> {
         let Self { from, to } = self;
         match file.matches(from.as_str()).count() {
@@ -177,16 +182,16 @@ impl Change {
     }
 }
 
-/// A range of lines, from 1, both ends included.
+/// An inclusive range of lines, numbered from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Lines {
-    /// The first.
+    /// The first line.
     pub first: usize,
-    /// The last.
+    /// The last line.
     pub last: usize,
 }
 
-/// How our directives begin.
+/// The prefixes of this preprocessor's directives.
 pub(crate) const DIRECTIVES: [&str; 12] = [
     "{{#run",
     "{{#show",
@@ -202,7 +207,8 @@ pub(crate) const DIRECTIVES: [&str; 12] = [
     "{{#reference",
 ];
 
-/// Reads a line of a chapter. `None` where it is no directive of ours (`{{#include …}}` is mdBook's own).
+/// Parses a line of a chapter. Returns `None` if it is not one of this preprocessor's directives.
+/// For example, `{{#include …}}` belongs to mdBook.
 pub(crate) fn parse(line: &str) -> Option<Result<Directive, String>> {
     let line = line.trim();
     let at = DIRECTIVES.iter().find_map(|d| line.find(d))?;
@@ -349,7 +355,7 @@ struct Options {
 }
 
 impl Options {
-    /// Reads one option of the directive `name`, which `takes` these.
+    /// Parses one option of the directive `name`, which accepts the options in `takes`.
     fn read(&mut self, name: &str, takes: &[&str], word: &str) -> Result<(), String> {
         let (key, value) = word
             .split_once('=')
@@ -442,7 +448,8 @@ fn parse_lines(value: &str) -> Result<Lines, String> {
     }
 }
 
-/// Splits at spaces; a value may stand in single quotes, which TOML rarely needs.
+/// Splits text at spaces. A value can be enclosed in single quotes, which were chosen because TOML
+/// rarely needs them.
 fn words(text: &str) -> Result<Vec<String>, String> {
     let mut words = Vec::new();
     let mut word = String::new();

@@ -1,4 +1,4 @@
-//! Puts the program's own output where a chapter asks for it.
+//! Replaces a chapter's directives with the program's output.
 
 use crate::directive::{
     self, Compare, DIRECTIVES, Directive, Draw, Guarantees, Lines, Run, Screen,
@@ -7,56 +7,59 @@ use seedbed_scenarios::course;
 use seedbed_scenarios::file::reference;
 use std::fmt;
 
-/// Where reports and scenario files come from.
+/// A source of reports, pictures and scenario files.
 pub trait Lab {
-    /// The report of a run, or the part that is asked for, as the program prints it.
+    /// Returns the report of a run, or the requested part of it, as the program prints it.
     fn run(&self, run: &Run) -> Result<ReportText, String>;
-    /// The file of a scenario.
+    /// Returns the text of a scenario's file.
     fn show(&self, scenario: &str) -> Result<String, String>;
-    /// A PNG of the lab, as HTML.
+    /// Returns a PNG of the lab, as HTML.
     fn screen(&self, screen: &Screen) -> Result<String, String>;
-    /// The live lab, as HTML.
+    /// Returns the live lab, as HTML.
     fn figure(&self, screen: &Screen) -> Result<String, String>;
-    /// A table of what all judges say of some histories, in Markdown.
+    /// Returns a Markdown table of every checker's verdict on the named histories.
     fn verdicts(&self, histories: &[String]) -> Result<String, String>;
-    /// Which guarantees imply which, as a text.
+    /// Returns the implications between guarantees, as text.
     fn lattice(&self) -> String;
-    /// A space-time diagram, as an SVG.
+    /// Returns a space-time diagram, as SVG.
     fn draw(&self, draw: &Draw) -> Result<String, String>;
-    /// Tables of what a scenario keeps and what reads cost in it, written in several ways, in Markdown.
+    /// Returns Markdown tables that show which guarantees hold and how much reads cost in each
+    /// variant of a scenario.
     fn guarantees(&self, asked: &Guarantees) -> Result<String, String>;
-    /// Designs beside each other: as the program prints them, and as an SVG.
+    /// Returns a comparison of designs, both as the program prints it and as SVG.
     fn compare(&self, compare: &Compare) -> Result<(String, String), String>;
-    /// A table of what a scenario's leader sends under each kind of replication log, in Markdown.
+    /// Returns a Markdown table of the data that a scenario's leader sends with each kind of
+    /// replication log.
     fn logs(&self, scenario: &str) -> Result<String, String>;
 }
 
-/// A report, wrapped twice. The style sheet shows the one that fits.
+/// A report wrapped to two widths. The style sheet shows the version that fits.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReportText {
-    /// For the full width of a page.
+    /// The report wrapped for the full width of a page.
     pub wide: String,
-    /// For a phone.
+    /// The report wrapped for a phone.
     pub narrow: String,
 }
 
-/// A line of a chapter that can't be expanded.
+/// An error for a chapter line that cannot be expanded.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
-    /// The line, from 1.
+    /// The line number, starting at 1.
     pub line: usize,
-    /// What is wrong with it.
+    /// A description of the error.
     pub message: String,
 }
 
-/// Prints `12: what is wrong`.
+/// Formats the problem as `12: message`.
 impl fmt::Display for Problem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}: {}", self.line, self.message)
     }
 }
 
-/// A chapter's text with every directive replaced by a block of code, or all the lines that are wrong.
+/// Returns a chapter's text with every directive replaced by its output, or the errors from all
+/// invalid lines.
 pub fn expand(text: &str, lab: &impl Lab) -> Result<String, Vec<Problem>> {
     let mut expanded = String::with_capacity(text.len());
     let mut problems = Vec::new();
@@ -83,7 +86,8 @@ pub fn expand(text: &str, lab: &impl Lab) -> Result<String, Vec<Problem>> {
     }
 }
 
-/// A line in which directives are only spoken of, with a backslash before each.
+/// Removes the backslash before each escaped directive. Pages escape a directive to mention it
+/// without running it.
 fn unescape(line: &str) -> String {
     DIRECTIVES.iter().fold(line.to_owned(), |line, directive| {
         line.replace(&format!("\\{directive}"), directive)
@@ -128,13 +132,13 @@ fn block(directive: &Directive, lab: &impl Lab) -> Result<String, String> {
     }
 }
 
-/// A command and its output, in an element with a class for the style sheet.
+/// Formats a command and its output as an element with the given CSS class.
 fn console(class: &str, command: &str, output: &str) -> String {
     let output = output.trim_end();
     format!("<div class=\"report {class}\">\n\n```console\n$ {command}\n{output}\n```\n\n</div>\n")
 }
 
-/// Fails unless the output contains every phrase, however it is wrapped or aligned.
+/// Checks that the output contains every phrase, ignoring line wrapping and alignment.
 pub(crate) fn require_phrases(output: &str, phrases: &[String]) -> Result<(), String> {
     let unwrapped = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
     match phrases
@@ -148,13 +152,14 @@ pub(crate) fn require_phrases(output: &str, phrases: &[String]) -> Result<(), St
     }
 }
 
-/// A picture as one piece of HTML. A blank line would end it within the Markdown.
+/// Formats a picture as a single HTML block. Blank lines are removed, because they would end the
+/// block in Markdown.
 fn html(svg: &str) -> String {
     let lines: Vec<&str> = svg.lines().filter(|line| !line.trim().is_empty()).collect();
     format!("<div>\n{}\n</div>\n", lines.join("\n"))
 }
 
-/// The command that a reader types for the same output.
+/// Returns the command that a reader would type to get the same output.
 fn command(run: &Run) -> String {
     let seed = run.seed.map(|seed| format!(" --seed {seed}"));
     let details = match run.part.as_deref() {
@@ -169,7 +174,7 @@ fn command(run: &Run) -> String {
     )
 }
 
-/// The command that a reader types for the same comparison.
+/// Returns the command that a reader would type to get the same comparison.
 fn comparison(compare: &Compare) -> String {
     let is_plain = |text: &str| !text.contains([' ', '"', '{', '[']);
     let settings = compare.typed.iter().map(|typed| match is_plain(typed) {
@@ -200,7 +205,7 @@ fn cut(text: &str, lines: Option<Lines>) -> Result<String, String> {
 mod tests {
     use super::*;
 
-    /// Knows one scenario, and reports what it was asked.
+    /// A fake lab that knows one scenario and echoes the requests that it receives.
     struct Fixture;
 
     impl Lab for Fixture {

@@ -1,11 +1,13 @@
-//! The HTML of a lab in a page: a recorded picture, and the link from which `lab.js` starts the live lab.
+//! The HTML for a lab embedded in a page. It consists of a recorded picture and the link from which
+//! `lab.js` starts the live lab.
 
 use base64::prelude::*;
 use seedbed::text::explore_command;
 use seedbed::web::{Link, Screen};
 use seedbed_lab::Module;
 
-/// One block of HTML without blank lines, which would end it in Markdown.
+/// Returns the lab's HTML as a single block without blank lines, which would end the block in
+/// Markdown.
 pub(crate) fn html(link: &Link, module: Module, screen: &Screen) -> String {
     let parameters = serde_json::json!(link.parameters()).to_string();
     format!(
@@ -26,7 +28,7 @@ pub(crate) fn html(link: &Link, module: Module, screen: &Screen) -> String {
     )
 }
 
-/// A PNG that the page holds itself. Its alternative text is the text of its cells.
+/// Returns an image element with an embedded PNG. Its alternative text is the text on the screen.
 pub(crate) fn image(png: &[u8], text: &str) -> String {
     let words: Vec<&str> = text
         .split(|c: char| !c.is_ascii_graphic())

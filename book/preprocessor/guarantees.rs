@@ -1,4 +1,4 @@
-//! What a scenario keeps, and what reads cost in it, when one line of its file is written in several ways.
+//! Tables that compare the guarantees and read costs of scenario variants that differ in one line.
 
 use std::fmt::Write as _;
 
@@ -9,7 +9,7 @@ use seedbed_scenarios::history::{Function, History};
 use seedbed_scenarios::session::{self, Keep};
 use seedbed_sim::{Seed, Span};
 
-/// The guarantees of the table, in the order of its columns.
+/// The guarantees shown in the table, in column order.
 const ASKED: [&str; 6] = [
     "read-your-writes",
     "monotonic-reads",
@@ -19,17 +19,18 @@ const ASKED: [&str; 6] = [
     "linearizable",
 ];
 
-/// What one way of writing the line comes to, over all seeds.
+/// The results of one variant, over all seeds.
 struct Row {
-    /// At how many seeds each guarantee fell.
+    /// For each guarantee, the number of seeds for which it was violated.
     fell: [u64; ASKED.len()],
-    /// How long each read took.
+    /// The latency of each read.
     latencies: Vec<Span>,
-    /// How many of them a leader answered.
+    /// The number of reads that a leader served.
     at_leader: usize,
 }
 
-/// Two tables in Markdown: how often each guarantee fell, and what a read cost.
+/// Returns two Markdown tables, which show how often each guarantee was violated and what reads
+/// cost.
 pub(crate) fn table(asked: &Guarantees, original: &str) -> Result<String, String> {
     let mut kept = String::from("| |");
     for name in ASKED {
@@ -113,7 +114,7 @@ fn holds(history: &History, name: &str) -> Result<bool, String> {
     holds.ok_or_else(|| format!("{name} can't be judged in this scenario"))
 }
 
-/// What so many of a thousand do not exceed.
+/// Returns the quantile of the sorted values at `per_mille` thousandths.
 fn quantile(sorted: &[Span], per_mille: usize) -> Span {
     let rank = (sorted.len() * per_mille).div_ceil(1000).max(1);
     sorted.get(rank - 1).copied().unwrap_or_default()

@@ -1,4 +1,4 @@
-//! The catalog's scenarios, run as the program runs them.
+//! Runs the catalog's scenarios in the same way as the program does.
 
 use crate::directive::{Change, Compare, Draw, Guarantees, Run, Screen};
 use crate::expand::{Lab, ReportText, require_phrases};
@@ -18,10 +18,11 @@ use seedbed_scenarios::session::{self, Keep, Session};
 use seedbed_scenarios::{catalog, file};
 use seedbed_sim::{Instant, Seed};
 
-/// The seed that the program uses where none is given.
+/// The seed that the program uses by default.
 const DEFAULT_SEED: u64 = 1;
 
-/// The width of reports on a page and on a phone. `lab.css` has the same numbers.
+/// The width of reports on a full page. `NARROW_COLUMNS` is the width on a phone. Both must match
+/// `lab.css`.
 const WIDE_COLUMNS: usize = 88;
 const NARROW_COLUMNS: usize = 50;
 
@@ -35,7 +36,7 @@ const SCREEN: Size = Size {
 #[derive(Clone, Copy, Debug)]
 pub struct Catalog;
 
-/// The histories that chapters speak of, by name.
+/// Lists the histories that chapters refer to, by name.
 macro_rules! histories {
     ($($name:literal,)*) => {
         &[$(($name, include_str!(concat!("../histories/", $name, ".jsonl"))),)*]
@@ -53,7 +54,7 @@ const HISTORIES: &[(&str, &str)] = histories![
     "back-and-forth",
 ];
 
-/// What the judges say of one history, in the order of the catalog.
+/// Returns each checker's verdict on one history, in catalog order.
 fn judged(name: &str) -> Result<Vec<(&'static str, &'static str)>, String> {
     let known = HISTORIES.iter().find(|(known, _)| *known == name);
     let (_, text) = known.ok_or_else(|| format!("no history is called `{name}`"))?;
@@ -97,7 +98,8 @@ impl Lab for Catalog {
         table.push_str(&":-:|".repeat(histories.len()));
         table.push('\n');
         let rows = columns.first().map_or(0, Vec::len);
-        // What real time or other objects are needed for says nothing of any of them.
+        // Omit checks that are undecided for every history, such as those that need real time or
+        // other objects.
         let says_something = |row: &usize| columns.iter().any(|column| column[*row].1 != "·");
         for row in (0..rows).filter(says_something) {
             let words: Vec<&str> = columns.iter().map(|column| column[row].1).collect();
@@ -230,7 +232,7 @@ fn link(screen: &Screen) -> Link {
     }
 }
 
-/// Opens the lab as a page does, and lets it finish its background work.
+/// Opens the lab as a page does, and waits for its background work to finish.
 fn record(screen: &Screen) -> Result<WebLab, String> {
     let mut lab = WebLab::open(&link(screen), screen.size.unwrap_or(SCREEN))?;
     lab.host.finish();
@@ -239,7 +241,8 @@ fn record(screen: &Screen) -> Result<WebLab, String> {
 }
 
 impl Catalog {
-    /// A run of a scenario, edited where a chapter says so; `name` is what the reader calls it then.
+    /// Opens a run of a scenario, applying the chapter's edit if there is one. `name` is the name
+    /// under which the reader would run it.
     fn open(
         &self,
         edited: (&str, Option<&Change>),
@@ -256,7 +259,7 @@ impl Catalog {
         ))
     }
 
-    /// A scenario of the catalog, after any edit.
+    /// Loads a scenario from the catalog, applying the edit if there is one.
     fn scenario(
         &self,
         (scenario, change): (&str, Option<&Change>),
@@ -386,7 +389,7 @@ mod tests {
             assert!(image.contains(part), "{}", &image[..500]);
         }
         assert!(screen("ddia/5-44", "").is_err());
-        // Leaving leaves nothing to draw.
+        // Quitting the lab leaves nothing to draw.
         assert!(screen("ddia/5-4", "q").is_err());
     }
 

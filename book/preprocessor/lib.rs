@@ -1,8 +1,10 @@
-//! Builds the book. Pages ask for scenarios, and the preprocessor inserts what the program prints for them.
+//! Builds the book. Pages refer to scenarios, and the preprocessor inserts the program's output for
+//! them.
 //!
-//! A directive is a line such as `{{#run ddia/5-3}}` or `{{#lab ddia/5-3 at_ms=25}}`. Its scenario runs each time the book is
-//! built, so a page never shows stale output. An unknown scenario, an edit that does not apply or a broken expectation fails the
-//! build with the page's file and line. `book/src/contributing/book.md` lists the directives.
+//! A directive is a line such as `{{#run ddia/5-3}}` or `{{#lab ddia/5-3 at_ms=25}}`. Its scenario
+//! runs each time the book is built, so a page never shows stale output. An unknown scenario, an
+//! edit that does not apply or an unmet expectation fails the build, with the page's file and line.
+//! `book/src/contributing/book.md` lists the directives.
 
 mod chapters;
 mod directive;

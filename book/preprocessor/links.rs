@@ -1,16 +1,17 @@
-//! Checks the links of the built pages, including those that directives generate. Links to other sites are not followed.
+//! Checks the links of the built pages, including those that directives generate. Links to other
+//! sites are not followed.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-/// One line for each link or image below `site` whose file or anchor does not exist there.
+/// Returns one line for each link or image under `site` whose target file or anchor does not exist.
 pub(crate) fn broken(site: &Path) -> io::Result<Vec<String>> {
     let site = site.canonicalize()?;
     let mut pages = BTreeMap::new();
     read_pages(&site, &mut pages)?;
     let mut problems = Vec::new();
-    // The print page repeats all the others.
+    // Skip the print page, which duplicates all the other pages.
     for (page, html) in pages
         .iter()
         .filter(|(page, _)| !page.ends_with("print.html"))
@@ -56,7 +57,7 @@ fn read_pages(folder: &Path, pages: &mut BTreeMap<PathBuf, String>) -> io::Resul
     Ok(())
 }
 
-/// The targets of all `a` and `img` elements, as mdBook writes them.
+/// Returns the targets of all `a` and `img` elements in mdBook's HTML.
 fn targets(html: &str) -> impl Iterator<Item = &str> {
     html.split('<').filter_map(|rest| {
         let (tag, _) = rest.split_once('>')?;

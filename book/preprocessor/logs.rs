@@ -1,4 +1,4 @@
-//! One scenario under each kind of replication log, as a table.
+//! A table that compares one scenario across all kinds of replication log.
 
 use seedbed_scenarios::file;
 use seedbed_scenarios::measures::grouped;
@@ -6,7 +6,7 @@ use seedbed_scenarios::report::Number;
 use seedbed_scenarios::session::{self, Keep};
 use seedbed_sim::Seed;
 
-/// The kinds, by their names in files.
+/// The names of the kinds of log, as written in scenario files.
 const KINDS: [&str; 6] = [
     "statements",
     "statements-with-values",
@@ -16,8 +16,9 @@ const KINDS: [&str; 6] = [
     "triggers",
 ];
 
-/// What each kind sends and writes, and how many rows its followers hold otherwise in the end. `text` is the scenario's file,
-/// which must say somewhere which log it has.
+/// Returns a table of the bytes sent and written with each kind of log, and the number of rows that
+/// differ on followers at the end. `text` is the scenario's file, which must contain a `log`
+/// setting.
 pub(crate) fn table(text: &str, seed: Seed) -> Result<String, String> {
     let said = text.lines().find(|line| line.starts_with("log = \""));
     let said = said.ok_or("the scenario does not say what its log holds")?;

@@ -1,5 +1,6 @@
-//! `seedbed-book`. With `build` it builds the whole book. Without arguments it is mdBook's preprocessor, which reads the
-//! book from standard input and writes it to standard output.
+//! The `seedbed-book` program. With the argument `build`, it builds the whole book. Without
+//! arguments, it acts as mdBook's preprocessor, reading the book from standard input and writing it
+//! to standard output.
 
 use std::io::{self, Write};
 use std::process::ExitCode;
@@ -11,7 +12,7 @@ fn main() -> ExitCode {
     let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let outcome = match arguments[..] {
         [] => preprocess(),
-        // mdBook first asks whether a renderer is supported. All are.
+        // mdBook first asks whether a renderer is supported. All renderers are.
         ["supports", _] => Ok(()),
         ["build"] => build_site(None),
         ["build", "--modules", folder] => build_site(Some(folder.into())),

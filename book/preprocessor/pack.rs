@@ -1,14 +1,17 @@
 //! Packs the lab's WebAssembly module for download. `book/lab/lzma.js` unpacks it.
 //!
-//! Generic code is compiled once for each type. The copies differ in little but their sizes and the operands that the linker has filled
-//! in, so the module compresses better without the sizes, and with those operands moved to the end.
+//! Generic code is compiled once for each type. The copies differ mainly in their sizes and in the
+//! operands that the linker fills in. The module therefore compresses better if the sizes are
+//! removed and those operands are moved to the end.
 //!
 //! Before compression, the data consist of:
 //!
-//! 1. The tokens, which are the module's six rarest bytes: one for each of [`OPCODES`], a boundary and an escape.
+//! 1. The tokens, which are the module's six rarest bytes: one for each of [`OPCODES`], one for a
+//!    boundary and one for an escape.
 //! 2. The module's length and the offset of each opcode's operands, as big-endian `u32`.
-//! 3. The module. A token replaces each padded instruction, a boundary stands before and after the body of each function in place of
-//!    its size, and an escape precedes each byte that equals a token.
+//! 3. The module. Each padded instruction is replaced by a token. Each function body is enclosed in
+//!    boundary tokens instead of being prefixed with its size. Each byte that equals a token is
+//!    preceded by an escape.
 //! 4. Each opcode's operands, as three big-endian bytes.
 
 use std::io::Write;
@@ -17,8 +20,8 @@ use std::ops::Range;
 use anyhow::{Context, ensure};
 use lzma_rust2::{LzmaOptions, LzmaWriter};
 
-/// `call`, `i32.const`, `global.get` and `global.set`. The linker pads their operands to five bytes. Other bytes that happen to look the
-/// same are moved and restored too.
+/// The opcodes of `call`, `i32.const`, `global.get` and `global.set`, whose operands the linker
+/// pads to five bytes. Other bytes that happen to match this pattern are also moved and restored.
 const OPCODES: [u8; 4] = [0x10, 0x41, 0x23, 0x24];
 const BOUNDARY: usize = OPCODES.len();
 const ESCAPE: usize = BOUNDARY + 1;
@@ -28,7 +31,8 @@ const CODE_SECTION: u8 = 10;
 pub(crate) fn pack(module: &[u8]) -> anyhow::Result<Vec<u8>> {
     let data = rearrange(module)?;
     let mut options = LzmaOptions::with_preset(6);
-    // WebAssembly has no alignment: the previous byte predicts the next one, and the position does not.
+    // WebAssembly code is not aligned, so a byte can be predicted from the previous byte but not
+    // from its position.
     options.lc = 8;
     options.pb = 0;
     options.nice_len = LzmaOptions::NICE_LEN_MAX;
@@ -75,7 +79,7 @@ fn rearrange(module: &[u8]) -> anyhow::Result<Vec<u8>> {
     Ok([data, text, operands.concat()].concat())
 }
 
-/// The index in [`OPCODES`] and the operand, if `bytes` begin with a padded instruction.
+/// Returns the index in [`OPCODES`] and the operand, if `bytes` starts with a padded instruction.
 fn padded_instruction(bytes: &[u8]) -> Option<(usize, u32)> {
     let &[
         opcode,
@@ -94,7 +98,8 @@ fn padded_instruction(bytes: &[u8]) -> Option<(usize, u32)> {
     Some((index, high << 14 | middle << 7 | low))
 }
 
-/// What precedes the first function, the body of each function, and what follows the last.
+/// Splits the module into the part before the first function, the body of each function, and the
+/// part after the last.
 fn pieces(module: &[u8]) -> anyhow::Result<Vec<Range<usize>>> {
     let mut at = 8;
     loop {

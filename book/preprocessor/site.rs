@@ -44,7 +44,8 @@ pub fn build_site(modules: Option<PathBuf>) -> anyhow::Result<()> {
 }
 
 fn build_pages(root: &Path) -> anyhow::Result<()> {
-    // This program is the preprocessor too. mdBook splits the command as a shell does.
+    // This program is also the preprocessor. Its path is quoted because mdBook splits the command
+    // as a shell does.
     let program = env::current_exe()?.display().to_string();
     let quoted = format!("'{}'", program.replace('\'', r"'\''"));
     let status = Command::new("mdbook")
@@ -93,8 +94,8 @@ fn write_modules(from: &Path, to: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The module as a script, because a page opened from the disk may load scripts but may not fetch files.
-/// `lzma.js` decompresses it.
+/// Wraps the module in a script, because a page opened from disk can load scripts but cannot fetch
+/// files. `lzma.js` decompresses the module.
 fn module_script(module: &[u8]) -> anyhow::Result<String> {
     let packed = BASE64_STANDARD.encode(pack(module)?);
     Ok(format!("window.seedbedModule = \"{packed}\";\n"))

@@ -1,9 +1,10 @@
-//! The book's tests. They share one binary, because each binary has to be linked.
+//! The book's tests. They share one binary, because each additional binary would have to be linked
+//! separately.
 
 mod own_protocol;
 mod pages;
 
-// The counter's modules refer to each other from the root of their crate.
+// The counter's modules refer to each other by paths that start at the crate root.
 #[path = "../counter/api.rs"]
 mod api;
 #[path = "../../sim/examples/counter/counter.rs"]

@@ -1,4 +1,5 @@
-//! Tests the chapter "A protocol of your own", and through it the support for external protocols.
+//! Tests the chapter "A protocol of your own", which also exercises the support for external
+//! protocols.
 
 use std::fs;
 use std::io::{self, Write};
@@ -13,7 +14,8 @@ use tempfile::TempDir;
 use crate::counter::Node;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_counter");
-/// How the chapter starts the program, and how the program's replay commands begin.
+/// The command prefix that the chapter uses to start the program. The program's replay commands
+/// begin with the same prefix.
 const CARGO_RUN: &str = "cargo run -q -- ";
 const NAME: &str = "counter.toml";
 const UNSYNCED: &str = include_str!("../counter/counter.toml");
@@ -27,7 +29,7 @@ fn parse(text: &str) -> Scenario {
     file::parse_for::<Node>(NAME, text).unwrap_or_else(|errors| panic!("{errors}"))
 }
 
-/// A sweep that uses the libraries without the program.
+/// Runs a seed sweep by calling the libraries directly, without starting the program.
 fn sweep(text: &str) -> Summary {
     let (scenario, seeds) = (parse(text), Seeds { from: 1, to: 101 });
     let open = |seed| session::open(NAME, scenario.clone(), Seed(seed), Keep::Digest);
@@ -61,7 +63,7 @@ impl Folder {
             .expect("the program starts")
     }
 
-    /// The output of a command that must end with `status`.
+    /// Runs a command, asserts that it exits with `status`, and returns its output.
     fn prints(&self, arguments: &str, status: i32) -> String {
         let output = self.run(arguments);
         let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
@@ -154,7 +156,7 @@ fn a_shrunk_file_has_one_operation_and_two_crashes_and_replays() {
         text.contains(&format!("`{CARGO_RUN}shrink {NAME}")),
         "{text}"
     );
-    // The file expects the violation, and the repair removes it.
+    // The scenario file expects the violation, and the fix makes the violation disappear.
     folder.prints("run small.toml", 0);
     let repaired = folder.prints("run small.toml --set sync=true", 0);
     let cured = repaired.lines().find(|line| line.starts_with("cured"));

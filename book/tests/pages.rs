@@ -1,4 +1,5 @@
-//! The book as it lies on the disk: every page is in the summary, and every link leads somewhere.
+//! Checks the book's source files: every page must be in the summary, and every link must have a
+//! valid target.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -8,7 +9,7 @@ fn source() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("src")
 }
 
-/// All files below `folder` whose names end in `.md`, with their text.
+/// Returns all `.md` files under `folder`, with their text.
 fn pages(folder: &Path) -> Vec<(PathBuf, String)> {
     let mut pages = Vec::new();
     for entry in fs::read_dir(folder).expect("the book's source is a folder") {
@@ -23,7 +24,8 @@ fn pages(folder: &Path) -> Vec<(PathBuf, String)> {
     pages
 }
 
-/// The targets of a page's links and images, outside blocks of code: what stands in `](…)`.
+/// Returns the targets of a page's links and images, which are written as `](…)`. Code blocks are
+/// skipped.
 fn targets(text: &str) -> Vec<String> {
     let mut in_code = false;
     let prose: String = text
@@ -42,7 +44,7 @@ fn targets(text: &str) -> Vec<String> {
         .collect()
 }
 
-/// The anchors that a renderer makes of a page's headings.
+/// Returns the anchors that a renderer generates from a page's headings.
 fn anchors(text: &str) -> BTreeSet<String> {
     let headings = text.lines().filter(|line| line.starts_with('#'));
     headings
@@ -56,7 +58,7 @@ fn anchors(text: &str) -> BTreeSet<String> {
         .collect()
 }
 
-/// What is wrong with the link from `page` to `target`, if anything is.
+/// Returns a description of the problem if the link from `page` to `target` is broken.
 fn broken(page: &Path, text: &str, target: &str) -> Option<String> {
     if target.starts_with("https://") {
         return None;

@@ -5,10 +5,12 @@
 //! nodes of its protocols in [`exports!`], and the linker drops the nodes of all others. When a
 //! module is asked for a scenario that it cannot run, it replies with the module that can.
 //!
-//! An instance holds one lab. The caller writes a JSON message to [`buffer_resize`]'s address, calls [`respond`], and reads
-//! the JSON reply at [`buffer_address`]. A panic traps and leaves its message there as an error reply.
+//! Each instance holds one lab. The caller writes a JSON message to the address returned by
+//! [`buffer_resize`], calls [`respond`], and reads the JSON reply at [`buffer_address`]. A panic
+//! traps, and leaves its message in the buffer as an error reply.
 //!
-//! [`scenario_count`] and [`digest_of`] let the regression suite compare these same modules with the native program.
+//! [`scenario_count`] and [`digest_of`] let the regression suite compare these same modules with
+//! the native program.
 #![expect(
     unsafe_code,
     reason = "JavaScript calls functions by their unmangled names"
@@ -62,7 +64,8 @@ thread_local! {
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Message {
-    /// The parameters of a link, columns and rows. If it fails, the lab that was open stays open.
+    /// Opens a lab, given a link's parameters and the screen size in columns and rows. If this
+    /// fails, the previous lab stays open.
     Open(Vec<(String, String)>, u16, u16),
     /// What another module could not open from the catalog, columns and rows.
     Resume(Handover, u16, u16),
@@ -84,20 +87,20 @@ enum Reply {
     Error(String),
 }
 
-/// Makes room for a message of this length, and returns its address.
+/// Allocates a buffer for a message of `length` bytes, and returns its address.
 #[unsafe(no_mangle)]
 pub extern "C" fn buffer_resize(length: usize) -> *mut u8 {
     BUFFER.set(vec![0; length]);
     buffer_address()
 }
 
-/// The address of the reply.
+/// Returns the address of the reply.
 #[unsafe(no_mangle)]
 pub extern "C" fn buffer_address() -> *mut u8 {
     BUFFER.with_borrow_mut(Vec::as_mut_ptr)
 }
 
-/// The length of the reply in bytes.
+/// Returns the length of the reply in bytes.
 #[unsafe(no_mangle)]
 pub extern "C" fn buffer_length() -> usize {
     BUFFER.with_borrow(Vec::len)
@@ -153,7 +156,7 @@ fn store(reply: &Reply) {
     BUFFER.set(serde_json::to_vec(reply).expect("a reply is plain data"));
 }
 
-/// The number of scenarios in the catalog.
+/// Returns the number of scenarios in the catalog.
 #[unsafe(no_mangle)]
 pub extern "C" fn scenario_count() -> u32 {
     CATALOG.len() as u32
@@ -163,7 +166,7 @@ pub extern "C" fn scenario_count() -> u32 {
 /// which is exported as 0, if `nodes` lacks its protocol.
 ///
 /// # Panics
-/// If the index is out of range.
+/// Panics if the index is out of range.
 pub fn digest_of(nodes: &'static [Nodes], scenario_index: u32, seed: u64) -> Option<u64> {
     let entry = &CATALOG[scenario_index as usize];
     let mut run = Variant::from_catalog(entry, nodes)?.open(Seed(seed), Keep::Digest);
