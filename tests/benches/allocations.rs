@@ -1,7 +1,7 @@
-//! How often a delivery asks for memory, once a run is under way.
+//! A benchmark of the number of allocations per delivery in the steady state of a run.
 //!
-//! Two runs of different length are compared, so that what is made at the beginning and what grows for a while does not
-//! count: a kernel that keeps its memory has no reason to ask for more.
+//! It compares two runs of different lengths, so that start-up allocations and initial growth
+//! cancel out. A kernel that reuses its memory should need no further allocations.
 
 #![allow(clippy::print_stdout, reason = "a bench program prints its table")]
 

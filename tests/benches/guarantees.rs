@@ -1,7 +1,8 @@
-//! How many events a second the judges of whole histories get through.
+//! A benchmark of the throughput of whole-history checkers, in events per second.
 //!
-//! The history is one of a store of registers with a log: sixteen sessions write unique values and read at a replica of their
-//! own, which lags but never goes back, so that everything up to causal convergence holds and nothing ends early.
+//! The history comes from a log-based store of registers. Sixteen sessions write unique values, and
+//! each reads from its own replica, which lags but never goes backwards. Every guarantee up to
+//! causal convergence therefore holds, and no checker stops early.
 
 use std::sync::Arc;
 
@@ -15,11 +16,12 @@ use seedbed_sim::{EventId, Instant};
 const SESSIONS: u32 = 16;
 const KEYS: u32 = 64;
 
-/// A history of so many operations. Draws come from a multiplication: they need be neither good nor fair.
+/// Returns a history of `operations` operations. Its random numbers come from a simple
+/// multiplication, because their quality does not matter.
 fn history(operations: u32) -> History {
     let mut history = History::new();
     let mut log: Vec<(u32, u32)> = Vec::new();
-    // What each session's replica has applied, and what it holds.
+    // These track the position and the contents of each session's replica.
     let mut applied = vec![0; SESSIONS as usize];
     let mut held = vec![vec![None; KEYS as usize]; SESSIONS as usize];
     let mut draw = 1_u64;
@@ -114,7 +116,8 @@ fn guarantees(criterion: &mut Criterion) {
     }
 }
 
-/// What it costs to go along with a run: the standing checkers, and each of those that a scenario may ask for beside them.
+/// Measures the cost of checking a run as it progresses, for the default checkers and for each
+/// optional checker that a scenario can add.
 fn live(criterion: &mut Criterion) {
     let history = history(100_000);
     let mut group = criterion.benchmark_group(format!("{} events, live", history.len()));

@@ -1,5 +1,5 @@
-//! What the judges cost that search for an order: on generated histories of the sizes that people bring, and on the
-//! published ones.
+//! Benchmarks of the checkers that search for an order, on generated histories of realistic sizes
+//! and on published histories.
 //!
 //! ```console
 //! $ cargo benches --bench judges
@@ -22,7 +22,7 @@ use seedbed_scenarios::history::{
 use seedbed_scenarios::import::{self, Hints};
 use seedbed_sim::{EventId, Instant};
 
-/// Draws that are the same everywhere: a linear congruential generator.
+/// A linear congruential generator, which gives the same numbers on every platform.
 struct Draws(u64);
 
 impl Draws {
@@ -35,12 +35,12 @@ impl Draws {
     }
 }
 
-/// A history of so many operations of clients that are always busy, on an object that is really atomic: an operation
-/// takes effect at a random moment while it is open.
+/// A generator of histories in which clients are always busy and the shared object is truly atomic.
+/// Each operation takes effect at a random moment between its invocation and its completion.
 struct Busy {
     history: History,
     draws: Draws,
-    /// For each client its open operation, and what it returned if it has taken effect.
+    /// Each client's open operation, with its result once it has taken effect.
     open: Vec<Option<(OperationId, Option<Option<Value>>)>>,
     begun: usize,
 }
@@ -109,7 +109,7 @@ impl Busy {
     }
 }
 
-/// Half writes of new values, half reads.
+/// Returns a register history in which half of the operations write new values and half are reads.
 fn registers(clients: usize, operations: usize, keys: u64) -> History {
     let mut held = std::collections::BTreeMap::new();
     Busy::run(
@@ -133,7 +133,7 @@ fn registers(clients: usize, operations: usize, keys: u64) -> History {
     )
 }
 
-/// Half appends, half reads of the whole text.
+/// Returns a text history in which half of the operations are appends and half read the whole text.
 fn texts(clients: usize, operations: usize, keys: u64) -> History {
     let mut held = std::collections::BTreeMap::<String, String>::new();
     Busy::run(
@@ -160,7 +160,8 @@ fn texts(clients: usize, operations: usize, keys: u64) -> History {
     )
 }
 
-/// Half enqueues of new elements, half dequeues.
+/// Returns a queue history in which half of the operations enqueue new elements and half are
+/// dequeues.
 fn queues(clients: usize, operations: usize) -> History {
     let mut held = std::collections::VecDeque::new();
     Busy::run(
@@ -205,7 +206,7 @@ fn judge(check: Check, history: &History, model: Model) -> Finding {
         .finding
 }
 
-/// The same with a read near the end that found what stood there long before.
+/// Returns a copy of `history` in which a read near the end returns a long-outdated value.
 fn with_a_stale_read(history: &History) -> History {
     let mut stale = History::new();
     let reads: Vec<OperationId> = history
@@ -249,7 +250,8 @@ fn with_a_stale_read(history: &History) -> History {
     stale
 }
 
-/// Reads the histories of the published data. A relative `data` starts at the repository's root.
+/// Reads the histories in the published data set. A relative `data` path is resolved against the
+/// repository's root.
 fn published(data: &OsStr) -> Vec<(String, History)> {
     let root = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../..");
     let folder = root.join(data).join("linearizable");
@@ -257,7 +259,8 @@ fn published(data: &OsStr) -> Vec<(String, History)> {
         .expect("the published histories")
         .map(|entry| entry.expect("an entry").path())
         .filter(|path| path.extension().is_some_and(|it| it == "jsonl"))
-        // Knossos's histories need another initial value and another meaning of null.
+        // Skip Knossos's histories, which use a different initial value and give null a different
+        // meaning.
         .filter(|path| !path.to_string_lossy().contains("knossos-"))
         .collect();
     files.sort();

@@ -1,13 +1,13 @@
-//! The kernel's figures: CPU nanoseconds for each delivery with the trace off, digested and full; forks of a loaded
-//! cluster; and a whole scenario, with its history and its judges.
+//! Benchmarks of the kernel. They measure CPU nanoseconds per delivery at each trace level (off,
+//! digest and full), forks of a loaded cluster, and a whole scenario with its history and checkers.
 //!
 //! ```console
 //! $ cargo benches --bench kernel            # all of them
 //! $ cargo benches --bench kernel -- quorum  # those whose names say so
 //! ```
 //!
-//! CPU time of the thread and the best of several rounds, in which the levels take turns: on a machine that others use
-//! too, wall clocks measure the others.
+//! Each result is the thread's CPU time in the best of several rounds, with the trace levels
+//! interleaved. On a shared machine, wall-clock time would also measure other users' work.
 
 #![allow(clippy::print_stdout, reason = "a bench program prints its table")]
 
@@ -28,7 +28,7 @@ const ROUNDS: usize = 7;
 const LEVELS: [TraceLevel; 3] = [TraceLevel::Off, TraceLevel::Digest, TraceLevel::Full];
 
 fn main() {
-    // Cargo adds flags of its own.
+    // Skip the flags that Cargo adds.
     let filter = std::env::args().skip(1).find(|word| !word.starts_with('-'));
     let filter = filter.unwrap_or_default();
     println!("CPU time of a delivery, best of {ROUNDS} rounds\n");
@@ -45,7 +45,7 @@ fn main() {
     }
 }
 
-/// Ten thousand operations on five replicas, half of them reads at the leader.
+/// A scenario with ten thousand operations on five replicas, half of which are reads at the leader.
 const SCENARIO: &str = r#"schema = 1
 title = "Ten thousand operations"
 duration = "2s"
@@ -63,7 +63,7 @@ operations = 10000
 keys = { count = 1000 }
 "#;
 
-/// The CPU time of a scenario, from its beginning to its verdicts.
+/// Measures the CPU time of a scenario, from its start to its verdicts.
 fn scenarios() {
     println!("\n| a scenario of 10,000 operations on 5 replicas | ms |\n|---|--:|");
     for engine in ["memory", "hash", "lsm", "btree"] {
@@ -79,7 +79,7 @@ fn scenarios() {
     }
 }
 
-/// The CPU time that `work` takes.
+/// Runs `work` and returns its CPU time and its result.
 fn cpu_time<T>(work: impl FnOnce() -> T) -> (Duration, T) {
     let begun = ThreadTime::now();
     let made = black_box(work());
@@ -133,7 +133,8 @@ fn deliveries_in<P: Process>(world: &World<P>) -> u64 {
     deliveries.count() as u64
 }
 
-/// Forks of 5 nodes with 10,000 keys each, and what the fork pays later for what it shares.
+/// Measures the cost of forking 5 nodes with 10,000 keys each, and the overhead that shared data
+/// adds when the fork runs afterwards.
 fn forks() {
     const KEYS: u64 = 10_000;
     println!(

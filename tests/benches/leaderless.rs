@@ -1,4 +1,5 @@
-//! What a leaderless cluster costs: deliveries a CPU second, the bytes of anti-entropy, and a large cluster.
+//! Benchmarks of a leaderless cluster, which measure deliveries per CPU second, anti-entropy
+//! traffic, and the performance of a large cluster.
 //!
 //! ```console
 //! $ cargo benches --bench leaderless
@@ -21,7 +22,7 @@ use seedbed_sim::{
 
 const CLIENTS: u32 = 16;
 
-/// Replicas and clients that are 1 to 10 ms apart.
+/// Creates replicas and clients with 1 to 10 ms of latency between them.
 fn cluster(settings: Settings, engine: EngineKind) -> World<Node> {
     let replicas = settings.sites.len() as u32;
     let nodes = settings.nodes();
@@ -54,12 +55,12 @@ fn cluster(settings: Settings, engine: EngineKind) -> World<Node> {
     )
 }
 
-/// Counts messages and their bytes, and hears who was answered.
+/// An observer that counts messages and their bytes, and records which requests were answered.
 #[derive(Default)]
 struct Heard {
     answered: Vec<RequestId>,
     delivered: u64,
-    /// Bytes of messages that only anti-entropy sends.
+    /// The total bytes of anti-entropy messages.
     compared_bytes: u64,
 }
 
@@ -82,7 +83,7 @@ impl Observer<Node> for Heard {
     }
 }
 
-/// Lets clients do so many operations, on as many keys as there are, each in its turn.
+/// Runs the given number of client operations, cycling through the keys.
 fn run(
     world: &mut World<Node>,
     heard: &mut Heard,
@@ -126,7 +127,7 @@ fn run(
     assert!(asking.is_empty(), "every operation is answered");
 }
 
-/// Five replicas of every key, of which three must answer.
+/// Measures deliveries with five replicas per key and a quorum of three.
 fn deliveries() {
     println!(
         "| quorum of 3 in 5, half reads | deliveries | CPU time | million a second |\n|---|--:|--:|--:|"
@@ -134,7 +135,7 @@ fn deliveries() {
     for engine in [EngineKind::Memory, EngineKind::Hash, EngineKind::Lsm] {
         let settings = Settings {
             copies: 5,
-            // Clients that don't read would add a sibling with each write.
+            // Otherwise, clients that do not read would add a sibling with each write.
             conflicts: Conflicts::LastWriteWins,
             anti_entropy_every: None,
             ..Settings::new(5)
@@ -157,7 +158,7 @@ fn deliveries() {
     }
 }
 
-/// A replica misses some writes; anti-entropy has to find out which.
+/// Measures how much it costs anti-entropy to find the writes that a replica missed.
 fn anti_entropy() {
     println!(
         "\n| keys | missed by a replica | bytes to compare and repair | for each missed key |\n|--:|--:|--:|--:|"
@@ -192,7 +193,8 @@ fn anti_entropy() {
     }
 }
 
-/// A hundred replicas, and a hundred thousand keys with three copies each.
+/// Benchmarks a cluster of a hundred replicas that holds a hundred thousand keys, with three copies
+/// of each.
 fn large() {
     let settings = Settings::new(100);
     let begun = ThreadTime::now();

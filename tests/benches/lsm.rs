@@ -1,7 +1,7 @@
-//! What the LSM tree costs in a real directory: `cargo benches --bench lsm`.
+//! Benchmarks of the LSM tree in a real directory. Run them with `cargo benches --bench lsm`.
 //!
-//! Keys have 16 bytes and values 100, about half of which can be packed. Background work is done by the caller between
-//! batches, so that its cost is in the figures.
+//! Keys are 16 bytes and values are 100 bytes, about half of which is compressible. The caller runs
+//! background work between batches, so its cost is included in the results.
 
 use bytes::Bytes;
 use criterion::{BatchSize, Criterion, Throughput, criterion_group, criterion_main};
@@ -48,7 +48,7 @@ fn key(i: u64) -> Bytes {
     Bytes::from(format!("{i:016}"))
 }
 
-/// Every row once, in a drawn order.
+/// Returns batches that write every row once, in random order.
 fn batches(random: &mut Stream) -> Vec<Vec<Change>> {
     let mut numbers: Vec<u64> = (0..ROWS).collect();
     random.shuffle(&mut numbers);

@@ -1,4 +1,5 @@
-//! What draws cost, since every message takes some: a stream's draw, a fate, a sample of each distribution, a rank.
+//! Benchmarks of random sampling, which is needed for every message. They measure a draw from a
+//! `Stream`, a call to `fate`, a sample from each distribution, and a Zipf sample.
 
 use std::hint::black_box;
 
@@ -10,7 +11,7 @@ use seedbed_sim::{
 fn draws(c: &mut Criterion) {
     let mut stream = Stream::named(Seed(1), "bench");
     c.bench_function("a draw from a stream", |b| b.iter(|| stream.next_u64()));
-    // Each fate hangs on the one before, as those of a chain of messages do.
+    // Each call to `fate` depends on the result of the previous call, as in a chain of messages.
     let mut cause = PathKey(1);
     c.bench_function("a fate", |b| {
         b.iter(|| {
@@ -46,7 +47,8 @@ fn samples(c: &mut Criterion) {
         let distribution = black_box(distribution.expect("sensible parameters"));
         group.bench_function(name, |b| {
             b.iter(|| {
-                // Draws that a branch predictor can't learn, for the price of a multiplication.
+                // A single multiplication is enough to produce values that a branch predictor
+                // cannot learn.
                 cause.0 = cause
                     .0
                     .wrapping_mul(0x5851_F42D_4C95_7F2D)

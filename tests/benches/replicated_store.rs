@@ -1,5 +1,5 @@
-//! What a replicated store costs in the world: deliveries a second with the trace off, digested and full, on the log
-//! engine and in memory; forks; seeks.
+//! Benchmarks of a replicated store in the simulator. They measure forks, seeks, and deliveries per
+//! second at each trace level, on both the log engine and the in-memory engine.
 
 use std::hint::black_box;
 

@@ -1,10 +1,12 @@
-//! How long it takes to shrink a failing run of 2,000 operations and 20 faults to a few steps, and to explain them.
+//! A benchmark of the time needed to shrink a failing run of 2,000 operations and 20 faults to a
+//! few steps, and to explain the result.
 //!
-//! Three bugs are planted, one for each of three checks: a jump to the operations of the witness is all that two of them
-//! need.
+//! Three bugs are planted, one for each of three checks. For two of the bugs, it is enough to keep
+//! only the witness's operations.
 //!
-//! Then the same for 12,000 writes of a kilobyte, which two wiped disks lose: one run of them takes many times as long as all
-//! candidates together may.
+//! A second benchmark shrinks a run of 12,000 one-kilobyte writes that are lost when two disks are
+//! wiped. Running that scenario once takes many times longer than the budget for all candidates
+//! together.
 
 use std::hint::black_box;
 
@@ -23,7 +25,7 @@ fn shrunk(scenario: &Scenario, seed: Seed, planted: Planted, check: &str) -> Opt
     shrink("bench", scenario, seed, Some(check), &lab).ok()
 }
 
-/// Whether the run has as many operations as it should, and violates the check.
+/// Returns whether the run has the expected number of operations and violates the check.
 fn fits(scenario: &Scenario, seed: Seed, planted: Planted, check: &str) -> bool {
     let run = open_planted("bench", scenario.clone(), seed, Keep::Digest, planted);
     let report = run.report();

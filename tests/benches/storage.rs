@@ -1,7 +1,7 @@
-//! What the storage engines cost: `cargo benches --bench storage`.
+//! Benchmarks of the storage engines. Run them with `cargo benches --bench storage`.
 //!
-//! Keys have 16 bytes and values 100. The disk takes no virtual time, so that what is measured is the engine and the
-//! simulator's own work for the disk.
+//! Keys are 16 bytes and values are 100 bytes. The disk takes no virtual time, so the results
+//! measure only the engine and the simulator's own overhead for the disk.
 
 use std::hint::black_box;
 
@@ -23,7 +23,7 @@ fn keys(count: u64) -> Vec<Bytes> {
     (0..count).map(key).collect()
 }
 
-/// An engine with a row for each key, and the keys in a random order.
+/// Returns an engine with a row for each key, and the keys in random order.
 fn filled(kind: EngineKind, count: u64) -> (SimDisk, Box<dyn Engine>, Vec<Bytes>) {
     let (mut disk, mut engine) = open(kind);
     let mut keys = keys(count);
@@ -69,7 +69,7 @@ fn log(c: &mut Criterion) {
     let mut group = c.benchmark_group("log");
     let value = Bytes::from(vec![9; VALUE_BYTES]);
     let batch = [Change::Put(keys(1)[0].clone(), value)];
-    // The log grows with every put: begin anew now and then, as a run does.
+    // The log grows with every put, so start afresh periodically, as a run does.
     let puts = 10_000;
     group.throughput(Throughput::Elements(puts));
     let write = |sync_every: u64| {

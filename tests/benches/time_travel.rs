@@ -1,4 +1,5 @@
-//! What it costs to go to any step of a run of a million events, and what its checkpoints take.
+//! Benchmarks of the time to seek to any step in a run of a million events, and of the cost of its
+//! checkpoints.
 
 #![allow(clippy::print_stdout, reason = "a bench program prints its figures")]
 
@@ -15,7 +16,8 @@ static ALLOCATOR: &StatsAlloc<System> = &INSTRUMENTED_SYSTEM;
 
 const SEEKS: u64 = 400;
 
-/// Runs to the end: how long it took, and how much memory is held then.
+/// Runs a session to its end. Returns the session, the elapsed time, and the amount of memory that
+/// the session holds at the end.
 fn run(mut session: Box<dyn Session>) -> (Box<dyn Session>, f64, f64) {
     let (began, region) = (Instant::now(), Region::new(ALLOCATOR));
     session.run_to_end();
@@ -33,7 +35,8 @@ fn main() {
     let fork = session.fork();
     let mut times: Vec<f64> = (0..SEEKS)
         .map(|n| {
-            // A large step around the run, so that no seek is near the one before.
+            // Stepping through the run with a large stride, and wrapping around at its end, keeps
+            // each seek far from the previous one.
             let target = n * (steps / 5 * 2 + 7_919) % steps;
             let began = Instant::now();
             session.seek(target);

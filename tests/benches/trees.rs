@@ -1,7 +1,7 @@
-//! What the B-trees cost in a real directory: `cargo benches --bench trees`.
+//! Benchmarks of the B-trees in a real directory. Run them with `cargo benches --bench trees`.
 //!
-//! Keys have 16 bytes and values 100, in batches of 1,000; each fill and overwrite ends with a sync. The pool takes
-//! everything (`warm`), or a quarter of it (`cold`).
+//! Keys are 16 bytes and values are 100 bytes, written in batches of 1,000. Each fill and overwrite
+//! ends with a sync. The pool holds either all of the data (`warm`) or a quarter of it (`cold`).
 
 use std::hint::black_box;
 

@@ -1,4 +1,5 @@
-//! What the world costs: deliveries in ping-pong with the trace off, digested and full; forks.
+//! Benchmarks of the world, which measure forks and ping-pong deliveries at each trace level (off,
+//! digest and full).
 
 use std::hint::black_box;
 
@@ -11,7 +12,8 @@ mod ping_pong;
 use ping_pong::{Player, game};
 
 fn deliveries(c: &mut Criterion) {
-    // A delivery takes 5.5 ms of virtual time on average; this is about 100,000 of them, counted exactly below.
+    // A delivery takes 5.5 ms of virtual time on average, so this gives about 100,000 deliveries.
+    // They are counted exactly below.
     let until = Instant::from_millis(550_000);
     let mut counted = game(TraceLevel::Digest);
     counted.run_until(until, &mut ());

@@ -1,4 +1,4 @@
-//! Saying how two runs that should be one differ.
+//! Helpers that report how two supposedly identical runs differ.
 
 use seedbed_scenarios::session::Session;
 use seedbed_scenarios::view::{LogLine, View, Window};
@@ -6,8 +6,9 @@ use seedbed_sim::Instant;
 
 use crate::runs;
 
-/// The first event at which the traces of two runs part, in words; `None` when they do not. Both must have been opened
-/// with [`Keep::Everything`](seedbed_scenarios::session::Keep).
+/// Describes the first event at which the traces of two runs differ, or returns `None` if they are
+/// identical. Both runs must have been opened with
+/// [`Keep::Everything`](seedbed_scenarios::session::Keep).
 pub fn first_difference(one: &dyn Session, other: &dyn Session) -> Option<String> {
     let (mut ones, mut others) = (one.trace(), other.trace());
     let tell = |line: Option<&LogLine>| match line {
@@ -33,11 +34,12 @@ pub fn first_difference(one: &dyn Session, other: &dyn Session) -> Option<String
     }
 }
 
-/// Demands that two runs of one scenario and seed, driven differently, are at the same place and look the same there:
-/// digest, position, time, report, and views of several windows.
+/// Asserts that two differently driven runs of the same scenario and seed have the same digest,
+/// position, time, report, and views of several windows.
 ///
 /// # Panics
-/// When they differ; the message says in what, and shows the first event that differs where both kept their events.
+/// Panics if the runs differ. The message describes the difference, and shows the first differing
+/// event if both runs kept their events.
 pub fn assert_same(what: &str, one: &dyn Session, other: &dyn Session) {
     if one.digest() != other.digest() {
         let difference = first_difference(one, other);
@@ -56,17 +58,18 @@ pub fn assert_same(what: &str, one: &dyn Session, other: &dyn Session) {
     }
 }
 
-/// Demands that the reports of two runs are the same, byte for byte.
+/// Asserts that the reports of two runs are identical, byte for byte.
 ///
 /// # Panics
-/// When they differ.
+/// Panics if the reports differ.
 pub fn assert_same_report(what: &str, one: &dyn Session, other: &dyn Session) {
     let (one, other) = (one.report(), other.report());
     assert_eq!(one.to_text(), other.to_text(), "{what}: report as text");
     assert_eq!(one.to_json(), other.to_json(), "{what}: report as JSON");
 }
 
-/// The whole run; a narrow strip in its middle; its end, and what has not come yet.
+/// Returns three windows: the whole run, a narrow strip in its middle, and one that extends past
+/// its end.
 fn windows(run: &dyn Session) -> [Window; 3] {
     let now = run.now().as_nanos();
     let at = |per_mille: u64| Instant::from_nanos(now / 1000 * per_mille);
@@ -94,7 +97,7 @@ fn assert_same_view(what: &str, mut one: View, mut other: View) {
     assert_eq!(one, other, "{what}: view");
 }
 
-/// What a failing test prints: how to see this run again.
+/// Returns the command that reproduces a run, for a failing test to print.
 pub fn replay(name: &str, seed: u64) -> String {
     format!("cargo run -p seedbed -- explore {name} --seed {seed}")
 }

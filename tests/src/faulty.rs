@@ -1,4 +1,4 @@
-//! A cluster to which much happens: whatever is wrong with its replicas, one of twenty faults may bring it out.
+//! A cluster that suffers twenty faults, any of which may expose a bug in its replicas.
 
 use std::fmt::Write as _;
 
@@ -6,7 +6,7 @@ use seedbed_scenarios::file::Scenario;
 
 use crate::runs;
 
-/// How many faults there are.
+/// The number of faults.
 pub const FAULTS: u64 = 20;
 
 const CLUSTER: &str = r#"
@@ -34,16 +34,16 @@ reads_percent = 50
 deletes_percent = 5
 "#;
 
-/// How much its clients do.
+/// The amount of work that the clients do.
 #[derive(Clone, Copy, Debug)]
 pub enum Work {
-    /// Eight clients for three seconds.
+    /// Eight clients run for three seconds.
     Usual,
-    /// Twelve clients, until they have done so many operations between them.
+    /// Twelve clients run until they have completed this many operations in total.
     Operations(u64),
 }
 
-/// The file of the cluster before anything happens to it.
+/// Returns the cluster's scenario file without any faults.
 pub fn before(work: Work) -> String {
     let (duration, clients) = match work {
         Work::Usual => ("3s", "clients = 8\n".to_owned()),
@@ -53,10 +53,10 @@ pub fn before(work: Work) -> String {
     CLUSTER.replacen("schema = 1", &head, 1) + &clients
 }
 
-/// The cluster, with twenty faults at instants that are no round numbers.
+/// Returns the cluster's scenario, with twenty faults at irregular instants.
 ///
 /// # Panics
-/// Never: the file is right.
+/// Never panics, because the generated file is valid.
 pub fn cluster(work: Work) -> Scenario {
     let mut text = before(work);
     for number in 0..FAULTS {
@@ -79,11 +79,11 @@ pub fn cluster(work: Work) -> Scenario {
     runs::parse(&text)
 }
 
-/// A standby is set up anew, and before it has a copy the primary's disk is gone: most of what was acknowledged is lost.
-/// Clients write 300 times a second.
+/// Returns a scenario in which a standby is rebuilt and the primary's disk is wiped before the
+/// standby has a copy, so most acknowledged writes are lost. Clients write 300 times a second.
 ///
 /// # Panics
-/// When it lasts for less than four seconds.
+/// Panics if `seconds` is less than four.
 pub fn wiped_twice(seconds: u64) -> Scenario {
     runs::parse(&format!(
         r#"

@@ -1,11 +1,12 @@
-//! A run of a million events, for what has to hold at size.
+//! A run of a million events, for testing properties at scale.
 
 use seedbed_scenarios::session::{self, Keep, Session};
 use seedbed_sim::Seed;
 
 use crate::runs::parse;
 
-/// Five replicas on memory engines, 16 clients that never rest, and a fault now and then.
+/// A scenario with five replicas on in-memory engines, 16 continuously busy clients, and occasional
+/// faults.
 pub const SCENARIO: &str = r#"
 schema = 1
 title = "A million events"
@@ -43,7 +44,7 @@ kind = "pause"
 node = "follower-2"
 "#;
 
-/// The run at its beginning.
+/// Opens a new run of the scenario.
 pub fn open(seed: u64) -> Box<dyn Session> {
     session::open("long.toml", parse(SCENARIO), Seed(seed), Keep::Everything)
 }

@@ -1,4 +1,5 @@
-//! Random clusters of a mode of replication, and everything that may strike them: inside the mode's budget, or one step beyond.
+//! Generates random clusters for a replication mode, with random faults that are either within the
+//! mode's fault budget or one step beyond it.
 //!
 //! ```text
 //!   0 s              2 s     2.2 s      2.4 s        2.6 s                    2.7 s   heal, settle
@@ -19,29 +20,30 @@ use seedbed_sim::{Fault, Instant, Seed, Span, Stream};
 
 use crate::runs::{everything, parse};
 
-/// When all faults are over.
+/// The time by which all faults have ended.
 const FAULTS_END: Span = Span::from_millis(2_200);
-/// When it is asked what would be left without the leader.
+/// The time at which the run is forked to check what would survive the loss of the leader.
 const LEADER_BURNS: Instant = Instant::from_millis(2_600);
-/// How long the others then have to come back.
+/// The time allowed for the other replicas to restart after the leader is lost.
 const COMING_BACK: Span = Span::from_secs(1);
 
-/// What came of a run.
+/// The outcome of a run.
 pub struct Outcome {
-    /// What was run, for saving it.
+    /// The scenario that was run, so that it can be saved.
     pub scenario: Scenario,
-    /// What the judges say.
+    /// The report with the checkers' verdicts.
     pub report: Report,
-    /// Who else had what was acknowledged.
+    /// The copies of the acknowledged writes on replicas other than the leader.
     pub copies: Copies,
-    /// Two updates that were acknowledged in one place of the log: two leaders have led in one epoch.
+    /// Two updates that were acknowledged at the same log position, which means that an epoch had
+    /// two leaders.
     pub split: Option<[Operation; 2]>,
 }
 
-/// A cluster of the mode, drawn from the seed, with the faults that strike it.
+/// Generates a random cluster of the given mode from `seed`, together with its faults.
 ///
 /// # Panics
-/// When the mode's settings are wrong.
+/// Panics if the mode's settings are invalid.
 pub fn draw(mode: &Mode, seed: u64, beyond: Option<&Step>) -> Scenario {
     let mut scenario = parse(&text(mode, seed, beyond));
     let leader = scenario.leader();
@@ -104,7 +106,8 @@ fn text(mode: &Mode, seed: u64, beyond: Option<&Step>) -> String {
         _ => text.to_owned(),
     };
     let (cluster, service) = (told(mode.cluster), told(&service(mode)));
-    // What a log has, and what an engine without one must have.
+    // Protocols that have a log are given the log settings. The other protocols need an engine that
+    // stores data on disk.
     let (engine, log) = match (mode.protocol, engine) {
         ("leaderless" | "multi-leader", "memory") => ("btree", String::new()),
         ("leaderless" | "multi-leader", engine) => (engine, String::new()),
@@ -179,10 +182,11 @@ end = "2s"
     )
 }
 
-/// Calls `test`, which counts acknowledged operations, with ten thousand seeds on two threads. `FROM=6000` resumes an interrupted run.
+/// Calls `test` with ten thousand seeds, on two threads. `test` returns a count of acknowledged
+/// operations. To resume an interrupted run, set `FROM`, as in `FROM=6000`.
 ///
 /// # Panics
-/// When `test` does.
+/// Panics if `test` panics.
 #[allow(clippy::print_stdout, reason = "long runs say how far they are")]
 pub fn ten_thousand(name: &str, test: impl Fn(u64) -> u64 + Sync) {
     let from = std::env::var("FROM").ok();
@@ -196,7 +200,7 @@ pub fn ten_thousand(name: &str, test: impl Fn(u64) -> u64 + Sync) {
     println!("{name}: seeds {from}..10000, {acknowledged} operations acknowledged");
 }
 
-/// The `[[service]]` that a mode needs; empty where it needs none.
+/// Returns the `[[service]]` table that a mode needs, or an empty string if it needs none.
 pub fn service(mode: &Mode) -> String {
     match mode.service {
         "" => String::new(),
@@ -204,7 +208,7 @@ pub fn service(mode: &Mode) -> String {
     }
 }
 
-/// Runs a scenario that was [drawn](draw).
+/// Runs a [generated](draw) scenario.
 pub fn run(scenario: &Scenario, seed: u64, planted: Planted) -> Outcome {
     let of_it = scenario.clone();
     let mut session =
@@ -221,7 +225,7 @@ pub fn run(scenario: &Scenario, seed: u64, planted: Planted) -> Outcome {
 }
 
 impl Outcome {
-    /// What the mode has promised and was not kept, by name.
+    /// Returns the names of the mode's guarantees that were not kept.
     pub fn broken(&self, mode: &Mode) -> Vec<String> {
         let mut broken: Vec<String> = Vec::new();
         for promise in mode.promises {
@@ -240,10 +244,10 @@ impl Outcome {
         broken
     }
 
-    /// What a judge says.
+    /// Returns whether a check holds, or `None` if it is undecided.
     ///
     /// # Panics
-    /// When it was not asked.
+    /// Panics if the check was not run.
     pub fn holds(&self, check: &str) -> Option<bool> {
         let mut verdicts = self.report.verdicts.iter();
         let verdict = verdicts.find(|verdict| verdict.check == check);
@@ -252,7 +256,7 @@ impl Outcome {
             .holds
     }
 
-    /// How to see it again.
+    /// Returns instructions for reproducing the run.
     pub fn told(&self, seed: u64) -> String {
         format!(
             "save the file below as promise.toml and run\n\
@@ -268,7 +272,8 @@ fn replicas(session: &dyn Session) -> Vec<NodeView> {
     nodes.into_iter().filter(|node| node.is_replica).collect()
 }
 
-/// All replicas crash, and the leader never comes back: how many of the others have everything that was acknowledged by then?
+/// Crashes all replicas, restarts all but the leader, and counts those that have every write
+/// acknowledged so far.
 fn copies_without_leader(session: &dyn Session) -> Copies {
     let operations = session.operations();
     let last = acknowledged(&operations)
@@ -300,12 +305,12 @@ fn copies_without_leader(session: &dyn Session) -> Copies {
     }
 }
 
-/// The updates that were acknowledged, with their places in the log.
+/// Returns the acknowledged updates with their log positions.
 fn acknowledged(operations: &[Operation]) -> impl Iterator<Item = (u64, &Operation)> {
     let updates = operations.iter().filter(|it| it.is_update());
     updates.filter_map(|it| {
         let completed = it.completed.as_ref()?;
-        // Without a log there are no places.
+        // A protocol without a log has no positions.
         let counts = matches!(completed.completion, Completion::Ok(_)) && completed.position > 0;
         counts.then_some((completed.position, it))
     })

@@ -1,4 +1,4 @@
-//! Opening runs, and telling people how to see them again.
+//! Helpers for opening runs and for producing instructions on how to reproduce them.
 
 use seedbed_scenarios::catalog;
 use seedbed_scenarios::file::{self, Scenario};
@@ -6,18 +6,19 @@ use seedbed_scenarios::session::{self, Keep, Session};
 use seedbed_scenarios::view::Window;
 use seedbed_sim::{Instant, NodeId, Seed};
 
-/// The scenario of the catalog with this name.
+/// Loads the named scenario from the catalog.
 ///
 /// # Panics
-/// When there is none.
+/// Panics if there is no such scenario.
 pub fn scenario(name: &str) -> Scenario {
     catalog::load(name).unwrap_or_else(|unknown| panic!("{unknown}"))
 }
 
-/// The file of a scenario of the catalog with one piece replaced, which it must hold exactly once.
+/// Returns the text of a catalog scenario with `old` replaced by `new`. `old` must occur exactly
+/// once.
 ///
 /// # Panics
-/// When there is no such scenario, or the piece is not in it once.
+/// Panics if there is no such scenario, or if `old` does not occur exactly once.
 pub fn changed(name: &str, old: &str, new: &str) -> String {
     let text = catalog::find(name)
         .unwrap_or_else(|unknown| panic!("{unknown}"))
@@ -26,34 +27,34 @@ pub fn changed(name: &str, old: &str, new: &str) -> String {
     text.replace(old, new)
 }
 
-/// A scenario from the text of a file.
+/// Parses a scenario from the text of a file.
 ///
 /// # Panics
-/// When the file is wrong; the message shows where.
+/// Panics if the text is invalid. The message shows the location.
 pub fn parse(text: &str) -> Scenario {
     file::parse("test.toml", text).unwrap_or_else(|errors| panic!("{errors}"))
 }
 
-/// A run of a scenario of the catalog, at its beginning.
+/// Opens a new run of a scenario from the catalog.
 ///
 /// # Panics
-/// When there is no such scenario.
+/// Panics if there is no such scenario.
 pub fn open(name: &str, seed: u64, keep: Keep) -> Box<dyn Session> {
     session::open(name, scenario(name), Seed(seed), keep)
 }
 
-/// A run of a scenario from the text of a file, at its beginning.
+/// Opens a new run of a scenario given as text.
 ///
 /// # Panics
-/// When the file is wrong.
+/// Panics if the text is invalid.
 pub fn open_text(text: &str, seed: u64) -> Box<dyn Session> {
     session::open("test.toml", parse(text), Seed(seed), Keep::Digest)
 }
 
-/// The node with this name.
+/// Returns the node with this name.
 ///
 /// # Panics
-/// When the run has none.
+/// Panics if the run has no such node.
 pub fn node(run: &dyn Session, name: &str) -> NodeId {
     let view = run.view(everything(run));
     let node = view.nodes.iter().find(|node| node.name == name);
@@ -61,7 +62,8 @@ pub fn node(run: &dyn Session, name: &str) -> NodeId {
         .id
 }
 
-/// A window on the whole run so far, wide enough to show every operation and event of a scenario in the catalog.
+/// Returns a window over the whole run so far, which is large enough to show every operation and
+/// event of any catalog scenario.
 pub fn everything(run: &dyn Session) -> Window {
     Window {
         from: Instant::ZERO,

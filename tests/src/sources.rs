@@ -1,7 +1,8 @@
-//! Reading the project's own sources, to test the sentences that say what is absent.
+//! Helpers that read the project's own sources, to test documented claims about what the code does
+//! not use.
 //!
-//! This is no parser of Rust. It drops comments and tests and looks at words and paths, which rustfmt keeps regular; it
-//! would rather find too much than too little.
+//! This is not a Rust parser. It strips comments and tests, and then examines words and paths,
+//! relying on rustfmt to keep their layout regular. It errs on the side of false positives.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -10,34 +11,34 @@ use std::path::{Path, PathBuf};
 /// One source file.
 #[derive(Clone, Debug)]
 pub struct Source {
-    /// Its path from the root of the repository, with `/`.
+    /// The file's path from the root of the repository, with `/` as the separator.
     pub path: String,
-    /// What it holds.
+    /// The file's contents.
     pub text: String,
-    /// The same without comments and without `#[cfg(test)]` modules.
+    /// The file's contents without comments and `#[cfg(test)]` modules.
     pub code: String,
 }
 
-/// The root of the repository.
+/// Returns the root of the repository.
 pub fn root() -> PathBuf {
     let tests = Path::new(env!("CARGO_MANIFEST_DIR"));
     tests.parent().expect("a parent folder").to_path_buf()
 }
 
-/// A file of the repository.
+/// Reads a file from the repository.
 ///
 /// # Panics
-/// When it can't be read.
+/// Panics if the file cannot be read.
 pub fn read(path: &str) -> String {
     fs::read_to_string(root().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
 }
 
-/// What stands between backticks.
+/// Returns the pieces of `text` that are between backticks.
 pub fn quoted(text: &str) -> impl Iterator<Item = &str> {
     text.split('`').skip(1).step_by(2)
 }
 
-/// The names of the tests under these folders: functions that follow `#[test]`.
+/// Returns the names of the `#[test]` functions under these folders.
 pub fn test_names(folders: &[&str]) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
     for source in folders.iter().flat_map(|folder| all(folder)) {
@@ -50,10 +51,10 @@ pub fn test_names(folders: &[&str]) -> BTreeSet<String> {
     found
 }
 
-/// The rows of the tables of a page's section, up to the next section, without heads: their cells.
+/// Returns the cells of each table row in one section of a page, excluding header rows.
 ///
 /// # Panics
-/// When the page has no such section.
+/// Panics if the page has no such section.
 pub fn table<'a>(page: &'a str, section: &str) -> Vec<Vec<&'a str>> {
     let (_, rest) = page
         .split_once(&format!("## {section}\n"))
@@ -75,10 +76,10 @@ pub fn table<'a>(page: &'a str, section: &str) -> Vec<Vec<&'a str>> {
     rows
 }
 
-/// The Rust files under a folder, tests and benches too, in order.
+/// Returns the Rust files under a folder in sorted order, including tests and benchmarks.
 ///
 /// # Panics
-/// When the folder can't be read.
+/// Panics if the folder cannot be read.
 pub fn all(folder: &str) -> Vec<Source> {
     let mut paths = Vec::new();
     collect(&root().join(folder), &mut paths);
@@ -86,10 +87,10 @@ pub fn all(folder: &str) -> Vec<Source> {
     paths.iter().map(|path| source(path)).collect()
 }
 
-/// The Rust files under a folder that are part of the program: no files of tests.
+/// Returns the Rust files under a folder, excluding test files.
 ///
 /// # Panics
-/// When the folder can't be read, or holds nothing.
+/// Panics if the folder cannot be read or is empty.
 pub fn production(folder: &str) -> Vec<Source> {
     let all = all(folder);
     let test_modules: Vec<String> = all.iter().flat_map(test_modules).collect();
@@ -136,13 +137,13 @@ fn without_comments(text: &str) -> String {
     text.lines().map(code).collect::<Vec<_>>().join("\n")
 }
 
-/// Cuts off the module of tests at the end of a file.
+/// Removes the test module from the end of a file.
 fn without_tests(code: &str) -> String {
     let end = code.find("#[cfg(test)]\nmod tests {");
     code[..end.unwrap_or(code.len())].to_owned()
 }
 
-/// The modules that a file declares for tests, as paths without `.rs`.
+/// Returns the test modules that a file declares, as paths without `.rs`.
 fn test_modules(source: &Source) -> Vec<String> {
     let (folder, name) = source.path.rsplit_once('/').expect("it is in a folder");
     let home = match name {
@@ -163,14 +164,15 @@ fn test_modules(source: &Source) -> Vec<String> {
 }
 
 impl Source {
-    /// The first names after `root::` in every path of the code: of `seedbed_sim::{disk::X, Span}` it is `disk` and
-    /// `Span`. What is imported as a whole gives `*`.
+    /// Returns the first name after `root::` in every path in the code. For
+    /// `seedbed_sim::{disk::X, Span}`, these are `disk` and `Span`. An import of `root` itself is
+    /// reported as `*`.
     pub fn names_of(&self, root: &str) -> BTreeSet<String> {
         let mut names = BTreeSet::new();
         for after in self.after_word(root) {
             match after.strip_prefix("::") {
                 Some(path) => first_names(path, &mut names),
-                // Of `pub(crate)`.
+                // This is the `crate` in `pub(crate)`.
                 None if after.starts_with(')') => {}
                 None => {
                     names.insert("*".to_owned());
@@ -180,12 +182,12 @@ impl Source {
         names
     }
 
-    /// Whether a word is in the code; `std::fs` is one word.
+    /// Returns whether the code contains `word`. A path such as `std::fs` counts as one word.
     pub fn has_word(&self, word: &str) -> bool {
         self.after_word(word).next().is_some()
     }
 
-    /// What stands behind each occurrence of a word.
+    /// Returns the text that follows each occurrence of `word`.
     pub fn after_word<'a>(&'a self, word: &'a str) -> impl Iterator<Item = &'a str> {
         self.code.match_indices(word).filter_map(move |(at, _)| {
             let (before, after) = (&self.code[..at], &self.code[at + word.len()..]);
@@ -195,7 +197,7 @@ impl Source {
         })
     }
 
-    /// Whether the code makes a value of a struct by naming its fields.
+    /// Returns whether the code constructs the named struct with a struct literal.
     pub fn makes(&self, name: &str) -> bool {
         self.code.match_indices(name).any(|(at, _)| {
             let (before, after) = (&self.code[..at], &self.code[at + name.len()..]);
@@ -207,7 +209,7 @@ impl Source {
     }
 }
 
-/// The first name of a path, or those of a group of paths.
+/// Adds the first name of a path, or of each path in a group, to `names`.
 fn first_names(path: &str, names: &mut BTreeSet<String>) {
     let first = |path: &str| -> String {
         let is_name = |c: &char| c.is_alphanumeric() || *c == '_' || *c == '*';

@@ -1,7 +1,9 @@
-//! One seed gives the same run on a 32-bit platform with different hashing and a different maths library. Node.js runs the
-//! catalog in the lab's WebAssembly modules, built with overflow checks, and the digests must equal the native ones.
+//! One seed gives the same run on a 32-bit platform with different hashing and a different maths
+//! library. Node.js runs the catalog in the lab's WebAssembly modules, built with overflow checks,
+//! and the digests must equal the native ones.
 //!
-//! Where there is no Node.js or no Rust target `wasm32-unknown-unknown`, the test says so and passes.
+//! If Node.js or the Rust target `wasm32-unknown-unknown` is missing, the test prints a notice and
+//! passes.
 
 use std::fs;
 use std::io::Write as _;
@@ -14,7 +16,7 @@ use seedbed_tests::runs::open;
 use seedbed_tests::sources::root;
 
 const TARGET: &str = "wasm32-unknown-unknown";
-/// The scenarios of the catalog take turns with them.
+/// The seeds, which are assigned to the catalog's scenarios in rotation.
 const SEEDS: [u64; 4] = [u64::MAX, 1, 2, 3];
 
 /// For each module, a source file that only the nodes of its protocols use.
@@ -42,7 +44,7 @@ Promise.all(files.map(load)).then((results) => {
 });
 "#;
 
-/// What a command prints; `None` when it can't be run or fails.
+/// Returns a command's output, or `None` if it cannot be run or fails.
 fn output_of(command: &mut Command) -> Option<String> {
     let output = command
         .output()
@@ -51,7 +53,7 @@ fn output_of(command: &mut Command) -> Option<String> {
     Some(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
-/// Why WebAssembly can't be tested here, if it can't.
+/// Returns the reason why WebAssembly cannot be tested on this machine, if there is one.
 fn what_is_missing() -> Option<&'static str> {
     if output_of(Command::new("node").arg("--version")).is_none() {
         return Some("there is no Node.js");
@@ -67,7 +69,8 @@ fn build() -> Vec<(String, PathBuf)> {
     let output = Command::new(env!("CARGO"))
         .current_dir(root())
         .arg("lab")
-        // What was meant for the native build of a test under coverage or the like.
+        // Do not inherit flags that are meant for the native test build, such as those for
+        // measuring coverage.
         .env_remove("RUSTFLAGS")
         .output()
         .expect("cargo can be run");
@@ -107,7 +110,8 @@ fn assert_no_module_has_the_nodes_of_another(modules: &[(String, PathBuf)]) {
 #[test]
 fn one_seed_is_the_same_run_under_webassembly() {
     if let Some(missing) = what_is_missing() {
-        // Not by a macro, whose words the harness would keep to itself when the test passes.
+        // Write to stderr directly, because the test harness hides the output of print macros when
+        // a test passes.
         writeln!(std::io::stderr(), "skipped: {missing}").expect("stderr takes a line");
         return;
     }

@@ -1,8 +1,10 @@
-//! The scenarios of the catalog come out as they did before. (That they meet their expectations at 200 seeds is held in
-//! `scenarios/tests/catalog.rs`; here it is held that none is forgotten there.)
+//! Checks that the catalog's scenarios produce the same runs as before.
+//! `scenarios/tests/catalog.rs` checks that the scenarios meet their expectations at 200 seeds, and
+//! this module also checks that no scenario is missing from that file.
 //!
-//! The digests are pinned: a change in one says that this version of Seedbed gives another run for the same seed, which
-//! breaks every seed that somebody wrote down. That can be right, but never by the way.
+//! The digests are pinned. A changed digest means that this version of Seedbed produces a different
+//! run for the same seed, which invalidates every seed that users have recorded. Such a change may
+//! be justified, but must never be accidental.
 
 use std::fmt::Write as _;
 

@@ -1,4 +1,5 @@
-//! The anomalies of DDIA chapter 5: who proves them, and what takes them away.
+//! Tests of the anomalies in DDIA chapter 5: the witnesses that prove them, and the changes that
+//! prevent them.
 
 use seedbed_scenarios::history::{Completion, Function, Operation};
 use seedbed_scenarios::report::{Report, VerdictReport};
@@ -14,7 +15,8 @@ fn verdict<'a>(report: &'a Report, check: &str) -> &'a VerdictReport {
         .expect("a verdict of each check")
 }
 
-/// The operations of a witness as `write Sounds good!` and `read nothing`, with the replicas that answered.
+/// Describes a witness's operations, such as `write Sounds good!` and `read nothing`, each with the
+/// replica that responded.
 fn told(verdict: &VerdictReport) -> Vec<(String, &str)> {
     let operation = |one: &seedbed_scenarios::report::WitnessOperation| {
         let value = one.value.as_deref().unwrap_or("nothing");
@@ -27,7 +29,8 @@ fn told(verdict: &VerdictReport) -> Vec<(String, &str)> {
         .collect()
 }
 
-/// Figure 5-3: exactly two operations prove it, the user's write at the leader and their read at a follower.
+/// In figure 5-3, exactly two operations prove the anomaly: the user's write at the leader and
+/// their read at a follower.
 #[test]
 fn the_witness_of_figure_5_3_is_the_write_and_the_read() {
     for seed in SEEDS {
@@ -48,7 +51,8 @@ fn the_witness_of_figure_5_3_is_the_write_and_the_read() {
     }
 }
 
-/// The events that a witness names are in the trace, and are the beginnings and ends of its operations.
+/// Checks that the events named by a witness are in the trace, and are the invocations and
+/// completions of the witness's operations.
 #[test]
 fn the_events_behind_a_witness_are_in_the_trace() {
     for name in ["ddia/5-3", "ddia/5-4"] {
@@ -90,7 +94,7 @@ fn reading_at_the_leader_takes_the_anomaly_of_figure_5_3_away() {
     }
 }
 
-/// Figure 5-4: the same user reads the comment at one follower, then finds nothing at the other.
+/// In figure 5-4, a user reads the comment at one follower and then finds nothing at the other.
 #[test]
 fn the_witness_of_figure_5_4_is_two_reads_of_one_user_at_two_followers() {
     for seed in SEEDS {
@@ -128,7 +132,8 @@ fn reading_at_one_follower_takes_the_anomaly_of_figure_5_4_away() {
     }
 }
 
-/// A quick follower closes the gap of figure 5-3: the anomaly is a matter of time, not of fate.
+/// A fast follower eliminates the anomaly in figure 5-3, showing that the anomaly depends on
+/// timing.
 #[test]
 fn followers_that_are_quicker_than_the_user_hide_the_anomaly() {
     let mut text = changed(
@@ -148,7 +153,8 @@ fn followers_that_are_quicker_than_the_user_hide_the_anomaly() {
     }
 }
 
-/// What the three reads of figure 5-2 return: new at the quick follower, old at the slow one, new there later.
+/// The three reads of figure 5-2 return the new value at the fast follower, the old value at the
+/// slow follower, and later the new value at the slow follower.
 #[test]
 fn figure_5_2_shows_the_slow_follower_the_past() {
     for seed in SEEDS {

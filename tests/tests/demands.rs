@@ -1,4 +1,4 @@
-//! Every requirement in a `REQUIREMENTS.md` names tests that exist.
+//! Checks that every requirement in a `REQUIREMENTS.md` file names tests that exist.
 
 use std::collections::BTreeSet;
 
@@ -7,10 +7,10 @@ use seedbed_tests::sources::{all, quoted, read, root, table, test_names};
 /// The header of a table of requirements.
 const HEAD: &str = "| demand | tests |\n";
 
-/// Where tests are.
+/// The folders that contain tests.
 const FOLDERS: &[&str] = &["sim", "protocols", "scenarios", "tests", "tui", "book"];
 
-/// Finds each `REQUIREMENTS.md` that is beside a Rust file.
+/// Finds every `REQUIREMENTS.md` that is in the same folder as a Rust file.
 fn pages() -> BTreeSet<String> {
     let sources = FOLDERS.iter().flat_map(|folder| all(folder));
     sources

@@ -1,4 +1,4 @@
-//! One seed is one run, however it is driven.
+//! Checks that a seed always produces the same run, however the run is driven.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,8 @@ use seedbed_tests::runs::{changed, everything, node, open, open_text};
 
 type Run = Box<dyn Session>;
 
-/// Calls `test` for each scenario of the catalog, each at one of a few seeds, with a run to its end and what to print.
+/// Calls `test` for each catalog scenario, using one of a few seeds. `test` receives a completed
+/// run and a message to print on failure.
 fn each_run(test: impl Fn(&str, u64, &Run, &str)) {
     for (entry, seed) in CATALOG.iter().zip([1, 2, 77].into_iter().cycle()) {
         let mut straight = open(entry.name, seed, Keep::Everything);
@@ -150,9 +151,10 @@ fn jumping_from_anomaly_to_anomaly_ends_the_same() {
     });
 }
 
-/// Crashes the leader a third of the way, cuts a link, lifts the crash half-way; the cut stays.
+/// Crashes the leader a third of the way through the run, cuts a link, and lifts the crash halfway
+/// through. The cut is not lifted.
 fn meddle(run: &mut Run, last: u64) -> FaultId {
-    // The leader and whoever comes after it: the first follower, where there is one.
+    // The node after the leader is the first follower, if there is one.
     let (leader, follower) = (NodeId(0), NodeId(1));
     run.seek(last / 3);
     let crash = run
@@ -251,12 +253,14 @@ fn ten_seeds_of_the_generated_load_are_ten_runs() {
     assert_eq!(digests.len(), 10);
 }
 
-/// A run once went past the instant it was told to stop at when all that was due by then turned out to be nothing (the timer of a request that
-/// was answered long ago): it took the next step, however late.
+/// A regression test for a run that overshot its target instant. This happened if the only events
+/// due before the target had no effect, such as the timer of a completed request. The run then took
+/// its next step, however late that step was.
 #[test]
 fn a_run_stops_where_it_was_told_though_a_dead_timer_was_due_before() {
     let mut run = open("ddia/5-3", 1, Keep::Everything);
-    // The first request's timeout of a second is due at 1,010 ms, and only heartbeats are about then.
+    // The first request's one-second timeout is due at 1,010 ms, and only heartbeats occur around
+    // that time.
     let mut at = Instant::from_millis(1_000);
     while !run.is_over() && at < Instant::from_millis(1_060) {
         run.run_until(at);
@@ -266,8 +270,9 @@ fn a_run_stops_where_it_was_told_though_a_dead_timer_was_due_before() {
     }
 }
 
-/// A person crashes a node at the very instant the scenario's own run ends, after waiting for it: the end of the run came
-/// first, so nobody heals the crash. Going back and forward again once did it in the other order, and healed it.
+/// A user runs to the exact instant at which the scenario ends, and then crashes a node. The end of
+/// the run comes first, so the crash is never healed. Seeking backwards and forwards used to
+/// reverse this order and heal the crash.
 #[test]
 fn what_came_before_a_persons_deed_at_one_instant_comes_before_it_again() {
     let mut run = open("ddia/5-3", 1, Keep::Everything);
@@ -285,8 +290,9 @@ fn what_came_before_a_persons_deed_at_one_instant_comes_before_it_again() {
     assert_same_report("again", first.as_ref(), run.as_ref());
 }
 
-/// When the run ends every fault is lifted, a step for each. A person who lifted one of them in between made the rest of
-/// the healing panic, and the report spoke of a bug in the program.
+/// When a run ends, its faults are lifted one per step. If a user lifted one of them between those
+/// steps, lifting the remaining faults used to cause a panic, which the report attributed to a bug
+/// in the program.
 #[test]
 fn a_person_may_lift_a_fault_in_the_middle_of_the_healing() {
     let mut run = open("ddia/5-2", 1, Keep::Everything);
@@ -313,7 +319,8 @@ fn a_person_may_lift_a_fault_in_the_middle_of_the_healing() {
     assert_eq!(report.ended, "healed and settled");
 }
 
-/// A drift that the scenario has in store can make no sense together with a person's: it stays away, and the report says so.
+/// A clock drift scheduled by the scenario can be invalid in combination with one injected by a
+/// user. The scheduled drift is then skipped, and the report says so.
 #[test]
 fn a_fault_that_a_persons_fault_makes_impossible_never_begins() {
     let drift =
@@ -337,8 +344,8 @@ fn a_fault_that_a_persons_fault_makes_impossible_never_begins() {
     );
 }
 
-/// A client without think time whose node is down is refused in no time, asks again at once, and is refused again: time
-/// once stood still there, and the run was over.
+/// If a client has no think time and its node is down, each request is rejected instantly and the
+/// next is made at once. This used to stop the clock and end the run.
 #[test]
 fn a_client_that_crashes_does_not_stop_the_clock() {
     let text = changed("lag/crash-catch-up", "think = \"10ms\"\n", "");

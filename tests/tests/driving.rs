@@ -1,5 +1,5 @@
-//! A run that is driven at random (stepped, run, sought, forked, meddled with, taken back) against a plain run in which
-//! the same was done to the world, once, going forwards.
+//! Drives a run with random actions (stepping, running, seeking, forking, injecting faults and
+//! undoing), and compares it with a run that applies the same injections in a single forward pass.
 
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed};
@@ -10,8 +10,8 @@ use seedbed_tests::runs::{everything, parse};
 
 type Run = Box<dyn Session>;
 
-/// Small, and with something of everything: syncs, timeouts, a fault of its own, and more steps than lie between two
-/// checkpoints.
+/// A small scenario that has syncs, timeouts, a scheduled fault, and enough steps to span more than
+/// one checkpoint interval.
 const SCENARIO: &str = r#"
 schema = 1
 title = "A cluster to meddle with"
@@ -55,22 +55,23 @@ enum Move {
     Step(u32),
     RunFor(Span),
     ToAnomaly,
-    /// To a step, as a share of the plain run's steps.
+    /// Seeks to a step, given as a fraction of the number of steps in the run without injections.
     Seek(u16),
-    /// To an instant, as a share of the plain run's time.
+    /// Seeks to an instant, given as a fraction of the duration of the run without injections.
     SeekTime(u16),
     Fork,
     Inject(Fault),
-    /// Lift the n-th of the faults that hold, in turn.
+    /// Lifts the n-th active fault, modulo the number of active faults.
     Lift(usize),
 }
 
-/// Something that was done to the run, and where.
+/// An injection that was applied to the run, and its position.
 #[derive(Clone, Debug)]
 struct Deed {
     position: u64,
     now: Instant,
-    /// Whether the place was reached by letting time pass, so that all that was due by then came first.
+    /// Whether the position was reached by advancing time, so that all events due by then preceded
+    /// the injection.
     waited: bool,
     injection: Injection,
     id: FaultId,
@@ -120,7 +121,7 @@ fn open(seed: u64) -> Run {
     session::open("meddle.toml", parse(SCENARIO), Seed(seed), Keep::Everything)
 }
 
-/// A run that is driven, and what was done to it that counts.
+/// A randomly driven run and the injections that still apply to it.
 struct Driven {
     run: Run,
     waited: bool,
@@ -186,7 +187,7 @@ impl Driven {
                     id,
                 });
             }
-            // It makes no sense here, and nothing has happened.
+            // The injection is invalid at this point, so the run must be unchanged.
             Err(_) => {
                 assert_eq!((self.run.position(), self.run.now()), (position, now));
                 self.waited = waited;
@@ -195,7 +196,7 @@ impl Driven {
     }
 }
 
-/// The same deeds in a run that only ever goes forwards.
+/// Replays the same injections in a run that only moves forwards.
 fn plain(seed: u64, deeds: &[Deed]) -> Run {
     let mut run = open(seed);
     for deed in deeds {

@@ -1,4 +1,5 @@
-//! Assignments reach every setting, the listed options are true, and the catalog's suggestions do what they did before.
+//! Checks that assignments can reach every setting, that the listed options are accurate, and that
+//! the effects of the catalog's suggestions have not changed.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -313,7 +314,7 @@ fn options_of_a_large_scenario_are_bounded() {
     assert!(all.len() < 2_000, "{}", all.len());
 }
 
-/// Each kind of setting is tried in the first scenario that has it.
+/// Each kind of setting is tested in the first scenario that uses it.
 #[test]
 fn listed_values_have_a_meaning_and_apply_or_are_refused_with_a_reason() {
     let mut seen = BTreeSet::new();

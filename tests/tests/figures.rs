@@ -1,4 +1,5 @@
-//! The views behind the lab's two pictures agree with the trace, and show what explains a run.
+//! Checks that the views behind the lab's two diagrams agree with the trace and show the events
+//! that explain a run.
 
 use std::collections::BTreeSet;
 

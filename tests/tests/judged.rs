@@ -1,5 +1,6 @@
-//! The judges are judged: the table in the checkers' `COVERAGE.md` names, for each judge of the catalog, tests in which it must
-//! catch something and tests in which it must pass something.
+//! Checks that every checker is itself tested. For each checker in the catalog, the table in
+//! `COVERAGE.md` must name tests in which the checker finds a violation and tests in which it finds
+//! none.
 
 use std::collections::BTreeSet;
 

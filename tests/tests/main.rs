@@ -1,4 +1,5 @@
-//! All of the suite in one binary, since each costs a link. What each part holds true stands in `tests/src/lib.rs`.
+//! The whole test suite, built as one binary to save linking time. `tests/src/lib.rs` describes
+//! what each part checks.
 
 mod architecture;
 mod browsers;

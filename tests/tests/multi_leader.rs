@@ -1,4 +1,5 @@
-//! Under storms, several leaders converge, keep causal order, and lose only what their policy discards and reports.
+//! Checks that under fault storms, multi-leader clusters converge, preserve causal order, and lose
+//! only the writes that their policy discards and reports.
 
 use seedbed_protocols::replication::multi_leader::Planted;
 use seedbed_tests::multi_leader::{Counts, POLICIES, Policy, scenario_file, storm};
@@ -56,7 +57,8 @@ fn the_audit_catches_planted_bugs_within_a_thousand_seeds() {
     }
 }
 
-/// The policies take turns, unless `POLICY=siblings` chooses one.
+/// The policies are used in rotation, unless an environment variable such as `POLICY=siblings`
+/// selects one.
 #[test]
 #[ignore = "takes minutes"]
 fn ten_thousand_audited_storms() {

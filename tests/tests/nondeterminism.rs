@@ -1,5 +1,5 @@
-//! The determinism check has teeth: what lets hash order into a world is caught at the first event that it changes, and
-//! every scenario of the catalog is the same run twice.
+//! Tests the determinism check. If hash order leaks into a simulation, the check must catch it at
+//! the first affected event. Every catalog scenario must produce the same run twice.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -16,17 +16,17 @@ use seedbed_tests::runs::open;
 
 const NODES: u32 = 12;
 const TICK: Span = Span::from_millis(10);
-/// The tick at which a mistake is first made.
+/// The tick at which the nondeterminism first appears.
 const SLIP: u32 = 50;
 const END: Instant = Instant::from_millis(1_000);
 
-/// Whether hash order may reach the world, and how.
+/// The way in which hash order leaks into the simulation, if at all.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Slip {
     Never,
-    /// The peers are told in the order of a hash set.
+    /// Messages are sent to the peers in hash set order.
     Receivers,
-    /// They are told in their order; what they are told is a list in the order of a hash set.
+    /// Messages are sent in a fixed order, but their payload is a list in hash set order.
     Payload,
 }
 
@@ -54,8 +54,8 @@ impl Datum for Tick {
     }
 }
 
-/// A node that tells its peers something at each tick. That it can use a hash table that is keyed at random is the
-/// mistake which every other crate's lints rule out.
+/// A node that sends a message to its peers at each tick. It can use a randomly keyed hash table, a
+/// mistake that the lints of every other crate forbid.
 #[derive(Clone, Debug)]
 struct Gossip {
     slip: Slip,
@@ -63,7 +63,7 @@ struct Gossip {
 }
 
 impl Gossip {
-    /// The peers of a node, in order, or in no order at all.
+    /// Returns a node's peers in sorted order or, if `hashed` is true, in hash order.
     #[allow(clippy::disallowed_types)]
     fn peers(me: NodeId, hashed: bool) -> Vec<NodeId> {
         let peers = (0..NODES).map(NodeId).filter(|id| *id != me);
@@ -84,7 +84,7 @@ impl Process for Gossip {
     type Note = ();
 
     fn boot((me, slip): &Self::Config, cx: &mut Context<'_, Self>) -> Result<Self, Halt> {
-        // One of them talks.
+        // Only the first node sends messages.
         if *me == NodeId(0) {
             cx.set_timer(TICK, Tick(1));
         }
@@ -150,7 +150,7 @@ fn compared(slip: Slip) -> Result<u64, Box<Divergence>> {
     compare_worlds(&mut world(slip), &mut world(slip), END)
 }
 
-/// The event at which two worlds part, and the tick that led to it.
+/// Returns the event at which two simulations diverge, with the tick that caused it.
 fn first_difference(slip: Slip) -> Divergence {
     let found = *compared(slip).expect_err("hash order is in it");
     let (one, other) = (found.one.event, found.other.event);
@@ -158,12 +158,12 @@ fn first_difference(slip: Slip) -> Divergence {
     for event in [one, other] {
         assert_eq!(event.record.kind, RecordKind::Send, "{found:?}");
         assert_eq!(event.record.node, NodeId(0));
-        // Handlers take no time, so that ticks come at the whole tens.
+        // Handlers take no time, so ticks occur at exact multiples of `TICK`.
         let tick = TICK.as_nanos() * u64::from(SLIP);
         assert_eq!(event.record.at, Instant::from_nanos(tick));
         assert_eq!(event.kind, Kind("rumour"));
     }
-    // What led to it is the tick, before that the one before, and so on to the boot.
+    // The chain of causes runs back through every earlier tick to the boot.
     let causes = &found.one.causes;
     assert!(
         causes[..SLIP as usize]
@@ -197,7 +197,8 @@ fn a_payload_in_hash_order_is_caught_though_the_records_are_the_same() {
     assert_ne!(one.hash, other.hash);
 }
 
-/// What `--check-determinism` does, for the whole catalog, each scenario at one of a few seeds.
+/// Performs the equivalent of `--check-determinism` on each catalog scenario, using one of a few
+/// seeds.
 #[test]
 fn every_scenario_of_the_catalog_is_the_same_run_twice() {
     let seeds = [3, 1, 77, 1_000_003, 2].into_iter().cycle();

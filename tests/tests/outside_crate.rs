@@ -1,11 +1,11 @@
 //! Follows the chapter "A protocol of your own" in a temporary folder outside the checkout.
 //!
-//! The `cargo add` commands, the source files and the expected output all come from the page. The git
-//! address is that of a fresh repository with a copy of the sources, so the test sees uncommitted
-//! changes and works in an unpacked archive.
+//! The `cargo add` commands, the source files and the expected output all come from the chapter.
+//! The git URL points to a fresh repository that holds a copy of the sources, so the test sees
+//! uncommitted changes and works in an unpacked archive.
 //!
-//! The second part of the chapter takes minutes to build, so it runs only on request:
-//! `cargo test -p seedbed-tests --test suite -- --ignored outside_crate`.
+//! The second part of the chapter takes minutes to build, so it runs only on request: `cargo test
+//! -p seedbed-tests --test suite -- --ignored outside_crate`.
 
 #![cfg(unix)]
 
@@ -42,7 +42,7 @@ fn the_counter_runs_under_a_scenario_file_from_a_git_address() {
     project.assert_shown(second_part, sweep, 1);
 }
 
-/// A folder with the repository `seedbed`, the new crate `counter`, and a home for Cargo.
+/// A folder that contains the `seedbed` repository, the new `counter` crate and a Cargo home.
 struct Project(TempDir);
 
 impl Project {
@@ -84,7 +84,8 @@ impl Project {
         let mut files = BTreeMap::<&str, String>::new();
         for line in part.lines() {
             if line.starts_with("cargo add ") {
-                // The workspace's versions of all other crates have been downloaded already.
+                // Reuse the workspace's lock file, because its versions of all other crates have
+                // already been downloaded.
                 fs::copy(root().join("Cargo.lock"), self.path("counter/Cargo.lock"))
                     .expect("a copy");
                 self.succeed("counter", line);
@@ -143,14 +144,14 @@ impl Project {
             .env("CARGO_HOME", self.path("cargo-home"))
             .env("CARGO_TARGET_DIR", self.path("target"))
             .env("CARGO_PROFILE_DEV_DEBUG", "false")
-            // Offline, Cargo refuses to clone even from a local address.
+            // In offline mode, Cargo refuses to clone even a local repository.
             .env("CARGO_NET_OFFLINE", "false")
             .output()
             .unwrap_or_else(|error| panic!("{line}: {error}"))
     }
 }
 
-/// What mdBook includes for an anchor, or the whole text if `anchor` is empty.
+/// Returns the text that mdBook includes for an anchor, or the whole text if `anchor` is empty.
 fn excerpt<'a>(text: &'a str, anchor: &str) -> &'a str {
     if anchor.is_empty() {
         return text;
@@ -161,7 +162,7 @@ fn excerpt<'a>(text: &'a str, anchor: &str) -> &'a str {
         .0
 }
 
-/// Copies a tree without hidden files and build output.
+/// Copies a directory tree, skipping hidden files and build output.
 fn copy_sources(from: &Path, to: &Path) {
     fs::create_dir(to).expect("a new folder");
     for entry in fs::read_dir(from).expect("a folder") {

@@ -1,5 +1,6 @@
-//! A checker that has never caught anything may be blind: for each there is a bug, planted in the replicas on purpose, that
-//! it must catch within a stated number of seeds. Without the bug the same scenarios must pass at all of them.
+//! Checks that each checker can detect a violation. Each checker must catch a bug planted in the
+//! replicas within a stated number of seeds. Without the bug, the same scenarios must pass at all
+//! of those seeds.
 
 use seedbed_protocols::replication::single_leader::Planted;
 use seedbed_scenarios::report::Report;
@@ -7,7 +8,8 @@ use seedbed_scenarios::session::{Keep, open_planted};
 use seedbed_sim::Seed;
 use seedbed_tests::runs::parse;
 
-/// Each scenario begins with this: a leader and two followers, one of them slower, whose disks take their time to sync.
+/// The common prefix of every scenario. It defines a leader and two followers, one of them slower,
+/// with disks that are slow to sync.
 const CLUSTER: &str = r#"
 schema = 1
 title = "A cluster in which something goes wrong"
@@ -40,18 +42,18 @@ reads_percent = 50
 end = "900ms"
 "#;
 
-/// A bug, the scenario that brings it out, and the checker that has to see it.
+/// A planted bug, the scenario that exposes it, and the checker that must detect it.
 struct Case {
     planted: Planted,
     routing: &'static str,
     keys: u32,
     fault: &'static str,
     check: &'static str,
-    /// The bug must be caught at one of the seeds from 1 to this one.
+    /// The highest seed to try. The bug must be caught at some seed from 1 up to this one.
     within_seeds: u64,
 }
 
-/// Without the bug, every check holds at so many seeds.
+/// The number of seeds at which every check must hold without the bug.
 const HEALTHY_SEEDS: u64 = 40;
 
 impl Case {
@@ -73,7 +75,7 @@ impl Case {
         for seed in 1..=HEALTHY_SEEDS {
             let report = self.run(seed, Planted::Nothing);
             for verdict in report.verdicts.iter().filter(|verdict| {
-                // Who reads at a follower that lags does not always find their own writes.
+                // A client that reads from a lagging follower does not always see its own writes.
                 verdict.check != "read-your-writes-in-real-time" || self.routing == "leader"
             }) {
                 assert_eq!(
@@ -119,8 +121,8 @@ fn durability_catches_a_leader_that_acknowledges_before_its_sync() {
     .holds_up();
 }
 
-/// The same bug, where a timed crash would need luck: the disk is quick, and the node dies between the two lines that the
-/// bug has swapped.
+/// Tests the same bug on a fast disk, where a timed crash would rarely expose it. The node crashes
+/// exactly between the two operations that the bug swaps.
 #[test]
 fn durability_catches_it_at_the_very_disk_operation() {
     Case {

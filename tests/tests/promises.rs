@@ -1,4 +1,5 @@
-//! Every mode of replication keeps its promises inside its budget of faults, and one step beyond it the promise falls that is named.
+//! Checks that every replication mode keeps its guarantees within its fault budget, and that the
+//! named guarantee is violated one step beyond the budget.
 
 #![allow(clippy::print_stdout, reason = "long runs say how far they are")]
 
@@ -12,10 +13,10 @@ use seedbed_tests::promises::{Outcome, draw, run, service, ten_thousand};
 use seedbed_tests::runs::parse;
 use seedbed_tests::sources::{read, table};
 
-/// Seeds of each mode in every test run.
+/// The seeds at which each mode is tested in a normal test run.
 const SEEDS: Range<u64> = 0..6;
 
-/// Runs a mode at these seeds, and says how many operations were acknowledged.
+/// Runs a mode at the given seeds and returns the number of acknowledged operations.
 fn keeps_its_promises(mode: &Mode, seeds: impl IntoIterator<Item = u64>) -> u64 {
     let mut acknowledged = 0;
     for seed in seeds {
@@ -40,7 +41,8 @@ fn every_mode_keeps_its_promises_inside_its_budget() {
     }
 }
 
-/// Ten thousand seeds of each mode. `MODE=majority-elections` chooses one.
+/// Runs each mode at ten thousand seeds. An environment variable such as `MODE=majority-elections`
+/// selects a single mode.
 #[test]
 #[ignore = "takes minutes"]
 fn ten_thousand_storms_break_no_promise() {
@@ -51,7 +53,7 @@ fn ten_thousand_storms_break_no_promise() {
     }
 }
 
-/// Each step is tried at so many seeds.
+/// The seeds used to test each change that exceeds a fault budget.
 const SEEDS_BEYOND: Range<u64> = 0..2_000;
 
 #[test]
@@ -73,7 +75,7 @@ fn one_step_beyond_its_budget_the_promise_falls_that_is_named() {
     assert!(missed.is_empty(), "nothing falls: {missed:?}");
 }
 
-/// How many updates are acknowledged that begin when these have been down for a while.
+/// Counts the acknowledged updates that start after the nodes in `down` have been down for a while.
 fn acknowledged_without(mode: &Mode, down: &[&str]) -> usize {
     let mut text = format!(
         "schema = 1\ntitle = \"Some are down\"\nduration = \"4s\"\n\

@@ -1,5 +1,6 @@
-//! What people made with released versions keeps working: scenario files come out as they expect, and stores open whole.
-//! (The program in `tests/data/released/program.rs` is a test of its own, `released_program`.)
+//! Checks that files created with released versions still work. Scenario files must meet their
+//! expectations, and stores must open with all their data. The program in
+//! `tests/data/released/program.rs` is a separate test, `released_program`.
 
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
@@ -15,7 +16,7 @@ fn released(folder: &str) -> PathBuf {
     root().join("tests/data/released").join(folder)
 }
 
-/// The entries of a folder, in order of their names.
+/// Returns the entries of a folder, sorted by name.
 fn entries(folder: &Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(folder).unwrap_or_else(|error| panic!("{folder:?}: {error}"));
     let mut paths: Vec<PathBuf> = entries.map(|it| it.expect("an entry").path()).collect();
@@ -23,7 +24,8 @@ fn entries(folder: &Path) -> Vec<PathBuf> {
     paths
 }
 
-/// Scenarios whose anomaly was a mistake of the released version: a follower answered reads that were for the leader.
+/// Scenarios whose anomaly was caused by a bug in the released version, in which a follower served
+/// reads intended for the leader.
 const CORRECTED: [&str; 2] = ["failover/stale-read.toml", "routing/failover.toml"];
 
 #[test]

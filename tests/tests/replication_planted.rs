@@ -1,8 +1,9 @@
-//! Bugs that were planted in single-leader replication, in the style of real ones, and who catches each.
+//! Realistic bugs planted in single-leader replication, and the checker that catches each.
 //!
-//! A storm that breaks nothing may be too weak. So clusters of the modes that [promise](seedbed_scenarios::promises) something are struck
-//! by whatever their budgets allow, with a bug in them: a judge, which is named, must find it within two thousand seeds. Without the bug
-//! the same storms break nothing (`every_mode_keeps_its_promises_inside_its_budget`).
+//! A fault storm that finds no violation may simply be too weak. These tests plant a bug in a
+//! cluster whose mode makes a [promise](seedbed_scenarios::promises), and inject the faults that
+//! the mode tolerates. A named checker must find the bug within two thousand seeds. Without the
+//! bug, the same storms find nothing (see `every_mode_keeps_its_promises_inside_its_budget`).
 
 #![allow(
     clippy::print_stdout,
@@ -15,7 +16,7 @@ use seedbed_scenarios::promises::find;
 use seedbed_tests::promises::{draw, run};
 use seedbed_tests::sources::{quoted, read, table, test_names};
 
-/// A bug, the mode in which it shows, and which of its promises falls.
+/// Each bug, the mode that exposes it, and the promise that it violates.
 const CASES: &[(Planted, &str, &str)] = &[
     (Planted::AckBeforeSync, "asynchronous", "durability"),
     (
@@ -59,7 +60,7 @@ fn storms_show_planted_bugs_within_two_thousand_seeds() {
     assert!(missed.is_empty(), "not caught: {missed:?}");
 }
 
-/// The variants of an enum, as its source has them.
+/// Extracts the names of an enum's variants from its source code.
 fn variants(source: &str, name: &str) -> Vec<String> {
     let (_, rest) = source
         .split_once(&format!("pub enum {name} {{"))

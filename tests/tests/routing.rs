@@ -1,4 +1,5 @@
-//! Where clients read: what each strategy promises holds, what it does not promise falls, and planted bugs are caught.
+//! Tests of read routing. Each strategy must provide the guarantees that it promises and violate
+//! the others, and planted bugs must be caught.
 
 use seedbed_protocols::replication::single_leader::Planted;
 use seedbed_scenarios::checkers::{Question, Setting, Terms, find};
@@ -7,10 +8,10 @@ use seedbed_sim::Seed;
 use seedbed_tests::runs::{changed, open_text, parse, scenario};
 
 const SEEDS: std::ops::RangeInclusive<u64> = 1..=30;
-/// Of scenarios with thousands of events each.
+/// The seeds for scenarios that have thousands of events.
 const FEW_SEEDS: std::ops::RangeInclusive<u64> = 1..=8;
 
-/// Whether a guarantee held in a run that is over.
+/// Returns whether a guarantee held in a finished run.
 fn holds(run: &dyn Session, check: &str) -> bool {
     let setting = Setting::default();
     let history = run.history();
@@ -25,7 +26,7 @@ fn holds(run: &dyn Session, check: &str) -> bool {
     verdict.holds().expect("it can be judged")
 }
 
-/// At how many seeds a guarantee falls.
+/// Counts the seeds at which a guarantee is violated.
 fn falls(text: &str, check: &str) -> usize {
     let fell = SEEDS.filter(|seed| {
         let mut run = open_text(text, *seed);
@@ -35,7 +36,7 @@ fn falls(text: &str, check: &str) -> usize {
     fell.count()
 }
 
-/// The scenario of the table in the book, where clients read so.
+/// Returns the scenario from which the book's table is generated, with the given routing.
 fn users(routing: &str) -> String {
     changed(
         "routing/users",
@@ -61,7 +62,7 @@ fn each_strategy_keeps_what_it_promises_and_no_more() {
             &[own],
             &[monotonic],
         ),
-        // The followers lag by more than somebody has guessed.
+        // The followers lag by more than the configured estimate.
         (
             "{ strategy = \"leader-after-write\", for = \"5ms\" }",
             &[],
@@ -150,13 +151,14 @@ fn without_a_cap_reads_are_as_old_as_the_follower() {
     }
 }
 
-/// The store answers the tablet, and has not heard of what the phone wrote.
+/// The token store responds to the tablet without having learned of the phone's write.
 #[test]
 fn a_device_that_is_cut_off_from_the_store_is_not_heard_of() {
     let down = "at = \"340ms\"\nkind = \"crash\"\nnode = \"tokens\"";
     let cut = "at = \"340ms\"\nkind = \"cut\"\nbetween = [\"phone\", \"tokens\"]";
     let text = changed("routing/token-store", down, cut);
-    // The followers lag by more than the phone waits for the store, and nobody waits for them.
+    // The followers' lag exceeds the time that the phone waits for the token store, and no client
+    // waits for the followers to catch up.
     let text = text.replace(
         "low = \"60ms\", high = \"80ms\"",
         "low = \"280ms\", high = \"290ms\"",
@@ -168,7 +170,7 @@ fn a_device_that_is_cut_off_from_the_store_is_not_heard_of() {
     );
 }
 
-/// Whether some seed shows that a scenario's expectation of a check is not met with a planted bug.
+/// Returns whether a planted bug makes the scenario fail its expectation for `check` at some seed.
 fn is_caught(text: &str, planted: Planted, check: &str) -> bool {
     FEW_SEEDS.into_iter().any(|seed| {
         let run = open_planted("planted", parse(text), Seed(seed), Keep::Digest, planted);
@@ -184,7 +186,8 @@ fn planted_bugs_of_reading_are_caught() {
     let users = users("\"token\"");
     let causal = seedbed_scenarios::catalog::find("routing/causal-tokens").expect("it is there");
     let store = seedbed_scenarios::catalog::find("routing/token-store").expect("it is there");
-    // What is late has to be late enough to matter: here many readers are far from all replicas, and the writer is near.
+    // The delay must be long enough to matter, so many readers are far from all replicas while the
+    // writer is close.
     let far = ["leader", "follower-1", "follower-2"]
         .map(|replica| format!("[[link]]\nbetween = [\"far\", \"{replica}\"]\ndelay = \"80ms\"\n"));
     let cap = changed(

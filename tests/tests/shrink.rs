@@ -1,5 +1,5 @@
-//! A planted bug is found by searching seeds, shrunk to a few steps, and explained; what is left of it is a file that shows
-//! it again.
+//! Checks that a planted bug is found by a seed search, shrunk to a few steps and explained, and
+//! that the resulting file reproduces it.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -27,7 +27,7 @@ fn falls(scenario: &Scenario, seed: u64, planted: Planted, check: &str) -> bool 
     verdict.expect("a verdict of each check").holds == Some(false)
 }
 
-/// The lowest of a thousand seeds at which a sweep finds that the check falls.
+/// Sweeps a thousand seeds and returns the lowest one at which the check is violated.
 fn swept(scenario: &Scenario, planted: Planted, check: &str) -> Option<u64> {
     let open = |seed| open_planted("t", scenario.clone(), Seed(seed), Keep::Digest, planted);
     (0..1_000).find(|seed| {
@@ -75,7 +75,8 @@ fn is_found_shrunk_and_explained(planted: Planted, check: &str) -> Shrunk {
     small
 }
 
-/// The scenario without one of its parts, for each of them, and what it was.
+/// Returns, for each element of the scenario, a description of the element and the scenario without
+/// it.
 fn without_each_part(scenario: &Scenario) -> Vec<(String, Scenario)> {
     let mut all = Vec::new();
     macro_rules! without {
@@ -94,7 +95,7 @@ fn without_each_part(scenario: &Scenario) -> Vec<(String, Scenario)> {
     all
 }
 
-/// The file with another client, which works on a key of its own.
+/// Adds an unrelated client, which uses only its own keys, to a scenario file.
 fn beside_a_stranger(text: &str) -> String {
     let mut text = text.to_owned();
     text.push_str("\n[[client]]\nname = \"stranger\"\n");
@@ -162,7 +163,8 @@ fn a_stale_read_is_explained_by_the_change_that_was_still_in_flight() {
     assert_eq!(small.scenario.steps.len(), 2, "{text}");
 }
 
-/// On this network all links are alike, and now and then a message is late or lost: no link as such makes a read stale.
+/// A scenario whose links are all identical but occasionally delay or lose a message, so no
+/// particular link causes a stale read.
 const UNEVEN: &str = r#"
 schema = 1
 title = "Now and then something happens to a message"
@@ -185,7 +187,7 @@ think = "3ms"
 keys = { count = 2 }
 "#;
 
-/// What is left of runs of some seeds in which somebody does not read their own write.
+/// Returns the shrunk files of several runs in which a client fails to read its own write.
 fn shrunk_stale_reads(network: &str) -> Vec<String> {
     let scenario = runs::parse(&UNEVEN.replace("NETWORK", network));
     let check = "read-your-writes-in-real-time";
@@ -232,7 +234,7 @@ fn where_the_loss_of_some_message_matters_it_is_named_by_what_it_is() {
     }
 }
 
-/// Tries candidates in another order, as several hands would.
+/// An executor that tries candidates in a different order, as parallel workers would.
 struct LastFirst;
 
 impl Hands for LastFirst {
@@ -274,7 +276,8 @@ fn what_holds_can_not_be_shrunk_and_what_is_no_check_not_be_kept() {
     assert!(unknown.contains("did you mean durability?"), "{unknown}");
 }
 
-/// Nobody says what is to go wrong: a nemesis draws it, and the same bugs are found.
+/// Checks that the same bugs are found when a nemesis generates the faults instead of the scenario
+/// listing them.
 #[test]
 fn nemeses_find_planted_bugs_that_nobody_planned_for() {
     let nemesis = r#"
@@ -303,7 +306,8 @@ swarm = true
     }
 }
 
-/// A leader waits for a majority, but shows a write at once: a reader sees it, and after the failover it never was.
+/// A scenario whose leader waits for a majority but makes writes visible immediately. A reader sees
+/// a write that is then lost in the failover.
 const SHOWN_AT_ONCE: &str = r#"
 schema = 1
 title = "Seen before it was confirmed"
@@ -355,7 +359,7 @@ fn open_as_it_is(scenario: Scenario, seed: Seed, keep: Keep) -> Box<dyn Session>
     open_planted("t", scenario, seed, keep, Planted::Nothing)
 }
 
-/// The cluster of a shrunk scenario as its file has it.
+/// Returns the `[cluster]` table of a shrunk scenario's file.
 fn cluster_of(small: &Shrunk) -> String {
     let text = small.to_toml();
     let from = text.find("[cluster]").expect("a cluster");
@@ -378,7 +382,8 @@ fn the_design_that_was_asked_about_stays_and_why_names_the_setting_that_matters(
     assert!(small.to_text().contains(why), "{}", small.to_text());
     nothing_can_go_and_nothing_disturbs_it(&small, Planted::Nothing);
 
-    // Whoever does not care about the design gets the shortest story of any.
+    // If the design need not be preserved, shrinking finds the shortest reproduction across all
+    // designs.
     let lab = Lab::new(&open_as_it_is, &OneByOne).with_any_design();
     let any = shrink("t", &scenario, Seed(1), Some(check), &lab).expect("it falls");
     assert!(!cluster_of(&any).contains("commit"), "{}", any.to_toml());
@@ -445,7 +450,7 @@ fn clients_go_on_reading_by_the_rule_that_they_had() {
     assert_eq!(routing(&small.scenario), routing(&scenario));
 }
 
-/// Counts what candidates cost: the operations that they are made of.
+/// Shrinks a scenario and measures the cost as the total number of operations in all candidates.
 fn cost_of_shrinking(scenario: &Scenario, check: &str) -> (Shrunk, u64) {
     let cost = AtomicU64::new(0);
     let open = |scenario: Scenario, seed, keep| {
@@ -474,7 +479,7 @@ fn a_long_run_is_shrunk_by_short_ones() {
     assert!(costs[1] < 2 * costs[0] + 100, "{costs:?}");
 }
 
-/// Has had enough after so many candidates.
+/// An observer that stops the search after a given number of candidates.
 struct Patience(AtomicU64);
 
 impl Watch for Patience {

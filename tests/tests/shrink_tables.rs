@@ -1,4 +1,5 @@
-//! Whatever tables a scenario has, the file that `shrink` writes is valid and shows the same violation.
+//! Checks that the file written by `shrink` is valid and shows the same violation, whichever tables
+//! the scenario has.
 
 use std::collections::BTreeSet;
 
@@ -14,15 +15,15 @@ use seedbed_tests::runs;
 
 const SEED: Seed = Seed(1);
 
-/// A scenario that violates a check, and groups of assignments that add tables to it without curing it.
-/// `EARLY` and `LATE` stand for two random moments of the run.
+/// A scenario that violates a check, with groups of assignments that add tables without preventing
+/// the violation. `EARLY` and `LATE` are placeholders for two random times in the run.
 struct Base {
     text: &'static str,
     check: &'static str,
     additions: &'static [&'static [&'static str]],
 }
 
-/// These fit every base.
+/// The groups of assignments that apply to every base scenario.
 const COMMON: &[&[&str]] = &[
     &[
         r#"load+={ name = "noise", kind = "closed", clients = 1, think = "200ms", start = "EARLY", keys = { count = 2 } }"#,
@@ -154,7 +155,7 @@ impl Base {
         self.additions.iter().chain(COMMON).copied()
     }
 
-    /// The file with the groups whose bits are set.
+    /// Returns the scenario file with the groups of assignments that `bits` selects.
     fn with(&self, bits: u32, early_ms: u32, late_ms: u32) -> (String, Scenario) {
         let chosen = self
             .groups()
@@ -171,7 +172,7 @@ impl Base {
     }
 }
 
-/// Ends a search after a number of candidates.
+/// An observer that stops the search after a given number of candidates.
 struct Limit(u64);
 
 impl Watch for Limit {
@@ -180,7 +181,7 @@ impl Watch for Limit {
     }
 }
 
-/// The kinds of the incidents that violate a check.
+/// Returns the kinds of the incidents that violate a check.
 fn incident_kinds(scenario: &Scenario, check: &str) -> Vec<IncidentKind> {
     let mut run = session::open("test.toml", scenario.clone(), SEED, Keep::Everything);
     run.run_to_end();
@@ -191,7 +192,7 @@ fn incident_kinds(scenario: &Scenario, check: &str) -> Vec<IncidentKind> {
     own.map(|it| it.kind).collect()
 }
 
-/// Shrinks a scenario, and tests the file that results.
+/// Shrinks a scenario and tests the resulting file.
 fn shrunk_file(scenario: &Scenario, check: &str, runs_max: u64) -> (Shrunk, String) {
     let open = |scenario, seed, keep| session::open("test.toml", scenario, seed, keep);
     let limit = Limit(runs_max);
@@ -236,7 +237,8 @@ fn a_shrunk_file_runs_and_shows_the_same_violation() {
             rng_seed: RngSeed::Fixed(1),
             ..Config::default()
         });
-        // A search can be ended at any point, so every scenario that it accepts on the way must do as well.
+        // A search can be stopped at any point, so every intermediate scenario that it accepts must
+        // also pass.
         let inputs = (any::<u32>(), 300..1_000_u32, 1_000..1_999_u32, 12..100_u64);
         let result = runner.run(&inputs, |(bits, early_ms, late_ms, runs_max)| {
             shrunk_file(&base.with(bits, early_ms, late_ms).1, base.check, runs_max);
@@ -252,7 +254,8 @@ fn every_table_of_a_scenario_is_in_a_base_or_its_additions() {
         .iter()
         .map(|it| format!("cluster/{}", it.load().cluster.protocol.name()))
         .collect();
-    // The reference has a row for each field. These fields are tables of the file, or lists of tables in `[cluster]`.
+    // The reference documentation has a row for each field. The fields collected here are the
+    // file's tables and the lists of tables in `[cluster]`.
     let mut tables = BTreeSet::new();
     for page in protocols
         .iter()
@@ -293,7 +296,7 @@ fn every_table_of_a_scenario_is_in_a_base_or_its_additions() {
     assert!(tables.is_empty(), "add {tables:?} to a base in {}", file!());
 }
 
-/// An old copy stays on a replica after a join, and returns after a departure.
+/// A scenario in which an old copy stays on a replica after a join and reappears after a departure.
 pub(crate) const GROW_AND_SHRINK: &str = r#"
 schema = 1
 title = "Grow, delete, shrink again"
@@ -360,7 +363,8 @@ fn a_new_replication_factor_that_causes_a_stale_read_is_kept() {
 
 #[test]
 fn one_kind_of_incident_does_not_shrink_to_another() {
-    // Both violate `durability`. The lost write of z comes later, and would make the smaller file.
+    // Both incidents violate `durability`. The lost write of z comes later, and would shrink to a
+    // smaller file.
     let assignments = [
         r#"step+={ at = "16s", client = "app", do = "put", key = "z", value = "v2", level = "one", replica = "replica-1" }"#,
         r#"fault+={ at = "15500ms", until = "18s", kind = "partition", sides = [["replica-1", "app"], ["replica-2", "replica-3", "replica-4"]] }"#,
@@ -380,7 +384,7 @@ fn faults_of_every_kind_can_be_written_down() {
     let nemesis = r#"nemesis+={ faults = "all", rate_per_minute = 1200, lasts = { from = "1ms", to = "300ms" }, at_most = 4, start = "300ms" }"#;
     let base = &BASES[0];
     for name in ["a", "b", "c", "d"] {
-        // A nemesis draws by its name.
+        // A nemesis's random stream depends on its name.
         let assignments = [
             nemesis.to_owned(),
             format!("nemesis.1.name={name}"),

@@ -1,7 +1,9 @@
-//! Every engine whose content is on its disk survives every crash, every error and every flipped bit, and all engines agree.
+//! Checks that every durable engine survives every crash, error and flipped bit, and that all
+//! engines agree.
 //!
-//! The long runs are ignored in the usual test run. `cargo test --release -p seedbed-tests --test suite -- --ignored
-//! --nocapture storage::` makes them all; the page on testing has a command for each.
+//! The long tests are ignored by default. To run them all, use `cargo test --release -p
+//! seedbed-tests --test suite -- --ignored --nocapture storage::`. The testing page gives a command
+//! for each.
 
 #![allow(clippy::print_stdout, reason = "a run says how far it went")]
 
@@ -31,7 +33,8 @@ fn every_engine_recovers_a_prefix_from_a_million_crash_images() {
     }
 }
 
-/// The tests have teeth: where syncs lie, acknowledged writes are lost, and it is noticed.
+/// Checks that the crash tests detect the loss of acknowledged writes on a disk that lies about
+/// syncs.
 #[test]
 fn a_disk_that_lies_about_syncs_is_found_out() {
     for entry in durable() {
@@ -45,7 +48,8 @@ fn a_disk_that_lies_about_syncs_is_found_out() {
     }
 }
 
-/// So many stores of each engine are damaged, each so often.
+/// The number of stores to damage for each engine. `DAMAGES` sets how many times each store is
+/// damaged.
 const DAMAGED_STORES: u64 = 10;
 const DAMAGES: usize = 20;
 
@@ -115,7 +119,8 @@ fn all_engines_agree_with_a_map_over_ten_million_operations() {
     }
 }
 
-/// What a real directory was asked to do is crashed on the simulated disk beside it, and opened in a real directory.
+/// Mirrors the operations on a real directory to a simulated disk, crashes that disk, and opens the
+/// crash images in a real directory.
 #[test]
 fn crash_images_of_a_real_directory_open_in_a_real_directory() {
     for entry in durable() {

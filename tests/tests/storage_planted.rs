@@ -1,7 +1,8 @@
-//! Bugs that were planted in storage engines, and the test that catches each.
+//! Bugs planted in the storage engines, and the test that catches each.
 //!
-//! A test that has never caught anything may be blind. Each bug of the catalog is caught here by the test of `storage` that is
-//! named for it, within a stated number of seeds. Those tests run the first of these seeds without the bug, and pass.
+//! A test that has never failed may be unable to detect anything. Each bug in the catalog must be
+//! caught by its designated `storage` test within a stated number of seeds. The `storage` tests
+//! themselves run the first few of these seeds without the bug, and must pass.
 
 #![allow(clippy::print_stdout, reason = "a run says what was caught, and how")]
 
@@ -13,7 +14,7 @@ use seedbed_tests::engines::errors::{self, Lasting, Trouble};
 use seedbed_tests::engines::{Violation, caught, damage, flips};
 use seedbed_tests::sources::{read, table};
 
-/// What catches a bug: a test of `storage`.
+/// The `storage` test that catches a bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Catcher {
     Crash,
@@ -25,7 +26,7 @@ enum Catcher {
 
 use Catcher::{Agree, Crash, Damage, Errors, Flips};
 
-/// Each bug with its catcher, and the seeds within which it is caught.
+/// Each bug, the test that catches it, and the number of seeds within which it must be caught.
 const CASES: &[(Planted, Catcher, u64)] = &[
     (Planted::IgnoresChecksums, Flips, 3),
     (Planted::AcknowledgesBeforeSync, Crash, 6),
@@ -74,8 +75,8 @@ const CASES: &[(Planted, Catcher, u64)] = &[
     (Planted::HashSalvagesByName, Damage, 30),
 ];
 
-/// The seeds that show what others take long to find: the search begins there, and goes on through the others when a change of the
-/// code has made another run of it.
+/// Seeds known to expose bugs that are otherwise slow to find. The search starts with these, and
+/// continues with the other seeds if a code change has altered the run.
 const FIRST: &[(Planted, &str, u64)] = &[
     (Planted::AcknowledgesTooMuch, "hash", 6),
     (Planted::HashMergesWithoutSync, "hash", 4),
@@ -90,7 +91,7 @@ const FIRST: &[(Planted, &str, u64)] = &[
 ];
 
 impl Catcher {
-    /// The test's name.
+    /// Returns the test's name.
     fn test(self) -> &'static str {
         match self {
             Self::Crash => "every_engine_recovers_a_prefix_from_ten_thousand_crash_images",

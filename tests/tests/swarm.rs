@@ -1,8 +1,10 @@
-//! Random clusters, loads and faults: whatever is drawn, the protocol keeps what it promises.
+//! Checks that the protocol keeps its guarantees for randomly generated clusters, workloads and
+//! faults.
 //!
-//! Asynchronous single-leader replication without failover promises little, but that always: what was acknowledged is on
-//! the leader's disk for good; healed and at rest all replicas are alike; who reads at the leader reads their own writes;
-//! and who reads at one place never goes back in time.
+//! Asynchronous single-leader replication without failover makes few promises, but must always keep
+//! them. An acknowledged write is durable on the leader's disk. All replicas are identical once the
+//! cluster is healed and idle. A client that reads from the leader sees its own writes. A client
+//! that always reads from the same replica never sees time go backwards.
 
 use std::fmt::Write as _;
 
@@ -15,7 +17,8 @@ use seedbed_tests::runs::parse;
 const SEEDS: std::ops::RangeInclusive<u64> = 1..=300;
 const REPLICAS: [&str; 3] = ["leader", "follower-1", "follower-2"];
 
-/// Draws from a stream of its own, by name, so that a seed gives the same scenario for as long as streams do.
+/// A source of random choices with its own named stream. A seed produces the same scenario as long
+/// as the implementation of streams does not change.
 struct Draw(Stream);
 
 impl Draw {
@@ -32,7 +35,7 @@ impl Draw {
     }
 }
 
-/// The text of a scenario file, which can be saved and explored when something is wrong.
+/// Generates the text of a scenario file, which can be saved and explored if the test fails.
 fn scenario(seed: u64) -> String {
     let mut draw = Draw(Stream::named(Seed(seed), "swarm"));
     let routing = draw.one_of(&["leader", "sticky-follower"]);
@@ -141,7 +144,7 @@ fn run(text: &str, seed: u64, planted: Planted) -> Report {
     session::open_planted("swarm.toml", parse(text), Seed(seed), Keep::Digest, planted).report()
 }
 
-/// The checks that have to hold, and do not.
+/// Returns the checks that should hold but do not.
 fn broken(text: &str, report: &Report) -> Vec<String> {
     let reads_lag = text.contains("sticky-follower");
     let fell = report
@@ -172,7 +175,7 @@ fn whatever_is_drawn_the_protocol_keeps_its_promises() {
     assert!(operations > 10_000, "{operations} operations prove little");
 }
 
-/// A swarm that finds nothing is worth what it would find.
+/// A clean result from swarm testing is meaningful only if the same tests can find real bugs.
 #[test]
 fn the_swarm_finds_every_planted_bug() {
     let bugs = [

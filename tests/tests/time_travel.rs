@@ -1,4 +1,5 @@
-//! Going to any place of a run of a million events, forwards and backwards, is going there step by step.
+//! Checks that seeking forwards or backwards to any position in a run of a million events gives the
+//! same state as stepping there.
 
 use seedbed_sim::Instant;
 use seedbed_tests::long;
@@ -6,7 +7,7 @@ use seedbed_tests::runs::everything;
 
 const EVENTS: u64 = 1_000_000;
 
-/// What a place looks like.
+/// The observable state of a run at one position.
 #[derive(Debug, PartialEq)]
 struct Place {
     step: u64,
@@ -31,7 +32,7 @@ fn every_place_of_a_million_events_is_the_same_however_one_gets_there() {
         }
     };
     let mut places = Vec::new();
-    // A prime apart, so that they stand anywhere between checkpoints.
+    // The interval is prime, so that the positions fall at varying offsets between checkpoints.
     while run.step() {
         if run.position().is_multiple_of(60_013) {
             places.push(here(run.as_ref()));

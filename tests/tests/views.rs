@@ -1,4 +1,5 @@
-//! What views show, and that the shortcuts which make them fast do not change it.
+//! Checks the contents of views, and that the optimisations that make views fast do not change
+//! them.
 
 use seedbed_scenarios::checkers::Setting;
 use seedbed_scenarios::measures::{StaleReads, each_read};

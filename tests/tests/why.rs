@@ -1,4 +1,5 @@
-//! Incidents are at the moment things went wrong, and their explanations name the right events.
+//! Checks that incidents are located at the moment when things went wrong, and that their
+//! explanations name the right events.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -12,7 +13,8 @@ use seedbed_sim::{Fault, NodeId, Seed};
 
 const SEED: Seed = Seed(1);
 
-/// A scenario, an incident's title, and part of the trace's text for the incident's event and for that of its first cause.
+/// The expected incidents. Each entry has a scenario, an incident title, and excerpts from the
+/// trace text of the incident's event and of its first cause.
 const PINNED: &[[&str; 4]] = &[
     [
         "ddia/5-3",
@@ -182,7 +184,7 @@ impl Case {
         )
     }
 
-    /// Checks a story statement against the trace: its time, its node and the kind of event.
+    /// Checks the time, node and event kind of a statement in the explanation against the trace.
     fn check_step(&self, statement: &StatementView) {
         let line = self.line(statement).unwrap();
         let (time, text) = statement.text.split_once(": ").unwrap();
@@ -355,7 +357,7 @@ fn a_suggestion_counts_the_tables_of_the_file_as_it_was_written() {
         "ddia/5-3",
         &[
             "link=",
-            // Writing the scenario out again would merge these two.
+            // Rewriting the scenario would merge these two links.
             r#"link+={ from = "leader", to = "follower-2", delay = "5ms" }"#,
             r#"link+={ from = "follower-2", to = "leader", delay = "5ms" }"#,
             r#"link+={ between = ["leader", "follower-1"], delay = "200ms" }"#,
@@ -456,7 +458,7 @@ fn a_divergence_begins_with_the_key_that_diverges_first() {
 
 #[test]
 fn only_an_insertion_of_the_same_element_undoes_a_removal() {
-    // The phone passes both of its insertions on in one message.
+    // The phone forwards both of its insertions in one message.
     let case = Case::new(
         "leaders/calendar",
         &["step.4.client=on-phone", "step.4.at=150m"],
@@ -470,7 +472,8 @@ fn only_an_insertion_of_the_same_element_undoes_a_removal() {
 
 #[test]
 fn shrinking_gives_up_candidates_that_run_far_longer_than_the_original() {
-    // With the default `report_every`, its 30 hours take millions of steps. Progress is reported every 10,000.
+    // With the default `report_every`, the scenario's 30 hours take millions of steps. Progress is
+    // reported every 10,000 steps.
     let case = Case::new("leaders/calendar", &[]);
     let calls = AtomicU64::new(0);
     let explanation = case.minimised(&case.incidents[0], &|_, runs| {

@@ -1,4 +1,5 @@
-//! Causes that involve tombstones, hints, membership, counters and slow links, and the causes that reports include.
+//! Tests the explanations of incidents that involve tombstones, hints, membership, counters and
+//! slow links, and the explanations that reports include.
 
 use std::cell::Cell;
 
@@ -9,7 +10,8 @@ use seedbed_sim::Seed;
 use crate::shrink_tables::GROW_AND_SHRINK;
 use crate::why::Case;
 
-/// replica-3 is down while a key is written for the second time, and then answers a read alone.
+/// A scenario in which replica-3 is down during the second write to a key, and is then the only
+/// replica to answer a read.
 const MISSED_WRITE: &str = r#"
 schema = 1
 title = "A replica misses a write"
@@ -50,7 +52,8 @@ read = 1
 
 const ISOLATE_REPLICA_1: &str = r#"fault+={ kind = "partition", sides = [["replica-1", "app"], ["replica-2", "replica-3"]], at = "500ms", until = "3s" }"#;
 
-/// Asserts that the cause of the first incident with a title contains some phrases, in order.
+/// Asserts that the cause of the first incident with the given title contains the given phrases, in
+/// order.
 #[track_caller]
 fn assert_cause(case: &Case, title: &str, phrases: &[&str]) {
     let statements = case.trace(case.incident(title)).cause;
@@ -75,7 +78,7 @@ fn an_undone_delete_names_the_removed_tombstone_and_the_replica_that_missed_the_
     ];
     assert_cause(&case, "undone delete", &phrases);
 
-    // Here a read finds the value, and its repair spreads it.
+    // In this case a read finds the value, and read repair spreads it.
     let delete = [
         "step.2.do=delete",
         "step.2.value=",
@@ -283,7 +286,7 @@ fn a_slow_link_is_named_and_an_ordinary_one_is_not() {
     );
 }
 
-/// The causes for the report of a run, and how often the run was repeated for them.
+/// Returns the causes in a run's report, and the number of reruns needed to find them.
 fn report_causes(case: &Case) -> (Vec<String>, u32) {
     let reruns = Cell::new(0);
     let open = || {

@@ -1,5 +1,6 @@
-//! Gossip: 1,000 nodes that each push the newest rumour they know to 4 others every 100 ms, and are told when they are
-//! behind (push and pull: Demers and others, "Epidemic algorithms for replicated database maintenance", 1987).
+//! A gossip workload of 1,000 nodes. Every 100 ms, each node pushes its newest rumour to 4 others,
+//! which respond if they have a newer one. This is push-pull gossip (Demers et al., "Epidemic
+//! algorithms for replicated database maintenance", 1987).
 
 use seedbed_sim::{
     ClockConfig, Context, Datum, DiskConfig, Distribution, Halt, Kind, LinkSpec, NetworkSpec,
@@ -7,19 +8,19 @@ use seedbed_sim::{
     WorldSpec,
 };
 
-/// How many nodes there are.
+/// The number of nodes.
 pub(crate) const NODES: u32 = 1_000;
-/// To how many others a node pushes at a time.
+/// The number of nodes to which each push is sent.
 pub(crate) const FANOUT: u32 = 4;
-/// How often it does.
+/// The interval between pushes.
 pub(crate) const PERIOD: Span = Span::from_millis(100);
 
-/// What travels.
+/// A gossip message.
 #[derive(Clone, Debug, Hash)]
 pub(crate) enum Message {
     /// The newest rumour that the sender knows.
     Push(u64),
-    /// The receiver's rumour was older than this one.
+    /// A response with a rumour that is newer than the pushed rumour.
     Newer(u64),
 }
 
@@ -38,7 +39,7 @@ impl Payload for Message {
     }
 }
 
-/// Time to push.
+/// The timer for the next push.
 #[derive(Clone, Debug, Hash)]
 pub(crate) struct Due;
 
@@ -48,7 +49,7 @@ impl Datum for Due {
     }
 }
 
-/// A node that gossips. Now and then it makes up a rumour.
+/// A node that gossips, and occasionally starts a new rumour.
 #[derive(Clone)]
 pub(crate) struct Gossiper {
     newest: u64,
@@ -86,7 +87,7 @@ impl Process for Gossiper {
     }
 
     fn on_timer(&mut self, Due: Due, cx: &mut Context<'_, Self>) -> Result<(), Halt> {
-        // One node in a hundred has news.
+        // Each node has a one-in-a-hundred chance of starting a new rumour.
         self.newest += u64::from(cx.random().below(100) == 0);
         for _ in 0..FANOUT {
             let to = cx.random().below(u64::from(NODES)) as u32;
@@ -105,7 +106,7 @@ impl Process for Gossiper {
     }
 }
 
-/// All of them at their first instant.
+/// Creates the initial world with all gossiping nodes.
 pub(crate) fn crowd(trace: TraceLevel) -> World<Gossiper> {
     let node = |index: u32| NodeSpec {
         name: format!("n{index}"),

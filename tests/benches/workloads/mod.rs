@@ -1,4 +1,4 @@
-//! What a kernel is measured by: workloads that differ in how much a node does and how many there are.
+//! Workloads for benchmarking a kernel, which differ in the work per node and the number of nodes.
 
 pub(crate) mod gossip;
 pub(crate) mod ping_pong;
@@ -11,31 +11,31 @@ use seedbed_sim::{Instant, Process, Span, TraceLevel, World};
 
 use replicated_store::Work;
 
-/// How many keys the quorum store holds.
+/// The number of keys in the quorum store.
 const KEYS: u64 = 1_000;
 
-/// A workload: how it begins, and how it goes on.
+/// A workload, with the functions that create and run it.
 pub(crate) struct Workload<Make, Run> {
-    /// Its name in tables.
+    /// The workload's name in tables.
     pub(crate) name: &'static str,
-    /// A world at its beginning.
+    /// The function that creates the initial world.
     pub(crate) make: Make,
-    /// Lets it go on for so long, in units of its own.
+    /// The function that runs the world for a given length, in the workload's own units.
     pub(crate) run: Run,
-    /// How long one measurement is: some hundred thousand deliveries.
+    /// The length of one measurement, which is a few hundred thousand deliveries.
     pub(crate) length: u64,
 }
 
-/// Something that is done with every workload, whatever its processes are.
+/// A visitor that can be applied to every workload, regardless of its process type.
 pub(crate) trait Visit {
-    /// Does it with one.
+    /// Visits one workload.
     fn visit<P: Process>(
         &mut self,
         workload: Workload<impl Fn(TraceLevel) -> World<P>, impl Fn(&mut World<P>, u64)>,
     );
 }
 
-/// Shows all workloads to `visit`.
+/// Applies `visit` to all workloads.
 pub(crate) fn visit_all(visit: &mut impl Visit) {
     visit.visit(Workload {
         name: "ping-pong",

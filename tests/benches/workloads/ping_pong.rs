@@ -1,4 +1,5 @@
-//! Ping-pong: two nodes that send every ball back, 1 to 10 ms apart. The least that a delivery can cost.
+//! A ping-pong workload, in which two nodes with 1 to 10 ms of latency return every ball. It
+//! measures the minimum cost of a delivery.
 
 use seedbed_sim::{
     ClockConfig, Context, Datum, DiskConfig, Distribution, Halt, Instant, Kind, LinkSpec,
@@ -6,7 +7,7 @@ use seedbed_sim::{
     TraceLevel, World, WorldSpec,
 };
 
-/// Sends every ball back.
+/// A node that returns every ball.
 #[derive(Clone)]
 pub(crate) struct Player;
 
@@ -62,7 +63,7 @@ impl Process for Player {
     }
 }
 
-/// Two players.
+/// Returns the specification of a world with two players.
 pub(crate) fn spec(trace: TraceLevel) -> WorldSpec<Player> {
     let node = |name: &str| NodeSpec {
         name: name.into(),
@@ -81,7 +82,7 @@ pub(crate) fn spec(trace: TraceLevel) -> WorldSpec<Player> {
     }
 }
 
-/// A game at its first instant, with one ball.
+/// Creates the initial world, with one ball in play.
 pub(crate) fn game(trace: TraceLevel) -> World<Player> {
     let mut world = World::new(Seed(1), spec(trace));
     world.run_until(Instant::ZERO, &mut ());

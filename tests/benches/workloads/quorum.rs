@@ -1,9 +1,11 @@
-//! A bare quorum store: 5 replicas on a storage engine and clients that ask all of them and go on when 3 have
-//! answered, 1 to 10 ms apart. There are two: one client that reads and writes an engine that syncs nothing, and 16 that
-//! write, with a timeout set for each operation, and are answered when the write is durable.
+//! A minimal quorum store, with 5 replicas on a storage engine and 1 to 10 ms of latency. Clients
+//! contact all replicas and continue once 3 have responded. There are two variants. In the first,
+//! one client reads and writes, and the engine never syncs. In the second, 16 clients write with a
+//! timeout on each operation, and writes are acknowledged once durable.
 //!
-//! It is what a kernel is measured by, and no protocol to learn from: each client has keys of its own and numbers its
-//! writes, so that the newest of three answers is the value; nobody fails, and nothing is repaired.
+//! This is a kernel benchmark, not a protocol to learn from. Each client has its own keys and
+//! numbers its writes, so the newest of three responses is the current value. No node fails, and
+//! nothing is repaired.
 
 use bytes::Bytes;
 use seedbed_protocols::storage::{Engine, EngineKind, EngineOptions, open_engine};
@@ -13,43 +15,43 @@ use seedbed_sim::{
     TimerHandle, TraceLevel, World, WorldSpec,
 };
 
-/// How many replicas there are.
+/// The number of replicas.
 pub(crate) const REPLICAS: u32 = 5;
-/// How many answers a client waits for.
+/// The number of responses that a client waits for.
 pub(crate) const QUORUM: u32 = 3;
-/// How many clients there are where writes are durable.
+/// The number of clients in the durable variant.
 pub(crate) const CLIENTS: u32 = 16;
-/// How long such a client waits; nobody is ever so late.
+/// The client timeout in the durable variant. It never expires.
 pub(crate) const TIMEOUT: Span = Span::from_secs(1);
-/// How long a value is, in bytes; the first 8 are the number of its write.
+/// The length of a value in bytes. The first 8 bytes hold the number of its write.
 pub(crate) const VALUE_BYTES: usize = 100;
 
-/// What a node is to be.
+/// The role of a node.
 #[derive(Clone, Debug)]
 pub(crate) enum Role {
-    /// Keeps keys on an engine.
+    /// A replica that stores keys in an engine.
     Replica(EngineKind),
-    /// The same, and answers a write when it is durable.
+    /// A replica that acknowledges a write only once it is durable.
     DurableReplica(EngineKind),
-    /// Asks on and on, about so many keys.
+    /// A client that issues operations continuously.
     Client {
-        /// How many different keys it uses.
+        /// The number of distinct keys that the client uses.
         keys: u64,
-        /// Whether it only writes, and gives up after [`TIMEOUT`].
+        /// Whether the client only writes, and gives up after [`TIMEOUT`].
         durable: bool,
     },
 }
 
-/// What travels. Every message names the operation that it belongs to.
+/// A message of the quorum store. Every message carries the number of its operation.
 #[derive(Clone, Debug, Hash)]
 pub(crate) enum Message {
-    /// Set a key.
+    /// A request to set a key.
     Write(u64, Bytes, Bytes),
-    /// It is set.
+    /// The acknowledgement of a write.
     Written(u64),
-    /// Read a key.
+    /// A request to read a key.
     Read(u64, Bytes),
-    /// What it is set to.
+    /// The response to a read.
     Found(u64, Option<Bytes>),
 }
 
@@ -76,7 +78,7 @@ impl Payload for Message {
     }
 }
 
-/// A user says: begin, on and on.
+/// The request that tells a client to start issuing operations.
 #[derive(Clone, Debug, Hash)]
 pub(crate) struct Begin;
 
@@ -86,7 +88,7 @@ impl Datum for Begin {
     }
 }
 
-/// A client has waited too long.
+/// The timer for a client's timeout.
 #[derive(Clone, Debug, Hash)]
 pub(crate) struct GiveUp;
 
@@ -96,22 +98,24 @@ impl Datum for GiveUp {
     }
 }
 
-/// A node.
+/// A node of the quorum store.
 #[derive(Clone)]
 pub(crate) enum Node {
-    /// Answers what it is asked.
+    /// A replica that responds immediately.
     Replica(Box<dyn Engine>),
-    /// Answers a write when it is durable.
+    /// A replica that acknowledges a write once it is durable.
     Durable(Durable),
-    /// Has one operation open.
+    /// A client with one open operation.
     Client(Client),
 }
 
-/// A replica that syncs, one sync after the other: what is written meanwhile goes with the next.
+/// A replica that runs one sync at a time. Writes that arrive during a sync are covered by the next
+/// sync.
 #[derive(Clone)]
 pub(crate) struct Durable {
     engine: Box<dyn Engine>,
-    /// Who waits for the sync that is under way, and whose write came after it began.
+    /// The writes that are waiting for the current sync. Writes that arrived after the sync began
+    /// are in `next`.
     waiting: Vec<(NodeId, u64)>,
     next: Vec<(NodeId, u64)>,
 }
@@ -150,19 +154,19 @@ impl Durable {
     }
 }
 
-/// What the client remembers.
+/// The state of a client.
 #[derive(Clone)]
 pub(crate) struct Client {
     keys: Vec<Bytes>,
     operation: u64,
-    /// Which of the keys the operation is about.
+    /// The index of the current operation's key.
     key: usize,
     answers: u32,
-    /// The newest write that any answer has shown.
+    /// The newest write seen in any response so far.
     newest: u64,
-    /// By key: the last write that is done.
+    /// The last completed write of each key.
     written: Vec<u64>,
-    /// Whether it only writes, each time with a timer.
+    /// Whether the client only writes, with a timer for each write.
     durable: bool,
     timer: Option<TimerHandle>,
 }
@@ -172,7 +176,7 @@ fn key_bytes(index: u64) -> Bytes {
 }
 
 impl Client {
-    /// One that is about to begin.
+    /// Creates a client that has not started yet.
     pub(crate) fn new(keys: u64, durable: bool) -> Self {
         Self {
             keys: (0..keys).map(key_bytes).collect(),
@@ -186,7 +190,7 @@ impl Client {
         }
     }
 
-    /// What it asks all replicas next; `draw` says what and about which key.
+    /// Returns the next request to send to all replicas. `draw` selects the operation and the key.
     pub(crate) fn next(&mut self, draw: u64) -> Message {
         self.operation += 1;
         self.answers = 0;
@@ -201,7 +205,7 @@ impl Client {
         Message::Write(self.operation, key, value.into())
     }
 
-    /// Takes an answer; `true` when it completes the quorum of the open operation.
+    /// Records a response. Returns `true` if it completes the open operation's quorum.
     pub(crate) fn take(&mut self, answer: &Message) -> bool {
         let is_write = match answer {
             Message::Written(operation) if *operation == self.operation => true,
@@ -211,7 +215,7 @@ impl Client {
                 self.newest = self.newest.max(number);
                 false
             }
-            // A late answer to what is done.
+            // This is a late response to a completed operation.
             _ => return false,
         };
         self.answers += 1;
@@ -321,7 +325,7 @@ impl Process for Node {
     }
 }
 
-/// What a replica does, and answers.
+/// Executes a request on a replica's engine and returns the response.
 pub(crate) fn answer(
     engine: &mut dyn Engine,
     message: Message,
@@ -342,7 +346,7 @@ pub(crate) fn answer(
     })
 }
 
-/// What the store is made of: its replicas, and after them its client.
+/// Returns the specification of the store, with its replicas followed by its client.
 pub(crate) fn spec(engine: EngineKind, keys: u64, trace: TraceLevel) -> WorldSpec<Node> {
     let client = Role::Client {
         keys,
@@ -351,12 +355,12 @@ pub(crate) fn spec(engine: EngineKind, keys: u64, trace: TraceLevel) -> WorldSpe
     cluster_spec(&Role::Replica(engine), &client, 1, trace)
 }
 
-/// The store at its first instant, its client about to begin.
+/// Creates the initial store, with its client about to start.
 pub(crate) fn store(engine: EngineKind, keys: u64, trace: TraceLevel) -> World<Node> {
     begun(spec(engine, keys, trace))
 }
 
-/// The store whose writes are durable at its first instant, its clients about to begin.
+/// Creates the initial store of the durable variant, with its clients about to start.
 pub(crate) fn durable_store(engine: EngineKind, keys: u64, trace: TraceLevel) -> World<Node> {
     let client = Role::Client {
         keys,
@@ -399,7 +403,7 @@ fn cluster_spec(replica: &Role, client: &Role, clients: u32, trace: TraceLevel) 
     }
 }
 
-/// A cluster whose clients are about to begin.
+/// Creates a cluster whose clients are about to start.
 fn begun(spec: WorldSpec<Node>) -> World<Node> {
     let count = spec.nodes.len() as u32;
     let mut world = World::new(Seed(1), spec);
@@ -411,7 +415,8 @@ fn begun(spec: WorldSpec<Node>) -> World<Node> {
     world
 }
 
-/// Puts all keys on every replica, as if each had been written once before the first of the client's operations.
+/// Stores all keys on every replica, as if each had been written once before the client's first
+/// operation.
 pub(crate) fn load(world: &mut World<Node>, keys: u64) {
     for replica in 0..REPLICAS {
         let (process, disk) = world.process_and_disk_mut(NodeId(replica));

@@ -1,4 +1,5 @@
-//! The replicated store: single-leader replication with 5 replicas and 16 clients that time out, 1 to 10 ms apart.
+//! A replicated store workload, which uses single-leader replication with 5 replicas, 16 clients
+//! with timeouts, and 1 to 10 ms of latency.
 
 use bytes::Bytes;
 use seedbed_protocols::kv;
@@ -13,17 +14,18 @@ const REPLICAS: u32 = 5;
 const CLIENTS: u32 = 16;
 const KEYS: u64 = 1_000;
 
-/// What the clients do.
+/// The parameters of the workload.
 #[derive(Clone, Copy)]
 pub(crate) struct Work {
-    /// What the replicas keep their keys in.
+    /// The replicas' storage engine.
     pub(crate) engine: EngineKind,
-    /// How many of a hundred operations are reads.
+    /// The percentage of operations that are reads.
     pub(crate) reads_percent: u64,
 }
 
-/// 5 replicas and 16 clients that are 1 to 10 ms apart; each client has one operation open, with a timeout set, and
-/// begins the next when it is answered. Keys of 6 bytes, values of 100.
+/// Creates 5 replicas and 16 clients with 1 to 10 ms of latency. Each client has one open operation
+/// with a timeout, and starts the next when it gets a response. Keys are 6 bytes and values are 100
+/// bytes.
 pub(crate) fn cluster(work: Work, trace: TraceLevel) -> World<Node> {
     let node = |name: String, config: Config, disk: DiskConfig| NodeSpec {
         name,
@@ -64,7 +66,7 @@ pub(crate) fn cluster(work: Work, trace: TraceLevel) -> World<Node> {
     )
 }
 
-/// Hears who was answered.
+/// An observer that records which requests were answered.
 #[derive(Default)]
 struct Answers(Vec<RequestId>);
 
@@ -81,19 +83,19 @@ impl Observer<Node> for Answers {
     }
 }
 
-/// What the clients are about to ask.
+/// The generator of the clients' requests.
 struct Load {
     work: Work,
     operations: u64,
     asked: u64,
     keys: Vec<Bytes>,
     value: Bytes,
-    /// Who asked, by the number of the request: numbers count from 1.
+    /// The client of each request, indexed by request number. Request numbers start at 1.
     asking: Vec<NodeId>,
 }
 
 impl Load {
-    /// Lets `client` ask for the next thing, if any is left.
+    /// Starts the next operation at `client`, if any remain.
     fn invoke(&mut self, world: &mut World<Node>, client: NodeId, answers: &mut Answers) {
         if self.asked == self.operations {
             return;
@@ -114,7 +116,7 @@ impl Load {
     }
 }
 
-/// Lets the clients do so many operations.
+/// Runs `operations` client operations.
 pub(crate) fn run(world: &mut World<Node>, work: Work, operations: u64) {
     let mut answers = Answers::default();
     let mut load = Load {

@@ -1,4 +1,4 @@
-//! Seedbed's processes as tasks of madsim, through the second host.
+//! Runs Seedbed's processes as madsim tasks, using the `seedbed_madsim` host.
 
 use seedbed_madsim::{Cluster, ClusterSpec, on_fresh_thread};
 use seedbed_protocols::storage::EngineKind;
@@ -17,7 +17,8 @@ pub(crate) fn quorum(messages: u64) -> u64 {
     run(spec, NodeId(REPLICAS), Begin, messages, 1_150)
 }
 
-/// The events that this host counts are a handler and a send for each message.
+/// Runs a workload on the `seedbed_madsim` host, which counts two events per message: a handler and
+/// a send.
 fn run<P: Process>(
     spec: WorldSpec<P>,
     first: NodeId,

@@ -1,12 +1,14 @@
-//! The same workloads on Seedbed, madsim and turmoil, side by side: CPU nanoseconds for each message that is handled.
+//! A comparison of the same workloads on Seedbed, madsim and turmoil, in CPU nanoseconds per
+//! handled message.
 //!
 //! ```console
 //! $ cargo peers
 //! ```
 //!
-//! On the peers nodes are async functions, written as their users write them: a loop that takes a message from a socket
-//! and answers. Seedbed's own processes also run on madsim, through the second host. Messages travel 1 to 10 ms
-//! everywhere; replicas keep their keys on the same engine. turmoil's sockets carry bytes, so messages are encoded for it.
+//! On madsim and turmoil, nodes are async functions written in the usual style, as a loop that
+//! takes a message from a socket and responds. Seedbed's own processes also run on madsim, using
+//! the `seedbed_madsim` host. In every case, messages take 1 to 10 ms and replicas use the same
+//! storage engine. Messages are encoded for turmoil, because its sockets carry bytes.
 #![cfg(madsim)]
 
 #[path = "../../benches/workloads/quorum.rs"]
@@ -27,13 +29,14 @@ use cpu_time::ProcessTime;
 use seedbed_protocols::storage::EngineKind;
 use seedbed_sim::{EventId, Process, RecordKind, Span, TraceLevel, World};
 
-/// How many messages a run handles at least, per peer.
+/// The minimum number of messages that a run handles on each of the simulators being compared.
 const MESSAGES: u64 = 30_000;
-/// How many keys the store holds.
+/// The number of keys in the store.
 const KEYS: u64 = 1_000;
 const ROUNDS: usize = 3;
 
-/// One way to run a workload: it handles so many messages, or a few more, and says how many.
+/// A function that runs a workload until it has handled at least the given number of messages, and
+/// returns the actual number.
 type Run = fn(u64) -> u64;
 
 fn main() {
@@ -79,8 +82,8 @@ fn compare(workload: &str, hosts: &[(&str, Run)]) {
     }
 }
 
-/// Seedbed is too quick for so few messages: it runs forty times as many. `micros` is how much virtual time a message
-/// takes on average.
+/// Runs a workload on Seedbed with forty times as many messages, because Seedbed is too fast to
+/// measure otherwise. `micros` is the average virtual time per message.
 fn seedbed<P: Process>(mut world: World<P>, messages: u64, micros: u64) -> u64 {
     let until = world.now() + Span::from_micros(micros * messages * 40);
     let mut deliveries = Deliveries(0);
@@ -88,7 +91,7 @@ fn seedbed<P: Process>(mut world: World<P>, messages: u64, micros: u64) -> u64 {
     deliveries.0
 }
 
-/// Counts deliveries.
+/// An observer that counts deliveries.
 struct Deliveries(u64);
 
 impl<P: Process> seedbed_sim::Observer<P> for Deliveries {

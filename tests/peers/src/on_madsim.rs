@@ -1,4 +1,4 @@
-//! The workloads as madsim's users write them: an endpoint for each node, messages as they are.
+//! The workloads in idiomatic madsim style, with an endpoint for each node and unencoded messages.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use crate::quorum::{Client, Message, REPLICAS, answer};
 
 const TAG: u64 = 1;
 
-/// Runs `task` under links of 1 to 10 ms, on a thread of its own.
+/// Runs `task` on its own thread, with link latencies of 1 to 10 ms.
 fn on_thread<F: Future<Output = u64>>(task: impl FnOnce() -> F + Send + 'static) -> u64 {
     let run = move || {
         let mut config = madsim::Config::default();
@@ -91,7 +91,8 @@ async fn ask(messages: u64) -> u64 {
     let mut handled = 0;
     while handled < messages {
         let message = client.next(madsim::rand::random());
-        // At once, as from one handler: one send after the other would wait a millisecond each.
+        // Send concurrently, as a single handler would. Sequential sends would each wait a
+        // millisecond.
         for replica in 0..REPLICAS {
             let (socket, message) = (socket.clone(), message.clone());
             madsim::task::spawn(async move {

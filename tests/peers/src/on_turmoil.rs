@@ -1,4 +1,5 @@
-//! The workloads as turmoil's users write them: a UDP socket for each host, messages as bytes.
+//! The workloads in idiomatic turmoil style, with a UDP socket for each host and messages encoded
+//! as bytes.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -64,7 +65,7 @@ pub(crate) fn quorum(messages: u64) -> u64 {
         let mut draw = 0x9e37_79b9_7f4a_7c15_u64;
         while count.get() < messages {
             draw = draw.wrapping_mul(0x5851_f42d_4c95_7f2d).wrapping_add(1);
-            // The low bits of such a generator alternate.
+            // The generator's low bits alternate, so rotate them away.
             let bytes = encode(&client.next(draw.rotate_left(32)));
             for replica in 0..REPLICAS {
                 let to = (format!("replica-{replica}"), PORT);
@@ -97,7 +98,8 @@ async fn serve() -> turmoil::Result {
     }
 }
 
-/// A byte for the kind, the operation, the key's length and the key where there is one, the value.
+/// Encodes a message as a kind byte and the operation number, followed by the length-prefixed key
+/// and the value if the message has them.
 fn encode(message: &Message) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(128);
     let (kind, operation, key, value) = match message {

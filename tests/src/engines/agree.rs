@@ -1,8 +1,9 @@
-//! Long random runs of all engines, compared with a map and so with each other.
+//! Long random runs of all engines, compared with a map and therefore with each other.
 //!
-//! A round draws tiny options and a mix of keys, and does the same to every engine of the catalog: batches, gets, scans
-//! both ways in pages, snapshots and their release, syncs, background work, verification, forks, copies by log shipping, and opening
-//! again. Every answer is compared with the map's.
+//! Each round randomly picks very small size settings and a mix of keys, and applies the same
+//! operations to every engine in the catalog. The operations include batches, gets, paged scans in
+//! both directions, snapshots and their release, syncs, background work, verification, forks,
+//! copies by log shipping, and reopening. Every result is compared with the map's.
 
 use bytes::Bytes;
 use seedbed_protocols::storage::{
@@ -14,16 +15,16 @@ use seedbed_sim::{DiskConfig, Seed, SimDisk, Stream};
 use super::workload::{Mix, apply, tiny_options};
 use super::{Model, Violation, content, difference};
 
-/// Which engines, and a bug in them.
+/// The engines to test and the bug to plant in them.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Field {
-    /// Only this one; all if left out.
+    /// The only engine to test, or `None` for all engines.
     pub only: Option<EngineKind>,
-    /// A bug.
+    /// The planted bug, if any.
     pub planted: Planted,
 }
 
-/// One engine in a round.
+/// The state of one engine in a round.
 struct Runner {
     kind: EngineKind,
     options: EngineOptions,
@@ -32,10 +33,11 @@ struct Runner {
     snapshots: Vec<SnapshotId>,
 }
 
-/// One round of so many steps. Returns how many operations were done, over all engines.
+/// Runs one round of `steps` steps. Returns the total number of operations across all engines.
 ///
 /// # Errors
-/// Which engine gave another answer than the map, and where.
+/// Returns an error that identifies the engine whose result differed from the map's, and the point
+/// at which it differed.
 pub fn round(field: Field, seed: u64, steps: usize) -> Result<u64, Violation> {
     let mut random = Stream::named(Seed(seed), "agree");
     let options = EngineOptions {
@@ -83,7 +85,7 @@ pub fn round(field: Field, seed: u64, steps: usize) -> Result<u64, Violation> {
     Ok((steps * runners.len()) as u64)
 }
 
-/// What is done to all engines in a step.
+/// The action that one step applies to all engines.
 enum Action {
     Write(Vec<seedbed_protocols::storage::Change>),
     Get(Bytes, Option<usize>),
@@ -180,7 +182,7 @@ impl Runner {
             }
             Action::Verify => self.engine.verify(disk)?,
             Action::Fork => {
-                // Goes on with the copies, and what becomes of the origin changes nothing for them.
+                // Continue with the clones, which later changes to the original must not affect.
                 let copy = self.engine.clone();
                 let mut origin = std::mem::replace(&mut self.engine, copy);
                 let mut of_origin = disk.clone();
@@ -191,7 +193,7 @@ impl Runner {
             Action::Reopen => {
                 self.snapshots.clear();
                 if self.kind == EngineKind::Cow {
-                    // What was not committed is in memory alone.
+                    // Uncommitted writes exist only in memory.
                     self.engine.sync(disk)?;
                 }
                 if self.kind != EngineKind::Memory {
@@ -210,7 +212,7 @@ impl Runner {
         }
     }
 
-    /// Scans to the end in pages.
+    /// Scans page by page to the end.
     fn scan(&mut self, scan: &Scan, model: &Model) -> Result<(), Violation> {
         let (mut from, mut to) = (scan.from.clone(), scan.to.clone());
         let bounds = Bounds {
@@ -255,7 +257,7 @@ impl Runner {
         Ok(())
     }
 
-    /// A copy that is made from the log alone holds the same.
+    /// Checks that a copy built from the log alone has the same contents.
     fn ship(&mut self, max_bytes: usize, model: &Model) -> Result<(), Violation> {
         let mut disk = SimDisk::new(DiskConfig::instant());
         let (mut copy, _) = open_engine(self.kind, &mut disk, &self.options)?;
@@ -267,7 +269,7 @@ impl Runner {
                 Err(other) => return Err(other.into()),
             };
             copy.apply_log(&mut disk, &slice)?;
-            // A slice that comes twice changes nothing.
+            // Applying a slice twice has no further effect.
             let end = copy.apply_log(&mut disk, &slice)?;
             at = slice.to;
             if end != at {

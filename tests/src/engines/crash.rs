@@ -1,7 +1,7 @@
-//! Every state a crash may leave, for each engine, with a bug or without.
+//! Tests of every state that a crash may leave, for each engine, with and without planted bugs.
 //!
-//! The harness stands in `scenarios`, for the command `seedbed store crash` uses it too; here are histories on simulated
-//! disks alone, and engines with bugs.
+//! The harness is in `scenarios`, because the `seedbed store crash` command also uses it. This
+//! module adds histories that run only on simulated disks, and engines with planted bugs.
 
 use seedbed_protocols::storage::{EngineKind, Planted};
 use seedbed_sim::{RecordingDisk, Seed, Stream, Syncs};
@@ -11,21 +11,21 @@ pub use seedbed_scenarios::store::crash::{History, Stage, check_image, check_ope
 use super::workload::tiny_options;
 use super::{Subject, Violation};
 
-/// What is run, and on what.
+/// The configuration of a crash test.
 #[derive(Clone, Copy, Debug)]
 pub struct Plan {
-    /// The engine.
+    /// The engine to test.
     pub kind: EngineKind,
-    /// A bug in it.
+    /// The planted bug, if any.
     pub planted: Planted,
-    /// Whether the disk tells the truth about syncs.
+    /// Whether the disk's syncs are honest.
     pub syncs: Syncs,
-    /// Steps of each history.
+    /// The number of steps in each history.
     pub steps: usize,
 }
 
 impl Plan {
-    /// An engine without a bug on an honest disk.
+    /// Returns a plan for a bug-free engine on an honest disk.
     pub fn of(kind: EngineKind) -> Self {
         Self {
             kind,
@@ -35,10 +35,11 @@ impl Plan {
         }
     }
 
-    /// The history, the subject and the images of one seed. Returns how many images were opened.
+    /// Generates the subject and history for one seed, and checks its crash images. Returns the
+    /// number of images opened.
     ///
     /// # Errors
-    /// What was found wrong, with the seed.
+    /// Returns the violation that was found, with the seed.
     pub fn check_seed(&self, seed: u64) -> Result<usize, Violation> {
         let mut random = Stream::named(Seed(seed), "crash");
         let options = tiny_options(&mut random);
@@ -54,10 +55,11 @@ impl Plan {
             .map_err(|violation| violation.at(&place))
     }
 
-    /// Checks seeds from `first` on until so many images were opened. Returns how many it were, and of how many seeds.
+    /// Checks seeds starting at `first` until at least `images_min` images have been opened.
+    /// Returns the numbers of images and seeds.
     ///
     /// # Errors
-    /// What was found wrong first.
+    /// Returns the first violation that was found.
     pub fn check(&self, first: u64, images_min: usize) -> Result<(usize, u64), Violation> {
         let mut images = 0;
         let mut seed = first;

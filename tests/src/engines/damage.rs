@@ -1,13 +1,14 @@
-//! Stores that something has happened to: a flipped bit, a file that is gone, two that were exchanged, a copy that was taken while rows were
-//! written.
+//! Tests of damaged stores, with a flipped bit, a missing file, two swapped files, or files that
+//! were copied while rows were being written.
 //!
 //! ```text
 //!   commands ──► store ──► a moment: its files, and what a map has ──► damage ──► open and scan: the right rows, or a refusal
 //!                                                                            └──► salvage: every row that can still be read
 //! ```
 //!
-//! Which rows can be read is told without a look at any format: each value is unlike all others, and one whose bytes still stand in some
-//! file, far enough from the damage, must be there after a salvage.
+//! The test determines which rows are readable without knowing any file format. Every value is
+//! unique, so a value must survive a salvage if its bytes are still in some file, far enough from
+//! the damage.
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
@@ -22,61 +23,65 @@ use seedbed_sim::{Disk, DiskConfig, OpenMode, Seed, SimDisk, Stream};
 use super::workload::tiny_options;
 use super::{Model, Violation, difference};
 
-/// So far from a flipped bit whatever has a checksum of its own is whole: a batch in a log, a page, a block.
+/// The distance in bytes from a flipped bit beyond which data is known to be intact. No separately
+/// checksummed unit, such as a log batch, a page or a block, is affected beyond this distance.
 const UNIT_BYTES: usize = 16 * 1024;
-/// Commands of a history.
+/// The number of commands in a history.
 const COMMANDS: usize = 60;
 const KEYS: u64 = 150;
 
-/// What happens to a store.
+/// A kind of damage to a store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Damage {
-    /// One bit of one file is another.
+    /// One bit in one file is flipped.
     Flip,
-    /// A file is gone.
+    /// A file is missing.
     Missing,
-    /// Two files have each other's names.
+    /// The names of two files are swapped.
     Exchanged,
-    /// Some files are as they were at one time, and the others as they were later.
+    /// Some files are from an earlier time than the others.
     Mixed,
 }
 
 impl Damage {
-    /// All kinds.
+    /// All kinds of damage.
     pub const ALL: [Self; 4] = [Self::Flip, Self::Missing, Self::Exchanged, Self::Mixed];
 }
 
-/// A store at some time.
+/// A snapshot of a store and its rows.
 #[derive(Clone)]
 struct Moment {
     disk: SimDisk,
     rows: Model,
 }
 
-/// A store that something has happened to.
+/// A damaged store.
 struct Damaged<'a> {
     disk: SimDisk,
-    /// What its rows may be if it opens: as they were at one time, the newest last.
+    /// The contents that are acceptable if the store opens. Each entry is an earlier state of the
+    /// store's rows, and the newest comes last.
     right: Vec<&'a Model>,
-    /// The file and the byte where a bit was flipped.
+    /// The file and byte offset at which a bit was flipped.
     flipped: Option<(String, usize)>,
 }
 
-/// What came of the stores of one kind of damage.
+/// The results for the stores with one kind of damage.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Tried {
-    /// Stores that were damaged.
+    /// The number of stores that were damaged.
     pub stores: u64,
-    /// Those that were refused.
+    /// The number of stores that were rejected.
     pub refused: u64,
-    /// Rows that were read of them by salvages.
+    /// The number of rows that were salvaged from the damaged stores.
     pub salvaged: u64,
 }
 
-/// Makes the store that a seed grows, damages it so often, in turn in each way, opens it, and salvages it.
+/// Generates a store from `seed` and damages it `times` times, cycling through the kinds of damage.
+/// Opens and salvages each damaged copy.
 ///
 /// # Errors
-/// A wrong answer, a row that was lost though it could be read, and how to make it again.
+/// Returns an error if the store gives a wrong answer or loses a readable row. The error includes
+/// instructions for reproducing the failure.
 pub fn check_seed(
     kind: EngineKind,
     planted: Planted,
@@ -95,7 +100,8 @@ pub fn check_seed(
         makes: true,
         tuning: EngineOptions {
             btree: BTreeOptions {
-                // What the pages have is not looked for in the log.
+                // Keep no old log segments, because a salvage does not search the log for data that
+                // has already reached the pages.
                 log_kept_bytes: 0,
                 ..tuning.btree
             },
@@ -151,7 +157,7 @@ impl History {
         let salvaged =
             match Store::salvage_tuned(&mut damaged.disk.clone(), &mut new, &opening.tuning) {
                 Ok(salvaged) => salvaged,
-                // Nothing of the engine's is left.
+                // None of the engine's files remain.
                 Err(StoreError::NoStore) => return Ok(tried),
                 Err(error) => return Err(at(&error, place)),
             };
@@ -199,7 +205,7 @@ fn rows_of(disk: &mut SimDisk, opening: &Opening) -> Result<Model, StoreError> {
         }
     })?;
     assert!(is_ascending, "a scan goes back at {last:?}");
-    // Keys are found as scans find them.
+    // Point lookups must agree with the scan.
     for number in (0..KEYS).step_by(10) {
         let found = store.get(&key(number))?;
         let scanned = rows.get(&key(number));
@@ -212,10 +218,10 @@ fn key(number: u64) -> Bytes {
     format!("key {number:04}").into()
 }
 
-/// What a user has done, and the store as it was after each command.
+/// The states of a store after each of a user's commands.
 struct History {
     moments: Vec<Moment>,
-    /// Every row that there ever was.
+    /// Every row that ever existed.
     ever: BTreeSet<(Bytes, Bytes)>,
 }
 
@@ -271,7 +277,7 @@ impl History {
         Ok(history)
     }
 
-    /// A damaged store. `None`: this one has too few files for that.
+    /// Returns a damaged store, or `None` if the store has too few files for this kind of damage.
     fn damaged(&self, damage: Damage, random: &mut Stream) -> Option<Damaged<'_>> {
         let last = self.moments.last()?;
         let mut disk = last.disk.clone();
@@ -293,7 +299,7 @@ impl History {
             }
             Damage::Missing => disk.remove(random.pick(&engines)?).ok()?,
             Damage::Exchanged => {
-                // Of one kind: they begin alike.
+                // Swap only files of the same kind, which begin with the same bytes.
                 let (one, other) = (random.pick(&engines)?, random.pick(&engines)?);
                 let (a, b) = (read(&mut disk, one), read(&mut disk, other));
                 if one == other || a.get(..8) != b.get(..8) {
@@ -307,7 +313,7 @@ impl History {
                 right = self.moments[from..].iter().map(|it| &it.rows).collect();
                 let mut before = self.moments[from].disk.clone();
                 let names = before.list().ok()?;
-                // Whoever copies files copies each as it is by then.
+                // A copy tool copies each file in whatever state it is in at that moment.
                 let mut copy = self::disk();
                 let mut is_later = random.below(2) == 0;
                 for name in names.iter().filter(|name| *name != "FILES") {
@@ -315,7 +321,8 @@ impl History {
                     let mut bytes = read(&mut before, name);
                     if files.contains(name) {
                         let later = read(&mut disk, name);
-                        // One of them was copied in the meantime: its beginning is older than its end.
+                        // A file may have been written to while it was being copied, so that the
+                        // start of the copy is older than its end.
                         let from = match random.below(4) {
                             0 => random.below(bytes.len() as u64 / 4096 + 1) as usize * 4096,
                             _ if is_later => 0,
@@ -338,7 +345,7 @@ impl History {
         })
     }
 
-    /// Checks the rows that a salvage has left.
+    /// Checks the rows that a salvage recovered.
     fn check(&self, left: &Model, damaged: &Damaged<'_>) -> Result<(), String> {
         let (mut disk, right) = (damaged.disk.clone(), &damaged.right);
         if let Some(row) = left
@@ -354,7 +361,7 @@ impl History {
             .map(|name| (name.clone(), read(&mut disk, &name)))
             .collect();
         for (key, value) in right[0] {
-            // What was written while the files were copied can be in it or not.
+            // Rows that were written during the copy may or may not be present.
             if right.iter().any(|rows| rows.get(key) != Some(value)) {
                 continue;
             }
@@ -375,9 +382,9 @@ impl History {
     }
 }
 
-/// Where some bytes stand among others.
+/// Returns the offsets at which `value` occurs in `bytes`.
 fn places<'a>(bytes: &'a [u8], value: &'a [u8]) -> impl Iterator<Item = usize> + 'a {
-    // The first bytes of a value are unlike those of any other.
+    // The first bytes of each value are unique.
     let head = &value[..value.len().min(24)];
     let found = bytes.windows(head.len()).enumerate();
     let found = found.filter(move |(_, window)| *window == head);
@@ -395,7 +402,7 @@ fn read(disk: &mut SimDisk, name: &str) -> Vec<u8> {
 }
 
 fn write(disk: &mut SimDisk, name: &str, bytes: &[u8]) {
-    // Who holds the old file goes on with it.
+    // Existing handles keep referring to the old file.
     let _ = disk.remove(name);
     let file = disk.open(name, OpenMode::CreateNew).expect("it is gone");
     disk.append(file, bytes).expect("there is room");

@@ -1,8 +1,10 @@
-//! Input and output errors, and no space, at each operation of the disk: once, and for good.
+//! Injects I/O errors and out-of-space errors at each disk operation, both transiently and
+//! permanently.
 //!
-//! A store is filled, opened again, and worked on; the n-th operation from the opening on fails, for every n. What the
-//! engine refuses must not have happened: its content is what it was, or it says that it is poisoned and must be opened again.
-//! When the trouble is over it goes on working; and whatever was acknowledged as durable survives a crash.
+//! A store is filled, reopened and then used. For every n, the n-th disk operation after reopening
+//! fails. A request that the engine rejects must have no effect: either the contents are unchanged,
+//! or the engine reports that it is poisoned and must be reopened. The engine must continue to work
+//! once the fault ends, and every write acknowledged as durable must survive a crash.
 
 use seedbed_protocols::storage::{Durability, EngineError, EngineKind, Planted};
 use seedbed_sim::{
@@ -14,33 +16,33 @@ use super::crash::{check_image, check_opened, slow_disk};
 use super::workload::{Mix, apply, tiny_options};
 use super::{Model, Subject, Violation, content, difference};
 
-/// What goes wrong.
+/// The kind of disk error to inject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Trouble {
-    /// The device reports an error, whatever is asked of it.
+    /// The device reports an I/O error for any kind of operation.
     Io,
-    /// There is no space left.
+    /// The device has no space left.
     NoSpace,
 }
 
-/// For how long.
+/// The duration of an injected error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lasting {
-    /// One operation.
+    /// Only one operation fails.
     Once,
-    /// That one and all after it.
+    /// The chosen operation and all later operations fail.
     ForGood,
 }
 
-/// What an operation touches, as far as trouble is concerned.
+/// The category of a disk operation, which determines the errors that can affect it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Touches {
     Reading,
     Growing,
     Syncing,
-    /// Names, or lengths: what needs no space.
+    /// An operation that involves only file names or lengths, and therefore needs no disk space.
     Names,
-    /// A new name.
+    /// An operation that creates a file name.
     NewName,
 }
 
@@ -64,7 +66,7 @@ impl FaultyDisk {
         self.count == self.at || self.count > self.at && self.lasting == Lasting::ForGood
     }
 
-    /// Whether an operation has failed.
+    /// Returns whether an operation has failed.
     pub fn has_struck(&self) -> bool {
         self.count >= self.at
     }
@@ -177,10 +179,11 @@ impl Disk for FaultyDisk {
     }
 }
 
-/// Lets each operation of one seed's run fail. Returns how many runs that were.
+/// Repeats one seed's run with each of its disk operations failing in turn, and returns the number
+/// of runs performed.
 ///
 /// # Errors
-/// What was found wrong, and where.
+/// Returns the violation that was found, with its location.
 pub fn check_seed(
     kind: EngineKind,
     planted: Planted,
@@ -204,7 +207,7 @@ pub fn check_seed(
     unreachable!("a run has an end")
 }
 
-/// A store before the trouble.
+/// The state of a store before the error is injected.
 struct Run {
     subject: Subject,
     disk: SimDisk,
@@ -241,7 +244,7 @@ impl Run {
         self.states.push(next);
     }
 
-    /// Goes on with the trouble; returns whether it came at all.
+    /// Continues the run with the error injected, and returns whether the error occurred.
     fn with_trouble(
         mut self,
         random: &mut Stream,
@@ -269,7 +272,7 @@ impl Run {
                     }
                 }
                 disk.is_on = false;
-                // Background work may have met the trouble in a call that did what it was asked.
+                // Background work may have hit the error during a call that otherwise succeeded.
                 is_poisoned |= engine.get(&mut disk, b"k0", None) == Err(EngineError::Poisoned);
                 if !is_poisoned {
                     self.check_unharmed(&mut *engine, &mut disk)?;
@@ -288,7 +291,7 @@ impl Run {
         }
         let again = self.subject.open(&mut disk);
         let mut again = again.map_err(|error| Violation::from(error).at("opened again"))?;
-        // A copy-on-write tree has nothing in its file that was not committed.
+        // A copy-on-write tree's file contains only committed data.
         let legal = if is_poisoned || self.subject.kind == EngineKind::Cow {
             legal
         } else {
@@ -299,7 +302,7 @@ impl Run {
         Ok(disk.has_struck())
     }
 
-    /// Does something. Returns whether the engine is poisoned.
+    /// Performs one operation and returns whether the engine is poisoned.
     fn step(
         &mut self,
         engine: &mut dyn seedbed_protocols::storage::Engine,
@@ -347,7 +350,7 @@ impl Run {
         disk.is_on = false;
         let is_poisoned = engine.get(disk, b"k0", None) == Err(EngineError::Poisoned);
         if !is_poisoned {
-            // What was refused has not happened, and will not.
+            // A rejected request must not take effect, either now or later.
             self.states.truncate(before);
             self.check_unharmed(engine, disk)?;
         }

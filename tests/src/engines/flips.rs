@@ -1,4 +1,5 @@
-//! One flipped bit in every byte of a small store: the right answer or a typed error, never a wrong answer.
+//! Flips one bit in each byte of a small store. The engine must return the correct result or a
+//! typed error, never a wrong result.
 
 use seedbed_protocols::storage::{
     Durability, Engine, EngineError, EngineKind, EngineOptions, Planted,
@@ -9,22 +10,22 @@ use super::crash::slow_disk;
 use super::workload::{Mix, apply, tiny_options};
 use super::{Model, Subject, Violation, content, difference};
 
-/// What flipping bits has shown.
+/// The results of a bit-flip test.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Flips {
-    /// Bits that were flipped, one in each byte of each file.
+    /// The number of bits flipped, one for each byte of each file.
     pub flipped: u64,
-    /// Stores that were refused when they were opened again.
+    /// The number of damaged stores that the engine refused to reopen.
     pub refused: u64,
 }
 
-/// Flips a bit in every byte of the store that one seed makes.
+/// Flips a bit in each byte of the store generated from `seed`.
 ///
 /// # Errors
-/// A wrong answer, and where.
+/// Returns the wrong result that was found, with its location.
 pub fn check_seed(kind: EngineKind, planted: Planted, seed: u64) -> Result<Flips, Violation> {
     let mut random = Stream::named(Seed(seed), "flips");
-    // What was never synced may be taken for torn, by a flipped bit as by a crash.
+    // A flipped bit in unsynced data may be treated as a torn write, just as after a crash.
     let options = EngineOptions {
         durability: Durability::Group,
         ..tiny_options(&mut random)
@@ -60,7 +61,7 @@ pub fn check_seed(kind: EngineKind, planted: Planted, seed: u64) -> Result<Flips
     Ok(flips)
 }
 
-/// A store of a few rows whose files have been through background work.
+/// Creates a store with a few rows, whose files have been processed by background work.
 fn small_store(
     subject: &Subject,
     random: &mut Stream,
@@ -96,7 +97,7 @@ fn with_file<T>(
     Ok(result)
 }
 
-/// Whatever is answered is right.
+/// Checks that every result that the engine returns is correct.
 fn check_answers(
     engine: &mut dyn Engine,
     disk: &mut SimDisk,

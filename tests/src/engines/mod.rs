@@ -1,4 +1,4 @@
-//! Storage engines put to the test, whichever they are: what is done to one here is done to all.
+//! Generic tests that are applied to every storage engine.
 //!
 //! ```text
 //!   workload ──► engine ──► recording disk ──► every state a crash may leave ──► engine ──► the model's content?
@@ -6,16 +6,19 @@
 //!      └────────────────────────────► model: a map of the standard library ───────────────────────┘
 //! ```
 //!
-//! - `crash`: every kind of state that a crash may leave, at every operation of a history and of each recovery. What it is
-//!   made of stands in `seedbed_scenarios::store::crash`, since the command `seedbed store crash` needs it too: histories,
-//!   their checks, the workload with tiny options, and a real directory beside the simulated disk.
-//! - `errors`: input and output errors, and no space, at each operation: once, and for good.
-//! - `flips`: one flipped bit in every byte of a small store.
-//! - `damage`: stores with flipped bits, with files missing or exchanged, or copied while they were written; and what a salvage keeps.
+//! - `crash`: every kind of state that a crash may leave, at every operation of a history and of
+//!   each recovery. The harness is in `seedbed_scenarios::store::crash`, because the
+//!   `seedbed store crash` command needs it too. It includes histories, their checks, the workload
+//!   with very small size settings, and a real directory alongside the simulated disk.
+//! - `errors`: I/O errors and a full disk at each operation, both transient and permanent.
+//! - `flips`: a flipped bit in each byte of a small store.
+//! - `damage`: stores with flipped bits or missing or swapped files, stores copied during writes,
+//!   and what a salvage recovers.
 //! - `agree`: long random runs of all engines, compared with a map and with each other.
 //!
-//! Each returns a [`Violation`] that says what was found and where, so that a planted bug can be shown to be caught. An
-//! engine takes part as a [`Subject`]; its tiny options are drawn in [`workload`].
+//! Each test returns a [`Violation`] that describes what was found and where, which makes it
+//! possible to confirm that planted bugs are caught. The engine under test is represented by a
+//! [`Subject`], and [`workload`] generates very small size settings for it.
 
 pub mod agree;
 pub mod crash;
@@ -31,16 +34,16 @@ pub use seedbed_scenarios::store::crash::{
     Model, Subject, Violation, content, difference, workload,
 };
 
-/// The engines whose content is on their disk.
+/// Returns the engines that store their contents on disk.
 pub fn durable() -> impl Iterator<Item = &'static EngineEntry> {
     let on_disk = |entry: &&EngineEntry| entry.kind != EngineKind::Memory;
     CATALOG.iter().filter(on_disk)
 }
 
-/// Runs `body`; a panic in it is a violation too: engines assert what must hold.
+/// Runs `body` and converts a panic into a violation, because engines assert their invariants.
 ///
 /// # Errors
-/// What `body` found, or what it panicked with.
+/// Returns the violation that `body` found, or its panic message.
 pub fn caught<T>(body: impl FnOnce() -> Result<T, Violation>) -> Result<T, Violation> {
     catch_unwind(AssertUnwindSafe(body)).unwrap_or_else(|panic| {
         let text = panic.downcast_ref::<String>().cloned();

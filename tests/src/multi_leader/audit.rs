@@ -1,12 +1,12 @@
-//! What a multi-leader cluster promises, checked after each event of a storm.
+//! The promises of a multi-leader cluster, which are checked after each event of a storm.
 //!
 //! | promise | meaning |
 //! |---|---|
-//! | `causal-order` | a replica that has applied a change has applied all that the change's leader had |
-//! | `nothing-lost` | a replica keeps every change that it has acknowledged or shown to a client, across crashes too |
-//! | `typing-kept` | where clients only insert, the final text has every character of every acknowledged insertion |
-//! | `rule` | each read, and each key in the end, is what the rule makes of the changes that the replica has applied |
-//! | `discards-reported` | a change that nobody replaced and nobody can read in the end is named in a conflict note |
+//! | `causal-order` | a replica that has applied a change has also applied every change that the originating leader had |
+//! | `nothing-lost` | a replica keeps every change that it has acknowledged or shown to a client, even across crashes |
+//! | `typing-kept` | if clients only insert, the final text contains every character of every acknowledged insertion |
+//! | `rule` | each read, and each key's final value, is the result of applying the conflict rule to the replica's changes |
+//! | `discards-reported` | a change that was never replaced but is not readable at the end is named in a conflict note |
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -23,28 +23,28 @@ use seedbed_sim::{EventId, Instant, NodeId, Observer, Outcome, RequestId, World}
 
 use super::model;
 
-/// A broken promise.
+/// A violation of a promise.
 #[derive(Clone, Debug)]
 pub struct Violation {
-    /// The name of the promise, or of a checker.
+    /// The name of the violated promise or check.
     pub promise: &'static str,
-    /// What was found.
+    /// A description of the violation.
     pub details: String,
 }
 
-/// How much a storm has exercised.
+/// Counts that show how thoroughly a storm exercised the cluster.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Counts {
-    /// Answers that reached a client and were audited.
+    /// The number of responses that reached a client and were audited.
     pub answers: u64,
-    /// Changes that a conflict note names as discarded.
+    /// The number of changes that conflict notes report as discarded.
     pub discarded: u64,
 }
 
-/// What a replica holds; `None` if it can't be read.
+/// A replica's contents, or `None` if they cannot be read.
 type Contents = Option<Vec<(Bytes, Bytes)>>;
 
-/// A request at a replica.
+/// The identity of a request at a particular replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct RequestAt {
     replica: NodeId,
@@ -62,16 +62,18 @@ pub(super) struct Audit<'a> {
     settings: &'a Settings,
     changes: BTreeMap<Dot, Arc<Change>>,
     changes_by_key: BTreeMap<Bytes, Vec<Arc<Change>>>,
-    /// By replica: the changes behind the answers that it has given.
+    /// For each replica, the changes that its responses have exposed.
     exposed: Vec<VersionVector>,
-    /// A request that arrives twice is handled twice. `None`: the replica crashed in the handler.
+    /// The state recorded each time a request was handled. A request that arrives twice is handled
+    /// twice. An entry is `None` if the replica crashed in the handler.
     handlings: BTreeMap<RequestAt, Vec<Option<Handling>>>,
     reported: BTreeSet<Dot>,
     writes: Writes,
-    /// Acknowledged writes of clients that type.
+    /// The acknowledged writes of clients that type text.
     typed: BTreeMap<RequestAt, Arc<Asked>>,
     answer_count: u64,
-    /// What the current step did: who ran, and which requests and answers arrived.
+    /// The nodes whose handlers ran in the current step. The following fields hold the requests and
+    /// responses that arrived during that step.
     handlers: Vec<NodeId>,
     requests: Vec<(NodeId, Arc<Asked>)>,
     answers: Vec<(RequestAt, Option<Bytes>)>,
@@ -167,7 +169,7 @@ impl<'a> Audit<'a> {
         Ok(())
     }
 
-    /// Checks what the replicas hold once the faults are healed.
+    /// Checks the replicas' contents after the faults have been healed.
     pub(super) fn finish(
         mut self,
         world: &World<Node>,
@@ -219,7 +221,8 @@ impl<'a> Audit<'a> {
     }
 
     fn check_typing(&self, id: NodeId, rows: &[(Bytes, Bytes)]) -> Result<(), Violation> {
-        // By key and character: how often it is in the text, less how often it was typed.
+        // For each key and character, compute the number of occurrences in the text minus the
+        // number of times it was typed.
         let mut balances: BTreeMap<Bytes, [i32; 256]> = BTreeMap::new();
         let mut count = |key: &Bytes, text: &[u8], sign: i32| {
             let balance = balances.entry(key.clone()).or_insert([0; 256]);
@@ -234,7 +237,7 @@ impl<'a> Audit<'a> {
             }
         }
         for (key, balance) in balances {
-            // Clients tidy up the blanks between words.
+            // Clients adjust the spaces between words, so spaces are not counted.
             let lost = (b'!'..=b'~')
                 .find(|byte| balance[usize::from(*byte)] < 0)
                 .map(char::from);
@@ -266,7 +269,8 @@ impl<'a> Audit<'a> {
     }
 
     fn check_applied(&mut self, id: NodeId, replica: &Replica) -> Result<(), Violation> {
-        // Changes from others were heard as messages, so only the newest ones can be unknown.
+        // Changes from other leaders were already observed as messages, so only the newest changes
+        // can be unknown.
         for change in replica.logged_changes() {
             if self.changes.contains_key(&change.dot) {
                 break;
@@ -274,7 +278,7 @@ impl<'a> Audit<'a> {
             self.learn(change);
         }
         let applied = replica.applied();
-        // A leader's latest change comes after all that its earlier ones do.
+        // A leader's latest change depends on everything that its earlier changes depend on.
         for (actor, counter) in applied.iter() {
             let latest = self.changes.get(&Dot { actor, counter });
             require!(
@@ -311,7 +315,8 @@ impl<'a> Audit<'a> {
             "{request:?}, {:?}, is answered with {value:?}",
             handlings[0].asked.operation
         );
-        // Any of the handlings may have sent this answer, so only what they all had is known to be exposed.
+        // If the request was handled several times, any of those handlers may have sent this
+        // response. Only the changes common to all of them are therefore known to be exposed.
         let exposed = &mut self.exposed[request.replica.index()];
         for dot in handlings[0].changes.iter().map(|it| it.dot) {
             if !exposed.contains(dot)
@@ -327,7 +332,8 @@ impl<'a> Audit<'a> {
 }
 
 impl Handling {
-    /// Whether this answer is right: a read returns what the rule says, and an acknowledged value is among the changes.
+    /// Returns whether a response is correct. A read must return the value that the rule
+    /// determines, and an acknowledged value must be among the changes.
     fn explains(&self, answer: Option<&Bytes>, settings: &Settings) -> bool {
         let changes: Vec<&Change> = self.changes.iter().map(Arc::as_ref).collect();
         match (&self.asked.operation, model::resolve(&changes, settings)) {

@@ -1,4 +1,4 @@
-//! Runs a scenario in a world that the audit listens to.
+//! Runs a scenario in a world that the audit observes.
 
 use std::any::Any;
 
@@ -77,7 +77,7 @@ pub(super) fn run(
     Ok((play.report(found), counts))
 }
 
-/// Hands back what was staged, with its node type.
+/// A host that returns the staged scenario with its concrete node type.
 struct MultiLeader;
 
 impl Host for MultiLeader {
@@ -103,7 +103,7 @@ impl Stage for AuditedWorld<'_> {
     }
 
     fn inject(&mut self, fault: &Fault) -> Result<FaultId, String> {
-        // A partition around "the leader" cuts off the first one.
+        // A partition that isolates "the leader" is applied to the first of the leaders.
         let resolved = fault.clone().resolve(self.world.seed(), 0, &[NodeId(0)]);
         resolved
             .and_then(|fault| self.world.inject(fault, &mut self.audit))
@@ -125,6 +125,6 @@ impl Stage for AuditedWorld<'_> {
         self.lift(crash).expect("it was just injected");
     }
 
-    /// No leader switches another one off.
+    /// Does nothing, because leaders never power each other off.
     fn switch_on(&mut self) {}
 }

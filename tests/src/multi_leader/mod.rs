@@ -1,9 +1,11 @@
-//! Storms over several leaders, audited change by change.
+//! Fault storms for multi-leader replication, with an audit of every change.
 //!
-//! A history shows too little of a multi-leader cluster: merged values were written by no client, and a discarded write looks like an
-//! overwritten one. So these storms run on a [host](seedbed_scenarios::session::host) that also hears every message and note, and an
-//! audit (`audit.rs`) holds them against a model of the conflict rule (`model.rs`). The checkers judge the history as well, where
-//! they apply. Faults are those of the mode `several-leaders`: every kind that leaves durable data alone.
+//! A history reveals too little about a multi-leader cluster. Merged values were not written by any
+//! client, and a discarded write looks like an overwritten one. These storms therefore run on a
+//! [host](seedbed_scenarios::session::host) that also observes every message and note. An audit
+//! (`audit.rs`) compares these observations with a model of the conflict rule (`model.rs`). The
+//! usual checkers also examine the history, where they apply. The faults are those of the
+//! `several-leaders` mode, which includes every kind of fault that does not damage durable data.
 
 mod audit;
 mod host;
@@ -19,15 +21,15 @@ use seedbed_sim::{LinkKind, Seed, Span, Stream};
 
 pub use audit::{Counts, Violation};
 
-/// A way to resolve conflicts that converges.
+/// A conflict resolution policy that converges.
 #[derive(Clone, Copy, Debug)]
 pub struct Policy {
-    /// Its name.
+    /// The policy's name.
     pub name: &'static str,
-    /// Its lines in `[cluster]`.
+    /// The policy's lines in the `[cluster]` table.
     cluster: &'static str,
     writes: Writes,
-    /// The checkers that must find nothing if clients stay with their leaders.
+    /// The checkers that must pass if each client stays with one leader.
     checks: &'static [&'static str],
 }
 
@@ -36,7 +38,7 @@ const CAUSAL: &[&str] = &["convergence", "cc"];
 const ORDERED: &[&str] = &["convergence", "ccv"];
 const COMPLETE: &[&str] = &["convergence", "no-duplicated-effect", "durability"];
 
-/// Every policy that converges.
+/// All convergent policies.
 #[rustfmt::skip]
 pub const POLICIES: &[Policy] = &[
     policy("wall-clock", "conflicts = 'last-write-wins'\nclock = 'wall'", Writes::Put, CONVERGES),
@@ -52,7 +54,8 @@ pub const POLICIES: &[Policy] = &[
     policy("sets", "", Writes::Add, COMPLETE),
     policy("fugue", "conflicts = 'edits'\ntexts = 'fugue'", Writes::Type, CONVERGES),
     policy("rga", "conflicts = 'edits'\ntexts = 'rga'", Writes::Type, CONVERGES),
-    // It keeps once what two people type alike, so typed characters can't be counted.
+    // A three-way merge keeps only one copy of identical edits, so typed characters cannot be
+    // counted.
     policy("three-way", "conflicts = 'edits'\ntexts = 'three-way'", Writes::Put, CONVERGES),
     policy("transform", "conflicts = 'edits'\ntexts = 'transform'", Writes::Type, CONVERGES),
 ];
@@ -71,10 +74,10 @@ const fn policy(
     }
 }
 
-/// Runs the storm of this seed.
+/// Runs the storm for the given seed.
 ///
 /// # Errors
-/// The first promise that was broken.
+/// Returns the first promise that was violated.
 pub fn storm(policy: &Policy, seed: u64, planted: Planted) -> Result<Counts, Violation> {
     let (scenario, checks) = draw(policy, seed);
     let (report, counts) = host::run(&scenario, Seed(seed), planted)?;
@@ -90,15 +93,16 @@ pub fn storm(policy: &Policy, seed: u64, planted: Planted) -> Result<Counts, Vio
     Ok(counts)
 }
 
-/// The scenario file of a storm.
+/// Returns the scenario file of a storm.
 pub fn scenario_file(policy: &Policy, seed: u64) -> String {
     file::write(&draw(policy, seed).0)
 }
 
-/// A cluster with its faults, and the checkers that apply to it.
+/// Generates a cluster with its faults, and returns it with the checkers that apply to it.
 fn draw(policy: &Policy, seed: u64) -> (Scenario, &'static [&'static str]) {
     let mut random = Stream::named(Seed(seed), "multi-leader");
-    // Clients that move between leaders give up causal consistency, and the causal checkers can't tell one delete from another.
+    // Clients that move between leaders give up causal consistency, and the causal checkers cannot
+    // distinguish one delete from another.
     let roams = matches!(policy.writes, Writes::Put | Writes::Type) && random.below(3) == 0;
     let mode = Mode {
         cluster: policy.cluster,
@@ -118,22 +122,23 @@ fn draw(policy: &Policy, seed: u64) -> (Scenario, &'static [&'static str]) {
     ];
     settings.topology = *random.pick(&shapes).expect("a shape");
     if random.below(2) == 0 {
-        // Buffers overflow, and neighbours need copies.
+        // Small limits make buffers overflow, so that neighbours need full copies.
         (settings.buffer_max, settings.log_max) = (2, 4);
     }
     if roams {
         scenario.loads[0].deletes_percent = 5;
     } else {
-        // Longer than a client waits at all.
+        // This delay is longer than a client ever waits, so requests are never retried.
         settings.retry_after = Some(Span::from_secs(1));
         scenario.loads[0].writes = policy.writes;
     }
-    // The storm leaves the links of clients alone, so their requests are duplicated here.
+    // The storm does not affect client links, so duplication of client requests is enabled here.
     let link = &mut scenario.network.default;
     if link.kind == LinkKind::Datagram {
         link.impairments.duplicate_per_million = 20_000;
     }
-    // Messages that a rate limit has queued keep their arrival times when it is lifted: 64 KiB at 1 KiB a second take a minute.
+    // Messages queued by a rate limit keep their arrival times after the limit is lifted, and
+    // sending 64 KiB at 1 KiB per second takes a minute.
     scenario.settle = Span::from_secs(120);
     (scenario, mode.promises)
 }

@@ -1,4 +1,5 @@
-//! What a key holds after a set of changes, by the definition of each conflict rule. The order of arrival plays no part.
+//! A model that computes a key's value from a set of changes, following the definition of each
+//! conflict rule. The result does not depend on the order of arrival.
 
 use bytes::Bytes;
 use seedbed_protocols::kv::Content;
@@ -7,15 +8,16 @@ use seedbed_protocols::replication::multi_leader::{
 };
 use seedbed_protocols::versioning::{Dot, VersionVector};
 
-/// What a rule makes of a key's changes.
+/// The result of applying a conflict rule to a key's changes.
 pub(super) struct Resolution {
-    /// What clients read.
+    /// The value that clients read.
     pub(super) content: Option<Bytes>,
-    /// Changes that no later write replaced and that clients still do not see.
+    /// The changes that are invisible to clients although no later write replaced them.
     pub(super) discarded: Vec<Dot>,
 }
 
-/// `None` for texts, counters and sets, which keep every change. The handler is taken to be `max(values)`.
+/// Resolves a key's changes. Returns `None` for texts, counters and sets, which keep every change.
+/// The conflict handler is assumed to be `max(values)`.
 pub(super) fn resolve(changes: &[&Change], settings: &Settings) -> Option<Resolution> {
     if settings.conflicts == Conflicts::Edits
         || changes
@@ -63,7 +65,7 @@ pub(super) fn resolve(changes: &[&Change], settings: &Settings) -> Option<Resolu
     })
 }
 
-/// The value that a change writes; `None` for a delete.
+/// Returns the value that a change writes, or `None` for a delete.
 pub(super) fn value(change: &Change) -> Option<&Bytes> {
     match &change.update {
         Update::Put(value) => Some(value),

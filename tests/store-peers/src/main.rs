@@ -1,16 +1,20 @@
-//! The same work on Seedbed's storage engines and on peers', side by side in one run, in real directories:
+//! Benchmarks Seedbed's storage engines against third-party engines, using the same workload in
+//! real directories:
 //!
 //! ```console
 //! $ cargo store-peers
 //! $ cargo store-peers -- --cache-mib 24 lsm btree fjall redb
 //! ```
 //!
-//! Keys have 16 bytes and values 100, about half of which can be packed; one client; batches of 1,000, and a sync at the
-//! end of each phase that writes. Background work of Seedbed's engines is done by the client between batches, so that
-//! it is in the figures; fjall has threads of its own for it. Each subject does everything in every round, in turns, and
-//! the median of its rounds is told: thousands of operations a second of wall clock.
+//! Keys are 16 bytes and values are 100 bytes, compressible to about half their size. A single
+//! client writes in batches of 1,000 and syncs at the end of each write phase. The client performs
+//! the background work of Seedbed's engines between batches, so the figures include that work.
+//! fjall uses its own background threads. In each round, the engines take turns to run every phase.
+//! The table reports the median over the rounds, in thousands of operations per second of
+//! wall-clock time.
 //!
-//! A limit stands beside them: a raw log with a hash map over it, which neither checks nor ever merges anything.
+//! As an upper bound, the table includes a raw log indexed by a hash map, which never verifies or
+//! merges anything.
 
 mod ours;
 mod peers;
@@ -28,7 +32,7 @@ use work::{Figures, Plan};
 
 const USAGE: &str = "usage: store-peers [--rows N] [--rounds N] [--cache-mib N] [SUBJECT…]";
 
-/// All that can be measured, with how to make it.
+/// Returns the name and constructor of each engine that can be measured.
 fn subjects() -> Vec<(&'static str, Make)> {
     vec![
         ("raw log", |dir, _| raw::RawLog::open(dir)),

@@ -10,7 +10,7 @@ use seedbed_sim::FileDisk;
 
 use crate::subject::{Row, Subject};
 
-/// How much background work the client does after a batch, at the most.
+/// The maximum amount of background work that the client performs after a batch.
 const SLICE_BYTES: u64 = 1 << 20;
 
 const PAGE_BYTES: usize = 4_096;
@@ -20,7 +20,7 @@ pub struct Ours {
     disk: FileDisk,
     batch: Vec<Change>,
     found: Vec<Found>,
-    /// Whether it sorts all its keys for each scan, so that short ones are no use.
+    /// Whether the engine sorts all its keys for each scan, which makes short scans pointless.
     is_unordered: bool,
 }
 
@@ -49,7 +49,7 @@ impl Ours {
 impl Subject for Ours {
     fn write(&mut self, rows: &[Row]) -> anyhow::Result<()> {
         self.batch.clear();
-        // A batch is one piece of memory, as it would come from a network.
+        // A batch occupies one contiguous buffer, as if it had arrived from the network.
         let mut bytes = Vec::with_capacity(size_of_val(rows));
         for (key, value) in rows {
             bytes.extend_from_slice(key);

@@ -1,4 +1,5 @@
-//! fjall, an LSM tree, and redb, a copy-on-write B-tree, as their users would use them.
+//! Adapters for fjall (an LSM tree) and redb (a copy-on-write B-tree), which use each engine in its
+//! usual way.
 
 use std::path::Path;
 

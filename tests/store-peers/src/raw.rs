@@ -1,4 +1,5 @@
-//! The limit of what a log can do: appended as it comes, with a hash map in memory that says where each key is.
+//! A minimal log that gives an upper bound on the performance of log-based engines. Writes are
+//! appended as they arrive, and an in-memory hash map records the location of each key.
 
 use std::collections::HashMap;
 use std::fs::{File, OpenOptions};

@@ -1,27 +1,29 @@
-//! What every subject can do.
+//! The interface that every benchmarked engine implements.
 
 use std::path::Path;
 
 /// A row of the workload.
 pub type Row = ([u8; 16], [u8; 100]);
 
-/// An engine under measurement, in a directory of its own.
+/// An engine being measured, in its own directory.
 pub trait Subject {
-    /// Writes some rows, all or none of them.
+    /// Writes rows atomically.
     fn write(&mut self, rows: &[Row]) -> anyhow::Result<()>;
 
-    /// Makes durable what was written.
+    /// Makes all previous writes durable.
     fn sync(&mut self) -> anyhow::Result<()>;
 
-    /// Whether there is such a key; its value is read for it.
+    /// Reads a key's value and returns whether the key exists.
     fn get(&mut self, key: &[u8]) -> anyhow::Result<bool>;
 
-    /// Reads so many rows in order, from a key on. How many there were; `None`: it keeps no order.
+    /// Reads up to `limit` rows in order, starting at `from`. Returns the number of rows read, or
+    /// `None` if the engine is unordered.
     fn scan(&mut self, from: &[u8], limit: usize) -> anyhow::Result<Option<usize>>;
 
-    /// Gives back what space it can.
+    /// Reclaims as much space as possible.
     fn compact(&mut self) -> anyhow::Result<()>;
 }
 
-/// Makes a subject in an empty directory, with so many bytes of cache.
+/// A function that creates an engine to benchmark in an empty directory, with the given cache size
+/// in bytes.
 pub type Make = fn(&Path, usize) -> anyhow::Result<Box<dyn Subject>>;

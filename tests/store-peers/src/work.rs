@@ -1,4 +1,4 @@
-//! The work, and what is told of it.
+//! The benchmark workload and the formatting of its results.
 
 use std::fs;
 use std::path::Path;
@@ -11,13 +11,13 @@ use crate::subject::{Make, Row};
 
 const BATCH: usize = 1_000;
 
-/// How much work.
+/// The size parameters of the benchmark.
 pub struct Plan {
     pub rows: u64,
     pub cache_bytes: usize,
 }
 
-/// What is measured, in the order of the table's columns.
+/// A measured quantity. The variants are in the order of the table's columns.
 #[derive(Clone, Copy, PartialEq)]
 enum Column {
     Fill,
@@ -49,11 +49,11 @@ const COLUMNS: &[(Column, &str)] = &[
     (Column::Compacted, "compacted"),
 ];
 
-/// What one round measured.
+/// The measurements from one round.
 #[derive(Clone)]
 pub struct Figures(Vec<(Column, f64)>);
 
-/// Everything, once, in a new directory.
+/// Runs every phase once, in a new directory.
 pub fn run(plan: &Plan, make: Make) -> anyhow::Result<Figures> {
     let folder = tempfile::tempdir()?;
     let mut subject = make(folder.path(), plan.cache_bytes)?;
@@ -157,7 +157,7 @@ fn size_mib(folder: &Path) -> anyhow::Result<f64> {
         let mut sum = 0;
         for entry in fs::read_dir(folder)? {
             let entry = entry?;
-            // A file may be dropped by a thread of the peer's meanwhile.
+            // One of the engine's background threads may have deleted the file in the meantime.
             let Ok(found) = entry.metadata() else {
                 continue;
             };
@@ -176,20 +176,20 @@ impl Figures {
         self.0.push((column, figure));
     }
 
-    /// Thousands a second.
+    /// Records a rate in thousands of operations per second.
     fn rate(&mut self, column: Column, count: u64, took: Duration) {
         self.push(column, count as f64 / took.as_secs_f64() / 1e3);
     }
 }
 
-/// The table's head.
+/// Returns the table's header.
 pub fn heading() -> String {
     let names: Vec<&str> = COLUMNS.iter().map(|(_, name)| *name).collect();
     let rule = "--:|".repeat(COLUMNS.len());
     format!("| engine | {} |\n|---|{rule}", names.join(" | "))
 }
 
-/// A subject's row of the table.
+/// Returns the table row for a benchmarked engine.
 pub fn line(name: &str, rounds: &[Figures]) -> String {
     let cell = |(column, _): &(Column, &str)| match median(rounds, *column) {
         None => "–".to_owned(),

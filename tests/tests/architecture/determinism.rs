@@ -1,4 +1,4 @@
-//! Nothing but the seed can influence a run.
+//! Checks that nothing but the seed can influence a run.
 
 use seedbed_tests::sources::{Source, read};
 
@@ -121,7 +121,7 @@ fn no_dependency_brings_in_what_is_banned() {
                 "{crate_name} depends on {dependency}"
             );
         }
-        // A package inside another has its bans.
+        // A nested package inherits the bans of its parent.
         let folder = top_folder(crate_name);
         let bans = read(&format!("{folder}/clippy.toml"));
         for word in [
@@ -151,7 +151,7 @@ fn the_kernels_state_holds_no_float_and_its_hot_path_no_trait_object() {
         assert!(!source.has_word("f64"), "{} has a float", source.path);
         assert!(!source.has_word("f32"), "{} has a float", source.path);
     }
-    // Times can be shown in milliseconds; that is all.
+    // Floats are allowed only for displaying times in milliseconds.
     let time = world
         .iter()
         .find(|source| source.path.ends_with("/time.rs"));

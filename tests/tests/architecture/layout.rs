@@ -1,4 +1,4 @@
-//! The crates, their imports and their files follow the architecture page.
+//! Checks that the crates, their imports and their files follow the architecture page.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -109,7 +109,7 @@ fn every_crate_keeps_the_workspaces_lints_and_no_code_is_unsafe() {
     }
 }
 
-/// Files are mostly under 500 lines. An exception gets a line here that says why.
+/// Most files are under 500 lines. Each exception to the limit must be listed here with a reason.
 #[test]
 fn files_are_short_enough_to_be_read_at_a_sitting() {
     const LONGEST: usize = 800;

@@ -1,4 +1,5 @@
-//! The walls of the architecture page stand, and what is said to be absent is absent.
+//! Checks that the code respects the boundaries described on the architecture page, and contains
+//! nothing that the page rules out.
 
 mod determinism;
 mod layout;
@@ -82,7 +83,7 @@ fn sources(crate_name: &str) -> Vec<Source> {
     production(&folder)
 }
 
-/// Demands that of the crate `root` these sources name nothing but what is allowed.
+/// Asserts that `sources` use only the allowed names from the crate `root`.
 fn name_only(sources: &[Source], root: &str, allowed: &[&str]) {
     for source in sources {
         for name in source.names_of(root) {
@@ -103,7 +104,7 @@ fn have_no_word(sources: &[Source], words: &[&str]) {
     }
 }
 
-/// The lines of one table of a crate's manifest, as key and value.
+/// Returns the key-value pairs of one table in a crate's manifest.
 fn table(crate_name: &str, header: &str) -> Vec<(String, String)> {
     let manifest = read(&format!("{crate_name}/Cargo.toml"));
     let table = manifest.lines().skip_while(|line| *line != header).skip(1);

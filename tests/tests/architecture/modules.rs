@@ -1,4 +1,4 @@
-//! Each part of the code uses only the parts that the architecture page allows.
+//! Checks that each part of the code uses only the parts that the architecture page allows.
 
 use std::collections::BTreeSet;
 
@@ -38,7 +38,7 @@ fn protocols_know_the_contracts_and_not_the_world() {
     );
     page_says("`Instant` is the world's time, which no process ever sees");
     let contracts = [
-        // The process and what it is lent.
+        // The process and the resources lent to it.
         "Process",
         "Context",
         "Halt",
@@ -55,7 +55,7 @@ fn protocols_know_the_contracts_and_not_the_world() {
         "DiskCounters",
         "OpenMode",
         "Spent",
-        // Time as a node knows it, and randomness.
+        // Node-local time, and randomness.
         "Span",
         "LocalInstant",
         "WallTime",
@@ -77,7 +77,8 @@ fn checkers_see_the_history_alone() {
     let checkers = production("scenarios/checkers/src/checkers");
     have_no_word(&checkers, &["seedbed_protocols"]);
     name_only(&checkers, "seedbed_sim", &["EventId", "Instant", "Span"]);
-    // Measures see what checkers see, and no more: the next test but one. A search by halves sees nothing at all.
+    // Measures have access to no more data than checkers do, as `measures_see_what_checkers_see`
+    // verifies. `ddmin` is a generic search that has no access to run data.
     name_only(
         &checkers,
         "crate",
@@ -103,7 +104,7 @@ fn reports_are_made_of_facts_and_not_of_runs() {
             "failovers",
             "history",
             "measures",
-            // What only some families have is told as the view has it.
+            // Protocol-specific sections are reported in the form that the view provides.
             "view",
         ],
     );
@@ -212,7 +213,7 @@ fn outside_of_the_families_nobody_names_a_protocol() {
     let named = |source: &Source| -> Vec<String> {
         let variants = ["Protocol", "ServiceKind"].map(|it| source.names_of(it));
         let variants = variants.into_iter().flatten().filter(is_variant);
-        // What replicas of all protocols share is no protocol.
+        // The `state` module is shared by all protocols, so it does not count as a protocol.
         let modules = source.names_of("seedbed_protocols::replication");
         let modules = modules.into_iter().filter(|it| it != "state");
         variants.chain(modules).collect()
@@ -267,7 +268,8 @@ fn only_sessions_make_views() {
     }
     let strangers: Vec<_> = makers
         .iter()
-        // What an engine has inside is made ready in one place, for replicas and for stores by themselves.
+        // Views of engine internals are built in one place, for both replicas and standalone
+        // stores.
         .filter(|path| !path.starts_with("scenarios/src/session/"))
         // A family's recorder builds that family's sections for a session.
         .filter(|path| !path.starts_with("scenarios/src/families/recorders/"))

@@ -1,4 +1,4 @@
-//! Faults, messages and operations.
+//! Tests of changes to faults, messages and operations.
 
 use seedbed_scenarios::catalog::CATALOG;
 use seedbed_scenarios::experiment::{Change, MessageAction, operation_examples};
@@ -136,7 +136,7 @@ fn a_fault_joins_an_inline_array_and_impossible_changes_are_refused() {
     start.at(1_000).refuses(&crash(1), "longer `duration`");
 }
 
-/// The indexes and arrival times of the messages from the leader to the first follower.
+/// Returns the indexes and arrival times of the messages from the leader to the first follower.
 fn replication(branch: &Branch) -> Vec<(usize, Instant)> {
     let messages = branch.view().in_flight.into_iter().enumerate();
     messages

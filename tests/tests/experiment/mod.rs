@@ -1,4 +1,5 @@
-//! Experiments: a change has its effect, keeps the past, and can be saved and compared.
+//! Checks that an experiment's change takes effect, preserves the earlier part of the run, and can
+//! be saved and compared.
 
 mod changes;
 mod outcomes;
@@ -11,7 +12,7 @@ use seedbed_scenarios::session::{Keep, Session};
 use seedbed_scenarios::view::{View, Window};
 use seedbed_sim::{Instant, NodeId, Seed};
 
-/// A variant and its run, as the lab holds them.
+/// A scenario variant and its run, in the form that the lab stores them.
 struct Branch {
     variant: Variant,
     run: Box<dyn Session>,
@@ -43,7 +44,7 @@ impl Branch {
         self
     }
 
-    /// Applies a change, and asserts that a timed one keeps the past.
+    /// Applies a change, and asserts that a timed change preserves the earlier part of the run.
     fn try_change(&self, change: &Change) -> Result<Self, String> {
         let Applied {
             variant,
@@ -114,7 +115,8 @@ impl Branch {
     }
 }
 
-/// Three replicas on 10 ms links, and one client that starts an operation every 50 ms or so, followed by `more`.
+/// Creates a branch with three replicas on 10 ms links, and one client that starts an operation
+/// about every 50 ms. `more` is appended to the scenario.
 fn small(more: &str) -> Branch {
     Branch::of_text(&format!(
         r#"schema = 1

@@ -14,7 +14,8 @@ fn set(assignment: &str) -> Change {
     Change::Set(strings(&[assignment]))
 }
 
-/// Saves a branch, and asserts that the file passes with the same digest.
+/// Saves a branch, and asserts that the saved file meets its expectations and produces the same
+/// digest.
 fn save(branch: Branch) -> Branch {
     let Branch {
         variant,

@@ -12,7 +12,8 @@ use seedbed_sim::{Seed, Span, Stream};
 use super::Branch;
 
 const CHANGES: usize = 5;
-/// A change can make a run arbitrarily long, for example by adding heartbeats to a scenario that lasts a day.
+/// The step limit for a run. A change can make a run arbitrarily long, for example by adding
+/// heartbeats to a scenario that lasts a day.
 const STEPS_MAX: u64 = 30_000;
 
 #[test]
@@ -20,7 +21,7 @@ fn random_changes_can_be_explained_compared_and_saved() {
     check_cases(0..24);
 }
 
-/// `CASE=7` runs only that case.
+/// Setting an environment variable such as `CASE=7` runs only that case.
 #[test]
 #[ignore = "takes minutes"]
 fn thousands_of_random_changes() {
@@ -46,7 +47,7 @@ fn check_cases(cases: Range<u64>) {
     assert!(finished >= cases.count() / 2, "only {finished} runs ended");
 }
 
-/// Returns false if the run is too long to check.
+/// Checks one case, and returns false if the run is too long to check.
 fn check_case(case: u64) -> bool {
     let mut random = Stream::named(Seed(case), "changes");
     let name = random.pick(CATALOG).unwrap().name;

@@ -5,7 +5,7 @@ use seedbed_sim::{Instant, Span};
 
 use super::{Branch, from_now, small};
 
-/// How long a write that starts at 600 ms takes, in whole milliseconds.
+/// Returns the latency, in whole milliseconds, of a write that starts at 600 ms.
 fn write_millis(branch: Branch) -> u64 {
     let branch = branch.at(600);
     let end = branch.change(&branch.operation("put probe x")).finished();
@@ -24,7 +24,7 @@ fn write_millis(branch: Branch) -> u64 {
 #[test]
 fn routing_from_now_prevents_only_the_stale_reads_that_are_still_to_come() {
     let change = from_now(&["routing=leader"]);
-    // The write is open at 11 ms. The client finishes it before it restarts.
+    // The write is still pending at 11 ms. The client finishes it before restarting.
     let early = Branch::of("ddia/5-3").at(11).change(&change).finished();
     assert_eq!(
         early.description,

@@ -1,4 +1,5 @@
-//! Replays published graphs of concurrent edits, whose final texts other programs agree on.
+//! Replays published graphs of concurrent edits, for which other implementations agree on the final
+//! text.
 
 use seedbed_protocols::crdt::sequence::{Document, InsertionOrder};
 use seedbed_protocols::versioning::ActorId;
@@ -14,15 +15,17 @@ fn number(json: &Value) -> usize {
     json.as_u64().expect("a number") as usize
 }
 
-/// Each entry of a case's `txns` is a branch: one author's edits from one version of the text.
-/// Its `span` is the range of its events, and its `parents` are the last events of other branches.
+/// Each entry in a case's `txns` is a branch, which holds the edits that one author made starting
+/// from one version of the text. A branch's `span` is the range of its events, and its `parents`
+/// are the last events of other branches.
 #[test]
 #[ignore = "needs the published data in SEEDBED_DATA"]
 fn published_graphs_end_at_their_final_texts_in_fugue_order() {
     for (case, line) in cases("crdt/conformance.jsonl", 250).iter().zip(1..) {
         let branches = list(&case["txns"]);
-        // An author here can work on several branches at once. Actors can't, so each branch gets
-        // an actor, and these are sorted as the reference sorts branches: by author, then by time.
+        // In these cases an author can work on several branches at once, which an actor cannot do.
+        // Each branch therefore gets its own actor. The actors are ordered as the reference
+        // implementation orders branches: by author, then by time.
         let mut order: Vec<usize> = (0..branches.len()).collect();
         order.sort_by_key(|index| branches[*index]["agent"].as_str());
         let mut documents: Vec<Document> = Vec::new();

@@ -1,4 +1,4 @@
-//! The judges come to the verdicts that others have published.
+//! Checks that the checkers agree with verdicts published by others.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::read;
 
-/// What is said of a file in its folder's `verdicts.json`.
+/// The contents of a folder's `verdicts.json`, by file name.
 type Verdicts = BTreeMap<String, Value>;
 
 fn verdicts(folder: &str) -> Verdicts {
@@ -33,7 +33,7 @@ fn judged(name: &str, imported: &Imported, setting: &Setting, guarantee: &str) -
     answer.verdict()
 }
 
-/// `None` where nobody can say.
+/// Returns whether the guarantee holds, or `None` if the verdict is undecided.
 fn holds(verdict: Verdict) -> Option<bool> {
     match verdict {
         Verdict::Holds => Some(true),

@@ -12,7 +12,8 @@ mod version_vectors;
 use seedbed_tests::sources::root;
 use serde_json::Value;
 
-/// Reads a file of the published data. A relative `SEEDBED_DATA` starts at the repository's root.
+/// Reads a file of the published data. A relative `SEEDBED_DATA` path is resolved against the
+/// repository's root.
 fn read(file: &str) -> String {
     let folder = std::env::var_os("SEEDBED_DATA")
         .expect("SEEDBED_DATA must name the folder of published data");

@@ -1,4 +1,5 @@
-//! Cases for applying and transforming from the `diamond-types` repository.
+//! Test cases for applying and transforming text operations, taken from the `diamond-types`
+//! repository.
 
 use ropey::Rope;
 use seedbed_protocols::ot::{Component, Side, TextOperation};
@@ -6,7 +7,8 @@ use serde_json::Value;
 
 use super::cases;
 
-/// An operation is a list of numbers (retain), strings (insert) and objects `{"d": count}`.
+/// Parses an operation from a list of numbers (retain), strings (insert) and `{"d": count}` objects
+/// (delete).
 fn operation(json: &Value) -> TextOperation {
     let component = |json: &Value| {
         let count = |json: &Value| json.as_u64().expect("a count") as usize;

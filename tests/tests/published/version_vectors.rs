@@ -10,8 +10,8 @@ use super::read;
 
 type Versions = DottedVersions<Bytes>;
 
-/// A set as the reference writes it: for each actor its counter and its values, newest first, then
-/// the values without a dot. The dots of the values follow from their positions.
+/// Builds a set from the reference's notation, which lists each actor's counter and values, newest
+/// first, and then the values without a dot. A value's dot is implied by its position.
 fn versions(entries: &[(ActorId, u64, Vec<Bytes>)], anonymous: &[Bytes]) -> Versions {
     let count = |count: usize| (count as u32).to_le_bytes();
     let mut bytes = count(entries.len()).to_vec();
@@ -35,7 +35,7 @@ fn versions(entries: &[(ActorId, u64, Vec<Bytes>)], anonymous: &[Bytes]) -> Vers
     Versions::decode(&bytes).expect("a valid set")
 }
 
-/// The reference names its actors by letters.
+/// Converts a letter, which the reference uses to name an actor, to an actor ID.
 fn actor(id: char) -> ActorId {
     ActorId(u32::from(id))
 }
@@ -70,8 +70,8 @@ fn versions_of(clock: &Value) -> Versions {
     )
 }
 
-/// Runs one step on the sets that have names, and returns the name and the set that it expects, if
-/// it expects one.
+/// Runs one step on the named sets. If the step is an expectation, returns the name and the
+/// expected set.
 fn replay(step: &Value, sets: &mut BTreeMap<String, Versions>) -> Option<(String, Versions)> {
     let name = |field: &str| step[field].as_str().map(str::to_owned);
     if let Some(expected) = name("expect") {

@@ -1,14 +1,17 @@
-//! A real editing session in Seedbed's replicated text and in peers', side by side in one run:
+//! Replays a real editing session in Seedbed's replicated text and in third-party implementations,
+//! and compares them:
 //!
 //! ```console
 //! $ cargo run --release --manifest-path tests/text-peers/Cargo.toml
 //! $ cargo run --release --manifest-path tests/text-peers/Cargo.toml -- 20
 //! ```
 //!
-//! The argument is the number of rounds, 10 if there is none. Each subject makes all edits of the session one by one,
-//! encodes the result, and merges the bytes at a new replica, in every round and in turns; one that takes seconds does
-//! it once. Times are CPU time, the least of all rounds. Memory is what the edited document holds. Seedbed also returns
-//! an operation for each edit, which peers collect until they are asked.
+//! The argument is the number of rounds, which defaults to 10. In each round, the implementations
+//! take turns to apply the session's edits one by one, encode the result, and merge the bytes into
+//! a new replica. An implementation that takes seconds is measured only once. Times are the minimum
+//! CPU time over all rounds. The memory figure is the amount that the edited document occupies.
+//! Seedbed also returns an operation for each edit, whereas the other implementations accumulate
+//! operations until they are requested.
 
 mod subject;
 mod trace;
@@ -28,10 +31,10 @@ static ALLOCATOR: &StatsAlloc<System> = &INSTRUMENTED_SYSTEM;
 
 const ROUNDS: usize = 10;
 
-/// Subjects whose edits take longer are measured once.
+/// The editing time above which an implementation is measured only once.
 const SLOW: Duration = Duration::from_secs(1);
 
-/// What one subject took.
+/// The measurements for one implementation.
 #[derive(Clone, Copy)]
 struct Figures {
     edit: Duration,
@@ -116,7 +119,7 @@ impl Figures {
     }
 }
 
-/// The cells of a table row.
+/// Formats the figures as the cells of a table row.
 impl std::fmt::Display for Figures {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let milliseconds = |time: Duration| time.as_secs_f64() * 1000.0;

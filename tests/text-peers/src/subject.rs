@@ -1,4 +1,4 @@
-//! What every implementation has to do.
+//! The interface that every benchmarked implementation provides.
 
 use anyhow::Context;
 use automerge::transaction::Transactable;
@@ -16,19 +16,19 @@ use crate::trace::Trace;
 
 /// A replica of a text.
 pub trait Subject: Sized {
-    /// Makes all edits of a session, one by one.
+    /// Applies all edits of a session, one by one.
     fn edit(trace: &Trace) -> anyhow::Result<Self>;
 
-    /// Everything that another replica needs.
+    /// Encodes all the state that another replica needs.
     fn encode(&mut self) -> Vec<u8>;
 
-    /// A new replica that has learned everything from another one.
+    /// Creates a new replica by merging another replica's encoded state.
     fn merge(bytes: &[u8]) -> anyhow::Result<Self>;
 
     fn text(&self) -> anyhow::Result<String>;
 }
 
-/// Seedbed's document, in Fugue order like the next.
+/// Seedbed's document. Like `DiamondTypes`, it uses Fugue ordering.
 pub struct Seedbed(Document);
 
 impl Subject for Seedbed {
@@ -98,8 +98,8 @@ impl Yrs {
 }
 
 impl Subject for Yrs {
-    /// Uses a transaction for each edit. Characters are only joined to runs at the end of one, and
-    /// each edit searches for its position run by run.
+    /// Uses a transaction for each edit. Characters are merged into runs only when a transaction
+    /// ends, and each edit searches for its position run by run.
     fn edit(trace: &Trace) -> anyhow::Result<Self> {
         let document = Self::new(1);
         let text = document.0.get_or_insert_text("text");

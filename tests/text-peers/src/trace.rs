@@ -9,7 +9,7 @@ use serde::Deserialize;
 /// The trace's path within the folder that `SEEDBED_DATA` names.
 const TRACE: &str = "traces/automerge-paper.json.gz";
 
-/// Every edit of a session, and the text that it ended with.
+/// The edits of a session and its final text.
 #[derive(Deserialize)]
 pub struct Trace {
     #[serde(rename = "startContent")]
@@ -24,7 +24,7 @@ struct Transaction {
     patches: Vec<Edit>,
 }
 
-/// At a position, so many characters are deleted and others inserted.
+/// An edit, consisting of a position, the number of characters to delete, and the text to insert.
 #[derive(Deserialize)]
 pub struct Edit(pub usize, pub usize, pub String);
 
@@ -39,7 +39,7 @@ impl Trace {
         let trace: Self = serde_json::from_reader(GzDecoder::new(bytes.as_slice()))
             .with_context(|| format!("{} is damaged", path.display()))?;
         ensure!(trace.start.is_empty(), "the session starts with a text");
-        // Peers count characters in different units, which are the same for ASCII.
+        // The implementations count characters in different units, which agree only for ASCII.
         ensure!(trace.end.is_ascii(), "the session is not in ASCII");
         Ok(trace)
     }
