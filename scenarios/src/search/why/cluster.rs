@@ -213,12 +213,7 @@ impl Narrative<'_> {
         }
         let end = served.map_or(run.last.at, |it| it.at).max(reply.at);
         self.mention_faults(request.invoked_at, end, &|it| !is_clock_fault(&it.fault));
-        let reign = run
-            .evidence
-            .reigns()
-            .into_iter()
-            .flatten()
-            .rfind(|it| (self.incident.at..=end).contains(&it.from))?;
+        let reign = run.last_term_within(self.incident.at, end)?;
         let promotion = run.promotion(reign);
         self.because(
             Some(promotion),

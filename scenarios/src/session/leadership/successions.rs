@@ -8,12 +8,18 @@ use crate::history::Operation;
 use crate::session::evidence::Recording;
 use crate::trace::{TraceEvent, What};
 
-/// The leadership terms of each partition, sorted by epoch.
-pub struct Terms<'a>(Vec<Vec<&'a Reign>>);
+/// The leadership terms of each partition.
+pub struct Terms<'a> {
+    by_start: Vec<&'a [Reign]>,
+    by_epoch: Vec<Vec<&'a Reign>>,
+}
 
 impl<'a> Terms<'a> {
     pub(in crate::session) fn new(leadership: &'a Leadership) -> Self {
-        Self(leadership.reigns().map(failovers::by_epoch).collect())
+        Self {
+            by_start: leadership.reigns().collect(),
+            by_epoch: leadership.reigns().map(failovers::by_epoch).collect(),
+        }
     }
 }
 
@@ -25,6 +31,12 @@ pub(crate) struct Succession<'a> {
 }
 
 impl<'a> Recording<'a> {
+    /// Returns the last term that began between two moments, both included.
+    pub(crate) fn last_term_within(&self, from: Instant, to: Instant) -> Option<&'a Reign> {
+        let mut terms = self.terms.by_start.iter().copied().flatten();
+        terms.rfind(|it| (from..=to).contains(&it.from))
+    }
+
     /// Returns the event at which a replica became the leader.
     pub(crate) fn promotion(&self, reign: &Reign) -> TraceEvent {
         self.leader_event(reign, reign.from)
@@ -49,7 +61,7 @@ impl<'a> Recording<'a> {
     pub(crate) fn losing_failover(&self, update: &Operation) -> Option<Succession<'a>> {
         let (old, new) = self
             .terms
-            .0
+            .by_epoch
             .iter()
             .find_map(|reigns| failovers::lost_between(reigns, update))?;
         Some(Succession { old, new })
@@ -59,7 +71,7 @@ impl<'a> Recording<'a> {
     /// leader could acknowledge writes.
     pub(crate) fn succession(&self, event: TraceEvent) -> Option<Succession<'a>> {
         let name = self.scenario.name(event.node);
-        self.terms.0.iter().find_map(|reigns| {
+        self.terms.by_epoch.iter().find_map(|reigns| {
             let index = reigns.iter().position(|it| {
                 &*it.leader == name && it.from <= event.at && it.to.is_none_or(|to| event.at < to)
             })?;
