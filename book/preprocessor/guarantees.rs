@@ -10,7 +10,7 @@ use seedbed_scenarios::session::{self, Keep};
 use seedbed_sim::{Seed, Span};
 
 /// The guarantees shown in the table, in column order.
-const ASKED: [&str; 6] = [
+const GUARANTEES: [&str; 6] = [
     "read-your-writes",
     "monotonic-reads",
     "monotonic-writes",
@@ -22,7 +22,7 @@ const ASKED: [&str; 6] = [
 /// The results of one variant, over all seeds.
 struct Row {
     /// For each guarantee, the number of seeds for which it was violated.
-    fell: [u64; ASKED.len()],
+    fell: [u64; GUARANTEES.len()],
     /// The latency of each read.
     latencies: Vec<Span>,
     /// The number of reads that a leader served.
@@ -33,10 +33,10 @@ struct Row {
 /// cost.
 pub(crate) fn table(asked: &Guarantees, original: &str) -> Result<String, String> {
     let mut kept = String::from("| |");
-    for name in ASKED {
+    for name in GUARANTEES {
         let _ = write!(kept, " {} |", name.replace('-', " "));
     }
-    let _ = write!(kept, "\n|---|{}\n", ":-:|".repeat(ASKED.len()));
+    let _ = write!(kept, "\n|---|{}\n", ":-:|".repeat(GUARANTEES.len()));
     let mut cost = String::from(
         "| | median read latency | p99 read latency | reads at the leader |\n|---|--:|--:|--:|\n",
     );
@@ -68,7 +68,7 @@ pub(crate) fn table(asked: &Guarantees, original: &str) -> Result<String, String
 fn run(text: &str, seeds: u64) -> Result<Row, String> {
     let scenario = file::parse("my-scenario.toml", text).map_err(|errors| errors.to_string())?;
     let mut row = Row {
-        fell: [0; ASKED.len()],
+        fell: [0; GUARANTEES.len()],
         latencies: Vec::new(),
         at_leader: 0,
     };
@@ -84,7 +84,7 @@ fn run(text: &str, seeds: u64) -> Result<Row, String> {
         );
         run.run_to_end();
         let history = run.history();
-        for (fell, name) in row.fell.iter_mut().zip(ASKED) {
+        for (fell, name) in row.fell.iter_mut().zip(GUARANTEES) {
             *fell += u64::from(!holds(&history, name)?);
         }
         let reads = history

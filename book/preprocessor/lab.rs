@@ -55,7 +55,7 @@ const HISTORIES: &[(&str, &str)] = histories![
 ];
 
 /// Returns each checker's verdict on one history, in catalog order.
-fn judged(name: &str) -> Result<Vec<(&'static str, &'static str)>, String> {
+fn verdicts_for(name: &str) -> Result<Vec<(&'static str, &'static str)>, String> {
     let known = HISTORIES.iter().find(|(known, _)| *known == name);
     let (_, text) = known.ok_or_else(|| format!("no history is called `{name}`"))?;
     let imported = import::read(name, Hints::default(), text.as_bytes());
@@ -91,7 +91,7 @@ impl Lab for Catalog {
     fn verdicts(&self, histories: &[String]) -> Result<String, String> {
         let columns: Vec<_> = histories
             .iter()
-            .map(|name| judged(name))
+            .map(|name| verdicts_for(name))
             .collect::<Result<_, _>>()?;
         let names = histories.iter().map(|name| format!("`{name}` |"));
         let mut table = format!("| | {}\n|---|", names.collect::<Vec<_>>().join(" "));
@@ -324,7 +324,7 @@ mod tests {
         }
         assert!(Catalog.verdicts(&["figure-9".to_owned()]).is_err());
         for (name, _) in HISTORIES {
-            assert!(judged(name).is_ok(), "{name}");
+            assert!(verdicts_for(name).is_ok(), "{name}");
         }
     }
 

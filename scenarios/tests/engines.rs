@@ -14,7 +14,7 @@ const INSTANT: &str = "disk = { read = \"0ns\", write = \"0ns\", sync = \"0ns\",
 const ENGINES: [&str; 6] = ["memory", "log", "hash", "lsm", "btree", "cow"];
 
 /// Describes an operation as its client observed it.
-fn seen(operation: &Operation) -> String {
+fn client_view(operation: &Operation) -> String {
     let done = operation.completed.as_ref();
     let done = done.map(|it| (&it.completion, it.at, &it.replica));
     format!(
@@ -31,7 +31,7 @@ fn history(scenario: &str, engine: &str, seed: u64) -> Vec<String> {
     let scenario = file::parse(scenario, &text).unwrap_or_else(|errors| panic!("{errors}"));
     let mut session = session::open("engines.toml", scenario, Seed(seed), Keep::Digest);
     session.run_to_end();
-    session.operations().iter().map(seen).collect()
+    session.operations().iter().map(client_view).collect()
 }
 
 #[test]

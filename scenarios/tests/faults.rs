@@ -32,7 +32,7 @@ verdict = "holds"
 }
 
 /// Returns the report's description of the scenario's only fault.
-fn told(report: &Report) -> &str {
+fn fault_description(report: &Report) -> &str {
     assert_eq!(report.faults.len(), 1);
     &report.faults[0].fault
 }
@@ -42,7 +42,10 @@ fn the_leader_alone_is_whoever_leads_when_the_fault_begins() {
     let report = report(
         "[[fault]]\nat = \"200ms\"\nuntil = \"600ms\"\nkind = \"partition\"\nshape = \"leaders\"",
     );
-    assert_eq!(told(&report), "partition follower-1 | leader, follower-2");
+    assert_eq!(
+        fault_description(&report),
+        "partition follower-1 | leader, follower-2"
+    );
     assert!(report.expectations_hold());
 }
 
@@ -56,7 +59,7 @@ fn a_follower_with_an_empty_disk_catches_up_from_the_beginning_of_the_log() {
         "[[fault]]\nat = \"300ms\"\nuntil = \"600ms\"\nkind = \"leave\"\nnode = \"follower-2\"",
     ] {
         let report = report(fault);
-        assert!(!told(&report).is_empty());
+        assert!(!fault_description(&report).is_empty());
         assert!(report.expectations_hold(), "{fault}");
     }
 }

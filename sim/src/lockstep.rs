@@ -102,7 +102,7 @@ pub fn compare(
     other: impl FnMut(&mut Vec<Heard>) -> bool,
 ) -> Result<u64, Box<Divergence>> {
     let (mut one, mut other) = (Side::new(one), Side::new(other));
-    let mut past = Past::default();
+    let mut past = CommonPrefix::default();
     loop {
         let pair = (one.next(), other.next());
         match pair {
@@ -180,12 +180,12 @@ impl<F: FnMut(&mut Vec<Heard>) -> bool> Side<F> {
 
 /// The events that were identical in both runs.
 #[derive(Default)]
-struct Past {
+struct CommonPrefix {
     count: u64,
     events: ChunkedVec<Heard>,
 }
 
-impl Past {
+impl CommonPrefix {
     fn push(&mut self, heard: Heard) {
         self.count += 1;
         self.events.push(heard);

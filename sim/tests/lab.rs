@@ -2,7 +2,7 @@
 
 use seedbed_sim::*;
 
-use crate::probe::{Ask, Ear, Probe};
+use crate::probe::{Ask, Probe, Recorder};
 
 pub(crate) const A: NodeId = NodeId(0);
 pub(crate) const B: NodeId = NodeId(1);
@@ -40,7 +40,7 @@ pub(crate) fn five_ms() -> Distribution {
 /// A world with two booted nodes that are 5 ms apart.
 pub(crate) struct Lab {
     pub(crate) world: World<Probe>,
-    pub(crate) ear: Ear,
+    pub(crate) ear: Recorder,
     pub(crate) asked: u64,
 }
 
@@ -48,7 +48,7 @@ impl Lab {
     pub(crate) fn new(spec: WorldSpec<Probe>) -> Self {
         let mut lab = Self {
             world: World::new(Seed(7), spec),
-            ear: Ear::default(),
+            ear: Recorder::default(),
             asked: 0,
         };
         lab.until(0);

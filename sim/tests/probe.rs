@@ -41,13 +41,13 @@ pub(crate) enum Ask {
 }
 
 #[derive(Clone, Debug, Hash, PartialEq)]
-pub(crate) struct Told(pub u32);
+pub(crate) struct ProbeMessage(pub u32);
 
 #[derive(Clone, Debug, Hash, PartialEq)]
 pub(crate) struct Tick(pub usize);
 
 #[derive(Clone, Debug, Hash, PartialEq)]
-pub(crate) enum Heard {
+pub(crate) enum ProbeEvent {
     Booted { kib_found: u64 },
     Message { from: NodeId, number: u32 },
     Ticked(usize),
@@ -67,15 +67,15 @@ macro_rules! datum {
     };
 }
 datum!(Ask, "ask");
-datum!(Told, "told");
+datum!(ProbeMessage, "told");
 datum!(Tick, "tick");
-datum!(Heard, "heard");
+datum!(ProbeEvent, "heard");
 datum!(Done, "done");
 
 /// The first message number that is not protected by a checksum.
 pub(crate) const UNCHECKED: u32 = 1_000_000;
 
-impl Payload for Told {
+impl Payload for ProbeMessage {
     fn size_bytes(&self) -> u32 {
         4
     }
@@ -97,17 +97,17 @@ pub(crate) struct Probe {
 
 impl Process for Probe {
     type Config = ();
-    type Message = Told;
+    type Message = ProbeMessage;
     type Timer = Tick;
     type Request = Ask;
     type Reply = Done;
-    type Note = Heard;
+    type Note = ProbeEvent;
 
     fn boot((): &(), cx: &mut Context<'_, Self>) -> Result<Self, Halt> {
         let file = cx.disk().open("journal", OpenMode::OpenOrCreate)?;
         cx.disk().sync_dir()?;
         let kib_found = cx.disk().len(file)? / 1024;
-        cx.note(Heard::Booted { kib_found });
+        cx.note(ProbeEvent::Booted { kib_found });
         Ok(Self {
             file,
             waiting: Vec::new(),
@@ -118,15 +118,15 @@ impl Process for Probe {
     fn on_message(
         &mut self,
         from: NodeId,
-        Told(number): Told,
+        ProbeMessage(number): ProbeMessage,
         cx: &mut Context<'_, Self>,
     ) -> Result<(), Halt> {
-        cx.note(Heard::Message { from, number });
+        cx.note(ProbeEvent::Message { from, number });
         Ok(())
     }
 
     fn on_timer(&mut self, Tick(index): Tick, cx: &mut Context<'_, Self>) -> Result<(), Halt> {
-        cx.note(Heard::Ticked(index));
+        cx.note(ProbeEvent::Ticked(index));
         Ok(())
     }
 
@@ -152,19 +152,19 @@ impl Process for Probe {
             Ask::Send { to, count } => {
                 for _ in 0..count {
                     self.told += 1;
-                    cx.send(to, Told(self.told));
+                    cx.send(to, ProbeMessage(self.told));
                 }
             }
             Ask::SendUnchecked { to } => {
                 self.told += 1;
-                cx.send(to, Told(UNCHECKED + self.told));
+                cx.send(to, ProbeMessage(UNCHECKED + self.told));
             }
             Ask::Write { sync, tell } => {
                 cx.disk().append(self.file, &[b'x'; 1024])?;
                 if sync {
                     cx.disk().sync(self.file)?;
                 }
-                cx.send(tell, Told(0));
+                cx.send(tell, ProbeMessage(0));
             }
             Ask::WriteTwice {
                 tell_between,
@@ -172,9 +172,9 @@ impl Process for Probe {
             } => {
                 cx.disk().append(self.file, &[b'x'; 1024])?;
                 cx.disk().sync(self.file)?;
-                cx.send(tell_between, Told(1));
+                cx.send(tell_between, ProbeMessage(1));
                 cx.disk().append(self.file, &[b'x'; 1024])?;
-                cx.send(tell_after, Told(2));
+                cx.send(tell_after, ProbeMessage(2));
             }
             Ask::WriteLater => {
                 cx.disk().append(self.file, &[b'x'; 1024])?;
@@ -183,7 +183,7 @@ impl Process for Probe {
             }
             Ask::Work { span, tell } => {
                 cx.spend(span);
-                cx.send(tell, Told(1));
+                cx.send(tell, ProbeMessage(1));
             }
             Ask::Timers { delays, cancel } => {
                 let handles: Vec<_> = delays
@@ -198,12 +198,12 @@ impl Process for Probe {
             Ask::Switch { node, power, tell } => {
                 cx.switch_power(node, power);
                 self.told += 1;
-                cx.send(tell, Told(self.told));
+                cx.send(tell, ProbeMessage(self.told));
             }
             Ask::Ignore => return Ok(()),
             Ask::Halt => return Err(Halt::Stopped("asked to".into())),
             Ask::Clock => {
-                cx.note(Heard::Wall(cx.wall_clock()));
+                cx.note(ProbeEvent::Wall(cx.wall_clock()));
                 let clock = cx.clock().as_nanos();
                 cx.reply(id, Outcome::Ok(Done(clock)));
                 return Ok(());
@@ -216,31 +216,31 @@ impl Process for Probe {
 
 /// An observer that collects notes, replies and records.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Ear {
-    pub notes: Vec<(Instant, NodeId, Heard)>,
+pub(crate) struct Recorder {
+    pub notes: Vec<(Instant, NodeId, ProbeEvent)>,
     pub replies: Vec<(Instant, RequestId, Outcome<Done>)>,
     pub records: Vec<Record>,
 }
 
-impl Observer<Probe> for Ear {
+impl Observer<Probe> for Recorder {
     fn on_record(&mut self, _: EventId, record: &Record, _: Kind) {
         self.records.push(*record);
     }
     fn on_reply(&mut self, _: EventId, at: Instant, request: RequestId, outcome: Outcome<Done>) {
         self.replies.push((at, request, outcome));
     }
-    fn on_note(&mut self, _: EventId, at: Instant, node: NodeId, note: &Heard) {
+    fn on_note(&mut self, _: EventId, at: Instant, node: NodeId, note: &ProbeEvent) {
         self.notes.push((at, node, note.clone()));
     }
 }
 
-impl Ear {
+impl Recorder {
     /// Returns the numbers of the messages that reached `node`, in order.
     pub(crate) fn numbers_at(&self, node: NodeId) -> Vec<u32> {
         let heard = self.notes.iter().filter(|(_, at, _)| *at == node);
         heard
             .filter_map(|(_, _, note)| {
-                if let Heard::Message { number, .. } = note {
+                if let ProbeEvent::Message { number, .. } = note {
                     Some(*number)
                 } else {
                     None
@@ -251,7 +251,7 @@ impl Ear {
 
     /// Returns the time at which `node` received its first message.
     pub(crate) fn first_message_at(&self, node: NodeId) -> Option<Instant> {
-        let is_message = |note: &Heard| matches!(note, Heard::Message { .. });
+        let is_message = |note: &ProbeEvent| matches!(note, ProbeEvent::Message { .. });
         self.notes
             .iter()
             .find(|(_, at, note)| *at == node && is_message(note))
@@ -260,8 +260,8 @@ impl Ear {
 
     /// Returns the timers that fired, with their times.
     pub(crate) fn ticks(&self) -> Vec<(Instant, usize)> {
-        let tick = |(at, _, note): &(Instant, NodeId, Heard)| {
-            if let Heard::Ticked(index) = note {
+        let tick = |(at, _, note): &(Instant, NodeId, ProbeEvent)| {
+            if let ProbeEvent::Ticked(index) = note {
                 Some((*at, *index))
             } else {
                 None
@@ -272,8 +272,8 @@ impl Ear {
 
     /// Returns the number of KiB that each boot found on the disk.
     pub(crate) fn boots(&self) -> Vec<u64> {
-        let boot = |(_, _, note): &(Instant, NodeId, Heard)| {
-            if let Heard::Booted { kib_found } = note {
+        let boot = |(_, _, note): &(Instant, NodeId, ProbeEvent)| {
+            if let ProbeEvent::Booted { kib_found } = note {
                 Some(*kib_found)
             } else {
                 None

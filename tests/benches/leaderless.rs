@@ -57,14 +57,14 @@ fn cluster(settings: Settings, engine: EngineKind) -> World<Node> {
 
 /// An observer that counts messages and their bytes, and records which requests were answered.
 #[derive(Default)]
-struct Heard {
+struct TrafficCounter {
     answered: Vec<RequestId>,
     delivered: u64,
     /// The total bytes of anti-entropy messages.
     compared_bytes: u64,
 }
 
-impl Observer<Node> for Heard {
+impl Observer<Node> for TrafficCounter {
     fn on_reply(&mut self, _: EventId, _: Instant, id: RequestId, outcome: Outcome<kv::Reply>) {
         assert!(matches!(outcome, Outcome::Ok(_)), "{outcome:?}");
         self.answered.push(id);
@@ -86,7 +86,7 @@ impl Observer<Node> for Heard {
 /// Runs the given number of client operations, cycling through the keys.
 fn run(
     world: &mut World<Node>,
-    heard: &mut Heard,
+    heard: &mut TrafficCounter,
     first: u64,
     work: (u64, u64),
     reads_percent: u64,
@@ -95,7 +95,7 @@ fn run(
     let replicas = world.node_count() as u32 - CLIENTS;
     let mut asked = 0;
     let mut asking = std::collections::BTreeMap::new();
-    let mut invoke = |world: &mut World<Node>, heard: &mut Heard, client: NodeId| {
+    let mut invoke = |world: &mut World<Node>, heard: &mut TrafficCounter, client: NodeId| {
         if asked == operations {
             return None;
         }
@@ -144,7 +144,7 @@ fn deliveries() {
         let mut delivered = 0;
         for _ in 0..5 {
             let mut world = cluster(settings.clone(), engine);
-            let mut heard = Heard::default();
+            let mut heard = TrafficCounter::default();
             let begun = ThreadTime::now();
             run(&mut world, &mut heard, 0, (20_000, 1_000), 50);
             best = best.min(begun.elapsed().as_secs_f64());
@@ -170,9 +170,9 @@ fn anti_entropy() {
             ..Settings::new(3)
         };
         let mut world = cluster(settings, EngineKind::Memory);
-        let mut heard = Heard::default();
+        let mut heard = TrafficCounter::default();
         run(&mut world, &mut heard, 0, (keys, keys), 0);
-        let pause = |world: &mut World<Node>, heard: &mut Heard, seconds| {
+        let pause = |world: &mut World<Node>, heard: &mut TrafficCounter, seconds| {
             world.run_until(world.now() + Span::from_secs(seconds), heard);
         };
         pause(&mut world, &mut heard, 10);
@@ -199,7 +199,7 @@ fn large() {
     let settings = Settings::new(100);
     let begun = ThreadTime::now();
     let mut world = cluster(settings, EngineKind::Memory);
-    let mut heard = Heard::default();
+    let mut heard = TrafficCounter::default();
     run(&mut world, &mut heard, 0, (100_000, 100_000), 0);
     let written = begun.elapsed();
     run(&mut world, &mut heard, 100_000, (10_000, 100_000), 90);

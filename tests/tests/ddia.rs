@@ -17,7 +17,7 @@ fn verdict<'a>(report: &'a Report, check: &str) -> &'a VerdictReport {
 
 /// Describes a witness's operations, such as `write Sounds good!` and `read nothing`, each with the
 /// replica that responded.
-fn told(verdict: &VerdictReport) -> Vec<(String, &str)> {
+fn witness_operations(verdict: &VerdictReport) -> Vec<(String, &str)> {
     let operation = |one: &seedbed_scenarios::report::WitnessOperation| {
         let value = one.value.as_deref().unwrap_or("nothing");
         format!("{} {value}", one.f)
@@ -38,7 +38,7 @@ fn the_witness_of_figure_5_3_is_the_write_and_the_read() {
         let verdict = verdict(&report, "read-your-writes-in-real-time");
         assert_eq!(verdict.holds, Some(false));
         assert_eq!(verdict.violations, 1);
-        let told = told(verdict);
+        let told = witness_operations(verdict);
         assert_eq!(told.len(), 2, "{told:?}");
         assert_eq!(told[0], ("write Sounds good!".to_owned(), "leader"));
         assert_eq!(told[1].0, "read nothing");
@@ -101,7 +101,7 @@ fn the_witness_of_figure_5_4_is_two_reads_of_one_user_at_two_followers() {
         let report = open("ddia/5-4", seed, Keep::Digest).report();
         let verdict = verdict(&report, "monotonic-reads-in-real-time");
         assert_eq!(verdict.holds, Some(false));
-        let told = told(verdict);
+        let told = witness_operations(verdict);
         let last_two = &told[told.len() - 2..];
         assert_eq!(
             last_two,

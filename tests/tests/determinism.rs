@@ -153,7 +153,7 @@ fn jumping_from_anomaly_to_anomaly_ends_the_same() {
 
 /// Crashes the leader a third of the way through the run, cuts a link, and lifts the crash halfway
 /// through. The cut is not lifted.
-fn meddle(run: &mut Run, last: u64) -> FaultId {
+fn inject_faults(run: &mut Run, last: u64) -> FaultId {
     // The node after the leader is the first follower, if there is one.
     let (leader, follower) = (NodeId(0), NodeId(1));
     run.seek(last / 3);
@@ -179,7 +179,7 @@ fn meddle(run: &mut Run, last: u64) -> FaultId {
 fn what_a_person_did_happens_again_after_going_back() {
     each_run(|name, seed, straight, replay| {
         let mut run = open(name, seed, Keep::Everything);
-        meddle(&mut run, straight.position());
+        inject_faults(&mut run, straight.position());
         let meddled = run.fork();
         run.run_to_end();
         assert_ne!(
@@ -210,7 +210,7 @@ fn what_a_person_did_happens_again_after_going_back() {
             );
         }
         let mut twin = open(name, seed, Keep::Everything);
-        meddle(&mut twin, straight.position());
+        inject_faults(&mut twin, straight.position());
         assert_same(
             &format!("{replay}: the same deeds"),
             meddled.as_ref(),
@@ -224,7 +224,7 @@ fn what_a_person_does_after_going_back_forgets_what_they_did_later() {
     each_run(|name, seed, straight, replay| {
         let last = straight.position();
         let mut run = open(name, seed, Keep::Everything);
-        meddle(&mut run, last);
+        inject_faults(&mut run, last);
         run.run_to_end();
         run.seek(last / 4);
         let third = NodeId(2);

@@ -67,7 +67,7 @@ enum Move {
 
 /// An injection that was applied to the run, and its position.
 #[derive(Clone, Debug)]
-struct Deed {
+struct AppliedInjection {
     position: u64,
     now: Instant,
     /// Whether the position was reached by advancing time, so that all events due by then preceded
@@ -125,7 +125,7 @@ fn open(seed: u64) -> Run {
 struct Driven {
     run: Run,
     waited: bool,
-    deeds: Vec<Deed>,
+    deeds: Vec<AppliedInjection>,
 }
 
 impl Driven {
@@ -179,7 +179,7 @@ impl Driven {
         match self.run.inject(injection.clone()) {
             Ok(id) => {
                 self.deeds.retain(|deed| deed.position < position);
-                self.deeds.push(Deed {
+                self.deeds.push(AppliedInjection {
                     position,
                     now,
                     waited,
@@ -197,7 +197,7 @@ impl Driven {
 }
 
 /// Replays the same injections in a run that only moves forwards.
-fn plain(seed: u64, deeds: &[Deed]) -> Run {
+fn plain(seed: u64, deeds: &[AppliedInjection]) -> Run {
     let mut run = open(seed);
     for deed in deeds {
         if deed.waited {

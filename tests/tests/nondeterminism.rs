@@ -22,7 +22,7 @@ const END: Instant = Instant::from_millis(1_000);
 
 /// The way in which hash order leaks into the simulation, if at all.
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum Slip {
+enum HashOrderLeak {
     Never,
     /// Messages are sent to the peers in hash set order.
     Receivers,
@@ -58,7 +58,7 @@ impl Datum for Tick {
 /// mistake that the lints of every other crate forbid.
 #[derive(Clone, Debug)]
 struct Gossip {
-    slip: Slip,
+    slip: HashOrderLeak,
     told: u64,
 }
 
@@ -76,7 +76,7 @@ impl Gossip {
 }
 
 impl Process for Gossip {
-    type Config = (NodeId, Slip);
+    type Config = (NodeId, HashOrderLeak);
     type Message = Rumour;
     type Timer = Tick;
     type Request = ();
@@ -107,8 +107,8 @@ impl Process for Gossip {
     fn on_timer(&mut self, Tick(count): Tick, cx: &mut Context<'_, Self>) -> Result<(), Halt> {
         let slips = count >= SLIP;
         let me = NodeId(0);
-        let receivers = Self::peers(me, slips && self.slip == Slip::Receivers);
-        let said = Self::peers(me, slips && self.slip == Slip::Payload);
+        let receivers = Self::peers(me, slips && self.slip == HashOrderLeak::Receivers);
+        let said = Self::peers(me, slips && self.slip == HashOrderLeak::Payload);
         let said: Vec<u32> = said.into_iter().map(|id| id.0).collect();
         for to in receivers {
             cx.send(to, Rumour(said.clone()));
@@ -126,7 +126,7 @@ impl Process for Gossip {
     }
 }
 
-fn world(slip: Slip) -> World<Gossip> {
+fn world(slip: HashOrderLeak) -> World<Gossip> {
     let node = |id: u32| NodeSpec {
         name: format!("node-{id}"),
         config: (NodeId(id), slip),
@@ -146,12 +146,12 @@ fn world(slip: Slip) -> World<Gossip> {
     )
 }
 
-fn compared(slip: Slip) -> Result<u64, Box<Divergence>> {
+fn compared(slip: HashOrderLeak) -> Result<u64, Box<Divergence>> {
     compare_worlds(&mut world(slip), &mut world(slip), END)
 }
 
 /// Returns the event at which two simulations diverge, with the tick that caused it.
-fn first_difference(slip: Slip) -> Divergence {
+fn first_difference(slip: HashOrderLeak) -> Divergence {
     let found = *compared(slip).expect_err("hash order is in it");
     let (one, other) = (found.one.event, found.other.event);
     let (one, other) = (one.expect("it goes on"), other.expect("it goes on"));
@@ -178,20 +178,20 @@ fn first_difference(slip: Slip) -> Divergence {
 
 #[test]
 fn a_world_without_hash_order_is_the_same_twice() {
-    let count = compared(Slip::Never).expect("it is the same");
+    let count = compared(HashOrderLeak::Never).expect("it is the same");
     assert!(count > 2_000, "{count} events prove little");
 }
 
 #[test]
 fn receivers_in_hash_order_are_caught_at_the_first_message_that_goes_elsewhere() {
-    let found = first_difference(Slip::Receivers);
+    let found = first_difference(HashOrderLeak::Receivers);
     let peer = |event: &Option<_>| event.map(|e: seedbed_sim::lockstep::Heard| e.record.peer);
     assert_ne!(peer(&found.one.event), peer(&found.other.event));
 }
 
 #[test]
 fn a_payload_in_hash_order_is_caught_though_the_records_are_the_same() {
-    let found = first_difference(Slip::Payload);
+    let found = first_difference(HashOrderLeak::Payload);
     let (one, other) = (found.one.event.unwrap(), found.other.event.unwrap());
     assert_eq!(one.record, other.record);
     assert_ne!(one.hash, other.hash);

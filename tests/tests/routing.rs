@@ -27,7 +27,7 @@ fn holds(run: &dyn Session, check: &str) -> bool {
 }
 
 /// Counts the seeds at which a guarantee is violated.
-fn falls(text: &str, check: &str) -> usize {
+fn violating_seed_count(text: &str, check: &str) -> usize {
     let fell = SEEDS.filter(|seed| {
         let mut run = open_text(text, *seed);
         run.run_to_end();
@@ -107,13 +107,16 @@ fn question_and_answer_in_one_partition_are_seen_in_order() {
     let apart = scenario("ddia/5-5");
     assert_eq!(apart.cluster.partitions.len(), 2);
     let together = changed("ddia/5-5", "from = \"q\"", "from = \"r\"");
-    assert_eq!(falls(&together, "consistent-prefix"), 0);
+    assert_eq!(violating_seed_count(&together, "consistent-prefix"), 0);
 }
 
 #[test]
 fn tokens_say_nothing_of_partitions_that_were_never_read() {
     let without = changed("routing/causal-tokens", "dependencies = true\n", "");
-    assert_eq!(falls(&without, "consistent-prefix"), SEEDS.count());
+    assert_eq!(
+        violating_seed_count(&without, "consistent-prefix"),
+        SEEDS.count()
+    );
 }
 
 #[test]
@@ -122,7 +125,10 @@ fn a_token_keeps_monotonic_reads_when_ones_own_follower_dies() {
     let with_token =
         "routing = { strategy = \"token\", followers = \"sticky\", elsewhere_after = \"50ms\" }";
     let text = changed("routing/dead-follower", sticky, with_token);
-    assert_eq!(falls(&text, "monotonic-reads-in-real-time"), 0);
+    assert_eq!(
+        violating_seed_count(&text, "monotonic-reads-in-real-time"),
+        0
+    );
 }
 
 #[test]
@@ -132,7 +138,10 @@ fn a_token_keeps_monotonic_reads_through_a_failover() {
         "routing = \"leader\"",
         "routing = \"token\"",
     );
-    assert_eq!(falls(&text, "monotonic-reads-in-real-time"), 0);
+    assert_eq!(
+        violating_seed_count(&text, "monotonic-reads-in-real-time"),
+        0
+    );
 }
 
 #[test]
@@ -165,7 +174,7 @@ fn a_device_that_is_cut_off_from_the_store_is_not_heard_of() {
     );
     let text = text.replace("patience = \"200ms\"", "patience = \"20ms\"");
     assert_eq!(
-        falls(&text, "read-your-writes-across-devices"),
+        violating_seed_count(&text, "read-your-writes-across-devices"),
         SEEDS.count()
     );
 }

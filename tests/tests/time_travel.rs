@@ -9,7 +9,7 @@ const EVENTS: u64 = 1_000_000;
 
 /// The observable state of a run at one position.
 #[derive(Debug, PartialEq)]
-struct Place {
+struct RunState {
     step: u64,
     now: Instant,
     digest: u64,
@@ -23,7 +23,7 @@ fn every_place_of_a_million_events_is_the_same_however_one_gets_there() {
     let here = |run: &dyn seedbed_scenarios::session::Session| {
         let mut window = everything(run);
         (window.from, window.rows) = (run.now(), 1);
-        Place {
+        RunState {
             step: run.position(),
             now: run.now(),
             digest: run.digest(),

@@ -141,7 +141,7 @@ pub(crate) fn terminal_is_taken() {
 
 /// Restores the terminal if the interface has taken it over. Errors are ignored, because nothing
 /// can be done about them.
-pub(crate) fn give_terminal_back() {
+pub(crate) fn restore_terminal() {
     if TAKEN.swap(false, Ordering::SeqCst) {
         let _ = execute!(
             io::stdout(),
@@ -167,7 +167,7 @@ pub fn guard(perform: impl FnOnce() -> ExitCode) -> ExitCode {
     match panic::catch_unwind(AssertUnwindSafe(perform)) {
         Ok(exit) => exit,
         Err(_) => {
-            give_terminal_back();
+            restore_terminal();
             let _ = io::stderr().write_all(visible::text(&message()).as_bytes());
             ExitCode::from(BUG)
         }
@@ -220,7 +220,7 @@ fn replay(watched: &Watched) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::tests::{Driven, LARGE};
+    use crate::tests::{LARGE, TestDriver};
 
     fn told(lab: Option<&Lab>) -> String {
         replay(&Watched {
@@ -238,7 +238,7 @@ mod tests {
             "'my file'\\''s.toml'"
         };
         assert!(told(None).contains(&format!("    seedbed run {file} --seed 7\n")));
-        let mut driven = Driven::at("ddia/5-3", 30, LARGE);
+        let mut driven = TestDriver::at("ddia/5-3", 30, LARGE);
         driven.type_keys(":routing=leader⏎⏎");
         let told = told(Some(driven.lab()));
         assert!(
@@ -250,7 +250,7 @@ mod tests {
 
     #[test]
     fn branches_besides_the_current_one_are_rescued() {
-        let mut driven = Driven::at("ddia/5-3", 30, LARGE);
+        let mut driven = TestDriver::at("ddia/5-3", 30, LARGE);
         let lines = rescue(driven.type_keys("Au:heartbeat=7ms⏎⏎u").lab()).unwrap();
         assert_eq!(lines.len(), 2);
         assert!(
@@ -261,14 +261,14 @@ mod tests {
 
     #[test]
     fn an_unsaved_branch_is_rescued() {
-        let mut driven = Driven::at("ddia/5-3", 30, LARGE);
+        let mut driven = TestDriver::at("ddia/5-3", 30, LARGE);
         driven.type_keys("c@50ms⏎");
         let told = told(Some(driven.lab()));
         let file = told
             .split([' ', '\''])
             .find(|it| it.ends_with(".toml"))
             .unwrap();
-        let replayed = Driven::at(file, 50, LARGE);
+        let replayed = TestDriver::at(file, 50, LARGE);
         std::fs::remove_file(file).unwrap();
         assert_eq!(replayed.digest(), driven.digest());
     }

@@ -23,7 +23,7 @@ use super::log::Entry;
 use crate::storage::Change;
 
 /// Returns the key-value pairs that result from applying the log entries.
-pub(crate) fn added_up(entries: &[Entry]) -> Vec<(Bytes, Bytes)> {
+pub(crate) fn contents_after(entries: &[Entry]) -> Vec<(Bytes, Bytes)> {
     let mut map = BTreeMap::new();
     for entry in entries {
         match &entry.proposal.change {
@@ -258,11 +258,11 @@ impl<P: Process> Harness<P> {
 
     /// Delivers messages and completes syncs, oldest first, until none remain. Timers do not fire.
     pub(crate) fn drain(&mut self) {
-        self.drain_but(|_| false);
+        self.drain_dropping(|_| false);
     }
 
     /// Like `drain`, but drops the messages for which `is_lost` returns `true`.
-    pub(crate) fn drain_but(&mut self, is_lost: impl Fn(&InFlight<P>) -> bool) {
+    pub(crate) fn drain_dropping(&mut self, is_lost: impl Fn(&InFlight<P>) -> bool) {
         for _ in 0..100_000 {
             self.in_flight.retain(|it| !is_lost(it));
             if !self.in_flight.is_empty() {

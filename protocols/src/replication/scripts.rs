@@ -17,7 +17,7 @@ use crate::golden::answered;
     clippy::disallowed_methods,
     reason = "how a person asks a test to write its file"
 )]
-pub(crate) fn come_out_as_they_say<R>(
+pub(crate) fn check_golden_scripts<R>(
     protocol: &str,
     begin: impl Fn(&str) -> R,
     run: impl Fn(&mut R, String, &str) -> String,

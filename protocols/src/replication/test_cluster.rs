@@ -63,13 +63,13 @@ impl<P: Process<Request = Request, Reply = Reply> + Inspect> TestCluster<P> {
     /// Advances time by `span`, dropping the messages for which `is_lost` returns true.
     pub(super) fn pass_but(&mut self, span: Span, is_lost: impl Fn(&InFlight<P>) -> bool) {
         let until = self.host.now + span;
-        self.host.drain_but(&is_lost);
+        self.host.drain_dropping(&is_lost);
         loop {
             let due = |id: NodeId| Some((self.host.node(id).timers.keys().next()?.due, id));
             match self.host.ids().filter_map(due).min() {
                 Some((due, id)) if due.as_nanos() <= until.as_nanos() => {
                     self.host.fire(id, |_| true);
-                    self.host.drain_but(&is_lost);
+                    self.host.drain_dropping(&is_lost);
                 }
                 _ => break,
             }

@@ -40,7 +40,7 @@ use std::ops::Range;
 use bytes::Bytes;
 use seedbed_sim::{Disk, DiskError};
 
-use super::frame::{Piece, Remains};
+use super::frame::{FrameScanner, Piece};
 use super::{Change, EngineError, EngineKind, EngineOptions, btree, cow, hash, log, lsm, text};
 
 /// A region of a file that could not be read.
@@ -142,8 +142,8 @@ impl Salvage<'_> {
     }
 
     /// Opens a file of frames. If the file is missing, records the loss and returns `None`.
-    pub(super) fn frames(&mut self, name: &str) -> Result<Option<Remains>, EngineError> {
-        match Remains::open(self.disk, name, self.options.planted) {
+    pub(super) fn frames(&mut self, name: &str) -> Result<Option<FrameScanner>, EngineError> {
+        match FrameScanner::open(self.disk, name, self.options.planted) {
             Err(EngineError::Disk(DiskError::NotFound(_))) => {
                 self.lost(name, 0..0, "the file is missing");
                 Ok(None)

@@ -351,7 +351,7 @@ mod tests {
     use super::*;
 
     /// Returns a setting's current value as text.
-    fn said(setting: &Setting, options: &EngineOptions) -> String {
+    fn value_text(setting: &Setting, options: &EngineOptions) -> String {
         match setting.form {
             SettingForm::Number { get, .. } => format!("{:?}", get(options)),
             SettingForm::Flag { get, .. } => get(options).to_string(),
@@ -388,10 +388,10 @@ mod tests {
                 let mut standard = EngineOptions::default();
                 standard.lsm.policy = policy();
                 for setting in entry.settings.iter().filter(|it| it.name != "compaction") {
-                    let before = said(setting, &standard);
+                    let before = value_text(setting, &standard);
                     let values = changed(setting, &standard);
                     let after: BTreeSet<String> =
-                        values.iter().map(|it| said(setting, it)).collect();
+                        values.iter().map(|it| value_text(setting, it)).collect();
                     if before == "None" {
                         assert_eq!(values, [standard.clone(), standard.clone()], "{setting:?}");
                         assert!(setting.goes_with.is_some());
@@ -400,7 +400,11 @@ mod tests {
                     assert_eq!(after.len(), values.len(), "{setting:?}");
                     for other in entry.settings.iter().filter(|it| it.name != setting.name) {
                         for options in &values {
-                            assert_eq!(said(other, options), said(other, &standard), "{setting:?}");
+                            assert_eq!(
+                                value_text(other, options),
+                                value_text(other, &standard),
+                                "{setting:?}"
+                            );
                         }
                     }
                 }

@@ -12,7 +12,7 @@ use seedbed_checkers::history::{
 use seedbed_sim::{EventId, Instant};
 use seedbed_text::near::quoted;
 
-use super::event::{Event, Kind, Name, Part, Wrong};
+use super::event::{Event, EventError, EventPart, Kind, Name};
 use super::ignored::IgnoredFields;
 use super::{Add, Conventions, FaultMark, Format, Imported, functions};
 
@@ -243,7 +243,7 @@ impl Builder {
     }
 
     /// Checks an event for errors that do not depend on other events.
-    pub(super) fn check_alone(&self, event: &Event<'_>) -> Result<(), Wrong> {
+    pub(super) fn check_alone(&self, event: &Event<'_>) -> Result<(), EventError> {
         functions::refuse_transaction(event)?;
         match (&event.function, event.kind) {
             (Some(name), Kind::Invoke) => {
@@ -254,9 +254,13 @@ impl Builder {
     }
 
     /// Adds the next event. If the event is invalid, the builder is unchanged.
-    pub(super) fn take(&mut self, event: &Event<'_>, line: usize) -> Result<OperationId, Wrong> {
+    pub(super) fn take(
+        &mut self,
+        event: &Event<'_>,
+        line: usize,
+    ) -> Result<OperationId, EventError> {
         if self.lines.len() >= (u32::MAX - 2) as usize {
-            return Err(Wrong::new(Part::Whole, "the history is too long")
+            return Err(EventError::new(EventPart::Whole, "the history is too long")
                 .expected("fewer than 2^32 events"));
         }
         functions::refuse_transaction(event)?;
@@ -272,15 +276,15 @@ impl Builder {
         Ok(id)
     }
 
-    fn check_index(&self, event: &Event<'_>) -> Result<(), Wrong> {
+    fn check_index(&self, event: &Event<'_>) -> Result<(), EventError> {
         let (Some(index), Some(before)) = (event.index, self.index) else {
             return Ok(());
         };
         if index > before {
             return Ok(());
         }
-        Err(Wrong::new(
-            Part::Index,
+        Err(EventError::new(
+            EventPart::Index,
             format!("the index {index} comes after the index {before}"),
         )
         .expected("increasing indices")
@@ -288,13 +292,13 @@ impl Builder {
         .about_order())
     }
 
-    fn check_time(&mut self, event: &Event<'_>, line: usize) -> Result<Instant, Wrong> {
+    fn check_time(&mut self, event: &Event<'_>, line: usize) -> Result<Instant, EventError> {
         let (timed, since) = *self.timed.get_or_insert((event.time.is_some(), line));
         match event.time {
             None if timed => return Err(without_time(since)),
             Some(_) if !timed => {
-                return Err(Wrong::new(
-                    Part::Time,
+                return Err(EventError::new(
+                    EventPart::Time,
                     format!("the event has a `time`, but line {since} has none"),
                 )
                 .expected("a time on all events or on none"));
@@ -309,7 +313,7 @@ impl Builder {
         Ok(Instant::from_nanos(time))
     }
 
-    fn thread(&mut self, event: &Event<'_>) -> Result<u32, Wrong> {
+    fn thread(&mut self, event: &Event<'_>) -> Result<u32, EventError> {
         if let Some(&thread) = self.processes.get(&event.process) {
             return Ok(thread);
         }
@@ -333,7 +337,7 @@ impl Builder {
         thread: u32,
         at: Instant,
         line: usize,
-    ) -> Result<OperationId, Wrong> {
+    ) -> Result<OperationId, EventError> {
         let Thread { number, open, lost } = self.threads[thread as usize];
         if let Some((id, since)) = open {
             return Err(self.already_open(number, id, since));
@@ -342,14 +346,15 @@ impl Builder {
             let message = format!(
                 "process {number} continues after line {lost}, where its operation ended with an unknown outcome"
             );
-            return Err(Wrong::new(Part::Process, message)
+            return Err(EventError::new(EventPart::Process, message)
                 .expected("another process: that operation may still take effect")
                 .help("give the client a new process number; a `session` can link the two")
                 .about_order());
         }
         let Some(name) = &event.function else {
             return Err(
-                Wrong::new(Part::Whole, "the invocation has no function").expected("a field `f`")
+                EventError::new(EventPart::Whole, "the invocation has no function")
+                    .expected("a field `f`"),
             );
         };
         let function = functions::invoked(name, event.value.as_ref(), self.add)?;
@@ -377,7 +382,7 @@ impl Builder {
         thread: u32,
         at: Instant,
         line: usize,
-    ) -> Result<OperationId, Wrong> {
+    ) -> Result<OperationId, EventError> {
         let number = self.threads[thread as usize].number;
         let Some((id, since)) = self.threads[thread as usize].open else {
             return Err(without_invocation(number));
@@ -406,17 +411,17 @@ impl Builder {
         id: OperationId,
         since: usize,
         line: usize,
-    ) -> Result<(), Wrong> {
+    ) -> Result<(), EventError> {
         let function = self.history.operation(id).function.clone();
         if let Some(name) = &event.function
-            && !functions::are_one(name, &function, self.add)
+            && !functions::is_same_function(name, &function, self.add)
         {
             let message = format!(
                 "this is the end of a {}, but line {since} began a {}",
                 quoted(name),
                 function.name()
             );
-            return Err(Wrong::new(Part::Function, message)
+            return Err(EventError::new(EventPart::Function, message)
                 .expected(format!("`{}`", function.name()))
                 .about_order());
         }
@@ -428,7 +433,7 @@ impl Builder {
                     "the operation ends with the key {}, but began on line {since} with a different key",
                     quoted(&key)
                 );
-                return Err(Wrong::new(Part::Key, message)
+                return Err(EventError::new(EventPart::Key, message)
                     .expected(quoted(begun))
                     .about_order());
             }
@@ -442,14 +447,14 @@ impl Builder {
             let argument = function
                 .argument()
                 .map_or_else(|| "null".to_owned(), |value| value.to_string());
-            return Err(Wrong::new(Part::Value, message)
+            return Err(EventError::new(EventPart::Value, message)
                 .expected(format!("{} again, or null", quoted(&argument)))
                 .about_order());
         }
         Ok(())
     }
 
-    fn completion(&self, event: &Event<'_>, id: OperationId) -> Result<Completion, Wrong> {
+    fn completion(&self, event: &Event<'_>, id: OperationId) -> Result<Completion, EventError> {
         let reason = || {
             let told = event.error.as_deref();
             told.map_or(Reason::Borrowed(NO_REASON), |told| {
@@ -469,7 +474,7 @@ impl Builder {
         })
     }
 
-    fn key(&mut self, event: &Event<'_>, line: usize) -> Result<Arc<str>, Wrong> {
+    fn key(&mut self, event: &Event<'_>, line: usize) -> Result<Arc<str>, EventError> {
         let Some(key) = &event.key else {
             return Ok(self.no_key.clone());
         };
@@ -483,7 +488,7 @@ impl Builder {
                 ("text", "number")
             };
             let message = format!("this key is a {this}, but the key on line {since} is a {that}");
-            return Err(Wrong::new(Part::Key, message).expected("keys of one type"));
+            return Err(EventError::new(EventPart::Key, message).expected("keys of one type"));
         }
         let name = key.to_text();
         let known = self.history.find_key(&name);
@@ -530,12 +535,12 @@ impl Builder {
         name
     }
 
-    fn already_open(&self, number: i64, id: OperationId, since: usize) -> Wrong {
+    fn already_open(&self, number: i64, id: OperationId, since: usize) -> EventError {
         let function = self.history.operation(id).function.name();
         let message = format!(
             "process {number} begins an operation, but its {function} on line {since} has not ended"
         );
-        Wrong::new(Part::Process, message)
+        EventError::new(EventPart::Process, message)
             .expected("the end of that one first: a process has one operation open at a time")
             .help("a line may be duplicated or missing; a client with several threads has several processes")
             .about_order()
@@ -543,26 +548,26 @@ impl Builder {
 }
 
 /// Returns the error for an event that has no time, although the event on line `since` has one.
-pub(super) fn without_time(since: usize) -> Wrong {
-    Wrong::new(Part::Whole, "the event has no `time`").expected(format!(
+pub(super) fn without_time(since: usize) -> EventError {
+    EventError::new(EventPart::Whole, "the event has no `time`").expected(format!(
         "a time on all events, as on line {since}, or on none"
     ))
 }
 
 /// Returns the error for a completion without a `value` field. An empty result must be an explicit
 /// null, because a missing field could mean that the result is stored under another name.
-fn without_answer(function: &Function) -> Wrong {
+fn without_answer(function: &Function) -> EventError {
     let name = function.name();
-    Wrong::new(
-        Part::Whole,
+    EventError::new(
+        EventPart::Whole,
         format!("the end of this {name} has no `value`, so its result is unknown"),
     )
     .expected("a `value` with the result, or null if it returned nothing")
 }
 
-fn without_invocation(number: i64) -> Wrong {
-    Wrong::new(
-        Part::Process,
+fn without_invocation(number: i64) -> EventError {
+    EventError::new(
+        EventPart::Process,
         format!("process {number} ends an operation, but has none open"),
     )
     .expected("its `invoke` first")

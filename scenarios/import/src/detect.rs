@@ -12,7 +12,7 @@
 use seedbed_text::diagnostic::{Origin, Problem};
 
 use super::json::Json;
-use super::{Format, Mistake};
+use super::{Format, LocatedProblem};
 
 /// The number of bytes after which detection gives up.
 const LOOKED_AT_BYTES_MAX: usize = 1 << 20;
@@ -42,7 +42,7 @@ pub(super) fn shape(
     seen: &[u8],
     known: Option<Format>,
     end: End,
-) -> Result<Option<Shape>, Box<Mistake>> {
+) -> Result<Option<Shape>, Box<LocatedProblem>> {
     let may_grow = end == End::NotYet && seen.len() <= LOOKED_AT_BYTES_MAX;
     let start = first_significant(seen);
     let Some(&first) = seen.get(start) else {
@@ -52,7 +52,7 @@ pub(super) fn shape(
             Some(format) => Ok(Some((format, Cut::Forms))),
             // The file contains only comments.
             None if !is_blank => Ok(Some((Format::Jepsen, Cut::Forms))),
-            None => Err(Mistake::new(empty(), "", Origin::START)),
+            None => Err(LocatedProblem::new(empty(), "", Origin::START)),
         };
     };
     let rest = &seen[start..];
@@ -184,7 +184,7 @@ pub(super) fn empty() -> Problem {
         .expected("a history: at least one operation")
 }
 
-fn stranger(seen: &[u8]) -> Box<Mistake> {
+fn stranger(seen: &[u8]) -> Box<LocatedProblem> {
     let first = seen
         .split(|&byte| byte == b'\n')
         .find(|line| !line.trim_ascii().is_empty());
@@ -199,5 +199,5 @@ fn stranger(seen: &[u8]) -> Box<Mistake> {
         line,
         ..Origin::START
     };
-    Mistake::new(problem, &text, origin)
+    LocatedProblem::new(problem, &text, origin)
 }

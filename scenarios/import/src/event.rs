@@ -8,7 +8,7 @@ use seedbed_text::diagnostic::Problem;
 
 /// The part of an event that an error refers to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Part {
+pub(super) enum EventPart {
     Process,
     Kind,
     Function,
@@ -21,11 +21,11 @@ pub(super) enum Part {
     Whole,
 }
 
-/// An error in an event. The reader for the file's format maps the invalid `Part` to a position in
+/// An error in an event. The reader for the file's format maps the invalid `EventPart` to a position in
 /// the file.
 #[derive(Debug)]
-pub(super) struct Wrong {
-    pub(super) part: Part,
+pub(super) struct EventError {
+    pub(super) part: EventPart,
     pub(super) message: String,
     pub(super) expected: Option<String>,
     pub(super) help: Option<String>,
@@ -33,8 +33,8 @@ pub(super) struct Wrong {
     pub(super) is_about_order: bool,
 }
 
-impl Wrong {
-    pub(super) fn new(part: Part, message: impl Into<String>) -> Self {
+impl EventError {
+    pub(super) fn new(part: EventPart, message: impl Into<String>) -> Self {
         Self {
             part,
             message: message.into(),

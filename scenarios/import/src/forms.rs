@@ -10,7 +10,7 @@ use seedbed_text::diagnostic::{Origin, Problem};
 use seedbed_text::near::quoted;
 
 use super::lines::as_text;
-use super::{Mistake, PIECE_BYTES_MAX};
+use super::{LocatedProblem, PIECE_BYTES_MAX};
 
 /// The syntax of the text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -76,8 +76,8 @@ impl Forms {
     pub(super) fn feed(
         &mut self,
         bytes: &[u8],
-        mut take: impl FnMut(&str, Origin) -> Result<(), Box<Mistake>>,
-    ) -> Result<(), Box<Mistake>> {
+        mut take: impl FnMut(&str, Origin) -> Result<(), Box<LocatedProblem>>,
+    ) -> Result<(), Box<LocatedProblem>> {
         for &byte in bytes {
             if self.depth > 0 {
                 self.within(byte, &mut take)?;
@@ -90,7 +90,7 @@ impl Forms {
     }
 
     /// Signals the end of the text, and returns its final position.
-    pub(super) fn finish(mut self) -> Result<Origin, Box<Mistake>> {
+    pub(super) fn finish(mut self) -> Result<Origin, Box<LocatedProblem>> {
         if self.inside == Inside::Atom {
             self.end_discard();
         }
@@ -101,15 +101,19 @@ impl Forms {
                 "the file is cut off in the middle of the operation that begins here",
             )
             .expected("its end, `}`");
-            return Err(Mistake::new(problem, &text, self.began));
+            return Err(LocatedProblem::new(problem, &text, self.began));
         }
         if let List::Open(origin) = self.list {
             let problem = Problem::new(0..0, "the file is cut off in the list that begins here");
-            return Err(Mistake::new(problem.expected("its end, `]`"), "", origin));
+            return Err(LocatedProblem::new(
+                problem.expected("its end, `]`"),
+                "",
+                origin,
+            ));
         }
         if self.discards > 0 {
             let problem = Problem::new(0..0, "the file ends after a `#_`");
-            return Err(Mistake::new(
+            return Err(LocatedProblem::new(
                 problem.expected("the form to discard"),
                 "",
                 self.at,
@@ -132,15 +136,15 @@ impl Forms {
     fn within(
         &mut self,
         byte: u8,
-        take: &mut impl FnMut(&str, Origin) -> Result<(), Box<Mistake>>,
-    ) -> Result<(), Box<Mistake>> {
+        take: &mut impl FnMut(&str, Origin) -> Result<(), Box<LocatedProblem>>,
+    ) -> Result<(), Box<LocatedProblem>> {
         if self.discards == 0 {
             self.partial.push(byte);
         }
         if self.partial.len() > PIECE_BYTES_MAX {
             let problem = Problem::new(0..0, "the operation that begins here is too long");
             let problem = problem.expected(format!("at most {PIECE_BYTES_MAX} bytes"));
-            return Err(Mistake::new(problem, "", self.began));
+            return Err(LocatedProblem::new(problem, "", self.began));
         }
         self.inside = match (self.inside, byte) {
             (Inside::Text, b'\\') => Inside::Escape,
@@ -177,7 +181,7 @@ impl Forms {
     }
 
     /// Handles a byte between operations.
-    fn between(&mut self, byte: u8) -> Result<(), Box<Mistake>> {
+    fn between(&mut self, byte: u8) -> Result<(), Box<LocatedProblem>> {
         if self.inside == Inside::Atom && is_end_of_atom(byte) {
             self.end_discard();
         }
@@ -242,7 +246,7 @@ impl Forms {
         }
     }
 
-    fn stranger(&self, byte: u8) -> Box<Mistake> {
+    fn stranger(&self, byte: u8) -> Box<LocatedProblem> {
         let shown = match byte.is_ascii() {
             true => quoted(&char::from(byte).to_string()),
             false => "this".to_owned(),
@@ -257,7 +261,7 @@ impl Forms {
                 "`{`",
             ),
         };
-        Mistake::new(Problem::new(0..0, message).expected(expected), "", self.at)
+        LocatedProblem::new(Problem::new(0..0, message).expected(expected), "", self.at)
     }
 }
 

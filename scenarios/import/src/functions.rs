@@ -5,7 +5,7 @@ use seedbed_checkers::history::{Function, Value};
 use seedbed_text::near::{alternatives, nearest, quoted};
 
 use super::Add;
-use super::event::{Event, Part, Wrong};
+use super::event::{Event, EventError, EventPart};
 use super::json::VALUES;
 
 /// The names of functions. `get` and `put` are synonyms of `read` and `write`.
@@ -15,10 +15,10 @@ const NAMES: [&str; 17] = [
 ];
 
 /// Returns the function with the given name and argument. A null argument is `None`.
-pub(super) fn invoked(name: &str, value: Option<&Value>, add: Add) -> Result<Function, Wrong> {
+pub(super) fn invoked(name: &str, value: Option<&Value>, add: Add) -> Result<Function, EventError> {
     let argument = |what: &str| {
         value.cloned().ok_or_else(|| {
-            Wrong::new(Part::Value, format!("this {name} has no value"))
+            EventError::new(EventPart::Value, format!("this {name} has no value"))
                 .expected(format!("{what}: {VALUES}"))
         })
     };
@@ -34,7 +34,7 @@ pub(super) fn invoked(name: &str, value: Option<&Value>, add: Add) -> Result<Fun
         "add" => match value {
             Some(Value::Int(amount)) => Function::Add(*amount),
             _ => {
-                let wrong = Wrong::new(Part::Value, "an add needs the number to add");
+                let wrong = EventError::new(EventPart::Value, "an add needs the number to add");
                 return Err(wrong
                     .expected("a 64-bit integer")
                     .help("if `add` puts an element into a set, use `--model set`"));
@@ -87,12 +87,12 @@ pub(super) fn is_transaction(value: &Value) -> bool {
 
 /// Rejects Jepsen's transactions explicitly. If they were treated as the values of one register,
 /// correct histories would appear to have violations.
-pub(super) fn refuse_transaction(event: &Event<'_>) -> Result<(), Wrong> {
+pub(super) fn refuse_transaction(event: &Event<'_>) -> Result<(), EventError> {
     let name = event.function.as_deref().unwrap_or_default();
     let part = if TRANSACTIONS.contains(&name) {
-        Part::Function
+        EventPart::Function
     } else if event.value.as_ref().is_some_and(is_transaction) {
-        Part::Value
+        EventPart::Value
     } else {
         return Ok(());
     };
@@ -100,8 +100,8 @@ pub(super) fn refuse_transaction(event: &Event<'_>) -> Result<(), Wrong> {
 }
 
 /// Returns the error for a transaction.
-pub(super) fn transaction(part: Part) -> Wrong {
-    Wrong::new(
+pub(super) fn transaction(part: EventPart) -> EventError {
+    EventError::new(
         part,
         "this is a transaction, but no model supports transactions",
     )
@@ -110,7 +110,7 @@ pub(super) fn transaction(part: Part) -> Wrong {
 }
 
 /// Returns whether `name` refers to `function`.
-pub(super) fn are_one(name: &str, function: &Function, add: Add) -> bool {
+pub(super) fn is_same_function(name: &str, function: &Function, add: Add) -> bool {
     match name {
         "get" => matches!(function, Function::Read),
         "put" => matches!(function, Function::Write(_)),
@@ -119,9 +119,9 @@ pub(super) fn are_one(name: &str, function: &Function, add: Add) -> bool {
     }
 }
 
-fn unknown(name: &str) -> Wrong {
-    let wrong = Wrong::new(
-        Part::Function,
+fn unknown(name: &str) -> EventError {
+    let wrong = EventError::new(
+        EventPart::Function,
         format!("no model supports the function {}", quoted(name)),
     );
     let wrong = wrong.expected(alternatives(NAMES));
@@ -131,34 +131,38 @@ fn unknown(name: &str) -> Wrong {
     }
 }
 
-fn compare_and_set(value: Option<&Value>) -> Result<Function, Wrong> {
+fn compare_and_set(value: Option<&Value>) -> Result<Function, EventError> {
     let pair = value.and_then(Value::as_list);
     match pair {
         Some([expected, new]) if *new != Value::Null => Ok(Function::CompareAndSet {
             expected: (*expected != Value::Null).then(|| expected.clone()),
             new: new.clone(),
         }),
-        _ => Err(
-            Wrong::new(Part::Value, "a cas needs an expected value and a new value")
-                .expected("a pair `[expected, new]`, where `expected` is null for an absent key"),
-        ),
+        _ => Err(EventError::new(
+            EventPart::Value,
+            "a cas needs an expected value and a new value",
+        )
+        .expected("a pair `[expected, new]`, where `expected` is null for an absent key")),
     }
 }
 
 /// Returns an operation's result, given the value in its `ok` event.
-pub(super) fn returned(function: &Function, value: Option<Value>) -> Result<Option<Value>, Wrong> {
+pub(super) fn returned(
+    function: &Function,
+    value: Option<Value>,
+) -> Result<Option<Value>, EventError> {
     match function {
         Function::Read | Function::Dequeue | Function::Execute(_) => Ok(value),
         Function::Create(_) if value.is_some() => Ok(value),
-        Function::Create(_) => Err(Wrong::new(
-            Part::Value,
+        Function::Create(_) => Err(EventError::new(
+            EventPart::Value,
             "a create must return the identifier that the store assigned",
         )
         .expected("a number or a string")),
         Function::Contains(_) => match value {
             Some(Value::Bool(_)) => Ok(value),
-            _ => Err(Wrong::new(
-                Part::Value,
+            _ => Err(EventError::new(
+                EventPart::Value,
                 "a contains must return whether the element is present",
             )
             .expected("`true` or `false`")),

@@ -27,13 +27,13 @@ use seedbed_text::near::{nearest, quoted};
 
 use super::builder::Ends;
 use super::edn::{self, Data, Node};
-use super::event::{Event, Kind, Name, Part, Wrong};
+use super::event::{Event, EventError, EventPart, Kind, Name};
 use super::ignored::IgnoredFields;
 use super::json::VALUES;
 use super::native::unknown_kind;
 use super::timeline::Timeline;
-use super::tuples::{Sign, Tuples, sign};
-use super::{Conventions, Format, Hints, Imported, Mistake, detect, functions};
+use super::tuples::{TupleEvidence, Tuples, sign};
+use super::{Conventions, Format, Hints, Imported, LocatedProblem, detect, functions};
 
 /// The fields that this reader uses.
 const FIELDS: [&str; 9] = [
@@ -68,7 +68,7 @@ impl Reader {
     }
 
     /// Consumes an operation, a row, or a continuation line of a row's error.
-    pub(super) fn take(&mut self, text: &str, origin: Origin) -> Result<(), Box<Mistake>> {
+    pub(super) fn take(&mut self, text: &str, origin: Origin) -> Result<(), Box<LocatedProblem>> {
         if self.is_in_error && !resembles_operation(text) {
             return Ok(());
         }
@@ -76,8 +76,8 @@ impl Reader {
         self.take_operation(text, origin)
     }
 
-    fn take_operation(&mut self, text: &str, origin: Origin) -> Result<(), Box<Mistake>> {
-        let wrong = |problem| Mistake::new(problem, text, origin);
+    fn take_operation(&mut self, text: &str, origin: Origin) -> Result<(), Box<LocatedProblem>> {
+        let wrong = |problem| LocatedProblem::new(problem, text, origin);
         if !text.trim_start().starts_with(['{', '#']) {
             let (nodes, error) = row(text).map_err(wrong)?;
             let mut fields: Fields<'_, '_> = Default::default();
@@ -106,8 +106,8 @@ impl Reader {
         pairs: &[(Node<'_>, Node<'_>)],
         text: &str,
         origin: Origin,
-    ) -> Result<(), Box<Mistake>> {
-        let mistake = |wrong| Mistake::new(spans.place(wrong, pairs), text, origin);
+    ) -> Result<(), Box<LocatedProblem>> {
+        let mistake = |wrong| LocatedProblem::new(spans.place(wrong, pairs), text, origin);
         let fields = &spans.fields;
         let is_nemesis =
             fields[0].is_some_and(|process| matches!(process.data, Data::Keyword("nemesis")));
@@ -132,8 +132,8 @@ impl Reader {
         let list = event.value.as_ref().and_then(Value::as_list);
         let sign = sign(&event, list.filter(|_| is_list));
         if self.tuples.is_unknown() {
-            if sign != Sign::Nothing {
-                self.settle(sign == Sign::Tuples, origin.line)?;
+            if sign != TupleEvidence::Nothing {
+                self.settle(sign == TupleEvidence::Tuples, origin.line)?;
             } else if self.tuples.hold_event(&event, text, origin) {
                 return Ok(());
             }
@@ -144,25 +144,25 @@ impl Reader {
 
     /// Records whether values contain keys, and reads the operations that were buffered until this
     /// was known.
-    fn settle(&mut self, are_tuples: bool, line: usize) -> Result<(), Box<Mistake>> {
+    fn settle(&mut self, are_tuples: bool, line: usize) -> Result<(), Box<LocatedProblem>> {
         for (text, origin) in self.tuples.settle(are_tuples, line) {
             self.take_operation(&text, origin)?;
         }
         Ok(())
     }
 
-    pub(super) fn first_mistake(&mut self, next: Box<Mistake>) -> Box<Mistake> {
+    pub(super) fn first_mistake(&mut self, next: Box<LocatedProblem>) -> Box<LocatedProblem> {
         self.timeline.first_mistake(next)
     }
 
-    pub(super) fn finish(mut self, end: Origin) -> Result<Imported, Box<Mistake>> {
+    pub(super) fn finish(mut self, end: Origin) -> Result<Imported, Box<LocatedProblem>> {
         if self.tuples.are_held() {
             let first = self.tuples.ambiguous().map(|(_, first)| first.line);
             self.settle(first.is_some(), first.unwrap_or(end.line))?;
         }
         let builder = self.timeline.finish()?;
         if builder.len() == 0 {
-            return Err(Mistake::new(detect::empty(), "", end));
+            return Err(LocatedProblem::new(detect::empty(), "", end));
         }
         let conventions = Conventions {
             null_read_says_nothing: true,
@@ -188,7 +188,7 @@ impl Reader {
         self.timeline.fault(line, time, what);
     }
 
-    fn event<'a>(&self, fields: &Fields<'_, 'a>) -> Result<Event<'a>, Wrong> {
+    fn event<'a>(&self, fields: &Fields<'_, 'a>) -> Result<Event<'a>, EventError> {
         let [
             process,
             kind,
@@ -208,9 +208,8 @@ impl Reader {
                     "a process must be a non-negative number, but this is {}",
                     other.kind()
                 );
-                return Err(
-                    Wrong::new(Part::Process, message).expected("a whole number, or `:nemesis`")
-                );
+                return Err(EventError::new(EventPart::Process, message)
+                    .expected("a whole number, or `:nemesis`"));
             }
         };
         let kind = match kind.map(|kind| &kind.data) {
@@ -218,7 +217,7 @@ impl Reader {
             None => return Err(missing(":type")),
             Some(other) => {
                 let message = format!("a type must be a keyword, but this is {}", other.kind());
-                return Err(Wrong::new(Part::Kind, message)
+                return Err(EventError::new(EventPart::Kind, message)
                     .expected("`:invoke`, `:ok`, `:fail` or `:info`"));
             }
         };
@@ -227,12 +226,11 @@ impl Reader {
             None => return Err(missing(":f")),
             Some(other) => {
                 let message = format!("a function must be a keyword, but this is {}", other.kind());
-                return Err(
-                    Wrong::new(Part::Function, message).expected("a keyword, such as `:read`")
-                );
+                return Err(EventError::new(EventPart::Function, message)
+                    .expected("a keyword, such as `:read`"));
             }
         };
-        let index = number(*index, Part::Index)?.and_then(|index| u64::try_from(index).ok());
+        let index = number(*index, EventPart::Index)?.and_then(|index| u64::try_from(index).ok());
         let is_looked_at = kind == Kind::Invoke || (kind == Kind::Ok && functions::asks(function));
         Ok(Event {
             process,
@@ -248,7 +246,7 @@ impl Reader {
                 value.and_then(|value| value.data.to_value())
             },
             has_value: value.is_some(),
-            time: number(*time, Part::Time)?
+            time: number(*time, EventPart::Time)?
                 .filter(|&time| time != -1)
                 .map(|time| self.time(time, index)),
             index,
@@ -349,35 +347,36 @@ fn row(text: &str) -> Result<(Vec<Node<'_>>, Option<Node<'_>>), Problem> {
     Ok((nodes, node))
 }
 
-fn missing(field: &str) -> Wrong {
-    Wrong::new(Part::Whole, format!("the operation has no `{field}`"))
+fn missing(field: &str) -> EventError {
+    EventError::new(EventPart::Whole, format!("the operation has no `{field}`"))
         .expected(format!("`{field}`"))
 }
 
-fn number(node: Option<&Node<'_>>, part: Part) -> Result<Option<i64>, Wrong> {
+fn number(node: Option<&Node<'_>>, part: EventPart) -> Result<Option<i64>, EventError> {
     match node.map(|node| &node.data) {
         None | Some(Data::Nil) => Ok(None),
         Some(Data::Int(number)) => Ok(Some(*number)),
         Some(other) => {
             let message = format!("this is {}", other.kind());
-            Err(Wrong::new(part, message).expected("a whole number"))
+            Err(EventError::new(part, message).expected("a whole number"))
         }
     }
 }
 
-fn of_key<'a>(node: &Node<'a>) -> Result<Name<'a>, Wrong> {
+fn of_key<'a>(node: &Node<'a>) -> Result<Name<'a>, EventError> {
     match &node.data {
         Data::Int(number) => Ok(Name::Number(*number)),
         Data::Text(text) => Ok(Name::Text(text.clone())),
         Data::Keyword(name) | Data::Symbol(name) => Ok(Name::Text(Cow::Borrowed(name))),
         other => {
             let message = format!("a key must be a name, but this is {}", other.kind());
-            Err(Wrong::new(Part::Key, message).expected("a number, a string or a keyword"))
+            Err(EventError::new(EventPart::Key, message)
+                .expected("a number, a string or a keyword"))
         }
     }
 }
 
-fn of_value(node: Option<&Node<'_>>) -> Result<Option<Value>, Wrong> {
+fn of_value(node: Option<&Node<'_>>) -> Result<Option<Value>, EventError> {
     let Some(node) = node else { return Ok(None) };
     match node.data.to_value() {
         Some(Value::Null) => Ok(None),
@@ -387,7 +386,7 @@ fn of_value(node: Option<&Node<'_>>) -> Result<Option<Value>, Wrong> {
                 "{} is not a value, or contains something that is not",
                 node.data.kind()
             );
-            Err(Wrong::new(Part::Value, message).expected(VALUES))
+            Err(EventError::new(EventPart::Value, message).expected(VALUES))
         }
     }
 }
@@ -399,16 +398,16 @@ struct Spans<'n, 'a> {
 }
 
 impl Spans<'_, '_> {
-    fn place(&self, wrong: Wrong, pairs: &[(Node<'_>, Node<'_>)]) -> Problem {
+    fn place(&self, wrong: EventError, pairs: &[(Node<'_>, Node<'_>)]) -> Problem {
         let field = match wrong.part {
-            Part::Process => Some(0),
-            Part::Kind => Some(1),
-            Part::Function => Some(2),
-            Part::Key if self.fields[8].is_some() => Some(8),
-            Part::Value | Part::Key => Some(3),
-            Part::Time => Some(4),
-            Part::Index => Some(5),
-            Part::Session | Part::Whole => None,
+            EventPart::Process => Some(0),
+            EventPart::Kind => Some(1),
+            EventPart::Function => Some(2),
+            EventPart::Key if self.fields[8].is_some() => Some(8),
+            EventPart::Value | EventPart::Key => Some(3),
+            EventPart::Time => Some(4),
+            EventPart::Index => Some(5),
+            EventPart::Session | EventPart::Whole => None,
         };
         let node = field.and_then(|field| self.fields[field]);
         let span = node.map_or_else(|| self.whole.clone(), |node| node.span.clone());
@@ -422,11 +421,11 @@ impl Spans<'_, '_> {
 
 /// Looks for a field whose name may be a misspelling of a missing field.
 fn near_miss(
-    part: Part,
+    part: EventPart,
     fields: &Fields<'_, '_>,
     pairs: &[(Node<'_>, Node<'_>)],
 ) -> Option<String> {
-    if part != Part::Whole {
+    if part != EventPart::Whole {
         return None;
     }
     let missing = || {

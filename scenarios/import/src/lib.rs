@@ -271,7 +271,7 @@ impl Reader {
             .map_err(|mistake| mistake.told(&self.file))
     }
 
-    fn feed_text(&mut self, text: &[u8]) -> Result<(), Box<Mistake>> {
+    fn feed_text(&mut self, text: &[u8]) -> Result<(), Box<LocatedProblem>> {
         match &mut self.stage {
             Stage::Detecting(seen) => {
                 seen.extend_from_slice(text);
@@ -287,7 +287,7 @@ impl Reader {
     }
 
     /// Starts reading once the format is known, beginning with the bytes buffered so far.
-    fn begin(&mut self, (format, cut): Shape) -> Result<(), Box<Mistake>> {
+    fn begin(&mut self, (format, cut): Shape) -> Result<(), Box<LocatedProblem>> {
         let reading = Stage::Reading(Pieces::new(format, cut), Events::new(format, self.hints));
         match std::mem::replace(&mut self.stage, reading) {
             Stage::Detecting(seen) => self.feed_text(&seen),
@@ -307,7 +307,7 @@ impl Reader {
             .map_err(|mistake| mistake.told(&file))
     }
 
-    fn finish_text(mut self, rest: &[u8]) -> Result<Imported, Box<Mistake>> {
+    fn finish_text(mut self, rest: &[u8]) -> Result<Imported, Box<LocatedProblem>> {
         self.feed_text(rest)?;
         if let Stage::Detecting(seen) = &self.stage {
             let shape = detect::shape(seen, self.hints.format, End::Here)?;
@@ -335,8 +335,8 @@ impl Pieces {
     fn feed(
         &mut self,
         text: &[u8],
-        take: impl FnMut(&str, Origin) -> Result<(), Box<Mistake>>,
-    ) -> Result<(), Box<Mistake>> {
+        take: impl FnMut(&str, Origin) -> Result<(), Box<LocatedProblem>>,
+    ) -> Result<(), Box<LocatedProblem>> {
         match self {
             Self::Lines(lines) => lines.feed(text, take),
             Self::Forms(forms) => forms.feed(text, take),
@@ -346,8 +346,8 @@ impl Pieces {
     /// Finishes splitting, and returns the position of the end of the text.
     fn finish(
         self,
-        take: impl FnMut(&str, Origin) -> Result<(), Box<Mistake>>,
-    ) -> Result<Origin, Box<Mistake>> {
+        take: impl FnMut(&str, Origin) -> Result<(), Box<LocatedProblem>>,
+    ) -> Result<Origin, Box<LocatedProblem>> {
         match self {
             Self::Lines(lines) => lines.finish(take),
             Self::Forms(forms) => forms.finish(),
@@ -364,19 +364,19 @@ impl Events {
         }
     }
 
-    fn take(&mut self, piece: &str, origin: Origin) -> Result<(), Box<Mistake>> {
+    fn take(&mut self, piece: &str, origin: Origin) -> Result<(), Box<LocatedProblem>> {
         match self {
             Self::Native(reader) => reader.take(piece, origin),
             Self::Jepsen(reader) => reader.take(piece, origin),
             Self::Porcupine(reader) => reader
                 .take(piece, origin)
-                .map_err(|problem| Mistake::new(problem, piece, origin)),
+                .map_err(|problem| LocatedProblem::new(problem, piece, origin)),
         }
     }
 
     /// Returns the error to report. This may be an earlier error that was deferred while the reader
     /// waited for lines that never arrived.
-    fn first_mistake(&mut self, next: Box<Mistake>) -> Box<Mistake> {
+    fn first_mistake(&mut self, next: Box<LocatedProblem>) -> Box<LocatedProblem> {
         match self {
             Self::Native(reader) => reader.first_mistake(next),
             Self::Jepsen(reader) => reader.first_mistake(next),
@@ -384,7 +384,7 @@ impl Events {
         }
     }
 
-    fn finish(self, end: Origin) -> Result<Imported, Box<Mistake>> {
+    fn finish(self, end: Origin) -> Result<Imported, Box<LocatedProblem>> {
         match self {
             Self::Native(reader) => reader.finish(end),
             Self::Jepsen(reader) => reader.finish(end),
@@ -395,13 +395,13 @@ impl Events {
 
 /// A problem, with the piece of the file that contains it.
 #[derive(Debug)]
-struct Mistake {
+struct LocatedProblem {
     problem: Problem,
     piece: String,
     origin: Origin,
 }
 
-impl Mistake {
+impl LocatedProblem {
     fn new(problem: Problem, piece: &str, origin: Origin) -> Box<Self> {
         Box::new(Self {
             problem,

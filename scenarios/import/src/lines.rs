@@ -3,7 +3,7 @@
 use seedbed_text::diagnostic::{Origin, Problem};
 use seedbed_text::encoding::not_utf8;
 
-use super::{Mistake, PIECE_BYTES_MAX};
+use super::{LocatedProblem, PIECE_BYTES_MAX};
 
 /// A buffer that collects bytes until a line is complete.
 #[derive(Debug)]
@@ -27,8 +27,8 @@ impl Lines {
     pub(super) fn feed(
         &mut self,
         mut bytes: &[u8],
-        mut take: impl FnMut(&str, Origin) -> Result<(), Box<Mistake>>,
-    ) -> Result<(), Box<Mistake>> {
+        mut take: impl FnMut(&str, Origin) -> Result<(), Box<LocatedProblem>>,
+    ) -> Result<(), Box<LocatedProblem>> {
         while let Some(length) = bytes.iter().position(|&byte| byte == b'\n') {
             let (line, rest) = bytes.split_at(length + 1);
             bytes = rest;
@@ -46,7 +46,7 @@ impl Lines {
         if self.partial.len() > PIECE_BYTES_MAX {
             let problem = Problem::new(0..0, "the line is too long")
                 .expected(format!("at most {PIECE_BYTES_MAX} bytes"));
-            return Err(Mistake::new(problem, "", self.next));
+            return Err(LocatedProblem::new(problem, "", self.next));
         }
         Ok(())
     }
@@ -55,8 +55,8 @@ impl Lines {
     /// of the file.
     pub(super) fn finish(
         mut self,
-        mut take: impl FnMut(&str, Origin) -> Result<(), Box<Mistake>>,
-    ) -> Result<Origin, Box<Mistake>> {
+        mut take: impl FnMut(&str, Origin) -> Result<(), Box<LocatedProblem>>,
+    ) -> Result<Origin, Box<LocatedProblem>> {
         let last = std::mem::take(&mut self.partial);
         if last.is_empty() {
             // The file ends with a line break, so the previous line is the last.
@@ -71,8 +71,8 @@ impl Lines {
     fn take(
         &mut self,
         line: &[u8],
-        take: &mut impl FnMut(&str, Origin) -> Result<(), Box<Mistake>>,
-    ) -> Result<(), Box<Mistake>> {
+        take: &mut impl FnMut(&str, Origin) -> Result<(), Box<LocatedProblem>>,
+    ) -> Result<(), Box<LocatedProblem>> {
         let origin = self.next;
         self.next.line += 1;
         self.next.offset += line.len() + 1;
@@ -86,9 +86,9 @@ impl Lines {
 }
 
 /// Interprets bytes as UTF-8 text.
-pub(super) fn as_text(bytes: &[u8], origin: Origin) -> Result<&str, Box<Mistake>> {
+pub(super) fn as_text(bytes: &[u8], origin: Origin) -> Result<&str, Box<LocatedProblem>> {
     std::str::from_utf8(bytes).map_err(|error| {
         let shown = String::from_utf8_lossy(bytes);
-        Mistake::new(not_utf8(error), &shown, origin)
+        LocatedProblem::new(not_utf8(error), &shown, origin)
     })
 }

@@ -25,12 +25,12 @@ use seedbed_text::near::{alternatives, nearest, quoted};
 use serde::de::{Deserialize, Deserializer, Error, IgnoredAny, MapAccess, Visitor};
 
 use super::builder::Ends;
-use super::event::{Event, Kind, Name, Part, Wrong};
+use super::event::{Event, EventError, EventPart, Kind, Name};
 use super::ignored::IgnoredFields;
 use super::json::{Json, Text, VALUES};
 use super::timeline::Timeline;
-use super::tuples::{Sign, Tuples, sign};
-use super::{Conventions, Format, Hints, Imported, Mistake, SCHEMA, detect};
+use super::tuples::{TupleEvidence, Tuples, sign};
+use super::{Conventions, Format, Hints, Imported, LocatedProblem, SCHEMA, detect};
 
 /// The fields of an event.
 const FIELDS: [&str; 11] = [
@@ -39,12 +39,12 @@ const FIELDS: [&str; 11] = [
 
 /// The fields that could change a verdict if they were misspelt. The other fields only add detail
 /// to explanations.
-const WEIGHTY: [&str; 7] = [
+const SIGNIFICANT_FIELDS: [&str; 7] = [
     "process", "type", "key", "value", "time", "session", "index",
 ];
 
 /// The maximum number of unknown fields that are remembered as harmless.
-const STRANGERS_MAX: usize = 1_000;
+const UNKNOWN_FIELDS_MAX: usize = 1_000;
 
 /// The raw contents of a line, with its fields in the order of [`FIELDS`].
 #[derive(Debug, Default)]
@@ -82,8 +82,8 @@ impl Reader {
         }
     }
 
-    pub(super) fn take(&mut self, text: &str, origin: Origin) -> Result<(), Box<Mistake>> {
-        let wrong = |problem| Mistake::new(problem, text, origin);
+    pub(super) fn take(&mut self, text: &str, origin: Origin) -> Result<(), Box<LocatedProblem>> {
+        let wrong = |problem| LocatedProblem::new(problem, text, origin);
         let parsed = serde_json::from_str(text);
         let mut line: Line<'_> = parsed.map_err(|error| wrong(line_problem(&error, text)))?;
         let is_first = !std::mem::replace(&mut self.begun, true);
@@ -91,7 +91,7 @@ impl Reader {
         if is_first && is_header {
             return self.take_header(&line, text).map_err(wrong);
         }
-        self.check_strangers(&line, text).map_err(wrong)?;
+        self.check_unknown_fields(&line, text).map_err(wrong)?;
         let mistake = |it| wrong(place(it, text));
         if is_nemesis(&line) {
             if self.tuples.are_held() {
@@ -107,8 +107,8 @@ impl Reader {
         let list = event.value.as_ref().and_then(Value::as_list);
         let sign = sign(&event, list);
         if self.tuples.is_unknown() {
-            if sign != Sign::Nothing {
-                self.settle(sign == Sign::Tuples, origin.line)?;
+            if sign != TupleEvidence::Nothing {
+                self.settle(sign == TupleEvidence::Tuples, origin.line)?;
             } else if self.tuples.hold_event(&event, text, origin) {
                 return Ok(());
             }
@@ -119,20 +119,20 @@ impl Reader {
 
     /// Records whether values contain keys, and reads the events that were buffered until this was
     /// known.
-    fn settle(&mut self, are_tuples: bool, line: usize) -> Result<(), Box<Mistake>> {
+    fn settle(&mut self, are_tuples: bool, line: usize) -> Result<(), Box<LocatedProblem>> {
         for (text, origin) in self.tuples.settle(are_tuples, line) {
             self.take(&text, origin)?;
         }
         Ok(())
     }
 
-    pub(super) fn first_mistake(&mut self, next: Box<Mistake>) -> Box<Mistake> {
+    pub(super) fn first_mistake(&mut self, next: Box<LocatedProblem>) -> Box<LocatedProblem> {
         self.timeline.first_mistake(next)
     }
 
-    pub(super) fn finish(mut self, end: Origin) -> Result<Imported, Box<Mistake>> {
+    pub(super) fn finish(mut self, end: Origin) -> Result<Imported, Box<LocatedProblem>> {
         if let Some((text, origin)) = self.tuples.ambiguous() {
-            return Err(Mistake::new(ambiguous(text), text, *origin));
+            return Err(LocatedProblem::new(ambiguous(text), text, *origin));
         }
         if self.tuples.are_held() {
             self.settle(false, end.line)?;
@@ -150,10 +150,10 @@ impl Reader {
                 format!("the file ends after {found} events, but its header declares {promised}"),
             )
             .expected("exactly that many; the file is incomplete or has extra events");
-            return Err(Mistake::new(problem, "", end));
+            return Err(LocatedProblem::new(problem, "", end));
         }
         if found == 0 {
-            return Err(Mistake::new(detect::empty(), "", end));
+            return Err(LocatedProblem::new(detect::empty(), "", end));
         }
         let mut imported = builder.into_imported(Format::Native, conventions, self.ignored);
         imported.history = imported.history.with_set_merge(self.set_merge);
@@ -201,13 +201,13 @@ impl Reader {
     }
 
     /// Checks whether an unknown field is a misspelling of a known field that the line lacks.
-    fn check_strangers(&mut self, line: &Line<'_>, text: &str) -> Result<(), Problem> {
+    fn check_unknown_fields(&mut self, line: &Line<'_>, text: &str) -> Result<(), Problem> {
         for stranger in &line.strangers {
             if self.harmless.contains(&**stranger) {
                 continue;
             }
-            let Some(near) = nearest(stranger, WEIGHTY) else {
-                if self.harmless.len() < STRANGERS_MAX {
+            let Some(near) = nearest(stranger, SIGNIFICANT_FIELDS) else {
+                if self.harmless.len() < UNKNOWN_FIELDS_MAX {
                     self.harmless.insert(stranger.to_string());
                 }
                 continue;
@@ -228,9 +228,9 @@ impl Reader {
         Ok(())
     }
 
-    fn take_fault(&mut self, line: &Line<'_>, number: usize) -> Result<(), Wrong> {
+    fn take_fault(&mut self, line: &Line<'_>, number: usize) -> Result<(), EventError> {
         let [_, _, function, _, value, time, ..] = &line.fields;
-        let time = whole_number(time.as_ref(), Part::Time, "`time` is in nanoseconds")?;
+        let time = whole_number(time.as_ref(), EventPart::Time, "`time` is in nanoseconds")?;
         let mut what = match function {
             Some(Json::Text(name)) => name.to_string(),
             _ => "fault".to_owned(),
@@ -253,7 +253,7 @@ fn is_nemesis(line: &Line<'_>) -> bool {
 }
 
 /// Converts a line to an event.
-fn event<'a>(line: &mut Line<'a>) -> Result<Event<'a>, Wrong> {
+fn event<'a>(line: &mut Line<'a>) -> Result<Event<'a>, EventError> {
     let [
         process,
         kind,
@@ -275,9 +275,8 @@ fn event<'a>(line: &mut Line<'a>) -> Result<Event<'a>, Wrong> {
                 "a process must be a non-negative number, but this is {}",
                 other.kind()
             );
-            return Err(
-                Wrong::new(Part::Process, message).expected("a whole number, or `\"nemesis\"`")
-            );
+            return Err(EventError::new(EventPart::Process, message)
+                .expected("a whole number, or `\"nemesis\"`"));
         }
     };
     let kind = match kind.take() {
@@ -288,7 +287,9 @@ fn event<'a>(line: &mut Line<'a>) -> Result<Event<'a>, Wrong> {
                 "the type of an event must be a string, but this is {}",
                 other.kind()
             );
-            return Err(Wrong::new(Part::Kind, message).expected(alternatives(Kind::NAMES)));
+            return Err(
+                EventError::new(EventPart::Kind, message).expected(alternatives(Kind::NAMES))
+            );
         }
     };
     let function = match f.take() {
@@ -296,20 +297,21 @@ fn event<'a>(line: &mut Line<'a>) -> Result<Event<'a>, Wrong> {
         Some(Json::Text(name)) => Some(name),
         Some(other) => {
             let message = format!("`f` must name a function, but this is {}", other.kind());
-            return Err(Wrong::new(Part::Function, message).expected("a string, such as \"read\""));
+            return Err(EventError::new(EventPart::Function, message)
+                .expected("a string, such as \"read\""));
         }
     };
     Ok(Event {
         process,
         kind,
         function,
-        key: name(key.take(), Part::Key, "a key")?,
+        key: name(key.take(), EventPart::Key, "a key")?,
         has_value: value.is_some(),
         value: value_of(value.take())?,
-        time: whole_number(time.as_ref(), Part::Time, "`time` is in nanoseconds")?,
-        index: whole_number(index.as_ref(), Part::Index, "`index` counts events")?,
+        time: whole_number(time.as_ref(), EventPart::Time, "`time` is in nanoseconds")?,
+        index: whole_number(index.as_ref(), EventPart::Index, "`index` counts events")?,
         node: text(node.take()),
-        session: name(session.take(), Part::Session, "a session")?,
+        session: name(session.take(), EventPart::Session, "a session")?,
         user: text(user.take()),
         error: error.take().and_then(|error| match error {
             Json::Null => None,
@@ -321,14 +323,20 @@ fn event<'a>(line: &mut Line<'a>) -> Result<Event<'a>, Wrong> {
     })
 }
 
-fn missing(field: &str) -> Wrong {
-    Wrong::new(Part::Whole, format!("the event has no field `{field}`"))
-        .expected(format!("`\"{field}\":…`"))
+fn missing(field: &str) -> EventError {
+    EventError::new(
+        EventPart::Whole,
+        format!("the event has no field `{field}`"),
+    )
+    .expected(format!("`\"{field}\":…`"))
 }
 
 /// Returns the error for an unknown event type.
-pub(super) fn unknown_kind(name: &str) -> Wrong {
-    let wrong = Wrong::new(Part::Kind, format!("there is no type {}", quoted(name)));
+pub(super) fn unknown_kind(name: &str) -> EventError {
+    let wrong = EventError::new(
+        EventPart::Kind,
+        format!("there is no type {}", quoted(name)),
+    );
     let wrong = wrong.expected(alternatives(Kind::NAMES));
     match nearest(name, Kind::NAMES) {
         Some(near) => wrong.help(format!("did you mean `{near}`?")),
@@ -336,7 +344,11 @@ pub(super) fn unknown_kind(name: &str) -> Wrong {
     }
 }
 
-fn name<'a>(field: Option<Json<'a>>, part: Part, what: &str) -> Result<Option<Name<'a>>, Wrong> {
+fn name<'a>(
+    field: Option<Json<'a>>,
+    part: EventPart,
+    what: &str,
+) -> Result<Option<Name<'a>>, EventError> {
     match field {
         None | Some(Json::Null) => Ok(None),
         Some(Json::Int(number)) => Ok(Some(Name::Number(number))),
@@ -346,28 +358,34 @@ fn name<'a>(field: Option<Json<'a>>, part: Part, what: &str) -> Result<Option<Na
                 "{what} must be a string or a whole number, but this is {}",
                 other.kind()
             );
-            Err(Wrong::new(part, message).expected("a string or a whole number"))
+            Err(EventError::new(part, message).expected("a string or a whole number"))
         }
     }
 }
 
-fn value_of(field: Option<Json<'_>>) -> Result<Option<Value>, Wrong> {
+fn value_of(field: Option<Json<'_>>) -> Result<Option<Value>, EventError> {
     let Some(json) = field else { return Ok(None) };
     let kind = json.kind();
     match json.into_value() {
         Some(Value::Null) => Ok(None),
         Some(value) => Ok(Some(value)),
-        None => Err(Wrong::new(Part::Value, format!("{kind} is not a value")).expected(VALUES)),
+        None => Err(
+            EventError::new(EventPart::Value, format!("{kind} is not a value")).expected(VALUES),
+        ),
     }
 }
 
-fn whole_number(field: Option<&Json<'_>>, part: Part, what: &str) -> Result<Option<u64>, Wrong> {
+fn whole_number(
+    field: Option<&Json<'_>>,
+    part: EventPart,
+    what: &str,
+) -> Result<Option<u64>, EventError> {
     match field {
         None | Some(Json::Null) => Ok(None),
         Some(Json::Int(number)) if *number >= 0 => Ok(Some(number.unsigned_abs())),
         Some(other) => {
             let message = format!("{what}, but this is {}", other.kind());
-            Err(Wrong::new(part, message).expected("a non-negative whole number"))
+            Err(EventError::new(part, message).expected("a non-negative whole number"))
         }
     }
 }
@@ -383,17 +401,17 @@ fn text(field: Option<Json<'_>>) -> Option<Cow<'_, str>> {
 }
 
 /// Converts an error to a `Problem` that points to the invalid part of the event.
-fn place(wrong: Wrong, text: &str) -> Problem {
+fn place(wrong: EventError, text: &str) -> Problem {
     let field = match wrong.part {
-        Part::Process => Some("process"),
-        Part::Kind => Some("type"),
-        Part::Function => Some("f"),
-        Part::Key => Some("key"),
-        Part::Value => Some("value"),
-        Part::Time => Some("time"),
-        Part::Index => Some("index"),
-        Part::Session => Some("session"),
-        Part::Whole => None,
+        EventPart::Process => Some("process"),
+        EventPart::Kind => Some("type"),
+        EventPart::Function => Some("f"),
+        EventPart::Key => Some("key"),
+        EventPart::Value => Some("value"),
+        EventPart::Time => Some("time"),
+        EventPart::Index => Some("index"),
+        EventPart::Session => Some("session"),
+        EventPart::Whole => None,
     };
     let found = field.and_then(|field| find_field(text, 0, |name| name == field));
     let whole = text.len() - text.trim_start().len()..text.trim_end().len();

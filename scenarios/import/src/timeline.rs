@@ -20,8 +20,8 @@ use std::collections::BTreeMap;
 use seedbed_text::diagnostic::Origin;
 
 use super::builder::{Builder, Ends, without_time};
-use super::event::{Event, Kind, Wrong};
-use super::{Add, Mistake};
+use super::event::{Event, EventError, Kind};
+use super::{Add, LocatedProblem};
 
 /// Orders events by time. See the [module](self) documentation.
 #[derive(Debug)]
@@ -35,7 +35,7 @@ pub(super) struct Timeline {
     /// Whether any event's time was earlier than a previous event's.
     is_disordered: bool,
     /// A deferred error, which is reported unless the lines turn out to be out of order.
-    doubt: Option<Box<Mistake>>,
+    doubt: Option<Box<LocatedProblem>>,
 }
 
 #[derive(Debug)]
@@ -86,8 +86,8 @@ impl Timeline {
         &mut self,
         event: Event<'_>,
         line: usize,
-        mistake: impl FnOnce(Wrong) -> Box<Mistake>,
-    ) -> Result<(), Box<Mistake>> {
+        mistake: impl FnOnce(EventError) -> Box<LocatedProblem>,
+    ) -> Result<(), Box<LocatedProblem>> {
         let goes_back = event.time.is_some_and(|time| time < self.latest);
         if self.unsorted.is_empty() && !goes_back {
             match self.builder.take(&event, line) {
@@ -116,7 +116,7 @@ impl Timeline {
         Ok(())
     }
 
-    fn check(&self, event: &Event<'_>) -> Result<(), Wrong> {
+    fn check(&self, event: &Event<'_>) -> Result<(), EventError> {
         match (event.time, self.unsorted.first()) {
             (None, Some(first)) => Err(without_time(first.line)),
             _ => self.builder.check_alone(event),
@@ -125,13 +125,13 @@ impl Timeline {
 
     /// Returns the error to report when the error `next` occurs. An earlier deferred error takes
     /// precedence over it.
-    pub(super) fn first_mistake(&mut self, next: Box<Mistake>) -> Box<Mistake> {
+    pub(super) fn first_mistake(&mut self, next: Box<LocatedProblem>) -> Box<LocatedProblem> {
         let doubt = self.doubt.take().filter(|_| !self.is_disordered);
         doubt.unwrap_or(next)
     }
 
     /// Signals the end of the file, and returns the builder with all events added.
-    pub(super) fn finish(mut self) -> Result<Builder, Box<Mistake>> {
+    pub(super) fn finish(mut self) -> Result<Builder, Box<LocatedProblem>> {
         if let Some(doubt) = self.doubt.filter(|_| !self.is_disordered) {
             return Err(doubt);
         }
@@ -145,7 +145,7 @@ impl Timeline {
                     line,
                     ..Origin::START
                 };
-                Mistake::new(wrong.at(0..0), "", origin)
+                LocatedProblem::new(wrong.at(0..0), "", origin)
             })?;
         }
         self.builder.place_faults();

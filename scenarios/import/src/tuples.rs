@@ -19,12 +19,12 @@ use std::borrow::Cow;
 use seedbed_checkers::history::Value;
 use seedbed_text::diagnostic::Origin;
 
-use super::event::{Event, Kind, Name, Part, Wrong};
+use super::event::{Event, EventError, EventPart, Kind, Name};
 use super::functions;
 
 /// The evidence that an invocation gives about the form of values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Sign {
+pub(super) enum TupleEvidence {
     /// Values are tuples of a key and a value.
     Tuples,
     /// Values are plain values.
@@ -101,7 +101,7 @@ impl Tuples {
     }
 
     /// Extracts the key from an event's value, if values contain keys.
-    pub(super) fn take_apart(&self, event: &mut Event<'_>) -> Result<(), Wrong> {
+    pub(super) fn take_apart(&self, event: &mut Event<'_>) -> Result<(), EventError> {
         let Some((are_there, since)) = self.known else {
             return Ok(());
         };
@@ -121,18 +121,18 @@ impl Tuples {
             let message = format!(
                 "this value is a tuple of a key and a value, but the value on line {since} had no key"
             );
-            return Err(Wrong::new(Part::Value, message)
+            return Err(EventError::new(EventPart::Value, message)
                 .expected("the key in one place: in `key`, or in all values")
                 .help(format!("a value with its key is written {}", self.form)));
         }
         Ok(())
     }
 
-    fn split(&self, event: &mut Event<'_>, since: usize) -> Result<(), Wrong> {
+    fn split(&self, event: &mut Event<'_>, since: usize) -> Result<(), EventError> {
         if event.key.is_some() {
             let message =
                 format!("the event has a `key`, but on line {since} the key is inside the value");
-            return Err(Wrong::new(Part::Key, message).expected("the key in one place"));
+            return Err(EventError::new(EventPart::Key, message).expected("the key in one place"));
         }
         let value = event.value.take();
         if matches!(event.kind, Kind::Fail | Kind::Info) {
@@ -151,9 +151,8 @@ impl Tuples {
             _ => {
                 let message =
                     format!("the value has no key, but the value on line {since} has one");
-                return Err(
-                    Wrong::new(Part::Value, message).expected(format!("a tuple {}", self.form))
-                );
+                return Err(EventError::new(EventPart::Value, message)
+                    .expected(format!("a tuple {}", self.form)));
             }
         };
         let Some(key) = name_of(key) else {
@@ -161,7 +160,9 @@ impl Tuples {
                 return Ok(());
             }
             let message = format!("the key in this tuple is {key}");
-            return Err(Wrong::new(Part::Value, message).expected("a string or a whole number"));
+            return Err(
+                EventError::new(EventPart::Value, message).expected("a string or a whole number")
+            );
         };
         event.key = Some(key);
         // An update's completion may repeat its argument or contain something else.
@@ -180,27 +181,27 @@ fn name_of(value: &Value) -> Option<Name<'static>> {
 
 /// Returns the evidence that an event gives about the form of values. `list` is the event's value,
 /// if that is a list.
-pub(super) fn sign(event: &Event<'_>, list: Option<&[Value]>) -> Sign {
+pub(super) fn sign(event: &Event<'_>, list: Option<&[Value]>) -> TupleEvidence {
     if event.key.is_some() {
-        return Sign::Values;
+        return TupleEvidence::Values;
     }
     if event.kind != Kind::Invoke {
-        return Sign::Nothing;
+        return TupleEvidence::Nothing;
     }
     let function = event.function.as_deref().unwrap_or_default();
     let Some([key, rest @ ..]) = list else {
-        return Sign::Values;
+        return TupleEvidence::Values;
     };
     if name_of(key).is_none() {
-        return Sign::Values;
+        return TupleEvidence::Values;
     }
     match (function, rest) {
-        ("cas", [_, _]) => Sign::Tuples,
-        ("cas", [Value::List(pair)]) if pair.len() == 2 => Sign::Nothing,
-        ("cas", _) => Sign::Values,
-        (_, [Value::Null]) if functions::carries_nothing(function) => Sign::Tuples,
-        (_, [value]) if functions::is_transaction(value) => Sign::Tuples,
-        (_, [value]) if *value != Value::Null => Sign::Nothing,
-        _ => Sign::Values,
+        ("cas", [_, _]) => TupleEvidence::Tuples,
+        ("cas", [Value::List(pair)]) if pair.len() == 2 => TupleEvidence::Nothing,
+        ("cas", _) => TupleEvidence::Values,
+        (_, [Value::Null]) if functions::carries_nothing(function) => TupleEvidence::Tuples,
+        (_, [value]) if functions::is_transaction(value) => TupleEvidence::Tuples,
+        (_, [value]) if *value != Value::Null => TupleEvidence::Nothing,
+        _ => TupleEvidence::Values,
     }
 }

@@ -132,7 +132,7 @@ fn mixed_types(case: &Case<'_>) -> Option<MixedTypes> {
         .collect();
     seen().find_map(|(operation, value)| {
         let key = history.key_id(operation.id);
-        let twin = twin(value)?;
+        let twin = retyped(value)?;
         let is_mixed = !known.contains(&(key, value)) && known.contains(&(key, &twin));
         is_mixed.then(|| MixedTypes {
             reader: operation.id,
@@ -144,7 +144,7 @@ fn mixed_types(case: &Case<'_>) -> Option<MixedTypes> {
 
 /// Returns the same value as a different type. Numbers and booleans become strings, and strings are
 /// parsed as numbers or booleans.
-fn twin(value: &Value) -> Option<Value> {
+fn retyped(value: &Value) -> Option<Value> {
     match value {
         Value::Int(_) | Value::Bool(_) => Some(Value::from(value.to_string())),
         Value::Text(text) => {

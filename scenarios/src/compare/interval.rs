@@ -38,7 +38,7 @@ pub(super) fn interval(sample: &[i64], name: &str) -> (f64, f64) {
     };
     let mut sums: Vec<i128> = (0..RESAMPLES).map(|_| drawn()).collect();
     sums.sort_unstable();
-    let lean = Lean::new(sample, mean(sum), &sums, sum);
+    let lean = BcaCorrection::new(sample, mean(sum), &sums, sum);
     let end = |share: f64| {
         let rank = (lean.shift(share) * (RESAMPLES + 1) as f64) as usize;
         mean(sums[rank.clamp(1, RESAMPLES) - 1])
@@ -51,7 +51,7 @@ fn sum<'a>(numbers: impl Iterator<Item = &'a i64>) -> i128 {
 }
 
 /// The BCa correction for the skew of the resampled means.
-struct Lean {
+struct BcaCorrection {
     /// The distance of the sample mean from the median of the resampled means, in standard
     /// deviations.
     bias: f64,
@@ -59,7 +59,7 @@ struct Lean {
     acceleration: f64,
 }
 
-impl Lean {
+impl BcaCorrection {
     fn new(sample: &[i64], mean: f64, sums: &[i128], sum: i128) -> Self {
         let below = sums.partition_point(|one| *one < sum);
         let up_to = sums.partition_point(|one| *one <= sum);

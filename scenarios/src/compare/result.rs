@@ -173,7 +173,7 @@ impl Comparison {
             let places = places.map(|own| own.iter().position(|it| it.is_of_the_same(compared)));
             let places: Vec<Option<usize>> = places.collect();
             let taken = |design: usize, run: &Ran| *run.numbers.get(places[design]?)?;
-            Measure::new(Title::of(compared), ran, taken)
+            Measure::new(MeasureDefinition::of(compared), ran, taken)
         });
         let guarantees = guarantees(ran);
         let falls = guarantees.iter().map(|name| {
@@ -181,7 +181,7 @@ impl Comparison {
                 let verdict = run.fell.iter().find(|(it, _)| it == name);
                 verdict.and_then(|(_, fell)| *fell).map(u64::from)
             };
-            Measure::new(Title::falls(name), ran, fell)
+            Measure::new(MeasureDefinition::falls(name), ran, fell)
         });
         let is_there = |measure: &Measure| measure.designs.iter().any(|it| it.runs > 0);
         let mut comparison = Self {
@@ -294,7 +294,7 @@ fn guarantees(ran: &[Vec<Ran>]) -> Vec<String> {
 }
 
 /// The definition of a measure, without its values.
-struct Title {
+struct MeasureDefinition {
     title: String,
     of: Of,
     unit: &'static str,
@@ -305,7 +305,7 @@ struct Title {
     negligible: f64,
 }
 
-impl Title {
+impl MeasureDefinition {
     fn of(compared: &Compared) -> Self {
         let name = compared.entry.name;
         let (unit, scale) = match compared.entry.unit {
@@ -363,7 +363,11 @@ const SHARES: &[&str] = &["stale-reads", "bloom-false-positives", "fill"];
 
 impl Measure {
     /// Computes a measure for all designs. `number` extracts its value from one run of a design.
-    fn new(title: Title, ran: &[Vec<Ran>], number: impl Fn(usize, &Ran) -> Option<u64>) -> Self {
+    fn new(
+        title: MeasureDefinition,
+        ran: &[Vec<Ran>],
+        number: impl Fn(usize, &Ran) -> Option<u64>,
+    ) -> Self {
         let of_design = |(design, runs): (usize, &Vec<Ran>)| {
             let numbers = runs.iter().map(|run| number(design, run));
             numbers.collect()
@@ -414,7 +418,7 @@ impl Difference {
     fn new(
         first: &[Option<u64>],
         own: &[Option<u64>],
-        title: &Title,
+        title: &MeasureDefinition,
         stream: &str,
     ) -> Option<Self> {
         let pairs = first.iter().zip(own);

@@ -96,7 +96,7 @@ fn table(out: &mut String, comparison: &Comparison, measures: &[&Measure], besid
 
 /// Writes the row for a measure. The row has as many lines as its title needs, and at least two.
 fn row(out: &mut String, measure: &Measure, columns: &[usize]) {
-    let titles = broken(measure_title(&measure.title));
+    let titles = wrap_title(measure_title(&measure.title));
     let reports = columns.iter().map(|index| &measure.designs[*index]);
     let first: String = reports
         .clone()
@@ -133,7 +133,7 @@ fn below(unit: &str, report: &MeasureReport) -> String {
 }
 
 /// Wraps a title at spaces and hyphens, leaving at least one space before the first column.
-fn broken(title: &str) -> Vec<String> {
+fn wrap_title(title: &str) -> Vec<String> {
     let mut lines = vec![String::new()];
     for part in title.split_inclusive([' ', '-']) {
         let last = lines.last_mut().expect("there is a line");

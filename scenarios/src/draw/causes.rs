@@ -18,7 +18,7 @@ use crate::view::AnomalyView;
 /// The operation from which each event originates.
 #[derive(Debug)]
 pub(super) struct Causes {
-    /// The operation number for each event, or [`NOBODY`]. Events are numbered from 1.
+    /// The operation number for each event, or [`NO_OPERATION`]. Events are numbered from 1.
     operations: Vec<u32>,
     /// The client node for each invocation event.
     clients: BTreeMap<EventId, NodeId>,
@@ -30,7 +30,7 @@ pub(super) struct Causes {
 }
 
 /// The placeholder operation number for an event that belongs to no operation.
-const NOBODY: u32 = u32::MAX;
+const NO_OPERATION: u32 = u32::MAX;
 
 impl Causes {
     pub(super) fn new(
@@ -43,7 +43,7 @@ impl Causes {
             .map(|operation| (operation.invoked_by, operation.id))
             .collect();
         let mut causes = Self {
-            operations: vec![NOBODY],
+            operations: vec![NO_OPERATION],
             clients: BTreeMap::new(),
             witness: BTreeSet::new(),
             answers: BTreeSet::new(),
@@ -59,9 +59,9 @@ impl Causes {
             let operation = match event.what {
                 What::Invoke { .. } => {
                     causes.clients.insert(event.event, event.node);
-                    invoked.get(&event.event).map_or(NOBODY, |id| id.0)
+                    invoked.get(&event.event).map_or(NO_OPERATION, |id| id.0)
                 }
-                What::Timer { .. } if !clients.contains(&event.node) => NOBODY,
+                What::Timer { .. } if !clients.contains(&event.node) => NO_OPERATION,
                 _ => inherited,
             };
             causes.operations.push(operation);
@@ -87,7 +87,7 @@ impl Causes {
     /// Returns the number of the operation from which an event originates.
     pub(super) fn operation(&self, event: EventId) -> Option<u32> {
         let operation = self.operations[event.0 as usize];
-        (operation != NOBODY).then_some(operation)
+        (operation != NO_OPERATION).then_some(operation)
     }
 
     /// Returns how an event relates to the violation that is being illustrated.

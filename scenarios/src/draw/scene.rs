@@ -260,7 +260,7 @@ fn add_operations(
             lane,
             from: operation.invoked_at,
             to,
-            label: told(operation, labels),
+            label: describe_operation(operation, labels),
             state: operation.completion().map_or("open", Completion::name),
             witness: place.map(|place| place + 1),
         });
@@ -311,7 +311,7 @@ fn lanes_of(fault: &Fault, lane_of: &BTreeMap<NodeId, usize>) -> Vec<usize> {
 }
 
 /// Describes an operation in a few words.
-fn told(operation: &Operation, labels: &NodeLabels) -> String {
+fn describe_operation(operation: &Operation, labels: &NodeLabels) -> String {
     let key = short(&operation.key);
     let function = &operation.function;
     let asked = match function.argument() {

@@ -74,7 +74,7 @@ struct Event {
 /// The sort key that puts an event after the slice that it binds to. Events at the same instant are
 /// ordered by trace event number. If that is also equal, a slice comes before the events attached
 /// to it.
-type Place = (u64, u64, u8);
+type SortKey = (u64, u64, u8);
 
 /// Returns the run's trace so far as the lines of one JSON document, without line endings.
 pub fn lines(session: &dyn Session) -> impl Iterator<Item = String> {
@@ -106,7 +106,7 @@ fn micros(nanos: u64) -> f64 {
 struct Collector<'a> {
     session: &'a dyn Session,
     view: &'a View,
-    events: Vec<(Place, Event)>,
+    events: Vec<(SortKey, Event)>,
     /// The messages in flight, each with its sender, the sending handler and its departure time.
     sends: BTreeMap<EventId, (NodeId, EventId, Instant)>,
     /// The nodes that are down, with the time at which each went down.
@@ -155,7 +155,7 @@ impl<'a> Collector<'a> {
         metadata.chain(events).collect()
     }
 
-    fn push(&mut self, place: Place, event: Event) {
+    fn push(&mut self, place: SortKey, event: Event) {
         self.events.push((place, event));
     }
 

@@ -241,11 +241,11 @@ fn read_sites(table: &Table<'_>, names: &mut Names) {
 
 /// Reads the defaults for all replicas, which a replica's own table may override.
 fn read_template(table: &Table<'_>) -> Replica {
-    refined(table, &Replica::standard())
+    read_with_template(table, &Replica::standard())
 }
 
 /// Reads a replica from its table, taking any omitted fields from `template`.
-fn refined(table: &Table<'_>, template: &Replica) -> Replica {
+fn read_with_template(table: &Table<'_>, template: &Replica) -> Replica {
     let disk = table.or("disk", Disk::of(template), |value| {
         disk_fields().read_table(value, "a disk", &Disk::of(template))
     });
@@ -282,7 +282,7 @@ fn read_nodes<'a>(
             name: read_name(&table, Named::Replica(id), names),
             site: read_site(&table, names),
             clock: read_clock(&table),
-            ..refined(&table, &node)
+            ..read_with_template(&table, &node)
         };
         names.settle(id, &replica.site);
         table.finish();

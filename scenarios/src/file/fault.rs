@@ -19,7 +19,7 @@ pub(super) enum FaultKind {
     Other(ReadFault),
 }
 
-type ReadFault = fn(&mut Reading<'_, '_>) -> Option<Fault>;
+type ReadFault = fn(&mut FaultReader<'_, '_>) -> Option<Fault>;
 
 /// The readers for all faults except disk faults, by their names in scenario files. Each reader
 /// requests all of its fields before failing, so that all errors are reported at once.
@@ -166,7 +166,7 @@ pub(super) fn read_fault(
     (names, protocol): (&Names, Option<&Protocol>),
     links_left: &mut usize,
 ) -> Option<Vec<Fault>> {
-    let mut reading = Reading {
+    let mut reading = FaultReader {
         table,
         names,
         protocol,
@@ -186,7 +186,7 @@ pub(super) fn read_fault(
 
 /// The state used while reading a fault, consisting of its table and the context that its fields
 /// may refer to.
-pub(super) struct Reading<'r, 'a> {
+pub(super) struct FaultReader<'r, 'a> {
     table: &'r Table<'a>,
     names: &'r Names,
     protocol: Option<&'r Protocol>,
@@ -196,7 +196,7 @@ pub(super) struct Reading<'r, 'a> {
     links: Vec<LinkTarget>,
 }
 
-impl<'a> Reading<'_, 'a> {
+impl<'a> FaultReader<'_, 'a> {
     fn field<T>(
         &self,
         field: &'static str,

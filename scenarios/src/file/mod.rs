@@ -318,7 +318,7 @@ fn read_root(
     let nemeses = nemesis::read_nemeses(&root, duration, count, &names);
     let messages = message::read_messages(&root, protocol, &names);
     *changes = change::read_changes(&root, duration, protocol, &names);
-    let doings = timeline::doings(&steps, &loads);
+    let doings = timeline::function_uses(&steps, &loads);
     let (expectations, bounds) = timeline::read_expectations(&root, &doings, &names, &loads);
     let suggestions = suggestions::read(&root);
     root.finish();

@@ -31,13 +31,13 @@ pub(crate) struct Table<'a> {
     fields: &'a DeTable<'a>,
     problems: &'a Problems,
     asked: RefCell<Vec<&'static str>>,
-    lacking: RefCell<Vec<Lacking>>,
+    lacking: RefCell<Vec<MissingField>>,
     /// Whether all valid fields have been requested, so that any other field is an error.
     is_finished: bool,
 }
 
 /// A required field that is missing from a table.
-struct Lacking {
+struct MissingField {
     /// The alternative fields, any one of which would satisfy the requirement.
     any_of: Vec<&'static str>,
     message: String,
@@ -163,7 +163,7 @@ impl<'a> Table<'a> {
     pub(crate) fn lacks(&self, any_of: &[&'static str], message: &str, expected: &str) {
         let mut lacking = self.lacking.borrow_mut();
         if lacking.iter().all(|it| it.any_of != any_of) {
-            lacking.push(Lacking {
+            lacking.push(MissingField {
                 any_of: any_of.to_vec(),
                 message: message.to_owned(),
                 expected: expected.to_owned(),
@@ -211,7 +211,7 @@ impl<'a> Table<'a> {
 
     /// Reports a field that was never requested. A misspelt required field is reported as one error
     /// rather than two.
-    fn check_stray(&self, name: &str, span: Range<usize>, lacking: &mut Vec<Lacking>) {
+    fn check_stray(&self, name: &str, span: Range<usize>, lacking: &mut Vec<MissingField>) {
         let missing = lacking.iter().flat_map(|it| it.any_of.iter().copied());
         let missing = meant(name, missing);
         if missing.is_none() && !self.is_finished {

@@ -110,7 +110,7 @@ fn read_until(value: &Value<'_>, at: Span, duration: Span) -> Option<Span> {
 /// Reads the scenario's expectations.
 pub(super) fn read_expectations(
     root: &Table<'_>,
-    doings: &[Doing],
+    doings: &[FunctionUse],
     names: &Names,
     loads: &[Load],
 ) -> (Vec<Expectation>, Vec<Bound>) {
@@ -230,7 +230,7 @@ fn key(name: &str) -> String {
 }
 
 /// Reads the parameters that a check supports.
-fn read_terms(table: &Table<'_>, entry: &CatalogEntry, doings: &[Doing]) -> Terms {
+fn read_terms(table: &Table<'_>, entry: &CatalogEntry, doings: &[FunctionUse]) -> Terms {
     let mut terms = Terms::default();
     for term in entry.terms {
         let Some(value) = table.optional(term.name()) else {
@@ -253,7 +253,7 @@ fn read_terms(table: &Table<'_>, entry: &CatalogEntry, doings: &[Doing]) -> Term
 
 /// A function that the scenario's clients perform, and the first step or workload that performs it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Doing {
+pub(super) struct FunctionUse {
     /// The function's name in histories, such as `read`, `write` or `delete`.
     pub(super) function: &'static str,
     /// A description of the step or workload, such as `a step` or ``the load `shoppers` ``.
@@ -261,12 +261,12 @@ pub(super) struct Doing {
 }
 
 /// Returns the distinct functions that clients perform in scripts and workloads.
-pub(super) fn doings(steps: &[Step], loads: &[Load]) -> Vec<Doing> {
-    let mut all: Vec<Doing> = Vec::new();
+pub(super) fn function_uses(steps: &[Step], loads: &[Load]) -> Vec<FunctionUse> {
+    let mut all: Vec<FunctionUse> = Vec::new();
     let mut add = |function: &'static str, who: &dyn Fn() -> String| {
         if !all.iter().any(|doing| doing.function == function) {
             let who = who();
-            all.push(Doing { function, who });
+            all.push(FunctionUse { function, who });
         }
     };
     for step in steps {
@@ -297,13 +297,13 @@ pub(super) fn doings(steps: &[Step], loads: &[Load]) -> Vec<Doing> {
 }
 
 /// Reads a model, and checks that it supports every function that the clients perform.
-fn read_model(value: &Value<'_>, doings: &[Doing]) -> Option<Model> {
+fn read_model(value: &Value<'_>, doings: &[FunctionUse]) -> Option<Model> {
     let catalog: Vec<(&'static str, &ModelEntry)> = models::CATALOG
         .iter()
         .map(|entry| (entry.name, entry))
         .collect();
     let entry = value.one_of(&catalog)?;
-    let knows = |entry: &ModelEntry, doing: &Doing| entry.functions.contains(&doing.function);
+    let knows = |entry: &ModelEntry, doing: &FunctionUse| entry.functions.contains(&doing.function);
     if let Some(doing) = doings.iter().find(|doing| !knows(entry, doing)) {
         let fits = |entry: &&ModelEntry| doings.iter().all(|doing| knows(entry, doing));
         let fitting = models::CATALOG.iter().filter(fits).map(|entry| entry.name);

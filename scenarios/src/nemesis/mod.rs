@@ -39,7 +39,7 @@ pub use kinds::{Kind, all as all_kinds, find as find_kind};
 
 use crate::file::FAULTS_MAX;
 use crate::file::model::{Scenario, TimedFault};
-use kinds::Ground;
+use kinds::Targets;
 
 /// A fault generator, as configured in a scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -106,7 +106,7 @@ pub fn propose(
 ) -> Option<Fault> {
     let path = format!("proposal/{}/{}/{number}", kind.name, scenario.name(node));
     let targets: Vec<NodeId> = scenario.node_ids().collect();
-    let ground = Ground::new(scenario, &targets).at(node);
+    let ground = Targets::new(scenario, &targets).at(node);
     kind.draw(&ground, &mut Stream::named(seed, &path))
 }
 
@@ -124,7 +124,7 @@ fn draw_one(scenario: &Scenario, nemesis: &Nemesis, seed: Seed) -> Drawn {
     };
     let between = Span::from_secs(60).as_nanos() / u64::from(per_minute.max(1));
     let gaps = Distribution::exponential(Span::from_nanos(between)).expect("at most a minute");
-    let ground = Ground::new(scenario, &nemesis.targets);
+    let ground = Targets::new(scenario, &nemesis.targets);
     let mut holding: Vec<Span> = Vec::new();
     let mut occurrences = 0_u64;
     let mut at = nemesis.start + stream.sample(&gaps);

@@ -255,11 +255,7 @@ const TIMEOUT: Span = Span::from_secs(5 * 3_600);
 /// Returns the delays at which reads begin, which are the times that the text report shows.
 fn delays(prediction: &Prediction) -> Vec<Span> {
     let late = prediction.visible_after.iter().map(|it| it.value);
-    let mut all: Vec<Span> = prediction
-        .times_for_people()
-        .into_iter()
-        .chain(late)
-        .collect();
+    let mut all: Vec<Span> = prediction.display_times().into_iter().chain(late).collect();
     all.sort_unstable();
     all.dedup();
     all

@@ -220,7 +220,7 @@ impl Prediction {
 
     /// Returns the times for the text report, up to the point where 99% of reads are fresh. The
     /// percentiles cover the rest.
-    pub(super) fn times_for_people(&self) -> Vec<Span> {
+    pub(super) fn display_times(&self) -> Vec<Span> {
         let most = self.visible_after[0].value;
         let mut times = self.round_times(&COARSE, most);
         times.retain(|time| *time == Span::ZERO || *time < most);

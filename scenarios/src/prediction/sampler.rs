@@ -20,7 +20,7 @@ pub(super) enum Sampler {
     One(Curve),
     /// A mixture of several distributions.
     Mixture {
-        parts: Vec<Part>,
+        parts: Vec<MixturePart>,
         /// The offset that is added to each sample.
         offset: u64,
     },
@@ -29,7 +29,7 @@ pub(super) enum Sampler {
 }
 
 /// One component of a mixture.
-pub(super) struct Part {
+pub(super) struct MixturePart {
     /// The cumulative weight up to and including this part.
     up_to: u64,
     curve: Curve,
@@ -63,7 +63,7 @@ impl From<&Latency> for Sampler {
         let parts = parts.iter().map(|(weight, part)| {
             up_to += u64::from(*weight);
             let curve = Curve::new(part);
-            Part { up_to, curve }
+            MixturePart { up_to, curve }
         });
         Self::Mixture {
             parts: parts.collect(),

@@ -168,7 +168,7 @@ fn freshness(out: &mut String, it: &Prediction, measured: Option<&Measurement>) 
         out,
         &row("after the write", "fresh", "with 95 % confidence", head),
     );
-    for after in it.times_for_people() {
+    for after in it.display_times() {
         let fresh = it.fresh(after);
         let interval = format!("{} to {}", percent(fresh.low), percent(fresh.high));
         let cells = (when(after), share(fresh), simulated(after));

@@ -527,13 +527,13 @@ impl Driver {
             (_, Writes::Type) => Function::Write((&*unique_value(&load.name, number, 0)).into()),
         };
         let key = state.pick(load, &function);
-        let function = state.of_a_set(key, function);
+        let function = state.adjust_set_operation(key, function);
         let is_missing = load.missing_percent > 0
             && function == Function::Read
             && state.mix.below(100) < u64::from(load.missing_percent);
         Intent {
             intended_at: now,
-            key: spelt(load, key, is_missing).into(),
+            key: key_text(load, key, is_missing).into(),
             function,
             replica: None,
             level: load.level,
@@ -571,7 +571,7 @@ impl LoadState {
 
     /// Adjusts a set operation so that a removal targets the most recently inserted element. If
     /// that element has already been removed, the removal becomes an insertion.
-    fn of_a_set(&mut self, key: u64, function: Function) -> Function {
+    fn adjust_set_operation(&mut self, key: u64, function: Function) -> Function {
         match function {
             Function::Insert(element) => {
                 self.elements.insert(key, element.clone());
@@ -579,7 +579,7 @@ impl LoadState {
             }
             Function::Remove(element) => match self.elements.remove(&key) {
                 Some(last) => Function::Remove(last),
-                None => self.of_a_set(key, Function::Insert(element)),
+                None => self.adjust_set_operation(key, Function::Insert(element)),
             },
             other => other,
         }
@@ -610,11 +610,11 @@ fn typing(scenario: &Scenario, client: usize) -> Option<usize> {
 
 /// Returns a workload's first key.
 pub(crate) fn first_key(load: &Load) -> String {
-    spelt(load, 0, false)
+    key_text(load, 0, false)
 }
 
 /// Returns the text of the key with the given number.
-fn spelt(load: &Load, key: u64, is_missing: bool) -> String {
+fn key_text(load: &Load, key: u64, is_missing: bool) -> String {
     let behind = if is_missing { MISSING } else { "" };
     let name = match load.keys.spelling {
         Spelling::Plain => key.to_string(),

@@ -19,7 +19,7 @@ struct Change {
 
 /// The counter history of one replica's engine.
 #[derive(Clone, Debug, Default)]
-struct Kept {
+struct EngineHistory {
     /// The current counters, or `None` while the replica is not running.
     now: Option<Milestones>,
     changes: ChunkedVec<Change>,
@@ -27,11 +27,11 @@ struct Kept {
 
 /// The counter histories of all replicas' engines.
 #[derive(Clone, Debug)]
-pub(super) struct EngineEvents(Vec<Kept>);
+pub(super) struct EngineEvents(Vec<EngineHistory>);
 
 impl EngineEvents {
     pub(super) fn new(replica_count: usize) -> Self {
-        Self(vec![Kept::default(); replica_count])
+        Self(vec![EngineHistory::default(); replica_count])
     }
 
     /// Records the counters of a replica's engine after an event.

@@ -86,7 +86,7 @@ fn only_at_the_end<'a>(
 }
 
 /// Returns whether the final checks of a finished run found a new anomaly.
-pub(super) fn falls_at_the_end(core: &Core) -> bool {
+pub(super) fn has_final_violation(core: &Core) -> bool {
     let online: Vec<Arc<AnomalyView>> = standing_anomalies(core).cloned().collect();
     only_at_the_end(&verdicts(core), &online).any(|verdict| verdict.witness().is_some())
 }

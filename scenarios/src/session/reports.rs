@@ -21,7 +21,7 @@ use crate::report::{
 
 /// The level of detail at which a report explains violations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Telling {
+pub(super) enum ProofDetail {
     /// Shows the few operations that prove a violation, and the results that would have been legal.
     Explained,
     /// Shows the checkers' raw findings, which requires no extra work.
@@ -89,11 +89,11 @@ pub(super) fn facts(
 }
 
 /// Builds the report of a run hosted in the world.
-pub(super) fn report(plan: &Plan, core: &Core, telling: Telling) -> Report {
+pub(super) fn report(plan: &Plan, core: &Core, telling: ProofDetail) -> Report {
     let judged = FinalJudgement {
         verdicts: match telling {
-            Telling::Explained => told(plan, core),
-            Telling::AsFound => verdicts(core),
+            ProofDetail::Explained => told(plan, core),
+            ProofDetail::AsFound => verdicts(core),
         },
         loss: core.loss,
         typing: core.typing,
@@ -127,8 +127,10 @@ pub(super) fn report(plan: &Plan, core: &Core, telling: Telling) -> Report {
         .measured(core.cluster.now())
         .map(ApartReport::new);
     match telling {
-        Telling::Explained => report.with_sections(&charts(plan, core, &mut ViewCache::default())),
-        Telling::AsFound => report,
+        ProofDetail::Explained => {
+            report.with_sections(&charts(plan, core, &mut ViewCache::default()))
+        }
+        ProofDetail::AsFound => report,
     }
 }
 

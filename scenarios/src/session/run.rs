@@ -18,7 +18,7 @@ use super::labels::NodeLabels;
 use super::lifecycle::Ending;
 use super::narration::narrated_report;
 use super::plan::Plan;
-use super::reports::{Telling, report};
+use super::reports::{ProofDetail, report};
 use super::sections;
 use super::storage::look;
 use super::view_cache::ViewCache;
@@ -229,7 +229,7 @@ impl Session for Run {
         let (before, was_over) = (self.core.anomalies.len(), self.core.is_over());
         while self.core.anomalies.len() == before {
             if !self.advance(Instant::NEVER) {
-                return !was_over && judgement::falls_at_the_end(&self.core);
+                return !was_over && judgement::has_final_violation(&self.core);
             }
         }
         true
@@ -416,7 +416,7 @@ impl Session for Run {
 
     fn report(&self) -> Report {
         let end = self.recorded_to_end();
-        report(&end.plan, &end.core, Telling::Explained)
+        report(&end.plan, &end.core, ProofDetail::Explained)
     }
 
     fn narrated_report(&self) -> NarratedReport {
@@ -427,7 +427,7 @@ impl Session for Run {
     fn outcome(&self) -> Report {
         let mut end = self.clone();
         end.run_to_end();
-        report(&end.plan, &end.core, Telling::AsFound)
+        report(&end.plan, &end.core, ProofDetail::AsFound)
     }
 
     fn measure(&self, asked: &[Asked]) -> Result<Vec<Option<u64>>, String> {

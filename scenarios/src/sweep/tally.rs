@@ -20,17 +20,17 @@ pub struct Tally {
     first_failing: Option<u64>,
     shortest_failing: Option<Shortest>,
     /// The counts for each check, in order of first appearance, which is the catalog's order.
-    verdicts: Vec<(String, Counted)>,
+    verdicts: Vec<(String, OutcomeCounts)>,
     /// The counts for the scenario's expectations, followed by any other failures in order of first
     /// appearance.
-    unmet: Vec<(String, Counted)>,
+    unmet: Vec<(String, OutcomeCounts)>,
     totals: Totals,
     spreads: BTreeMap<Quantity, Spread>,
 }
 
 /// The number of runs with each outcome, and the shortest run that shows a violation.
 #[derive(Clone, Copy, Debug, Default)]
-struct Counted {
+struct OutcomeCounts {
     held: u64,
     violated: u64,
     not_judged: u64,
@@ -128,7 +128,9 @@ impl Tally {
     pub fn new(header: Header) -> Self {
         let expected = header.expectations.iter();
         Self {
-            unmet: expected.map(|e| (e.clone(), Counted::default())).collect(),
+            unmet: expected
+                .map(|e| (e.clone(), OutcomeCounts::default()))
+                .collect(),
             header,
             runs: 0,
             failing: 0,
@@ -295,10 +297,10 @@ impl Totals {
     }
 }
 
-fn entry<'a>(list: &'a mut Vec<(String, Counted)>, name: &str) -> &'a mut Counted {
+fn entry<'a>(list: &'a mut Vec<(String, OutcomeCounts)>, name: &str) -> &'a mut OutcomeCounts {
     let index = list.iter().position(|(known, _)| known == name);
     let index = index.unwrap_or_else(|| {
-        list.push((name.to_owned(), Counted::default()));
+        list.push((name.to_owned(), OutcomeCounts::default()));
         list.len() - 1
     });
     &mut list[index].1

@@ -18,7 +18,7 @@ use std::fmt;
 use crate::diagnostic::{Diagnostic, Origin, Problem};
 
 /// The number of leading bytes needed to distinguish all encodings.
-const BEGINNING_BYTES: usize = 4;
+const DETECTION_BYTES: usize = 4;
 
 /// An encoding other than UTF-8.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -163,7 +163,7 @@ impl Decoder {
             State::Utf16(decoder) => decoder.feed(bytes).map(Cow::Owned),
             State::Beginning(first) => {
                 first.extend_from_slice(bytes);
-                if first.len() < BEGINNING_BYTES {
+                if first.len() < DETECTION_BYTES {
                     return Ok(Cow::Owned(Vec::new()));
                 }
                 let first = std::mem::take(first);

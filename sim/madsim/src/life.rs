@@ -77,12 +77,12 @@ async fn handle<P: Process>(shared: &Arc<Shared<P>>, node: NodeId, call: Call<P>
     // Nothing queues behind a handler that takes no time. Events that arrive at the same instant
     // are handled in turn.
     if handled.took > Span::ZERO {
-        turn_away(shared, node, ended);
+        reject_overflow(shared, node, ended);
     }
 }
 
 /// Rejects the items that arrived while a handler was running and do not fit in the inbox.
-fn turn_away<P: Process>(shared: &Shared<P>, node: NodeId, ended: Instant) {
+fn reject_overflow<P: Process>(shared: &Shared<P>, node: NodeId, ended: Instant) {
     let mut state = shared.state();
     let State { machines, wire, .. } = &mut *state;
     for id in machines[node.index()].shed(ended, wire) {

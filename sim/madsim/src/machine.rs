@@ -11,7 +11,7 @@ use seedbed_sim::{
 };
 use tokio::sync::Notify;
 
-use crate::wire::{Packet, Ripe, Wire};
+use crate::wire::{Packet, DueOutcome, Wire};
 
 /// An item in a node's inbox.
 pub(crate) enum Item<P: Process> {
@@ -141,11 +141,11 @@ impl<P: Process> Machine<P> {
                 Item::Synced(ticket) => return Next::Handle(Call::Synced(ticket)),
                 Item::Own(message) => return Next::Handle(Call::Message(node, message)),
                 Item::Packet(packet) => match wire.ripen(packet, now) {
-                    Ripe::Deliver(from, message) => {
+                    DueOutcome::Deliver(from, message) => {
                         return Next::Handle(Call::Message(from, message));
                     }
-                    Ripe::Later(at, packet) => self.put_packet((at, packet.flight), packet),
-                    Ripe::Gone => {}
+                    DueOutcome::Later(at, packet) => self.put_packet((at, packet.flight), packet),
+                    DueOutcome::Gone => {}
                 },
             }
         }

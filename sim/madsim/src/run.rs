@@ -8,7 +8,7 @@ use seedbed_sim::{Fault, FaultId, Instant, NodeId, RequestId, Seed, Span};
 use crate::{Cluster, ClusterSpec, on_fresh_thread};
 
 /// The interval between checks of whether replication has settled.
-const LOOK: Span = Span::from_millis(10);
+const SETTLE_POLL_INTERVAL: Span = Span::from_millis(10);
 
 /// Runs `scenario` with `seed`. `name` is its name in the catalog, or its file name. The error is
 /// either a description of a feature that this host does not support, or a panic message.
@@ -70,7 +70,7 @@ async fn play<P: Hosted>(staged: Staged<P>) -> Report {
     let replicas = || (0..replica_count as u32).map(NodeId);
     while let Some(next) = play.next_at() {
         let until = match play.is_settling() {
-            true => next.min(cluster.now() + LOOK),
+            true => next.min(cluster.now() + SETTLE_POLL_INTERVAL),
             false => next,
         };
         cluster.wait(until).await;

@@ -35,7 +35,7 @@ pub(crate) struct Packet<P: Process> {
 }
 
 /// The outcome for a message that is due.
-pub(crate) enum Ripe<P: Process> {
+pub(crate) enum DueOutcome<P: Process> {
     Deliver(NodeId, P::Message),
     /// A cut has delayed the message until the given instant.
     Later(Instant, Packet<P>),
@@ -131,16 +131,16 @@ impl<P: Process> Wire<P> {
     }
 
     /// Determines the outcome for a message in a receiver's inbox that has become due.
-    pub(crate) fn ripen(&mut self, packet: Packet<P>, now: Instant) -> Ripe<P> {
+    pub(crate) fn ripen(&mut self, packet: Packet<P>, now: Instant) -> DueOutcome<P> {
         let Some(flight) = self.flights.get(&packet.flight) else {
-            return Ripe::Gone;
+            return DueOutcome::Gone;
         };
         if flight.is_held {
             self.held.push(packet);
-            return Ripe::Gone;
+            return DueOutcome::Gone;
         }
         if flight.due > now {
-            return Ripe::Later(flight.due, packet);
+            return DueOutcome::Later(flight.due, packet);
         }
         // Scheduling is random, so a task that was spawned earlier may reach the inbox later. On a
         // connection, the message that was sent first must be delivered first.
@@ -150,10 +150,10 @@ impl<P: Process> Wire<P> {
         };
         let mut earlier = self.flights.range(..packet.flight);
         if earlier.any(|(_, earlier)| goes_first(earlier)) {
-            return Ripe::Later(now + RETRY, packet);
+            return DueOutcome::Later(now + RETRY, packet);
         }
         self.flights.remove(&packet.flight);
-        Ripe::Deliver(packet.from, packet.message)
+        DueOutcome::Deliver(packet.from, packet.message)
     }
 
     /// Forgets a message that will not be delivered.

@@ -55,14 +55,14 @@ fn link(direction: Direction) -> LinkTarget {
 
 /// The notes and responses that a test has observed.
 #[derive(Default)]
-struct Ear {
+struct Observations {
     notes: Vec<(Instant, NodeId, Heard)>,
     answers: Vec<Answer<Done>>,
 }
 
 struct Lab {
     cluster: Cluster<Probe>,
-    ear: Ear,
+    ear: Observations,
 }
 
 impl Lab {
@@ -127,7 +127,7 @@ fn in_lab(spec: LinkSpec, test: impl AsyncFnOnce(&mut Lab) + Send + 'static) {
         });
         let mut lab = Lab {
             cluster: cluster.await,
-            ear: Ear::default(),
+            ear: Observations::default(),
         };
         lab.until(0).await;
         test(&mut lab).await;

@@ -67,7 +67,7 @@ impl Chunks {
         let end = offset + bytes.len() as u64;
         assert!(end <= self.len, "overwriting to {end} of {}", self.len);
         self.revision += 1;
-        let (mut index, mut within) = place(offset);
+        let (mut index, mut within) = locate(offset);
         while !bytes.is_empty() {
             let chunk = Arc::make_mut(&mut self.chunks[index]);
             let taken = bytes.len().min(chunk.len() - within);
@@ -80,7 +80,7 @@ impl Chunks {
 
     /// Fills `buffer` from `offset`, and returns the number of bytes read.
     pub(crate) fn read(&self, offset: u64, buffer: &mut [u8]) -> usize {
-        let (mut index, mut within) = place(offset);
+        let (mut index, mut within) = locate(offset);
         let mut filled = 0;
         while filled < buffer.len() {
             let Some(rest) = self.chunks.get(index).and_then(|c| c.get(within..)) else {
@@ -104,7 +104,7 @@ impl Chunks {
             return;
         }
         let zeros = Arc::new(vec![0; CHUNK_BYTES]);
-        let (_, within) = place(self.len);
+        let (_, within) = locate(self.len);
         if within > 0 {
             let missing = (len - self.len).min((CHUNK_BYTES - within) as u64);
             self.append(&zeros[..missing as usize]);
@@ -120,7 +120,7 @@ impl Chunks {
     pub(crate) fn cut(&mut self, len: u64) -> Tail {
         assert!(len <= self.len, "cutting {} to {len}", self.len);
         self.revision += 1;
-        let (index, within) = place(len);
+        let (index, within) = locate(len);
         let tail_len = self.len - len;
         self.len = len;
         if within == 0 {
@@ -143,7 +143,7 @@ impl Chunks {
     pub(crate) fn truncate(&mut self, len: u64) {
         assert!(len <= self.len, "truncating {} to {len}", self.len);
         self.revision += 1;
-        let (index, within) = place(len);
+        let (index, within) = locate(len);
         self.len = len;
         if within > 0 {
             self.chunks.truncate(index + 1);
@@ -157,7 +157,7 @@ impl Chunks {
     /// off.
     pub(crate) fn restore(&mut self, tail: &Tail) {
         if !tail.edge.is_empty() {
-            let (index, _) = place(self.len);
+            let (index, _) = locate(self.len);
             Arc::make_mut(&mut self.chunks[index]).extend_from_slice(&tail.edge);
         }
         self.chunks.extend(tail.chunks.iter().cloned());
@@ -166,7 +166,7 @@ impl Chunks {
 }
 
 /// Returns the chunk index and the offset within that chunk for a file offset.
-fn place(offset: u64) -> (usize, usize) {
+fn locate(offset: u64) -> (usize, usize) {
     let size = CHUNK_BYTES as u64;
     let index = usize::try_from(offset / size).unwrap_or(usize::MAX);
     (index, (offset % size) as usize)

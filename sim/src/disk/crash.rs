@@ -21,7 +21,7 @@ impl SimDisk {
     #[inline]
     pub fn begin_handler(&mut self, at: Instant) {
         if self.crashed_at.is_some() {
-            self.take_back();
+            self.apply_crash();
         }
         let last_ended = self.now();
         assert!(
@@ -145,7 +145,7 @@ impl SimDisk {
     /// Discards the data lost in a crash. This is deferred until the disk is next used, because by
     /// then an earlier crash is no longer possible.
     #[cold]
-    pub(super) fn take_back(&mut self) {
+    pub(super) fn apply_crash(&mut self) {
         let Some(at) = self.crashed_at else {
             return;
         };

@@ -36,7 +36,7 @@ pub(super) struct Inode {
     /// The status of changes that must stay in the undo log because earlier changes were lost. Each
     /// mark covers the changes after the previous mark, up to its own sequence number. This is
     /// empty unless a sync of the file has failed.
-    marks: Vec<(Sequence, Standing)>,
+    marks: Vec<(Sequence, Durability)>,
     /// Whether the file has suffered a failed sync or damage. If so, handling a crash involves more
     /// than applying the undo log.
     pub(super) is_eventful: bool,
@@ -53,7 +53,7 @@ struct Undo {
 
 /// Whether a change survives a crash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Standing {
+pub(super) enum Durability {
     /// The change may or may not survive.
     Open,
     /// The change survives.
@@ -66,7 +66,7 @@ pub(super) enum Standing {
 #[derive(Clone, Debug)]
 pub(super) struct Redo {
     pub(super) at: Instant,
-    pub(super) standing: Standing,
+    pub(super) standing: Durability,
     pub(super) change: RedoChange,
 }
 
@@ -214,7 +214,7 @@ impl Inode {
     #[inline]
     pub(super) fn settle(&mut self, covered: Sequence) {
         if !self.marks.is_empty() {
-            self.mark(covered, Standing::Durable);
+            self.mark(covered, Durability::Durable);
             return;
         }
         while self.undo.front().is_some_and(|u| u.sequence <= covered) {
@@ -229,10 +229,10 @@ impl Inode {
         self.sync_begun();
         self.is_eventful = true;
         if kept > Sequence::default() {
-            self.mark(kept, Standing::Open);
+            self.mark(kept, Durability::Open);
         }
         if failed > kept {
-            self.mark(failed, Standing::Lost);
+            self.mark(failed, Durability::Lost);
         }
     }
 
@@ -256,11 +256,11 @@ impl Inode {
 
     /// Records the status of the changes up to `bound`. A sync that started earlier may report its
     /// result later.
-    fn mark(&mut self, bound: Sequence, standing: Standing) {
+    fn mark(&mut self, bound: Sequence, standing: Durability) {
         let place = self.marks.partition_point(|(known, _)| *known < bound);
         match self.marks.get_mut(place) {
             Some((known, before)) if *known == bound => {
-                if *before == Standing::Open {
+                if *before == Durability::Open {
                     *before = standing;
                 }
             }
@@ -268,11 +268,11 @@ impl Inode {
         }
     }
 
-    fn standing(&self, sequence: Sequence) -> Standing {
+    fn standing(&self, sequence: Sequence) -> Durability {
         let after = self.marks.partition_point(|(bound, _)| *bound < sequence);
         self.marks
             .get(after)
-            .map_or(Standing::Open, |(_, standing)| *standing)
+            .map_or(Durability::Open, |(_, standing)| *standing)
     }
 
     /// Applies damage to the stored data.

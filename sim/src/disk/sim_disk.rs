@@ -11,7 +11,7 @@ use super::images::CrashPolicy;
 use super::inode::{Inode, Sequence};
 use super::names::check_name;
 use super::times::{DiskTimes, Draws, Timed};
-use super::trouble::Troubles;
+use super::trouble::DiskFaults;
 use super::{Disk, DiskCounters, DiskError, OpenMode, Spent};
 use crate::{FileHandle, Instant, Seed, Span, Stream, SyncTicket};
 
@@ -65,7 +65,7 @@ pub struct SimDisk {
     /// The policy that determines what survives the crash recorded in `crashed_at`.
     pub(super) crash_policy: CrashPolicy,
     /// The active faults, if any.
-    pub(super) troubles: Option<Box<Troubles>>,
+    pub(super) troubles: Option<Box<DiskFaults>>,
 }
 
 /// A sync in progress.
@@ -161,7 +161,7 @@ impl SimDisk {
             return Err(DiskError::Killed);
         }
         if self.crashed_at.is_some() {
-            self.take_back();
+            self.apply_crash();
         }
         if self.troubles.is_some() {
             self.do_damage();
@@ -291,7 +291,7 @@ impl SimDisk {
         self.begin()?;
         let ino = *self.handles.get(file)?;
         if self.troubles.is_some() {
-            self.read_in_trouble(ino)?;
+            self.read_with_faults(ino)?;
         }
         Ok(ino)
     }
@@ -321,7 +321,7 @@ impl SimDisk {
     #[inline]
     fn covered(&mut self, target: SyncTarget) -> Result<Sequence, DiskError> {
         if self.troubles.is_some() {
-            return self.sync_in_trouble(target);
+            return self.sync_with_faults(target);
         }
         Ok(self.honestly_covered())
     }
@@ -351,7 +351,7 @@ impl SimDisk {
     pub(super) fn counters_now(&self) -> DiskCounters {
         if self.crashed_at.is_some() {
             let mut after = self.clone();
-            after.take_back();
+            after.apply_crash();
             return after.counters;
         }
         self.counters
@@ -401,7 +401,7 @@ impl Disk for SimDisk {
         let latency = self.latency(Timed::Write);
         self.spend(latency, self.config.write_per_kib, bytes.len());
         if self.troubles.is_some()
-            && let Some(done) = self.write_in_trouble(ino, offset, bytes)
+            && let Some(done) = self.write_with_faults(ino, offset, bytes)
         {
             return done.map(|()| offset);
         }
@@ -425,7 +425,7 @@ impl Disk for SimDisk {
         let latency = self.latency(Timed::Write);
         self.spend(latency, self.config.write_per_kib, bytes.len());
         if self.troubles.is_some()
-            && let Some(done) = self.write_in_trouble(ino, offset, bytes)
+            && let Some(done) = self.write_with_faults(ino, offset, bytes)
         {
             return done;
         }

@@ -18,7 +18,7 @@ pub(super) const DIRECTORY: &str = ".";
 
 /// The faults that affect a disk.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Troubles {
+pub(super) struct DiskFaults {
     active: Vec<Active>,
     /// The damage to apply when the disk is next used.
     due: Vec<(DiskFault, Stream)>,
@@ -53,7 +53,7 @@ impl Active {
     }
 }
 
-impl Troubles {
+impl DiskFaults {
     /// Returns the first fault of a given kind that affects an operation on this file. A random
     /// decision is made for every fault of that kind, even after one has matched.
     fn struck(
@@ -102,7 +102,7 @@ impl SimDisk {
             old,
             quota,
         });
-        self.reckon_config();
+        self.recompute_config();
     }
 
     /// Returns a fault's random stream. The stream's name is derived from the fault, its start
@@ -120,13 +120,13 @@ impl SimDisk {
             troubles.active.retain(|active| active.id != id);
         }
         self.forget_troubles();
-        self.reckon_config();
+        self.recompute_config();
     }
 
     /// Clears the fault state if nothing is active or due, so that operations take the fast path
     /// again.
     fn forget_troubles(&mut self) {
-        let is_over = |it: &&mut Box<Troubles>| it.active.is_empty() && it.due.is_empty();
+        let is_over = |it: &&mut Box<DiskFaults>| it.active.is_empty() && it.due.is_empty();
         if self.troubles.as_mut().filter(is_over).is_some() {
             self.troubles = None;
         }
@@ -144,7 +144,7 @@ impl SimDisk {
     /// crash.
     fn files_now(&self) -> BTreeMap<Ino, Chunks> {
         let mut disk = self.clone();
-        disk.take_back();
+        disk.apply_crash();
         let files = disk.directory.iter();
         files
             .map(|(_, ino)| (ino, disk.inode(ino).content.clone()))
@@ -153,7 +153,7 @@ impl SimDisk {
 
     /// Recomputes the costs, the capacity and the crash policy from the disk's own settings and all
     /// active faults.
-    fn reckon_config(&mut self) {
+    fn recompute_config(&mut self) {
         let mut config = self.standard;
         let active = self.troubles.iter().flat_map(|troubles| &troubles.active);
         for active in active {
@@ -271,7 +271,7 @@ impl SimDisk {
     /// Applies the active faults to a write. Returns the write's result, or `None` if it should
     /// proceed normally.
     #[cold]
-    pub(super) fn write_in_trouble(
+    pub(super) fn write_with_faults(
         &mut self,
         ino: Ino,
         offset: u64,
@@ -360,7 +360,7 @@ impl SimDisk {
 
     /// Applies the active faults to a read, which may wait for a stalled device or fail.
     #[cold]
-    pub(super) fn read_in_trouble(&mut self, ino: Ino) -> Result<(), DiskError> {
+    pub(super) fn read_with_faults(&mut self, ino: Ino) -> Result<(), DiskError> {
         self.wait_out_stalls();
         let name = std::sync::Arc::clone(&self.inode(ino).name);
         let troubles = self.troubles.as_deref_mut();
@@ -411,7 +411,7 @@ impl SimDisk {
     /// Applies the active faults to a sync. Returns the last change that the sync will make
     /// durable, or an error if it fails.
     #[cold]
-    pub(super) fn sync_in_trouble(&mut self, target: SyncTarget) -> Result<Sequence, DiskError> {
+    pub(super) fn sync_with_faults(&mut self, target: SyncTarget) -> Result<Sequence, DiskError> {
         self.wait_out_stalls_at_device();
         let name = match target {
             SyncTarget::File(ino) => std::sync::Arc::clone(&self.inode(ino).name),

@@ -332,7 +332,7 @@ impl Fault {
         match self {
             Self::Cut { link, in_flight } => link.covers(from, to).then_some(*in_flight),
             Self::Partition { sides, in_flight } => {
-                partition::is_parted(sides, from, to).then_some(*in_flight)
+                partition::are_on_different_sides(sides, from, to).then_some(*in_flight)
             }
             Self::Unreachable {
                 barriers,

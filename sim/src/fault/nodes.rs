@@ -30,14 +30,14 @@ use crate::{Datum, Fault, FaultId, Kind, NodeId, Process, Span};
 
 /// The kinds of action that trigger a pending crash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Bait {
+pub(crate) enum CrashTrigger {
     /// Sending a message of the given kind, or of any kind.
     Send(Option<Kind>),
     /// Recording a note of the given kind, or of any kind.
     Note(Option<Kind>),
 }
 
-impl Bait {
+impl CrashTrigger {
     fn is<P: Process>(self, action: &Action<P>) -> bool {
         let fits = |wanted: Option<Kind>, kind: Kind| wanted.is_none_or(|wanted| wanted == kind);
         match (self, action) {
@@ -53,14 +53,14 @@ impl Bait {
 pub(crate) struct Trap {
     /// Each armed crash, with its trigger and the number of matching actions remaining, including
     /// the action that causes the crash.
-    armed: Vec<(FaultId, Bait, u32)>,
+    armed: Vec<(FaultId, CrashTrigger, u32)>,
     /// The crash that the current handler triggered, and the elapsed time in the handler at that
     /// point.
     sprung: Option<(FaultId, Span)>,
 }
 
 impl Trap {
-    pub(crate) fn arm(&mut self, fault: FaultId, bait: Bait, number: u32) {
+    pub(crate) fn arm(&mut self, fault: FaultId, bait: CrashTrigger, number: u32) {
         self.armed.push((fault, bait, number));
     }
 

@@ -40,7 +40,7 @@ pub struct Barrier {
 }
 
 /// Returns whether two nodes are on different sides.
-pub(super) fn is_parted(sides: &[Vec<NodeId>], from: NodeId, to: NodeId) -> bool {
+pub(super) fn are_on_different_sides(sides: &[Vec<NodeId>], from: NodeId, to: NodeId) -> bool {
     let side_of = |node| sides.iter().position(|side| side.contains(&node));
     side_of(from).zip(side_of(to)).is_some_and(|(a, b)| a != b)
 }

@@ -1,7 +1,7 @@
 //! The injection and lifting of faults, and the handling of crashes.
 
 use super::{ActiveFault, FaultError, Pending, World};
-use crate::fault::nodes::Bait;
+use crate::fault::nodes::CrashTrigger;
 use crate::fault::{Strobe, nodes};
 use crate::passage::LinkEffect;
 use crate::trace::{DropReason, Record, RecordKind, stable_hash};
@@ -74,9 +74,9 @@ impl<P: Process> World<P> {
                 node,
                 message,
                 number,
-            } => self.arm_trap(node, id, Bait::Send(message), number),
+            } => self.arm_trap(node, id, CrashTrigger::Send(message), number),
             Fault::CrashAfterNote { node, note, number } => {
-                self.arm_trap(node, id, Bait::Note(note), number);
+                self.arm_trap(node, id, CrashTrigger::Note(note), number);
             }
             Fault::SiteDown { nodes } => {
                 for node in nodes {
@@ -124,7 +124,7 @@ impl<P: Process> World<P> {
             }
         }
         if touches_links {
-            self.transmit_anew(observer);
+            self.replan_retransmissions(observer);
         }
         id
     }
@@ -193,7 +193,7 @@ impl<P: Process> World<P> {
             Fault::Disk(fault) => self.nodes[fault.node.index()].disk.end_fault(id),
         }
         if touches_links {
-            self.transmit_anew(observer);
+            self.replan_retransmissions(observer);
         }
         Ok(())
     }
@@ -357,7 +357,7 @@ impl<P: Process> World<P> {
         self.rearm_crash(id);
     }
 
-    fn arm_trap(&mut self, id: NodeId, fault: FaultId, bait: Bait, number: u32) {
+    fn arm_trap(&mut self, id: NodeId, fault: FaultId, bait: CrashTrigger, number: u32) {
         let trap = &mut self.nodes[id.index()].trap;
         trap.get_or_insert_default().arm(fault, bait, number);
     }
@@ -447,7 +447,7 @@ impl<P: Process> World<P> {
             let record = Record::new(RecordKind::Crash, self.now, id, cause).detail(at.as_nanos());
             self.record_as(record, Kind("crash"), 0, observer);
         }
-        self.end_life(id, at, cause, observer);
+        self.end_incarnation(id, at, cause, observer);
     }
 
     /// Crashes a node that was killed by one of its handler's disk operations.
@@ -483,7 +483,7 @@ impl<P: Process> World<P> {
         let record =
             Record::new(RecordKind::Crash, self.now, id, handler.event).detail(at.as_nanos());
         let event = self.record_as(record, Kind("crash"), 0, observer);
-        self.end_life(id, at, event, observer);
+        self.end_incarnation(id, at, event, observer);
         self.rearm_crash(id);
     }
 
@@ -499,14 +499,14 @@ impl<P: Process> World<P> {
         let record = Record::new(RecordKind::Halt, self.now, handler.node, handler.event)
             .detail(at.as_nanos());
         let event = self.record_as(record, Kind("halt"), 0, observer);
-        self.end_life(handler.node, at, event, observer);
+        self.end_incarnation(handler.node, at, event, observer);
         self.nodes[handler.node.index()].halted = Some(halt.to_string());
         self.rearm_crash(handler.node);
     }
 
     /// Ends a node's incarnation, discarding its memory, unsent messages, non-durable data and open
     /// requests.
-    fn end_life(
+    fn end_incarnation(
         &mut self,
         id: NodeId,
         at: Instant,

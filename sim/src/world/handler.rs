@@ -371,7 +371,7 @@ impl<P: Process> World<P> {
             if killed_at.is_some_and(|operation| order.stamp.disk_operations >= operation) {
                 break;
             }
-            self.obey(&handler, order.action, order.stamp.elapsed, observer);
+            self.execute_order(&handler, order.action, order.stamp.elapsed, observer);
         }
         self.orders = orders;
         self.counts.reset();
@@ -413,7 +413,7 @@ impl<P: Process> World<P> {
 
     /// Carries out one order, which was issued at the offset `after` from the start of the handler.
     #[inline]
-    fn obey(
+    fn execute_order(
         &mut self,
         handler: &Handler,
         action: Action<P>,

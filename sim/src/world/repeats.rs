@@ -102,18 +102,22 @@ impl<P: Process> World<P> {
 
     /// Recomputes all pending retransmissions for the links' current state, after a link fault has
     /// begun or ended.
-    pub(super) fn transmit_anew(&mut self, observer: &mut impl Observer<P>) {
+    pub(super) fn replan_retransmissions(&mut self, observer: &mut impl Observer<P>) {
         let now = self.now;
         self.lost.retain(|it| it.last_at >= now);
         let links: BTreeSet<_> = self.lost.iter().map(|it| it.ends).collect();
         for link in links {
-            self.transmit_anew_on(link, observer);
+            self.replan_retransmissions_on(link, observer);
         }
     }
 
     /// Recomputes the retransmissions on one link, and reorders the messages that were waiting
     /// behind them.
-    fn transmit_anew_on(&mut self, link: (NodeId, NodeId), observer: &mut impl Observer<P>) {
+    fn replan_retransmissions_on(
+        &mut self,
+        link: (NodeId, NodeId),
+        observer: &mut impl Observer<P>,
+    ) {
         let mut on_link = self.queue.take(|pending| match pending {
             Pending::Message(it) => (it.from, it.to) == link && it.connection.is_some(),
             _ => false,

@@ -11,7 +11,7 @@ fn wall_ahead(lab: &mut Lab) -> i64 {
     let now = lab.world.now();
     lab.world.run_until(now, &mut lab.ear);
     let (_, _, note) = lab.ear.notes.last().unwrap();
-    let Heard::Wall(wall) = note else {
+    let ProbeEvent::Wall(wall) = note else {
         panic!("{note:?} is no reading");
     };
     let true_wall = WallTime::AT_WORLD_START + now.since(Instant::ZERO);

@@ -35,7 +35,7 @@ fn send_each_ms(lab: &mut Lab, count: u64) {
 /// Returns the time at which each message reached B.
 fn arrivals(lab: &Lab) -> Vec<Instant> {
     let heard = lab.ear.notes.iter().filter(|(_, node, _)| *node == B);
-    let messages = heard.filter(|(_, _, note)| matches!(note, Heard::Message { .. }));
+    let messages = heard.filter(|(_, _, note)| matches!(note, ProbeEvent::Message { .. }));
     messages.map(|(at, ..)| *at).collect()
 }
 

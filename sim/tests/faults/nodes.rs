@@ -181,7 +181,7 @@ fn a_node_that_is_replaced_boots_with_an_empty_disk() {
 #[test]
 fn a_node_that_joins_later_is_absent_until_then_and_one_that_left_brings_its_disk() {
     let mut world = World::new(Seed(7), links(LinkSpec::fifo(five_ms())));
-    let mut ear = Ear::default();
+    let mut ear = Recorder::default();
     let absent = world.inject(Fault::Leave { node: B }, &mut ear).unwrap();
     let mut lab = Lab {
         world,

@@ -18,7 +18,7 @@ fn cluster(count: u32, seed: u64) -> Lab {
     };
     let mut lab = Lab {
         world: World::new(Seed(seed), spec),
-        ear: Ear::default(),
+        ear: Recorder::default(),
         asked: 0,
     };
     lab.until(0);
@@ -50,7 +50,7 @@ fn apart(lab: &mut Lab) -> BTreeSet<(u32, u32)> {
         .flat_map(|a| (0..count).map(move |b| (a, b)))
         .collect();
     for (_, at, note) in &lab.ear.notes {
-        if let Heard::Message { from, .. } = note {
+        if let ProbeEvent::Message { from, .. } = note {
             apart.remove(&(from.0, at.0));
         }
     }

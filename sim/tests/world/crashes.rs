@@ -328,7 +328,7 @@ fn a_node_can_crash_while_it_boots() {
         .ear
         .notes
         .iter()
-        .filter(|(_, node, note)| *node == A && matches!(note, Heard::Booted { .. }))
+        .filter(|(_, node, note)| *node == A && matches!(note, ProbeEvent::Booted { .. }))
         .map(|(at, ..)| *at)
         .collect();
     assert_eq!(boots, [ms(18)], "the first boot never ended");

@@ -204,7 +204,7 @@ fn a_clock_offset_moves_the_wall_clock_and_not_the_timers() {
         .notes
         .iter()
         .filter_map(|(_, _, note)| {
-            if let Heard::Wall(wall) = note {
+            if let ProbeEvent::Wall(wall) = note {
                 Some(*wall)
             } else {
                 None

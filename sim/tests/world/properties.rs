@@ -18,7 +18,7 @@ const HEALED: Instant = Instant::from_millis(2_000);
 const QUIET: Instant = Instant::from_millis(600_000);
 
 #[derive(Clone, Debug)]
-enum Deed {
+enum TestAction {
     Ask(NodeId, Ask),
     Inject(Fault),
     /// Lifts the n-th active fault, modulo the number of active faults.
@@ -174,17 +174,17 @@ fn any_fault() -> impl Strategy<Value = Fault> {
     ]
 }
 
-fn any_deed() -> impl Strategy<Value = Deed> {
+fn any_deed() -> impl Strategy<Value = TestAction> {
     prop_oneof![
-        5 => (any_node(), any_ask()).prop_map(|(node, ask)| Deed::Ask(node, ask)),
-        2 => any_fault().prop_map(Deed::Inject),
-        2 => any::<prop::sample::Index>().prop_map(|index| Deed::Lift(index.index(64))),
+        5 => (any_node(), any_ask()).prop_map(|(node, ask)| TestAction::Ask(node, ask)),
+        2 => any_fault().prop_map(TestAction::Inject),
+        2 => any::<prop::sample::Index>().prop_map(|index| TestAction::Lift(index.index(64))),
     ]
 }
 
 /// Generates actions, each with its delay after the previous one. All of them occur before
 /// [`HEALED`].
-fn any_deeds() -> impl Strategy<Value = Vec<(Span, Deed)>> {
+fn any_deeds() -> impl Strategy<Value = Vec<(Span, TestAction)>> {
     prop::collection::vec((any_span(25), any_deed()), 1..60)
 }
 
@@ -220,9 +220,9 @@ fn spec(trace: TraceLevel) -> WorldSpec<Probe> {
 /// action.
 fn run(
     trace: TraceLevel,
-    deeds: &[(Span, Deed)],
-    ear: &mut Ear,
-    mut middle: impl FnMut(usize, &mut World<Probe>, &mut Ear),
+    deeds: &[(Span, TestAction)],
+    ear: &mut Recorder,
+    mut middle: impl FnMut(usize, &mut World<Probe>, &mut Recorder),
 ) -> World<Probe> {
     let mut world = World::new(Seed(11), spec(trace));
     let mut at = Instant::ZERO;
@@ -230,14 +230,14 @@ fn run(
         at += *after;
         world.run_until(at, ear);
         match deed.clone() {
-            Deed::Ask(node, ask) => {
+            TestAction::Ask(node, ask) => {
                 world.invoke(node, ask, PathKey::of_name("test", index as u64), ear);
             }
-            Deed::Inject(fault) => {
+            TestAction::Inject(fault) => {
                 // A drift is rejected if the combined drifts would stop the clock.
                 let _ = world.inject(fault, ear);
             }
-            Deed::Lift(index) => {
+            TestAction::Lift(index) => {
                 let holding: Vec<FaultId> = world.faults().iter().map(|fault| fault.id).collect();
                 if !holding.is_empty() {
                     world.lift(holding[index % holding.len()], ear).unwrap();
@@ -265,7 +265,7 @@ fn digest(world: &World<Probe>) -> (u64, Option<u64>) {
 }
 
 /// Checks the invariants of a run that has settled.
-fn audit(world: &World<Probe>, ear: &Ear) -> Result<(), TestCaseError> {
+fn audit(world: &World<Probe>, ear: &Recorder) -> Result<(), TestCaseError> {
     let mut invoked = BTreeSet::new();
     let mut replied = BTreeMap::new();
     let mut sends: BTreeMap<EventId, u32> = BTreeMap::new();
@@ -352,25 +352,25 @@ proptest! {
     fn every_request_is_answered_once_every_message_ends_once_and_connections_keep_their_order(
         deeds in any_deeds()
     ) {
-        let mut ear = Ear::default();
+        let mut ear = Recorder::default();
         let world = run(TraceLevel::Full, &deeds, &mut ear, |_, _, _| {});
         audit(&world, &ear)?;
     }
 
     #[test]
     fn levels_steps_and_forks_make_no_difference(deeds in any_deeds(), fork_at in any::<prop::sample::Index>()) {
-        let plain = run(TraceLevel::Full, &deeds, &mut Ear::default(), |_, _, _| {});
-        let lean = run(TraceLevel::Digest, &deeds, &mut Ear::default(), |_, _, _| {});
+        let plain = run(TraceLevel::Full, &deeds, &mut Recorder::default(), |_, _, _| {});
+        let lean = run(TraceLevel::Digest, &deeds, &mut Recorder::default(), |_, _, _| {});
         prop_assert_eq!(digest(&plain), digest(&lean));
-        let ring = run(TraceLevel::Ring(16), &deeds, &mut Ear::default(), |_, _, _| {});
+        let ring = run(TraceLevel::Ring(16), &deeds, &mut Recorder::default(), |_, _, _| {});
         prop_assert_eq!(digest(&plain), digest(&ring));
-        let off = run(TraceLevel::Off, &deeds, &mut Ear::default(), |_, _, _| {});
+        let off = run(TraceLevel::Off, &deeds, &mut Recorder::default(), |_, _, _| {});
         prop_assert_eq!(digest(&off), (plain.trace().count(), None));
 
         // The run must be unaffected by single-stepping after each action, and by continuing in a
         // fork while the original keeps running.
         let fork_at = fork_at.index(deeds.len());
-        let forked = run(TraceLevel::Digest, &deeds, &mut Ear::default(), |index, world, ear| {
+        let forked = run(TraceLevel::Digest, &deeds, &mut Recorder::default(), |index, world, ear| {
             let next = deeds.get(index + 1).map_or(Span::ZERO, |(after, _)| *after);
             let until = world.now() + next;
             for _ in 0..3 {

@@ -3,7 +3,7 @@
 use seedbed_sim::*;
 
 use crate::lab::{A, B, Lab, a_to_b, five_ms, links, ms};
-use crate::probe::{Ask, Heard};
+use crate::probe::{Ask, ProbeEvent};
 
 fn told(number: u32) -> MessageName {
     MessageName {
@@ -28,7 +28,7 @@ fn datagrams() -> WorldSpec<crate::probe::Probe> {
 fn heard(lab: &Lab) -> Vec<(Instant, u32)> {
     let at_b = lab.ear.notes.iter().filter(|(_, node, _)| *node == B);
     at_b.filter_map(|(at, _, note)| match note {
-        Heard::Message { number, .. } => Some((*at, *number)),
+        ProbeEvent::Message { number, .. } => Some((*at, *number)),
         _ => None,
     })
     .collect()
@@ -158,7 +158,7 @@ fn a_log_of_messages_is_a_schedule_that_repeats_the_run_under_any_seed() {
         lab.world = World::new(Seed(seed), drawn.clone());
         lab.world.log_messages();
         lab.world.schedule(schedule);
-        lab.ear = crate::probe::Ear::default();
+        lab.ear = crate::probe::Recorder::default();
         lab.until(0);
         for _ in 0..10 {
             lab.ask(A, Ask::Send { to: B, count: 10 });

@@ -366,7 +366,7 @@ impl History {
                 continue;
             }
             let is_readable = files.iter().any(|(name, bytes)| {
-                places(bytes, value).any(|at| match &damaged.flipped {
+                offsets_of(bytes, value).any(|at| match &damaged.flipped {
                     Some((file, offset)) => file != name || at.abs_diff(*offset) > UNIT_BYTES,
                     None => true,
                 })
@@ -383,7 +383,7 @@ impl History {
 }
 
 /// Returns the offsets at which `value` occurs in `bytes`.
-fn places<'a>(bytes: &'a [u8], value: &'a [u8]) -> impl Iterator<Item = usize> + 'a {
+fn offsets_of<'a>(bytes: &'a [u8], value: &'a [u8]) -> impl Iterator<Item = usize> + 'a {
     // The first bytes of each value are unique.
     let head = &value[..value.len().min(24)];
     let found = bytes.windows(head.len()).enumerate();

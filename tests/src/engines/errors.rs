@@ -36,7 +36,7 @@ pub enum Lasting {
 
 /// The category of a disk operation, which determines the errors that can affect it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Touches {
+enum OperationClass {
     Reading,
     Growing,
     Syncing,
@@ -73,24 +73,24 @@ impl FaultyDisk {
 
     fn during<T>(
         &mut self,
-        touches: Touches,
+        touches: OperationClass,
         operation: impl FnOnce(&mut SimDisk) -> Result<T, DiskError>,
     ) -> Result<T, DiskError> {
         if !self.strikes() {
             return operation(&mut self.disk);
         }
         let kind = match (self.trouble, touches) {
-            (Trouble::Io, Touches::Reading) => DiskFaultKind::ReadErrors(Chance::ALWAYS),
-            (Trouble::Io, Touches::Growing) => DiskFaultKind::WriteErrors(Chance::ALWAYS),
-            (Trouble::Io, Touches::Syncing) => DiskFaultKind::SyncErrors(Chance::ALWAYS),
-            (Trouble::Io, Touches::Names | Touches::NewName) => {
+            (Trouble::Io, OperationClass::Reading) => DiskFaultKind::ReadErrors(Chance::ALWAYS),
+            (Trouble::Io, OperationClass::Growing) => DiskFaultKind::WriteErrors(Chance::ALWAYS),
+            (Trouble::Io, OperationClass::Syncing) => DiskFaultKind::SyncErrors(Chance::ALWAYS),
+            (Trouble::Io, OperationClass::Names | OperationClass::NewName) => {
                 return Err(DiskError::Write {
                     file: "a name".to_owned(),
                     reason: "the device reports an error".to_owned(),
                 });
             }
-            (Trouble::NoSpace, Touches::Growing) => DiskFaultKind::Full { free_bytes: 0 },
-            (Trouble::NoSpace, Touches::NewName) => {
+            (Trouble::NoSpace, OperationClass::Growing) => DiskFaultKind::Full { free_bytes: 0 },
+            (Trouble::NoSpace, OperationClass::NewName) => {
                 return Err(DiskError::Full("a name".to_owned()));
             }
             (Trouble::NoSpace, _) => return operation(&mut self.disk),
@@ -111,8 +111,8 @@ impl FaultyDisk {
 impl Disk for FaultyDisk {
     fn open(&mut self, name: &str, mode: OpenMode) -> Result<FileHandle, DiskError> {
         let touches = match mode {
-            OpenMode::Existing => Touches::Names,
-            OpenMode::CreateNew | OpenMode::OpenOrCreate => Touches::NewName,
+            OpenMode::Existing => OperationClass::Names,
+            OpenMode::CreateNew | OpenMode::OpenOrCreate => OperationClass::NewName,
         };
         self.during(touches, |disk| disk.open(name, mode))
     }
@@ -122,11 +122,13 @@ impl Disk for FaultyDisk {
     }
 
     fn append(&mut self, file: FileHandle, bytes: &[u8]) -> Result<u64, DiskError> {
-        self.during(Touches::Growing, |disk| disk.append(file, bytes))
+        self.during(OperationClass::Growing, |disk| disk.append(file, bytes))
     }
 
     fn write_at(&mut self, file: FileHandle, offset: u64, bytes: &[u8]) -> Result<(), DiskError> {
-        self.during(Touches::Growing, |disk| disk.write_at(file, offset, bytes))
+        self.during(OperationClass::Growing, |disk| {
+            disk.write_at(file, offset, bytes)
+        })
     }
 
     fn read_at(
@@ -135,7 +137,9 @@ impl Disk for FaultyDisk {
         offset: u64,
         buffer: &mut [u8],
     ) -> Result<usize, DiskError> {
-        self.during(Touches::Reading, |disk| disk.read_at(file, offset, buffer))
+        self.during(OperationClass::Reading, |disk| {
+            disk.read_at(file, offset, buffer)
+        })
     }
 
     fn len(&mut self, file: FileHandle) -> Result<u64, DiskError> {
@@ -143,31 +147,31 @@ impl Disk for FaultyDisk {
     }
 
     fn truncate(&mut self, file: FileHandle, len: u64) -> Result<(), DiskError> {
-        self.during(Touches::Names, |disk| disk.truncate(file, len))
+        self.during(OperationClass::Names, |disk| disk.truncate(file, len))
     }
 
     fn sync(&mut self, file: FileHandle) -> Result<(), DiskError> {
-        self.during(Touches::Syncing, |disk| disk.sync(file))
+        self.during(OperationClass::Syncing, |disk| disk.sync(file))
     }
 
     fn sync_later(&mut self, file: FileHandle) -> Result<SyncTicket, DiskError> {
-        self.during(Touches::Syncing, |disk| disk.sync_later(file))
+        self.during(OperationClass::Syncing, |disk| disk.sync_later(file))
     }
 
     fn rename(&mut self, from: &str, to: &str) -> Result<(), DiskError> {
-        self.during(Touches::Names, |disk| disk.rename(from, to))
+        self.during(OperationClass::Names, |disk| disk.rename(from, to))
     }
 
     fn remove(&mut self, name: &str) -> Result<(), DiskError> {
-        self.during(Touches::Names, |disk| disk.remove(name))
+        self.during(OperationClass::Names, |disk| disk.remove(name))
     }
 
     fn list(&mut self) -> Result<Vec<String>, DiskError> {
-        self.during(Touches::Reading, Disk::list)
+        self.during(OperationClass::Reading, Disk::list)
     }
 
     fn sync_dir(&mut self) -> Result<(), DiskError> {
-        self.during(Touches::Syncing, Disk::sync_dir)
+        self.during(OperationClass::Syncing, Disk::sync_dir)
     }
 
     fn spent(&self) -> Spent {

@@ -72,7 +72,7 @@ pub(super) fn check(options: &CheckOptions) -> anyhow::Result<Exit> {
         read_in.as_secs_f64(),
         judged_in.as_secs_f64()
     ));
-    tell_of_null_reads(options, &imported, &setting);
+    warn_about_null_reads(options, &imported, &setting);
     let text = match options.format {
         Format::Text => answer.to_text(),
         Format::Json => answer.to_json() + "\n",
@@ -87,7 +87,7 @@ pub(super) fn check(options: &CheckOptions) -> anyhow::Result<Exit> {
 
 /// Warns if null reads were ignored because of the input format's default. Such reads do not affect
 /// the verdict, which may surprise a user who intended them to mean that the key was absent.
-fn tell_of_null_reads(options: &CheckOptions, imported: &Imported, setting: &Setting) {
+fn warn_about_null_reads(options: &CheckOptions, imported: &Imported, setting: &Setting) {
     if options.null_read.is_some() || setting.null_read != NullRead::Any {
         return;
     }

@@ -57,7 +57,7 @@ pub(super) fn shrink(scenario: &str, seed: u64, options: &Options) -> anyhow::Re
     let (name, scenario) = (source.name(), source.load()?);
     crash::watch(&name, seed);
     let open = |scenario, seed, keep| session::open(&name, scenario, seed, keep);
-    let onlooker = Onlooker::new(options.seconds.map(Duration::from_secs))?;
+    let onlooker = SearchMonitor::new(options.seconds.map(Duration::from_secs))?;
     let mut lab = Lab::new(&open, &Many).watched_by(&onlooker);
     if options.any_design {
         lab = lab.with_any_design();
@@ -97,13 +97,13 @@ pub(super) fn shrink(scenario: &str, seed: u64, options: &Options) -> anyhow::Re
 
 /// An observer that shows the search's progress, and stops the search when time runs out or the
 /// user interrupts it.
-struct Onlooker {
+struct SearchMonitor {
     bar: ProgressBar,
     until: Option<Instant>,
     interrupted: Arc<AtomicBool>,
 }
 
-impl Onlooker {
+impl SearchMonitor {
     /// Installs the signal handlers. The first signal stops the search, and the second exits the
     /// program.
     fn new(lasts: Option<Duration>) -> anyhow::Result<Self> {
@@ -123,7 +123,7 @@ impl Onlooker {
     }
 }
 
-impl Watch for Onlooker {
+impl Watch for SearchMonitor {
     fn runs(&self) {
         self.bar.inc(1);
     }

@@ -99,7 +99,7 @@ pub(super) fn run_all(
     take: impl FnMut(Ran) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
     let pool = pool(jobs, seeds.count())?;
-    let course = Course::new(seeds, AHEAD * jobs as u64);
+    let course = SeedQueue::new(seeds, AHEAD * jobs as u64);
     let (sender, receiver) = channel();
     pool.in_place_scope(|scope| {
         let (course, run) = (&course, &run);
@@ -117,7 +117,7 @@ pub(super) fn run_all(
 /// Receives the workers' results until all of them have arrived.
 fn collect(
     mut order: Order,
-    course: &Course,
+    course: &SeedQueue,
     receiver: &Receiver<Ran>,
     mut take: impl FnMut(Ran) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
@@ -135,7 +135,7 @@ fn collect(
 }
 
 /// A queue that hands out the next seed to each worker.
-struct Course {
+struct SeedQueue {
     state: Mutex<State>,
     moved: Condvar,
     ahead: u64,
@@ -148,7 +148,7 @@ struct State {
     awaited: u64,
 }
 
-impl Course {
+impl SeedQueue {
     fn new(seeds: Seeds, ahead: u64) -> Self {
         Self {
             state: Mutex::new(State {

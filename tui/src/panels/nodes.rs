@@ -25,7 +25,7 @@ pub(super) const PANEL: Panel = Panel {
 const SITE: &str = "site";
 
 /// The columns that describe the replicated log.
-const OF_LOGS: [&str; 5] = ["written", "durable", "applied", "behind", "for"];
+const LOG_COLUMNS: [&str; 5] = ["written", "durable", "applied", "behind", "for"];
 
 #[rustfmt::skip]
 const COLUMNS: &[Column<NodeView>] = &[
@@ -68,7 +68,7 @@ fn draw(_: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
     let columns = COLUMNS
         .iter()
         .filter(|it| has_sites || it.title != SITE)
-        .filter(|it| lab.has_followers() || !OF_LOGS.contains(&it.title));
+        .filter(|it| lab.has_followers() || !LOG_COLUMNS.contains(&it.title));
     let matches = matching(lab);
     let selected = matches.iter().position(|index| *index == lab.node);
     let rows = Rows::of(

@@ -8,12 +8,12 @@ use seedbed_scenarios::sweep::{self, Outcome, Repeat};
 use seedbed_scenarios::view::NodeState;
 use seedbed_sim::{Seed, Span};
 
-use super::{Driven, LARGE, SMALL};
+use super::{LARGE, SMALL, TestDriver};
 use crate::actions::Key;
 
 #[test]
 fn the_suggested_change_cures_the_stale_read_and_looks_like_success() {
-    let mut driven = Driven::new("ddia/5-3", SMALL);
+    let mut driven = TestDriver::new("ddia/5-3", SMALL);
     driven
         .shows("! 1 anomaly")
         .shows("Try next:  A Read from the leader");
@@ -43,7 +43,7 @@ fn the_suggested_change_cures_the_stale_read_and_looks_like_success() {
 
 #[test]
 fn a_change_that_is_in_effect_is_not_suggested() {
-    let mut driven = Driven::new("ddia/5-10", LARGE);
+    let mut driven = TestDriver::new("ddia/5-10", LARGE);
     driven.shows("Try next:  A Read from only one replica");
     driven
         .type_keys("Anw")
@@ -72,7 +72,7 @@ fn a_change_that_is_in_effect_is_not_suggested() {
 
 #[test]
 fn one_suggestion_replaces_another() {
-    let mut driven = Driven::new("ddia/5-3", LARGE);
+    let mut driven = TestDriver::new("ddia/5-3", LARGE);
     driven
         .type_keys("AC")
         .shows("1 change: Wait until all followers");
@@ -85,14 +85,14 @@ fn one_suggestion_replaces_another() {
 
 #[test]
 fn a_cluster_that_answers_nobody_is_no_cure() {
-    Driven::at("ddia/5-3", 5, LARGE)
+    TestDriver::at("ddia/5-3", 5, LARGE)
         .type_keys("c")
         .shows("operations served: 0, 3 without");
 }
 
 #[test]
 fn a_typed_number_is_never_taken_for_another() {
-    let mut driven = Driven::at("ddia/5-3", 5, LARGE);
+    let mut driven = TestDriver::at("ddia/5-3", 5, LARGE);
     driven.type_keys("d⏎50").shows("Add 50 ms").hides("500 ms");
     driven.type_keys("⎋⎋:speed⏎2⏎").shows("speed 2 ms/s");
     driven.type_keys("@seed -3").shows("Nothing matches");
@@ -104,7 +104,7 @@ fn a_typed_number_is_never_taken_for_another() {
 
 #[test]
 fn delivering_the_late_write_brings_along_what_is_ahead_of_it() {
-    let mut driven = Driven::at("ddia/5-3", 15, LARGE);
+    let mut driven = TestDriver::at("ddia/5-3", 15, LARGE);
     driven
         .type_keys("Mappend follower-1⏎⏎")
         .shows("with 1 ahead of it")
@@ -117,11 +117,11 @@ fn delivering_the_late_write_brings_along_what_is_ahead_of_it() {
 
 #[test]
 fn a_setting_applies_from_the_start_or_forks_here() {
-    let replicas = |driven: &mut Driven| -> Vec<String> {
+    let replicas = |driven: &mut TestDriver| -> Vec<String> {
         let operations = &driven.type_keys("G").lab().snapshot.operations.items;
         operations.iter().map(|it| it.replica.clone()).collect()
     };
-    let mut driven = Driven::at("ddia/5-3", 500, LARGE);
+    let mut driven = TestDriver::at("ddia/5-3", 500, LARGE);
     driven
         .type_keys(":routing⏎")
         .shows("Read from the leader")
@@ -133,7 +133,7 @@ fn a_setting_applies_from_the_start_or_forks_here() {
 
 #[test]
 fn the_palette_finds_a_nodes_engine_and_a_links_delay() {
-    let mut driven = Driven::new("ddia/5-3", LARGE);
+    let mut driven = TestDriver::new("ddia/5-3", LARGE);
     driven
         .type_keys(":follower-1 engine⏎lsm⏎")
         .type_keys(":link leader.follower-1 delay⏎2ms⏎");
@@ -146,7 +146,7 @@ fn the_palette_finds_a_nodes_engine_and_a_links_delay() {
 
 #[test]
 fn a_wrong_value_is_explained_and_can_be_corrected() {
-    let mut driven = Driven::new("ddia/5-3", SMALL);
+    let mut driven = TestDriver::new("ddia/5-3", SMALL);
     driven
         .type_keys(":heartbeat=7⏎")
         .shows("× ")
@@ -157,7 +157,7 @@ fn a_wrong_value_is_explained_and_can_be_corrected() {
 
 #[test]
 fn an_injected_fault_stays_on_the_timeline_and_a_step_back_undoes_it() {
-    let mut driven = Driven::at("ddia/5-3", 300, LARGE);
+    let mut driven = TestDriver::at("ddia/5-3", 300, LARGE);
     let before = (driven.lab().moment(), driven.digest());
     assert_eq!(
         driven.type_keys("jc").node("follower-1").state,
@@ -187,7 +187,7 @@ fn a_follower_falls_behind_under_each_fault_key_and_catches_up_after_it() {
         ("xevery⏎", "H"),
         ("d⏎300ms⏎", "D"),
     ] {
-        let mut driven = Driven::at("lag/generated-load", 500, LARGE);
+        let mut driven = TestDriver::at("lag/generated-load", 500, LARGE);
         driven
             .type_keys("j")
             .type_keys(begin)
@@ -208,7 +208,7 @@ fn a_follower_falls_behind_under_each_fault_key_and_catches_up_after_it() {
 
 #[test]
 fn every_kind_of_fault_can_be_injected_and_healed() {
-    let mut driven = Driven::at("ddia/5-3", 200, SMALL);
+    let mut driven = TestDriver::at("ddia/5-3", 200, SMALL);
     driven.type_keys("\t");
     for kind in nemesis::all_kinds() {
         driven.type_keys("f").type_keys(kind.name).type_keys("→←⏎");
@@ -228,9 +228,9 @@ fn every_kind_of_fault_can_be_injected_and_healed() {
 
 #[test]
 fn a_message_is_delivered_held_or_dropped() {
-    let mut driven = Driven::at("ddia/5-3", 120, LARGE);
+    let mut driven = TestDriver::at("ddia/5-3", 120, LARGE);
     let written =
-        |driven: &mut Driven, keys: &str| driven.type_keys(keys).node("follower-1").written;
+        |driven: &mut TestDriver, keys: &str| driven.type_keys(keys).node("follower-1").written;
     let append = "Mappend follower-1⏎";
     assert_eq!(written(&mut driven, "."), 0);
     assert_eq!(written(driven.type_keys(append), "deliver⏎."), 1);
@@ -248,7 +248,7 @@ fn a_message_is_delivered_held_or_dropped() {
 
 #[test]
 fn a_saved_branch_replays_to_the_same_digest_and_meets_its_expectations() {
-    let mut driven = Driven::new("ddia/5-3", LARGE);
+    let mut driven = TestDriver::new("ddia/5-3", LARGE);
     driven
         .type_keys("sA@50⏎x⏎>oput greeting hello there⏎>>oget greeting⏎>")
         .shows("hello there");
@@ -279,7 +279,7 @@ fn a_saved_branch_replays_to_the_same_digest_and_meets_its_expectations() {
 
 #[test]
 fn any_two_branches_stand_side_by_side() {
-    let mut driven = Driven::at("ddia/5-3", 500, LARGE);
+    let mut driven = TestDriver::at("ddia/5-3", 500, LARGE);
     driven
         .type_keys("AcL")
         .shows("○ routing = leader")
@@ -294,7 +294,7 @@ fn any_two_branches_stand_side_by_side() {
 
 #[test]
 fn a_sweep_counts_as_the_command_does_and_opens_its_shortest_failing_seed() {
-    let mut driven = Driven::new("ddia/5-3", LARGE);
+    let mut driven = TestDriver::new("ddia/5-3", LARGE);
     driven
         .type_keys(":link.leader.follower-1.delay=1ms⏎W")
         .shows("100 of 100 seeds, done");
@@ -323,7 +323,7 @@ fn a_sweep_counts_as_the_command_does_and_opens_its_shortest_failing_seed() {
 
 #[test]
 fn saving_and_naming_reach_a_branch_that_is_not_the_current_one() {
-    let mut driven = Driven::at("ddia/5-3", 30, SMALL);
+    let mut driven = TestDriver::at("ddia/5-3", 30, SMALL);
     driven.type_keys("AcLks⎋rcure⏎").shows("Branches at seed 1");
     assert_eq!(driven.lab().branches.all[1].name, "cure");
     assert_eq!(driven.lab().branches.current, 2);
@@ -343,10 +343,10 @@ fn saving_and_naming_reach_a_branch_that_is_not_the_current_one() {
 
 #[test]
 fn a_change_that_another_one_cancels_says_so() {
-    Driven::at("ddia/5-3", 30, LARGE)
+    TestDriver::at("ddia/5-3", 30, LARGE)
         .type_keys(":routing=leader⏎fork⏎:cluster.routing=sticky-follower⏎⏎")
         .shows("(until the fork at 30 ms)");
-    Driven::at("ddia/5-3", 14, LARGE)
+    TestDriver::at("ddia/5-3", 14, LARGE)
         .type_keys("Mwrite-ok⏎drop⏎")
         .hides("has no effect")
         .type_keys("C")
@@ -357,14 +357,14 @@ fn a_change_that_another_one_cancels_says_so() {
 
 #[test]
 fn a_refused_setting_names_the_table_that_it_makes_invalid() {
-    Driven::new("ddia/5-3", LARGE)
+    TestDriver::new("ddia/5-3", LARGE)
         .type_keys(":duration=500ms⏎")
         .shows("step.3");
 }
 
 #[test]
 fn a_follower_is_not_behind_the_log_of_a_deposed_leader() {
-    let mut driven = Driven::at("failover/lost-writes", 101, LARGE);
+    let mut driven = TestDriver::at("failover/lost-writes", 101, LARGE);
     driven.type_keys("x⏎xfollower-2⏎@1900⏎");
     assert!(driven.node("leader").written > driven.node("follower-1").applied);
     assert_eq!(driven.node("follower-1").lag_entries, Some(0));

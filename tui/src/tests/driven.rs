@@ -65,12 +65,12 @@ impl Platform for Rc<RefCell<Outside>> {
 
 /// The interface under test. After each input, all the work that the input starts is run to
 /// completion.
-pub(crate) struct Driven {
+pub(crate) struct TestDriver {
     pub(super) host: Host,
     pub(super) outside: Rc<RefCell<Outside>>,
 }
 
-impl Driven {
+impl TestDriver {
     pub(super) fn empty(size: Size, parent: Parent) -> Self {
         let outside = Rc::<RefCell<Outside>>::default();
         let host = Host::new(

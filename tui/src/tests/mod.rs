@@ -15,7 +15,7 @@ mod storage_runs;
 mod tasks;
 mod time;
 
-pub(crate) use driven::Driven;
+pub(crate) use driven::TestDriver;
 pub(crate) use screens::colours;
 
 use crate::layout::Size;

@@ -3,12 +3,12 @@
 use ratatui::layout::Position;
 use seedbed_sim::Instant;
 
-use super::{Driven, LARGE, SMALL};
+use super::{LARGE, SMALL, TestDriver};
 use crate::update::Input;
 
 #[test]
 fn the_whole_story_works_without_a_key() {
-    let mut driven = Driven::catalog(SMALL);
+    let mut driven = TestDriver::catalog(SMALL);
     driven
         .click("ddia/5-3")
         .shows("Try next")
@@ -37,7 +37,7 @@ fn the_whole_story_works_without_a_key() {
 
 #[test]
 fn the_timeline_is_dragged() {
-    let mut driven = Driven::new("ddia/5-3", LARGE);
+    let mut driven = TestDriver::new("ddia/5-3", LARGE);
     let start = driven.find("▲");
     driven.send(Input::Click(Position {
         x: start.x + 20,
@@ -55,7 +55,7 @@ fn the_timeline_is_dragged() {
 
 #[test]
 fn edges_between_panels_are_dragged() {
-    let mut driven = Driven::new("ddia/5-3", LARGE);
+    let mut driven = TestDriver::new("ddia/5-3", LARGE);
     let title = driven.find(" 2 Lag");
     driven
         .send(Input::Click(Position::new(60, title.y)))
@@ -70,7 +70,7 @@ fn edges_between_panels_are_dragged() {
 
 #[test]
 fn nodes_events_messages_and_lists_are_clicked_and_scrolled() {
-    let mut driven = Driven::at("ddia/5-3", 25, LARGE);
+    let mut driven = TestDriver::at("ddia/5-3", 25, LARGE);
     driven
         .click("append    leader → follower-2")
         .click("append    leader → follower-2")

@@ -1,6 +1,6 @@
 //! Tests navigation, including the tour, the catalog, panels, lists, help and quitting.
 
-use super::{Driven, HUGE, LARGE, SMALL};
+use super::{HUGE, LARGE, SMALL, TestDriver};
 use crate::actions::{Action, Context, Key, REGISTRY};
 use crate::host::Flow;
 use crate::layout::{self, SMALLEST};
@@ -13,7 +13,7 @@ use crate::{draw, text, tour};
 #[test]
 fn the_tour_shows_what_it_says_by_its_keys_or_by_enter() {
     for keys in ["nw1AL", "⏎⏎⏎⏎⏎"] {
-        let mut driven = Driven::catalog(SMALL);
+        let mut driven = TestDriver::catalog(SMALL);
         driven.type_keys("⏎").shows("Tour 1 of 6");
         let seen = [
             "read 55555 → ∅",
@@ -42,7 +42,7 @@ fn the_tour_shows_what_it_says_by_its_keys_or_by_enter() {
 
 #[test]
 fn the_tour_follows_a_user_who_skips_ahead_and_ends_for_one_who_goes_elsewhere() {
-    let mut driven = Driven::new("ddia/5-3", SMALL);
+    let mut driven = TestDriver::new("ddia/5-3", SMALL);
     driven
         .type_keys(":tour⏎nwB")
         .shows("Tour 5 of 6")
@@ -52,7 +52,7 @@ fn the_tour_follows_a_user_who_skips_ahead_and_ends_for_one_who_goes_elsewhere()
 
 #[test]
 fn a_small_catalog_shows_every_title_and_suggestion_whole() {
-    let mut driven = Driven::catalog(SMALL);
+    let mut driven = TestDriver::catalog(SMALL);
     for entry in driven.host.model.catalog.entries.clone() {
         let screen = driven.type_keys("j").screen().replace('┃', " ");
         let words = screen.split_whitespace().collect::<Vec<_>>().join(" ");
@@ -65,7 +65,7 @@ fn a_small_catalog_shows_every_title_and_suggestion_whole() {
 
 #[test]
 fn the_catalog_finds_by_words_and_opens_with_a_suggestion() {
-    let mut driven = Driven::catalog(SMALL);
+    let mut driven = TestDriver::catalog(SMALL);
     driven.type_keys("/split brain⏎");
     assert_eq!(driven.lab().card.name, "failover/split-brain");
     driven.type_keys("q/zzz").shows("No scenario matches");
@@ -74,7 +74,7 @@ fn the_catalog_finds_by_words_and_opens_with_a_suggestion() {
 
 #[test]
 fn leaving_asks_first() {
-    let mut driven = Driven::at("ddia/5-3", 100, SMALL);
+    let mut driven = TestDriver::at("ddia/5-3", 100, SMALL);
     driven
         .type_keys("⎋")
         .shows("Leave this run?")
@@ -96,7 +96,7 @@ fn leaving_asks_first() {
 #[test]
 fn a_key_calls_up_each_panel_at_each_size_and_again_zooms_it() {
     for size in [SMALLEST, SMALL, LARGE, HUGE] {
-        let mut driven = Driven::at("ddia/5-3", 100, size);
+        let mut driven = TestDriver::at("ddia/5-3", 100, size);
         driven.shows("? help").shows("q leave");
         for (index, panel) in CATALOG.iter().enumerate().rev() {
             assert_eq!(panel.id as usize, index);
@@ -113,8 +113,9 @@ fn a_key_calls_up_each_panel_at_each_size_and_again_zooms_it() {
 
 #[test]
 fn panels_are_chosen_resized_and_reset() {
-    let mut driven = Driven::at("ddia/5-3", 100, LARGE);
-    let area = |driven: &Driven, panel| layout::lab(&driven.host.model, driven.lab()).find(panel);
+    let mut driven = TestDriver::at("ddia/5-3", 100, LARGE);
+    let area =
+        |driven: &TestDriver, panel| layout::lab(&driven.host.model, driven.lab()).find(panel);
     for (keys, panel) in [("})", PanelId::Diagram), ("4})", PanelId::Anomalies)] {
         let before = area(&driven, panel).unwrap();
         let after = area(driven.type_keys(keys), panel).unwrap();
@@ -129,7 +130,7 @@ fn panels_are_chosen_resized_and_reset() {
 
 #[test]
 fn long_lists_scroll_through_and_search_the_whole_run() {
-    let mut driven = Driven::at("lag/generated-load", 1_500, SMALL);
+    let mut driven = TestDriver::at("lag/generated-load", 1_500, SMALL);
     driven
         .type_keys("6")
         .shows(" ↑ ")
@@ -147,7 +148,7 @@ fn long_lists_scroll_through_and_search_the_whole_run() {
 #[test]
 fn short_lists_and_the_diagram_are_filtered() {
     for key in ["0", "11", "22", "77", "99"] {
-        let mut driven = Driven::at("ddia/5-3", 25, LARGE);
+        let mut driven = TestDriver::at("ddia/5-3", 25, LARGE);
         driven
             .type_keys(key)
             .shows("follower-1")
@@ -159,7 +160,7 @@ fn short_lists_and_the_diagram_are_filtered() {
 
 #[test]
 fn the_selected_node_always_has_a_lane() {
-    let mut driven = Driven::at("failover/split-brain", 500, SMALL);
+    let mut driven = TestDriver::at("failover/split-brain", 500, SMALL);
     for _ in 0..driven.lab().view.nodes.len() {
         let lab = driven.type_keys("\t").lab();
         assert!(lab.snapshot.diagram.lanes.len() < lab.view.nodes.len());
@@ -169,7 +170,7 @@ fn the_selected_node_always_has_a_lane() {
 
 #[test]
 fn a_panel_or_a_whole_page_is_copied_and_pictured() {
-    let mut driven = Driven::new("ddia/5-3", SMALL);
+    let mut driven = TestDriver::new("ddia/5-3", SMALL);
     driven.type_keys("n3Pwy").hides("Violates");
     let outside = driven.outside.borrow();
     assert!(outside.clipboard.contains("Violates"));
@@ -183,7 +184,7 @@ fn a_panel_or_a_whole_page_is_copied_and_pictured() {
 
 #[test]
 fn every_action_has_a_key_or_a_palette_entry_a_description_and_a_help_line() {
-    let mut driven = Driven::new("ddia/5-3", LARGE);
+    let mut driven = TestDriver::new("ddia/5-3", LARGE);
     let palette = Menu::new(MenuKind::Palette, &driven.host.model).items;
     let help = draw::focused_text(&driven.type_keys("?").host.model);
     for spec in REGISTRY {
@@ -207,7 +208,7 @@ fn every_action_has_a_key_or_a_palette_entry_a_description_and_a_help_line() {
 #[test]
 fn every_action_of_the_lab_changes_the_screen() {
     for spec in crate::actions::in_context(Context::Lab) {
-        let mut driven = Driven::at("ddia/5-3", 100, LARGE);
+        let mut driven = TestDriver::at("ddia/5-3", 100, LARGE);
         let before = driven.type_keys("j[}").cells();
         let flow = driven.host.send(Input::Do(spec.action));
         assert!(flow == Flow::Leave || driven.cells() != before, "{spec:?}");
@@ -216,7 +217,7 @@ fn every_action_of_the_lab_changes_the_screen() {
 
 #[test]
 fn a_page_can_be_searched_and_keeps_its_links() {
-    let mut driven = Driven::new("ddia/5-3", SMALL);
+    let mut driven = TestDriver::new("ddia/5-3", SMALL);
     driven
         .type_keys("?/quorum")
         .shows("show logs, quorums")
@@ -233,11 +234,11 @@ fn a_page_can_be_searched_and_keeps_its_links() {
 
 #[test]
 fn opening_an_operation_shows_its_whole_request_and_outcome() {
-    Driven::at("log/statements-diverge", 100, SMALL)
+    TestDriver::at("log/statements-diverge", 100, SMALL)
         .type_keys("oexecute SELECT * FROM orders⏎>3⏎")
         .shows("request  execute SELECT * FROM orders")
         .shows("a table");
-    Driven::new("leaders/calendar", SMALL)
+    TestDriver::new("leaders/calendar", SMALL)
         .type_keys("n3")
         .shows(" of 1 d 6 h")
         .shows("✓ Tuesday");
@@ -245,7 +246,7 @@ fn opening_an_operation_shows_its_whole_request_and_outcome() {
 
 #[test]
 fn the_proof_of_a_final_checker_is_marked_at_its_anomaly() {
-    let marks = |driven: &Driven| {
+    let marks = |driven: &TestDriver| {
         let lab = driven.lab();
         lab.snapshot
             .operations
@@ -254,7 +255,7 @@ fn the_proof_of_a_final_checker_is_marked_at_its_anomaly() {
             .filter(|it| lab.is_in_witness(it))
             .count()
     };
-    let mut driven = Driven::at("quorum/two-sites", 250, LARGE);
+    let mut driven = TestDriver::at("quorum/two-sites", 250, LARGE);
     assert_eq!(marks(&driven), 0);
     assert_eq!(marks(driven.type_keys("n")), 2);
 }
@@ -266,7 +267,7 @@ fn the_diagram_shows_each_fault_once() {
         ("ddia/5-8", "n", "░down"),
         ("quorum/two-sites", "n", "cut "),
     ] {
-        let diagram = Driven::new(scenario, LARGE).type_keys(keys).focused();
+        let diagram = TestDriver::new(scenario, LARGE).type_keys(keys).focused();
         assert_eq!(diagram.matches(label).count(), 1, "{diagram}");
     }
 }

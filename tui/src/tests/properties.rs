@@ -7,7 +7,7 @@ use proptest::prelude::*;
 use proptest::sample::select;
 use ratatui::layout::Position;
 
-use super::{Driven, LARGE};
+use super::{LARGE, TestDriver};
 use crate::actions::{Key, REGISTRY};
 use crate::draw;
 use crate::layout::{self, SMALLEST, Size};
@@ -102,7 +102,7 @@ proptest! {
 
     #[test]
     fn no_sequence_of_inputs_panics(scenario in select(SCENARIOS), size in size(), steps in prop::collection::vec(step(), 0..80)) {
-        let mut driven = Driven::empty(size, Parent::Catalog);
+        let mut driven = TestDriver::empty(size, Parent::Catalog);
         let card = driven.open(scenario).lab().card.clone();
         driven.host.model.catalog.entries.push(card);
         let host = &mut driven.host;
@@ -119,7 +119,7 @@ proptest! {
 
     #[test]
     fn panels_tile_every_screen(scenario in select(SCENARIOS), screens in prop::collection::vec((size(), preferences(), panel()), 8)) {
-        let mut driven = Driven::at(scenario, 500, LARGE);
+        let mut driven = TestDriver::at(scenario, 500, LARGE);
         for (size, preferences, panel) in screens {
             driven.host.model.preferences = preferences;
             driven.host.resize(size);

@@ -1,11 +1,11 @@
 //! Tests the display of leaderless clusters.
 
-use super::{Driven, LARGE, SMALL};
+use super::{LARGE, SMALL, TestDriver};
 
 #[test]
 fn the_default_screen_shows_the_quorum_table() {
     for (name, size) in [("quorums_large", LARGE), ("quorums_small", SMALL)] {
-        let mut driven = Driven::at("ddia/5-10", 950, size);
+        let mut driven = TestDriver::at("ddia/5-10", 950, size);
         driven
             .shows("n=3")
             .shows("w=2")
@@ -17,15 +17,15 @@ fn the_default_screen_shows_the_quorum_table() {
 
 #[test]
 fn a_small_default_screen_shows_lag_if_there_are_followers() {
-    Driven::new("ddia/5-3", SMALL).shows("2 Lag ·");
-    Driven::at("ddia/5-13", 90, SMALL)
+    TestDriver::new("ddia/5-3", SMALL).shows("2 Lag ·");
+    TestDriver::at("ddia/5-13", 90, SMALL)
         .shows("remains as a sibling")
         .hides("No followers");
 }
 
 #[test]
 fn without_an_anomaly_n_stops_at_stale_answers_repairs_and_missed_quorums() {
-    let mut driven = Driven::new("ddia/5-10", LARGE);
+    let mut driven = TestDriver::new("ddia/5-10", LARGE);
     driven
         .type_keys("n")
         .shows("stale answer: replica-3 answered");
@@ -38,20 +38,20 @@ fn without_an_anomaly_n_stops_at_stale_answers_repairs_and_missed_quorums() {
     driven
         .type_keys("N")
         .shows("stale answer: replica-3 answered");
-    Driven::new("quorum/failed-write", LARGE)
+    TestDriver::new("quorum/failed-write", LARGE)
         .type_keys("n")
         .shows("failed request: ");
 }
 
 #[test]
 fn the_diagram_of_an_anomaly_shows_the_writes_that_its_reads_returned() {
-    Driven::new("ddia/9-6", LARGE)
+    TestDriver::new("ddia/9-6", LARGE)
         .type_keys("n")
         .shows("write x = 1");
 }
 
 #[test]
 fn time_after_the_duration_is_shown_as_settling() {
-    Driven::at("ddia/9-6", 1_500, SMALL).shows("1500.000 ms of 2 s");
-    Driven::at("ddia/9-6", 5_000, SMALL).shows("5000.000 ms (2 s + settling)");
+    TestDriver::at("ddia/9-6", 1_500, SMALL).shows("1500.000 ms of 2 s");
+    TestDriver::at("ddia/9-6", 5_000, SMALL).shows("5000.000 ms (2 s + settling)");
 }

@@ -9,12 +9,12 @@ use std::fmt::Write;
 use ratatui::buffer::Buffer;
 use ratatui::style::Color;
 
-use super::{Driven, HUGE, LARGE, SMALL};
+use super::{HUGE, LARGE, SMALL, TestDriver};
 use crate::layout::Size;
 use crate::picture;
 use crate::theme::{Theme, Tint};
 
-fn snapshot(name: &str, mut driven: Driven, keys: &str) {
+fn snapshot(name: &str, mut driven: TestDriver, keys: &str) {
     driven.type_keys(keys);
     let mut all = String::new();
     for size in [SMALL, LARGE, HUGE] {
@@ -72,28 +72,28 @@ macro_rules! snapshots {
     )*};
 }
 
-fn stale_read() -> Driven {
-    Driven::new("ddia/5-3", SMALL)
+fn stale_read() -> TestDriver {
+    TestDriver::new("ddia/5-3", SMALL)
 }
 
-fn failover() -> Driven {
-    Driven::at("failover/lost-writes", 1_100, SMALL)
+fn failover() -> TestDriver {
+    TestDriver::at("failover/lost-writes", 1_100, SMALL)
 }
 
 snapshots! {
-    catalog: Driven::catalog(SMALL), "jj";
-    tour: Driven::catalog(SMALL), "⏎n";
+    catalog: TestDriver::catalog(SMALL), "jj";
+    tour: TestDriver::catalog(SMALL), "⏎n";
     lab: stale_read(), "n";
     diagram: stale_read(), "n0";
-    cluster: Driven::at("quorum/two-sites", 310, SMALL), "vv";
+    cluster: TestDriver::at("quorum/two-sites", 310, SMALL), "vv";
     nodes: failover(), "1";
-    lag: Driven::at("lag/crash-catch-up", 1_230, SMALL), "2";
+    lag: TestDriver::at("lag/crash-catch-up", 1_230, SMALL), "2";
     operations: failover(), "3k";
-    anomalies: Driven::at("lag/generated-load", 900, SMALL), "44";
+    anomalies: TestDriver::at("lag/generated-load", 900, SMALL), "44";
     timeline: failover(), "m55>>>>>";
     trace: stale_read(), "n6";
     in_flight: stale_read(), "n7";
-    storage: Driven::at("src/tests/engines.toml", 700, SMALL), "8";
+    storage: TestDriver::at("src/tests/engines.toml", 700, SMALL), "8";
     protocol: failover(), "9";
     help: stale_read(), "3?";
     card: stale_read(), "Ai";
@@ -108,7 +108,7 @@ snapshots! {
 
 #[test]
 fn a_screen_that_is_too_small_says_so_and_takes_no_keys() {
-    let mut driven = Driven::new(
+    let mut driven = TestDriver::new(
         "ddia/5-3",
         Size {
             width: 50,

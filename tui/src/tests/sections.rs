@@ -7,7 +7,7 @@ use seedbed_scenarios::session::{self, Keep};
 use seedbed_scenarios::view::*;
 use seedbed_sim::Seed;
 
-use super::{Driven, LARGE, SMALL};
+use super::{LARGE, SMALL, TestDriver};
 use crate::layout::Size;
 
 fn part(kind: PartKind, from: u64, to: u64, label: &str) -> PartView {
@@ -93,7 +93,7 @@ fn shore() -> SectionView {
 
 /// Returns the text of the panel on a screen of the given size, after typing `keys`.
 fn panel(size: Size, sections: &[SectionView], keys: &str) -> String {
-    let mut driven = Driven::at("ddia/5-3", 100, size);
+    let mut driven = TestDriver::at("ddia/5-3", 100, size);
     driven.type_keys(keys).lab_mut().snapshot.sections =
         sections.iter().cloned().map(Into::into).collect();
     driven.focused()
@@ -134,7 +134,7 @@ fn a_section_that_no_family_has_is_told_by_the_report_and_drawn_as_a_picture() {
 
     let view = View {
         sections: vec![tides(), shore()],
-        ..Driven::at("ddia/5-3", 100, SMALL).lab().view.clone()
+        ..TestDriver::at("ddia/5-3", 100, SMALL).lab().view.clone()
     };
     let picture = draw::sections_of(&view).svg(Theme::Light);
     for words in [

@@ -3,7 +3,7 @@
 use seedbed_scenarios::view::*;
 use seedbed_sim::NodeId;
 
-use super::{Driven, LARGE, SMALL};
+use super::{LARGE, SMALL, TestDriver};
 use crate::layout::{self, Size};
 
 fn fact(label: &'static str, rank: u8, text: &str) -> FactView {
@@ -299,8 +299,8 @@ fn lsm_store() -> StorageView {
 }
 
 /// Opens the lab with the storage panel focused, showing as many of `stores` as fit.
-fn showing(size: Size, stores: &[StorageView]) -> Driven {
-    let mut driven = Driven::at("ddia/5-3", 100, size);
+fn showing(size: Size, stores: &[StorageView]) -> TestDriver {
+    let mut driven = TestDriver::at("ddia/5-3", 100, size);
     driven.type_keys("8");
     let storage = &mut driven.lab_mut().view.storage;
     *storage = stores.iter().take(storage.len()).cloned().collect();
@@ -393,7 +393,7 @@ fn what_matters_most_stays_where_there_is_little_room() {
     }
 }
 
-fn asked(driven: &Driven) -> Vec<u32> {
+fn asked(driven: &TestDriver) -> Vec<u32> {
     driven
         .lab()
         .view
@@ -407,7 +407,7 @@ fn asked(driven: &Driven) -> Vec<u32> {
 
 #[test]
 fn storage_is_asked_for_only_where_it_is_shown() {
-    let mut driven = Driven::at("ddia/5-3", 100, LARGE);
+    let mut driven = TestDriver::at("ddia/5-3", 100, LARGE);
     assert!(asked(&driven).is_empty());
     assert_eq!(asked(driven.type_keys("8")), [0, 1]);
     assert!(asked(driven.type_keys("0")).is_empty());
@@ -415,7 +415,7 @@ fn storage_is_asked_for_only_where_it_is_shown() {
 
 #[test]
 fn keys_and_clicks_choose_whose_storage_is_shown() {
-    let mut driven = Driven::at("ddia/5-3", 100, LARGE);
+    let mut driven = TestDriver::at("ddia/5-3", 100, LARGE);
     assert_eq!(asked(driven.type_keys("8\t")), [1, 2]);
     assert_eq!(asked(driven.type_keys("b")), [1, 0]);
     assert_eq!(asked(driven.type_keys("b")), [1, 2], "and round again");
@@ -431,7 +431,7 @@ fn keys_and_clicks_choose_whose_storage_is_shown() {
     );
     assert_eq!(asked(driven.click("follower-2 follower")), [2, 0]);
 
-    let mut narrow = Driven::at("ddia/5-3", 100, SMALL);
+    let mut narrow = TestDriver::at("ddia/5-3", 100, SMALL);
     assert_eq!(
         asked(narrow.type_keys("8b").shows("room for one node")),
         [0]

@@ -1,6 +1,6 @@
 //! Tests the storage panel on a real run with five engines side by side.
 
-use super::{Driven, LARGE, SMALL};
+use super::{LARGE, SMALL, TestDriver};
 use crate::actions::Key;
 
 const SCENARIO: &str = "src/tests/engines.toml";
@@ -26,7 +26,7 @@ const SEEN: [(&str, &[&str]); 5] = [
 #[test]
 fn each_engine_of_a_real_run() {
     for size in [LARGE, SMALL] {
-        let mut driven = Driven::at(SCENARIO, 700, size);
+        let mut driven = TestDriver::at(SCENARIO, 700, size);
         driven.type_keys("8");
         for (heading, words) in SEEN {
             let shown = driven.screen();
@@ -40,7 +40,7 @@ fn each_engine_of_a_real_run() {
 
 #[test]
 fn storage_alone_on_the_screen_says_more() {
-    let mut driven = Driven::at(SCENARIO, 900, LARGE);
+    let mut driven = TestDriver::at(SCENARIO, 900, LARGE);
     driven.type_keys("8");
     assert!(!driven.screen().contains("started"));
     driven.type_keys("8");
@@ -52,7 +52,7 @@ fn storage_alone_on_the_screen_says_more() {
 
 #[test]
 fn every_step_back_shows_storage_as_it_was() {
-    let mut driven = Driven::at(SCENARIO, 600, LARGE);
+    let mut driven = TestDriver::at(SCENARIO, 600, LARGE);
     driven.type_keys("8");
     // Start exactly at a step, because time also passes between steps.
     driven.press(&[Key::Right]);
@@ -71,7 +71,7 @@ fn every_step_back_shows_storage_as_it_was() {
 
 #[test]
 fn a_flush_a_merge_and_a_checkpoint_are_seen_at_work() {
-    let mut driven = Driven::at(SCENARIO, 100, LARGE);
+    let mut driven = TestDriver::at(SCENARIO, 100, LARGE);
     driven.type_keys("8");
     let mut seen = [
         ("flushing", false),
@@ -93,7 +93,7 @@ fn a_flush_a_merge_and_a_checkpoint_are_seen_at_work() {
 
 #[test]
 fn a_crash_empties_the_panel_and_a_restart_fills_it_again() {
-    let mut driven = Driven::at(SCENARIO, 500, SMALL);
+    let mut driven = TestDriver::at(SCENARIO, 500, SMALL);
     driven.type_keys("8");
     driven.press(&[Key::Down]);
     assert!(driven.screen().contains("memtable"));

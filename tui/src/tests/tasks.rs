@@ -1,20 +1,20 @@
 //! Tests background work. The tests stand in for the worker threads, so nothing depends on timing.
 
-use super::{Driven, SMALL};
+use super::{SMALL, TestDriver};
 use crate::actions::Key;
 use crate::host::{Flow, Job};
 use crate::model::Parent;
 use crate::update::Input;
 
-fn with_slow_threads(scenario: &str) -> Driven {
-    let mut driven = Driven::empty(SMALL, Parent::Shell);
+fn with_slow_threads(scenario: &str) -> TestDriver {
+    let mut driven = TestDriver::empty(SMALL, Parent::Shell);
     driven.outside.borrow_mut().jobs = Some(Vec::new());
     driven.open(scenario);
     driven
 }
 
 /// Runs one slice of each job, and returns the number of unfinished jobs.
-fn slice(driven: &mut Driven) -> usize {
+fn slice(driven: &mut TestDriver) -> usize {
     let mut jobs: Vec<Job> = driven.outside.borrow_mut().jobs.take().unwrap();
     jobs.retain_mut(|job| job());
     let count = jobs.len();
@@ -23,7 +23,7 @@ fn slice(driven: &mut Driven) -> usize {
     count
 }
 
-fn finish(driven: &mut Driven) -> &mut Driven {
+fn finish(driven: &mut TestDriver) -> &mut TestDriver {
     while slice(driven) > 0 || driven.host.is_active() {}
     driven
 }
@@ -35,7 +35,7 @@ fn typing_ahead_gives_the_same_result_as_typing_slowly() {
         assert_eq!(ahead.type_keys(keys).step(), 0);
         assert_eq!(
             finish(&mut ahead).screen(),
-            Driven::new("ddia/5-3", SMALL).type_keys(keys).screen(),
+            TestDriver::new("ddia/5-3", SMALL).type_keys(keys).screen(),
             "{keys}"
         );
     }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use seedbed_sim::{Instant, Span};
 
-use super::{Driven, LARGE, SMALL};
+use super::{LARGE, SMALL, TestDriver};
 use crate::layout;
 use crate::model::Command;
 use crate::update::Input;
@@ -13,7 +13,7 @@ const TICK: Input = Input::Tick(Duration::from_millis(100));
 
 #[test]
 fn every_step_back_shows_what_was_shown_before() {
-    let mut driven = Driven::new("ddia/5-3", LARGE);
+    let mut driven = TestDriver::new("ddia/5-3", LARGE);
     let mut screens = Vec::new();
     for _ in 0..40 {
         driven.host.model.notice = None;
@@ -28,7 +28,7 @@ fn every_step_back_shows_what_was_shown_before() {
 #[test]
 fn no_key_for_going_back_goes_forward() {
     for key in ["<", ",", "←", "g", "N"] {
-        let mut driven = Driven::new("ddia/5-3", SMALL);
+        let mut driven = TestDriver::new("ddia/5-3", SMALL);
         assert_eq!(driven.type_keys(key).step(), 0, "{key}");
         assert!(driven.type_keys("→").type_keys(key).step() <= 1, "{key}");
     }
@@ -36,7 +36,7 @@ fn no_key_for_going_back_goes_forward() {
 
 #[test]
 fn playing_advances_at_any_speed_waits_for_menus_and_stops_at_the_end() {
-    let mut driven = Driven::new("ddia/5-3", SMALL);
+    let mut driven = TestDriver::new("ddia/5-3", SMALL);
     assert_eq!(driven.send(TICK).now(), Instant::ZERO);
     driven.type_keys(":speed⏎70 ms⏎ ").send(TICK).send(TICK);
     assert_eq!(driven.now(), Instant::from_millis(14));
@@ -60,8 +60,8 @@ fn playing_advances_at_any_speed_waits_for_menus_and_stops_at_the_end() {
 
 #[test]
 fn anomalies_are_visited_in_order_and_back() {
-    let mut driven = Driven::new("lag/generated-load", LARGE);
-    let layout = |driven: &Driven| layout::lab(&driven.host.model, driven.lab());
+    let mut driven = TestDriver::new("lag/generated-load", LARGE);
+    let layout = |driven: &TestDriver| layout::lab(&driven.host.model, driven.lab());
     let at_first = layout(&driven);
     let times: Vec<Instant> = driven.lab().incidents().iter().map(|it| it.at).collect();
     assert!(times.len() > 4);
@@ -78,7 +78,7 @@ fn anomalies_are_visited_in_order_and_back() {
 
 #[test]
 fn anomalies_of_one_step_are_visited_one_by_one() {
-    let mut driven = Driven::new("ddia/5-9", SMALL);
+    let mut driven = TestDriver::new("ddia/5-9", SMALL);
     let step = driven.type_keys("n").shows("! lost write").step();
     assert_eq!(driven.type_keys("n").shows("! divergence").step(), step);
     driven.type_keys("N").shows("! lost write");
@@ -86,7 +86,7 @@ fn anomalies_of_one_step_are_visited_one_by_one() {
 
 #[test]
 fn a_run_that_breaks_off_is_no_success() {
-    let mut driven = Driven::new("ddia/5-3", LARGE);
+    let mut driven = TestDriver::new("ddia/5-3", LARGE);
     driven
         .type_keys("A")
         .lab_mut()
@@ -107,7 +107,7 @@ fn n_stops_where_it_goes_wrong_and_not_at_the_end() {
         ("failover/lost-writes", "! lost write"),
         ("ddia/9-6", "! stale read"),
     ] {
-        let mut driven = Driven::new(scenario, SMALL);
+        let mut driven = TestDriver::new(scenario, SMALL);
         driven.type_keys("n").shows(title);
         assert!(
             driven.now() < Instant::ZERO + driven.lab().view.duration,
@@ -118,7 +118,7 @@ fn n_stops_where_it_goes_wrong_and_not_at_the_end() {
 
 #[test]
 fn one_key_goes_to_each_event_of_an_explanation() {
-    let mut driven = Driven::new("lag/generated-load", SMALL);
+    let mut driven = TestDriver::new("lag/generated-load", SMALL);
     driven.type_keys("nnw").shows("Cause");
     let model = &driven.host.model;
     let mut visited = 0;
@@ -139,7 +139,7 @@ fn one_key_goes_to_each_event_of_an_explanation() {
 
 #[test]
 fn an_event_leads_back_to_its_cause_and_forward_into_the_future() {
-    let mut driven = Driven::new("ddia/5-3", SMALL);
+    let mut driven = TestDriver::new("ddia/5-3", SMALL);
     driven
         .type_keys("nw2E")
         .shows("leader sends append to follower-1");
@@ -151,7 +151,7 @@ fn an_event_leads_back_to_its_cause_and_forward_into_the_future() {
 
 #[test]
 fn a_time_event_step_seed_or_bookmark_can_be_named() {
-    let mut driven = Driven::new("ddia/5-3", SMALL);
+    let mut driven = TestDriver::new("ddia/5-3", SMALL);
     assert_eq!(
         driven.type_keys("@0.25s⏎m").now(),
         Instant::from_millis(250)
@@ -169,7 +169,7 @@ fn a_time_event_step_seed_or_bookmark_can_be_named() {
 
 #[test]
 fn charts_zoom_without_shortening_the_lists() {
-    let mut driven = Driven::at("ddia/5-3", 900, LARGE);
+    let mut driven = TestDriver::at("ddia/5-3", 900, LARGE);
     let fitted = driven.lab().chart_period();
     assert!(
         fitted.1 < Instant::from_millis(200),
@@ -185,7 +185,7 @@ fn charts_zoom_without_shortening_the_lists() {
 
 #[test]
 fn a_long_run_shows_and_accepts_hours_and_days() {
-    let mut driven = Driven::new("leaders/calendar", LARGE);
+    let mut driven = TestDriver::new("leaders/calendar", LARGE);
     driven
         .type_keys("@1 d 2 h 30 min⏎")
         .shows("1 d 2 h 30 min of 1 d 6 h")

@@ -14,35 +14,35 @@ pub(crate) struct Bench {
 }
 
 /// Command-line arguments, given either as a list or as a string that is split at spaces.
-pub(crate) trait Words {
+pub(crate) trait CommandArguments {
     fn words(&self) -> Vec<&str>;
 }
 
-impl Words for [&str] {
+impl CommandArguments for [&str] {
     fn words(&self) -> Vec<&str> {
         self.to_vec()
     }
 }
 
-impl<const N: usize> Words for [&str; N] {
+impl<const N: usize> CommandArguments for [&str; N] {
     fn words(&self) -> Vec<&str> {
         self.to_vec()
     }
 }
 
-impl Words for Vec<&str> {
+impl CommandArguments for Vec<&str> {
     fn words(&self) -> Vec<&str> {
         self.clone()
     }
 }
 
-impl Words for str {
+impl CommandArguments for str {
     fn words(&self) -> Vec<&str> {
         self.split_whitespace().collect()
     }
 }
 
-impl Words for String {
+impl CommandArguments for String {
     fn words(&self) -> Vec<&str> {
         self.as_str().words()
     }
@@ -61,7 +61,7 @@ impl Bench {
         }
     }
 
-    pub(crate) fn command<W: Words + ?Sized>(&self, arguments: &W) -> Command {
+    pub(crate) fn command<W: CommandArguments + ?Sized>(&self, arguments: &W) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_seedbed"));
         command
             .args(self.first)
@@ -71,7 +71,7 @@ impl Bench {
         command
     }
 
-    pub(crate) fn seedbed<W: Words + ?Sized>(&self, arguments: &W) -> Output {
+    pub(crate) fn seedbed<W: CommandArguments + ?Sized>(&self, arguments: &W) -> Output {
         let output = self
             .command(arguments)
             .output()
@@ -88,7 +88,7 @@ impl Bench {
     }
 
     /// Runs the program and asserts that it exits with `status`.
-    pub(crate) fn ends<W: Words + ?Sized>(&self, arguments: &W, status: i32) -> Output {
+    pub(crate) fn ends<W: CommandArguments + ?Sized>(&self, arguments: &W, status: i32) -> Output {
         let output = self.seedbed(arguments);
         assert_eq!(
             output.status.code(),
@@ -102,13 +102,13 @@ impl Bench {
     }
 
     /// Runs the program, asserts that it exits with status 0, and returns its standard output.
-    pub(crate) fn prints<W: Words + ?Sized>(&self, arguments: &W) -> String {
+    pub(crate) fn prints<W: CommandArguments + ?Sized>(&self, arguments: &W) -> String {
         text(&self.ends(arguments, 0).stdout)
     }
 
     /// Runs the program on bad input and returns its standard error. Asserts that the status is 2
     /// and that standard output is empty.
-    pub(crate) fn refuses<W: Words + ?Sized>(&self, arguments: &W) -> String {
+    pub(crate) fn refuses<W: CommandArguments + ?Sized>(&self, arguments: &W) -> String {
         let output = self.ends(arguments, 2);
         assert_eq!(text(&output.stdout), "", "{:?}", arguments.words());
         text(&output.stderr)

@@ -196,8 +196,8 @@ impl<V: ThreeWayMerge> VersionGraph<V> {
         let mut bases = Vec::new();
         // Pending versions are ordered by ancestor count, so each version is visited after all its
         // descendants. By then, the search knows which sides contain the version.
-        let mut reached: BTreeMap<(u64, Dot), Reached> = BTreeMap::new();
-        let reach = |reached: &mut BTreeMap<_, Reached>, ids: &[Dot], by: Reached| {
+        let mut reached: BTreeMap<(u64, Dot), ReachedFrom> = BTreeMap::new();
+        let reach = |reached: &mut BTreeMap<_, ReachedFrom>, ids: &[Dot], by: ReachedFrom| {
             for version in ids.iter().filter_map(|id| self.get(*id)) {
                 let sides = reached.entry(version.order()).or_default();
                 sides.is_left |= by.is_left;
@@ -205,7 +205,7 @@ impl<V: ThreeWayMerge> VersionGraph<V> {
                 sides.is_older |= by.is_older;
             }
         };
-        let [of_left, of_right] = [true, false].map(|is_left| Reached {
+        let [of_left, of_right] = [true, false].map(|is_left| ReachedFrom {
             is_left,
             is_right: !is_left,
             is_older: false,
@@ -352,7 +352,7 @@ fn count(versions: &VersionVector) -> u64 {
 
 /// The sides from which [`VersionGraph::merge_bases`] has reached a version.
 #[derive(Clone, Copy, Default)]
-struct Reached {
+struct ReachedFrom {
     is_left: bool,
     is_right: bool,
     /// Whether the version is an ancestor of a common ancestor.

@@ -2,7 +2,7 @@
 //! operations.
 
 use super::TextOperation;
-use super::parts::{Part, Parts};
+use super::parts::{ComponentCursor, ComponentSlice};
 
 /// The tie-breaker that decides which insertion comes first when two users insert at the same
 /// position.
@@ -18,15 +18,15 @@ impl TextOperation {
     /// Returns a single operation that is equivalent to this operation followed by `next`.
     pub fn compose(&self, next: &Self) -> Self {
         let mut composed = Self::default();
-        let (mut first, mut second) = (Parts::new(self), Parts::new(next));
+        let (mut first, mut second) = (ComponentCursor::new(self), ComponentCursor::new(next));
         loop {
             match (first.peek(), second.peek()) {
-                (_, Some(insert @ Part::Insert(_))) => {
+                (_, Some(insert @ ComponentSlice::Insert(_))) => {
                     composed.push(insert);
                     second.take_all();
                 }
                 // The next operation never sees the text that this operation deletes.
-                (Some(part @ Part::Delete(_)), _) | (Some(part), None) => {
+                (Some(part @ ComponentSlice::Delete(_)), _) | (Some(part), None) => {
                     composed.push(part);
                     first.take_all();
                 }
@@ -40,8 +40,10 @@ impl TextOperation {
                     };
                     second.take(before.len());
                     match (before, after) {
-                        (_, Part::Retain(_)) => composed.push(before),
-                        (Part::Retain(count), _) => composed.push(Part::Delete(count)),
+                        (_, ComponentSlice::Retain(_)) => composed.push(before),
+                        (ComponentSlice::Retain(count), _) => {
+                            composed.push(ComponentSlice::Delete(count))
+                        }
                         // The second operation deletes text that the first inserted, so the two
                         // cancel out.
                         _ => {}
@@ -67,18 +69,20 @@ impl TextOperation {
     /// ```
     pub fn transform(&self, other: &Self, side: Side) -> Self {
         let mut transformed = Self::default();
-        let (mut own, mut others) = (Parts::new(self), Parts::new(other));
+        let (mut own, mut others) = (ComponentCursor::new(self), ComponentCursor::new(other));
         loop {
             match (own.peek(), others.peek()) {
-                (Some(insert @ Part::Insert(_)), Some(Part::Insert(_))) if side == Side::Left => {
+                (Some(insert @ ComponentSlice::Insert(_)), Some(ComponentSlice::Insert(_)))
+                    if side == Side::Left =>
+                {
                     transformed.push(insert);
                     own.take_all();
                 }
-                (_, Some(insert @ Part::Insert(_))) => {
-                    transformed.push(Part::Retain(insert.len()));
+                (_, Some(insert @ ComponentSlice::Insert(_))) => {
+                    transformed.push(ComponentSlice::Retain(insert.len()));
                     others.take_all();
                 }
-                (Some(part @ Part::Insert(_)), _) | (Some(part), None) => {
+                (Some(part @ ComponentSlice::Insert(_)), _) | (Some(part), None) => {
                     transformed.push(part);
                     own.take_all();
                 }
@@ -87,7 +91,7 @@ impl TextOperation {
                     let part = own.take(len);
                     others.take(len);
                     // Text that the other operation deleted can no longer be retained or deleted.
-                    if let (Some(part), Part::Retain(_)) = (part, other) {
+                    if let (Some(part), ComponentSlice::Retain(_)) = (part, other) {
                         transformed.push(part);
                     }
                 }

@@ -6,7 +6,7 @@ use imara_diff::{Algorithm, Diff, Hunk, InternedInput};
 use ropey::Rope;
 
 use super::TextOperation;
-use super::parts::Part;
+use super::parts::ComponentSlice;
 
 /// The block size for comparing texts. Comparing blocks first is much faster than comparing byte by
 /// byte.
@@ -24,7 +24,9 @@ impl TextOperation {
         // suffix is split into lines.
         let differing = Differing::of(&old_text, &new_text, |it| it == '\n');
         let mut operation = Self::default();
-        operation.push(Part::Retain(old.byte_to_char(differing.before.len())));
+        operation.push(ComponentSlice::Retain(
+            old.byte_to_char(differing.before.len()),
+        ));
         push_changed_lines(differing.old, differing.new, &mut operation);
         operation.trim();
         operation
@@ -120,21 +122,23 @@ fn push_changes(
 
 fn push_changed_letters(old: &str, new: &str, operation: &mut TextOperation) {
     if old.is_empty() || new.is_empty() {
-        operation.push(Part::Insert(new));
-        operation.push(Part::Delete(old.chars().count()));
+        operation.push(ComponentSlice::Insert(new));
+        operation.push(ComponentSlice::Delete(old.chars().count()));
         return;
     }
     let old: Vec<char> = old.chars().collect();
     let new: Vec<char> = new.chars().collect();
     let mut position = 0;
     for hunk in joined(hunks(&old, &new, Algorithm::Myers)) {
-        operation.push(Part::Retain((hunk.before.start - position) as usize));
+        operation.push(ComponentSlice::Retain(
+            (hunk.before.start - position) as usize,
+        ));
         let inserted = &new[hunk.after.start as usize..hunk.after.end as usize];
-        operation.push(Part::Insert(&String::from_iter(inserted)));
-        operation.push(Part::Delete(hunk.before.len()));
+        operation.push(ComponentSlice::Insert(&String::from_iter(inserted)));
+        operation.push(ComponentSlice::Delete(hunk.before.len()));
         position = hunk.before.end;
     }
-    operation.push(Part::Retain(old.len() - position as usize));
+    operation.push(ComponentSlice::Retain(old.len() - position as usize));
 }
 
 fn hunks<T: Copy + Default + Eq + Hash>(old: &[T], new: &[T], algorithm: Algorithm) -> Vec<Hunk> {
@@ -165,5 +169,5 @@ fn joined(hunks: Vec<Hunk>) -> Vec<Hunk> {
 
 fn retain(kept: &[&str], operation: &mut TextOperation) {
     let count = kept.iter().map(|text| text.chars().count()).sum();
-    operation.push(Part::Retain(count));
+    operation.push(ComponentSlice::Retain(count));
 }

@@ -3,7 +3,7 @@
 
 use seedbed_codec::varint::{self, VarintError};
 
-use super::parts::Part;
+use super::parts::ComponentSlice;
 use super::{CommittedOperation, Component, Revision, TextOperation};
 use crate::versioning::{ActorId, Dot};
 
@@ -71,14 +71,16 @@ impl TextOperation {
             let header = take_integer(&mut bytes)?;
             let len = u32::try_from(header >> 2).map_err(|_| DecodeError::InvalidInteger)?;
             let part = match header & 3 {
-                RETAIN => Part::Retain(len as usize),
-                DELETE => Part::Delete(len as usize),
+                RETAIN => ComponentSlice::Retain(len as usize),
+                DELETE => ComponentSlice::Delete(len as usize),
                 INSERT => {
                     let (text, rest) = bytes
                         .split_at_checked(len as usize)
                         .ok_or(DecodeError::Truncated)?;
                     bytes = rest;
-                    Part::Insert(std::str::from_utf8(text).map_err(|_| DecodeError::InvalidText)?)
+                    ComponentSlice::Insert(
+                        std::str::from_utf8(text).map_err(|_| DecodeError::InvalidText)?,
+                    )
                 }
                 _ => return Err(DecodeError::UnknownKind),
             };

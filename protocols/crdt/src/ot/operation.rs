@@ -2,7 +2,7 @@
 
 use ropey::Rope;
 
-use super::parts::Part;
+use super::parts::ComponentSlice;
 
 /// One component of a [`TextOperation`]. Counts are in characters (Unicode scalar values).
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -72,7 +72,7 @@ impl FromIterator<Component> for TextOperation {
     fn from_iter<I: IntoIterator<Item = Component>>(components: I) -> Self {
         let mut operation = Self::default();
         for component in components {
-            operation.push(Part::from(&component));
+            operation.push(ComponentSlice::from(&component));
         }
         operation.trim();
         operation
@@ -131,17 +131,22 @@ impl TextOperation {
     }
 
     /// Appends all or part of a component. Call [`trim`](Self::trim) after appending the last part.
-    pub(super) fn push(&mut self, part: Part<'_>) {
+    pub(super) fn push(&mut self, part: ComponentSlice<'_>) {
         match (self.components.last_mut(), part) {
-            (_, Part::Retain(0) | Part::Insert("") | Part::Delete(0)) => {}
-            (Some(Component::Retain(last)), Part::Retain(count))
-            | (Some(Component::Delete(last)), Part::Delete(count)) => {
+            (
+                _,
+                ComponentSlice::Retain(0) | ComponentSlice::Insert("") | ComponentSlice::Delete(0),
+            ) => {}
+            (Some(Component::Retain(last)), ComponentSlice::Retain(count))
+            | (Some(Component::Delete(last)), ComponentSlice::Delete(count)) => {
                 *last = last.saturating_add(count);
             }
-            (Some(Component::Insert(last)), Part::Insert(text)) => last.push_str(text),
-            (_, Part::Retain(count)) => self.components.push(Component::Retain(count)),
-            (_, Part::Insert(text)) => self.components.push(Component::Insert(text.to_owned())),
-            (_, Part::Delete(count)) => self.components.push(Component::Delete(count)),
+            (Some(Component::Insert(last)), ComponentSlice::Insert(text)) => last.push_str(text),
+            (_, ComponentSlice::Retain(count)) => self.components.push(Component::Retain(count)),
+            (_, ComponentSlice::Insert(text)) => {
+                self.components.push(Component::Insert(text.to_owned()))
+            }
+            (_, ComponentSlice::Delete(count)) => self.components.push(Component::Delete(count)),
         }
     }
 

@@ -44,7 +44,7 @@ impl NodeRole<Node> for Client {
     fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) -> Handled {
         let (call, outcome) = match message {
             Message::Chain { chain, .. } => {
-                self.hears_of(chain, cx);
+                self.on_chain(chain, cx);
                 return Ok(());
             }
             Message::Redirect { call, chain } => {
@@ -145,7 +145,7 @@ impl Client {
     /// Handles a received chain configuration. If the configuration is new, pending calls are
     /// resent, because they may have gone to the wrong replica. The new target recognises any write
     /// that it already has.
-    fn hears_of(&mut self, chain: Arc<Chain>, cx: &mut Cx<'_>) {
+    fn on_chain(&mut self, chain: Arc<Chain>, cx: &mut Cx<'_>) {
         if let Some(known) = &self.chain
             && known.epoch >= chain.epoch
         {
@@ -161,7 +161,7 @@ impl Client {
     /// The call is resent immediately if the chain has changed, and again after a delay.
     fn on_redirect(&mut self, call: Call, chain: Option<Arc<Chain>>, cx: &mut Cx<'_>) {
         if let Some(chain) = chain {
-            self.hears_of(chain, cx);
+            self.on_chain(chain, cx);
         }
         // A call that the user directed at this specific replica cannot be sent elsewhere.
         let Some(open) = self.calls.take_if(call, |it| it.at.is_some()) else {

@@ -14,7 +14,7 @@ use crate::replication::log::{Epoch, Limit, LogIndex};
 
 /// The maximum number of entries that a joining replica may lack when it is added to the chain. It
 /// receives the rest shortly afterwards.
-const NEARLY_EVERYTHING: u64 = 256;
+const NEWCOMER_LAG_MAX: u64 = 256;
 
 /// The state that a replica keeps about its downstream replica.
 #[derive(Clone, Debug)]
@@ -195,7 +195,7 @@ impl Replica {
     pub(super) fn ready(&self) -> Option<Member> {
         let down = self.downstream.as_ref()?;
         let lacks = self.log.durable().since(down.confirmed);
-        let is_ready = down.link == Link::Newcomer && lacks <= NEARLY_EVERYTHING;
+        let is_ready = down.link == Link::Newcomer && lacks <= NEWCOMER_LAG_MAX;
         is_ready.then_some(down.member)
     }
 
@@ -212,7 +212,7 @@ impl Replica {
 
     /// Sends a heartbeat downstream if nothing else has been sent recently. Drops an unresponsive
     /// newcomer, because others may be waiting to join.
-    pub(super) fn look_downstream(&mut self, cx: &mut Cx<'_>) {
+    pub(super) fn heartbeat_downstream(&mut self, cx: &mut Cx<'_>) {
         let silence = self
             .config
             .settings

@@ -21,12 +21,12 @@ const FILE_KIND: FileKind = FileKind {
 
 /// One incarnation of a replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Life {
+pub(super) struct Incarnation {
     pub(super) disk: DiskId,
     pub(super) number: u32,
 }
 
-impl Life {
+impl Incarnation {
     /// Starts the next incarnation and makes it durable before any other node learns of it.
     pub(super) fn begin(cx: &mut Cx<'_>) -> Result<Self, Halt> {
         let drawn = DiskId(cx.random().next_u64());

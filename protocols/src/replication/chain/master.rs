@@ -20,7 +20,7 @@ use crate::replication::node_role::NodeRole;
 const HEARTBEATS_OF_PRESENCE: u64 = 3;
 
 /// The maximum number of clients that can wait for the initial chain. Any others must retry.
-const ASKED_MAX: usize = 1024;
+const WAITING_CLIENTS_MAX: usize = 1024;
 
 /// The node that decides the chain's membership.
 #[derive(Clone, Debug)]
@@ -57,7 +57,7 @@ impl NodeRole<Node> for Master {
             Message::AskChain => {
                 match self.ledger.chain() {
                     Some(chain) => tell(from, chain, cx),
-                    None if self.asked.len() < ASKED_MAX => {
+                    None if self.asked.len() < WAITING_CLIENTS_MAX => {
                         self.asked.insert(from);
                     }
                     None => {}
@@ -232,7 +232,7 @@ impl Master {
         });
         let present = self.config.heartbeat.saturating_mul(HEARTBEATS_OF_PRESENCE);
         let are_here = kept.iter().all(|it| self.silence(*it, cx) < present);
-        if silent.is_empty() || !are_here || !self.may_be_left(&kept) {
+        if silent.is_empty() || !are_here || !self.have_all_acknowledged(&kept) {
             return Ok(());
         }
         let newcomer_since = newcomer_since.filter(|_| kept.last() == Some(&chain.tail()));
@@ -249,7 +249,7 @@ impl Master {
     /// Returns whether `members` have every entry that was ever acknowledged. This is false for an
     /// empty set and for a lone newcomer. In those cases, the master waits indefinitely for the
     /// other replicas.
-    fn may_be_left(&self, members: &[Member]) -> bool {
+    fn have_all_acknowledged(&self, members: &[Member]) -> bool {
         let entry = self.ledger.entry().expect("there is a chain");
         let is_newcomer = |it: &Member| entry.newcomer_since.is_some() && *it == entry.chain.tail();
         members.iter().any(|it| !is_newcomer(it))

@@ -7,7 +7,7 @@ use seedbed_sim::{Disk, Halt, LocalInstant, NodeId, Reason, Span, SyncTicket};
 
 use super::config::{Planted, ReplicaConfig};
 use super::downstream::Downstream;
-use super::life::Life;
+use super::life::Incarnation;
 use super::members::{Chain, Member, Role};
 use super::message::{Beat, Message, Report, Timer};
 use super::node::{Cx, Handled, Node};
@@ -54,7 +54,7 @@ impl NodeRole<Node> for Replica {
     type Config = ReplicaConfig;
 
     fn boot(config: &ReplicaConfig, cx: &mut Cx<'_>) -> Result<Self, Halt> {
-        let life = Life::begin(cx)?;
+        let life = Incarnation::begin(cx)?;
         let (mut log, found) = ReplicatedLog::open(cx.disk())?;
         log.set_framing(Framing::Single);
         if found.torn_bytes > 0 {
@@ -89,7 +89,7 @@ impl NodeRole<Node> for Replica {
 
     fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) -> Handled {
         if let Some(epoch) = message.epoch()
-            && !self.is_of_now(from, epoch, cx)
+            && !self.is_current_epoch(from, epoch, cx)
         {
             return Ok(());
         }
@@ -235,7 +235,7 @@ impl Replica {
     /// Returns whether a message belongs to the replica's current epoch. A message from an earlier
     /// epoch is stale, and its sender may have been removed without knowing it. A message from a
     /// later epoch will be resent after this replica has learned of that epoch.
-    fn is_of_now(&self, from: NodeId, epoch: Epoch, cx: &mut Cx<'_>) -> bool {
+    fn is_current_epoch(&self, from: NodeId, epoch: Epoch, cx: &mut Cx<'_>) -> bool {
         let known = self.epoch();
         if epoch < known {
             cx.note(Note::IgnoredPast { from, epoch });
@@ -253,8 +253,8 @@ impl Replica {
     /// waiting for a message.
     fn on_beat(&mut self, cx: &mut Cx<'_>) {
         self.report(cx);
-        self.look_upstream(cx);
-        self.look_downstream(cx);
+        self.rejoin_if_silent(cx);
+        self.heartbeat_downstream(cx);
         cx.set_timer(self.config.settings.heartbeat, Timer::Beat);
     }
 
@@ -375,16 +375,16 @@ impl Replica {
         let epoch = self.epoch();
         let index = self.log.append(cx.disk(), epoch, proposal)?;
         self.state.accept(origin, index);
-        self.has_written(cx)
+        self.on_written(cx)
     }
 
     /// Starts a sync after new entries have been written to the log.
-    pub(super) fn has_written(&mut self, cx: &mut Cx<'_>) -> Handled {
+    pub(super) fn on_written(&mut self, cx: &mut Cx<'_>) -> Handled {
         self.log.begin_sync(cx.disk())?;
         if self.config.settings.planted == Planted::AcknowledgeBeforeDurable && self.role.is_tail()
         {
             let written = self.log.written();
-            self.tell_acknowledged(written, cx);
+            self.send_acknowledgements(written, cx);
         }
         Ok(())
     }
@@ -393,7 +393,7 @@ impl Replica {
     /// acknowledging them.
     pub(super) fn on_durable(&mut self, cx: &mut Cx<'_>) -> Handled {
         if self.role == Role::Outside {
-            self.say_how_far(cx);
+            self.report_progress(cx);
         }
         if self.role.is_tail() && self.has_settled() {
             let durable = self.log.durable();
@@ -412,12 +412,12 @@ impl Replica {
         }
         self.acknowledged = self.acknowledged.max(to);
         self.apply_to_acknowledged(cx.disk())?;
-        self.tell_acknowledged(to, cx);
+        self.send_acknowledgements(to, cx);
         Ok(())
     }
 
     /// Sends acknowledgements to the clients and up the chain.
-    fn tell_acknowledged(&mut self, to: LogIndex, cx: &mut Cx<'_>) {
+    fn send_acknowledgements(&mut self, to: LogIndex, cx: &mut Cx<'_>) {
         let origins: Vec<_> = self
             .log
             .recent(self.answered, to)

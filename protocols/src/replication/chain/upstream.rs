@@ -67,14 +67,14 @@ impl Replica {
     /// Rejoins a predecessor that has no record of this replica, because the predecessor has
     /// restarted or has only just learned of the chain.
     pub(super) fn join_again(&mut self, from: NodeId, cx: &mut Cx<'_>) {
-        if self.hears(from, cx) {
+        if self.accepts_from(from, cx) {
             self.join(cx);
         }
     }
 
     /// Resends the join request if the request may have been lost or the predecessor may have
     /// forgotten it.
-    pub(super) fn look_upstream(&mut self, cx: &mut Cx<'_>) {
+    pub(super) fn rejoin_if_silent(&mut self, cx: &mut Cx<'_>) {
         let Some(upstream) = &self.upstream else {
             return;
         };
@@ -87,7 +87,7 @@ impl Replica {
     }
 
     /// Returns whether `from` is the predecessor, and if so records the time of contact.
-    fn hears(&mut self, from: NodeId, cx: &Cx<'_>) -> bool {
+    fn accepts_from(&mut self, from: NodeId, cx: &Cx<'_>) -> bool {
         let is_deaf = self.config.settings.planted != Planted::ListenToThePast;
         let Some(upstream) = self.upstream.as_mut().filter(|it| it.node == from) else {
             return !is_deaf;
@@ -103,7 +103,7 @@ impl Replica {
         (end, acknowledged): (LogIndex, LogIndex),
         cx: &mut Cx<'_>,
     ) -> Handled {
-        if !self.hears(from, cx) {
+        if !self.accepts_from(from, cx) {
             return Ok(());
         }
         if let Some(upstream) = &mut self.upstream {
@@ -111,7 +111,7 @@ impl Replica {
             // acknowledged without this replica.
             upstream.had.get_or_insert(end);
         }
-        self.hears_acknowledged(acknowledged);
+        self.record_acknowledged(acknowledged);
         self.on_durable(cx)
     }
 
@@ -128,7 +128,7 @@ impl Replica {
         // A stale response to an earlier join request must not truncate entries that have arrived
         // since.
         let is_late = (self.log.written(), self.log.last_epoch()) != (have, have_epoch);
-        if is_late || self.role != Role::Outside || !self.hears(from, cx) {
+        if is_late || self.role != Role::Outside || !self.accepts_from(from, cx) {
             return Ok(());
         }
         let (_, own_end) = self.log.end_of(of);
@@ -155,14 +155,14 @@ impl Replica {
         acknowledged: LogIndex,
         cx: &mut Cx<'_>,
     ) -> Handled {
-        if !self.hears(from, cx) {
+        if !self.accepts_from(from, cx) {
             return Ok(());
         }
         let written = self.log.written();
         // These entries are duplicates, resent after a rejoin. Report progress again, in case the
         // last report was lost.
         if entries.last() <= written {
-            self.say_how_far(cx);
+            self.report_progress(cx);
             return Ok(());
         }
         // There is a gap, so the entries in between were lost or have been overtaken by this
@@ -174,9 +174,9 @@ impl Replica {
         // Entries never change, so those that are already in the log can be skipped.
         let entries = entries.part(written.next(), Limit::NONE);
         self.log.append_all(cx.disk(), entries)?;
-        self.hears_acknowledged(acknowledged);
+        self.record_acknowledged(acknowledged);
         self.apply(cx)?;
-        self.has_written(cx)
+        self.on_written(cx)
     }
 
     /// Handles a heartbeat, which the predecessor sends when it has had no entries to send for a
@@ -187,23 +187,23 @@ impl Replica {
         (shipped, acknowledged): (LogIndex, LogIndex),
         cx: &mut Cx<'_>,
     ) -> Handled {
-        if !self.hears(from, cx) {
+        if !self.accepts_from(from, cx) {
             return Ok(());
         }
         if shipped > self.log.written() {
             self.ask_for_missing(cx);
             return Ok(());
         }
-        self.hears_acknowledged(acknowledged);
+        self.record_acknowledged(acknowledged);
         self.apply(cx)?;
-        self.say_how_far(cx);
+        self.report_progress(cx);
         Ok(())
     }
 
     /// Records that all entries up to `acknowledged` are acknowledged. A replica that has restarted
     /// or is joining from outside learns this position from its predecessor. All other replicas
     /// learn it earlier, from their successors.
-    fn hears_acknowledged(&mut self, acknowledged: LogIndex) {
+    fn record_acknowledged(&mut self, acknowledged: LogIndex) {
         let has_joined = self.upstream.as_ref().is_some_and(|it| it.had.is_some());
         if has_joined {
             self.acknowledged = self.acknowledged.max(acknowledged);
@@ -224,7 +224,7 @@ impl Replica {
 
     /// Reports progress to the predecessor. A joining replica reports its durable position, and a
     /// chain member reports the position that it knows to be acknowledged.
-    pub(super) fn say_how_far(&mut self, cx: &mut Cx<'_>) {
+    pub(super) fn report_progress(&mut self, cx: &mut Cx<'_>) {
         if self.role != Role::Outside {
             self.pass_up(self.acknowledged, cx);
             return;

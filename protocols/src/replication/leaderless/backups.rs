@@ -38,7 +38,7 @@ impl Replica {
 
     pub(super) fn restore(&mut self, number: u32, cx: &mut Cx<'_>) -> Handled {
         let records = self.store.restore(cx.disk(), number)?;
-        self.draw_actor(cx);
+        self.renew_actor_id(cx);
         cx.note(Note::Restored { records });
         Ok(())
     }

@@ -72,7 +72,7 @@ pub(super) enum Response {
 
 /// A node that has been contacted for a request.
 #[derive(Clone, Debug)]
-pub(super) struct Asked {
+pub(super) struct ContactedNode {
     pub(super) node: NodeId,
     /// The replica on whose behalf the node responds. This is the node itself if it is a replica of
     /// the key.
@@ -103,7 +103,7 @@ pub(super) struct Request {
     /// The ring segment that contains the key.
     segment: Segment,
     pub(super) task: Task,
-    pub(super) asked: Vec<Asked>,
+    pub(super) asked: Vec<ContactedNode>,
     began_at: LocalInstant,
     met_at: Option<LocalInstant>,
     pub(super) stage: Stage,
@@ -299,7 +299,7 @@ impl Coordinator {
             let replicas = self.replicas(index).into_owned();
             let request = &mut self.requests[index];
             let is_repairing = request.stage == Stage::Repairing;
-            let is_open = |it: &Asked| match is_repairing {
+            let is_open = |it: &ContactedNode| match is_repairing {
                 true => !it.is_current,
                 false => it.answered_at.is_none(),
             };
@@ -318,7 +318,7 @@ impl Coordinator {
         let request = &mut self.requests[index];
         let is_late = request.is_late;
         let asked = &mut request.asked;
-        asked.push(Asked {
+        asked.push(ContactedNode {
             node,
             replica,
             answered_at: None,
@@ -346,7 +346,7 @@ impl Coordinator {
         let repaired = task.repaired.as_ref();
         let repaired = repaired.filter(|_| task.stage == Stage::Repairing);
         let repair = || repaired.map(|it| task.repair(it, &self.settings));
-        let sends_record = |it: &Asked| it.node == node && it.sends_record;
+        let sends_record = |it: &ContactedNode| it.node == node && it.sends_record;
         let message = match task.task.write.clone().or_else(repair) {
             Some(record) => Message::Store {
                 request,
@@ -379,7 +379,12 @@ impl Coordinator {
 
     /// Contacts a fallback node for each replica that satisfies `is_silent` and does not have a
     /// fallback yet.
-    fn stand_in(&mut self, index: usize, is_silent: impl Fn(&Asked) -> bool, cx: &mut Cx<'_>) {
+    fn stand_in(
+        &mut self,
+        index: usize,
+        is_silent: impl Fn(&ContactedNode) -> bool,
+        cx: &mut Cx<'_>,
+    ) {
         let request = &self.requests[index];
         let asked = || request.asked.iter();
         let has_fallback = |replica| asked().any(|it| it.replica == replica && it.node != replica);
@@ -465,7 +470,7 @@ impl Coordinator {
     }
 
     /// Returns whether the nodes that satisfy `counts` are enough to meet a request's level.
-    pub(super) fn is_met(&self, index: usize, counts: impl Fn(&Asked) -> bool) -> bool {
+    pub(super) fn is_met(&self, index: usize, counts: impl Fn(&ContactedNode) -> bool) -> bool {
         let asked = &self.requests[index].asked;
         let counts = |replica| asked.iter().any(|it| it.replica == replica && counts(it));
         self.are_enough(index, counts)
@@ -565,18 +570,18 @@ impl Coordinator {
         }
         let task = &request.task;
         let is_read = task.write.is_none();
-        let is_other = |it: &Asked| match (&it.record, it.digest) {
+        let is_other = |it: &ContactedNode| match (&it.record, it.digest) {
             (Some(record), _) => *record != merged,
             (None, Some(digest)) => digest != settings.digest(&merged),
             (None, None) => false,
         };
-        let is_stale = |it: &Asked| is_read && is_other(it);
+        let is_stale = |it: &ContactedNode| is_read && is_other(it);
         let repairs = settings.read_repair != ReadRepair::Off && settings.can_repair();
         let forgets =
             settings.planted == Planted::ForgetTombstones && merged.deleted_at().is_some();
         if repairs && !forgets {
             let is_newest = request.repaired.as_ref().is_none_or(|it| *it == merged);
-            let has_it = |it: &Asked| it.is_current && is_newest;
+            let has_it = |it: &ContactedNode| it.is_current && is_newest;
             for asked in request
                 .asked
                 .iter()
@@ -595,7 +600,7 @@ impl Coordinator {
             }
         }
         let since = |at: LocalInstant| at.since(request.began_at);
-        let answer = |it: &Asked| ReplicaAnswer {
+        let answer = |it: &ContactedNode| ReplicaAnswer {
             node: it.node,
             stands_for: (it.node != it.replica).then_some(it.replica),
             after: it.answered_at.map(since),

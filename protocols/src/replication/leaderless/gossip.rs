@@ -39,7 +39,7 @@ use super::replica::Replica;
 
 /// The heartbeat history that a replica keeps for another replica.
 #[derive(Clone, Debug)]
-pub(super) struct Heard {
+pub(super) struct HeartbeatHistory {
     heartbeat: u64,
     /// The time at which the heartbeat last increased.
     pub(super) at: LocalInstant,
@@ -50,7 +50,7 @@ pub(super) struct Heard {
 /// The maximum number of intervals over which the mean is taken.
 const INTERVALS_MAX: usize = 200;
 
-impl Heard {
+impl HeartbeatHistory {
     /// Creates an empty history. Until there are samples, heartbeats are assumed to arrive half as
     /// often as they are sent.
     fn nothing(now: LocalInstant, every: Span) -> Self {
@@ -76,7 +76,7 @@ impl Heard {
 }
 
 /// The heartbeat histories of the other replicas.
-pub(super) type Rumours = BTreeMap<NodeId, Heard>;
+pub(super) type HeartbeatHistories = BTreeMap<NodeId, HeartbeatHistory>;
 
 impl Replica {
     /// Marks replicas that have been silent for too long as down, and sends all known heartbeats to
@@ -91,7 +91,7 @@ impl Replica {
         let others: Vec<NodeId> = others.filter(|it| *it != self.id).collect();
         for node in &others {
             let heard = self.rumours.entry(*node);
-            let heard = heard.or_insert_with(|| Heard::nothing(now, every));
+            let heard = heard.or_insert_with(|| HeartbeatHistory::nothing(now, every));
             let is_silent = now.since(heard.at) > heard.patience(self.config.settings.phi);
             if is_silent && self.coordinator.down.insert(*node) {
                 cx.note(Note::Suspects(*node));

@@ -134,7 +134,7 @@ impl Replica {
         self.store.set_hint(cx.disk(), key, (replica, false))?;
         if !self.replicates(key) && !self.store.hints.contains_key(key) {
             self.store.remove(cx.disk(), key)?;
-            self.draw_actor(cx);
+            self.renew_actor_id(cx);
         }
         let key = key.clone();
         cx.note(Note::HandedOver { replica, key });

@@ -81,7 +81,7 @@ impl Replica {
         for key in &surplus {
             self.store.remove(cx.disk(), key)?;
         }
-        self.draw_actor(cx);
+        self.renew_actor_id(cx);
         cx.note(Note::Steps(note::CLEANUP));
         self.acknowledge(Receipt::None, cx)
     }

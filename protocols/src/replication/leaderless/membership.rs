@@ -34,12 +34,12 @@ const RETRY: Span = Span::from_millis(100);
 #[derive(Clone, Debug)]
 pub(super) struct Transfer {
     /// The segments that have not been copied yet.
-    missing: Vec<Missing>,
+    missing: Vec<MissingSegment>,
     records: u64,
 }
 
 #[derive(Clone, Debug)]
-struct Missing {
+struct MissingSegment {
     segment: Segment,
     /// The old replicas that have not responded. The current request goes to the first of them.
     sources: Vec<NodeId>,
@@ -220,11 +220,11 @@ impl Replica {
         {
             list(leads).insert(from);
         }
-        self.step_on(cx)
+        self.advance_if_ready(cx)
     }
 
     /// Advances a change to its next step if enough replicas have completed the current one.
-    fn step_on(&mut self, cx: &mut Cx<'_>) -> Handled {
+    fn advance_if_ready(&mut self, cx: &mut Cx<'_>) -> Handled {
         let Some(leads) = &self.leads else {
             return Ok(());
         };
@@ -258,12 +258,12 @@ impl Replica {
             return;
         }
         let missing = rings.gains(epoch, cx.node()).into_iter();
-        let missing = missing.map(|(segment, sources)| Missing {
+        let missing = missing.map(|(segment, sources)| MissingSegment {
             segment,
             needed: sources.len() / 2 + 1,
             sources,
         });
-        let missing: Vec<Missing> = missing.collect();
+        let missing: Vec<MissingSegment> = missing.collect();
         if missing.is_empty() {
             return;
         }
@@ -279,7 +279,7 @@ impl Replica {
     }
 
     /// Requests each missing segment from the first of its old replicas that has not responded yet.
-    fn pull(&self, missing: &[Missing], cx: &mut Cx<'_>) {
+    fn pull(&self, missing: &[MissingSegment], cx: &mut Cx<'_>) {
         let mut by_source: BTreeMap<NodeId, Vec<_>> = BTreeMap::new();
         for it in missing {
             let hashes: Arc<[u64]> = Arc::new(self.store.tree.buckets(it.segment));
@@ -362,7 +362,7 @@ impl Replica {
             return Ok(());
         };
         transfer.records += records.len() as u64;
-        let is_answer = |it: &&mut Missing| {
+        let is_answer = |it: &&mut MissingSegment| {
             epoch == self.coordinator.epoch
                 && segments.contains(&it.segment)
                 && it.sources.contains(&from)
@@ -388,7 +388,7 @@ impl Replica {
     }
 
     /// Notifies the leader of the change that all copied records are durable.
-    pub(super) fn tell_copied(&mut self, cx: &mut Cx<'_>) -> Handled {
+    pub(super) fn report_copied(&mut self, cx: &mut Cx<'_>) -> Handled {
         let epoch = self.coordinator.epoch;
         match self.rings.leader(epoch) {
             Some(leader) if self.transfer.is_none() => {

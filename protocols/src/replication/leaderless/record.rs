@@ -52,7 +52,7 @@ impl Record {
     /// Validates bytes read from an engine and wraps them in a record. An error describes what is
     /// wrong with the bytes.
     pub(super) fn decode(encoding: Bytes) -> Result<Self, String> {
-        let mut parts = Parts(&encoding);
+        let mut parts = LengthPrefixed(&encoding);
         let mut last_name = None;
         while let Some(name) = parts.next() {
             let versions = parts.next().ok_or("a cell without versions")?;
@@ -80,7 +80,7 @@ impl Record {
 
     /// Returns the record's cells, which exclude the update times.
     pub(super) fn cells(&self) -> impl Iterator<Item = (&[u8], EncodedVersions<'_>)> {
-        let rows = Parts(&self.encoding).rows();
+        let rows = LengthPrefixed(&self.encoding).rows();
         let cells = rows.take_while(|(name, _)| *name != TIMES);
         cells.map(|(name, versions)| (name, EncodedVersions::checked(versions)))
     }
@@ -93,7 +93,7 @@ impl Record {
     /// Returns the time at which each actor last wrote the key. The result is empty if contexts are
     /// not pruned.
     pub(super) fn times(&self) -> UpdateTimes {
-        let mut rows = Parts(&self.encoding).rows();
+        let mut rows = LengthPrefixed(&self.encoding).rows();
         let times = rows.find(|(name, _)| *name == TIMES);
         times.map_or_else(UpdateTimes::default, |(_, times)| {
             UpdateTimes::decode(times).expect("they were checked")
@@ -221,8 +221,8 @@ impl Record {
     /// a cell was removed.
     pub(super) fn patch_since(&self, old: &Self) -> Option<Bytes> {
         let mut patch = Vec::new();
-        let mut old_rows = Parts(&old.encoding).rows().peekable();
-        for (name, versions) in Parts(&self.encoding).rows() {
+        let mut old_rows = LengthPrefixed(&old.encoding).rows().peekable();
+        for (name, versions) in LengthPrefixed(&self.encoding).rows() {
             if old_rows.next_if(|(it, _)| *it == name) != Some((name, versions)) {
                 push_row(name, versions, &mut patch);
             }
@@ -236,7 +236,7 @@ impl Record {
         let mut rows = BTreeMap::new();
         for part in std::iter::once(snapshot).chain(patches) {
             Self::decode(part.clone())?;
-            rows.extend(Parts(part).rows());
+            rows.extend(LengthPrefixed(part).rows());
         }
         let mut encoding = Vec::new();
         for (name, versions) in rows {
@@ -274,16 +274,16 @@ impl fmt::Debug for Record {
 }
 
 /// An iterator over length-prefixed byte strings. It stops at the first incomplete string.
-struct Parts<'a>(&'a [u8]);
+struct LengthPrefixed<'a>(&'a [u8]);
 
-impl<'a> Parts<'a> {
+impl<'a> LengthPrefixed<'a> {
     /// Iterates over the cell names, each paired with the data that follows it.
     fn rows(mut self) -> impl Iterator<Item = (&'a [u8], &'a [u8])> {
         std::iter::from_fn(move || Some((self.next()?, self.next()?)))
     }
 }
 
-impl<'a> Iterator for Parts<'a> {
+impl<'a> Iterator for LengthPrefixed<'a> {
     type Item = &'a [u8];
 
     #[inline]

@@ -10,7 +10,7 @@ use seedbed_sim::{Halt, LocalInstant, NodeId, Reason, SyncTicket};
 use super::clusters::Forwards;
 use super::config::{Conflicts, Hints, Planted, ReadRepair, ReplicaConfig};
 use super::coordinator::{Answer, Caller, Coordinator, Finished, Response, Task};
-use super::gossip::Rumours;
+use super::gossip::HeartbeatHistories;
 use super::membership::{Announcement, Transfer};
 use super::message::{Coordinate, Message, Timer};
 use super::node::{Cx, Handled, Node};
@@ -47,7 +47,7 @@ pub struct Replica {
     /// The tombstones that cannot be removed until other replicas respond, by key.
     pub(super) removals: BTreeMap<Bytes, PendingRemoval>,
     /// The gossip received about other replicas, and this replica's own heartbeat.
-    pub(super) rumours: Rumours,
+    pub(super) rumours: HeartbeatHistories,
     pub(super) heartbeat: u64,
     /// The transfer of newly assigned segments, if one is in progress.
     pub(super) transfer: Option<Transfer>,
@@ -79,7 +79,7 @@ impl NodeRole<Node> for Replica {
             hints_sent: BTreeSet::new(),
             silent_since: BTreeMap::new(),
             removals: BTreeMap::new(),
-            rumours: Rumours::new(),
+            rumours: HeartbeatHistories::new(),
             heartbeat: 0,
             transfer: None,
             leads: None,
@@ -90,7 +90,7 @@ impl NodeRole<Node> for Replica {
         };
         let keys = replica.store.tree.key_count();
         cx.note(Note::Recovered { keys });
-        replica.draw_actor(cx);
+        replica.renew_actor_id(cx);
         replica.hand_over_later(cx);
         for (key, deleted_at) in found.tombstones {
             replica.reap_later(key, deleted_at, cx);
@@ -151,7 +151,7 @@ impl NodeRole<Node> for Replica {
 impl Replica {
     /// Chooses a new actor identifier, so that no dot is used twice. See the invariants in the
     /// [module](super) documentation.
-    pub(super) fn draw_actor(&mut self, cx: &mut Cx<'_>) {
+    pub(super) fn renew_actor_id(&mut self, cx: &mut Cx<'_>) {
         self.actor = match self.config.settings.planted {
             Planted::ReuseDots => ActorId(self.id.0),
             _ => ActorId(cx.random().next_u64() as u32),
@@ -456,7 +456,7 @@ impl Replica {
             Receipt::None => Ok(()),
             Receipt::HandedOver { to, key } => self.send(to, Message::HandedOver { key }, cx),
             Receipt::Adopted { to, epoch } => self.send(to, Message::Adopted(epoch), cx),
-            Receipt::Copied => self.tell_copied(cx),
+            Receipt::Copied => self.report_copied(cx),
             Receipt::Range { to, segments } => self.send_range(to, &segments, cx),
             Receipt::Read { to, answer } => self.send(to, answer, cx),
         }

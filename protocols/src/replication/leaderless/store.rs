@@ -80,7 +80,7 @@ pub(super) enum Receipt {
 
 /// The state that a replica recovers from its disk at startup.
 #[derive(Default)]
-pub(super) struct Found {
+pub(super) struct RecoveredState {
     /// The last ring epoch that the replica had adopted.
     pub(super) epoch: RingEpoch,
     /// The keys that have only a tombstone, each with the time of its deletion.
@@ -92,7 +92,7 @@ impl Store {
         setup: &EngineSetup,
         rings: &Arc<Rings>,
         disk: &mut dyn Disk,
-    ) -> Result<(Self, Found), Halt> {
+    ) -> Result<(Self, RecoveredState), Halt> {
         let (engine, recovery) = open_engine(setup.engine, disk, &setup.options)?;
         let mut store = Self {
             engine,
@@ -109,7 +109,7 @@ impl Store {
             written: Lsn::default(),
             receipts: Receipts::default(),
         };
-        let mut found = Found::default();
+        let mut found = RecoveredState::default();
         let mut rows = store.rows(disk)?;
         let replay =
             |_: &[u8], snapshot: &Bytes, patches: &[Bytes]| Record::replay(snapshot, patches);

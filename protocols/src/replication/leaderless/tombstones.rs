@@ -132,7 +132,7 @@ impl Replica {
 
     fn remove_tombstone(&mut self, key: &Bytes, cx: &mut Cx<'_>) -> Handled {
         self.store.remove(cx.disk(), key)?;
-        self.draw_actor(cx);
+        self.renew_actor_id(cx);
         cx.note(Note::Reaped { key: key.clone() });
         self.discard_hints(key, cx)
     }

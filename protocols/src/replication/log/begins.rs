@@ -19,12 +19,12 @@ const PAYLOAD_BYTES: usize = 4 + 8 + 8;
 
 /// The start of a log, given by the number of its first file and the entry that precedes that file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Begins {
+pub(super) struct LogStart {
     pub(super) number: u32,
     pub(super) before: EntryId,
 }
 
-impl Begins {
+impl LogStart {
     /// The start of a log from which no entries have been dropped.
     pub(super) const AT_ONE: Self = Self {
         number: FIRST,
@@ -102,7 +102,7 @@ pub fn is_file_of_log(name: &str) -> bool {
 }
 
 /// Returns whether the log file with the given number exists.
-pub(super) fn is_there(disk: &mut dyn Disk, number: u32) -> Result<bool, EngineError> {
+pub(super) fn file_exists(disk: &mut dyn Disk, number: u32) -> Result<bool, EngineError> {
     match disk.open(&file_name(number), OpenMode::Existing) {
         Ok(file) => {
             disk.close(file)?;

@@ -3,7 +3,7 @@
 
 use seedbed_sim::Disk;
 
-use super::begins::Begins;
+use super::begins::LogStart;
 use super::segment::{FIRST, GOES_ON, Segment, file_name};
 use super::{EntryId, LogIndex, ReplicatedLog, SEGMENT_KIND};
 use crate::storage::EngineError;
@@ -86,7 +86,7 @@ impl ReplicatedLog {
             return Ok(false);
         }
         let first = self.older.get(count).unwrap_or(&self.active);
-        let begins = Begins {
+        let begins = LogStart {
             number: first.number,
             before: self.id_of(first.before),
         };

@@ -93,7 +93,7 @@ use std::sync::Arc;
 
 use seedbed_sim::{Disk, SyncTicket};
 
-use begins::Begins;
+use begins::LogStart;
 pub use begins::is_file_of_log;
 pub use entry::{
     Call, Entries, Entry, EntryId, Epoch, Limit, LogIndex, NUMBER_BYTES_MAX, Origin, Proposal,
@@ -222,7 +222,7 @@ impl ReplicatedLog {
     ) -> Result<Self, EngineError> {
         if before.index > LogIndex::ZERO {
             let number = FIRST + 1;
-            Begins { number, before }.write(disk)?;
+            LogStart { number, before }.write(disk)?;
         }
         Ok(Self::open_in_files(disk, segment_bytes)?.0)
     }

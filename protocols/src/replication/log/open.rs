@@ -4,15 +4,15 @@ use std::collections::VecDeque;
 
 use seedbed_sim::Disk;
 
-use super::begins::{Begins, is_there};
+use super::begins::{LogStart, file_exists};
 use super::segment::{FIRST, GOES_ON, Mark, Segment, file_name, note_mark};
 use super::{Epoch, FILE_KIND, LogIndex, SEGMENT_KIND, codec, last_epoch, note_epoch};
 use crate::storage::EngineError;
 use crate::storage::frame::{BadEnd, FrameLog, FrameOptions, RecoveredLog};
 
 /// The log state recovered from the files.
-pub(super) struct Found {
-    pub(super) begins: Begins,
+pub(super) struct RecoveredFiles {
+    pub(super) begins: LogStart,
     /// The log's files. There is always at least one.
     pub(super) segments: VecDeque<Segment>,
     pub(super) written: LogIndex,
@@ -22,13 +22,13 @@ pub(super) struct Found {
 
 /// Reads all log files, or creates the first one. If `looks_ahead` is set, the log may span several
 /// files.
-pub(super) fn read(disk: &mut dyn Disk, looks_ahead: bool) -> Result<Found, EngineError> {
-    let mut begins = Begins::AT_ONE;
+pub(super) fn read(disk: &mut dyn Disk, looks_ahead: bool) -> Result<RecoveredFiles, EngineError> {
+    let mut begins = LogStart::AT_ONE;
     let mut reader = Reader::after(begins);
     let first = match reader.read(disk, FIRST, looks_ahead) {
         // The file may instead hold the start record of a log whose oldest entries were dropped.
         Err(foreign @ EngineError::Format { .. }) => {
-            begins = Begins::read(disk).map_err(|error| match error {
+            begins = LogStart::read(disk).map_err(|error| match error {
                 EngineError::Format { .. } => foreign,
                 other => other,
             })?;
@@ -43,7 +43,7 @@ pub(super) fn read(disk: &mut dyn Disk, looks_ahead: bool) -> Result<Found, Engi
         let number = segments[segments.len() - 1].number + 1;
         segments.push_back(reader.read(disk, number, true)?);
     }
-    Ok(Found {
+    Ok(RecoveredFiles {
         begins,
         segments,
         written: reader.written,
@@ -64,7 +64,7 @@ struct Reader {
 }
 
 impl Reader {
-    fn after(begins: Begins) -> Self {
+    fn after(begins: LogStart) -> Self {
         let before = begins.before;
         let is_cut = before.index > LogIndex::ZERO;
         Self {
@@ -86,7 +86,7 @@ impl Reader {
         number: u32,
         looks_ahead: bool,
     ) -> Result<Segment, EngineError> {
-        let is_followed = looks_ahead && is_there(disk, number + 1)?;
+        let is_followed = looks_ahead && file_exists(disk, number + 1)?;
         let options = FrameOptions {
             bad_end: match is_followed {
                 true => BadEnd::IsCorrupt,

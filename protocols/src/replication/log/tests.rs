@@ -330,7 +330,7 @@ fn what_was_cut_off_does_not_come_back_in_a_crash() {
 }
 
 /// Converts each `Stretch` to an `(epoch, first, last)` tuple.
-fn told(stretches: &[Stretch]) -> Vec<(u64, u64, u64)> {
+fn as_tuples(stretches: &[Stretch]) -> Vec<(u64, u64, u64)> {
     let one = |it: &Stretch| (it.epoch, it.first, it.last);
     stretches.iter().map(one).collect()
 }
@@ -340,20 +340,23 @@ fn a_log_tells_its_epochs_and_what_was_last_cut_off_it() {
     let mut disk = disk();
     let mut log = grown(&mut disk, &[(2, 1), (1, 1), (2, 3), (2, 4)]);
     let all = log.stretches(LogIndex::ZERO);
-    assert_eq!(told(&all), [(1, 1, 3), (3, 4, 5), (4, 6, 7)]);
-    assert_eq!(told(&log.stretches(LogIndex(4))), [(3, 5, 5), (4, 6, 7)]);
+    assert_eq!(as_tuples(&all), [(1, 1, 3), (3, 4, 5), (4, 6, 7)]);
+    assert_eq!(
+        as_tuples(&log.stretches(LogIndex(4))),
+        [(3, 5, 5), (4, 6, 7)]
+    );
     assert_eq!(log.cut_off(), []);
     // A follower may have to rewind in several steps, which are recorded as a single truncation.
     for to in [6, 4, 2] {
         log.truncate(&mut disk, LogIndex(to)).unwrap();
     }
-    assert_eq!(told(log.cut_off()), [(1, 3, 3), (3, 4, 5), (4, 6, 7)]);
+    assert_eq!(as_tuples(log.cut_off()), [(1, 3, 3), (3, 4, 5), (4, 6, 7)]);
     // Truncating the replacement entries counts as a separate truncation.
     log.append_all(&mut disk, Entries::new([entry(3, 5)].into()))
         .unwrap();
-    assert_eq!(told(log.cut_off()), [(1, 3, 3), (3, 4, 5), (4, 6, 7)]);
+    assert_eq!(as_tuples(log.cut_off()), [(1, 3, 3), (3, 4, 5), (4, 6, 7)]);
     log.truncate(&mut disk, LogIndex(2)).unwrap();
-    assert_eq!(told(log.cut_off()), [(5, 3, 3)]);
+    assert_eq!(as_tuples(log.cut_off()), [(5, 3, 3)]);
     assert_eq!(opened(&mut disk).cut_off(), []);
 }
 

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use seedbed_sim::NodeId;
 
 use super::data::Data;
-use super::parts::{Parts, push_number, push_part, push_vector};
+use super::parts::{PartReader, push_number, push_part, push_vector};
 use crate::versioning::{Dot, VersionVector};
 
 /// The time at which a leader accepted a write, according to the leader's [`Clock`](super::Clock).
@@ -110,7 +110,7 @@ impl Change {
 
     /// Decodes a stored change, or returns a description of the problem.
     pub(super) fn decode(bytes: &[u8]) -> Result<Self, String> {
-        let mut parts = Parts::new(bytes);
+        let mut parts = PartReader::new(bytes);
         let change = Self {
             dot: parts.dot()?,
             leader: parts.node()?,
@@ -143,7 +143,7 @@ pub(super) fn push_stamp(stamp: Stamp, out: &mut Vec<u8>) {
     push_number(stamp.logical.into(), out);
 }
 
-pub(super) fn read_stamp(parts: &mut Parts<'_>) -> Result<Stamp, String> {
+pub(super) fn read_stamp(parts: &mut PartReader<'_>) -> Result<Stamp, String> {
     Ok(Stamp {
         time: parts.number()?,
         logical: parts.small()?,

@@ -106,7 +106,7 @@ impl Replica {
     /// Returns whether this leader has granted `key` to a leader other than `claimant`.
     fn is_granted_to_other(&self, key: &Bytes, claimant: NodeId) -> bool {
         match &self.eviction {
-            Some(eviction) => eviction.grants.is_held_against(key, claimant),
+            Some(eviction) => eviction.grants.is_held_by_other(key, claimant),
             None => self
                 .claims
                 .granted

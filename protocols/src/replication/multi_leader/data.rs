@@ -6,14 +6,14 @@ use bytes::{BufMut, Bytes, BytesMut};
 use seedbed_sim::{NodeId, WallTime};
 
 use super::change::Stamp;
-use super::parts::{Parts, push_number, push_part};
+use super::parts::{PartReader, push_number, push_part};
 use crate::crdt::{self, DataType, Encode, Origin, Update, Value};
 use crate::kv::{Content, Operation};
 use crate::versioning::{ActorId, HybridTimestamp};
 
 /// The size in bytes of a list item's prefix. The prefix holds the timestamp and leader of the
 /// change that added the item, and these determine the item's position.
-const PLACE_BYTES: usize = 16;
+const POSITION_BYTES: usize = 16;
 
 /// The counter types that a cluster can use, by name.
 pub(super) const COUNTERS: &[(&str, DataType)] = &[
@@ -71,7 +71,7 @@ impl Writer {
     /// Returns the list item for `element`. A list is stored as a set whose elements are prefixed
     /// with their position.
     fn item(self, element: &[u8]) -> Bytes {
-        let mut item = BytesMut::with_capacity(PLACE_BYTES + element.len());
+        let mut item = BytesMut::with_capacity(POSITION_BYTES + element.len());
         item.put_u64(self.stamp.time);
         item.put_u32(self.stamp.logical);
         item.put_u32(self.leader.0);
@@ -173,7 +173,7 @@ impl Data {
             _ => None,
         };
         if let Some(items) = elements(Kind::List) {
-            let items = items.iter().map(|it| it.slice(PLACE_BYTES..));
+            let items = items.iter().map(|it| it.slice(POSITION_BYTES..));
             return Some(Content::Elements(items.collect()));
         }
         if let Some(elements) = elements(Kind::Set) {
@@ -208,7 +208,7 @@ impl Data {
 
     /// Decodes stored data, or returns a description of the problem.
     pub(super) fn decode(bytes: &[u8]) -> Result<Self, String> {
-        let mut parts = Parts::new(bytes);
+        let mut parts = PartReader::new(bytes);
         let mut data = Self::default();
         while !parts.rest().is_empty() {
             let kind = KINDS.get(parts.small()? as usize);

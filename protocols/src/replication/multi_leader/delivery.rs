@@ -79,7 +79,7 @@ impl Replica {
         }
         let here = self.surroundings(cx);
         for (key, conflict) in self.store.merge(cx.disk(), records, seen, here)? {
-            self.tell_conflict(key, conflict, cx);
+            self.report_conflict(key, conflict, cx);
         }
         let records = records.len() as u64;
         cx.note(Note::TookCopy { from, records });
@@ -135,7 +135,7 @@ impl Replica {
         let here = self.surroundings(cx);
         let change = &sent.change;
         if let Some(conflict) = self.store.apply(cx.disk(), sent.clone(), here)? {
-            self.tell_conflict(change.key.clone(), conflict, cx);
+            self.report_conflict(change.key.clone(), conflict, cx);
         }
         self.settle_grant(change, cx)?;
         match change.update {

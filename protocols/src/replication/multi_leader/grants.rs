@@ -11,7 +11,7 @@ use bytes::Bytes;
 use seedbed_sim::{Disk, Halt, NodeId};
 
 use super::change::Change;
-use super::parts::{Parts, push_number, push_part, push_vector};
+use super::parts::{PartReader, push_number, push_part, push_vector};
 use super::store::Store;
 use crate::storage;
 use crate::versioning::VersionVector;
@@ -50,7 +50,7 @@ impl Grants {
     }
 
     /// Returns whether a leader other than `claimant` holds `key`.
-    pub(super) fn is_held_against(&self, key: &Bytes, claimant: NodeId) -> bool {
+    pub(super) fn is_held_by_other(&self, key: &Bytes, claimant: NodeId) -> bool {
         let mut grants = self.0.iter();
         grants.any(|((holder, _), grant)| *holder != claimant && grant.key == *key)
     }
@@ -105,7 +105,7 @@ fn row_key((leader, number): ClaimId) -> Bytes {
 }
 
 fn decode(claim: &[u8], value: &[u8]) -> Result<(ClaimId, Grant), String> {
-    let (mut claim, mut value) = (Parts::new(claim), Parts::new(value));
+    let (mut claim, mut value) = (PartReader::new(claim), PartReader::new(value));
     let id = (claim.node()?, claim.number()?);
     let grant = Grant {
         key: Bytes::copy_from_slice(value.part()?),

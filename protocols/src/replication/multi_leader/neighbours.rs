@@ -135,7 +135,7 @@ impl Replica {
             0
         };
         let last_seen = std::mem::replace(&mut known.seen, seen.clone());
-        known.place = self.store.place_after(place, &seen);
+        known.place = self.store.position_after(place, &seen);
         let place = known.place;
         if !seen.dominates(&self.store.cut) {
             return match asks || last_seen == seen {

@@ -19,9 +19,9 @@ pub(super) fn push_vector(vector: &VersionVector, out: &mut Vec<u8>) {
 }
 
 /// A reader of parts and numbers from the front of a slice. Its errors describe what is missing.
-pub(super) struct Parts<'a>(Reader<'a>);
+pub(super) struct PartReader<'a>(Reader<'a>);
 
-impl<'a> Parts<'a> {
+impl<'a> PartReader<'a> {
     pub(super) fn new(bytes: &'a [u8]) -> Self {
         Self(Reader::new(bytes))
     }

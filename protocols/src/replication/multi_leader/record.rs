@@ -17,7 +17,7 @@ use super::change::{Change, Stamp, Update, push_dot, push_stamp, read_stamp};
 use super::config::{Conflicts, HandlerRuns, Planted, Settings};
 use super::data::Data;
 use super::handler::Surroundings;
-use super::parts::{Parts, push_number, push_part, push_vector};
+use super::parts::{PartReader, push_number, push_part, push_vector};
 use super::texts::{Text, Texts};
 use super::transform::Shared;
 use crate::kv::Content;
@@ -423,7 +423,7 @@ impl Record {
 
     /// Decodes a stored record, or returns a description of the problem.
     pub(super) fn decode(bytes: &[u8]) -> Result<Self, String> {
-        let mut parts = Parts::new(bytes);
+        let mut parts = PartReader::new(bytes);
         let mut versions = Vec::new();
         for _ in 0..parts.number()? {
             versions.push(Version {
@@ -458,7 +458,7 @@ fn push_optional(part: Option<&[u8]>, out: &mut Vec<u8>) {
     }
 }
 
-fn read_optional(parts: &mut Parts<'_>) -> Result<Option<Bytes>, String> {
+fn read_optional(parts: &mut PartReader<'_>) -> Result<Option<Bytes>, String> {
     match parts.number()? {
         0 => Ok(None),
         _ => Ok(Some(Bytes::copy_from_slice(parts.part()?))),

@@ -89,7 +89,7 @@ impl NodeRole<Node> for Replica {
             eviction.hear(from, cx.clock());
         }
         match message {
-            Message::Request(asked) => self.on_asked(&asked, cx),
+            Message::Request(asked) => self.on_client_request(&asked, cx),
             Message::Changes { changes, has_more } => {
                 self.on_changes(from, (&changes, has_more), cx)
             }
@@ -164,7 +164,7 @@ impl Replica {
     }
 
     /// Handles a client's request.
-    fn on_asked(&mut self, asked: &Arc<Asked>, cx: &mut Cx<'_>) -> Handled {
+    fn on_client_request(&mut self, asked: &Arc<Asked>, cx: &mut Cx<'_>) -> Handled {
         let key = asked.operation.key();
         if asked.operation.is_read() {
             return self.read(asked, cx);
@@ -213,7 +213,7 @@ impl Replica {
         let resolved = unresolved.and_then(|values| settings.handler.call(&values, here));
         if let Some(value) = resolved {
             if let Some(conflict) = record.discarded_by(&value) {
-                self.tell_conflict(key.clone(), conflict, cx);
+                self.report_conflict(key.clone(), conflict, cx);
             }
             self.accept(key.clone(), Update::Put(value), cx)?;
             record = self.store.get(cx.disk(), key)?.unwrap_or_default();
@@ -355,7 +355,7 @@ impl Replica {
         self.spread(&[sent], cx)
     }
 
-    pub(super) fn tell_conflict(&mut self, key: Bytes, conflict: Conflict, cx: &mut Cx<'_>) {
+    pub(super) fn report_conflict(&mut self, key: Bytes, conflict: Conflict, cx: &mut Cx<'_>) {
         if self.config.settings.planted == Planted::HideConflicts {
             return;
         }

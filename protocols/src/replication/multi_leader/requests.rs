@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 
 use seedbed_sim::NodeId;
 
-use super::parts::{Parts, push_number};
+use super::parts::{PartReader, push_number};
 use crate::replication::log::Call;
 use crate::storage::Change;
 
@@ -77,14 +77,14 @@ impl Requests {
 
     /// Restores an entry from a stored row. `client` is the row's key without its prefix.
     pub(super) fn recover(&mut self, client: &[u8], value: &[u8]) -> Result<(), String> {
-        let mut parts = Parts::new(value);
+        let mut parts = PartReader::new(value);
         let call = Call {
             session: u32::try_from(parts.number()?).map_err(|error| error.to_string())?,
             number: parts.number()?,
         };
         let again = Admission::Applied(parts.number()?);
         self.latest
-            .insert(Parts::new(client).node()?, (call, again));
+            .insert(PartReader::new(client).node()?, (call, again));
         parts.finish()
     }
 }

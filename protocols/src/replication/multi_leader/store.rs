@@ -443,7 +443,7 @@ impl Store {
 
     /// Starting at log position `place`, skips the changes that are in `seen` and returns the next
     /// position.
-    pub(super) fn place_after(&self, place: u64, seen: &VersionVector) -> u64 {
+    pub(super) fn position_after(&self, place: u64, seen: &VersionVector) -> u64 {
         let from = place.max(self.first);
         let behind = self.changes_from(from);
         let known = behind.take_while(|it| seen.contains(it.change.dot));

@@ -16,7 +16,7 @@ use ropey::Rope;
 
 use self::versions::{push_versions, read_versions};
 use self::window::Window;
-use super::parts::{Parts, push_number, push_part};
+use super::parts::{PartReader, push_number, push_part};
 use super::transform::Shared;
 use crate::crdt::sequence::{Document, InsertionOrder, Operation};
 use crate::kv::{CausalContext, Operation as Request};
@@ -117,7 +117,7 @@ impl Text {
     /// Applies the edits that [`write`](Self::write) returned on another leader. Returns a
     /// description of the problem if they are invalid.
     pub(super) fn apply(&mut self, edits: &[u8]) -> Result<(), String> {
-        let mut parts = Parts::new(edits);
+        let mut parts = PartReader::new(edits);
         match self {
             Self::Sequence(document) => {
                 while !parts.rest().is_empty() {
@@ -187,7 +187,7 @@ impl Text {
 
     /// Decodes a text, or returns a description of why the encoding is invalid.
     pub(super) fn decode(bytes: &[u8]) -> Result<Self, String> {
-        let mut parts = Parts::new(bytes);
+        let mut parts = PartReader::new(bytes);
         match parts.number()? {
             SEQUENCE => {
                 let document = Document::decode(parts.rest()).map_err(|error| error.to_string())?;

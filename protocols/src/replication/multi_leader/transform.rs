@@ -37,7 +37,7 @@ use super::config::{Conflicts, Planted, Settings};
 use super::message::{Asked, Message};
 use super::neighbours::now;
 use super::node::{Cx, Handled};
-use super::parts::{Parts, push_number, push_part, push_vector};
+use super::parts::{PartReader, push_number, push_part, push_vector};
 use super::replica::Replica;
 use super::store::{Patch, Receipt};
 use super::texts::{Text, Texts, intended};
@@ -119,7 +119,7 @@ impl Shared {
         if *revision == self.client.revision().next() && fits {
             self.ordered.retain(|it| it.revision > *revision);
             self.applied.set(id.actor, id.counter);
-            let message = self.in_its_place(committed);
+            let message = self.server_message_for(committed);
             self.client.receive(message);
         }
         Ok(())
@@ -128,7 +128,7 @@ impl Shared {
     /// Converts an ordered edit to a server message for this replica. After adopting a copy of
     /// another replica's text, a replica can only estimate where its own pending edits belong. If
     /// the first leader placed them differently, the first leader's text takes precedence.
-    fn in_its_place(&self, committed: CommittedOperation) -> ServerMessage {
+    fn server_message_for(&self, committed: CommittedOperation) -> ServerMessage {
         let CommittedOperation {
             revision,
             id,
@@ -188,7 +188,7 @@ impl Shared {
         }
     }
 
-    pub(super) fn decode(parts: &mut Parts<'_>) -> Result<Self, String> {
+    pub(super) fn decode(parts: &mut PartReader<'_>) -> Result<Self, String> {
         let mut client = parts.part()?;
         let client = Client::decode(&mut client).map_err(|error| error.to_string())?;
         let applied = parts.vector()?;

@@ -145,7 +145,11 @@ impl Appointments {
         }
         let mut holders = Vec::new();
         for leader in self.since(latest(ends), replicas) {
-            holders = all_are_heard(&config.settings.acknowledgement, leader, (replicas, ends))?;
+            holders = holders_if_enough_responded(
+                &config.settings.acknowledgement,
+                leader,
+                (replicas, ends),
+            )?;
         }
         let answered = replicas.iter().copied().filter(|it| ends.contains_key(it));
         let mut may_lead = answered.filter(|it| !config.settings.never_lead.contains(it));
@@ -231,7 +235,7 @@ fn latest(ends: &LogEnds) -> Epoch {
 
 /// Returns the replicas that may hold a leader's acknowledged writes. Returns an error unless
 /// enough of them have responded to guarantee that at least one respondent holds those writes.
-fn all_are_heard(
+fn holders_if_enough_responded(
     acknowledgement: &Acknowledgement,
     leader: NodeId,
     (replicas, ends): (&[NodeId], &LogEnds),

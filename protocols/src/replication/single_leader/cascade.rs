@@ -118,7 +118,7 @@ impl Relay {
     /// abandoned, and the log now starts at a later position.
     pub(super) fn on_copy_taken(&mut self, core: &Core, cx: &mut Cx<'_>) {
         self.copies = Copies::default();
-        self.slots.are_cut(core.log.before().index, cx);
+        self.slots.on_log_dropped(core.log.before().index, cx);
     }
 
     pub(super) fn on_heartbeat_due(&mut self, core: &mut Core, cx: &mut Cx<'_>) -> Handled {
@@ -136,14 +136,14 @@ impl Relay {
 
 /// The state used to monitor the upstream of a follower that is allowed to switch to the leader.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Watch {
+pub(super) struct UpstreamMonitor {
     /// The configured upstream.
     upstream: NodeId,
     /// The time of the last message from the current upstream.
     heard_at: LocalInstant,
 }
 
-impl Watch {
+impl UpstreamMonitor {
     /// Starts monitoring the upstream for silence, or returns `None` if the follower is not allowed
     /// to switch.
     pub(super) fn boot(core: &Core, upstream: NodeId, cx: &mut Cx<'_>) -> Option<Self> {

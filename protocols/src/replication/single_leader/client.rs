@@ -63,7 +63,7 @@ impl NodeRole<Node> for Client {
             seen: Tokens::default(),
             calls: Calls::boot(cx.disk())?,
         };
-        client.ask_how_far(cx);
+        client.poll_positions(cx);
         Ok(client)
     }
 
@@ -130,7 +130,7 @@ impl NodeRole<Node> for Client {
         match timer {
             Timer::GiveUp(call) => self.on_give_up(call, cx),
             Timer::Retry(call) => self.on_retry(call, cx),
-            Timer::HowFar => self.ask_how_far(cx),
+            Timer::HowFar => self.poll_positions(cx),
             Timer::StoreSilent(call) => self.on_store_silent(call, cx),
             other => unreachable!("no client sets {other:?}"),
         }
@@ -383,7 +383,7 @@ impl Client {
 
     /// Polls all replicas for their log positions if the routing policy limits replica lag, and
     /// schedules the next poll.
-    fn ask_how_far(&mut self, cx: &mut Cx<'_>) {
+    fn poll_positions(&mut self, cx: &mut Cx<'_>) {
         let Some(Guarded {
             guard: Guard::LagCap { ask_every, .. },
             ..

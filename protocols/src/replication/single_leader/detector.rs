@@ -242,7 +242,7 @@ mod tests {
     /// Feeds a detector 100,000 in-order heartbeats with delays sampled from `late`. Returns the
     /// number of false suspicions and the mean time in milliseconds that it would take to detect a
     /// failure.
-    fn judged(mut detector: Detector, late: &Distribution) -> (u64, u64) {
+    fn evaluate(mut detector: Detector, late: &Distribution) -> (u64, u64) {
         let mut stream = Stream::named(Seed(1), "late");
         let (mut mistakes, mut patience) = (0, 0);
         let mut last = Span::ZERO;
@@ -267,18 +267,18 @@ mod tests {
         let mean = |millis| Distribution::exponential(Span::from_millis(millis)).expect("a mean");
         let (calm, busy) = (mean(2), mean(40));
         let (short, long) = (timeout(120), timeout(300));
-        assert_eq!(judged(short.clone(), &calm), (0, 120));
-        assert_eq!(judged(short, &busy), (7_546, 120));
-        assert_eq!(judged(long.clone(), &calm), (0, 300));
-        assert_eq!(judged(long, &busy), (87, 300));
-        assert_eq!(judged(phi(8), &calm), (0, 120));
-        let (mistakes, patience) = judged(phi(8), &busy);
+        assert_eq!(evaluate(short.clone(), &calm), (0, 120));
+        assert_eq!(evaluate(short, &busy), (7_546, 120));
+        assert_eq!(evaluate(long.clone(), &calm), (0, 300));
+        assert_eq!(evaluate(long, &busy), (87, 300));
+        assert_eq!(evaluate(phi(8), &calm), (0, 120));
+        let (mistakes, patience) = evaluate(phi(8), &busy);
         assert!(
             mistakes < 150 && patience < 320,
             "{mistakes} in {patience} ms"
         );
         // A lower threshold detects failures sooner but makes more mistakes.
-        let (more, less) = judged(phi(3), &busy);
+        let (more, less) = evaluate(phi(3), &busy);
         assert!(more > 1_000 && less < 200, "{more} in {less} ms");
     }
 }

@@ -266,9 +266,11 @@ impl Replica {
     fn has_leader(&self, cx: &Cx<'_>) -> bool {
         let member = self.member.as_ref().expect("only members vote");
         let is_led = match &self.role {
-            Role::Leader(leader) => {
-                leader.hears_majority(member.majority(), member.timeout.unwrap_or(Span::MAX), cx)
-            }
+            Role::Leader(leader) => leader.has_majority_contact(
+                member.majority(),
+                member.timeout.unwrap_or(Span::MAX),
+                cx,
+            ),
             Role::Follower(_) => member.is_led(cx),
             Role::Unled(_) => false,
         };
@@ -421,7 +423,7 @@ impl Replica {
         };
         if let Role::Leader(leader) = &self.role
             && let Some(timeout) = member.timeout
-            && !leader.hears_majority(member.majority(), timeout, cx)
+            && !leader.has_majority_contact(member.majority(), timeout, cx)
         {
             member.hears(cx);
             let epoch = self.core.config.epoch;

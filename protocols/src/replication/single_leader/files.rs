@@ -29,14 +29,14 @@ pub(super) fn finish_copy(config: &ReplicaConfig, disk: &mut dyn Disk) -> Result
         && config.settings.planted != Planted::ForgetHalfCopy
         && let Some(copy) = Copy::whole(disk)?
     {
-        put_in_place(config, copy, disk)?;
+        install_copy(config, copy, disk)?;
     }
     Ok(())
 }
 
 /// Replaces the log and the engine with a copy. The installation can be restarted after a crash at
 /// any point.
-pub(super) fn put_in_place(
+pub(super) fn install_copy(
     config: &ReplicaConfig,
     mut copy: Copy,
     disk: &mut dyn Disk,

@@ -4,7 +4,7 @@ use seedbed_sim::{LocalInstant, NodeId};
 
 use super::acknowledgement::{Level, Wait};
 use super::apply::Applier;
-use super::cascade::{Relay, Watch};
+use super::cascade::{Relay, UpstreamMonitor};
 use super::message::Message;
 use super::note::Note;
 use super::planted::Planted;
@@ -26,7 +26,7 @@ pub(super) struct Follower {
     pub(super) relay: Relay,
     /// The monitor for the upstream replica. It is present only if the upstream is another follower
     /// and this follower is allowed to switch away from it.
-    pub(super) watch: Option<Watch>,
+    pub(super) watch: Option<UpstreamMonitor>,
     /// Whether the follower's log is known to be a prefix of its leader's log. This is always true
     /// with a fixed leader, whereas an elected leader must first confirm that the logs match.
     is_joined: bool,
@@ -60,7 +60,7 @@ impl Follower {
             sync_state: SyncState::InSync,
             copy: None,
             relay: Relay::boot(core, cx),
-            watch: Watch::boot(core, leader, cx),
+            watch: UpstreamMonitor::boot(core, leader, cx),
             is_joined: true,
             skips: None,
             applier: Applier::new(core),
@@ -162,11 +162,11 @@ impl Follower {
         // Overlapping entries can be skipped, because entries never change.
         let entries = entries.part(written.next(), Limit::NONE);
         self.is_joined = true;
-        self.is_sent(core, entries.first(), end.max(last), cx);
+        self.begin_catching_up(core, entries.first(), end.max(last), cx);
         self.confirm(core, Level::Received, last, cx);
         core.log.append_all(cx.disk(), entries)?;
         self.confirm(core, Level::Written, last, cx);
-        self.hears_commit(core, end, cx)?;
+        self.on_commit(core, end, cx)?;
         if core.config.settings.planted == Planted::ConfirmBeforeSync {
             cx.send(self.leader, Message::AppendOk { durable: last });
         }
@@ -175,7 +175,7 @@ impl Follower {
     }
 
     /// Updates the sync state when the requested entries start to arrive.
-    fn is_sent(&mut self, core: &Core, first: LogIndex, end: LogIndex, cx: &mut Cx<'_>) {
+    fn begin_catching_up(&mut self, core: &Core, first: LogIndex, end: LogIndex, cx: &mut Cx<'_>) {
         if let SyncState::TakingCopy { .. } = self.sync_state {
             // The entries are available from a log after all. If they stop arriving, the copy can
             // resume from the parts already on disk.
@@ -213,7 +213,7 @@ impl Follower {
         if !self.is_joined {
             return self.ask_unless_asked(core, cx);
         }
-        self.hears_commit(core, end, cx)?;
+        self.on_commit(core, end, cx)?;
         let lacks_nothing = core.log.written() >= end;
         if lacks_nothing && matches!(self.sync_state, SyncState::Requested { .. }) {
             self.sync_state = SyncState::InSync;
@@ -270,7 +270,7 @@ impl Follower {
 
     /// Records that the leader has acknowledged all entries up to `end`, which allows a member to
     /// apply them.
-    fn hears_commit(&mut self, core: &mut Core, end: LogIndex, cx: &mut Cx<'_>) -> Handled {
+    fn on_commit(&mut self, core: &mut Core, end: LogIndex, cx: &mut Cx<'_>) -> Handled {
         if core.is_member() && self.is_joined && end > core.committed {
             core.committed = end;
             self.apply(core, cx)?;

@@ -4,7 +4,7 @@
 use seedbed_sim::{Halt, NodeId};
 
 use super::follower::Follower;
-use super::long_reads::Which;
+use super::long_reads::CancelScope;
 use super::message::Message;
 use super::note::Note;
 use super::replica::{Replica, Role};
@@ -75,7 +75,7 @@ impl Replica {
         let follows = matches!(&self.role, Role::Follower(it) if it.leader() == from);
         let follows = follows && epoch == known;
         match follows {
-            true => member.hears_again(self.core.config.settings.heartbeat, cx),
+            true => member.record_heartbeat_interval(self.core.config.settings.heartbeat, cx),
             false => member.detector.forget(),
         }
         member.hears(cx);
@@ -132,7 +132,7 @@ impl Replica {
         core.committed = core.committed.min(to);
         cx.note(Note::Rewound { to, entries });
         if takes_back {
-            core.cancel_long_reads(Which::All, cx);
+            core.cancel_long_reads(CancelScope::All, cx);
             core.rebuild(cx.disk())?;
             member.reign.set_rebuilds(cx.disk(), false)?;
         }

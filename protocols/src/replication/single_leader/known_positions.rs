@@ -24,7 +24,7 @@ use crate::replication::log::LogIndex;
 /// The number of intervals into which the maximum lag is divided. Positions reported within one
 /// interval are stored as a single position with the earliest time. This bounds memory use, but a
 /// replica whose lag is close to the limit may be treated as exceeding it.
-const PARTS: u64 = 512;
+const LAG_INTERVALS: u64 = 512;
 
 /// A record of the positions that leaders have acknowledged, with the time at which each was
 /// reported.
@@ -54,7 +54,7 @@ impl KnownPositions {
         if position.1 == LogIndex::ZERO || !is_news {
             return;
         }
-        let part = Span::from_nanos(lag_max.as_nanos() / PARTS);
+        let part = Span::from_nanos(lag_max.as_nanos() / LAG_INTERVALS);
         if let Some((Some(since), last)) = self.positions.back_mut()
             && now.since(*since) < part
         {
@@ -146,7 +146,7 @@ mod tests {
     fn what_is_remembered_is_bounded_and_errs_on_the_safe_side() {
         let said: Vec<(u64, u64)> = (1..=100_000).map(|n| (n / 10, n)).collect();
         let known = heard(false, &said);
-        assert!(known.positions.len() as u64 <= PARTS + 2);
+        assert!(known.positions.len() as u64 <= LAG_INTERVALS + 2);
         assert!(!known.is_within(SECOND, end(1, 89_980)));
         assert!(known.is_within(SECOND, end(1, 90_200)));
     }

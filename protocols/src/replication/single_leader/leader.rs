@@ -12,7 +12,7 @@ use super::acknowledgement::{CommitPoint, Confirmed, UNACKNOWLEDGED_MAX};
 use super::cascade::dismiss_guests;
 use super::commits::{Commits, silence_max};
 use super::copies::Copies;
-use super::long_reads::Which;
+use super::long_reads::CancelScope;
 use super::message::{Message, Timer};
 use super::note::Note;
 use super::planted::Planted;
@@ -79,7 +79,7 @@ impl Leader {
         cx: &mut Cx<'_>,
     ) -> Result<Self, Halt> {
         // A leader cannot delay applying its own writes.
-        core.cancel_long_reads(Which::Holding, cx);
+        core.cancel_long_reads(CancelScope::Holding, cx);
         core.state.accept_unapplied(cx.disk(), &mut core.log)?;
         let epoch = core.config.epoch;
         let first = Arc::new(state::reign(cx.node(), epoch));
@@ -128,7 +128,7 @@ impl Leader {
 
     /// Returns whether at least `majority` members, including the leader, have been in contact
     /// within `silence`.
-    pub(super) fn hears_majority(&self, majority: usize, silence: Span, cx: &Cx<'_>) -> bool {
+    pub(super) fn has_majority_contact(&self, majority: usize, silence: Span, cx: &Cx<'_>) -> bool {
         let now = cx.clock();
         let is_heard = |it: &&FollowerProgress| now.since(it.heard_at) < silence;
         1 + self.members().filter(is_heard).count() >= majority

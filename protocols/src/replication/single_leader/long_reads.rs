@@ -125,8 +125,8 @@ impl Core {
     }
 
     /// Cancels either all long reads or only those that block the log.
-    pub(super) fn cancel_long_reads(&mut self, which: Which, cx: &mut Cx<'_>) {
-        let is_cancelled = |it: &OpenRead| which == Which::All || it.holds();
+    pub(super) fn cancel_long_reads(&mut self, which: CancelScope, cx: &mut Cx<'_>) {
+        let is_cancelled = |it: &OpenRead| which == CancelScope::All || it.holds();
         let reads = std::mem::take(&mut self.long_reads.reads);
         let (cancelled, left): (Vec<_>, _) = reads.into_iter().partition(is_cancelled);
         self.long_reads.reads = left;
@@ -139,11 +139,11 @@ impl Core {
             cx.note(Note::CancelledRead { client });
             cx.send(client, Message::Refused { call, reason });
         }
-        self.let_apply(cx);
+        self.clear_cancel_timer(cx);
     }
 
     /// Stops the timer that would cancel long reads, once those reads no longer block any entries.
-    fn let_apply(&mut self, cx: &mut Cx<'_>) {
+    fn clear_cancel_timer(&mut self, cx: &mut Cx<'_>) {
         if let Some(timer) = self.long_reads.cancels.take() {
             cx.cancel_timer(timer);
         }
@@ -171,7 +171,7 @@ impl Core {
 
 /// The set of long reads to cancel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Which {
+pub(super) enum CancelScope {
     /// All long reads, because the engine that they read from is being replaced.
     All,
     /// The long reads that block the log from being applied.
@@ -198,7 +198,7 @@ impl Replica {
     }
 
     /// Starts a long read of the currently applied state.
-    pub(super) fn read_for_long(
+    pub(super) fn start_long_read(
         &mut self,
         client: NodeId,
         (call, key): (Call, &Bytes),
@@ -215,7 +215,7 @@ impl Replica {
     pub(super) fn on_long_read_done(&mut self, number: u64, cx: &mut Cx<'_>) -> Handled {
         self.core.end_long_read(number, cx)?;
         if !self.core.long_reads.reads.iter().any(OpenRead::holds) {
-            self.core.let_apply(cx);
+            self.core.clear_cancel_timer(cx);
         }
         self.apply_what_waited(cx)
     }
@@ -224,7 +224,7 @@ impl Replica {
     /// entries.
     pub(super) fn on_cancel_long_reads(&mut self, cx: &mut Cx<'_>) -> Handled {
         self.core.long_reads.cancels = None;
-        self.core.cancel_long_reads(Which::Holding, cx);
+        self.core.cancel_long_reads(CancelScope::Holding, cx);
         self.apply_what_waited(cx)
     }
 

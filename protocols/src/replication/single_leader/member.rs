@@ -119,7 +119,7 @@ impl Member {
     /// Records another message from the current leader. Intervals shorter than the heartbeat
     /// interval are rounded up, because frequent messages from a busy leader do not indicate how
     /// long it may be silent later.
-    pub(super) fn hears_again(&mut self, heartbeat: Span, cx: &Cx<'_>) {
+    pub(super) fn record_heartbeat_interval(&mut self, heartbeat: Span, cx: &Cx<'_>) {
         if let Some(at) = self.heard_at {
             let after = cx.clock().since(at);
             self.detector.beats(after.max(heartbeat));

@@ -50,7 +50,7 @@ pub const CLOCK_ERROR_PPM_MAX: u32 = 100_000;
 /// A read that is waiting for a confirmation round. At most [`WAITING_READS_MAX`] reads can wait,
 /// and further reads are refused.
 #[derive(Clone, Debug)]
-struct Waiting {
+struct PendingRead {
     /// The first round that can confirm leadership for this read.
     round: u64,
     client: NodeId,
@@ -76,7 +76,7 @@ pub(super) struct Rounds {
     answered: BTreeMap<NodeId, u64>,
     /// The latest round answered by a majority, including this leader, and its start time.
     proven: (u64, Option<LocalInstant>),
-    waiting: VecDeque<Waiting>,
+    waiting: VecDeque<PendingRead>,
 }
 
 impl Rounds {
@@ -134,12 +134,12 @@ impl Rounds {
     }
 
     /// Removes and returns the next read that can safely be answered.
-    fn next_sure(&mut self, now: LocalInstant) -> Option<Waiting> {
+    fn next_confirmed(&mut self, now: LocalInstant) -> Option<PendingRead> {
         let (proven, began_at) = self.proven;
         let is_leased = self.reads == Reads::Lease
             && began_at.is_some_and(|began_at| now.since(began_at) < self.lease);
         let is_sure =
-            |read: &Waiting| self.reads == Reads::Local || is_leased || read.round <= proven;
+            |read: &PendingRead| self.reads == Reads::Local || is_leased || read.round <= proven;
         let is_next = self.waiting.front().is_some_and(is_sure);
         is_next.then(|| self.waiting.pop_front()).flatten()
     }
@@ -181,18 +181,18 @@ impl Leader {
             return Ok(());
         }
         let is_idle = rounds.open.is_empty();
-        rounds.waiting.push_back(Waiting {
+        rounds.waiting.push_back(PendingRead {
             round: rounds.begun + 1,
             client,
             call,
             key,
             takes,
         });
-        self.answer_sure(core, cx)?;
+        self.answer_confirmed(core, cx)?;
         // Reads that arrive during a round all wait for the next round.
         if is_idle && !self.rounds.waiting.is_empty() {
             self.rounds.begin(core.config.epoch, cx);
-            self.answer_sure(core, cx)?;
+            self.answer_confirmed(core, cx)?;
         }
         Ok(())
     }
@@ -209,7 +209,7 @@ impl Leader {
         let answered = rounds.answered.entry(from).or_default();
         *answered = round.max(*answered);
         rounds.count();
-        self.answer_sure(core, cx)?;
+        self.answer_confirmed(core, cx)?;
         if self.rounds.open.is_empty() && !self.rounds.waiting.is_empty() {
             self.rounds.begin(core.config.epoch, cx);
         }
@@ -218,10 +218,10 @@ impl Leader {
 
     /// Answers the reads for which leadership has been confirmed. This replica has applied every
     /// write that was acknowledged before those reads arrived.
-    fn answer_sure(&mut self, core: &mut Core, cx: &mut Cx<'_>) -> Handled {
-        while let Some(read) = self.rounds.next_sure(cx.clock()) {
+    fn answer_confirmed(&mut self, core: &mut Core, cx: &mut Cx<'_>) -> Handled {
+        while let Some(read) = self.rounds.next_confirmed(cx.clock()) {
             if read.takes > Span::ZERO {
-                let Waiting {
+                let PendingRead {
                     client,
                     call,
                     key,

@@ -1,8 +1,8 @@
 //! The follower's side of a state transfer. The sender's side is in [`copies`](super::copies).
 
-use super::files::put_in_place;
+use super::files::install_copy;
 use super::follower::{Follower, SyncState};
-use super::long_reads::Which;
+use super::long_reads::CancelScope;
 use super::message::{CopyBegun, CopyPart, Message};
 use super::note::Note;
 use super::replica_core::Core;
@@ -92,9 +92,9 @@ impl Follower {
     fn take_copy(&mut self, core: &mut Core, ends: EntryId, cx: &mut Cx<'_>) -> Handled {
         let mut copy = self.copy.take().expect("its last part has just come");
         copy.complete(cx.disk(), ends)?;
-        core.cancel_long_reads(Which::All, cx);
+        core.cancel_long_reads(CancelScope::All, cx);
         let framing = core.log.framing();
-        (core.log, core.state) = put_in_place(&core.config, *copy, cx.disk())?;
+        (core.log, core.state) = install_copy(&core.config, *copy, cx.disk())?;
         core.log.set_framing(framing);
         core.committed = ends.index;
         core.copies_taken += 1;

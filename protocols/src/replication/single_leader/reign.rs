@@ -35,14 +35,14 @@ const PAYLOAD_BYTES: usize = 8 + 4 + 1;
 #[derive(Clone, Debug)]
 pub(super) struct Reign {
     file: FrameLog,
-    known: Known,
+    known: ReignRecord,
     /// Whether an injected bug prevents votes from being made durable.
     forgets: bool,
 }
 
 /// The state stored in one frame of the file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-struct Known {
+struct ReignRecord {
     epoch: Epoch,
     voted_for: Option<NodeId>,
     rebuilds: bool,
@@ -51,9 +51,9 @@ struct Known {
 impl Reign {
     /// Opens or creates the file.
     pub(super) fn open(disk: &mut dyn Disk, planted: Planted) -> Result<Self, Halt> {
-        let mut known = Known::default();
+        let mut known = ReignRecord::default();
         let mut read = |_, payload: &[u8]| {
-            known = Known::decode(payload)
+            known = ReignRecord::decode(payload)
                 .ok_or_else(|| format!("{} bytes instead of {PAYLOAD_BYTES}", payload.len()))?;
             Ok(())
         };
@@ -97,7 +97,7 @@ impl Reign {
         assert!(is_later || is_first_vote, "one vote in each epoch");
         self.write(
             disk,
-            Known {
+            ReignRecord {
                 epoch,
                 voted_for,
                 ..self.known
@@ -113,14 +113,14 @@ impl Reign {
     ) -> Result<(), EngineError> {
         self.write(
             disk,
-            Known {
+            ReignRecord {
                 rebuilds,
                 ..self.known
             },
         )
     }
 
-    fn write(&mut self, disk: &mut dyn Disk, known: Known) -> Result<(), EngineError> {
+    fn write(&mut self, disk: &mut dyn Disk, known: ReignRecord) -> Result<(), EngineError> {
         if !self.forgets {
             self.file.append(disk, &known.encode())?;
             self.file.sync(disk)?;
@@ -130,7 +130,7 @@ impl Reign {
     }
 }
 
-impl Known {
+impl ReignRecord {
     fn encode(self) -> Vec<u8> {
         let voted_for = self.voted_for.map_or(u32::MAX, |node| node.0);
         let mut payload = Vec::with_capacity(PAYLOAD_BYTES);

@@ -140,7 +140,7 @@ impl Slots {
 
     /// Marks as lost any slot that still needs entries at or before `before`, since those entries
     /// have now been dropped.
-    pub(super) fn are_cut(&mut self, before: LogIndex, cx: &mut Cx<'_>) {
+    pub(super) fn on_log_dropped(&mut self, before: LogIndex, cx: &mut Cx<'_>) {
         for slot in &mut self.slots {
             if slot.at < before && !slot.is_lost {
                 slot.is_lost = true;
@@ -189,7 +189,7 @@ impl Core {
         if self.log.drop_to(cx.disk(), to)? {
             let before = self.log.before().index;
             cx.note(Note::DroppedLog { to: before });
-            slots.are_cut(before, cx);
+            slots.on_log_dropped(before, cx);
         }
         Ok(())
     }

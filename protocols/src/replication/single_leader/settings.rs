@@ -77,7 +77,7 @@ pub const SETTINGS: &[Setting<Settings>] = &[
 
 /// The power actions that can be applied to a leader that is presumed dead, with their names. If an
 /// action has two names, the first is used when writing files.
-const SHOTS: [(&str, Power); 3] = [
+const POWER_ACTIONS: [(&str, Power); 3] = [
     ("power-off", Power::Off),
     ("cycle", Power::Cycle),
     ("off", Power::Off),
@@ -110,13 +110,13 @@ pub const ARBITER: &[Setting<Arbitration>] = &[
         name: "stonith",
         about: "what is done to the old leader's machine first. `power-off`: it stays off until it is restarted or the scenario ends. `cycle`: it comes back after half a second. `off`: the same as `power-off`; it does not disable STONITH",
         form: Form::Word {
-            words: || SHOTS.iter().map(|(word, _)| *word).collect(),
+            words: || POWER_ACTIONS.iter().map(|(word, _)| *word).collect(),
             get: |arbiter| {
-                SHOTS
+                POWER_ACTIONS
                     .iter()
                     .position(|(_, it)| Some(*it) == arbiter.stonith)
             },
-            set: |arbiter, place| arbiter.stonith = place.map(|place| SHOTS[place].1),
+            set: |arbiter, place| arbiter.stonith = place.map(|place| POWER_ACTIONS[place].1),
             with: &[],
         },
     },

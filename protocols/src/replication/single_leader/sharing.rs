@@ -34,7 +34,7 @@ use crate::kv::Reply;
 use crate::replication::log::Call;
 
 /// The divisor applied to the client's timeout to obtain the maximum wait for the token store.
-const PART_OF_TIMEOUT: u64 = 4;
+const STORE_TIMEOUT_DIVISOR: u64 = 4;
 
 /// The state of a call that is waiting for the token store.
 #[derive(Clone, Debug)]
@@ -61,7 +61,7 @@ impl Client {
             seen: self.seen.clone(),
         };
         cx.send(store, Message::ShareTokens(Arc::new(share)));
-        let patience = Span::from_nanos(self.config.timeout.as_nanos() / PART_OF_TIMEOUT);
+        let patience = Span::from_nanos(self.config.timeout.as_nanos() / STORE_TIMEOUT_DIVISOR);
         let timer = cx.set_timer(patience, Timer::StoreSilent(open.call));
         open.details.sharing = Some(Box::new(Sharing { timer, answer }));
         self.calls.opens(open);

@@ -91,7 +91,7 @@ impl Replica {
         if takes == Span::ZERO {
             return self.read_now(client, asked, cx);
         }
-        self.read_for_long(client, asked, takes, cx);
+        self.start_long_read(client, asked, takes, cx);
         Ok(())
     }
 

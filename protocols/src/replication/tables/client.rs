@@ -28,12 +28,12 @@ pub const OPEN_CALLS_MAX: usize = 1024;
 pub struct Client {
     config: ClientConfig,
     /// The open calls, each with the form that its reply should take.
-    calls: Calls<Wants>,
+    calls: Calls<ReplyForm>,
 }
 
 /// The part of a transaction's result that is returned to the user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Wants {
+enum ReplyForm {
     /// The single selected value, unformatted, if there is one.
     Value,
     /// No result.
@@ -144,7 +144,7 @@ impl Client {
     }
 }
 
-impl Wants {
+impl ReplyForm {
     fn of(self, rows: &[Row]) -> Option<Bytes> {
         match self {
             Self::Nothing => None,
@@ -165,13 +165,13 @@ impl Wants {
 
 /// Translates an operation into statements. Operations on keys use the built-in key table. Returns
 /// `None` if the data is not valid text or the operation has no equivalent statement.
-fn statements(operation: &Operation) -> Option<(String, Wants)> {
+fn statements(operation: &Operation) -> Option<(String, ReplyForm)> {
     let text = |bytes: &Bytes| std::str::from_utf8(bytes).ok().map(str::to_owned);
     Some(match operation {
-        Operation::Get { key } => (read_of(&text(key)?), Wants::Value),
-        Operation::Put { key, value } => (write_of(&text(key)?, &text(value)?), Wants::Nothing),
-        Operation::Delete { key } => (delete_of(&text(key)?), Wants::Nothing),
-        Operation::Execute { statements, .. } => (text(statements)?, Wants::Rows),
+        Operation::Get { key } => (read_of(&text(key)?), ReplyForm::Value),
+        Operation::Put { key, value } => (write_of(&text(key)?, &text(value)?), ReplyForm::Nothing),
+        Operation::Delete { key } => (delete_of(&text(key)?), ReplyForm::Nothing),
+        Operation::Execute { statements, .. } => (text(statements)?, ReplyForm::Rows),
         // The remaining operations have no translation. Instead, users insert a row to get a
         // generated number, or update a row to increment a value.
         _ => return None,

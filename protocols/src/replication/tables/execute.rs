@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 
 use super::encoding::Row;
-use super::luck::Luck;
+use super::luck::TransactionInputs;
 use super::record::Event;
 use super::statement::{
     Asks, Columns, Comparison, Direction, Existing, Expression, Insert, Name, Operator, Relation,
@@ -20,7 +20,7 @@ const RANDOM_END: u64 = 1_000_000;
 /// Executes statements in order, and returns the result of the last `SELECT` among them.
 pub(super) fn execute(
     transaction: &mut Transaction<'_>,
-    luck: &mut Luck,
+    luck: &mut TransactionInputs,
     statements: &[Statement],
 ) -> Result<Vec<Row>, Failure> {
     let mut executor = Executor { transaction, luck };
@@ -56,11 +56,11 @@ pub(super) fn is_true_of(
 
 struct Executor<'e, 't> {
     transaction: &'e mut Transaction<'t>,
-    luck: &'e mut Luck,
+    luck: &'e mut TransactionInputs,
 }
 
 /// The row against which an expression is evaluated, if any.
-type At<'a> = Option<(&'a Schema, &'a Row)>;
+type RowContext<'a> = Option<(&'a Schema, &'a Row)>;
 
 impl Executor<'_, '_> {
     /// Executes one statement, and returns its rows if it is a `SELECT`.
@@ -198,7 +198,7 @@ impl Executor<'_, '_> {
         schema: &Schema,
         rows: &Selection,
     ) -> Result<Option<Vec<(u64, Row)>>, Failure> {
-        let Some((column, value)) = known_by(schema, rows) else {
+        let Some((column, value)) = unique_lookup(schema, rows) else {
             return Ok(None);
         };
         let found = self.transaction.find(schema, column, value)?;
@@ -249,7 +249,7 @@ impl Executor<'_, '_> {
         Ok(answer)
     }
 
-    fn value(&mut self, expression: &Expression, at: At<'_>) -> Result<Value, Failure> {
+    fn value(&mut self, expression: &Expression, at: RowContext<'_>) -> Result<Value, Failure> {
         Ok(match expression {
             Expression::Value(value) => value.clone(),
             Expression::Column(name) => column(name, at)?,
@@ -270,7 +270,10 @@ impl Executor<'_, '_> {
 
 /// Looks for an equality condition on a unique column, and returns the column and the value. At
 /// most one row can satisfy such a condition.
-pub(super) fn known_by<'a>(schema: &Schema, rows: &'a Selection) -> Option<(usize, &'a Value)> {
+pub(super) fn unique_lookup<'a>(
+    schema: &Schema,
+    rows: &'a Selection,
+) -> Option<(usize, &'a Value)> {
     let conditions = rows.conditions.iter();
     let mut equal = conditions.filter(|it| it.relation == Relation::Equal);
     equal.find_map(|condition| {
@@ -286,7 +289,7 @@ pub(super) fn known_by<'a>(schema: &Schema, rows: &'a Selection) -> Option<(usiz
     })
 }
 
-fn column(name: &str, at: At<'_>) -> Result<Value, Failure> {
+fn column(name: &str, at: RowContext<'_>) -> Result<Value, Failure> {
     let Some((schema, row)) = at else {
         return refuse(format!("there is no row that {name} could be of"));
     };

@@ -6,7 +6,7 @@ use seedbed_sim::{Disk, Halt, LocalInstant};
 use super::config::Planted;
 use super::execute::execute;
 use super::kind::LogKind;
-use super::luck::{Luck, Own};
+use super::luck::{LocalInputs, TransactionInputs};
 use super::message::Message;
 use super::node::{Cx, Handled};
 use super::note::Note;
@@ -14,7 +14,7 @@ use super::record::{Given, Record};
 use super::replica::{Core, position_row};
 use super::statement::parse;
 use super::store::Failure;
-use super::triggers::{Clash, Trust, apply};
+use super::triggers::{RowConflict, Trust, apply};
 use crate::replication::log::LogIndex;
 use crate::storage::{Change, LogSlice};
 
@@ -54,7 +54,7 @@ impl Follower {
         for record in records.iter().skip(known) {
             let own = Core::own(cx);
             let clashes = repeat(core, record, own, cx.disk())?;
-            for Clash { table, gave_way } in clashes {
+            for RowConflict { table, gave_way } in clashes {
                 cx.note(Note::Conflict { table, gave_way });
             }
         }
@@ -141,9 +141,9 @@ impl Follower {
 fn repeat(
     core: &mut Core,
     record: &[u8],
-    own: Own,
+    own: LocalInputs,
     disk: &mut dyn Disk,
-) -> Result<Vec<Clash>, Halt> {
+) -> Result<Vec<RowConflict>, Halt> {
     let next = core.position.next();
     let record = Record::decode(record)
         .map_err(|what| Halt::Corrupt(format!("transaction {next}: {what}")))?;
@@ -155,7 +155,7 @@ fn repeat(
                 Planted::IgnoreValues => Given::default(),
                 _ => given.clone(),
             };
-            let mut luck = Luck::told(own, told);
+            let mut luck = TransactionInputs::told(own, told);
             let statements = parse(text).map_err(|error| Failure::Refused(error.to_string()));
             statements.and_then(|statements| {
                 execute(&mut transaction, &mut luck, &statements).map(|_| Vec::new())

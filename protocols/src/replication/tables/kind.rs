@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use super::config::Planted;
-use super::execute::known_by;
+use super::execute::unique_lookup;
 use super::record::{Event, Given, Old, Record};
 use super::statement::{Asks, Comparison, Expression, Schema, Selection, Statement};
 use super::store::{Failure, Transaction};
@@ -161,16 +161,20 @@ fn why_unsafe(
             continue;
         };
         let schema = transaction.schema(&rows.table)?;
-        if let Some(why) = judge(&schema, rows, statement) {
+        if let Some(why) = why_selection_unsafe(&schema, rows, statement) {
             return Ok(Some(why));
         }
     }
     Ok(None)
 }
 
-fn judge(schema: &Schema, rows: &Selection, statement: &Statement) -> Option<Unsafe> {
+fn why_selection_unsafe(
+    schema: &Schema,
+    rows: &Selection,
+    statement: &Statement,
+) -> Option<Unsafe> {
     // Order is irrelevant if at most one row matches.
-    if known_by(schema, rows).is_some() {
+    if unique_lookup(schema, rows).is_some() {
         return None;
     }
     let is_unique = |name: &str| schema.column(name).is_some_and(|it| schema.is_unique(it));

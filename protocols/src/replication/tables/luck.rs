@@ -12,7 +12,7 @@ const ALONE: u64 = 0x5555_5555_5555_5555;
 
 /// A replica's own time and random seed at one moment.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Own {
+pub(super) struct LocalInputs {
     /// The replica's wall clock, in microseconds.
     pub(super) now: i64,
     /// A random seed sampled by the replica.
@@ -21,8 +21,8 @@ pub(super) struct Own {
 
 /// The source of one transaction's nondeterministic inputs.
 #[derive(Clone, Debug)]
-pub(super) struct Luck {
-    own: Own,
+pub(super) struct TransactionInputs {
+    own: LocalInputs,
     /// The values recorded in the log.
     told: Given,
     /// The values that the transaction has requested and received.
@@ -33,14 +33,14 @@ pub(super) struct Luck {
     drawn_alone: u64,
 }
 
-impl Luck {
+impl TransactionInputs {
     /// Creates the inputs for a new transaction, or for one whose values were not logged.
-    pub(super) fn new(own: Own) -> Self {
+    pub(super) fn new(own: LocalInputs) -> Self {
         Self::told(own, Given::default())
     }
 
     /// Creates the inputs for a transaction that received the values in `told` on another replica.
-    pub(super) fn told(own: Own, told: Given) -> Self {
+    pub(super) fn told(own: LocalInputs, told: Given) -> Self {
         Self {
             own,
             told,
@@ -131,7 +131,7 @@ mod tests {
     /// Checks the first outputs against those of the reference implementation with seed 0.
     #[test]
     fn draws_are_those_of_the_reference() {
-        let mut luck = Luck::new(Own { now: 0, seed: 0 });
+        let mut luck = TransactionInputs::new(LocalInputs { now: 0, seed: 0 });
         let draws = [luck.draw(), luck.draw(), luck.draw()];
         let expected = [
             0xE220_A839_7B1D_CDAF,
@@ -144,7 +144,7 @@ mod tests {
     #[test]
     fn who_is_told_gets_the_same_and_says_so() {
         let table: Name = "t".into();
-        let mut luck = Luck::new(Own { now: 5, seed: 7 });
+        let mut luck = TransactionInputs::new(LocalInputs { now: 5, seed: 7 });
         let got = (luck.now(), luck.draw(), luck.draw());
         assert_eq!(luck.number(&table), None);
         luck.gave_number(&table, 3);
@@ -152,7 +152,7 @@ mod tests {
         let given = luck.into_given();
         assert_eq!(given.numbers, [(table.clone(), 3)]);
 
-        let mut other = Luck::told(Own { now: 6, seed: 8 }, given.clone());
+        let mut other = TransactionInputs::told(LocalInputs { now: 6, seed: 8 }, given.clone());
         assert_eq!((other.now(), other.draw(), other.draw()), got);
         assert_eq!(other.number(&table), Some(3));
         other.gave_number(&table, 3);
@@ -162,11 +162,11 @@ mod tests {
 
     #[test]
     fn what_is_drawn_alone_is_never_told_and_shifts_no_other_draw() {
-        let mut luck = Luck::new(Own { now: 5, seed: 7 });
+        let mut luck = TransactionInputs::new(LocalInputs { now: 5, seed: 7 });
         let alone = luck.draw_alone();
         assert_eq!(luck.given, Given::default());
         let draw = luck.draw();
-        let mut other = Luck::told(Own { now: 6, seed: 8 }, luck.into_given());
+        let mut other = TransactionInputs::told(LocalInputs { now: 6, seed: 8 }, luck.into_given());
         assert_eq!(other.draw(), draw);
         assert_ne!(other.draw_alone(), alone);
     }

@@ -13,7 +13,7 @@ use super::execute::execute;
 use super::follower::Follower;
 use super::kind::{self, LogKind, Logged};
 use super::leader::Leader;
-use super::luck::{Luck, Own};
+use super::luck::{LocalInputs, TransactionInputs};
 use super::message::{Message, Timer};
 use super::node::{Cx, Handled, Node};
 use super::note::Note;
@@ -261,9 +261,9 @@ impl Core {
     }
 
     /// Returns this replica's current time and a random seed for executing statements.
-    pub(super) fn own(cx: &mut Cx<'_>) -> Own {
+    pub(super) fn own(cx: &mut Cx<'_>) -> LocalInputs {
         let micros = cx.wall_clock().as_nanos() / 1_000;
-        Own {
+        LocalInputs {
             now: i64::try_from(micros).unwrap_or(i64::MAX),
             seed: cx.random().next_u64(),
         }
@@ -271,7 +271,7 @@ impl Core {
 
     /// Answers a read-only query.
     fn on_query(&mut self, client: NodeId, call: Call, text: &str, cx: &mut Cx<'_>) -> Handled {
-        let mut luck = Luck::new(Self::own(cx));
+        let mut luck = TransactionInputs::new(Self::own(cx));
         let answer = match parse(text) {
             Err(error) => Err(Failure::Refused(error.to_string())),
             Ok(statements) => {
@@ -367,11 +367,11 @@ impl Core {
         &mut self,
         (client, call): (NodeId, Call),
         text: &Arc<str>,
-        (own, audience): (Own, Audience),
+        (own, audience): (LocalInputs, Audience),
         disk: &mut dyn Disk,
     ) -> Result<(Vec<Row>, Logged), Failure> {
         let statements = parse(text).map_err(|error| Failure::Refused(error.to_string()))?;
-        let mut luck = Luck::new(own);
+        let mut luck = TransactionInputs::new(own);
         let mut transaction = self.store.begin(disk);
         let (log, planted) = (self.config.settings.log, self.config.settings.planted);
         let ran = execute(&mut transaction, &mut luck, &statements).and_then(|rows| {

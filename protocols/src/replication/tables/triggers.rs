@@ -25,7 +25,7 @@ use seedbed_sim::Span;
 
 use super::encoding::Row;
 use super::execute::{execute, is_true_of};
-use super::luck::{Luck, Own};
+use super::luck::{LocalInputs, TransactionInputs};
 use super::record::{Event, Old};
 use super::statement::{Conflict, Name, Schema, Trigger, parse};
 use super::store::{Failure, Transaction, refuse};
@@ -42,7 +42,7 @@ pub(super) struct Fired {
 
 /// A conflict between a follower's row and the leader's old row.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Clash {
+pub(super) struct RowConflict {
     /// The table that contains the row.
     pub(super) table: Name,
     /// Whether the follower's row was replaced by the leader's.
@@ -120,7 +120,7 @@ pub(super) fn apply(
     transaction: &mut Transaction<'_>,
     events: &[Event],
     trust: Trust,
-) -> Result<Vec<Clash>, Failure> {
+) -> Result<Vec<RowConflict>, Failure> {
     let mut clashes = Vec::new();
     for event in events {
         let (table, old, new) = match event {
@@ -133,7 +133,7 @@ pub(super) fn apply(
             }
             Event::Defined(text) => {
                 let statements = parse(text).or_else(|error| refuse(error.to_string()))?;
-                let mut luck = Luck::new(Own { now: 0, seed: 0 });
+                let mut luck = TransactionInputs::new(LocalInputs { now: 0, seed: 0 });
                 execute(transaction, &mut luck, &statements)?;
                 continue;
             }
@@ -176,7 +176,7 @@ pub(super) fn apply(
                 (Some(trigger), None) => trigger.conflict != Conflict::Target,
                 (None, _) => true,
             };
-            clashes.push(Clash {
+            clashes.push(RowConflict {
                 table: table.clone(),
                 gave_way: gives_way,
             });

@@ -9,7 +9,9 @@ use super::redo::{Payload, Record, records};
 use super::store::{Store, list_entry};
 use crate::batch;
 use crate::inspection::{LogShape, PageShape, PoolShape, Structure, TreeShape};
-use crate::pages::check::{Census, Met, check, count_by_scan, describe, dump_page, same_in_file};
+use crate::pages::check::{
+    Census, VisitedPages, check, count_by_scan, describe, dump_page, same_in_file,
+};
 use crate::pages::meta::{self, META_PAGES};
 use crate::pages::{Kind, PAGE_BYTES, PageNo, PageRef, ReadPages};
 use crate::{Engine, EngineError, Inspection};
@@ -19,7 +21,7 @@ pub(super) fn verify(store: &mut Store, disk: &mut dyn Disk) -> Result<Census, E
     let (number, is_torn) = (store.meta.number, store.is_other_meta_torn);
     meta::verify(disk, &mut store.file, &TREE_KIND, number, is_torn)?;
     let header = store.header;
-    let mut met = Met::new(header.page_count);
+    let mut met = VisitedPages::new(header.page_count);
     for no in 0..META_PAGES {
         met.meet(store, PageNo(no))?;
     }
@@ -55,7 +57,11 @@ pub(super) fn verify(store: &mut Store, disk: &mut dyn Disk) -> Result<Census, E
 
 /// Marks the free-list pages and the pages that they list as visited, and returns their total
 /// number.
-fn free_list(store: &mut Store, disk: &mut dyn Disk, met: &mut Met) -> Result<u32, EngineError> {
+fn free_list(
+    store: &mut Store,
+    disk: &mut dyn Disk,
+    met: &mut VisitedPages,
+) -> Result<u32, EngineError> {
     let (mut no, mut count) = (store.header.free_head, 0);
     while no.is_some() {
         met.meet(store, no)?;
@@ -99,7 +105,7 @@ pub(super) fn dump(
         "now: root {}, height {}, {} pages, {} of them free, {} keys",
         header.root.page.0, header.root.height, header.page_count, header.free_count, header.keys
     ));
-    let mut free = Met::new(header.page_count);
+    let mut free = VisitedPages::new(header.page_count);
     free_list(store, disk, &mut free)?;
     for no in (META_PAGES..header.page_count).map(PageNo) {
         if free.has(no) {
@@ -112,7 +118,12 @@ pub(super) fn dump(
     }
     // Collecting the statistics reads every page, so it is done last to avoid delaying the start of
     // the output.
-    let census = check(store, disk, header.root, &mut Met::new(header.page_count))?;
+    let census = check(
+        store,
+        disk,
+        header.root,
+        &mut VisitedPages::new(header.page_count),
+    )?;
     line(&census.to_string());
     let mut last = String::new();
     store.log.walk(disk, &mut |name, offset, payload| {

@@ -118,7 +118,7 @@ use self::checkpoint::Checkpoints;
 use self::redo::CellOp;
 use self::store::Store;
 use super::batch;
-use super::pages::write::{Made, Removed, make};
+use super::pages::write::{ChangeOutcome, Removed, make};
 use super::pages::{Root, read};
 use super::shipping::Payloads;
 use super::snapshots::Snapshots;
@@ -168,7 +168,7 @@ impl Default for BTreeOptions {
 
 /// The state of the tree that a snapshot refers to.
 #[derive(Clone, Copy, Debug)]
-struct Frozen {
+struct SnapshotState {
     root: Root,
     /// The last batch that is visible in the snapshot.
     at: u64,
@@ -179,7 +179,7 @@ struct Frozen {
 pub struct BTreeEngine {
     store: Store,
     checkpoints: Checkpoints,
-    snapshots: Snapshots<Frozen>,
+    snapshots: Snapshots<SnapshotState>,
     user_bytes: u64,
     answered_bytes: u64,
 }
@@ -258,13 +258,17 @@ impl BTreeEngine {
 }
 
 /// Applies a batch's changes to the pages.
-fn make_all(store: &mut Store, disk: &mut dyn Disk, changes: &[Change]) -> Result<(), EngineError> {
+fn apply_changes(
+    store: &mut Store,
+    disk: &mut dyn Disk,
+    changes: &[Change],
+) -> Result<(), EngineError> {
     for one in changes {
         let change = store.changes().len() as u32;
         batch::encode(std::slice::from_ref(one), store.changes());
         match make(store, disk, one)? {
-            Made::Put(put) => store.did(CellOp::Set { change, put }),
-            Made::Removed(removed) => {
+            ChangeOutcome::Put(put) => store.did(CellOp::Set { change, put }),
+            ChangeOutcome::Removed(removed) => {
                 for Removed { leaf, slot, .. } in removed {
                     store.did(CellOp::Remove { leaf, slot });
                 }
@@ -322,7 +326,7 @@ impl Engine for BTreeEngine {
         let store = &mut self.store;
         store.pool.trail.clear();
         store.begin();
-        let made = make_all(store, disk, batch).and_then(|()| store.commit(disk));
+        let made = apply_changes(store, disk, batch).and_then(|()| store.commit(disk));
         if let Err(error) = made {
             store.roll_back();
             return Err(store.noted(error));
@@ -354,7 +358,7 @@ impl Engine for BTreeEngine {
     }
 
     fn snapshot(&mut self) -> SnapshotId {
-        let frozen = Frozen {
+        let frozen = SnapshotState {
             root: self.store.header.root,
             at: self.store.log.positions.end().0,
         };

@@ -22,7 +22,7 @@ use super::recover::{open_sound, redo_cell};
 use super::redo::{Payload, Record, records};
 use super::segments::Segments;
 use super::store::{Store, list_entry};
-use crate::frame::{Piece, Remains};
+use crate::frame::{FrameScanner, Piece};
 use crate::pages::file::PageFile;
 use crate::pages::meta::{self, META_PAGES};
 use crate::pages::salvage::{Damaged, Walk};
@@ -84,7 +84,7 @@ pub(crate) fn salvage(salvage: &mut Salvage<'_>) -> Result<u64, EngineError> {
             (walk, free_pages(&mut pages, salvage.disk, &header)?)
         }
     };
-    walk.hand_on(salvage, &mut pages, free.as_ref())?;
+    walk.recover_rows(salvage, &mut pages, free.as_ref())?;
     pages.close(salvage.disk)?;
     for changes in log.behind.values() {
         let mut changes = batch::changes(changes).map_while(Result::ok);
@@ -101,7 +101,7 @@ impl Log {
         name: &str,
         pages: &mut Damaged,
     ) -> Result<(), EngineError> {
-        let mut frames = Remains::open(salvage.disk, name, salvage.options.planted)?;
+        let mut frames = FrameScanner::open(salvage.disk, name, salvage.options.planted)?;
         let mut parts: Vec<Bytes> = Vec::new();
         loop {
             let payload = match frames.next(salvage.disk)? {

@@ -27,7 +27,7 @@
 use seedbed_sim::{Disk, DiskError, OpenMode, SyncTicket};
 
 use super::free::Freed;
-use super::list::{Listed, NewList};
+use super::list::{FreeListPage, NewList};
 use super::meta::{COW_KIND, FIRST_PAGES, Meta, SEAL_PAGE, next_number, read_seal, seal};
 use super::store::{OtherMeta, Store, Tree};
 use super::{dump, salvage};
@@ -83,10 +83,10 @@ pub(super) fn open_sound(
     }
     // The process may have died and left pages that exist only in the operating system's cache.
     file.sync(disk)?;
-    let listed = Listed::read(disk, &mut file, &newest)?;
+    let listed = FreeListPage::read(disk, &mut file, &newest)?;
     newest.list = listed.iter().map(|page| page.no).collect();
     let mut store = Store::new(options, file, newest);
-    store.pages.free = listed.iter().flat_map(Listed::numbers).collect();
+    store.pages.free = listed.iter().flat_map(FreeListPage::numbers).collect();
     store.listed = listed;
     if !has_before {
         store.other_meta = OtherMeta::Torn;
@@ -241,7 +241,7 @@ impl Store {
 
     /// Ensures that a crash cannot resurrect a failed commit. The failed commit's meta page is
     /// overwritten with a copy of the current meta page, which is given the previous commit number.
-    pub(super) fn mend_other_meta(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
+    pub(super) fn repair_other_meta(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         let forgets = self.is_planted(Planted::CowForgetsFailedMeta);
         if self.other_meta != OtherMeta::Unknown || forgets {
             return Ok(());
@@ -265,7 +265,7 @@ impl Store {
         disk: &mut dyn Disk,
         wait: Wait,
     ) -> Result<Option<SyncTicket>, EngineError> {
-        self.mend_other_meta(disk)?;
+        self.repair_other_meta(disk)?;
         self.write_seal(disk)?;
         let page_count = self.tree.page_count;
         let list = NewList::make(self);

@@ -65,7 +65,7 @@ impl Store {
 
     /// Truncates free pages at the end of the file.
     pub(super) fn cut_off(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
-        self.mend_other_meta(disk)?;
+        self.repair_other_meta(disk)?;
         self.write_seal_if_possible(disk)?;
         let mut page_count = self.tree.page_count;
         while page_count > 0 && self.pages.free.contains(&PageNo(page_count - 1)) {

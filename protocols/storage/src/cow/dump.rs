@@ -6,11 +6,13 @@ use std::collections::BTreeSet;
 use seedbed_sim::Disk;
 
 use super::CowEngine;
-use super::list::Listed;
+use super::list::FreeListPage;
 use super::meta::{COW_KIND, FIRST_PAGES, read_seal};
 use super::store::{OtherMeta, Store};
 use crate::inspection::{PageShape, PoolShape, Structure, TreeShape};
-use crate::pages::check::{Census, Met, check, count_by_scan, describe, dump_page, same_in_file};
+use crate::pages::check::{
+    Census, VisitedPages, check, count_by_scan, describe, dump_page, same_in_file,
+};
 use crate::pages::{PAGE_BYTES, PageNo, PageRef, ReadPages, Root, meta};
 use crate::{Engine, EngineError, Inspection};
 
@@ -29,7 +31,7 @@ pub(super) fn verify(
         return Err(store.corrupt(super::meta::SEAL_PAGE, what));
     }
     let tree = store.tree;
-    let mut met = Met::new(tree.page_count);
+    let mut met = VisitedPages::new(tree.page_count);
     for no in 0..FIRST_PAGES {
         met.meet(store, PageNo(no))?;
     }
@@ -58,7 +60,7 @@ pub(super) fn verify(
     let metas = metas.into_iter().flatten().map(|meta| meta.tree.root);
     let roots: Vec<Root> = metas.chain(snapshots.iter().copied()).collect();
     for root in roots {
-        nothing_is_used_again(store, disk, root)?;
+        check_no_page_is_free(store, disk, root)?;
     }
     verify_list(store, disk)?;
     count_by_scan(store, disk, tree.root, &census)?;
@@ -70,14 +72,14 @@ pub(super) fn verify(
 fn verify_list(store: &mut Store, disk: &mut dyn Disk) -> Result<(), EngineError> {
     let newest = store.meta.clone();
     let place = newest.list.first().copied().unwrap_or_default();
-    let listed = Listed::read(disk, &mut store.file, &newest)?;
+    let listed = FreeListPage::read(disk, &mut store.file, &newest)?;
     if listed != store.listed {
         return Err(store.corrupt(
             place,
             "the free list on disk differs from the one in memory",
         ));
     }
-    let mut listed: Vec<PageNo> = listed.iter().flat_map(Listed::numbers).collect();
+    let mut listed: Vec<PageNo> = listed.iter().flat_map(FreeListPage::numbers).collect();
     let waiting = store.pages.waiting.iter().map(|page| page.no);
     let mut free: Vec<PageNo> = store.pages.free.iter().copied().chain(waiting).collect();
     listed.sort_unstable();
@@ -92,12 +94,12 @@ fn verify_list(store: &mut Store, disk: &mut dyn Disk) -> Result<(), EngineError
 }
 
 /// Checks that no page of a tree that is still in use is marked as free.
-fn nothing_is_used_again(
+fn check_no_page_is_free(
     store: &mut Store,
     disk: &mut dyn Disk,
     root: Root,
 ) -> Result<(), EngineError> {
-    let mut met = Met::new(store.tree.page_count.max(store.meta.tree.page_count));
+    let mut met = VisitedPages::new(store.tree.page_count.max(store.meta.tree.page_count));
     check(store, disk, root, &mut met)?;
     let free = met.pages().find(|no| store.pages.free.contains(no));
     match free {
@@ -145,7 +147,12 @@ pub(super) fn dump(
     }
     // Collecting the statistics reads every page, so it is done last to avoid delaying the start of
     // the output.
-    let census = check(store, disk, tree.root, &mut Met::new(tree.page_count))?;
+    let census = check(
+        store,
+        disk,
+        tree.root,
+        &mut VisitedPages::new(tree.page_count),
+    )?;
     line(&census.to_string());
     Ok(())
 }

@@ -44,13 +44,13 @@ const PAGES_SPARE: usize = 4;
 
 /// A free-list page as stored in the file.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Listed {
+pub(super) struct FreeListPage {
     pub(super) no: PageNo,
     /// The runs that the page lists, in ascending order.
     runs: Arc<[RunOfPages]>,
 }
 
-impl Listed {
+impl FreeListPage {
     /// Returns whether the page `no` is listed.
     fn has(&self, no: PageNo) -> bool {
         let after = self.runs.partition_point(|(first, _)| *first <= no);
@@ -108,9 +108,9 @@ impl Listed {
 #[derive(Debug)]
 pub(super) struct NewList {
     /// The newly written pages at the front of the list.
-    made: Vec<Listed>,
+    made: Vec<FreeListPage>,
     /// The remaining pages, which are unchanged.
-    kept: Vec<Listed>,
+    kept: Vec<FreeListPage>,
 }
 
 impl NewList {
@@ -144,11 +144,11 @@ impl NewList {
     }
 
     /// Distributes `entries` across the given pages.
-    fn deal(pages: &[PageNo], entries: &[RunOfPages]) -> Vec<Listed> {
+    fn deal(pages: &[PageNo], entries: &[RunOfPages]) -> Vec<FreeListPage> {
         let at_once = entries.len().div_ceil(pages.len().max(1));
         assert!(at_once <= RUNS_MAX, "the list has room for every run");
         let mut chunks = entries.chunks(at_once.max(1));
-        let pages = pages.iter().map(|no| Listed {
+        let pages = pages.iter().map(|no| FreeListPage {
             no: *no,
             runs: chunks.next().unwrap_or_default().into(),
         });
@@ -161,7 +161,7 @@ impl NewList {
         self.pages().count() > 2 * pages_for(count) + PAGES_SPARE
     }
 
-    fn pages(&self) -> impl Iterator<Item = &Listed> {
+    fn pages(&self) -> impl Iterator<Item = &FreeListPage> {
         self.made.iter().chain(&self.kept)
     }
 
@@ -171,7 +171,7 @@ impl NewList {
     }
 
     /// Returns the list's pages as they will be stored in the file.
-    pub(super) fn into_pages(self) -> Vec<Listed> {
+    pub(super) fn into_pages(self) -> Vec<FreeListPage> {
         let (mut pages, kept) = (self.made, self.kept);
         pages.extend(kept);
         pages
@@ -259,7 +259,7 @@ fn changed(store: &Store, taken: &[PageNo]) -> (usize, Vec<RunOfPages>) {
         gone.clear();
     }
     // New entries go into the first page if it has room. Otherwise a new page is prepended.
-    let has_room = |page: &Listed| page.runs.len() + come.len() < RUNS_MAX;
+    let has_room = |page: &FreeListPage| page.runs.len() + come.len() < RUNS_MAX;
     if stale == 0 && !come.is_empty() && list.first().is_some_and(has_room) {
         stale = 1;
     }

@@ -124,7 +124,7 @@ impl Default for CowOptions {
 
 /// The state of the tree that a snapshot refers to.
 #[derive(Clone, Copy, Debug)]
-struct Frozen {
+struct SnapshotState {
     root: Root,
     epoch: u64,
 }
@@ -133,7 +133,7 @@ struct Frozen {
 #[derive(Clone, Debug)]
 pub struct CowEngine {
     store: Store,
-    snapshots: Snapshots<Frozen>,
+    snapshots: Snapshots<SnapshotState>,
     user_bytes: u64,
     answered_bytes: u64,
 }
@@ -171,7 +171,7 @@ impl CowEngine {
         if store.tree.keys > 0 {
             return Err(EngineError::BulkLoad("an empty engine"));
         }
-        store.mend_other_meta(disk)?;
+        store.repair_other_meta(disk)?;
         let (page_count, fill_percent) =
             (store.tree.page_count, store.settings().bulk_fill_percent);
         let epoch = store.epoch;
@@ -280,7 +280,7 @@ impl Engine for CowEngine {
     }
 
     fn snapshot(&mut self) -> SnapshotId {
-        let frozen = Frozen {
+        let frozen = SnapshotState {
             root: self.store.tree.root,
             epoch: self.store.epoch,
         };

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use seedbed_sim::{Disk, DiskError, OpenMode};
 
 use super::commit::open_sound;
-use super::list::Listed;
+use super::list::FreeListPage;
 use super::meta::{COW_KIND, FIRST_PAGES, Meta, SEAL_PAGE, read_seal, seal};
 use super::store::{Store, Tree};
 use crate::pages::bulk::{self, Loaded};
@@ -53,7 +53,7 @@ fn read(salvage: &mut Salvage<'_>) -> Result<u64, EngineError> {
     });
     let batches = known.as_ref().map_or(0, |(meta, _)| meta.batches);
     let listed = match &known {
-        Some((meta, true)) => readable(Listed::read(salvage.disk, &mut file, meta))?,
+        Some((meta, true)) => readable(FreeListPage::read(salvage.disk, &mut file, meta))?,
         _ => None,
     };
     let mut pages = Damaged::new(&name, Some(file), planted);
@@ -62,7 +62,7 @@ fn read(salvage: &mut Salvage<'_>) -> Result<u64, EngineError> {
         Some((meta, true)) => {
             pages.newest = meta.epoch;
             free = listed.map(|pages| {
-                let listed = pages.iter().flat_map(Listed::numbers);
+                let listed = pages.iter().flat_map(FreeListPage::numbers);
                 listed
                     .chain(meta.list.iter().copied())
                     .collect::<BTreeSet<_>>()
@@ -83,7 +83,7 @@ fn read(salvage: &mut Salvage<'_>) -> Result<u64, EngineError> {
         }
     }
     let walk = walk.unwrap_or_else(Walk::nowhere);
-    walk.hand_on(salvage, &mut pages, free.as_ref())?;
+    walk.recover_rows(salvage, &mut pages, free.as_ref())?;
     pages.close(salvage.disk)?;
     Ok(batches)
 }

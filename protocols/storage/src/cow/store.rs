@@ -4,7 +4,7 @@ use seedbed_sim::{Disk, DiskError, SyncTicket};
 
 use super::CowOptions;
 use super::free::{FreePages, Freed};
-use super::list::Listed;
+use super::list::FreeListPage;
 use super::meta::Meta;
 use crate::pages::file::PageFile;
 use crate::pages::pool::{Frame, Pool, Room, WRITE_BACK_PAGES};
@@ -49,7 +49,7 @@ pub(super) struct Store {
     pub(super) epoch: u64,
     pub(super) pages: FreePages,
     /// The free list of the newest meta page.
-    pub(super) listed: Vec<Listed>,
+    pub(super) listed: Vec<FreeListPage>,
     /// The newest meta page. `meta_before` holds the previous one if it is intact.
     pub(super) meta: Meta,
     pub(super) meta_before: Option<Meta>,
@@ -154,7 +154,7 @@ impl Store {
         disk: &mut dyn Disk,
         pages: &[(PageNo, PageRef)],
     ) -> Result<(), EngineError> {
-        self.mend_other_meta(disk)?;
+        self.repair_other_meta(disk)?;
         let pool = &mut self.pool;
         let pages = pages.iter().map(|(no, page)| (*no, &**page));
         self.file.write(disk, pages, |no| pool.mark_clean(no))?;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use seedbed_sim::{Disk, DiskError, FileHandle, OpenMode, SyncTicket};
 
-use super::recover::{Finder, OnFrame, Recoverer, name_in_the_making};
+use super::recover::{Finder, OnFrame, Recoverer, temporary_name};
 use super::window::Window;
 use super::{
     BadEnd, FILE_HEADER_BYTES, FRAME_HEADER_BYTES, FRAME_OVERHEAD_BYTES, FileKind, FrameHead,
@@ -123,7 +123,7 @@ impl FrameLog {
         kind: &FileKind,
         options: impl Into<FrameOptions>,
     ) -> Result<Self, EngineError> {
-        let file = create_in_the_making(disk, name, kind)?;
+        let file = create_temporary(disk, name, kind)?;
         Ok(Self::at(file, name, FILE_HEADER_BYTES, options.into()))
     }
 
@@ -132,7 +132,7 @@ impl FrameLog {
     /// appended afterwards.
     pub fn publish(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         self.freeze(disk)?;
-        disk.rename(&name_in_the_making(&self.name), &self.name)?;
+        disk.rename(&temporary_name(&self.name), &self.name)?;
         Ok(())
     }
 
@@ -141,7 +141,7 @@ impl FrameLog {
     /// appended afterwards.
     pub fn publish_unsynced(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         self.check_poison()?;
-        disk.rename(&name_in_the_making(&self.name), &self.name)?;
+        disk.rename(&temporary_name(&self.name), &self.name)?;
         Ok(())
     }
 
@@ -149,7 +149,7 @@ impl FrameLog {
     /// because a leftover file is harmless.
     pub fn abandon(self, disk: &mut dyn Disk) {
         let _ = disk.close(self.file);
-        let _ = disk.remove(&name_in_the_making(&self.name));
+        let _ = disk.remove(&temporary_name(&self.name));
     }
 
     /// Opens a frozen or published file of `end` bytes without reading its frames.
@@ -609,19 +609,19 @@ impl FrameLog {
 /// Creates the file `name` containing only its header. The header is durable before the file gets
 /// its name, but the name is not durable until the caller syncs the directory.
 fn create(disk: &mut dyn Disk, name: &str, kind: &FileKind) -> Result<FileHandle, DiskError> {
-    let file = create_in_the_making(disk, name, kind)?;
+    let file = create_temporary(disk, name, kind)?;
     disk.sync(file)?;
-    disk.rename(&name_in_the_making(name), name)?;
+    disk.rename(&temporary_name(name), name)?;
     Ok(file)
 }
 
 /// Creates a file that contains only its header, under the temporary name for `name`.
-fn create_in_the_making(
+fn create_temporary(
     disk: &mut dyn Disk,
     name: &str,
     kind: &FileKind,
 ) -> Result<FileHandle, DiskError> {
-    let new_name = name_in_the_making(name);
+    let new_name = temporary_name(name);
     remove_if_there(disk, &new_name)?;
     let file = disk.open(&new_name, OpenMode::CreateNew)?;
     match disk.append(file, &file_header(kind)) {

@@ -86,7 +86,7 @@ mod tests;
 pub use log::FrameLog;
 pub(crate) use log::remove_if_there;
 pub use recover::OnFrame;
-pub(crate) use recover::{Piece, Remains, claimed_durable};
+pub(crate) use recover::{FrameScanner, Piece, claimed_durable};
 
 use crate::{EngineError, EngineOptions, Planted};
 

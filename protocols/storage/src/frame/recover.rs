@@ -63,7 +63,7 @@ pub(crate) fn claimed_durable(
 }
 
 /// Returns the temporary name that a file has before it is renamed to `name`.
-pub(super) fn name_in_the_making(name: &str) -> String {
+pub(super) fn temporary_name(name: &str) -> String {
     format!("{name}.new")
 }
 
@@ -194,7 +194,7 @@ impl Recoverer<'_> {
 
     /// Writes all intact frames to a new file, which replaces the damaged one.
     fn salvage(mut self, mut found: Recovered) -> Result<Recovered, EngineError> {
-        let new_name = name_in_the_making(self.name);
+        let new_name = temporary_name(self.name);
         super::log::remove_if_there(self.disk, &new_name)?;
         let new = self.disk.open(&new_name, OpenMode::CreateNew)?;
         let mut end = found.report.end;
@@ -253,7 +253,7 @@ impl Recoverer<'_> {
 }
 
 /// A read-only scanner that salvages the intact frames of a damaged file.
-pub(crate) struct Remains {
+pub(crate) struct FrameScanner {
     finder: Finder,
     at: u64,
     /// The next frame, if it has already been found after a gap.
@@ -269,7 +269,7 @@ pub(crate) enum Piece<'a> {
     Gap(Range<u64>),
 }
 
-impl Remains {
+impl FrameScanner {
     pub(crate) fn open(
         disk: &mut dyn Disk,
         name: &str,

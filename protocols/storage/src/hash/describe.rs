@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 
 use seedbed_sim::Disk;
 
-use super::directory::Place;
+use super::directory::Location;
 use super::merge::Task;
 use super::record::{self, Frame};
 use super::segment::Segment;
@@ -60,7 +60,7 @@ impl HashEngine {
                 if let Frame::Batch(records) = record::parse(payload)? {
                     for record in record::records(records, planted) {
                         let record = record?;
-                        let place = Place {
+                        let place = Location {
                             segment: number,
                             offset: offset + FRAME_HEADER_BYTES as u64 + 1 + record.at,
                             bytes: record.bytes,

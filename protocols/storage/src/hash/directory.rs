@@ -43,7 +43,7 @@ const KEY_BYTES: usize = 16;
 
 /// The location of a record.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Place {
+pub(super) struct Location {
     pub(super) offset: u64,
     pub(super) segment: u32,
     /// The record's length in bytes.
@@ -79,7 +79,7 @@ impl Directory {
     }
 
     #[inline]
-    pub(super) fn get(&self, key: &[u8]) -> Option<Place> {
+    pub(super) fn get(&self, key: &[u8]) -> Option<Location> {
         let hash = hash_of(key);
         let shard = &self.shards[self.shard_of(hash)];
         Some(shard.place(shard.find(key, hash)?))
@@ -89,7 +89,7 @@ impl Directory {
     /// `key` itself. This saves a key comparison, because the caller can check the key when it
     /// reads the record.
     #[inline]
-    pub(super) fn get_likely(&self, key: &[u8]) -> Option<Place> {
+    pub(super) fn get_likely(&self, key: &[u8]) -> Option<Location> {
         let hash = hash_of(key);
         let shard = &self.shards[self.shard_of(hash)];
         Some(shard.place(shard.first_with(hash)?))
@@ -128,7 +128,7 @@ impl Directory {
     }
 
     /// Sets the location of a key, and returns its previous location.
-    pub(super) fn insert(&mut self, key: &[u8], place: Place) -> Option<Place> {
+    pub(super) fn insert(&mut self, key: &[u8], place: Location) -> Option<Location> {
         let hash = hash_of(key);
         let before = self.change_shard(hash, |shard| {
             let Some(at) = shard.find(key, hash) else {
@@ -147,7 +147,7 @@ impl Directory {
     }
 
     /// Removes a key, and returns its previous location.
-    pub(super) fn remove(&mut self, key: &[u8]) -> Option<Place> {
+    pub(super) fn remove(&mut self, key: &[u8]) -> Option<Location> {
         let hash = hash_of(key);
         let shard = &self.shards[self.shard_of(hash)];
         let at = shard.find(key, hash)?;
@@ -158,7 +158,7 @@ impl Directory {
     }
 
     /// Changes the location of a key to `to` if it is still `from`. Returns whether it was changed.
-    pub(super) fn repoint(&mut self, key: &[u8], from: Place, to: Place) -> bool {
+    pub(super) fn repoint(&mut self, key: &[u8], from: Location, to: Location) -> bool {
         let hash = hash_of(key);
         let shard = &self.shards[self.shard_of(hash)];
         let Some(at) = shard.find(key, hash).filter(|at| shard.place(*at) == from) else {
@@ -169,7 +169,7 @@ impl Directory {
     }
 
     /// Returns all keys and their locations, in no particular order.
-    pub(super) fn iter(&self) -> impl Iterator<Item = (&[u8], Place)> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = (&[u8], Location)> {
         self.shards.iter().flat_map(|shard| shard.iter())
     }
 

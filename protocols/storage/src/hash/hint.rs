@@ -19,7 +19,7 @@ const PAYLOAD_BYTES: usize = 64 * 1024;
 
 /// The header of a hint, which identifies the segment that it describes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct About {
+pub(super) struct HintHeader {
     pub(super) id: u64,
     pub(super) segment_bytes: u64,
     /// The position at which the segment's batches end.
@@ -70,7 +70,7 @@ impl HintEntry<'_> {
 pub(super) fn write<'a>(
     disk: &mut dyn Disk,
     name: &FileName,
-    about: About,
+    about: HintHeader,
     entries: impl Iterator<Item = HintEntry<'a>>,
 ) -> Result<u64, EngineError> {
     let mut log =
@@ -89,7 +89,7 @@ pub(super) fn write<'a>(
 fn fill<'a>(
     disk: &mut dyn Disk,
     log: &mut FrameLog,
-    about: About,
+    about: HintHeader,
     entries: impl Iterator<Item = HintEntry<'a>>,
 ) -> Result<(), EngineError> {
     let mut head = vec![ABOUT];
@@ -114,7 +114,7 @@ fn fill<'a>(
 /// A hint that has been read, with its header, its encoded entries and its length.
 #[derive(Debug)]
 pub(super) struct Hint {
-    pub(super) about: About,
+    pub(super) about: HintHeader,
     entries: Vec<u8>,
     pub(super) bytes: u64,
 }
@@ -169,12 +169,12 @@ pub(super) fn read(
     Ok(hint.is_whole().then_some(hint))
 }
 
-fn read_about(payload: &[u8]) -> Option<About> {
+fn read_about(payload: &[u8]) -> Option<HintHeader> {
     let number = |at: usize| {
         let bytes = payload.get(at..at + 8)?;
         bytes.try_into().ok().map(u64::from_le_bytes)
     };
-    Some(About {
+    Some(HintHeader {
         id: number(1)?,
         segment_bytes: number(9)?,
         to: Lsn(number(17)?),

@@ -7,9 +7,9 @@ use std::ops::ControlFlow;
 use seedbed_sim::{Disk, DiskError};
 
 use super::HashEngine;
-use super::directory::{Place, WARM_KEYS};
-use super::hint::{self, About, Entries, HintEntry};
-use super::policy::{self, Held};
+use super::directory::{Location, WARM_KEYS};
+use super::hint::{self, Entries, HintEntry, HintHeader};
+use super::policy::{self, SegmentUsage};
 use super::record::{self, Footer, Frame, Preamble};
 use super::segment::{FileName, FileRole, Segment};
 use crate::frame::{FILE_HEADER_BYTES, FRAME_HEADER_BYTES, FRAME_OVERHEAD_BYTES};
@@ -27,7 +27,7 @@ pub(super) enum Task {
     /// A merge of a run of segments into one segment.
     Merge(Box<Merge>),
     /// The creation of a segment's hint.
-    Hint(Making),
+    Hint(HintBuilder),
 }
 
 #[derive(Clone, Debug)]
@@ -43,26 +43,26 @@ pub(super) struct Merge {
     /// The hint entries for the records copied to `out`.
     copied: Entries,
     /// The original location of each copied record. The locations of tombstones are never used.
-    from: Vec<Place>,
+    from: Vec<Location>,
 }
 
 /// A segment's hint that is being built.
 #[derive(Clone, Debug)]
-pub(super) struct Making {
+pub(super) struct HintBuilder {
     number: u32,
     offset: u64,
     entries: Entries,
 }
 
 /// A record that has been read, with its location.
-struct Found<'a> {
-    place: Place,
+struct LocatedRecord<'a> {
+    place: Location,
     is_put: bool,
     key: &'a [u8],
     record: &'a [u8],
 }
 
-impl<'a> Found<'a> {
+impl<'a> LocatedRecord<'a> {
     /// Returns the hint entry for this record when it is stored at `offset`.
     fn entry(&self, offset: u64) -> HintEntry<'a> {
         HintEntry {
@@ -141,7 +141,7 @@ impl HashEngine {
             .iter()
             .find(|number| self.segments[number].hint_bytes == 0);
         Ok(lacks_hint.map(|&number| {
-            Task::Hint(Making {
+            Task::Hint(HintBuilder {
                 number,
                 offset: FILE_HEADER_BYTES,
                 entries: Entries::default(),
@@ -316,7 +316,7 @@ impl HashEngine {
             self.garbage.push(file.hint());
         }
         // The hint needs only the entries that were recorded during copying.
-        self.task = Some(Task::Hint(Making {
+        self.task = Some(Task::Hint(HintBuilder {
             number,
             offset: self.segments[&number].log.end(),
             entries: copied,
@@ -327,13 +327,13 @@ impl HashEngine {
 
     /// Performs step 4 of a merge. Each directory entry that still points to an original record is
     /// updated to point to that record's copy in `out`.
-    fn repoint(&mut self, out: &mut Segment, copied: &Entries, from: &[Place]) {
+    fn repoint(&mut self, out: &mut Segment, copied: &Entries, from: &[Location]) {
         let mut ahead = copied.iter().map(|it| it.key);
         for (at, (it, from)) in copied.iter().zip(from).enumerate() {
             if at % WARM_KEYS == 0 {
                 self.directory.warm(ahead.by_ref().take(WARM_KEYS));
             }
-            let place = Place {
+            let place = Location {
                 segment: out.number,
                 offset: it.offset,
                 bytes: it.bytes,
@@ -358,7 +358,11 @@ impl HashEngine {
     }
 
     /// Performs one step of building a hint.
-    fn step_hint(&mut self, disk: &mut dyn Disk, mut making: Making) -> Result<u64, EngineError> {
+    fn step_hint(
+        &mut self,
+        disk: &mut dyn Disk,
+        mut making: HintBuilder,
+    ) -> Result<u64, EngineError> {
         let planted = self.planted;
         let segment = self.segment_mut(making.number);
         if making.offset < segment.log.end() {
@@ -376,7 +380,7 @@ impl HashEngine {
             self.task = Some(Task::Hint(making));
             return Ok(bytes);
         }
-        let about = About {
+        let about = HintHeader {
             id: segment.id,
             segment_bytes: segment.log.end(),
             to: segment.to,
@@ -497,8 +501,8 @@ impl HashEngine {
 }
 
 impl Segment {
-    fn held(&self) -> Held {
-        Held {
+    fn held(&self) -> SegmentUsage {
+        SegmentUsage {
             live: self.live_bytes,
             tombstones: self.tombstone_bytes,
             dead: self.record_bytes - self.live_bytes - self.tombstone_bytes,
@@ -512,7 +516,7 @@ impl Segment {
         disk: &mut dyn Disk,
         from: u64,
         planted: Planted,
-        on_records: &mut dyn FnMut(&[Found<'_>]),
+        on_records: &mut dyn FnMut(&[LocatedRecord<'_>]),
     ) -> Result<Option<u64>, EngineError> {
         let number = self.number;
         let stopped = self.log.walk(disk, from, |offset, payload| {
@@ -525,8 +529,8 @@ impl Segment {
                 let found = record::records(records, planted).map(|view| {
                     let view = view?;
                     let begin = view.at as usize;
-                    Ok(Found {
-                        place: Place {
+                    Ok(LocatedRecord {
+                        place: Location {
                             segment: number,
                             offset: at + view.at,
                             bytes: view.bytes,

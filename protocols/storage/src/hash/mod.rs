@@ -140,9 +140,9 @@ use std::sync::Arc;
 use bytes::Bytes;
 use seedbed_sim::{Disk, SyncTicket};
 
-use self::directory::{Directory, Place, WARM_KEYS};
+use self::directory::{Directory, Location, WARM_KEYS};
 use self::merge::Task;
-use self::policy::Held;
+use self::policy::SegmentUsage;
 use self::record::{Footer, Frame, Preamble, RECORD_HEADER_BYTES};
 use self::segment::{FileName, Segment};
 pub(crate) use salvage::salvage;
@@ -218,7 +218,7 @@ pub struct HashEngine {
     garbage: Vec<String>,
     /// The byte counts of the frozen segments when background work last checked them. Kept to reuse
     /// the allocation.
-    held: Vec<Held>,
+    held: Vec<SegmentUsage>,
     /// The buffer for the last record read. Kept to reuse the allocation.
     scratch: Scratch,
     is_poisoned: bool,
@@ -256,7 +256,7 @@ impl Scratch {
 }
 
 /// A record that a write is about to append.
-struct Planned<'a> {
+struct PlannedRecord<'a> {
     key: Cow<'a, [u8]>,
     /// The value, or `None` for a tombstone.
     value: Option<&'a [u8]>,
@@ -264,7 +264,7 @@ struct Planned<'a> {
     at: u64,
 }
 
-impl Planned<'_> {
+impl PlannedRecord<'_> {
     fn bytes(&self) -> u32 {
         let value_bytes = self.value.map_or(0, <[u8]>::len);
         (RECORD_HEADER_BYTES + self.key.len() + value_bytes) as u32
@@ -317,7 +317,7 @@ impl HashEngine {
         &mut self,
         disk: &mut dyn Disk,
         key: &[u8],
-        place: Place,
+        place: Location,
     ) -> Result<Bytes, EngineError> {
         let planted = self.planted;
         let segment = self.segments.get_mut(&place.segment);
@@ -332,9 +332,9 @@ impl HashEngine {
     }
 
     /// Returns the records to write for a batch. An absent key needs no tombstone.
-    fn plan<'a>(&self, batch: &'a [Change]) -> Vec<Planned<'a>> {
-        let mut planned: Vec<Planned<'a>> = Vec::with_capacity(batch.len());
-        let record = |key: &'a Bytes, value: Option<&'a Bytes>| Planned {
+    fn plan<'a>(&self, batch: &'a [Change]) -> Vec<PlannedRecord<'a>> {
+        let mut planned: Vec<PlannedRecord<'a>> = Vec::with_capacity(batch.len());
+        let record = |key: &'a Bytes, value: Option<&'a Bytes>| PlannedRecord {
             key: Cow::Borrowed(key),
             value: value.map(|value| &value[..]),
             at: 0,
@@ -358,7 +358,7 @@ impl HashEngine {
                         .collect();
                     keys.sort_unstable();
                     keys.dedup();
-                    planned.extend(keys.into_iter().map(|key| Planned {
+                    planned.extend(keys.into_iter().map(|key| PlannedRecord {
                         key: Cow::Owned(key),
                         value: None,
                         at: 0,
@@ -373,7 +373,7 @@ impl HashEngine {
     fn append(
         &mut self,
         disk: &mut dyn Disk,
-        planned: &mut [Planned<'_>],
+        planned: &mut [PlannedRecord<'_>],
     ) -> Result<(), EngineError> {
         let log = &mut self.active_mut().log;
         let frame = log.append_with(disk, |out| {
@@ -390,7 +390,7 @@ impl HashEngine {
             if at % WARM_KEYS == 0 && planned.len() > 1 {
                 self.directory.warm(planned[at..].iter().map(|it| &*it.key));
             }
-            let place = Place {
+            let place = Location {
                 segment: number,
                 offset: payload_at + it.at,
                 bytes: it.bytes(),
@@ -402,7 +402,7 @@ impl HashEngine {
 
     /// Updates the directory and the byte counts for a record that is newer than all earlier
     /// records.
-    fn enter(&mut self, key: &[u8], place: Place, is_put: bool) {
+    fn enter(&mut self, key: &[u8], place: Location, is_put: bool) {
         let bytes = u64::from(place.bytes);
         let segment = self.segment_mut(place.segment);
         segment.record_bytes += bytes;
@@ -540,11 +540,11 @@ impl Engine for HashEngine {
     ) -> Result<Option<Bytes>, EngineError> {
         self.check()?;
         let directory = self.directory_at(at)?.clone();
-        let mut within: Vec<(&[u8], Place)> = directory
+        let mut within: Vec<(&[u8], Location)> = directory
             .iter()
             .filter(|(key, _)| bounds.contains(key))
             .collect();
-        let order = |a: &(&[u8], Place), b: &(&[u8], Place)| match direction {
+        let order = |a: &(&[u8], Location), b: &(&[u8], Location)| match direction {
             ScanDirection::Forward => a.0.cmp(b.0),
             ScanDirection::Backward => b.0.cmp(a.0),
         };

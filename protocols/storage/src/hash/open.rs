@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 
 use seedbed_sim::Disk;
 
-use super::directory::{Directory, Place};
+use super::directory::{Directory, Location};
 use super::hint::{self, Hint};
 use super::record::{self, Footer, Frame, Preamble};
 use super::segment::{FileName, FileRole, Segment};
@@ -34,7 +34,7 @@ struct Opening<'a> {
 
 /// The metadata found in a segment's frames, apart from the records.
 #[derive(Default)]
-struct Read {
+struct SegmentMetadata {
     preamble: Option<Preamble>,
     footer: Option<Footer>,
     batches: u64,
@@ -202,7 +202,7 @@ impl Opening<'_> {
             && let Some(segment) = self.open_by_hint(name, &hint)?
         {
             self.recovery.read_bytes += hint.bytes;
-            return self.take_in(name, segment, &hint);
+            return self.load_from_hint(name, segment, &hint);
         }
         self.read_frames(name, is_last)
     }
@@ -257,7 +257,7 @@ impl Opening<'_> {
     }
 
     /// Loads a segment from its hint.
-    fn take_in(
+    fn load_from_hint(
         &mut self,
         name: &FileName,
         mut segment: Segment,
@@ -271,7 +271,7 @@ impl Opening<'_> {
         self.end = hint.about.to;
         self.engine.add_segment(segment);
         for entry in hint.entries() {
-            let place = Place {
+            let place = Location {
                 segment: number,
                 offset: entry.offset,
                 bytes: entry.bytes,
@@ -294,9 +294,9 @@ impl Opening<'_> {
         };
         let planted = self.options.planted;
         let number = self.engine.next_number;
-        let mut read = Read::default();
+        let mut read = SegmentMetadata::default();
         // The records are added to the directory only after the whole file has been verified.
-        let mut entries: Vec<(Vec<u8>, Place, bool)> = Vec::new();
+        let mut entries: Vec<(Vec<u8>, Location, bool)> = Vec::new();
         let mut on_frame = |offset, payload: &[u8]| {
             match record::parse(payload)? {
                 Frame::Preamble(preamble) if read.preamble.is_none() => {
@@ -313,7 +313,7 @@ impl Opening<'_> {
                     let at = offset + FRAME_HEADER_BYTES as u64 + 1;
                     for view in record::records(records, planted) {
                         let view = view?;
-                        let place = Place {
+                        let place = Location {
                             segment: number,
                             offset: at + view.at,
                             bytes: view.bytes,

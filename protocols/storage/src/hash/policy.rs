@@ -6,13 +6,13 @@ use super::HashOptions;
 
 /// The sizes in bytes of a frozen segment's live records, tombstones and dead records.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Held {
+pub(super) struct SegmentUsage {
     pub(super) live: u64,
     pub(super) tombstones: u64,
     pub(super) dead: u64,
 }
 
-impl Held {
+impl SegmentUsage {
     fn total(self) -> u64 {
         self.live + self.tombstones + self.dead
     }
@@ -36,7 +36,7 @@ impl Held {
 ///   records fit in one segment.
 /// - If there is no such run but tombstones make up that percentage of all segments combined, all
 ///   segments are merged.
-pub(super) fn pick(segments: &[Held], options: &HashOptions) -> Option<Range<usize>> {
+pub(super) fn pick(segments: &[SegmentUsage], options: &HashOptions) -> Option<Range<usize>> {
     let percent = u64::from(options.merge_dead_percent.clamp(1, 100));
     let waste = |run: &Range<usize>| {
         let held = sum(&segments[run.clone()]);
@@ -76,8 +76,8 @@ pub(super) fn pick(segments: &[Held], options: &HashOptions) -> Option<Range<usi
     }
 }
 
-fn sum(segments: &[Held]) -> Held {
+fn sum(segments: &[SegmentUsage]) -> SegmentUsage {
     segments
         .iter()
-        .fold(Held::default(), |sum, it| sum.plus(*it))
+        .fold(SegmentUsage::default(), |sum, it| sum.plus(*it))
 }

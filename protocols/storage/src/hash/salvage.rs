@@ -3,7 +3,7 @@
 use super::open::segments_of;
 use super::record::{self, Frame, RecordView};
 use super::segment::FileName;
-use crate::frame::{Piece, Remains};
+use crate::frame::{FrameScanner, Piece};
 use crate::salvage::{OnChange, Salvage};
 use crate::{EngineError, Lsn, Planted};
 
@@ -48,7 +48,7 @@ fn begin_of(
     salvage: &mut Salvage<'_>,
     name: &FileName,
 ) -> Result<Option<(Lsn, bool)>, EngineError> {
-    let mut frames = Remains::open(salvage.disk, &name.segment(), salvage.options.planted)?;
+    let mut frames = FrameScanner::open(salvage.disk, &name.segment(), salvage.options.planted)?;
     let Some(Piece::Payload(payload)) = frames.next(salvage.disk)? else {
         return Ok(None);
     };
@@ -60,7 +60,7 @@ fn begin_of(
 
 /// Returns whether all frames of a frozen segment are intact.
 fn is_whole(salvage: &mut Salvage<'_>, name: &FileName) -> Result<bool, EngineError> {
-    let mut frames = Remains::open(salvage.disk, &name.segment(), salvage.options.planted)?;
+    let mut frames = FrameScanner::open(salvage.disk, &name.segment(), salvage.options.planted)?;
     let (mut has_footer, mut is_whole) = (false, true);
     while let Some(piece) = frames.next(salvage.disk)? {
         match piece {
@@ -85,7 +85,7 @@ fn read(salvage: &mut Salvage<'_>, name: &str) -> Result<(), EngineError> {
             Some(Piece::Payload(payload)) => {
                 if let Ok(Frame::Batch(records)) = record::parse(payload) {
                     let mut records = record::records(records, planted).map_while(Result::ok);
-                    records.try_for_each(|record| hand_on(record, salvage.on_change))?;
+                    records.try_for_each(|record| recover_rows(record, salvage.on_change))?;
                 }
                 continue;
             }
@@ -94,7 +94,7 @@ fn read(salvage: &mut Salvage<'_>, name: &str) -> Result<(), EngineError> {
         let mut lost = gap.end - gap.start;
         for record in scattered(&bytes, planted) {
             lost -= u64::from(record.bytes);
-            hand_on(record, salvage.on_change)?;
+            recover_rows(record, salvage.on_change)?;
         }
         let what = format!(
             "no complete frame; {lost} of these bytes are not part of a complete record either"
@@ -103,7 +103,7 @@ fn read(salvage: &mut Salvage<'_>, name: &str) -> Result<(), EngineError> {
     }
 }
 
-fn hand_on(record: RecordView<'_>, on_change: &mut OnChange<'_>) -> Result<(), EngineError> {
+fn recover_rows(record: RecordView<'_>, on_change: &mut OnChange<'_>) -> Result<(), EngineError> {
     on_change(record.to_change())
 }
 

@@ -18,7 +18,7 @@ use std::ops::Range;
 
 use seedbed_codec::varint;
 
-use super::directory::Place;
+use super::directory::Location;
 
 /// The number of slots that a shard allocates for its first key.
 const SLOTS_MIN: usize = 4;
@@ -73,7 +73,7 @@ impl Shard {
     }
 
     #[inline]
-    pub(super) fn place(&self, at: usize) -> Place {
+    pub(super) fn place(&self, at: usize) -> Location {
         match self.slots[at].place {
             WIDE => {
                 let wide = self.keys[self.key_range(at).end..].first_chunk();
@@ -84,7 +84,7 @@ impl Shard {
     }
 
     /// Adds a key, which must not be present yet.
-    pub(super) fn add(&mut self, key: &[u8], hash: u32, place: Place) {
+    pub(super) fn add(&mut self, key: &[u8], hash: u32, place: Location) {
         if self.used == keys_max(self.slots.len()) {
             self.grow();
         }
@@ -95,7 +95,7 @@ impl Shard {
     /// Sets the record location in the slot for `key`. If the old location was wide (stored after
     /// the key), the new one is stored there too.
     #[inline]
-    pub(super) fn update(&mut self, at: usize, key: &[u8], place: Place) {
+    pub(super) fn update(&mut self, at: usize, key: &[u8], place: Location) {
         match (self.slots[at].place, pack(place)) {
             (WIDE, _) => {
                 let start = self.key_range(at).end;
@@ -147,7 +147,7 @@ impl Shard {
     }
 
     /// Returns all keys and their locations, in slot order.
-    pub(super) fn iter(&self) -> impl Iterator<Item = (&[u8], Place)> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = (&[u8], Location)> {
         let used = self.used_slots(|_| true).into_iter();
         used.map(|at| (&self.keys[self.key_range(at)], self.place(at)))
     }
@@ -242,7 +242,7 @@ impl Shard {
 
     /// Appends a key to the buffer and returns a slot for it.
     #[inline]
-    fn append(&mut self, key: &[u8], hash: u32, place: Place) -> Slot {
+    fn append(&mut self, key: &[u8], hash: u32, place: Location) -> Slot {
         let key_at = u32::try_from(self.keys.len()).expect("a shard has few keys");
         let slot = Slot {
             hash,
@@ -305,7 +305,7 @@ fn keys_max(slots: usize) -> usize {
 
 /// Packs a location for storage in a slot, or returns [`WIDE`] if it does not fit.
 #[inline]
-fn pack(place: Place) -> u64 {
+fn pack(place: Location) -> u64 {
     assert!(place.bytes > 0, "a record without bytes");
     let (segment, length) = (u64::from(place.segment), u64::from(place.bytes));
     if (segment >> SEGMENT_BITS) | (length >> LENGTH_BITS) | (place.offset >> OFFSET_BITS) != 0 {
@@ -315,22 +315,22 @@ fn pack(place: Place) -> u64 {
 }
 
 #[inline]
-fn unpack(packed: u64) -> Place {
-    Place {
+fn unpack(packed: u64) -> Location {
+    Location {
         segment: (packed >> (LENGTH_BITS + OFFSET_BITS)) as u32,
         bytes: (packed >> OFFSET_BITS) as u32 & ((1 << LENGTH_BITS) - 1),
         offset: packed & ((1 << OFFSET_BITS) - 1),
     }
 }
 
-fn pack_wide(place: Place) -> [u8; WIDE_BYTES] {
+fn pack_wide(place: Location) -> [u8; WIDE_BYTES] {
     ((u128::from(place.segment) << 96) | (u128::from(place.bytes) << 64) | u128::from(place.offset))
         .to_ne_bytes()
 }
 
-fn unpack_wide(bytes: [u8; WIDE_BYTES]) -> Place {
+fn unpack_wide(bytes: [u8; WIDE_BYTES]) -> Location {
     let wide = u128::from_ne_bytes(bytes);
-    Place {
+    Location {
         segment: (wide >> 96) as u32,
         bytes: (wide >> 64) as u32,
         offset: wide as u64,

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use proptest::prelude::*;
 use seedbed_sim::{DiskConfig, DiskError, OpenMode, SimDisk};
 
-use super::policy::{Held, pick};
+use super::policy::{SegmentUsage, pick};
 use super::*;
 use crate::Structure;
 use crate::frame::OnCorruption;
@@ -471,7 +471,7 @@ fn an_empty_engine_is_small_and_a_key_takes_some_twenty_five_bytes_besides_itsel
     let (engine, _) = HashEngine::open(&mut disk, &EngineOptions::default()).unwrap();
     assert!(size_of::<HashEngine>() as u64 + engine.stats().memory_bytes < 4096);
     let mut directory = Directory::default();
-    let place = Place {
+    let place = Location {
         offset: 0,
         segment: 0,
         bytes: 1,
@@ -490,7 +490,7 @@ fn an_empty_engine_is_small_and_a_key_takes_some_twenty_five_bytes_besides_itsel
 #[test]
 fn removed_keys_leave_the_others_to_be_found_and_their_bytes_come_back() {
     let key = |i: u32| format!("{i:016}").into_bytes();
-    let place = |i: u32| Place {
+    let place = |i: u32| Location {
         offset: u64::from(i),
         segment: 0,
         bytes: 1,
@@ -588,8 +588,8 @@ fn an_inspection_and_a_dump_show_segments_with_live_and_dead_bytes() {
     );
 }
 
-fn held() -> impl Strategy<Value = Held> {
-    (0..500_u64, 0..100_u64, 0..500_u64).prop_map(|(live, tombstones, dead)| Held {
+fn held() -> impl Strategy<Value = SegmentUsage> {
+    (0..500_u64, 0..100_u64, 0..500_u64).prop_map(|(live, tombstones, dead)| SegmentUsage {
         live,
         tombstones,
         dead,
@@ -606,7 +606,7 @@ proptest! {
         let mut segments = segments;
         let mut merges = 0;
         while let Some(run) = pick(&segments, &options) {
-            let mut merged = segments[run.clone()].iter().fold(Held::default(), |sum, it| Held {
+            let mut merged = segments[run.clone()].iter().fold(SegmentUsage::default(), |sum, it| SegmentUsage {
                 live: sum.live + it.live,
                 tombstones: sum.tombstones + it.tombstones,
                 dead: 0,
@@ -630,12 +630,12 @@ proptest! {
         // Use the largest location that fits in a slot, and locations that exceed the limit of each
         // field by one.
         let place = |i: u32| match i {
-            0..4 => Place {
+            0..4 => Location {
                 offset: (1 << 28) - u64::from(i != 1),
                 segment: (1 << 20) - u32::from(i != 2),
                 bytes: (1 << 16) - u32::from(i != 3),
             },
-            _ => Place { offset: u64::from(i), segment: i, bytes: i + 1 },
+            _ => Location { offset: u64::from(i), segment: i, bytes: i + 1 },
         };
         let mut directory = Directory::default();
         let mut model = BTreeMap::new();

@@ -125,12 +125,12 @@ impl<'a> Newest<'a> {
         self.keys.insert(copy(key), value.map(copy));
         if value.is_some() {
             self.live += 1;
-            self.let_go();
+            self.discard_beyond_limit();
         }
     }
 
     /// Discards the keys beyond the last row that the scan can return.
-    fn let_go(&mut self) {
+    fn discard_beyond_limit(&mut self) {
         while self.live >= self.limit {
             let last = match self.direction {
                 ScanDirection::Forward => self.keys.last_entry(),

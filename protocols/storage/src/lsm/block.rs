@@ -109,7 +109,7 @@ pub(super) fn common_prefix(a: &[u8], b: &[u8]) -> usize {
 }
 
 /// The memory overhead of a block on a 64-bit machine, in bytes.
-const BESIDES_CONTENT_BYTES: usize = 40;
+const BLOCK_OVERHEAD_BYTES: usize = 40;
 
 /// The contents of a block whose checksum has been verified.
 #[derive(Clone, Debug)]
@@ -169,7 +169,7 @@ impl Block {
     /// Returns the block's size in memory. The result is the same on every platform, because cache
     /// evictions, and therefore disk reads, depend on it.
     pub(super) fn memory_bytes(&self) -> usize {
-        self.content.len() + BESIDES_CONTENT_BYTES
+        self.content.len() + BLOCK_OVERHEAD_BYTES
     }
 
     fn entries(&self) -> &[u8] {
@@ -303,7 +303,7 @@ impl Block {
 
 /// A cursor over the entries of a block, in ascending order.
 #[derive(Clone, Debug)]
-pub(super) struct Ascent {
+pub(super) struct ForwardCursor {
     pub(super) block: Block,
     /// The key of the current entry.
     pub(super) key: Vec<u8>,
@@ -311,7 +311,7 @@ pub(super) struct Ascent {
     entry: Option<Entry>,
 }
 
-impl Ascent {
+impl ForwardCursor {
     /// Creates a cursor positioned at the first entry.
     pub(super) fn new(block: Block, mut key: Vec<u8>) -> Result<Self, Malformed> {
         key.clear();
@@ -367,7 +367,7 @@ impl Ascent {
 /// A cursor over the entries of a block, in descending order. It decodes each restart interval (the
 /// entries between two restart points) forwards, and then yields those entries in reverse.
 #[derive(Clone, Debug)]
-pub(super) struct Descent {
+pub(super) struct BackwardCursor {
     pub(super) block: Block,
     /// The restart point at which the current restart interval begins.
     restart: u32,
@@ -377,7 +377,7 @@ pub(super) struct Descent {
     keys: Vec<u8>,
 }
 
-impl Descent {
+impl BackwardCursor {
     /// Creates a cursor positioned at the last entry whose key is less than `to`, or at the block's
     /// last entry if `to` is `None`.
     pub(super) fn new(block: Block, to: Option<&[u8]>) -> Result<Self, Malformed> {
@@ -463,7 +463,7 @@ mod tests {
     }
 
     fn upwards(block: &Block) -> Vec<Version> {
-        let mut ascent = Ascent::new(block.clone(), Vec::new()).unwrap();
+        let mut ascent = ForwardCursor::new(block.clone(), Vec::new()).unwrap();
         let mut out = Vec::new();
         while let Some(entry) = ascent.entry() {
             let value = entry.value.clone().map(|range| block.bytes(range).to_vec());
@@ -474,7 +474,7 @@ mod tests {
     }
 
     fn downwards(block: &Block, to: Option<&[u8]>) -> Vec<Version> {
-        let mut descent = Descent::new(block.clone(), to).unwrap();
+        let mut descent = BackwardCursor::new(block.clone(), to).unwrap();
         let mut out = Vec::new();
         while let Some((key, entry)) = descent.entry() {
             let value = entry.value.clone().map(|range| block.bytes(range).to_vec());
@@ -514,7 +514,7 @@ mod tests {
             reversed.retain(|(key, ..)| *key < probe);
             prop_assert_eq!(downwards(&block, Some(&probe)), reversed);
 
-            let mut ascent = Ascent::new(block.clone(), Vec::new()).unwrap();
+            let mut ascent = ForwardCursor::new(block.clone(), Vec::new()).unwrap();
             ascent.seek(&probe).unwrap();
             let first = versions.iter().find(|(key, ..)| *key >= probe);
             let at = ascent.entry().map(|entry| (ascent.key.clone(), entry.sequence.0));
@@ -543,11 +543,11 @@ mod tests {
             content.extend_from_slice(&restarts.to_le_bytes());
             let Ok(block) = Block::new(content.into()) else { return Ok(()) };
             let _ = block.find(&probe, Sequence(3));
-            if let Ok(mut ascent) = Ascent::new(block.clone(), Vec::new()) {
+            if let Ok(mut ascent) = ForwardCursor::new(block.clone(), Vec::new()) {
                 let _ = ascent.seek(&probe);
                 while ascent.entry().is_some() && ascent.advance().is_ok() {}
             }
-            if let Ok(mut descent) = Descent::new(block, Some(&probe)) {
+            if let Ok(mut descent) = BackwardCursor::new(block, Some(&probe)) {
                 while descent.entry().is_some() && descent.advance().is_ok() {}
             }
         }

@@ -150,13 +150,13 @@ impl Memtable {
 
     /// Locates `key` relative to the common prefix of the memtable's keys.
     #[inline]
-    fn seat<'a>(&self, key: &'a [u8]) -> Seat<'a> {
+    fn seat<'a>(&self, key: &'a [u8]) -> PrefixPosition<'a> {
         if key.starts_with(&self.prefix) {
-            return Seat::Among(Probe::behind(self.prefix.len(), key));
+            return PrefixPosition::Among(Probe::behind(self.prefix.len(), key));
         }
         match *key < *self.prefix {
-            true => Seat::Before,
-            false => Seat::After,
+            true => PrefixPosition::Before,
+            false => PrefixPosition::After,
         }
     }
 
@@ -171,8 +171,8 @@ impl Memtable {
     #[inline]
     pub(super) fn get(&self, key: &[u8], most: Sequence) -> Option<&Version> {
         match self.seat(key) {
-            Seat::Among(probe) => self.rows.get(&probe)?.visible(most),
-            Seat::Before | Seat::After => None,
+            PrefixPosition::Among(probe) => self.rows.get(&probe)?.visible(most),
+            PrefixPosition::Before | PrefixPosition::After => None,
         }
     }
 
@@ -188,14 +188,14 @@ impl Memtable {
 
     fn range_from(&self, from: Option<(&[u8], After)>, to: Option<&[u8]>) -> MemtableRange<'_> {
         let from = match from.map(|(key, after)| (self.seat(key), after)) {
-            None | Some((Seat::Before, _)) => None,
-            Some((Seat::Among(probe), after)) => Some((probe, after)),
-            Some((Seat::After, _)) => return MemtableRange(None),
+            None | Some((PrefixPosition::Before, _)) => None,
+            Some((PrefixPosition::Among(probe), after)) => Some((probe, after)),
+            Some((PrefixPosition::After, _)) => return MemtableRange(None),
         };
         let to = match to.map(|key| self.seat(key)) {
-            None | Some(Seat::After) => None,
-            Some(Seat::Among(probe)) => Some(probe),
-            Some(Seat::Before) => return MemtableRange(None),
+            None | Some(PrefixPosition::After) => None,
+            Some(PrefixPosition::Among(probe)) => Some(probe),
+            Some(PrefixPosition::Before) => return MemtableRange(None),
         };
         let from = from.as_ref().map(|(probe, after)| (probe, *after));
         MemtableRange(Some(self.rows.range(from, to.as_ref())))
@@ -213,7 +213,7 @@ impl Memtable {
 }
 
 /// The position of a key relative to the common prefix of a memtable's keys.
-enum Seat<'a> {
+enum PrefixPosition<'a> {
     Before,
     /// The key starts with the common prefix.
     Among(Probe<'a>),

@@ -244,7 +244,7 @@ impl LsmEngine {
 
     /// Returns the sequence number of the last change that is visible in snapshot `at`, or in the
     /// current state if `at` is `None`.
-    fn most_at(&self, at: Option<SnapshotId>) -> Result<Sequence, EngineError> {
+    fn visible_sequence(&self, at: Option<SnapshotId>) -> Result<Sequence, EngineError> {
         match at {
             None => Ok(self.sequence),
             Some(id) => self.snapshots.get(id).copied(),
@@ -354,7 +354,7 @@ impl Engine for LsmEngine {
         at: Option<SnapshotId>,
     ) -> Result<Option<Bytes>, EngineError> {
         self.check_poison()?;
-        let most = self.most_at(at)?;
+        let most = self.visible_sequence(at)?;
         let frozen = self.frozen.iter().rev().map(|frozen| &*frozen.memtable);
         for memtable in std::iter::once(&self.active).chain(frozen) {
             let covered = memtable.tombstones.newest_over(key, most);
@@ -390,7 +390,7 @@ impl Engine for LsmEngine {
         out: &mut Vec<Row>,
     ) -> Result<Option<Bytes>, EngineError> {
         self.check_poison()?;
-        let most = self.most_at(at)?;
+        let most = self.visible_sequence(at)?;
         if bounds.is_empty() {
             return Ok(None);
         }

@@ -100,7 +100,7 @@ pub(super) struct Rows {
 }
 
 /// A row's position, given as a chunk index and an offset within that chunk.
-type Seat = (usize, usize);
+type RowPosition = (usize, usize);
 
 impl Rows {
     pub(super) fn len(&self) -> usize {
@@ -203,7 +203,7 @@ impl Rows {
 
     /// Returns the position of the first key that is greater than or equal to the probe. If
     /// `is_after` is set, the key must be strictly greater.
-    fn seat_of(&self, probe: &Probe<'_>, is_after: bool) -> Seat {
+    fn seat_of(&self, probe: &Probe<'_>, is_after: bool) -> RowPosition {
         let index = self.chunk_of(probe);
         let Some(chunk) = self.chunks.get(index) else {
             return (0, 0);
@@ -213,7 +213,7 @@ impl Rows {
     }
 
     /// Normalises a position, so that the end of a chunk becomes the start of the next.
-    fn seat(&self, chunk: usize, at: usize) -> Seat {
+    fn seat(&self, chunk: usize, at: usize) -> RowPosition {
         match self
             .chunks
             .get(chunk)
@@ -252,12 +252,12 @@ pub(super) enum After {
 #[derive(Clone)]
 pub(super) struct RowsRange<'a> {
     rows: &'a Rows,
-    front: Seat,
-    back: Seat,
+    front: RowPosition,
+    back: RowPosition,
 }
 
 impl<'a> RowsRange<'a> {
-    fn at(&self, (chunk, at): Seat) -> (&'a Bytes, &'a Versions) {
+    fn at(&self, (chunk, at): RowPosition) -> (&'a Bytes, &'a Versions) {
         let (key, versions) = self.rows.chunks[chunk].row(at);
         (key, versions)
     }

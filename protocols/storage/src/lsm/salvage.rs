@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BinaryHeap, VecDeque};
 use bytes::Bytes;
 use seedbed_sim::OpenMode;
 
-use super::block::{Ascent, Block};
+use super::block::{Block, ForwardCursor};
 use super::manifest::Manifest;
 use super::table::{Expected, FOOTER_BYTES, Scattered, Table};
 use super::tombstones::Tombstones;
@@ -35,7 +35,7 @@ enum Source {
         blocks: Blocks,
         /// The number of the next block.
         next: usize,
-        at: Option<Ascent>,
+        at: Option<ForwardCursor>,
     },
 }
 
@@ -273,7 +273,7 @@ impl Source {
                 Blocks::Indexed(table) if index == table.block_count() => return Ok(None),
                 Blocks::Indexed(table) => readable(table.read_block(salvage.disk, index))?,
             };
-            *at = block.and_then(|block| Ascent::new(block, Vec::new()).ok());
+            *at = block.and_then(|block| ForwardCursor::new(block, Vec::new()).ok());
             if let (None, Blocks::Indexed(table)) = (&at, &blocks) {
                 let from = index.checked_sub(1).map(|before| table.separator(before));
                 let what = between(from.as_deref(), Some(&table.separator(index)));

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use seedbed_sim::{Disk, OpenMode};
 
-use super::block::Ascent;
+use super::block::ForwardCursor;
 use super::bloom::KeyHash;
 use super::jobs::{FlushJob, MergeJob};
 use super::manifest::Manifest;
@@ -97,11 +97,12 @@ impl LsmEngine {
         disk.close(again.file)?;
         let file = disk.open(&table.name, OpenMode::Existing)?;
         disk.close(file)?;
-        let mut seen = Seen::default();
+        let mut seen = TableScan::default();
         for index in 0..table.block_count() {
             let block = table.read_block(disk, index)?;
             let separator = table.separator(index);
-            let mut ascent = Ascent::new(block, Vec::new()).map_err(|_| table.malformed(index))?;
+            let mut ascent =
+                ForwardCursor::new(block, Vec::new()).map_err(|_| table.malformed(index))?;
             while let Some(entry) = ascent.entry() {
                 let (sequence, is_delete) = (entry.sequence, entry.value.is_none());
                 seen.entry(table, &ascent.key, sequence, is_delete)?;
@@ -124,13 +125,13 @@ impl LsmEngine {
 
 /// The state accumulated while verifying a table's entries.
 #[derive(Default)]
-struct Seen {
+struct TableScan {
     last: Option<(Vec<u8>, Sequence)>,
     entries: u64,
     tombstones: u64,
 }
 
-impl Seen {
+impl TableScan {
     fn entry(
         &mut self,
         table: &Table,

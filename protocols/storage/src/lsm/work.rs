@@ -210,12 +210,12 @@ impl LsmEngine {
         self.work.flushed_bytes += table.file_bytes;
         self.positions.durable_at_least(flushed.1);
         let frozen = self.frozen.remove(0);
-        self.let_go_of(disk, frozen.wal)
+        self.retire_log(disk, frozen.wal)
     }
 
     /// Retires a log whose memtable has been flushed, either keeping it for log shipping or
     /// removing it.
-    fn let_go_of(&mut self, disk: &mut dyn Disk, wal: Wal) -> Result<(), EngineError> {
+    fn retire_log(&mut self, disk: &mut dyn Disk, wal: Wal) -> Result<(), EngineError> {
         if self.options.kept_log_bytes > 0 {
             self.kept.push(wal);
             let mut bytes: u64 = self.kept.iter().map(|wal| wal.frames.end()).sum();

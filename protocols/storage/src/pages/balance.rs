@@ -47,7 +47,7 @@ pub(super) fn split_leaf<S: WritePages>(
         cells.insert(slot, alone.cell(0));
     }
     let is_end = !replaces && slot == old.count() && is_rightmost(store, disk, path)?;
-    let cuts = deal(&cells, slot, is_end);
+    let cuts = split_points(&cells, slot, is_end);
     let mut pages = Vec::with_capacity(cuts.len() + 1);
     let mut from = 0;
     for &to in cuts.iter().chain([&cells.len()]) {
@@ -132,7 +132,7 @@ fn is_rightmost<S: WritePages>(
 /// is preferred. The split is as even as possible, except at the end of the tree, where it is as
 /// far to the right as possible. If one split is not enough, the cells are split on both sides of
 /// the new cell.
-fn deal(cells: &[&[u8]], new: usize, is_end: bool) -> Vec<usize> {
+fn split_points(cells: &[&[u8]], new: usize, is_end: bool) -> Vec<usize> {
     let total: usize = cells.iter().map(|cell| footprint(cell)).sum();
     let (mut left, mut best) = (0, None);
     for (index, cell) in cells.iter().enumerate() {
@@ -255,7 +255,7 @@ fn edit<S: WritePages>(
             store.free(disk, no)?;
         }
     } else if removed > cells.len() && (count == 0 || used < FILL_MIN) {
-        mend(store, disk, path, depth)?;
+        rebalance(store, disk, path, depth)?;
     }
     Ok(())
 }
@@ -279,7 +279,7 @@ fn split_inner<S: WritePages>(
         .map(|index| old.cell(index).to_vec())
         .collect();
     cells.splice(at..at + removed, new);
-    let (left, mut up, right) = parted(old.left(), cells, old.level(), is_end);
+    let (left, mut up, right) = split_inner_cells(old.left(), cells, old.level(), is_end);
     let right_no = store.allocate(disk)?;
     set_cell_child(&mut up, right_no);
     replace(store, disk, no, left)?;
@@ -289,7 +289,12 @@ fn split_inner<S: WritePages>(
 
 /// Splits `cells` into two inner pages and the cell between them. That cell's child becomes the
 /// leftmost child of the right page.
-fn parted(leftmost: PageNo, cells: Vec<Vec<u8>>, level: u8, is_end: bool) -> (Page, Vec<u8>, Page) {
+fn split_inner_cells(
+    leftmost: PageNo,
+    cells: Vec<Vec<u8>>,
+    level: u8,
+    is_end: bool,
+) -> (Page, Vec<u8>, Page) {
     let total: usize = cells.iter().map(|cell| footprint(cell)).sum();
     let (mut before, mut best) = (0, None);
     for (index, cell) in cells.iter().enumerate() {
@@ -322,7 +327,7 @@ fn parted(leftmost: PageNo, cells: Vec<Vec<u8>>, level: u8, is_end: bool) -> (Pa
 
 /// Repairs an underfull page by merging or rebalancing it with a sibling, if that is an
 /// improvement.
-pub(super) fn mend<S: WritePages>(
+pub(super) fn rebalance<S: WritePages>(
     store: &mut S,
     disk: &mut dyn Disk,
     path: &Path,
@@ -382,7 +387,7 @@ fn mend_leaves<S: WritePages>(
         drop_separator(store, disk, path[above].0, slot)?;
         return edit(store, disk, path, above, slot, 1, Vec::new());
     }
-    let cuts = deal(&cells, 0, false);
+    let cuts = split_points(&cells, 0, false);
     let [cut] = cuts[..] else { return Ok(()) };
     let taken = |cells: &[&[u8]]| cells.iter().map(|cell| footprint(cell)).sum::<usize>();
     let least = taken(&cells[..cut]).min(taken(&cells[cut..]));
@@ -455,7 +460,7 @@ fn mend_inner<S: WritePages>(
         store.free(disk, right)?;
         return edit(store, disk, path, above, slot, 1, Vec::new());
     }
-    let (new_a, mut up, new_b) = parted(a.left(), cells, a.level(), false);
+    let (new_a, mut up, new_b) = split_inner_cells(a.left(), cells, a.level(), false);
     let least = new_a.used().min(new_b.used());
     if !is_one_empty && least <= a.used().min(b.used()) {
         return Ok(());

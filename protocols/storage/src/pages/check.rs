@@ -17,9 +17,9 @@ const SCAN_STEP: usize = 512;
 
 /// The set of a file's pages that have been visited. Each page may be visited only once.
 #[derive(Debug)]
-pub(crate) struct Met(Vec<bool>);
+pub(crate) struct VisitedPages(Vec<bool>);
 
-impl Met {
+impl VisitedPages {
     /// Creates an empty set for a file of `page_count` pages.
     pub(crate) fn new(page_count: u32) -> Self {
         Self(vec![false; page_count as usize])
@@ -108,7 +108,7 @@ pub(crate) fn check<S: ReadPages>(
     store: &mut S,
     disk: &mut dyn Disk,
     root: Root,
-    met: &mut Met,
+    met: &mut VisitedPages,
 ) -> Result<Census, EngineError> {
     let level = check_height(store, root)?;
     let mut walk = Walk {
@@ -133,7 +133,7 @@ struct Walk<'a, S> {
     store: &'a mut S,
     disk: &'a mut dyn Disk,
     root: Root,
-    met: &'a mut Met,
+    met: &'a mut VisitedPages,
     census: Census,
     /// The previously visited leaf. `next_leaf` is the right sibling that this leaf links to.
     last_leaf: PageNo,

@@ -163,12 +163,12 @@ fn value_at<S: ReadPages>(
 
 /// A path to a leaf. It consists of the inner pages, each with the position of the child that was
 /// followed, and the leaf itself.
-struct Place {
+struct LeafCursor {
     path: Vec<(PageNo, usize)>,
     leaf: PageNo,
 }
 
-impl Place {
+impl LeafCursor {
     /// Finds the leaf at which a scan begins.
     fn first<S: ReadPages>(
         store: &mut S,
@@ -299,7 +299,7 @@ pub(crate) fn scan<S: ReadPages>(
         return Ok(None);
     }
     let end = out.len().saturating_add(limit);
-    let mut place = Place::first(store, disk, root, bounds, direction)?;
+    let mut place = LeafCursor::first(store, disk, root, bounds, direction)?;
     let mut is_first = true;
     let mut last: Option<PageRef> = None;
     loop {

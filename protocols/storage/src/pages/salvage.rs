@@ -125,12 +125,12 @@ impl ReadPages for Damaged {
 
 /// A range of keys.
 #[derive(Clone, Debug, Default)]
-struct Span {
+struct KeyRange {
     from: Option<Vec<u8>>,
     to: Option<Vec<u8>>,
 }
 
-impl Span {
+impl KeyRange {
     fn contains(&self, key: &[u8]) -> bool {
         self.from.as_deref().is_none_or(|from| from <= key)
             && self.to.as_deref().is_none_or(|to| key < to)
@@ -144,16 +144,16 @@ pub(crate) struct Walk {
     /// The leaves that were reached, in key order.
     leaves: Vec<PageNo>,
     /// The pages that could not be read, each with its level and key range.
-    lost: Vec<(PageNo, u8, Span)>,
+    lost: Vec<(PageNo, u8, KeyRange)>,
     /// The key ranges whose leaves are hidden by damaged pages.
-    gaps: Vec<Span>,
+    gaps: Vec<KeyRange>,
     /// Whether the walk found pages that date from different times.
     is_mixed: bool,
 }
 
 /// A leaf that the walk did not reach.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Hidden {
+struct HiddenLeaf {
     lsn: u64,
     first: Vec<u8>,
     last: Vec<u8>,
@@ -170,7 +170,7 @@ impl Walk {
     ) -> Result<Self, EngineError> {
         let mut walk = Self::default();
         let level = root.height.clamp(1, HEIGHT_MAX) - 1;
-        walk.subtree(pages, disk, root.page, level, Span::default())?;
+        walk.subtree(pages, disk, root.page, level, KeyRange::default())?;
         match walk.is_mixed {
             // With pages from different times, the links between pages cannot be trusted.
             true => Ok(Self::nowhere()),
@@ -181,7 +181,7 @@ impl Walk {
     /// Returns the result for a tree whose root is unknown, in which a single gap covers all keys.
     pub(crate) fn nowhere() -> Self {
         Self {
-            gaps: vec![Span::default()],
+            gaps: vec![KeyRange::default()],
             ..Self::default()
         }
     }
@@ -197,7 +197,7 @@ impl Walk {
         disk: &mut dyn Disk,
         no: PageNo,
         level: u8,
-        span: Span,
+        span: KeyRange,
     ) -> Result<(), EngineError> {
         let is_new = self.met.insert(no);
         let page = pages.get(disk, no)?;
@@ -229,7 +229,7 @@ impl Walk {
                     Some(whole.unwrap_or_else(|| key.inline.to_vec()))
                 }
             };
-            let below = Span {
+            let below = KeyRange {
                 from: from.clone(),
                 to: to.clone(),
             };
@@ -241,7 +241,7 @@ impl Walk {
 
     /// Recovers the rows of all leaves, whether or not the walk reached them. `free` is the set of
     /// unused pages, if it is known.
-    pub(crate) fn hand_on(
+    pub(crate) fn recover_rows(
         self,
         salvage: &mut Salvage<'_>,
         pages: &mut Damaged,
@@ -261,7 +261,7 @@ impl Walk {
             rows_of(salvage, pages, no, |_| true)?;
         }
         let lost_leaves = self.lost.iter().filter(|(_, level, _)| *level == 0);
-        let lost_leaves: Vec<&Span> = lost_leaves.map(|(_, _, span)| span).collect();
+        let lost_leaves: Vec<&KeyRange> = lost_leaves.map(|(_, _, span)| span).collect();
         // This holds the non-overlapping key ranges of the leaves examined so far.
         let mut seen: BTreeMap<Vec<u8>, Vec<u8>> = BTreeMap::new();
         for leaf in hidden {
@@ -275,7 +275,7 @@ impl Walk {
                         || !leaf.is_free && self.gaps.iter().any(|gap| gap.contains(key)))
             };
             rows_of(salvage, pages, leaf.no, is_meant)?;
-            see(&mut seen, leaf.first, leaf.last);
+            add_seen_range(&mut seen, leaf.first, leaf.last);
         }
         Ok(())
     }
@@ -286,7 +286,7 @@ impl Walk {
         salvage: &mut Salvage<'_>,
         pages: &mut Damaged,
         free: Option<&BTreeSet<PageNo>>,
-    ) -> Result<Vec<Hidden>, EngineError> {
+    ) -> Result<Vec<HiddenLeaf>, EngineError> {
         if self.is_whole() {
             return Ok(Vec::new());
         }
@@ -302,7 +302,7 @@ impl Walk {
             let first = readable(chain::whole_key(pages, disk, page.key(0)))?;
             let last = readable(chain::whole_key(pages, disk, page.key(page.count() - 1)))?;
             if let (Some(first), Some(last)) = (first, last) {
-                found.push(Hidden {
+                found.push(HiddenLeaf {
                     lsn: page.lsn(),
                     first,
                     last,
@@ -317,7 +317,7 @@ impl Walk {
 }
 
 /// Adds the range from `first` to `last` to `seen`, merging it with any overlapping ranges.
-fn see(seen: &mut BTreeMap<Vec<u8>, Vec<u8>>, mut first: Vec<u8>, mut last: Vec<u8>) {
+fn add_seen_range(seen: &mut BTreeMap<Vec<u8>, Vec<u8>>, mut first: Vec<u8>, mut last: Vec<u8>) {
     while let Some((from, to)) = seen.range(..=last.clone()).next_back()
         && *to >= first
     {

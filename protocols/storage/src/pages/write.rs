@@ -3,7 +3,7 @@
 
 use seedbed_sim::Disk;
 
-use super::balance::{FILL_MIN, Path, mend, split_leaf};
+use super::balance::{FILL_MIN, Path, rebalance, split_leaf};
 use super::node::{self, CellKey, CellValue, LeafCell, Reference};
 use super::read::{self, check_height, expect, locate, step_down};
 use super::{KEY_INLINE_BYTES, Page, PageNo, Root, Touch, WritePages, chain};
@@ -36,7 +36,7 @@ pub(crate) struct Removed {
 
 /// The outcome of a change.
 #[derive(Debug)]
-pub(crate) enum Made {
+pub(crate) enum ChangeOutcome {
     /// The change set a cell.
     Put(Put),
     /// The change removed these cells.
@@ -54,7 +54,7 @@ pub(crate) fn make<S: Counts>(
     store: &mut S,
     disk: &mut dyn Disk,
     change: &Change,
-) -> Result<Made, EngineError> {
+) -> Result<ChangeOutcome, EngineError> {
     let mut removed = Vec::new();
     match change {
         Change::Put(key, value) => {
@@ -68,7 +68,7 @@ pub(crate) fn make<S: Counts>(
                 }
                 Some(bytes) => *live_bytes -= bytes as u64,
             }
-            return Ok(Made::Put(put));
+            return Ok(ChangeOutcome::Put(put));
         }
         Change::Delete(key) => {
             delete(store, disk, key, &mut |one| removed.push(one))?;
@@ -84,7 +84,7 @@ pub(crate) fn make<S: Counts>(
     let (keys, live_bytes) = store.counts();
     *keys -= removed.len() as u64;
     *live_bytes -= removed.iter().map(|one| one.bytes).sum::<u64>();
-    Ok(Made::Removed(removed))
+    Ok(ChangeOutcome::Removed(removed))
 }
 
 /// Sets the value of a key.
@@ -94,12 +94,12 @@ pub(crate) fn put<S: WritePages>(
     key: &[u8],
     value: &[u8],
 ) -> Result<Put, EngineError> {
-    let path = way_to(store, disk, key)?;
+    let path = path_to_leaf(store, disk, key)?;
     let leaf = path[path.len() - 1].0;
     let found = locate(store, disk, leaf, key)?;
     let slot = found.unwrap_or_else(|at| at);
     let old = match found {
-        Ok(slot) => Some(Old::of(store.page(disk, leaf)?, slot)),
+        Ok(slot) => Some(OldCell::of(store.page(disk, leaf)?, slot)),
         Err(_) => None,
     };
     let mut put = Put {
@@ -129,7 +129,7 @@ pub(crate) fn put<S: WritePages>(
         page.put_cell(slot, old.is_some(), &cell);
         let shrunk = old_len.is_some_and(|old| len < old) && page.used() < FILL_MIN;
         if shrunk {
-            mend(store, disk, &path, path.len() - 1)?;
+            rebalance(store, disk, &path, path.len() - 1)?;
         }
     } else {
         split_leaf(store, disk, &path, slot, old.is_some(), &cell)?;
@@ -162,7 +162,7 @@ pub(crate) fn cell_of<'a>(
 
 /// A cell that is about to be replaced or removed.
 #[derive(Clone, Copy)]
-struct Old {
+struct OldCell {
     cell_bytes: usize,
     key_bytes: usize,
     value_bytes: usize,
@@ -170,7 +170,7 @@ struct Old {
     value_chain: Option<Reference>,
 }
 
-impl Old {
+impl OldCell {
     fn of(page: &Page, slot: usize) -> Self {
         let key = page.key(slot);
         let (value_bytes, value_chain) = match page.value(slot) {
@@ -198,7 +198,7 @@ fn delete_some<S: WritePages>(
     bounds: Bounds<'_>,
     removed: &mut dyn FnMut(Removed),
 ) -> Result<(), EngineError> {
-    let path = way_to(store, disk, first)?;
+    let path = path_to_leaf(store, disk, first)?;
     let depth = path.len() - 1;
     let leaf = path[depth].0;
     let slot = locate(store, disk, leaf, first)?.unwrap_or_else(|at| at);
@@ -210,7 +210,7 @@ fn delete_some<S: WritePages>(
         remove_at(store, disk, leaf, slot, removed)?;
     }
     if end > slot && store.page(disk, leaf)?.used() < FILL_MIN {
-        mend(store, disk, &path, depth)?;
+        rebalance(store, disk, &path, depth)?;
     }
     Ok(())
 }
@@ -227,7 +227,7 @@ pub(crate) fn delete<S: WritePages>(
     if !S::LINKED && read::get_slot(store, disk, root, key)?.is_none() {
         return Ok(());
     }
-    let path = way_to(store, disk, key)?;
+    let path = path_to_leaf(store, disk, key)?;
     let depth = path.len() - 1;
     let leaf = path[depth].0;
     let Ok(slot) = locate(store, disk, leaf, key)? else {
@@ -235,7 +235,7 @@ pub(crate) fn delete<S: WritePages>(
     };
     remove_at(store, disk, leaf, slot, removed)?;
     if store.page(disk, leaf)?.used() < FILL_MIN {
-        mend(store, disk, &path, depth)?;
+        rebalance(store, disk, &path, depth)?;
     }
     Ok(())
 }
@@ -263,7 +263,7 @@ fn remove_at<S: WritePages>(
     slot: usize,
     removed: &mut dyn FnMut(Removed),
 ) -> Result<(), EngineError> {
-    let old = Old::of(store.page(disk, leaf)?, slot);
+    let old = OldCell::of(store.page(disk, leaf)?, slot);
     if let Some(chained) = old.value_chain {
         chain::free(store, disk, chained.first, chained.whole_bytes as usize)?;
     }
@@ -290,7 +290,7 @@ pub(super) fn free_rest<S: WritePages>(
 }
 
 /// Returns the path to the leaf where `key` belongs, making every page on it writable.
-pub(super) fn way_to<S: WritePages>(
+pub(super) fn path_to_leaf<S: WritePages>(
     store: &mut S,
     disk: &mut dyn Disk,
     key: &[u8],

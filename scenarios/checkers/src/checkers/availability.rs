@@ -28,7 +28,7 @@ use super::story::{clock, object, tell, user};
 use super::{CatalogEntry, Disturbance, JudgeKind, Question, Ruling, Term, Unsupported, Witness};
 
 /// The maximum number of operations described for one outage.
-const TOLD_MAX: usize = 4;
+const DESCRIBED_OPERATIONS_MAX: usize = 4;
 
 /// The checks for reads only and for writes only. They are variants of a single guarantee, so the
 /// catalogue does not list them.
@@ -259,8 +259,10 @@ impl<'a> Judge<'a> {
         reason: String,
     ) -> Witness {
         let history = self.question.history;
-        let split = operations.len().saturating_sub(TOLD_MAX / 2);
-        let first = &operations[..split.min(TOLD_MAX / 2)];
+        let split = operations
+            .len()
+            .saturating_sub(DESCRIBED_OPERATIONS_MAX / 2);
+        let first = &operations[..split.min(DESCRIBED_OPERATIONS_MAX / 2)];
         let last = &operations[split..];
         let held = self
             .faults()

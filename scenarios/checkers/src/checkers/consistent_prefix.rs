@@ -24,7 +24,7 @@
 //! time. It stores two clocks per operation, and this memory counts against the budget.
 
 use super::acts::{Acts, Judged, Objects, Role, Source, describe, settle};
-use super::causal::order::{CausalOrder, NoOrder, links, tell_pattern};
+use super::causal::order::{CausalOrder, NoOrder, links, pattern_witness};
 use super::story::object;
 use super::{Question, Ruling, Unsupported};
 use crate::history::History;
@@ -104,7 +104,7 @@ fn judge(history: &History, acts: &Acts, bytes: u64) -> Judged {
             .chain(shown_by)
             .chain([read])
             .collect();
-        found.push(tell_pattern(history, acts, &shown, &why, GUARANTEE));
+        found.push(pattern_witness(history, acts, &shown, &why, GUARANTEE));
     }
     (Ok(found), states)
 }

@@ -540,7 +540,7 @@ pub fn judge_final(history: &History, state: &FinalState, at: Instant) -> Vec<Ve
 }
 
 /// The maximum number of states explored when explaining why a run violated a guarantee.
-const TELLING_STATES: u64 = 1_000_000;
+const EXPLANATION_STATES_MAX: u64 = 1_000_000;
 
 /// Minimises and describes the witnesses in a run's verdicts, as [`CatalogEntry::explain`] does.
 pub fn explain(verdicts: &mut [Verdict], question: &Question<'_>) {
@@ -550,7 +550,7 @@ pub fn explain(verdicts: &mut [Verdict], question: &Question<'_>) {
         };
         let entry = find(verdict.check).expect("verdicts are of checkers of the catalog");
         let mut setting = question.setting.on(verdict.terms);
-        setting.budget.states = setting.budget.states.min(TELLING_STATES);
+        setting.budget.states = setting.budget.states.min(EXPLANATION_STATES_MAX);
         let on_terms = Question {
             setting: &setting,
             ..*question

@@ -39,7 +39,7 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
 /// See the [module](self).
 #[derive(Clone, Debug, Default)]
 pub(super) struct MonotonicReads {
-    seen: PerSession<Seen>,
+    seen: PerSession<SeenWrites>,
     /// The reads in progress in sessions that had already seen a write. Each read is paired with
     /// the last-invoked write that its session had seen when the read began.
     open_reads: BTreeMap<OperationId, Sighting>,
@@ -55,7 +55,7 @@ struct Sighting {
 
 /// The writes to one key that a session's reads have seen.
 #[derive(Clone, Debug, Default)]
-struct Seen {
+struct SeenWrites {
     /// The last-invoked write that the session has seen.
     floor: Option<Sighting>,
     /// The writes seen that are not surely before `floor`, including `floor` itself.
@@ -167,13 +167,13 @@ impl MonotonicReads {
         seen.see(history, now);
     }
 
-    fn seen_by(&mut self, history: &History, read: OperationId) -> &mut Seen {
+    fn seen_by(&mut self, history: &History, read: OperationId) -> &mut SeenWrites {
         let session = history.operation(read).session;
         self.seen.entry(session, history.key_id(read))
     }
 }
 
-impl Seen {
+impl SeenWrites {
     /// Checks whether the session saw the write in `now` earlier and then read something else
     /// before the current read began. If so, returns the first sighting and the intervening read.
     fn left_before(&self, history: &History, now: Sighting) -> Option<(Sighting, OperationId)> {

@@ -113,7 +113,7 @@ impl ReadYourWrites {
 
     /// Returns the session under which an operation is tracked. The operation must see that
     /// session's updates.
-    fn whose(&mut self, operation: &Operation) -> SessionId {
+    fn tracked_session(&mut self, operation: &Operation) -> SessionId {
         if self.promise == Promise::ToSessions {
             return operation.session;
         }
@@ -131,7 +131,7 @@ impl ReadYourWrites {
             self.deletes.begin(history, id);
             return;
         }
-        let whose = self.whose(operation);
+        let whose = self.tracked_session(operation);
         let floor = self.floors.get(whose, history.key_id(id));
         if let Some(&Some(floor)) = floor {
             self.open_reads.insert(id, floor);
@@ -151,7 +151,7 @@ impl ReadYourWrites {
             }
             if operation.is_ok() {
                 let key = history.key_id(id);
-                let whose = self.whose(operation);
+                let whose = self.tracked_session(operation);
                 let floor = self.floors.entry(whose, key);
                 *floor = (*floor).max(Some(id));
             }

@@ -142,17 +142,21 @@ pub(super) fn values(operation: &Operation) -> impl Iterator<Item = &Value> {
 /// Describes an operation, as in `12.300 ms user 1234 writes 55555 = "Sounds good!"; l1
 /// acknowledges at 13.100 ms`.
 pub(super) fn tell(history: &History, id: OperationId) -> String {
-    tell_by(history, id, Clock::Times)
+    describe_with_clock(history, id, Clock::Times)
 }
 
 /// Describes an operation using the given clock, as in
 /// `line 12  process 3 reads x and gets 2 at line 13`.
-pub(super) fn tell_by(history: &History, id: OperationId, clock: Clock<'_>) -> String {
-    tell_in(history, id, &StoryFormat::new(clock, []))
+pub(super) fn describe_with_clock(history: &History, id: OperationId, clock: Clock<'_>) -> String {
+    describe_in_story(history, id, &StoryFormat::new(clock, []))
 }
 
 /// Describes an operation using the format of a story.
-pub(super) fn tell_in(history: &History, id: OperationId, format: &StoryFormat<'_>) -> String {
+pub(super) fn describe_in_story(
+    history: &History,
+    id: OperationId,
+    format: &StoryFormat<'_>,
+) -> String {
     let operation = history.operation(id);
     let began = format.name(operation.invoked_at, history.invoked(id));
     let ended = operation.completed.as_ref().map(|completed| {

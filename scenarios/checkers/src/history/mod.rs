@@ -105,7 +105,7 @@ impl SetMerge {
 
 /// The metadata stored alongside an operation, all of which is derived from the history.
 #[derive(Clone, Debug)]
-struct Standing {
+struct OperationMetadata {
     key: KeyId,
     invoked: Place,
     completed: Option<Place>,
@@ -133,7 +133,7 @@ struct Process {
 pub struct History {
     events: Pages<HistoryEvent>,
     operations: Pages<Operation>,
-    standings: Pages<Standing>,
+    standings: Pages<OperationMetadata>,
     processes: Pages<Process>,
     key_names: Pages<Key>,
     keys: Index,
@@ -196,7 +196,7 @@ impl History {
         if let Some(value) = invocation.function.written() {
             self.note_write(id, key, value);
         }
-        self.standings.push(Standing {
+        self.standings.push(OperationMetadata {
             key,
             invoked: self.end(),
             completed: None,
@@ -578,11 +578,11 @@ impl History {
             .expect("a known operation")
     }
 
-    fn standing(&self, id: OperationId) -> &Standing {
+    fn standing(&self, id: OperationId) -> &OperationMetadata {
         self.standings.get(id.index()).expect("a known operation")
     }
 
-    fn standing_mut(&mut self, id: OperationId) -> &mut Standing {
+    fn standing_mut(&mut self, id: OperationId) -> &mut OperationMetadata {
         self.standings
             .get_mut(id.index())
             .expect("a known operation")

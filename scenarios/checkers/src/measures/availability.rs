@@ -51,7 +51,7 @@ use crate::history::{History, Operation};
 
 /// An operation has hung if it took more than this multiple of the median latency for its kind, and
 /// longer than `SILENCE`.
-const HANGS_FROM: u64 = 10;
+const HANG_FACTOR: u64 = 10;
 /// The minimum latency at which an operation counts as hung. It is also the minimum length of a
 /// period without responses for that period to count as an outage. A person hardly notices a delay
 /// of this length.
@@ -145,7 +145,7 @@ pub fn outages_of(history: &History, access: Access) -> Vec<Outage> {
 /// those complete outages in the result. Writes that are merely late while reads continue do not
 /// count as a hidden outage.
 pub fn all_outages(history: &History) -> Vec<(Outage, Option<Access>)> {
-    let total: Vec<Stretch> = outages(history).into_iter().map(Stretch::from).collect();
+    let total: Vec<Interval> = outages(history).into_iter().map(Interval::from).collect();
     let mut candidates = Vec::new();
     for access in [Access::Reads, Access::Writes] {
         let failed = history
@@ -153,7 +153,7 @@ pub fn all_outages(history: &History) -> Vec<(Outage, Option<Access>)> {
             .filter(|it| access.includes(it) && !it.is_ok())
             .filter_map(|it| {
                 let (from, to) = (it.intended_at, it.completed.as_ref()?.at);
-                Some(Stretch { from, to })
+                Some(Interval { from, to })
             });
         let failed = busy(failed.collect());
         if failed.is_empty() {
@@ -178,18 +178,18 @@ pub fn all_outages(history: &History) -> Vec<(Outage, Option<Access>)> {
             None => all.push((outage, access)),
         }
     }
-    let hidden: Vec<Stretch> = all.iter().map(|(outage, _)| (*outage).into()).collect();
+    let hidden: Vec<Interval> = all.iter().map(|(outage, _)| (*outage).into()).collect();
     let visible = total
         .into_iter()
         .filter(|it| overlapping(&hidden, *it).is_empty());
-    all.extend(visible.map(|Stretch { from, to }| (Outage { from, to }, None)));
+    all.extend(visible.map(|Interval { from, to }| (Outage { from, to }, None)));
     all.sort_by_key(|(outage, _)| outage.from);
     all
 }
 
 /// Returns the `stretches` that overlap or touch `other`. The `stretches` must be disjoint and
 /// sorted.
-fn overlapping(stretches: &[Stretch], other: Stretch) -> &[Stretch] {
+fn overlapping(stretches: &[Interval], other: Interval) -> &[Interval] {
     let first = stretches.partition_point(|it| it.to < other.from);
     let end = stretches.partition_point(|it| it.from <= other.to);
     &stretches[first..end]
@@ -210,11 +210,11 @@ fn outages_among(history: &History, access: Option<Access>) -> Vec<Outage> {
         if is_served {
             answers.push(to);
             let list = if has_hung { &mut hung } else { &mut served };
-            list.push(Stretch { from, to });
+            list.push(Interval { from, to });
         }
         if !is_served || has_hung {
             let from = operation.intended_at;
-            unserved.push(Stretch { from, to });
+            unserved.push(Interval { from, to });
         }
     }
     served.extend(between(&silences(answers), &busy(hung)));
@@ -233,34 +233,34 @@ fn patience(history: &History) -> BTreeMap<&'static str, Span> {
     let patience = |(function, mut taken): (_, Vec<Span>)| {
         let middle = (taken.len() - 1) / 2;
         let (_, half, _) = taken.select_nth_unstable(middle);
-        (function, half.saturating_mul(HANGS_FROM).max(SILENCE))
+        (function, half.saturating_mul(HANG_FACTOR).max(SILENCE))
     };
     taken.into_iter().map(patience).collect()
 }
 
 /// Returns the long intervals in which no client received a response, in order.
-fn silences(mut answers: Vec<Instant>) -> Vec<Stretch> {
+fn silences(mut answers: Vec<Instant>) -> Vec<Interval> {
     answers.sort_unstable();
     let before = std::iter::once(&Instant::ZERO).chain(&answers);
     let gaps = before.zip(&answers);
-    let gaps = gaps.map(|(&from, &to)| Stretch { from, to });
+    let gaps = gaps.map(|(&from, &to)| Interval { from, to });
     gaps.filter(|gap| gap.length() >= SILENCE).collect()
 }
 
 /// A time interval that includes both endpoints.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Stretch {
+struct Interval {
     from: Instant,
     to: Instant,
 }
 
-impl From<Outage> for Stretch {
+impl From<Outage> for Interval {
     fn from(Outage { from, to }: Outage) -> Self {
         Self { from, to }
     }
 }
 
-impl Stretch {
+impl Interval {
     fn length(self) -> Span {
         self.to.since(self.from)
     }
@@ -276,9 +276,9 @@ impl Stretch {
 
 /// Returns the outages that lie within the `free` intervals, which are the periods in which no
 /// client was served. `unserved` gives the intervals of the unserved operations.
-fn measure(free: &[Stretch], mut unserved: Vec<Stretch>) -> Vec<Outage> {
+fn measure(free: &[Interval], mut unserved: Vec<Interval>) -> Vec<Outage> {
     let mut outages: Vec<Option<Outage>> = vec![None; free.len()];
-    let mut longest = Longest::default();
+    let mut longest = LongestIntervals::default();
     unserved.sort_unstable_by_key(|one| (one.to, one.from));
     for one in unserved {
         // The first and last of the overlapping intervals may extend beyond the operation.
@@ -293,7 +293,7 @@ fn measure(free: &[Stretch], mut unserved: Vec<Stretch>) -> Vec<Outage> {
         // that interval, unless the operation took zero time.
         let parts = parts.filter(|(_, part)| part.from < part.to || one.from == one.to);
         if let Some((index, part)) = parts.max_by_key(|(index, part)| (part.length(), *index)) {
-            let Stretch { from, to } = part;
+            let Interval { from, to } = part;
             let outage = outages[index].get_or_insert(Outage { from, to });
             outage.from = outage.from.min(from);
             outage.to = outage.to.max(to);
@@ -304,15 +304,15 @@ fn measure(free: &[Stretch], mut unserved: Vec<Stretch>) -> Vec<Outage> {
 
 /// An index for finding the longest finished interval after any given interval.
 #[derive(Default)]
-struct Longest {
+struct LongestIntervals {
     entered: usize,
     /// The indexes of the intervals that are at least as long as every later interval, in order.
     leaders: Vec<usize>,
 }
 
-impl Longest {
+impl LongestIntervals {
     /// Adds all intervals that have ended by the time `by`, which must not decrease between calls.
-    fn enter(&mut self, free: &[Stretch], by: Instant) {
+    fn enter(&mut self, free: &[Interval], by: Instant) {
         while free.get(self.entered).is_some_and(|it| it.to <= by) {
             let length = free[self.entered].length();
             while self
@@ -333,9 +333,9 @@ impl Longest {
 }
 
 /// Returns the union of the intervals, as a sorted list of disjoint intervals.
-fn busy(mut all: Vec<Stretch>) -> Vec<Stretch> {
+fn busy(mut all: Vec<Interval>) -> Vec<Interval> {
     all.sort_unstable();
-    let mut busy: Vec<Stretch> = Vec::new();
+    let mut busy: Vec<Interval> = Vec::new();
     for one in all {
         match busy.last_mut().filter(|last| one.from <= last.to) {
             Some(last) => last.to = last.to.max(one.to),
@@ -346,18 +346,18 @@ fn busy(mut all: Vec<Stretch>) -> Vec<Stretch> {
 }
 
 /// Returns the gaps left by the `busy` intervals, which must be disjoint and sorted.
-fn free(busy: &[Stretch]) -> Vec<Stretch> {
+fn free(busy: &[Interval]) -> Vec<Interval> {
     let ends = busy.iter().map(|it| it.to);
     let begins = busy.iter().map(|it| it.from);
     let from = std::iter::once(Instant::ZERO).chain(ends);
     let free = from.zip(begins.chain([Instant::NEVER]));
-    let free = free.map(|(from, to)| Stretch { from, to });
+    let free = free.map(|(from, to)| Interval { from, to });
     free.filter(|it| it.from < it.to).collect()
 }
 
 /// Returns the parts of the `busy` intervals that lie outside the `silences`. Both lists must be
 /// disjoint and sorted.
-fn between(silences: &[Stretch], busy: &[Stretch]) -> Vec<Stretch> {
+fn between(silences: &[Interval], busy: &[Interval]) -> Vec<Interval> {
     let mut left = Vec::new();
     for one in busy {
         let first = silences.partition_point(|it| it.to <= one.from);
@@ -365,12 +365,12 @@ fn between(silences: &[Stretch], busy: &[Stretch]) -> Vec<Stretch> {
         for silence in silences[first..].iter().take_while(|it| it.from < one.to) {
             if silence.from > from {
                 let to = silence.from;
-                left.push(Stretch { from, to });
+                left.push(Interval { from, to });
             }
             from = silence.to;
         }
         if from < one.to {
-            left.push(Stretch { from, to: one.to });
+            left.push(Interval { from, to: one.to });
         }
     }
     left
@@ -401,8 +401,8 @@ mod tests {
     use crate::history::Function;
     use crate::history::sketch::{Sketch, write};
 
-    fn stretches(list: &[(u64, u64)]) -> Vec<Stretch> {
-        let one = |(from, to): &(u64, u64)| Stretch {
+    fn stretches(list: &[(u64, u64)]) -> Vec<Interval> {
+        let one = |(from, to): &(u64, u64)| Interval {
             from: Instant::from_nanos(*from),
             to: Instant::from_nanos(*to),
         };
@@ -501,7 +501,7 @@ mod tests {
     /// Sixteen clients take turns making requests. From 200 ms onwards, every request hangs until a
     /// new leader answers them all at 25 s.
     #[test]
-    fn who_sits_out_an_outage_shows_it_as_well() {
+    fn hung_operations_reveal_an_outage() {
         let mut sketch = Sketch::new();
         for sent in (0..360).step_by(10) {
             let is_up = sent < 200;

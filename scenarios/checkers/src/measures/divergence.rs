@@ -12,7 +12,7 @@ use serde::Serialize;
 use crate::checkers::FinalState;
 
 /// The maximum number of differing keys to report. The first keys in name order are chosen.
-const TOLD_MAX: usize = 12;
+const REPORTED_KEYS_MAX: usize = 12;
 
 /// The differences between the replicas at the end of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -48,7 +48,7 @@ pub fn divergence(state: &FinalState) -> Option<Divergence> {
         return None;
     }
     let keys = state.differing_keys();
-    let first = keys.iter().take(TOLD_MAX).map(|key| {
+    let first = keys.iter().take(REPORTED_KEYS_MAX).map(|key| {
         let held = state.replicas_of(key).map(|replica| HeldValue {
             node: replica.name.to_string(),
             value: replica.get(key).map(ToString::to_string),

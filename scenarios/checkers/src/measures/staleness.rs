@@ -154,12 +154,12 @@ struct Read {
     id: OperationId,
     invoked: Place,
     invoked_at: Instant,
-    shows: Shows,
+    shows: ReadResult,
 }
 
 /// The result of a read.
 #[derive(Clone, Copy, Debug)]
-enum Shows {
+enum ReadResult {
     /// The initial value, from before any write.
     Initial,
     /// No value.
@@ -172,12 +172,14 @@ impl Read {
     fn new(history: &History, setting: &Setting, id: OperationId) -> Option<Self> {
         let operation = history.operation(id);
         let shows = match history.source(id)? {
-            Source::Write(write) => Shows::Write(write),
-            Source::Absent => (setting.null_read == NullRead::Initial).then_some(Shows::Absent)?,
+            Source::Write(write) => ReadResult::Write(write),
+            Source::Absent => {
+                (setting.null_read == NullRead::Initial).then_some(ReadResult::Absent)?
+            }
             Source::Nobody => {
                 let key = Some(history.key_id(id));
                 let is_initial = setting.may_be_initial(history, key, operation.returned());
-                is_initial.then_some(Shows::Initial)?
+                is_initial.then_some(ReadResult::Initial)?
             }
         };
         Some(Self {
@@ -214,16 +216,16 @@ impl Key {
         let mut by_effect: Vec<usize> = (0..self.updates.len()).collect();
         by_effect.sort_unstable_by_key(|index| self.updates[*index].effective);
         let mut by_effect = by_effect.into_iter().peekable();
-        let mut there = Tally::new(self.updates.len());
+        let mut there = FenwickTree::new(self.updates.len());
         for read in &self.reads {
             while let Some(index) = by_effect.next_if(|i| self.updates[*i].effective < read.invoked)
             {
                 there.add(index);
             }
             let first = match seen_by(history, read, &deletes) {
-                Seen::Beginning => 0,
-                Seen::Until(place) => self.updates.partition_point(|u| u.invoked <= place),
-                Seen::Latest => self.updates.len(),
+                SeenUpdates::Beginning => 0,
+                SeenUpdates::Until(place) => self.updates.partition_point(|u| u.invoked <= place),
+                SeenUpdates::Latest => self.updates.len(),
             };
             let versions = there.count_from(first);
             let since = soonest.get(first).filter(|_| versions > 0);
@@ -239,7 +241,7 @@ impl Key {
 }
 
 /// The updates that are certainly newer than the value that a read returned.
-enum Seen {
+enum SeenUpdates {
     /// All updates.
     Beginning,
     /// The updates that were invoked after this position.
@@ -248,13 +250,13 @@ enum Seen {
     Latest,
 }
 
-fn seen_by(history: &History, read: &Read, deletes: &Deletes) -> Seen {
+fn seen_by(history: &History, read: &Read, deletes: &Deletes) -> SeenUpdates {
     match read.shows {
-        Shows::Initial => Seen::Beginning,
-        Shows::Write(write) => history
+        ReadResult::Initial => SeenUpdates::Beginning,
+        ReadResult::Write(write) => history
             .effective_by(write)
-            .map_or(Seen::Latest, Seen::Until),
-        Shows::Absent => {
+            .map_or(SeenUpdates::Latest, SeenUpdates::Until),
+        ReadResult::Absent => {
             let ended = history.completed(read.id);
             deletes.best_before(ended.expect("a read that returned something has ended"))
         }
@@ -285,12 +287,12 @@ impl Deletes {
         Self { latest }
     }
 
-    fn best_before(&self, end: Place) -> Seen {
+    fn best_before(&self, end: Place) -> SeenUpdates {
         let count = self.latest.partition_point(|(invoked, _)| *invoked < end);
         match count.checked_sub(1).map(|index| self.latest[index].1) {
-            None => Seen::Beginning,
-            Some(None) => Seen::Latest,
-            Some(Some(place)) => Seen::Until(place),
+            None => SeenUpdates::Beginning,
+            Some(None) => SeenUpdates::Latest,
+            Some(Some(place)) => SeenUpdates::Until(place),
         }
     }
 }
@@ -307,12 +309,12 @@ pub(crate) fn instant_of(history: &History, place: Place) -> Instant {
 }
 
 /// A Fenwick tree that counts the marked indexes in any prefix.
-struct Tally {
+struct FenwickTree {
     tree: Vec<u64>,
     count: u64,
 }
 
-impl Tally {
+impl FenwickTree {
     fn new(len: usize) -> Self {
         Self {
             tree: vec![0; len + 1],

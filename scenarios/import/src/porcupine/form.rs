@@ -9,7 +9,7 @@ use seedbed_text::json::find_field;
 use seedbed_text::near::{nearest, quoted};
 
 use super::{Operation, Output};
-use crate::event::{Kind, Name, Part};
+use crate::event::{EventPart, Kind, Name};
 use crate::functions;
 use crate::ignored::IgnoredFields;
 use crate::json::{Json, VALUES};
@@ -151,7 +151,7 @@ impl Form<'_> {
             Some(Json::Text(name)) => return Ok((name.to_lowercase(), None, None)),
             Some(Json::Object(fields)) => fields,
             Some(Json::List(list)) if is_transaction(list) => {
-                return Err(functions::transaction(Part::Value).at(self.span("input")));
+                return Err(functions::transaction(EventPart::Value).at(self.span("input")));
             }
             Some(other) => {
                 let problem = self.wrong(
@@ -234,7 +234,7 @@ impl Form<'_> {
             self.field("err"),
             self.field("error"),
         ];
-        let error = errors.into_iter().flatten().find_map(told_error);
+        let error = errors.into_iter().flatten().find_map(error_text);
         if error.is_some() || inner("unknown") == Some(&Json::Bool(true)) {
             return Ok(Output {
                 error,
@@ -284,7 +284,7 @@ impl Form<'_> {
 }
 
 /// Returns the text of an error, or `None` if the value indicates that there was no error.
-fn told_error(error: &Json<'_>) -> Option<String> {
+fn error_text(error: &Json<'_>) -> Option<String> {
     match error {
         Json::Null | Json::Bool(false) | Json::Int(0) => None,
         Json::Text(text) if text.is_empty() || text.eq_ignore_ascii_case("ok") => None,

@@ -41,7 +41,7 @@ use super::event::{Event, Kind, Name};
 use super::ignored::IgnoredFields;
 use super::json::Json;
 use super::timeline::rank;
-use super::{Conventions, Format, Hints, Imported, Mistake, detect};
+use super::{Conventions, Format, Hints, Imported, LocatedProblem, detect};
 use form::Form;
 
 /// A parsed operation.
@@ -97,7 +97,7 @@ struct End {
 
 /// The process and session that performed an operation.
 #[derive(Clone, Debug)]
-struct Doer {
+struct Performer {
     process: i64,
     session: Name<'static>,
 }
@@ -124,9 +124,9 @@ impl Reader {
         Ok(())
     }
 
-    pub(super) fn finish(mut self, end: Origin) -> Result<Imported, Box<Mistake>> {
+    pub(super) fn finish(mut self, end: Origin) -> Result<Imported, Box<LocatedProblem>> {
         let Some(first) = self.operations.iter().map(|operation| operation.call).min() else {
-            return Err(Mistake::new(detect::empty(), "", end));
+            return Err(LocatedProblem::new(detect::empty(), "", end));
         };
         let conventions = Conventions {
             empty_text_is_nothing: self.empty_text_is_nothing(),
@@ -176,7 +176,7 @@ impl Reader {
             let origin = operation.origin;
             let id = builder
                 .take(&event, origin.line)
-                .map_err(|wrong| Mistake::new(wrong.at(0..0), "", origin))?;
+                .map_err(|wrong| LocatedProblem::new(wrong.at(0..0), "", origin))?;
             if kind == Kind::Fail {
                 builder.note_mismatch(id);
             }
@@ -197,7 +197,7 @@ impl Reader {
 
     /// Returns all calls and returns in history order, and the process and session of each
     /// operation. See the [module](self) documentation for how ties are broken.
-    fn in_order(&self) -> (Vec<End>, Vec<Doer>) {
+    fn in_order(&self) -> (Vec<End>, Vec<Performer>) {
         let mut by_client: Vec<usize> = (0..self.operations.len()).collect();
         // An operation that takes no time sorts before a longer operation that starts at the same
         // instant.
@@ -211,7 +211,7 @@ impl Reader {
             next_process: last_client.map_or(0, |client| client.saturating_add(1)),
             ends: Vec::with_capacity(2 * by_client.len()),
             doers: vec![
-                Doer {
+                Performer {
                     process: 0,
                     session: Name::Number(0),
                 };
@@ -249,7 +249,7 @@ struct Clients<'a> {
     operations: &'a [Operation],
     next_process: i64,
     ends: Vec<End>,
-    doers: Vec<Doer>,
+    doers: Vec<Performer>,
 }
 
 impl Clients<'_> {
@@ -265,7 +265,7 @@ impl Clients<'_> {
         let mut last = None;
         for &n in own {
             last = Some(self.add_ends(n, last));
-            self.doers[n] = Doer {
+            self.doers[n] = Performer {
                 process,
                 session: session.clone(),
             };
@@ -291,7 +291,7 @@ impl Clients<'_> {
                 Some(at) => free.swap_remove(at).1,
                 None => self.fresh_process(),
             };
-            self.doers[n] = Doer {
+            self.doers[n] = Performer {
                 process,
                 session: Name::Number(n as i64),
             };
@@ -328,7 +328,7 @@ impl Clients<'_> {
 
 impl Operation {
     /// Rewrites the operation so that the empty string is treated as an absent key.
-    fn without_empty_texts(&mut self) -> Result<(), Box<Mistake>> {
+    fn without_empty_texts(&mut self) -> Result<(), Box<LocatedProblem>> {
         let is_empty = |value: &Value| value.as_text() == Some("");
         self.output.returned.take_if(|value| is_empty(value));
         match &*self.function {
@@ -348,7 +348,7 @@ impl Operation {
                     );
                     let problem =
                         problem.expected("another value, or `{\"exists\":false}` for absent keys");
-                    return Err(Mistake::new(problem, "", self.origin));
+                    return Err(LocatedProblem::new(problem, "", self.origin));
                 }
                 if is_empty(expected) {
                     self.argument = Some(Value::List([Value::Null, new.clone()].into()));

@@ -16,7 +16,7 @@ fn operations_are_read_with_the_nemesis_beside_them() {
     let read = good(text);
     assert_eq!((read.format, read.has_times), (Format::Jepsen, true));
     assert_eq!(
-        told(&read),
+        event_lines(&read),
         [
             "2: process 0  ProcessId(0) Write(Int(3)) at 10",
             "4: process 1  ProcessId(1) Read at 10",
@@ -38,7 +38,7 @@ fn independent_tuples_are_keys_and_values() {
 {:process 1 :type :info :f :cas :value nil}
 {:process 2 :type :invoke :f :append :value [:x [1 2]]}]";
     assert_eq!(
-        told(&good(text)),
+        event_lines(&good(text)),
         [
             "1: process 0 x ProcessId(0) Read at 1000000",
             "2: process 1 y ProcessId(1) CompareAndSet { expected: Some(Int(1)), new: Int(2) } at 2000000",
@@ -55,7 +55,7 @@ fn a_pair_is_a_value_where_the_first_operation_says_so() {
 {:process 1 :type :invoke :f :read :value nil}
 {:process 1 :type :ok :f :read :value [1 2]}
 {:process 1 :type :invoke :f :write :value [5 6]}";
-    let told = told(&good(text));
+    let told = event_lines(&good(text));
     assert!(
         told[0].contains("expected: Some(Int(1)), new: Int(2)"),
         "{told:?}"
@@ -71,7 +71,7 @@ fn a_pair_is_a_value_where_the_first_operation_says_so() {
 fn texts_characters_comments_and_discards_are_read() {
     let text = r#"({:process 0, :type :invoke, #_ (:a "}") :f :write, :value "a\"}\n\u00e9"} ; } "
 {:process 1, :type :invoke, :f :write, :value [\} \newline \space -7 +8 9N true]})"#;
-    let told = told(&good(text));
+    let told = event_lines(&good(text));
     assert!(told[0].contains(r#"Write(Text("a\"}\né"))"#), "{told:?}");
     let list = r#"List([Text("}"), Text("\n"), Text(" "), Int(-7), Int(8), Int(9), Bool(true)])"#;
     assert!(told[1].contains(list), "{told:?}");

@@ -23,7 +23,9 @@ fn imported(file: &str, hints: Hints, text: &str) -> Result<Imported, ImportErro
             .try_for_each(|piece| reader.feed(piece));
         let pieces = fed.and_then(|()| reader.finish());
         match (&whole, &pieces) {
-            (Ok(one), Ok(other)) => assert_eq!(told(one), told(other), "in pieces of {size}"),
+            (Ok(one), Ok(other)) => {
+                assert_eq!(event_lines(one), event_lines(other), "in pieces of {size}")
+            }
             (Err(one), Err(other)) => assert_eq!(one, other, "in pieces of {size}"),
             _ => panic!(
                 "in pieces of {size}: {:?} and {:?}",
@@ -40,7 +42,7 @@ fn good(text: &str) -> Imported {
 }
 
 /// Summarises a history with one event per line, such as `3: process 0 write "x" Int(1)`.
-fn told(imported: &Imported) -> Vec<String> {
+fn event_lines(imported: &Imported) -> Vec<String> {
     let history = &imported.history;
     let events = (0..history.end().0).map(|place| {
         let place = Place(place);

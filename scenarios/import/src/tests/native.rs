@@ -22,7 +22,7 @@ fn events_are_read_in_the_order_of_their_lines() {
     let read = good(text);
     assert_eq!((read.format, read.has_times), (Format::Native, false));
     assert_eq!(
-        told(&read),
+        event_lines(&read),
         [
             "1: process 7 x ProcessId(0) Write(Int(1)) at 1000000",
             "3: process 3 x ProcessId(1) Read at 3000000",

@@ -20,7 +20,7 @@ const LINES: [&str; 10] = [
 /// Returns the events without their line numbers, and the position of the fault.
 fn events(text: &str) -> (Vec<String>, Place) {
     let read = good(text);
-    let events = told(&read).into_iter();
+    let events = event_lines(&read).into_iter();
     let without_line = |event: String| event.split_once(": ").expect("a line").1.to_owned();
     (events.map(without_line).collect(), read.faults[0].before)
 }

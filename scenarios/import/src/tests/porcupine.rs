@@ -12,7 +12,7 @@ fn operations_are_ordered_by_their_times() {
     let read = good(text);
     assert_eq!((read.format, read.has_times), (Format::Porcupine, true));
     assert_eq!(
-        told(&read),
+        event_lines(&read),
         [
             "2: process 0 x ProcessId(0) Write(Text(\"1\")) at 0",
             "3: process 1 x ProcessId(1) Read at 50",
@@ -32,7 +32,7 @@ fn inputs_and_outputs_have_a_few_shapes() {
 {"client":0,"input":{"op":"read"},"output":7,"call":7,"return":8}
 {"client":0,"input":{"op":"cas","value":[7,8]},"output":{"ok":false,"unknown":true},"call":9,"return":10}
 "#;
-    let ends: Vec<String> = told(&good(text))
+    let ends: Vec<String> = event_lines(&good(text))
         .into_iter()
         .filter(|line| line.contains("ends"))
         .collect();
@@ -59,7 +59,7 @@ fn at_one_instant_calls_come_before_returns_but_a_clients_own_call_comes_after()
     // At time 5, client 0 returns and runs an operation that takes no time, while client 1 only
     // makes a call.
     let text = operation(0, 1, 5) + &operation(0, 5, 5) + &operation(0, 5, 9) + &operation(1, 5, 6);
-    let order: Vec<String> = told(&good(&text))
+    let order: Vec<String> = event_lines(&good(&text))
         .iter()
         .map(|event| {
             let (line, rest) = event.split_once(':').expect("a line");

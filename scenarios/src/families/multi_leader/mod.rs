@@ -49,7 +49,7 @@ pub(super) fn standard() -> Settings {
 
 /// Returns each replica's site number and the leader that it follows. `sites` holds the replicas'
 /// site names from the file. A replica without a site name forms its own site.
-fn places(sites: &[&str]) -> (Vec<u32>, Vec<Option<NodeId>>) {
+fn sites_and_leaders(sites: &[&str]) -> (Vec<u32>, Vec<Option<NodeId>>) {
     let first = |site: &str| sites.iter().position(|it| *it == site);
     let own = (0..).zip(sites);
     let first_there = own.map(|(index, site)| match first(site) {
@@ -65,7 +65,7 @@ fn places(sites: &[&str]) -> (Vec<u32>, Vec<Option<NodeId>>) {
 /// Returns the settings for the replicas of a scenario.
 fn configured(settings: &Settings, scenario: &Scenario) -> Settings {
     let sites: Vec<&str> = scenario.replicas.iter().map(|it| &*it.site).collect();
-    let (sites, follows) = places(&sites);
+    let (sites, follows) = sites_and_leaders(&sites);
     Settings {
         sites,
         follows,
@@ -286,7 +286,7 @@ impl<'a, 'b, 'v> Leaders<'a, 'b, 'v> {
         let sites: Vec<&str> = members.replicas.iter().map(|it| &*it.site).collect();
         Self {
             members,
-            follows: places(&sites).1,
+            follows: sites_and_leaders(&sites).1,
         }
     }
 

@@ -79,12 +79,12 @@ fn listed(places: &[Place]) -> String {
 #[derive(Clone, Debug)]
 pub struct Settings {
     /// The root table, then `[cluster]` and `[network]`, then the other tables in file order.
-    tables: Vec<Known>,
+    tables: Vec<KnownTable>,
 }
 
 /// A table and the fields that it may have.
 #[derive(Clone, Debug)]
-struct Known {
+struct KnownTable {
     path: Vec<String>,
     fields: Vec<&'static str>,
 }
@@ -132,12 +132,12 @@ impl Settings {
         }
         let known = fields.into_iter().filter_map(|(span, fields)| {
             let path = paths.get(&(span.start, span.end))?;
-            Some(Known {
+            Some(KnownTable {
                 path: path.clone(),
                 fields,
             })
         });
-        let mut tables: Vec<Known> = known.collect();
+        let mut tables: Vec<KnownTable> = known.collect();
         tables.sort_by_key(|it| match it.path.as_slice() {
             [] => 0,
             [one] => 1 + PREFERRED.iter().position(|it| it == one).unwrap_or(2),
@@ -184,12 +184,12 @@ impl Settings {
     /// Returns the table that contains the first component of a name, following the lookup rules
     /// for short names.
     fn table_with(&self, first: &str, given: &str) -> Result<Option<Vec<String>>, Unknown> {
-        let with_it: Vec<&Known> = self
+        let with_it: Vec<&KnownTable> = self
             .tables
             .iter()
             .filter(|table| table.fields.contains(&first))
             .collect();
-        let is_preferred = |it: &&&Known| match it.path.as_slice() {
+        let is_preferred = |it: &&&KnownTable| match it.path.as_slice() {
             [] => true,
             [one] => PREFERRED.contains(&one.as_str()),
             _ => false,
@@ -232,7 +232,7 @@ impl Settings {
 
     /// Returns the paths of all settings.
     pub fn places(&self) -> impl Iterator<Item = Place> {
-        let places = |table: &Known| -> Vec<Place> {
+        let places = |table: &KnownTable| -> Vec<Place> {
             let fields = table.fields.iter();
             fields.map(|field| table.place(field)).collect()
         };
@@ -260,7 +260,7 @@ impl Settings {
     }
 }
 
-impl Known {
+impl KnownTable {
     fn place(&self, field: &str) -> Place {
         let path = self.path.iter().cloned();
         Place(path.chain([field.to_owned()]).collect())

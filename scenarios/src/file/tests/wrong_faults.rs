@@ -6,16 +6,16 @@ use super::{small_with, told};
 #[track_caller]
 fn wrong_fault(written: &str, expected: &[&str]) {
     let text = small_with("kind = \"crash\"\nnode = \"f1\"", written);
-    said(&text, expected);
+    assert_diagnostics(&text, expected);
 }
 
 #[track_caller]
 fn wrong_network(written: &str, expected: &[&str]) {
-    said(&small_with("delay = \"5ms\"", written), expected);
+    assert_diagnostics(&small_with("delay = \"5ms\"", written), expected);
 }
 
 #[track_caller]
-fn said(text: &str, expected: &[&str]) {
+fn assert_diagnostics(text: &str, expected: &[&str]) {
     let told = told(text);
     for part in expected {
         assert!(told.contains(part), "{part:?} is not in:\n{told}");

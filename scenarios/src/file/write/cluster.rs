@@ -56,7 +56,7 @@ impl Writer<'_> {
         if !sites.is_empty() {
             table.plain("sites", names(sites));
         }
-        qualities(&mut table, &template, &Replica::standard());
+        write_properties(&mut table, &template, &Replica::standard());
         table.push_to(out);
         nodes.into_iter().for_each(|node| node.push_to(out));
         for partition in partitions {
@@ -189,12 +189,12 @@ fn node(replica: &Replica, template: &Replica, upstream: Option<String>) -> Tabl
     }
     table.extend(node_fields().changes(replica, template));
     write_clock(&mut table, &replica.clock);
-    qualities(&mut table, replica, template);
+    write_properties(&mut table, replica, template);
     table
 }
 
 /// Writes the properties in which a replica differs from `template`.
-fn qualities(table: &mut Table, replica: &Replica, template: &Replica) {
+fn write_properties(table: &mut Table, replica: &Replica, template: &Replica) {
     write_storage(table, &replica.storage, &template.storage);
     table.extend(replica_fields().changes(replica, template));
     // Write every field of `apply`, because a node would inherit any omitted field from the

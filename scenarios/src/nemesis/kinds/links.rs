@@ -4,7 +4,7 @@ use seedbed_sim::{Barrier, Distribution, Fault, PartitionShape, Rate, Span, Stre
 
 use super::super::by_magnitude;
 use super::Draw::{Link, Several};
-use super::{Ground, in_flight, millis, share};
+use super::{Targets, in_flight, millis, share};
 
 kinds! {
     "cut": "one way or both, and whether messages are lost or held",
@@ -41,7 +41,7 @@ kinds! {
         Several(unreachable);
 }
 
-fn partition(ground: &Ground, stream: &mut Stream) -> Option<Fault> {
+fn partition(ground: &Targets, stream: &mut Stream) -> Option<Fault> {
     let mut nodes = ground.nodes.clone();
     if nodes.len() < 2 {
         return None;
@@ -56,7 +56,7 @@ fn partition(ground: &Ground, stream: &mut Stream) -> Option<Fault> {
     Some(Fault::Partition { sides, in_flight })
 }
 
-fn partition_shape(ground: &Ground, stream: &mut Stream) -> Option<Fault> {
+fn partition_shape(ground: &Targets, stream: &mut Stream) -> Option<Fault> {
     let nodes = ground.replicas.clone();
     let shapes = PartitionShape::ALL.iter().map(|(_, shape)| *shape);
     // `Chosen` is excluded, because it is not known here whether any of these nodes is a leader.
@@ -72,7 +72,7 @@ fn partition_shape(ground: &Ground, stream: &mut Stream) -> Option<Fault> {
     })
 }
 
-fn unreachable(ground: &Ground, stream: &mut Stream) -> Option<Fault> {
+fn unreachable(ground: &Targets, stream: &mut Stream) -> Option<Fault> {
     let mut barriers = Vec::new();
     for &from in &ground.nodes {
         let others = ground.nodes.iter().copied().filter(|to| *to != from);

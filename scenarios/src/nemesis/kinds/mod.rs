@@ -39,7 +39,7 @@ enum Draw {
     Replica(fn(NodeId, &mut Stream) -> Fault),
     Disk(fn(&mut Stream) -> DiskFaultKind),
     Link(fn(LinkTarget, &mut Stream) -> Fault),
-    Several(fn(&Ground, &mut Stream) -> Option<Fault>),
+    Several(fn(&Targets, &mut Stream) -> Option<Fault>),
 }
 
 impl Kind {
@@ -50,7 +50,7 @@ impl Kind {
     }
 
     /// Samples a fault of this kind, or returns `None` if there is no suitable target.
-    pub(super) fn draw(&self, ground: &Ground, stream: &mut Stream) -> Option<Fault> {
+    pub(super) fn draw(&self, ground: &Targets, stream: &mut Stream) -> Option<Fault> {
         match self.draw {
             Draw::Node(draw) => ground.node(stream).map(|node| draw(node, stream)),
             Draw::Replica(draw) => ground.replica(stream).map(|node| draw(node, stream)),
@@ -80,7 +80,7 @@ impl Eq for Kind {}
 
 /// The possible targets of a nemesis.
 #[derive(Debug)]
-pub(super) struct Ground {
+pub(super) struct Targets {
     /// The target nodes.
     nodes: Vec<NodeId>,
     /// The target nodes that are replicas.
@@ -89,7 +89,7 @@ pub(super) struct Ground {
     chosen: Option<NodeId>,
 }
 
-impl Ground {
+impl Targets {
     pub(super) fn new(scenario: &Scenario, targets: &[NodeId]) -> Self {
         let is_replica = |id: &NodeId| scenario.replica(*id).is_some();
         Self {

@@ -48,7 +48,7 @@ pub(super) fn explain(
     let run = goal.lab.run(scenario, goal.seed, Keep::Messages);
     let operations = run.operations();
     let all = Window::plain(Instant::ZERO, run.now());
-    let told = Told {
+    let told = Explainer {
         scenario,
         goal,
         sent: run.messages(),
@@ -90,7 +90,7 @@ fn witness<'a>(verdict: &VerdictReport, operations: &'a [Operation]) -> Vec<&'a 
 }
 
 /// The facts about the run that is being explained.
-struct Told<'a> {
+struct Explainer<'a> {
     scenario: &'a Scenario,
     goal: &'a Goal<'a>,
     sent: Vec<MessageSent>,
@@ -102,7 +102,7 @@ struct Told<'a> {
     operations: &'a [Operation],
 }
 
-impl Told<'_> {
+impl Explainer<'_> {
     fn holds(&self, candidate: &Scenario) -> bool {
         self.goal.holds(candidate)
     }

@@ -19,7 +19,7 @@ use crate::view::Window;
 
 /// A run rewritten as explicit steps, together with the steps that form the witness of the
 /// violation.
-pub(super) struct Written {
+pub(super) struct ExplicitRun {
     pub(super) scenario: Scenario,
     /// The indexes of the witness's steps, in ascending order.
     pub(super) witness: Vec<usize>,
@@ -42,11 +42,11 @@ pub(super) fn write_down(
     // Steps that name their replicas make many timed changes unnecessary, and some changes do not
     // apply to the new file.
     let changes = std::mem::take(&mut written.scenario.changes);
-    let mut found = jumps::first_that_falls(&written, goal);
+    let mut found = jumps::first_violating(&written, goal);
     let mut error = ShrinkError::NotWrittenDown(goal.asked.label());
     if found.is_none() && !changes.is_empty() {
         written.scenario.changes = changes;
-        found = jumps::first_that_falls(&written, goal);
+        found = jumps::first_violating(&written, goal);
         error = ShrinkError::NeedsTimedChange(goal.asked.label());
     }
     let found = found.ok_or_else(|| goal.failure(error))?;
@@ -58,7 +58,7 @@ pub(super) fn write_down(
     Ok((spelled_out.unwrap_or(found), before))
 }
 
-fn steps_and_faults(scenario: &Scenario, run: &mut dyn Session, goal: &Goal<'_>) -> Written {
+fn steps_and_faults(scenario: &Scenario, run: &mut dyn Session, goal: &Goal<'_>) -> ExplicitRun {
     let operations = run.operations();
     let sent = run.messages();
     let mut written = scenario.clone();
@@ -84,7 +84,7 @@ fn steps_and_faults(scenario: &Scenario, run: &mut dyn Session, goal: &Goal<'_>)
         .filter(|(_, event)| events.contains(event));
     let by_rule = written.steps.iter();
     let by_rule = by_rule.map(|step| is_by_rule(scenario, step));
-    Written {
+    ExplicitRun {
         by_rule: by_rule.collect(),
         witness: steps.map(|(index, _)| index).collect(),
         scenario: written,

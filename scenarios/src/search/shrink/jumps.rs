@@ -19,7 +19,7 @@
 
 use seedbed_sim::{NodeId, Span};
 
-use super::explicit::{Written, calmed};
+use super::explicit::{ExplicitRun, calmed};
 use super::lab::Goal;
 use super::times::{closer, moment_of};
 use crate::file::model::{Scenario, Step, When};
@@ -60,7 +60,7 @@ enum Variant {
 }
 
 /// Returns the first subset of the run that violates the check.
-pub(super) fn first_that_falls(written: &Written, goal: &Goal<'_>) -> Option<Scenario> {
+pub(super) fn first_violating(written: &ExplicitRun, goal: &Goal<'_>) -> Option<Scenario> {
     let parts = parts(written, goal.asked.is_online());
     let has_rules = goal.lab.keeps_design() && written.by_rule.contains(&true);
     let ways = match has_rules {
@@ -118,7 +118,7 @@ impl Jump<'_> {
 }
 
 /// Returns the subsets of the run to try, as lists of step indexes, smallest first.
-fn parts(written: &Written, is_online: bool) -> Vec<Vec<usize>> {
+fn parts(written: &ExplicitRun, is_online: bool) -> Vec<Vec<usize>> {
     let (scenario, witness) = (&written.scenario, &written.witness);
     let steps = &scenario.steps;
     let keys: Vec<&str> = witness.iter().map(|it| steps[*it].key.as_str()).collect();
@@ -160,7 +160,7 @@ fn parts(written: &Written, is_online: bool) -> Vec<Vec<usize>> {
 
 /// Returns step indexes sorted by distance in time from the witness or from the start or end of a
 /// fault.
-fn by_distance(written: &Written, count: usize) -> Vec<usize> {
+fn by_distance(written: &ExplicitRun, count: usize) -> Vec<usize> {
     let (scenario, witness) = (&written.scenario, &written.witness);
     let faults = scenario.faults.iter();
     let of_faults = faults.flat_map(|it| [Some(it.at), it.until]).flatten();

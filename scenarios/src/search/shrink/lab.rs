@@ -56,9 +56,9 @@ pub trait Watch: Sync {
 
 /// An observer that does nothing.
 #[derive(Clone, Copy, Debug)]
-struct Nobody;
+struct NoWatch;
 
-impl Watch for Nobody {}
+impl Watch for NoWatch {}
 
 /// The number of steps between opportunities for the observer to stop a run.
 const STEPS_AT_ONCE: u64 = 10_000;
@@ -85,7 +85,7 @@ impl<'a> Lab<'a> {
         Self {
             open,
             hands,
-            watch: &Nobody,
+            watch: &NoWatch,
             keeps_design: true,
             runs: Cell::new(0),
         }
@@ -154,7 +154,7 @@ impl<'a> Lab<'a> {
 pub(super) struct Goal<'a> {
     pub(super) lab: &'a Lab<'a>,
     pub(super) seed: Seed,
-    pub(super) asked: Asked,
+    pub(super) asked: TargetCheck,
     pub(super) requirements: Requirements,
     /// The number of steps after which a candidate is abandoned.
     pub(super) steps_max: u64,
@@ -185,12 +185,12 @@ impl Requirements {
 
 /// A check and the parameters with which it was requested.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Asked {
+pub(super) struct TargetCheck {
     pub(super) check: &'static str,
     pub(super) terms: Terms,
 }
 
-impl Asked {
+impl TargetCheck {
     /// Returns the label that reports use for the check.
     pub(super) fn label(&self) -> String {
         self.terms.label(self.check)
@@ -314,7 +314,7 @@ struct Trial<'a> {
     open: Open<'a>,
     watch: &'a dyn Watch,
     seed: Seed,
-    asked: Asked,
+    asked: TargetCheck,
     requirements: Requirements,
     steps_max: u64,
 }

@@ -82,7 +82,7 @@ pub use tell::ShrunkJson;
 
 pub(super) use design::others as other_designs;
 pub(super) use explain::delivered_at_once;
-use lab::{Asked, Goal, Requirements};
+use lab::{Goal, Requirements, TargetCheck};
 pub(super) use tell::counted;
 
 /// The maximum length, in steps, of a run whose kind of incident is determined. The limit exists
@@ -248,7 +248,7 @@ pub fn shrink(
             (result, _) => break result?,
         }
     };
-    let mut smallest = reduce::to_the_least(&written, &goal);
+    let mut smallest = reduce::minimise(&written, &goal);
     let is_least = !goal.is_over();
     if is_file {
         smallest = files::reread(&smallest)
@@ -292,20 +292,24 @@ fn verdict_of<'a>(report: &'a Report, label: &str) -> &'a VerdictReport {
 }
 
 /// Chooses the check whose violation is to be preserved.
-fn choose(scenario: &Scenario, report: &Report, keep: Option<&str>) -> Result<Asked, ShrinkError> {
+fn choose(
+    scenario: &Scenario,
+    report: &Report,
+    keep: Option<&str>,
+) -> Result<TargetCheck, ShrinkError> {
     let standing = checkers::CATALOG.iter().filter(|entry| entry.is_standing());
-    let standing = standing.map(|entry| Asked {
+    let standing = standing.map(|entry| TargetCheck {
         check: entry.name,
         terms: Terms::default(),
     });
-    let expected = scenario.expectations.iter().map(|it| Asked {
+    let expected = scenario.expectations.iter().map(|it| TargetCheck {
         check: it.check,
         terms: it.terms,
     });
     let all = standing.chain(expected);
-    let violated = |asked: &Asked| verdict_of(report, &asked.label()).holds == Some(false);
-    let is_wanted = |asked: &Asked| keep.is_none_or(|name| name == asked.check);
-    let mut violated: Vec<Asked> = all.filter(|it| is_wanted(it) && violated(it)).collect();
+    let violated = |asked: &TargetCheck| verdict_of(report, &asked.label()).holds == Some(false);
+    let is_wanted = |asked: &TargetCheck| keep.is_none_or(|name| name == asked.check);
+    let mut violated: Vec<TargetCheck> = all.filter(|it| is_wanted(it) && violated(it)).collect();
     // The sort is stable, and puts the checks that the scenario expected to hold first.
     violated.sort_by_key(|asked| {
         let expected = format!("{} holds", asked.label());
@@ -331,7 +335,7 @@ fn size(scenario: &Scenario) -> Size {
 }
 
 /// Gives the shrunk scenario a new title. Its expectation has already been set.
-fn retitle(scenario: &mut Scenario, name: &str, seed: Seed, asked: Asked) {
+fn retitle(scenario: &mut Scenario, name: &str, seed: Seed, asked: TargetCheck) {
     let (label, name) = (asked.label(), visible::line(name));
     scenario.title = format!("{label} is violated: shrunk from {name}, seed {}", seed.0);
     scenario.chapter.clear();

@@ -14,7 +14,7 @@ const ROUNDS_MAX: usize = 20;
 const MANY: usize = 50;
 
 /// Reduces a scenario as far as possible while it still violates the check.
-pub(super) fn to_the_least(scenario: &Scenario, goal: &Goal<'_>) -> Scenario {
+pub(super) fn minimise(scenario: &Scenario, goal: &Goal<'_>) -> Scenario {
     let mut least = messages::named_by_time(scenario, goal);
     if least.steps.len() > MANY {
         least = quicker(least, goal);

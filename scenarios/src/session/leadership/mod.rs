@@ -29,7 +29,7 @@ use seedbed_sim::{Instant, NodeId};
 use self::commit_waits::CommitWaits;
 pub(super) use self::lags::Lags;
 pub(super) use self::logs::section as log_section;
-use self::reigns::{Reigns, Seen};
+use self::reigns::{Reigns, ReplicaObservation};
 pub(crate) use self::successions::{Succession, Terms};
 use self::vacancies::Vacancies;
 use super::core::Core;
@@ -83,7 +83,7 @@ impl Leadership {
         let acknowledged = progress.leads.map(|it| it.acknowledged);
         self.commit_waits
             .observe(index, at, positions, acknowledged);
-        let seen = Seen {
+        let seen = ReplicaObservation {
             at,
             written: positions.written,
             leads: progress.leads,

@@ -14,7 +14,7 @@ use crate::failovers::Reign;
 
 /// The state of a replica after its latest event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Seen {
+pub(super) struct ReplicaObservation {
     pub(super) at: Instant,
     /// The position of the last entry in the replica's log.
     pub(super) written: u64,
@@ -24,7 +24,7 @@ pub(super) struct Seen {
 
 /// The tracked state of a leader.
 #[derive(Clone, Copy, Debug)]
-struct Watched {
+struct TrackedLeader {
     /// The index of the leader's term in the list.
     reign: usize,
     epoch: u64,
@@ -39,7 +39,7 @@ struct Watched {
 pub(super) struct Reigns {
     all: Vec<Reign>,
     /// The tracked state of each replica that is a leader.
-    leaders: Vec<Option<Watched>>,
+    leaders: Vec<Option<TrackedLeader>>,
     /// The last time at which any former leader was able to acknowledge a write.
     last_able: Option<Instant>,
     suspected_at: Option<Instant>,
@@ -68,14 +68,14 @@ impl Reigns {
     pub(super) fn observe(
         &mut self,
         (replica, name): (usize, &Arc<str>),
-        seen: Seen,
+        seen: ReplicaObservation,
         log: impl FnOnce() -> Vec<Stretch>,
     ) {
         let leads = seen.leads.and_then(|it| Some((it.epoch?, it.acknowledged)));
         if leads.is_none() && self.leaders[replica].is_none() {
             return;
         }
-        let goes_on = |it: &Watched| leads.is_some_and(|(epoch, _)| epoch == it.epoch);
+        let goes_on = |it: &TrackedLeader| leads.is_some_and(|(epoch, _)| epoch == it.epoch);
         if let Some(ended) = self.leaders[replica].take_if(|it| !goes_on(it)) {
             self.end(ended, seen.at);
         }
@@ -86,7 +86,7 @@ impl Reigns {
             Some(watched) => watched,
             None => self.begin(name, epoch, seen.at, &log()),
         };
-        self.leaders[replica] = Some(Watched {
+        self.leaders[replica] = Some(TrackedLeader {
             acknowledged,
             stuck_since: stuck_since(&watched, acknowledged, &seen),
             ..watched
@@ -97,7 +97,13 @@ impl Reigns {
         }
     }
 
-    fn begin(&mut self, name: &Arc<str>, epoch: u64, at: Instant, log: &[Stretch]) -> Watched {
+    fn begin(
+        &mut self,
+        name: &Arc<str>,
+        epoch: u64,
+        at: Instant,
+        log: &[Stretch],
+    ) -> TrackedLeader {
         self.all.push(Reign {
             leader: Arc::clone(name),
             epoch,
@@ -108,7 +114,7 @@ impl Reigns {
             able_at: None,
             nobody_since: None,
         });
-        Watched {
+        TrackedLeader {
             reign: self.all.len() - 1,
             epoch,
             acknowledged: 0,
@@ -116,7 +122,7 @@ impl Reigns {
         }
     }
 
-    fn end(&mut self, ended: Watched, at: Instant) {
+    fn end(&mut self, ended: TrackedLeader, at: Instant) {
         let reign = &mut self.all[ended.reign];
         reign.to = Some(at);
         if reign.able_at.is_some() {
@@ -145,7 +151,11 @@ fn last_of(ends: &[(u64, u64)]) -> u64 {
 }
 
 /// Returns the time since which a leader has made no progress despite having unacknowledged writes.
-fn stuck_since(before: &Watched, acknowledged: u64, seen: &Seen) -> Option<Instant> {
+fn stuck_since(
+    before: &TrackedLeader,
+    acknowledged: u64,
+    seen: &ReplicaObservation,
+) -> Option<Instant> {
     let waits = seen.written > acknowledged;
     if seen.is_paused {
         return before.stuck_since.or(Some(seen.at));
@@ -198,7 +208,7 @@ mod tests {
             (written, acknowledged): (u64, u64),
             is_paused: bool,
         ) {
-            let seen = Seen {
+            let seen = ReplicaObservation {
                 at: ms(millis),
                 written,
                 leads: epoch.map(|epoch| Leading {

@@ -15,7 +15,7 @@ use super::changes::{describe_assignments, describe_interception};
 use super::core::Core;
 use super::milestones::{Milestone, MilestoneSeries};
 use super::plan::Plan;
-use super::reports::{Telling, report};
+use super::reports::{ProofDetail, report};
 use super::sections::sections;
 use super::view_cache::ViewCache;
 use crate::file::model::{ChangeAction, Client, Load, Scenario};
@@ -33,7 +33,7 @@ const SERIES_LINES_MAX: usize = 3;
 
 /// Returns the report of a finished run, with its story.
 pub(super) fn narrated_report(plan: &Plan, core: &Core) -> NarratedReport {
-    let report = report(plan, core, Telling::Explained);
+    let report = report(plan, core, ProofDetail::Explained);
     let history = &core.lifecycle.history;
     // Lines with equal times keep this order, in which causes precede their effects.
     let mut story = faults::lines(&core.lifecycle.faults, &plan.names);

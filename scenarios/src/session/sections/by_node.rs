@@ -24,14 +24,14 @@ use crate::view::{BarsView, FactView, PartKind, PartView, PlacesView, RowView, S
 /// reports.
 pub(super) fn sections(plan: &Plan, core: &Core, cache: &mut ViewCache) -> Vec<SectionView> {
     let name = |id: NodeId| plan.names[id.index()].clone();
-    let node = |id: NodeId| NodeTold {
+    let node = |id: NodeId| NodeSections {
         name: name(id),
         is_replica: plan.scenario.replica(id).is_some(),
         sections: core.cluster.process(id).map(|it| it.sections(&name)),
     };
-    let nodes: Vec<NodeTold> = plan.scenario.node_ids().map(node).collect();
+    let nodes: Vec<NodeSections> = plan.scenario.node_ids().map(node).collect();
     let logs = leadership::log_section(plan, core, cache).into_iter();
-    let mut sections: Vec<SectionView> = logs.chain(beside_each_other(&nodes)).collect();
+    let mut sections: Vec<SectionView> = logs.chain(combine_by_title(&nodes)).collect();
     if core.cluster.places_keys() {
         let stale_reads = stale_reads(&core.lifecycle.history, core.stale_reads.as_ref());
         sections.splice(..0, stale_reads);
@@ -70,7 +70,7 @@ fn stale_reads(history: &History, known: Option<&StaleReads>) -> Option<SectionV
 }
 
 /// The sections that a node reports about itself.
-struct NodeTold {
+struct NodeSections {
     name: String,
     is_replica: bool,
     /// The node's sections, or `None` if the node is down.
@@ -79,7 +79,7 @@ struct NodeTold {
 
 /// Returns a section for each title, in the order in which nodes first report them. Each section
 /// has a row for every node that contributes to it and for every replica that is down.
-fn beside_each_other(nodes: &[NodeTold]) -> Vec<SectionView> {
+fn combine_by_title(nodes: &[NodeSections]) -> Vec<SectionView> {
     let mut views: Vec<SectionView> = Vec::new();
     // Clients' sections come first, because they are closer to what users see.
     let clients = nodes.iter().filter(|node| !node.is_replica);
@@ -92,7 +92,7 @@ fn beside_each_other(nodes: &[NodeTold]) -> Vec<SectionView> {
     views
 }
 
-fn section_view(first: &Section, nodes: &[NodeTold]) -> SectionView {
+fn section_view(first: &Section, nodes: &[NodeSections]) -> SectionView {
     let mut view = SectionView {
         title: first.title.to_owned(),
         places: match first.places {
@@ -130,7 +130,7 @@ fn section_view(first: &Section, nodes: &[NodeTold]) -> SectionView {
     view
 }
 
-fn row(node: &NodeTold, note: &str, extents: &[Extent]) -> RowView {
+fn row(node: &NodeSections, note: &str, extents: &[Extent]) -> RowView {
     let part = |extent: &Extent| PartView {
         kind: kind(extent.state),
         size: extent.to - extent.from,
@@ -181,8 +181,8 @@ mod tests {
         }
     }
 
-    fn node(name: &str, sections: Option<Vec<Section>>) -> NodeTold {
-        NodeTold {
+    fn node(name: &str, sections: Option<Vec<Section>>) -> NodeSections {
+        NodeSections {
             name: name.to_owned(),
             is_replica: name != "client",
             sections,
@@ -196,7 +196,7 @@ mod tests {
             value: "2 writes".to_owned(),
         };
         let ring = |from, to| says("Ring", from, to, Vec::new());
-        let views = beside_each_other(&[
+        let views = combine_by_title(&[
             node("n0", Some(vec![ring(0, 500)])),
             node(
                 "n1",

@@ -6,7 +6,7 @@ use seedbed_sim::{Group, Instant};
 
 use super::canvas::{Anchor, Area, Canvas, Point, Room, width};
 use super::page::Picture;
-use super::places::{Places, Route, beside, tick_label, tick_step};
+use super::places::{Layout, Route, beside, tick_label, tick_step};
 use super::scale::Scale;
 use super::scene::{Bar, End, FaultSpan, Message, Part, Scene};
 
@@ -58,7 +58,7 @@ const BACKGROUND_LABELLED_MAX: usize = 6;
 /// A picture that is being drawn.
 struct Drawing<'a> {
     scene: &'a Scene,
-    places: Places,
+    places: Layout,
     canvas: Canvas,
     room: Room,
     labels: Vec<Label>,
@@ -72,7 +72,7 @@ struct Drawing<'a> {
 pub fn draw(scene: &Scene, scale: Scale, sections: &[ProtocolSection]) -> Picture {
     let mut drawing = Drawing {
         scene,
-        places: Places::new(scene, scale),
+        places: Layout::new(scene, scale),
         canvas: Canvas::default(),
         room: Room::default(),
         labels: Vec::new(),
@@ -653,7 +653,7 @@ pub(super) fn badge(canvas: &mut Canvas, at: Point, number: usize) {
 
 /// Returns the lane areas that mark a fault. A fault in the node itself covers the node's line, and
 /// any other fault is drawn as a strip below the line.
-fn fault_areas(fault: &FaultSpan, places: &Places, level: f64) -> Vec<Area> {
+fn fault_areas(fault: &FaultSpan, places: &Layout, level: f64) -> Vec<Area> {
     let span = (fault.from, fault.to);
     let area = |lane: &usize| match fault.group {
         Group::Nodes | Group::Membership => places.stretch(*lane, span, 15.0),
@@ -670,7 +670,7 @@ fn fault_areas(fault: &FaultSpan, places: &Places, level: f64) -> Vec<Area> {
 
 /// For a fault that affects several nodes, draws lines that connect the fault's strips at its start
 /// and its end.
-fn join(canvas: &mut Canvas, fault: &FaultSpan, places: &Places, areas: &[Area]) {
+fn join(canvas: &mut Canvas, fault: &FaultSpan, places: &Layout, areas: &[Area]) {
     let (first, last) = (areas[0], areas[areas.len() - 1]);
     for at in [fault.from, fault.to] {
         let x = places.x(at);

@@ -10,7 +10,7 @@ use super::scene::{End, Message, Scene};
 use crate::view::ticks;
 
 /// The mapping from lanes and instants to picture coordinates.
-pub(super) struct Places {
+pub(super) struct Layout {
     pub(super) left: f64,
     pub(super) right: f64,
     pub(super) axis: f64,
@@ -19,7 +19,7 @@ pub(super) struct Places {
     pub(super) scale: Scale,
 }
 
-impl Places {
+impl Layout {
     pub(super) fn new(scene: &Scene, scale: Scale) -> Self {
         let names = scene.lanes.iter().map(|lane| width(&lane.name, TEXT_SIZE));
         let left = MARGIN + names.fold(60.0, f64::max) + 14.0;
@@ -79,26 +79,26 @@ pub(super) struct Route {
 }
 
 /// The point at which the arrow of a lost message ends.
-enum Grave {
+enum LossPoint {
     Sender,
     Way,
     Receiver,
 }
 
-fn grave(reason: DropReason) -> Grave {
+fn loss_point(reason: DropReason) -> LossPoint {
     match reason {
-        DropReason::Unsent => Grave::Sender,
-        DropReason::Loss | DropReason::Cut | DropReason::QueueFull => Grave::Way,
+        DropReason::Unsent => LossPoint::Sender,
+        DropReason::Loss | DropReason::Cut | DropReason::QueueFull => LossPoint::Way,
         DropReason::ReceiverDown
         | DropReason::ConnectionReset
         | DropReason::Corrupted
         | DropReason::InboxFull
-        | DropReason::Unhandled => Grave::Receiver,
+        | DropReason::Unhandled => LossPoint::Receiver,
     }
 }
 
 impl Route {
-    pub(super) fn new(message: &Message, places: &Places) -> Self {
+    pub(super) fn new(message: &Message, places: &Layout) -> Self {
         let from = places.at(message.from, message.left_at);
         let arrives = places.at(message.to, message.end_at);
         let to = match message.end {
@@ -108,15 +108,15 @@ impl Route {
                 x: arrives.x.max(from.x + 20.0),
                 ..arrives
             },
-            End::Lost(reason) => match grave(reason) {
-                Grave::Receiver => arrives,
-                Grave::Sender => Point {
+            End::Lost(reason) => match loss_point(reason) {
+                LossPoint::Receiver => arrives,
+                LossPoint::Sender => Point {
                     x: arrives.x + 8.0,
                     y: from.y + (arrives.y - from.y) * 0.15,
                 },
                 // A message that is lost in transit may be recorded as lost immediately, but its
                 // arrow still gets a minimum length.
-                Grave::Way => Point {
+                LossPoint::Way => Point {
                     x: arrives.x.max(from.x + 14.0),
                     y: from.y + (arrives.y - from.y) * 0.55,
                 },
@@ -126,7 +126,7 @@ impl Route {
     }
 
     /// Returns the part of the path that lies inside the window.
-    pub(super) fn visible(&self, places: &Places) -> Option<(Point, Point)> {
+    pub(super) fn visible(&self, places: &Layout) -> Option<(Point, Point)> {
         let (from, to) = (self.from, self.to);
         if to.x < places.left || from.x > places.right {
             return None;

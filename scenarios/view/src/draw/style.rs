@@ -44,7 +44,7 @@ const COLOURS: [(&str, &str, &str); 18] = [
 
 /// One declaration in a style rule. Colours are given by name.
 #[derive(Clone, Copy, Debug)]
-enum Says {
+enum Declaration {
     Fill(&'static str),
     FillOpacity(f64),
     NoFill,
@@ -64,12 +64,12 @@ enum Says {
     StopOpacity(f64),
 }
 
-use Says::{
+use Declaration::{
     Bold, Dashes, Fill, FillOpacity, Halo, NoFill, Size, Solid, Stop, StopOpacity, Stroke, Width,
 };
 
 /// A selector and its declarations. A later rule overrides an earlier one.
-type Rule = (&'static str, &'static [Says]);
+type Rule = (&'static str, &'static [Declaration]);
 
 /// The rules for all pictures.
 const RULES: [Rule; 39] = [

@@ -48,7 +48,7 @@ pub use state::{ChangeState, CrashState, FileState, Fill};
 
 use super::SimDisk;
 use super::directory::{Ino, NameRedo, NameRedoChange};
-use super::inode::{Redo, RedoChange, Standing};
+use super::inode::{Durability, Redo, RedoChange};
 use crate::{Instant, Stream};
 
 /// The size of a sector, which is the unit that a disk writes atomically.
@@ -97,7 +97,7 @@ impl CrashImages {
             // Drop the changes that the handler would have made after the crash. Damage from disk
             // faults is kept, because the handler did not cause it.
             redos.retain(|redo| redo.at <= at || matches!(redo.change, RedoChange::Damage(_)));
-            redos.retain(|redo| redo.standing != Standing::Lost || redo.is_damage());
+            redos.retain(|redo| redo.standing != Durability::Lost || redo.is_damage());
             if !redos.is_empty() {
                 files.push(OpenFile {
                     ino: Ino(index),
@@ -185,7 +185,7 @@ impl Redo {
     /// Returns whether the change's survival is uncertain. All other retained changes always
     /// survive.
     fn is_choice(&self) -> bool {
-        self.standing == Standing::Open && !self.is_damage()
+        self.standing == Durability::Open && !self.is_damage()
     }
 }
 

@@ -46,7 +46,7 @@ impl Shape {
                 let width = high.saturating_sub(*low).as_nanos() as f64 + 1.0;
                 (*low + Span::from_nanos((inner * width) as u64)).min(*high)
             }
-            Self::Mixture(parts) => least_reaching(parts, inner),
+            Self::Mixture(parts) => mixture_quantile(parts, inner),
             Self::Table(table) => table.sample((inner * (1_u128 << 64) as f64) as u64),
             continuous => whole_nanos(continuous.quantile_nanos(inner)),
         }
@@ -183,7 +183,7 @@ fn weighted(parts: &[(u32, Distribution)], of: impl Fn(&Distribution) -> f64) ->
 
 /// Uses bisection to find the `p`-quantile of a mixture, which is the shortest span whose
 /// cumulative probability reaches `p`.
-fn least_reaching(parts: &[(u32, Distribution)], p: f64) -> Span {
+fn mixture_quantile(parts: &[(u32, Distribution)], p: f64) -> Span {
     let (mut low, mut high) = (0, Distribution::MAX.as_nanos());
     while low < high {
         let middle = low + (high - low) / 2;

@@ -31,7 +31,7 @@ use crate::update::Input;
 /// The interval between frames during playback.
 const FRAME: Duration = Duration::from_millis(33);
 /// The delay after which unfinished work starts to show its progress.
-const PATIENCE: Duration = Duration::from_millis(8);
+const PROGRESS_DELAY: Duration = Duration::from_millis(8);
 /// The time to wait for input when the screen is idle.
 const IDLE: Duration = Duration::from_secs(3_600);
 /// How long input must be idle before preferences are saved. The delay ensures that they are saved
@@ -66,7 +66,7 @@ impl Screen {
 
 impl Drop for Screen {
     fn drop(&mut self) {
-        crash::give_terminal_back();
+        crash::restore_terminal();
     }
 }
 
@@ -95,7 +95,7 @@ fn event_loop(
     let mut shows_progress = false;
     loop {
         let patience = if host.is_busy() && !shows_progress {
-            PATIENCE
+            PROGRESS_DELAY
         } else {
             FRAME
         };

@@ -54,7 +54,7 @@ pub(super) fn store(options: &Options, command: &Command) -> anyhow::Result<Exit
     }
     match command {
         Command::Backup { into, told } => {
-            look(dir, &Opening::default()).with_context(|| dir.display().to_string())?;
+            check_directory(dir, &Opening::default()).with_context(|| dir.display().to_string())?;
             backup::backup(dir, into, *told)?;
             return Ok(Exit::Done);
         }
@@ -85,9 +85,9 @@ pub(super) fn store(options: &Options, command: &Command) -> anyhow::Result<Exit
         ..Opening::default()
     };
     let place = || format!("{}", dir.display());
-    look(dir, &opening).with_context(place)?;
+    check_directory(dir, &opening).with_context(place)?;
     if options.salvage && dir.exists() {
-        salvage::mend(dir, &opening).with_context(place)?;
+        salvage::repair(dir, &opening).with_context(place)?;
     }
     match (FileDisk::open(dir), command.only_reads()) {
         (Ok(mut disk), _) => request.answer(Store::open(&mut disk, &opening)),
@@ -102,7 +102,7 @@ pub(super) fn store(options: &Options, command: &Command) -> anyhow::Result<Exit
 }
 
 /// Checks that a directory can be opened with the given options, before anything in it is modified.
-fn look(dir: &Path, opening: &Opening) -> anyhow::Result<()> {
+fn check_directory(dir: &Path, opening: &Opening) -> anyhow::Result<()> {
     let entries = match fs::read_dir(dir) {
         Ok(entries) => entries,
         Err(error) if error.kind() == ErrorKind::NotFound && opening.makes => {

@@ -13,7 +13,7 @@ use super::{output, say, take_empty};
 
 /// The maximum number of losses to report when the user has not explicitly asked for a list of
 /// losses.
-const TOLD_LOSSES: usize = 10;
+const REPORTED_LOSSES_MAX: usize = 10;
 
 /// Copies the readable rows of the store in `dir` to a new store in `into`.
 pub(super) fn salvage(dir: &Path, into: &Path, told: Told) -> anyhow::Result<()> {
@@ -35,7 +35,7 @@ pub(super) fn salvage(dir: &Path, into: &Path, told: Told) -> anyhow::Result<()>
 
 /// Verifies a store and, if it is damaged, replaces it with its readable rows. The damaged store is
 /// kept next to the new one.
-pub(super) fn mend(dir: &Path, opening: &Opening) -> anyhow::Result<()> {
+pub(super) fn repair(dir: &Path, opening: &Opening) -> anyhow::Result<()> {
     let mut disk = FileDisk::open(dir)?;
     let sound = Store::open(&mut disk, opening).and_then(|mut store| {
         store.verify()?;
@@ -62,10 +62,10 @@ pub(super) fn mend(dir: &Path, opening: &Opening) -> anyhow::Result<()> {
     drop(disk);
     exchange(&dir, &new, &old)?;
     output::tell(&format!("the store was damaged: {why}"));
-    for loss in losses.iter().take(TOLD_LOSSES) {
+    for loss in losses.iter().take(REPORTED_LOSSES_MAX) {
         output::tell(&format!("lost: {loss}"));
     }
-    if let Some(more @ 1..) = losses.len().checked_sub(TOLD_LOSSES) {
+    if let Some(more @ 1..) = losses.len().checked_sub(REPORTED_LOSSES_MAX) {
         output::tell(&format!("and {more} more such places"));
     }
     output::tell(&format!(

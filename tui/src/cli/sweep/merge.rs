@@ -14,7 +14,7 @@ use crate::cli::source::Source;
 use crate::cli::workers;
 
 /// An input file whose header has been read.
-struct Part {
+struct Shard {
     name: String,
     header: Header,
     lines: Lines,
@@ -29,7 +29,7 @@ pub(super) fn merge_files(paths: &[PathBuf], out: Option<&OutputFile>) -> anyhow
     let mut parts = Vec::new();
     for path in paths {
         let mut lines = Lines::open(path)?;
-        parts.push(Part {
+        parts.push(Shard {
             name: path.display().to_string(),
             header: lines.header()?,
             lines,
@@ -71,7 +71,7 @@ pub(super) fn merge_files(paths: &[PathBuf], out: Option<&OutputFile>) -> anyhow
     }
 }
 
-fn plan(parts: &[Part]) -> Result<merge::Plan, merge::Refused> {
+fn plan(parts: &[Shard]) -> Result<merge::Plan, merge::Refused> {
     let headers: Vec<_> = parts
         .iter()
         .map(|it| (it.name.clone(), it.header.clone()))
@@ -80,7 +80,7 @@ fn plan(parts: &[Part]) -> Result<merge::Plan, merge::Refused> {
 }
 
 /// Returns whether the files have different hashes but the same scenario name and expectations.
-fn has_several_versions(parts: &[Part]) -> bool {
+fn has_several_versions(parts: &[Shard]) -> bool {
     let first = &parts[0].header;
     let mut headers = parts.iter().map(|it| &it.header);
     headers
@@ -91,7 +91,7 @@ fn has_several_versions(parts: &[Part]) -> bool {
 
 /// Reruns the seeds of each file whose hash differs from the current scenario's, and replaces that
 /// file's lines with the new results.
-fn update(parts: &mut [Part]) -> anyhow::Result<()> {
+fn update(parts: &mut [Shard]) -> anyhow::Result<()> {
     let first = &parts[0].header;
     let (text, scenario) = find_scenario(parts).with_context(|| {
         format!(
@@ -123,7 +123,7 @@ fn update(parts: &mut [Part]) -> anyhow::Result<()> {
 
 /// Finds the scenario that the files name, and returns it with its text. Searches the catalog, the
 /// working directory and the folders that contain the files.
-fn find_scenario(parts: &[Part]) -> Option<(String, Scenario)> {
+fn find_scenario(parts: &[Shard]) -> Option<(String, Scenario)> {
     let name = &parts[0].header.scenario;
     let beside = parts
         .iter()
@@ -139,7 +139,7 @@ fn find_scenario(parts: &[Part]) -> Option<(String, Scenario)> {
 
 fn copy(
     plan: &merge::Plan,
-    parts: &mut [Part],
+    parts: &mut [Shard],
     tally: &mut Tally,
     emit: &mut dyn FnMut(&str) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {

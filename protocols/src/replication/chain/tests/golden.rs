@@ -32,7 +32,7 @@ use super::cluster::{Cluster, described};
 use crate::inspect::Inspect;
 use crate::kv::{Operation, Reply};
 use crate::replication::harness::Event;
-use crate::replication::scripts::{come_out_as_they_say, node};
+use crate::replication::scripts::{check_golden_scripts, node};
 use crate::storage::EngineKind;
 
 struct Runner {
@@ -73,7 +73,7 @@ impl Runner {
             ("state", []) => return self.state(),
             ("pass", [millis]) => {
                 cluster.pass(Span::from_millis(number(millis)));
-                return self.said(|event| !matches!(event, Event::Sent { .. }));
+                return self.take_output(|event| !matches!(event, Event::Sent { .. }));
             }
             ("rest", []) => cluster.rest(),
             ("put" | "del" | "get", words) => self.ask(command, words),
@@ -100,7 +100,7 @@ impl Runner {
             ("replace", [id]) => cluster.replace(node(id)),
             _ => panic!("{}: no such command", self.place),
         }
-        self.said(|_| true)
+        self.take_output(|_| true)
     }
 
     fn ask(&mut self, command: &str, words: &[&str]) {
@@ -124,7 +124,7 @@ impl Runner {
     }
 
     /// Formats the events that the nodes have produced since the last command.
-    fn said(&mut self, is_told: impl Fn(&Event<Node>) -> bool) -> String {
+    fn take_output(&mut self, is_told: impl Fn(&Event<Node>) -> bool) -> String {
         let events = std::mem::take(&mut self.cluster.host.events);
         let told = events.iter().filter(|event| is_told(event));
         let lines: Vec<String> = told.map(shown).collect();
@@ -197,6 +197,6 @@ fn scripts_of_chains_come_out_as_they_say() {
         runner.place = place;
         runner.run(command)
     };
-    let count = come_out_as_they_say("chain", Runner::new, run);
+    let count = check_golden_scripts("chain", Runner::new, run);
     assert!(count >= 7, "only {count} scripts");
 }

@@ -11,9 +11,9 @@ use seedbed_sim::{CrashPolicy, NodeId, Outcome, Span};
 
 use super::super::{Chain, Message, Planted, Reads, Settings};
 use super::cluster::Cluster;
-use super::real_time::{Act, wrong};
+use super::real_time::{KeyOperation, find_violation};
 use crate::kv::Operation;
-use crate::replication::harness::{Event, added_up, is_broken};
+use crate::replication::harness::{Event, contents_after, is_broken};
 use crate::replication::log::{Entry, Epoch, Origin};
 use crate::storage::EngineKind;
 
@@ -100,7 +100,7 @@ fn setup() -> impl Strategy<Value = Setup> {
 
 struct Run {
     cluster: Cluster,
-    acts: Vec<Act>,
+    acts: Vec<KeyOperation>,
     /// The chain that was announced for each epoch.
     chains: BTreeMap<Epoch, Arc<Chain>>,
     /// The longest log that any replica has applied.
@@ -226,7 +226,7 @@ impl Run {
         };
         let begun = self.cluster.host.events.len();
         let id = self.cluster.ask(client, operation, None);
-        self.acts.push(Act {
+        self.acts.push(KeyOperation {
             id,
             key,
             writes,
@@ -272,7 +272,12 @@ impl Run {
             let log = self.cluster.log(id);
             prop_assert_eq!(log.len() as u64, positions.written);
             let applied = &log[..positions.applied as usize];
-            prop_assert_eq!(self.cluster.contents(id), added_up(applied), "{} holds", id);
+            prop_assert_eq!(
+                self.cluster.contents(id),
+                contents_after(applied),
+                "{} holds",
+                id
+            );
             let common = applied.len().min(self.applied.len());
             let same = applied[..common] == self.applied[..common];
             prop_assert!(same, "{id} has applied something else than others");
@@ -299,7 +304,7 @@ impl Run {
         let once = seen.values().all(|count| *count == 1);
         prop_assert!(once, "a call has had several effects: {seen:?}");
         // This also checks that every acknowledged write is in the log.
-        let wrong = wrong(&self.acts, &log);
+        let wrong = find_violation(&self.acts, &log);
         prop_assert!(wrong.is_none(), "{}", wrong.unwrap_or_default());
         Ok(())
     }

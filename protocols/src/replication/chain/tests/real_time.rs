@@ -16,7 +16,7 @@ use crate::storage::Change;
 
 /// An operation on one key.
 #[derive(Clone, Debug)]
-pub(super) struct Act {
+pub(super) struct KeyOperation {
     pub(super) id: RequestId,
     pub(super) key: Bytes,
     /// The value written, if the operation is a write. Values are unique.
@@ -29,7 +29,7 @@ pub(super) struct Act {
 
 /// Checks the operations against the final log, and describes a linearizability violation if there
 /// is one.
-pub(super) fn wrong(acts: &[Act], log: &[Entry]) -> Option<String> {
+pub(super) fn find_violation(acts: &[KeyOperation], log: &[Entry]) -> Option<String> {
     let mut versions: BTreeMap<&[u8], u64> = BTreeMap::new();
     for entry in log {
         if let Change::Put(_, value) = &entry.proposal.change
@@ -39,7 +39,7 @@ pub(super) fn wrong(acts: &[Act], log: &[Entry]) -> Option<String> {
         }
     }
     // Collect the completed operations with their versions.
-    let mut ended: Vec<(&Act, usize, u64)> = Vec::new();
+    let mut ended: Vec<(&KeyOperation, usize, u64)> = Vec::new();
     for act in acts {
         let Some((at, read)) = &act.ended else {
             continue;
@@ -99,8 +99,8 @@ mod tests {
         values.iter().enumerate().map(entry).collect()
     }
 
-    fn write(value: &'static str, begun: usize, ended: usize) -> Act {
-        Act {
+    fn write(value: &'static str, begun: usize, ended: usize) -> KeyOperation {
+        KeyOperation {
             id: RequestId(begun as u64),
             key: Bytes::from_static(b"k"),
             writes: Some(Bytes::from_static(value.as_bytes())),
@@ -109,9 +109,9 @@ mod tests {
         }
     }
 
-    fn read(value: Option<&'static str>, begun: usize, ended: usize) -> Act {
+    fn read(value: Option<&'static str>, begun: usize, ended: usize) -> KeyOperation {
         let value = value.map(|value| Bytes::from_static(value.as_bytes()));
-        Act {
+        KeyOperation {
             writes: None,
             ended: Some((ended, value)),
             ..write("", begun, ended)
@@ -122,7 +122,7 @@ mod tests {
     fn a_read_during_a_write_may_see_it_or_not_and_later_ones_may_not_go_back() {
         let log = log(&["a", "b"]);
         let during = [write("a", 1, 2), write("b", 3, 9)];
-        let with = |reads: &[Act]| wrong(&[&during[..], reads].concat(), &log);
+        let with = |reads: &[KeyOperation]| find_violation(&[&during[..], reads].concat(), &log);
         assert_eq!(with(&[read(Some("a"), 4, 5)]), None);
         assert_eq!(with(&[read(Some("a"), 4, 5), read(Some("b"), 6, 7)]), None);
         assert!(with(&[read(Some("b"), 4, 5), read(Some("a"), 6, 7)]).is_some());

@@ -37,7 +37,7 @@ fn a_write_waits_for_its_own_cluster_and_reaches_the_other_one_once() {
     let id = cluster.ask(0, put("x", "v"), CausalContext::default());
     // The write succeeds although the other cluster receives nothing, because only local replicas
     // count towards the quorum.
-    cluster.host.drain_but(|it| is_far(it.to));
+    cluster.host.drain_dropping(|it| is_far(it.to));
     assert!(matches!(cluster.outcome(id), Some(Outcome::Ok(_))));
     assert_eq!(held(&cluster, NodeId(3)), Vec::<String>::new());
     cluster.pass(Span::from_secs(1));
@@ -55,7 +55,7 @@ fn what_a_crash_makes_a_cluster_forget_to_send_comes_with_the_hash_trees() {
     for (anti_entropy_every, expected) in [(Some(Span::from_secs(1)), vec!["v"]), (None, vec![])] {
         let mut cluster = cluster(|settings| settings.anti_entropy_every = anti_entropy_every);
         cluster.ask(0, put("x", "v"), CausalContext::default());
-        cluster.host.drain_but(|it| is_far(it.to));
+        cluster.host.drain_dropping(|it| is_far(it.to));
         for replica in (0..3).map(NodeId) {
             cluster.host.crash(replica);
         }

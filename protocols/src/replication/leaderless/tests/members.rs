@@ -93,7 +93,7 @@ fn read(cluster: &mut Cluster, key: &str, at: NodeId, unreachable: NodeId) -> Ve
     let id = cluster
         .host
         .request(client, Request::new(get(key), Some(at)));
-    cluster.host.drain_but(|it| it.to == unreachable);
+    cluster.host.drain_dropping(|it| it.to == unreachable);
     match cluster.outcome(id) {
         Some(Outcome::Ok(reply)) => texts(reply.value.as_ref().map(Content::from_bytes).as_ref()),
         other => panic!("{other:?}"),
@@ -113,7 +113,7 @@ fn reads_go_to_a_new_replica_only_when_it_has_copied_its_keys() {
         let client = cluster.client(0);
         let write = Request::new(put(&key, "v"), Some(has_it));
         cluster.host.request(client, write);
-        cluster.host.drain_but(|it| it.to == missed_it);
+        cluster.host.drain_dropping(|it| it.to == missed_it);
         cluster.pass_but(Span::from_secs(2), |it| {
             matches!(it.message, Message::Pull { .. })
         });
@@ -142,7 +142,7 @@ fn a_coordinator_that_has_missed_a_change_learns_of_it_from_those_that_it_asks()
         cluster.host.request(client, write);
         cluster
             .host
-            .drain_but(|it| [missed_it, behind].contains(&it.to));
+            .drain_dropping(|it| [missed_it, behind].contains(&it.to));
         assert_eq!(
             read(&mut cluster, &key, behind, has_it),
             found,

@@ -122,7 +122,7 @@ fn two_clusters() -> impl Strategy<Value = Setup> {
 }
 
 #[derive(Clone, Debug)]
-enum Act {
+enum PendingRequest {
     Put {
         value: Value,
         /// The values that the write replaces.
@@ -157,7 +157,7 @@ fn values(key: &str, texts: &[String]) -> Vec<Value> {
 
 struct Run {
     cluster: Cluster,
-    acts: BTreeMap<RequestId, (u8, Act)>,
+    acts: BTreeMap<RequestId, (u8, PendingRequest)>,
     acknowledged: Vec<Value>,
     /// The values that may have been replaced by a write. `surely_replaced` holds the values that
     /// an acknowledged write has definitely replaced.
@@ -218,10 +218,18 @@ impl Run {
         }
     }
 
-    fn ask(&mut self, client: u8, operation: Operation, context: CausalContext, act: Act) {
+    fn ask(
+        &mut self,
+        client: u8,
+        operation: Operation,
+        context: CausalContext,
+        act: PendingRequest,
+    ) {
         let number = u32::from(client);
         if self.cluster.host.is_up(self.cluster.client(number)) {
-            if let Act::Put { replaced, .. } | Act::Delete { replaced, .. } = &act {
+            if let PendingRequest::Put { replaced, .. } | PendingRequest::Delete { replaced, .. } =
+                &act
+            {
                 self.replaced.extend(replaced.iter().cloned());
             }
             let id = self.cluster.ask(number, operation, context);
@@ -235,7 +243,12 @@ impl Run {
             text: format!("v{}", self.acts.len()),
         };
         let operation = put(&value.key, &value.text);
-        self.ask(client, operation, context, Act::Put { value, replaced });
+        self.ask(
+            client,
+            operation,
+            context,
+            PendingRequest::Put { value, replaced },
+        );
     }
 
     fn step(&mut self, step: &Step) {
@@ -250,13 +263,23 @@ impl Run {
                 let known = self.contexts.get(&(client, key.clone())).cloned();
                 if let Some((context, replaced)) = known.filter(|it| !it.1.is_empty()) {
                     let operation = delete(&key);
-                    self.ask(client, operation, context, Act::Delete { key, replaced });
+                    self.ask(
+                        client,
+                        operation,
+                        context,
+                        PendingRequest::Delete { key, replaced },
+                    );
                 }
             }
             Step::Increment { client } => {
                 let key = Bytes::from(COUNTER);
                 let operation = Operation::Increment { key, by: 1 };
-                self.ask(client, operation, CausalContext::default(), Act::Increment);
+                self.ask(
+                    client,
+                    operation,
+                    CausalContext::default(),
+                    PendingRequest::Increment,
+                );
             }
             Step::Get { client, key } => {
                 let key = format!("k{key}");
@@ -268,7 +291,7 @@ impl Run {
                     client,
                     operation,
                     CausalContext::default(),
-                    Act::Get { key, known },
+                    PendingRequest::Get { key, known },
                 );
             }
             Step::Chance(ref chance) => {
@@ -295,12 +318,12 @@ impl Run {
             };
             let (client, act) = &self.acts[id];
             match act {
-                Act::Delete { key, replaced } => {
+                PendingRequest::Delete { key, replaced } => {
                     self.surely_replaced.extend(values(key, replaced));
                     let known = (reply.context.clone(), Vec::new());
                     self.contexts.insert((*client, key.clone()), known);
                 }
-                Act::Put { value, replaced } => {
+                PendingRequest::Put { value, replaced } => {
                     self.acknowledged.push(value.clone());
                     self.surely_replaced.extend(values(&value.key, replaced));
                     // A reply without a context means that the client has not seen the key's other
@@ -312,8 +335,8 @@ impl Run {
                     let known = (reply.context.clone(), known);
                     self.contexts.insert((*client, value.key.clone()), known);
                 }
-                Act::Increment => self.counted += 1,
-                Act::Get { key, known } => {
+                PendingRequest::Increment => self.counted += 1,
+                PendingRequest::Get { key, known } => {
                     let content = reply.value.as_ref().map(Content::from_bytes);
                     let found = texts(content.as_ref());
                     let is_missed =
@@ -373,7 +396,7 @@ impl Run {
         let asked = self
             .acts
             .values()
-            .filter(|it| matches!(it.1, Act::Increment));
+            .filter(|it| matches!(it.1, PendingRequest::Increment));
         let range = self.counted..=asked.count() as i64;
         prop_assert!(range.contains(&counter), "counted {counter}, not {range:?}");
         Ok(())

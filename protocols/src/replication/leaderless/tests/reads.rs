@@ -39,7 +39,9 @@ fn read_without(cluster: &mut Cluster, at: u32, unreachable: u32) -> Option<Vec<
     let client = cluster.client(0);
     let request = Request::new(get("x"), Some(NodeId(at)));
     let id = cluster.host.request(client, request);
-    cluster.host.drain_but(|it| it.to == NodeId(unreachable));
+    cluster
+        .host
+        .drain_dropping(|it| it.to == NodeId(unreachable));
     match cluster.outcome(id)? {
         Outcome::Ok(reply) => {
             let content = reply.value.as_ref().map(Content::from_bytes);
@@ -159,7 +161,7 @@ fn what_a_repairing_read_has_returned_no_later_read_misses() {
         let client = cluster.client(0);
         let write = Request::new(put("x", "new"), Some(lonely));
         cluster.host.request(client, write);
-        cluster.host.drain_but(|it| it.from == lonely);
+        cluster.host.drain_dropping(|it| it.from == lonely);
         let first = read_without(&mut cluster, reader.0, other.0);
         assert_eq!(first, Some(vec!["new".to_owned()]), "{read_repair:?}");
         read_without(&mut cluster, reader.0, lonely.0).expect("an answer")
@@ -186,7 +188,7 @@ fn a_newer_value_that_comes_late_is_not_what_a_repairing_read_returns() {
     write_without(&mut cluster, NodeId(0), put("x", "old"));
     cluster.host.wait(Span::from_millis(1));
     cluster.ask(1, put("x", "new"), none());
-    cluster.host.drain_but(|it| it.to != NodeId(2));
+    cluster.host.drain_dropping(|it| it.to != NodeId(2));
     let read = cluster.ask(0, get("x"), none());
     let client = cluster.client(0);
     let (late, mut others): (Vec<_>, Vec<_>) = std::mem::take(&mut cluster.host.in_flight)
@@ -212,7 +214,7 @@ fn a_newer_value_that_comes_late_is_not_what_a_repairing_read_returns() {
         cluster.host.deliver(0);
     }
     cluster.host.in_flight.extend(stores);
-    cluster.host.drain_but(|it| it.to == NodeId(2));
+    cluster.host.drain_dropping(|it| it.to == NodeId(2));
     let Some(Outcome::Ok(reply)) = cluster.outcome(read) else {
         panic!("no answer");
     };
@@ -252,12 +254,12 @@ fn a_repairing_read_waits_for_its_repair() {
         });
         write_without(&mut cluster, NodeId(2), put("x", "old"));
         let lonely = cluster.ask(1, put("x", "new"), none());
-        cluster.host.drain_but(|it| it.to != NodeId(0));
+        cluster.host.drain_dropping(|it| it.to != NodeId(0));
         assert!(cluster.outcome(lonely).is_none());
         let id = cluster.ask(0, get("x"), none());
         cluster
             .host
-            .drain_but(|it| it.to == NodeId(2) || is_store(&it.message));
+            .drain_dropping(|it| it.to == NodeId(2) || is_store(&it.message));
         cluster.outcome(id).is_some()
     };
     assert!(!is_answered(Planted::Nothing));

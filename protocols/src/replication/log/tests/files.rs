@@ -25,7 +25,7 @@ fn filled(disk: &mut SimDisk, count: u64) -> ReplicatedLog {
 }
 
 /// Returns all entries in the log's files.
-fn held(log: &mut ReplicatedLog, disk: &mut SimDisk) -> Vec<Entry> {
+fn stored_entries(log: &mut ReplicatedLog, disk: &mut SimDisk) -> Vec<Entry> {
     let mut found = Vec::new();
     log.walk(disk, log.before().index.next(), |entry| {
         found.push(entry);
@@ -138,12 +138,12 @@ fn a_log_may_begin_after_an_entry_that_it_never_had() {
     sync(&mut log, &mut disk);
     let mut log = opened_in_files(&mut disk);
     assert_eq!(log.before(), before);
-    assert_eq!(held(&mut log, &mut disk), next);
+    assert_eq!(stored_entries(&mut log, &mut disk), next);
 }
 
 /// Appends, truncates and drops entries until the disk crashes. Records the last durable entry in
 /// `durable`.
-fn live(disk: &mut SimDisk, durable: &mut u64) -> Result<(), EngineError> {
+fn run_until_crash(disk: &mut SimDisk, durable: &mut u64) -> Result<(), EngineError> {
     let (mut log, _) = ReplicatedLog::open_in_files(disk, Some(SEGMENT_BYTES))?;
     log.set_framing(Framing::Single);
     for round in 1..=6_u64 {
@@ -181,7 +181,7 @@ fn a_crash_in_any_operation_leaves_a_log_in_one_piece() {
             });
             disk.arm_crash(operation);
             let mut durable = 0;
-            match live(&mut disk, &mut durable) {
+            match run_until_crash(&mut disk, &mut durable) {
                 Ok(()) => break,
                 Err(EngineError::Disk(DiskError::Killed)) => {}
                 Err(other) => panic!("{name}, operation {operation}: {other}"),
@@ -193,12 +193,12 @@ fn a_crash_in_any_operation_leaves_a_log_in_one_piece() {
             let mut log = opened_in_files(&mut disk);
             let (before, written) = (log.before().index, log.written());
             assert!(written.0 >= durable, "{name}, operation {operation}");
-            let found = held(&mut log, &mut disk);
+            let found = stored_entries(&mut log, &mut disk);
             let expected: Vec<Entry> = (before.0 + 1..=written.0)
                 .map(|index| entry(index, 1))
                 .collect();
             assert_eq!(found, expected, "{name}, operation {operation}");
-            live(&mut disk, &mut 0).expect("it goes on");
+            run_until_crash(&mut disk, &mut 0).expect("it goes on");
         }
     }
     assert!(operations > 300, "only {operations} crashes");
@@ -256,7 +256,7 @@ proptest! {
             }
             let before = log.before();
             let left = &model[before.index.0 as usize..];
-            prop_assert_eq!(&held(&mut log, &mut disk)[..], left);
+            prop_assert_eq!(&stored_entries(&mut log, &mut disk)[..], left);
             prop_assert_eq!(log.written().0, model.len() as u64);
             let of_last = model.last().map_or(Epoch(0), |entry| entry.epoch);
             prop_assert_eq!(log.last_epoch(), of_last);

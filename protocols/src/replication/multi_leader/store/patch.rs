@@ -7,7 +7,7 @@ use crate::ot::{CommittedOperation, TextOperation};
 use crate::replication::multi_leader::change::Update;
 use crate::replication::multi_leader::config::Settings;
 use crate::replication::multi_leader::data::Data;
-use crate::replication::multi_leader::parts::{Parts, push_number};
+use crate::replication::multi_leader::parts::{PartReader, push_number};
 use crate::replication::multi_leader::record::Record;
 use crate::versioning::ActorId;
 
@@ -77,7 +77,7 @@ pub(super) fn replay(
             (&DATA, delta) => record.merge_data(&Data::decode(delta)?),
             (&EDITS, edits) => record.apply_edits(edits, settings)?,
             (&TYPED, rest) => {
-                let mut parts = Parts::new(rest);
+                let mut parts = PartReader::new(rest);
                 let actor = ActorId(parts.small()?);
                 let edit =
                     TextOperation::decode(parts.rest()).map_err(|error| error.to_string())?;

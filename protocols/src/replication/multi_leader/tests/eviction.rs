@@ -120,7 +120,7 @@ fn a_key_that_an_evicted_leader_has_written_stays_locked_even_across_restarts() 
     let mut cluster = cluster(3);
     let id = cluster.ask(2, put("x", "acknowledged"));
     let is_change = |it: &InFlight<Node>| matches!(it.message, Message::Changes { .. });
-    cluster.host.drain_but(is_change);
+    cluster.host.drain_dropping(is_change);
     assert!(matches!(cluster.outcome(id), Some(Outcome::Ok(_))));
     for leader in [NodeId(0), NodeId(1)] {
         cluster.host.crash(leader);
@@ -143,7 +143,7 @@ fn a_claim_that_its_leader_forgot_in_a_crash_is_released() {
     let mut cluster = cluster(3);
     cluster.ask(2, put("x", "never written"));
     let is_verdict = |it: &InFlight<Node>| matches!(it.message, Message::Verdict { .. });
-    cluster.host.drain_but(is_verdict);
+    cluster.host.drain_dropping(is_verdict);
     cluster.host.crash(THIRD);
     assert_eq!(attempt(&mut cluster, 0, put("x", "1"), |_| false), REFUSED);
     cluster.host.boot(THIRD);

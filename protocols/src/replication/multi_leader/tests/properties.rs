@@ -97,7 +97,7 @@ fn setup() -> impl Strategy<Value = Setup> {
 
 /// A write that a client has requested.
 #[derive(Clone, Debug)]
-enum Act {
+enum RequestedWrite {
     Put(String),
     Delete,
     Increment,
@@ -105,7 +105,7 @@ enum Act {
 
 struct Run {
     cluster: Cluster,
-    acts: BTreeMap<RequestId, Act>,
+    acts: BTreeMap<RequestId, RequestedWrite>,
     /// Whether acknowledged writes survive a crash.
     is_durable: bool,
 }
@@ -138,7 +138,7 @@ impl Run {
         }
     }
 
-    fn ask(&mut self, client: u8, operation: Operation, act: Act) {
+    fn ask(&mut self, client: u8, operation: Operation, act: RequestedWrite) {
         let client = u32::from(client) % self.cluster.settings.sites.len() as u32;
         if self.cluster.host.is_up(self.cluster.client(client)) {
             let id = self.cluster.ask(client, operation);
@@ -151,14 +151,18 @@ impl Run {
             Step::Put { client, key } => {
                 let value = format!("v{}", self.acts.len());
                 let operation = put(&format!("k{key}"), &value);
-                self.ask(*client, operation, Act::Put(value));
+                self.ask(*client, operation, RequestedWrite::Put(value));
             }
             Step::Delete { client, key } => {
-                self.ask(*client, delete(&format!("k{key}")), Act::Delete);
+                self.ask(*client, delete(&format!("k{key}")), RequestedWrite::Delete);
             }
             Step::Increment(client) => {
                 let key = Bytes::from(COUNTER);
-                self.ask(*client, Operation::Increment { key, by: 1 }, Act::Increment);
+                self.ask(
+                    *client,
+                    Operation::Increment { key, by: 1 },
+                    RequestedWrite::Increment,
+                );
             }
             Step::Chance(chance) => self.cluster.take(chance, |_| false),
         }
@@ -299,7 +303,9 @@ impl Run {
             })
             .collect();
         for (id, act) in &self.acts {
-            if let (Act::Put(value), Some(Outcome::Ok(_))) = (act, self.cluster.outcome(*id)) {
+            if let (RequestedWrite::Put(value), Some(Outcome::Ok(_))) =
+                (act, self.cluster.outcome(*id))
+            {
                 let is_there = written.iter().any(|it| ***it == *value.as_bytes());
                 prop_assert!(is_there || !self.is_durable, "{value} is lost");
             }

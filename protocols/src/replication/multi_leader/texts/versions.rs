@@ -8,7 +8,7 @@ use ropey::Rope;
 use crate::merge::{Version, VersionGraph};
 use crate::ot::TextOperation;
 use crate::replication::multi_leader::change::push_dot;
-use crate::replication::multi_leader::parts::{Parts, push_number, push_part};
+use crate::replication::multi_leader::parts::{PartReader, push_number, push_part};
 use crate::versioning::{Dot, VersionVector};
 
 /// The size in bytes below which a version is encoded in full.
@@ -41,7 +41,7 @@ pub(super) fn push_versions(graph: &VersionGraph<Rope>, known: &VersionVector, o
 /// invalid.
 pub(super) fn read_versions(
     graph: &mut VersionGraph<Rope>,
-    parts: &mut Parts<'_>,
+    parts: &mut PartReader<'_>,
 ) -> Result<(), String> {
     let orphan = "a version without its predecessors";
     while !parts.rest().is_empty() {

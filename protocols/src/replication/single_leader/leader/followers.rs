@@ -76,7 +76,7 @@ impl Leader {
         cx: &mut Cx<'_>,
     ) -> Handled {
         check_not_ahead(core, from, durable)?;
-        let Some(follower) = heard(&mut self.followers, from, cx) else {
+        let Some(follower) = record_contact(&mut self.followers, from, cx) else {
             return Ok(());
         };
         if !follower.acknowledges(durable) {
@@ -114,7 +114,7 @@ impl Leader {
         (have, have_epoch): (LogIndex, Epoch),
         cx: &mut Cx<'_>,
     ) -> Handled {
-        let Some(follower) = heard(&mut self.followers, from, cx) else {
+        let Some(follower) = record_contact(&mut self.followers, from, cx) else {
             return Ok(());
         };
         let ends = EntryId {
@@ -142,7 +142,7 @@ impl Leader {
             cx.send(from, rewind);
             return Ok(());
         }
-        self.goes_on(core, from, have, cx)
+        self.resume_shipping(core, from, have, cx)
     }
 
     /// Handles a follower's report that all entries up to `index` have reached `level`.
@@ -157,7 +157,7 @@ impl Leader {
             return self.on_append_ok(core, from, index, cx);
         }
         check_not_ahead(core, from, index)?;
-        let Some(follower) = heard(&mut self.followers, from, cx) else {
+        let Some(follower) = record_contact(&mut self.followers, from, cx) else {
             return Ok(());
         };
         let is_news = match core.config.applies_after_commit() {
@@ -190,7 +190,7 @@ impl Leader {
             }
             return Ok(());
         }
-        self.goes_on(core, from, have, cx)
+        self.resume_shipping(core, from, have, cx)
     }
 
     /// Handles a follower's request for a new copy, or for the rest of a partial copy. From this
@@ -202,7 +202,7 @@ impl Leader {
         begun: Option<&CopyBegun>,
         cx: &mut Cx<'_>,
     ) -> Handled {
-        if heard(&mut self.followers, from, cx).is_some() {
+        if record_contact(&mut self.followers, from, cx).is_some() {
             self.copies.on_want(core, from, begun, cx)?;
         }
         Ok(())
@@ -215,12 +215,12 @@ impl Leader {
         (from, of, parts): (NodeId, EntryId, u32),
         cx: &mut Cx<'_>,
     ) -> Handled {
-        heard(&mut self.followers, from, cx);
+        record_contact(&mut self.followers, from, cx);
         Ok(self.copies.on_arrived(core, (from, of, parts), cx)?)
     }
 
     /// Resumes shipping to a follower whose log ends at `have`.
-    fn goes_on(
+    fn resume_shipping(
         &mut self,
         core: &mut Core,
         from: NodeId,
@@ -251,7 +251,7 @@ impl Leader {
 
 /// Records that a message has arrived from the follower on `node`, and returns that follower's
 /// progress.
-fn heard<'a>(
+fn record_contact<'a>(
     followers: &'a mut [FollowerProgress],
     node: NodeId,
     cx: &Cx<'_>,

@@ -174,11 +174,11 @@ impl Run {
 
     /// Processes all events, dropping messages to and from the `cut_off` nodes.
     fn drain_without(&mut self, cut_off: &[NodeId]) {
-        self.drain_but(|from, to| cut_off.contains(&from) || cut_off.contains(&to));
+        self.drain_dropping(|from, to| cut_off.contains(&from) || cut_off.contains(&to));
     }
 
     /// Processes all events, dropping messages on the links that match `is_lost`.
-    pub(super) fn drain_but(&mut self, is_lost: impl Fn(NodeId, NodeId) -> bool) {
+    pub(super) fn drain_dropping(&mut self, is_lost: impl Fn(NodeId, NodeId) -> bool) {
         let host = &mut self.cluster.host;
         loop {
             host.in_flight.retain(|it| !is_lost(it.from, it.to));

@@ -9,7 +9,7 @@ use seedbed_sim::{CrashPolicy, Halt, NodeId, Outcome, RequestId};
 use super::super::{Config, Message, Node, Routing, Settings, Timer};
 use crate::inspect::{Inspect, ParkedWrite, Positions};
 use crate::kv::{Operation, Reply, Request};
-pub(super) use crate::replication::harness::added_up;
+pub(super) use crate::replication::harness::contents_after;
 use crate::replication::harness::{Event, Harness, HostedNode};
 use crate::replication::log::{Entry, LogIndex};
 use crate::storage::{Change, EngineKind};

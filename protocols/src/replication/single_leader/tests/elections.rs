@@ -12,8 +12,8 @@ use super::super::{
     Acknowledgement, Arbitration, Choose, CommitPoint, Election, Level, Message, Note, Outside,
     Planted, Reads, Rewound, Routing, Settings, Switchover, Timer, Wait,
 };
-use super::cluster::{Cluster, added_up};
-use super::tokens::{Told, WITH_TOKEN};
+use super::cluster::{Cluster, contents_after};
+use super::tokens::{SessionProgress, WITH_TOKEN};
 use crate::inspect::{Inspect, ParkedWrite, Role};
 use crate::kv::Operation;
 use crate::replication::harness::{Event, InFlight, is_broken};
@@ -185,7 +185,7 @@ pub(super) struct Run {
     shoots: bool,
     never_leads: Option<NodeId>,
     /// The responses received by the client that uses a token.
-    told: Told,
+    told: SessionProgress,
     seen: usize,
 }
 
@@ -249,13 +249,13 @@ impl Run {
             is_safe: setup.acknowledgement != Acknowledgement::default(),
             shoots: setup.stonith.is_some(),
             never_leads: setup.never_leads,
-            told: Told::default(),
+            told: SessionProgress::default(),
             seen: 0,
         }
     }
 
     /// Runs all the steps and lets the cluster settle, checking the invariants throughout.
-    pub(super) fn goes_through(&mut self, steps: &[Step]) -> Result<(), TestCaseError> {
+    pub(super) fn run_steps(&mut self, steps: &[Step]) -> Result<(), TestCaseError> {
         // This is usually enough to establish a leader.
         for _ in 0..6 {
             self.next_timer();
@@ -397,7 +397,12 @@ impl Run {
             let log = self.cluster.log(id);
             prop_assert_eq!(log.len() as u64, positions.written);
             let applied = &log[..positions.applied as usize];
-            prop_assert_eq!(self.cluster.contents(id), added_up(applied), "{} holds", id);
+            prop_assert_eq!(
+                self.cluster.contents(id),
+                contents_after(applied),
+                "{} holds",
+                id
+            );
             if self.is_safe {
                 let common = applied.len().min(self.applied.len());
                 let same = applied[..common] == self.applied[..common];
@@ -601,7 +606,7 @@ fn key_name(key: u8) -> Bytes {
 }
 
 pub(super) fn holds(setup: &Setup, planted: Planted, steps: &[Step]) -> Result<(), TestCaseError> {
-    Run::new(setup, planted).goes_through(steps)
+    Run::new(setup, planted).run_steps(steps)
 }
 
 proptest! {

@@ -18,7 +18,12 @@ const N4: NodeId = NodeId(4);
 impl Run {
     /// Delivers the messages that match `is_meant` and are sent between nodes in `among`. Also
     /// completes the syncs of the nodes in `syncing`.
-    fn talk(&mut self, among: &[NodeId], is_meant: impl Fn(&Message) -> bool, syncing: &[NodeId]) {
+    fn deliver_among(
+        &mut self,
+        among: &[NodeId],
+        is_meant: impl Fn(&Message) -> bool,
+        syncing: &[NodeId],
+    ) {
         let host = &mut self.cluster.host;
         for _ in 0..1_000 {
             let next = host.in_flight.iter().position(|it| {
@@ -48,7 +53,7 @@ impl Run {
                     Message::VoteRequest { .. } | Message::Vote { .. } | Message::Outdated { .. }
                 )
             };
-            self.talk(&among, is_of_election, &[]);
+            self.deliver_among(&among, is_of_election, &[]);
             if self.leader() == Some(candidate) {
                 return;
             }
@@ -70,13 +75,13 @@ fn figure_8(planted: Planted) -> Result<(), TestCaseError> {
     let all = |_: &Message| true;
     let members = [N0, N1, N2, N3, N4];
     run.elect(N0, &[N1, N2]);
-    run.talk(&members, all, &members);
+    run.deliver_among(&members, all, &members);
     // n0 is the leader, and replicates an entry to n1 only.
     let (key, value) = (Bytes::from_static(b"k"), Bytes::from_static(b"v"));
     run.cluster
         .ask(client, Operation::Put { key, value }, Some(N0));
-    run.talk(&[client, N0], all, &[N0]);
-    run.talk(&[N0, N1], |it| matches!(it, Message::Append { .. }), &[N1]);
+    run.deliver_among(&[client, N0], all, &[N0]);
+    run.deliver_among(&[N0, N1], |it| matches!(it, Message::Append { .. }), &[N1]);
     // n4 is elected by replicas that do not have the entry, and writes a different entry at the
     // same position.
     run.cluster.host.crash(N0);
@@ -87,7 +92,7 @@ fn figure_8(planted: Planted) -> Result<(), TestCaseError> {
     // new epoch is durable. Three of the five replicas now have the old entry.
     run.cluster.host.boot(N0);
     run.elect(N0, &[N1, N2]);
-    run.talk(&[N0, N1, N2], all, &[N1, N2]);
+    run.deliver_among(&[N0, N1, N2], all, &[N1, N2]);
     run.check()?;
     // n4 restarts. Its last entry is more recent.
     run.cluster.host.crash(N0);
@@ -115,14 +120,14 @@ fn votes_and_crashes(planted: Planted, operation: u32) -> Result<(), TestCaseErr
         assert!(host.fire(candidate, |timer| *timer == Timer::Election));
     }
     host.node_mut(N2).disk.arm_crash(operation);
-    run.talk(&[N1, N2], |_| true, &[]);
+    run.deliver_among(&[N1, N2], |_| true, &[]);
     let host = &mut run.cluster.host;
     host.node_mut(N2).disk.disarm_crash();
     if !host.is_up(N2) {
         host.boot(N2);
     }
     host.wait(TIMEOUT.saturating_mul(3));
-    run.talk(
+    run.deliver_among(
         &[N0, N2],
         |it| !matches!(it, Message::Heartbeat { .. }),
         &[],

@@ -63,7 +63,7 @@ use crate::inspect::Inspect;
 use crate::kv::{Operation, Reply};
 use crate::replication::harness::{Event, InFlight};
 use crate::replication::log::{Call, Entries, Entry, Epoch, FILE_NAME, LogIndex, Origin, Proposal};
-use crate::replication::scripts::{come_out_as_they_say, node};
+use crate::replication::scripts::{check_golden_scripts, node};
 use crate::storage::{Change, EngineKind};
 
 struct Runner {
@@ -203,7 +203,7 @@ impl Runner {
             ("stale-append", [id]) => self.stale_append(node(id)),
             _ => panic!("no command {line:?}"),
         }
-        self.said()
+        self.take_output()
     }
 
     fn ask(&mut self, command: &str, words: &[&str]) {
@@ -283,7 +283,7 @@ impl Runner {
     }
 
     /// Formats the events that the nodes have produced since the last command.
-    fn said(&mut self) -> String {
+    fn take_output(&mut self) -> String {
         let events = std::mem::take(&mut self.cluster.host.events);
         let lines: Vec<String> = events.iter().map(shown).collect();
         if lines.is_empty() {
@@ -438,6 +438,6 @@ fn scripts_come_out_as_they_say() {
         runner.place = place;
         runner.run(command)
     };
-    let count = come_out_as_they_say("single_leader", Runner::new, run);
+    let count = check_golden_scripts("single_leader", Runner::new, run);
     assert!(count >= 8, "only {count} scripts");
 }

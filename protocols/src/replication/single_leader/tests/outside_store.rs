@@ -24,7 +24,7 @@ fn with_outside_store() -> impl Strategy<Value = Setup> {
 /// replicas.
 fn ends_alike(setup: &Setup, steps: &[super::elections::Step]) -> Result<(), TestCaseError> {
     let mut run = Run::new(setup, Planted::Nothing);
-    run.goes_through(steps)?;
+    run.run_steps(steps)?;
     let leader = run.leader().expect("it was looked for");
     let outside = run.cluster.contents(outside_store(setup));
     prop_assert_eq!(outside, run.cluster.contents(leader));

@@ -28,7 +28,7 @@ fn elected_for_nothing(cut: Cut, pre_vote: bool, planted: Planted) -> usize {
     run.cluster.host.events.clear();
     for _ in 0..100 {
         run.next_timer();
-        run.drain_but(|from, to| match cut {
+        run.drain_dropping(|from, to| match cut {
             Cut::All => [from, to].contains(&cut_off),
             Cut::Leader => [(leader, cut_off), (cut_off, leader)].contains(&(from, to)),
         });

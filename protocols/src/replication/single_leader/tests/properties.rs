@@ -12,8 +12,8 @@ use super::super::{
     Acknowledgement, Apply, CommitPoint, Level, LongReads, Message, Planted, Routing, Settings,
     Timer, Wait,
 };
-use super::cluster::{Cluster, LEADER, added_up};
-use super::tokens::{Told, WITH_TOKEN};
+use super::cluster::{Cluster, LEADER, contents_after};
+use super::tokens::{SessionProgress, WITH_TOKEN};
 use crate::kv::Operation;
 use crate::replication::harness::{Event, is_broken};
 use crate::replication::log::{Entry, Limit, Origin};
@@ -137,7 +137,7 @@ struct Run {
     /// The position that each follower has reported at each level.
     claims: BTreeMap<(NodeId, Level), u64>,
     /// The log positions returned to the client that uses a token.
-    told: Told,
+    told: SessionProgress,
     /// The number of events that have been checked.
     seen: usize,
 }
@@ -171,7 +171,7 @@ impl Run {
             durable: Vec::new(),
             acknowledgement: setup.acknowledgement.clone(),
             claims: BTreeMap::new(),
-            told: Told::default(),
+            told: SessionProgress::default(),
             seen: 0,
         }
     }
@@ -357,7 +357,12 @@ impl Run {
                 prop_assert!(self.durable.starts_with(&log), "{id} is no prefix");
             }
             let applied = &log[..positions.applied as usize];
-            prop_assert_eq!(self.cluster.contents(id), added_up(applied), "{} holds", id);
+            prop_assert_eq!(
+                self.cluster.contents(id),
+                contents_after(applied),
+                "{} holds",
+                id
+            );
         }
         Ok(())
     }
@@ -394,7 +399,7 @@ impl Run {
                 continue;
             };
             if let (Some(key), Outcome::Ok(reply)) = (self.reads.get(id), outcome) {
-                let then = added_up(&self.durable[..reply.position as usize]);
+                let then = contents_after(&self.durable[..reply.position as usize]);
                 let held = then.into_iter().find(|(it, _)| it == key);
                 let held = held.map(|(_, value)| value);
                 prop_assert_eq!(held, reply.value.clone(), "{} at {}", id, reply.position);

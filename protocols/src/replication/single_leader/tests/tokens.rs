@@ -21,13 +21,13 @@ pub(super) const WITH_TOKEN: Routing = Routing::Guarded(Guarded {
 
 /// The log positions that have been returned to one session.
 #[derive(Default)]
-pub(super) struct Told {
+pub(super) struct SessionProgress {
     furthest: u64,
     /// The highest position that the session had seen when it made each request.
     floors: BTreeMap<RequestId, u64>,
 }
 
-impl Told {
+impl SessionProgress {
     /// Records that the session has made a request.
     pub(super) fn asks(&mut self, request: RequestId) {
         self.floors.insert(request, self.furthest);

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::token::{Placed, Token, error_at, tokens};
+use super::token::{SpannedToken, Token, error_at, tokens};
 use super::{
     Asks, COLUMNS_MAX, Column, ColumnKind, ColumnRole, Columns, Comparison, Conflict, Direction,
     Existing, Expression, Insert, NAME_BYTES_MAX, Name, Operator, PARTS_MAX, Relation,
@@ -66,13 +66,13 @@ pub fn parse(text: &str) -> Result<Vec<Statement>, SyntaxError> {
 
 struct Parser<'a> {
     text: &'a str,
-    tokens: Vec<Placed<'a>>,
+    tokens: Vec<SpannedToken<'a>>,
     next: usize,
     /// The number of parts in the expression that is being parsed.
     parts: usize,
 }
 
-type Read<T> = Result<T, SyntaxError>;
+type ParseResult<T> = Result<T, SyntaxError>;
 
 impl Parser<'_> {
     fn error(&self, expected: &str) -> SyntaxError {
@@ -86,7 +86,7 @@ impl Parser<'_> {
     fn takes_word(&mut self, word: &str) -> bool {
         let is_it = matches!(
             self.tokens.get(self.next),
-            Some(Placed { token: Token::Word(found), .. }) if found.eq_ignore_ascii_case(word)
+            Some(SpannedToken { token: Token::Word(found), .. }) if found.eq_ignore_ascii_case(word)
         );
         self.next += usize::from(is_it);
         is_it
@@ -96,14 +96,14 @@ impl Parser<'_> {
     fn takes(&mut self, sign: &str) -> bool {
         let is_it = matches!(
             self.tokens.get(self.next),
-            Some(Placed { token: Token::Sign(found), .. }) if *found == sign
+            Some(SpannedToken { token: Token::Sign(found), .. }) if *found == sign
         );
         self.next += usize::from(is_it);
         is_it
     }
 
     /// Consumes the given sequence of keywords.
-    fn words(&mut self, words: &[&str]) -> Read<()> {
+    fn words(&mut self, words: &[&str]) -> ParseResult<()> {
         for word in words {
             if !self.takes_word(word) {
                 return Err(self.error(&format!("`{word}`")));
@@ -112,20 +112,20 @@ impl Parser<'_> {
         Ok(())
     }
 
-    fn sign(&mut self, sign: &str) -> Read<()> {
+    fn sign(&mut self, sign: &str) -> ParseResult<()> {
         match self.takes(sign) {
             true => Ok(()),
             false => Err(self.error(&format!("`{sign}`"))),
         }
     }
 
-    fn name(&mut self, of: &str) -> Read<Name> {
+    fn name(&mut self, of: &str) -> ParseResult<Name> {
         let is_free = |word: &str| {
             let is_reserved = RESERVED.iter().any(|it| it.eq_ignore_ascii_case(word));
             word.len() <= NAME_BYTES_MAX && !is_reserved
         };
         match self.tokens.get(self.next) {
-            Some(Placed {
+            Some(SpannedToken {
                 token: Token::Word(word),
                 ..
             }) if is_free(word) => {
@@ -137,7 +137,7 @@ impl Parser<'_> {
     }
 
     /// Parses a comma-separated list of one or more items.
-    fn list<T>(&mut self, mut one: impl FnMut(&mut Self) -> Read<T>) -> Read<Vec<T>> {
+    fn list<T>(&mut self, mut one: impl FnMut(&mut Self) -> ParseResult<T>) -> ParseResult<Vec<T>> {
         let mut list = vec![one(self)?];
         while self.takes(",") {
             list.push(one(self)?);
@@ -145,7 +145,7 @@ impl Parser<'_> {
         Ok(list)
     }
 
-    fn statement(&mut self) -> Read<Statement> {
+    fn statement(&mut self) -> ParseResult<Statement> {
         let first = self.next;
         let asks = self.asks()?;
         let from = self.tokens[first].from;
@@ -156,7 +156,7 @@ impl Parser<'_> {
         })
     }
 
-    fn asks(&mut self) -> Read<Asks> {
+    fn asks(&mut self) -> ParseResult<Asks> {
         if self.takes_word("create") {
             return self.create();
         }
@@ -197,7 +197,7 @@ impl Parser<'_> {
         Err(self.error("`CREATE`, `ALTER`, `INSERT`, `REPLACE`, `UPDATE`, `DELETE` or `SELECT`"))
     }
 
-    fn create(&mut self) -> Read<Asks> {
+    fn create(&mut self) -> ParseResult<Asks> {
         if self.takes_word("sequence") {
             return Ok(Asks::CreateSequence(self.name("a sequence")?));
         }
@@ -233,7 +233,7 @@ impl Parser<'_> {
         Ok(Asks::CreateTable(Schema { name, columns }))
     }
 
-    fn column(&mut self) -> Read<Column> {
+    fn column(&mut self) -> ParseResult<Column> {
         let name = self.name("a column")?;
         let kind = self.column_kind()?;
         let role = if self.takes_word("unique") {
@@ -250,13 +250,13 @@ impl Parser<'_> {
         Ok(Column { name, kind, role })
     }
 
-    fn column_kind(&mut self) -> Read<ColumnKind> {
+    fn column_kind(&mut self) -> ParseResult<ColumnKind> {
         let kinds = [ColumnKind::Int, ColumnKind::Text];
         let found = kinds.into_iter().find(|it| self.takes_word(it.word()));
         found.ok_or_else(|| self.error("`INT` or `TEXT`"))
     }
 
-    fn trigger(&mut self) -> Read<Asks> {
+    fn trigger(&mut self) -> ParseResult<Asks> {
         self.words(&["ON"])?;
         let table = self.name("a table")?;
         let conditions = match self.takes_word("when") {
@@ -283,7 +283,7 @@ impl Parser<'_> {
         }))
     }
 
-    fn insert(&mut self, existing: Existing) -> Read<Asks> {
+    fn insert(&mut self, existing: Existing) -> ParseResult<Asks> {
         self.words(&["INTO"])?;
         let table = self.name("a table")?;
         self.sign("(")?;
@@ -307,7 +307,7 @@ impl Parser<'_> {
         }))
     }
 
-    fn select(&mut self) -> Read<Asks> {
+    fn select(&mut self) -> ParseResult<Asks> {
         let before = self.next;
         let what = if self.takes("*") {
             Columns::All
@@ -331,7 +331,7 @@ impl Parser<'_> {
         Ok(Asks::Select { rows, what })
     }
 
-    fn selection(&mut self, table: Name) -> Read<Selection> {
+    fn selection(&mut self, table: Name) -> ParseResult<Selection> {
         let conditions = match self.takes_word("where") {
             true => self.conditions()?,
             false => Vec::new(),
@@ -354,7 +354,7 @@ impl Parser<'_> {
         let mut limit = None;
         if self.takes_word("limit") {
             limit = match self.tokens.get(self.next) {
-                Some(Placed {
+                Some(SpannedToken {
                     token: Token::Number(number),
                     ..
                 }) => Some(number.unsigned_abs()),
@@ -370,7 +370,7 @@ impl Parser<'_> {
         })
     }
 
-    fn conditions(&mut self) -> Read<Vec<Comparison>> {
+    fn conditions(&mut self) -> ParseResult<Vec<Comparison>> {
         let mut conditions = vec![self.comparison()?];
         while self.takes_word("and") {
             conditions.push(self.comparison()?);
@@ -378,7 +378,7 @@ impl Parser<'_> {
         Ok(conditions)
     }
 
-    fn comparison(&mut self) -> Read<Comparison> {
+    fn comparison(&mut self) -> ParseResult<Comparison> {
         let left = self.expression()?;
         let relation = RELATIONS.iter().find(|(sign, _)| self.takes(sign));
         let relation = relation.ok_or_else(|| self.error("`=`, `<>`, `<`, `<=`, `>` or `>=`"))?;
@@ -389,13 +389,13 @@ impl Parser<'_> {
         })
     }
 
-    fn expression(&mut self) -> Read<Expression> {
+    fn expression(&mut self) -> ParseResult<Expression> {
         self.parts = 0;
         self.operation(0)
     }
 
     /// Parses an expression whose operators have a precedence of at least `level`.
-    fn operation(&mut self, level: usize) -> Read<Expression> {
+    fn operation(&mut self, level: usize) -> ParseResult<Expression> {
         let Some(operators) = OPERATORS.get(level) else {
             return self.operand();
         };
@@ -407,7 +407,7 @@ impl Parser<'_> {
         Ok(left)
     }
 
-    fn operand(&mut self) -> Read<Expression> {
+    fn operand(&mut self) -> ParseResult<Expression> {
         self.parts += 1;
         if self.parts > PARTS_MAX {
             return Err(self.error(&format!("the end of an expression of {PARTS_MAX} parts")));
@@ -434,7 +434,7 @@ impl Parser<'_> {
     }
 
     /// Parses a column name or a function call.
-    fn named(&mut self) -> Read<Expression> {
+    fn named(&mut self) -> ParseResult<Expression> {
         let before = self.next;
         let name = self.name("a column, a function or a value")?;
         if !self.takes("(") {

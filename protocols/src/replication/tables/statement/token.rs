@@ -22,7 +22,7 @@ const SIGNS: [&str; 16] = [
 
 /// A token with its start and end offsets, in bytes.
 #[derive(Clone, Debug)]
-pub(super) struct Placed<'a> {
+pub(super) struct SpannedToken<'a> {
     pub(super) token: Token<'a>,
     pub(super) from: usize,
     pub(super) to: usize,
@@ -50,7 +50,7 @@ pub(super) fn error_at(text: &str, byte: usize, found: String, expected: &str) -
 }
 
 /// Splits a text into tokens.
-pub(super) fn tokens(text: &str) -> Result<Vec<Placed<'_>>, SyntaxError> {
+pub(super) fn tokens(text: &str) -> Result<Vec<SpannedToken<'_>>, SyntaxError> {
     let mut tokens = Vec::new();
     let mut at = 0;
     loop {
@@ -74,7 +74,7 @@ pub(super) fn tokens(text: &str) -> Result<Vec<Placed<'_>>, SyntaxError> {
                 (Token::Sign(sign), sign.len())
             }
         };
-        tokens.push(Placed {
+        tokens.push(SpannedToken {
             token,
             from: at,
             to: at + bytes,

@@ -25,7 +25,7 @@ use seedbed_sim::{CrashPolicy, Outcome, Span};
 use super::super::{LogKind, Settings};
 use super::cluster::{Cluster, described};
 use crate::replication::harness::Event;
-use crate::replication::scripts::{come_out_as_they_say, node};
+use crate::replication::scripts::{check_golden_scripts, node};
 use crate::storage::EngineKind;
 
 struct Runner {
@@ -89,12 +89,12 @@ impl Runner {
                 self.cluster.host.drain();
             }
         }
-        self.said()
+        self.take_output()
     }
 
     /// Formats the events that the nodes have produced since the last command. Omits the routine
     /// reports in which followers confirm that they have applied entries.
-    fn said(&mut self) -> String {
+    fn take_output(&mut self) -> String {
         let events = std::mem::take(&mut self.cluster.host.events);
         let lines: Vec<String> = events.iter().filter_map(shown).collect();
         match lines.is_empty() {
@@ -159,6 +159,6 @@ fn scripts_come_out_as_they_say() {
         runner.place = place;
         runner.run(command)
     };
-    let count = come_out_as_they_say("tables", Runner::new, run);
+    let count = check_golden_scripts("tables", Runner::new, run);
     assert!(count >= LogKind::CATALOG.len(), "a script for each kind");
 }

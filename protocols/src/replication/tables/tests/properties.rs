@@ -12,7 +12,7 @@ use crate::storage::{EngineKind, EngineSetup};
 
 /// The degree to which a statement is non-deterministic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Leaves {
+enum Nondeterminism {
     /// The statement is deterministic, so it has the same effect on any replica with the same rows.
     Nothing,
     /// The results of function calls and the auto-increment numbers may vary.
@@ -23,50 +23,68 @@ enum Leaves {
 
 /// Statement templates with their degree of non-determinism. `#` is a placeholder for a small
 /// number.
-const STATEMENTS: &[(Leaves, &str)] = &[
+const STATEMENTS: &[(Nondeterminism, &str)] = &[
     (
-        Leaves::Nothing,
+        Nondeterminism::Nothing,
         "REPLACE INTO t (id, n, s) VALUES (#, #, 'a')",
     ),
     (
-        Leaves::Nothing,
+        Nondeterminism::Nothing,
         "REPLACE INTO t (id, n, s) VALUES (# + 5, 1, 'b')",
     ),
-    (Leaves::Nothing, "UPDATE t SET n = n + 1 WHERE n < #"),
     (
-        Leaves::Nothing,
+        Nondeterminism::Nothing,
+        "UPDATE t SET n = n + 1 WHERE n < #",
+    ),
+    (
+        Nondeterminism::Nothing,
         "UPDATE t SET s = s || '#' ORDER BY id DESC LIMIT 2",
     ),
-    (Leaves::Nothing, "DELETE FROM t WHERE n % 5 = #"),
-    (Leaves::Nothing, "INSERT INTO t (id) VALUES (#)"),
+    (Nondeterminism::Nothing, "DELETE FROM t WHERE n % 5 = #"),
+    (Nondeterminism::Nothing, "INSERT INTO t (id) VALUES (#)"),
     (
-        Leaves::Nothing,
+        Nondeterminism::Nothing,
         "INSERT INTO v (n, s) VALUES (#, 'x'), (#, 'y')",
     ),
-    (Leaves::Nothing, "UPDATE v SET n = n + 1 WHERE n = #"),
-    (Leaves::Nothing, "DELETE FROM v WHERE n > # + 4"),
-    (Leaves::Values, "INSERT INTO t (n) VALUES (#), (NOW())"),
     (
-        Leaves::Values,
+        Nondeterminism::Nothing,
+        "UPDATE v SET n = n + 1 WHERE n = #",
+    ),
+    (Nondeterminism::Nothing, "DELETE FROM v WHERE n > # + 4"),
+    (
+        Nondeterminism::Values,
+        "INSERT INTO t (n) VALUES (#), (NOW())",
+    ),
+    (
+        Nondeterminism::Values,
         "INSERT INTO t (n) VALUES (1); INSERT INTO t (id) VALUES (#)",
     ),
     (
-        Leaves::Values,
+        Nondeterminism::Values,
         "INSERT INTO v (n, s) VALUES (RAND(), 'drawn')",
     ),
-    (Leaves::Values, "SELECT NEXTVAL('q')"),
+    (Nondeterminism::Values, "SELECT NEXTVAL('q')"),
     (
-        Leaves::Values,
+        Nondeterminism::Values,
         "INSERT INTO v (n, s) VALUES (NEXTVAL('q'), NEXTVAL('q'))",
     ),
-    (Leaves::Values, "UPDATE t SET n = RAND() WHERE id = #"),
-    (Leaves::Rows, "INSERT INTO v (n, s) VALUES (RAND(), UUID())"),
-    (Leaves::Rows, "UPDATE t SET s = UUID() WHERE id = #"),
-    (Leaves::Rows, "DELETE FROM t LIMIT 1"),
-    (Leaves::Rows, "UPDATE t SET n = RAND()"),
-    (Leaves::Rows, "UPDATE t SET id = id + 1"),
-    (Leaves::Rows, "UPDATE v SET s = 'first' ORDER BY n LIMIT 1"),
-    (Leaves::Rows, "DELETE FROM t WHERE RAND() % 3 = 0"),
+    (
+        Nondeterminism::Values,
+        "UPDATE t SET n = RAND() WHERE id = #",
+    ),
+    (
+        Nondeterminism::Rows,
+        "INSERT INTO v (n, s) VALUES (RAND(), UUID())",
+    ),
+    (Nondeterminism::Rows, "UPDATE t SET s = UUID() WHERE id = #"),
+    (Nondeterminism::Rows, "DELETE FROM t LIMIT 1"),
+    (Nondeterminism::Rows, "UPDATE t SET n = RAND()"),
+    (Nondeterminism::Rows, "UPDATE t SET id = id + 1"),
+    (
+        Nondeterminism::Rows,
+        "UPDATE v SET s = 'first' ORDER BY n LIMIT 1",
+    ),
+    (Nondeterminism::Rows, "DELETE FROM t WHERE RAND() % 3 = 0"),
 ];
 
 /// One step of a random run. Each number is taken modulo the number of available options to select
@@ -127,11 +145,13 @@ fn setup() -> impl Strategy<Value = Setup> {
 
 /// Returns the highest degree of non-determinism for which this kind of log keeps replicas
 /// identical.
-fn allowed(log: LogKind) -> Leaves {
+fn allowed(log: LogKind) -> Nondeterminism {
     match log {
-        LogKind::Statements => Leaves::Nothing,
-        LogKind::StatementsWithValues => Leaves::Values,
-        LogKind::Mixed | LogKind::Rows | LogKind::Engine | LogKind::Triggers => Leaves::Rows,
+        LogKind::Statements => Nondeterminism::Nothing,
+        LogKind::StatementsWithValues => Nondeterminism::Values,
+        LogKind::Mixed | LogKind::Rows | LogKind::Engine | LogKind::Triggers => {
+            Nondeterminism::Rows
+        }
     }
 }
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use seedbed_sim::Disk;
 
-use super::super::block::{Ascent, Block, Descent, Entry};
+use super::super::block::{BackwardCursor, Block, Entry, ForwardCursor};
 use super::super::cache::BlockCache;
 use super::super::{ReadCounts, Sequence};
 use super::Table;
@@ -124,7 +124,7 @@ pub(crate) struct RunAscent {
     tables: Tables,
     table: usize,
     block: usize,
-    ascent: Option<Ascent>,
+    ascent: Option<ForwardCursor>,
     stepping: Stepping,
 }
 
@@ -233,7 +233,8 @@ impl RunAscent {
         while let Some(table) = self.tables.get(self.table) {
             if self.block < table.block_count() {
                 let block = self.stepping.block(reader, table, self.block)?;
-                let ascent = Ascent::new(block, key).map_err(|_| table.malformed(self.block))?;
+                let ascent =
+                    ForwardCursor::new(block, key).map_err(|_| table.malformed(self.block))?;
                 self.ascent = Some(ascent);
                 return Ok(());
             }
@@ -253,7 +254,7 @@ pub(crate) struct RunDescent {
     /// corresponding count of blocks in the current table.
     tables_left: usize,
     blocks_left: usize,
-    descent: Option<Descent>,
+    descent: Option<BackwardCursor>,
 }
 
 impl RunDescent {
@@ -290,7 +291,7 @@ impl RunDescent {
 
     /// Returns the sequence number of the current entry.
     pub(crate) fn sequence(&self) -> Sequence {
-        let entry = self.descent.as_ref().and_then(Descent::entry);
+        let entry = self.descent.as_ref().and_then(BackwardCursor::entry);
         entry.map_or(Sequence(0), |(_, entry)| entry.sequence)
     }
 
@@ -324,7 +325,7 @@ impl RunDescent {
             let table = &self.tables[last];
             if let Some(index) = self.blocks_left.checked_sub(1) {
                 let block = reader.block(table, index)?;
-                let descent = Descent::new(block, to).map_err(|_| table.malformed(index))?;
+                let descent = BackwardCursor::new(block, to).map_err(|_| table.malformed(index))?;
                 if descent.entry().is_some() {
                     self.descent = Some(descent);
                     return Ok(());

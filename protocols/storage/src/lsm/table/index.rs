@@ -8,7 +8,7 @@ use std::cmp::Ordering;
 
 use bytes::Bytes;
 
-use super::super::block::{Ascent, Block, BlockBuilder, common_prefix};
+use super::super::block::{Block, BlockBuilder, ForwardCursor, common_prefix};
 use super::super::{Sequence, varint};
 use super::can_be_sealed;
 use crate::frame::FILE_HEADER_BYTES;
@@ -112,7 +112,7 @@ impl Index {
     pub(super) fn decode(content: Bytes, data_end: u64) -> Option<Self> {
         let mut separators: Vec<(Vec<u8>, u64)> = Vec::new();
         if !content.is_empty() {
-            let mut ascent = Ascent::new(Block::new(content).ok()?, Vec::new()).ok()?;
+            let mut ascent = ForwardCursor::new(Block::new(content).ok()?, Vec::new()).ok()?;
             while let Some(entry) = ascent.entry() {
                 let value = ascent.block.bytes(entry.value.clone()?);
                 let (bytes, _) = varint::read(value, 0)?;

@@ -205,7 +205,7 @@ impl Table {
             })?;
         let mut tail = vec![0; (footer_at - footer.filter_at) as usize];
         disk.read_at(file, footer.filter_at, &mut tail)?;
-        let parts = Parts::unseal(&tail.into(), &footer, ignores_checksums)
+        let parts = TableMetadata::unseal(&tail.into(), &footer, ignores_checksums)
             .map_err(|(at, what)| corrupt(name, at, what))?;
         Ok(Self {
             id: footer.id,
@@ -340,14 +340,14 @@ impl Table {
 }
 
 /// The metadata that follows a table's data blocks.
-struct Parts {
+struct TableMetadata {
     filter: Option<Filter>,
     tombstones: Tombstones,
     index: Index,
     properties: Properties,
 }
 
-impl Parts {
+impl TableMetadata {
     /// Verifies and decodes the metadata blocks. An error gives the offset and a description of the
     /// damage.
     fn unseal(

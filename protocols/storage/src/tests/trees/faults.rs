@@ -45,7 +45,7 @@ fn crashes(
 
 /// Writes until the fault occurs, and checks that the contents are unchanged. Then clears the fault
 /// and continues.
-pub(super) fn meets(
+pub(super) fn run_with_fault(
     kind: EngineKind,
     planted: Planted,
     seed: u64,
@@ -139,7 +139,7 @@ fn a_full_disk_refuses_writes_in_mid_split_and_takes_them_again_when_there_is_sp
         for seed in 0..40 {
             let free_bytes = [0, 3000, 9000, 40_000][seed as usize % 4];
             let full = DiskFaultKind::Full { free_bytes };
-            refused += meets(kind, Planted::Nothing, seed, full).unwrap();
+            refused += run_with_fault(kind, Planted::Nothing, seed, full).unwrap();
         }
         assert!(refused > 300, "{kind}: only {refused} refused");
     }
@@ -158,7 +158,7 @@ fn reads_and_writes_that_fail_now_and_then_leave_everything_as_it_was() {
         ] {
             let mut refused = 0;
             for seed in 0..30 {
-                refused += meets(kind, Planted::Nothing, seed, fault).unwrap();
+                refused += run_with_fault(kind, Planted::Nothing, seed, fault).unwrap();
             }
             assert!(
                 refused > 50,
@@ -179,7 +179,8 @@ fn writes_that_are_durable_one_by_one_and_fail_now_and_then_leave_everything_as_
         let mut refused = 0;
         for seed in 0..60 {
             let fault = DiskFaultKind::WriteErrors(sometimes);
-            refused += meets(kind, Planted::Nothing, EACH_WRITE_FROM + seed, fault).unwrap();
+            refused +=
+                run_with_fault(kind, Planted::Nothing, EACH_WRITE_FROM + seed, fault).unwrap();
         }
         assert!(refused > 100, "{kind}: only {refused} refused");
     }

@@ -3,7 +3,7 @@
 use seedbed_sim::{Chance, DiskFaultKind};
 
 use super::crash::{Run, some_options};
-use super::faults::meets;
+use super::faults::run_with_fault;
 use super::*;
 
 fn with(planted: Planted, options: EngineOptions) -> EngineOptions {
@@ -152,7 +152,7 @@ fn planted_bug_a_commit_that_failed_and_comes_back_is_caught_by_writes_that_fail
     });
     let caught = (0..30).any(|seed| {
         let bug = Planted::CowForgetsFailedMeta;
-        meets(EngineKind::Cow, bug, seed, sometimes).is_err()
+        run_with_fault(EngineKind::Cow, bug, seed, sometimes).is_err()
     });
     assert!(caught);
 }

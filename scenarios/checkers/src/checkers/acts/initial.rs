@@ -31,10 +31,10 @@ impl<'a> InitialValues<'a> {
         let counts = |value: &Option<&Value>| {
             value.is_some() || question.setting.null_read == NullRead::Initial
         };
-        let mut sights: Vec<(KeyId, Standing, Option<&Value>)> = history
+        let mut sights: Vec<(KeyId, InitialEvidence, Option<&Value>)> = history
             .operations()
             .filter_map(|operation| {
-                let value = sight(operation).filter(counts)?;
+                let value = observed_value(operation).filter(counts)?;
                 let key = history.key_id(operation.id);
                 let standing = standing(history, updates, operation, value)?;
                 Some((key, standing, value))
@@ -58,13 +58,13 @@ impl<'a> InitialValues<'a> {
 /// The evidence that a read observed the initial value, with the position at which the read ended.
 /// The stronger evidence sorts first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Standing {
+enum InitialEvidence {
     NeverWritten(crate::history::Place),
     NotYetWritten(crate::history::Place),
 }
 
 /// Returns the value that an acknowledged operation observed.
-fn sight(operation: &Operation) -> Option<Option<&Value>> {
+fn observed_value(operation: &Operation) -> Option<Option<&Value>> {
     match &operation.function {
         Function::Read if operation.is_ok() => Some(operation.returned()),
         Function::CompareAndSet { expected, .. } if operation.is_ok() => Some(expected.as_ref()),
@@ -77,13 +77,13 @@ fn standing(
     updates: &Updates<'_>,
     operation: &Operation,
     value: Option<&Value>,
-) -> Option<Standing> {
+) -> Option<InitialEvidence> {
     let end = history.completed(operation.id)?;
     let writers = updates.of_value(history.key_id(operation.id), value);
     let mut others = writers.iter().filter(|&&id| id != operation.id).peekable();
     if others.peek().is_none() {
-        return Some(Standing::NeverWritten(end));
+        return Some(InitialEvidence::NeverWritten(end));
     }
     let is_later = others.all(|&id| history.invoked(id) > end);
-    is_later.then_some(Standing::NotYetWritten(end))
+    is_later.then_some(InitialEvidence::NotYetWritten(end))
 }

@@ -4,7 +4,7 @@
 use crate::checkers::{Question, Ruling, Unsupported, Witness};
 use crate::history::History;
 
-use super::order::{CausalOrder, NoOrder, links, tell_pattern};
+use super::order::{CausalOrder, NoOrder, links, pattern_witness};
 use crate::checkers::acts::{Acts, Judged, Objects, Role, Source, describe, settle};
 
 /// Checks causal consistency. See the [module](self) documentation.
@@ -46,7 +46,7 @@ pub(super) fn bad_reads(order: &CausalOrder<'_>, guarantee: &str) -> Vec<Witness
                         shown.extend(links(acts, write, read));
                     }
                     shown.push(read);
-                    found.push(tell_pattern(history, acts, &shown, &why, guarantee));
+                    found.push(pattern_witness(history, acts, &shown, &why, guarantee));
                 }
             }
             Role::Read(Source::Write(older)) => {
@@ -62,7 +62,7 @@ pub(super) fn bad_reads(order: &CausalOrder<'_>, guarantee: &str) -> Vec<Witness
                         shown.extend(links(acts, newer, read));
                     }
                     shown.push(read);
-                    found.push(tell_pattern(history, acts, &shown, &why, guarantee));
+                    found.push(pattern_witness(history, acts, &shown, &why, guarantee));
                 }
             }
             _ => {}

@@ -9,7 +9,7 @@ use crate::checkers::{Question, Ruling, Unsupported};
 use crate::history::History;
 
 use super::cc::bad_reads;
-use super::order::{CausalOrder, NoOrder, tell_cycle};
+use super::order::{CausalOrder, NoOrder, cycle_witness};
 use crate::checkers::acts::{Acts, Graph, Judged, Objects, Why, settle};
 
 const GUARANTEE: &str = "causal convergence";
@@ -56,7 +56,7 @@ fn judge(history: &History, acts: &Acts, budget_states: u64, bytes: u64) -> Judg
     match graph.order() {
         Ok(_) => (Ok(Vec::new()), states),
         Err(cycle) => {
-            let witness = tell_cycle(history, acts, &cycle, NO_COMMON_ORDER, GUARANTEE);
+            let witness = cycle_witness(history, acts, &cycle, NO_COMMON_ORDER, GUARANTEE);
             (Ok(vec![witness]), states)
         }
     }

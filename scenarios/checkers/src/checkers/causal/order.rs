@@ -50,7 +50,7 @@ impl<'a> CausalOrder<'a> {
             let order = Graph::new(acts, |_| true).order().map_err(|cycle| {
                 // This is the pattern CyclicCO.
                 let pattern = "causality forms a cycle";
-                let witness = tell_cycle(history, acts, &cycle, pattern, guarantee);
+                let witness = cycle_witness(history, acts, &cycle, pattern, guarantee);
                 NoOrder::Violated(Box::new(witness))
             })?;
             for act in order {
@@ -104,12 +104,12 @@ pub(crate) fn thin_air_read(history: &History, acts: &Acts, guarantee: &str) -> 
             siblings_reason(count)
         ),
     };
-    Some(tell_pattern(history, acts, &[read], &why, guarantee))
+    Some(pattern_witness(history, acts, &[read], &why, guarantee))
 }
 
 /// Builds the witness for a bad pattern from the operations involved, with the offending operation
 /// last.
-pub(crate) fn tell_pattern(
+pub(crate) fn pattern_witness(
     history: &History,
     acts: &Acts,
     shown: &[ActId],
@@ -135,7 +135,7 @@ pub(crate) fn tell_pattern(
 
 /// Builds the witness for a cycle from its operations and the reads that justify its steps. The
 /// operation that ended last is reported as the offender.
-pub(crate) fn tell_cycle(
+pub(crate) fn cycle_witness(
     history: &History,
     acts: &Acts,
     cycle: &[Step],
@@ -154,7 +154,7 @@ pub(crate) fn tell_cycle(
         steps.push(tell_step(history, acts, act, later, why));
     }
     let why = format!("{pattern}: {}", steps.join("; "));
-    tell_pattern(history, acts, &shown, &why, guarantee)
+    pattern_witness(history, acts, &shown, &why, guarantee)
 }
 
 /// Returns the operations that link `from` to `to` in causal order. Where consecutive operations

@@ -13,7 +13,7 @@ use crate::checkers::acts::{
 use crate::checkers::{Budget, Witness};
 use crate::history::History;
 
-use super::order::{tell_cycle, tell_pattern};
+use super::order::{cycle_witness, pattern_witness};
 
 /// The description of the pattern *CyclicHB*.
 const NO_SESSION_ORDER: &str = "no order of the writes fits the reads of one session";
@@ -29,7 +29,7 @@ pub(super) enum Base {
 
 /// An ordering between two writes that a read implies.
 #[derive(Clone, Copy)]
-struct Shown {
+struct ImpliedOrder {
     earlier: ActId,
     later: ActId,
     by: ActId,
@@ -44,7 +44,7 @@ pub(super) struct Saturation<'a> {
     /// The session's reads, up to the read being checked.
     reads: Vec<ActId>,
     clocks: Clocks,
-    shown: Vec<Shown>,
+    shown: Vec<ImpliedOrder>,
     budget: Budget,
 }
 
@@ -147,7 +147,7 @@ impl<'a> Saturation<'a> {
         if self.clocks.has_behind(acts, returned, read) {
             let cycle = self.graph().path(read, returned)?;
             let cycle: Vec<_> = cycle.into_iter().chain([(returned, Why::Read)]).collect();
-            return Some(tell_cycle(
+            return Some(cycle_witness(
                 self.history,
                 acts,
                 &cycle,
@@ -161,7 +161,7 @@ impl<'a> Saturation<'a> {
                 let way = self.graph().path(returned, earlier)?;
                 let last = (earlier, Why::Known(read));
                 let cycle: Vec<_> = way.into_iter().chain([last]).collect();
-                return Some(tell_cycle(
+                return Some(cycle_witness(
                     self.history,
                     acts,
                     &cycle,
@@ -172,7 +172,7 @@ impl<'a> Saturation<'a> {
             if self.clocks.has_behind(acts, returned, earlier) {
                 continue;
             }
-            let shown = Shown {
+            let shown = ImpliedOrder {
                 earlier,
                 later: returned,
                 by: read,
@@ -196,7 +196,7 @@ impl<'a> Saturation<'a> {
             .filter(|&act| act != read && act != write)
             .collect();
         shown.extend([write, read]);
-        tell_pattern(history, acts, &shown, &why, guarantee)
+        pattern_witness(history, acts, &shown, &why, guarantee)
     }
 
     /// Returns the graph of the orderings found so far, for building a witness.

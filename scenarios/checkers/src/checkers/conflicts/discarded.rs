@@ -22,7 +22,7 @@ use crate::history::{History, OperationId, Place};
 
 use super::super::story::{capital, noun, object, quote_update, tell, user};
 use super::super::{Question, Ruling, Unsupported, Witness};
-use super::objects::{Eye, Kind, Look, kinds, looks, shown};
+use super::objects::{Kind, Observation, ObservedBy, kinds, looks, shown};
 use super::{nothing_to_judge, why_no_reads_name_writes};
 
 /// Checks for discarded conflicts. See the [module](self) documentation.
@@ -62,7 +62,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
 fn judge(
     question: &Question<'_>,
     writes: &[OperationId],
-    looks: &[Look<'_>],
+    looks: &[Observation<'_>],
     witnesses: &mut Vec<Witness>,
 ) {
     let history = question.history;
@@ -120,7 +120,7 @@ fn discarded(
     question: &Question<'_>,
     lost: OperationId,
     kept: OperationId,
-    look: &Look<'_>,
+    look: &Observation<'_>,
 ) -> Witness {
     let history = question.history;
     let (update, winner) = (history.operation(lost), history.operation(kept));
@@ -128,13 +128,13 @@ fn discarded(
     operations.sort_unstable();
     let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
     let at = match look.eye {
-        Eye::Read(read) => {
+        ObservedBy::Read(read) => {
             story.push(tell(history, read));
             operations.push(read);
             let ended = history.operation(read).completed.as_ref();
             ended.expect("a look has ended").at
         }
-        Eye::End(holding) => {
+        ObservedBy::End(holding) => {
             story.push(holding.line(question.at));
             question.at
         }

@@ -22,7 +22,7 @@ use super::super::story::{counted, object, omitted, quote, tell, user};
 use super::super::{Question, Ruling, Unsupported, Witness};
 use super::lost_update::{Sum, updates};
 use super::nothing_to_judge;
-use super::objects::{Eye, Kind, Look, elements, kinds, looks};
+use super::objects::{Kind, Observation, ObservedBy, elements, kinds, looks};
 
 /// Checks for duplicated effects. See the [module](self) documentation.
 pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
@@ -65,7 +65,7 @@ struct Key<'a> {
     question: &'a Question<'a>,
     kind: Kind,
     updates: &'a [&'a Operation],
-    looks: &'a [Look<'a>],
+    looks: &'a [Observation<'a>],
 }
 
 impl Key<'_> {
@@ -160,11 +160,11 @@ impl Key<'_> {
             if !is_too_much {
                 continue;
             }
-            let told = began.saturating_sub(TOLD_MAX);
+            let told = began.saturating_sub(REPORTED_MAX);
             let by: Vec<OperationId> = additions[told..began].iter().map(|(it, _)| *it).collect();
             let by_then = match look.eye {
-                Eye::Read(_) => " before the read ended",
-                Eye::End(_) => "",
+                ObservedBy::Read(_) => " before the read ended",
+                ObservedBy::End(_) => "",
             };
             let reason = format!(
                 "Clients requested {}{by_then}, for a total of {possible}, but the value is {held}, so some took effect more than \
@@ -238,19 +238,25 @@ impl Key<'_> {
         Ok(())
     }
 
-    fn told(&self, by: &[OperationId], look: &Look<'_>, what: &str, reason: String) -> Witness {
+    fn told(
+        &self,
+        by: &[OperationId],
+        look: &Observation<'_>,
+        what: &str,
+        reason: String,
+    ) -> Witness {
         let (history, at) = (self.history(), self.question.at);
         let mut operations = by.to_vec();
         let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
         let (at, who) = match look.eye {
-            Eye::Read(read) => {
+            ObservedBy::Read(read) => {
                 story.push(tell(history, read));
                 operations.push(read);
                 let reader = history.operation(read);
                 let at = reader.completed.as_ref().map_or(at, |it| it.at);
                 (at, format!("{} read {}", user(reader), object(reader)))
             }
-            Eye::End(holding) => {
+            ObservedBy::End(holding) => {
                 story.push(holding.line(at));
                 (
                     at,
@@ -264,7 +270,7 @@ impl Key<'_> {
 }
 
 /// The maximum number of additions listed in a witness.
-const TOLD_MAX: usize = 6;
+const REPORTED_MAX: usize = 6;
 
 fn so_often(times: u64) -> String {
     match times {

@@ -30,7 +30,7 @@ use crate::history::{
 use super::super::holding::Holding;
 use super::super::story::{capital, object, omitted, quote, quote_update, tell, user};
 use super::super::{InitialState, NullRead, Question, Ruling, Unsupported, Witness};
-use super::objects::{Kind, Look, elements, kinds, looks, shown};
+use super::objects::{Kind, Observation, elements, kinds, looks, shown};
 use super::{nothing_to_judge, why_no_reads_name_writes};
 
 /// The version on which a read-modify-write was based.
@@ -167,9 +167,9 @@ fn base_of(question: &Question<'_>, read: OperationId, is_deleted: bool) -> Opti
 fn of_whole_values(
     history: &History,
     all: &[ReadModifyWrite],
-    looks: &[Vec<Look<'_>>],
+    looks: &[Vec<Observation<'_>>],
 ) -> Vec<Witness> {
-    let kept = Kept::new(history, looks);
+    let kept = SeenAsSiblings::new(history, looks);
     let newest = Newest::new(history);
     let mut first_from: BTreeMap<(KeyId, Base), ReadModifyWrite> = BTreeMap::new();
     let mut witnesses = Vec::new();
@@ -192,12 +192,12 @@ fn of_whole_values(
 }
 
 /// A record of which writes were observed together as siblings.
-struct Kept {
+struct SeenAsSiblings {
     seen_in: BTreeMap<OperationId, BTreeSet<(u32, u32)>>,
 }
 
-impl Kept {
-    fn new(history: &History, looks: &[Vec<Look<'_>>]) -> Self {
+impl SeenAsSiblings {
+    fn new(history: &History, looks: &[Vec<Observation<'_>>]) -> Self {
         let mut seen_in: BTreeMap<OperationId, BTreeSet<(u32, u32)>> = BTreeMap::new();
         for (key, looks) in looks.iter().enumerate() {
             for (index, look) in looks.iter().enumerate() {
@@ -510,7 +510,7 @@ impl Sum {
     }
 }
 
-pub(super) fn at_the_end(look: &&Look<'_>) -> bool {
+pub(super) fn at_the_end(look: &&Observation<'_>) -> bool {
     look.read().is_none()
 }
 

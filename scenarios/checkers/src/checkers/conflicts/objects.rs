@@ -64,7 +64,7 @@ pub(in crate::checkers) fn kinds(history: &History) -> Vec<Kind> {
 
 /// The source of an observation.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::checkers) enum Eye<'a> {
+pub(in crate::checkers) enum ObservedBy<'a> {
     /// A read operation.
     Read(OperationId),
     /// The replicas that hold this value at the end of the run.
@@ -73,8 +73,8 @@ pub(in crate::checkers) enum Eye<'a> {
 
 /// An observation of a key's value.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::checkers) struct Look<'a> {
-    pub(in crate::checkers) eye: Eye<'a>,
+pub(in crate::checkers) struct Observation<'a> {
+    pub(in crate::checkers) eye: ObservedBy<'a>,
     /// The observed value, or `None` if the key was absent.
     pub(in crate::checkers) value: Option<&'a Value>,
     /// The position at which the observation began. Updates that had definitely taken effect by
@@ -85,21 +85,21 @@ pub(in crate::checkers) struct Look<'a> {
     pub(in crate::checkers) ended: Place,
 }
 
-impl Look<'_> {
+impl Observation<'_> {
     /// Returns the read that made the observation, if it was a read.
     pub(in crate::checkers) fn read(&self) -> Option<OperationId> {
         match self.eye {
-            Eye::Read(read) => Some(read),
-            Eye::End(_) => None,
+            ObservedBy::Read(read) => Some(read),
+            ObservedBy::End(_) => None,
         }
     }
 }
 
 /// Returns the observations of each key, indexed by key. Reads come first in order of invocation,
 /// followed by each distinct final value.
-pub(in crate::checkers) fn looks<'a>(question: &Question<'a>) -> Vec<Vec<Look<'a>>> {
+pub(in crate::checkers) fn looks<'a>(question: &Question<'a>) -> Vec<Vec<Observation<'a>>> {
     let history = question.history;
-    let mut looks: Vec<Vec<Look<'a>>> = vec![Vec::new(); history.key_count()];
+    let mut looks: Vec<Vec<Observation<'a>>> = vec![Vec::new(); history.key_count()];
     for read in history.operations() {
         if read.function != Function::Read || !read.is_ok() {
             continue;
@@ -109,8 +109,8 @@ pub(in crate::checkers) fn looks<'a>(question: &Question<'a>) -> Vec<Vec<Look<'a
             continue;
         }
         let ended = history.completed(read.id);
-        looks[history.key_id(read.id).0 as usize].push(Look {
-            eye: Eye::Read(read.id),
+        looks[history.key_id(read.id).0 as usize].push(Observation {
+            eye: ObservedBy::Read(read.id),
             value,
             began: history.invoked(read.id),
             ended: ended.expect("it was acknowledged"),
@@ -120,8 +120,8 @@ pub(in crate::checkers) fn looks<'a>(question: &Question<'a>) -> Vec<Vec<Look<'a
     if let Ok(state) = question.contents() {
         for (index, looks) in looks.iter_mut().enumerate() {
             let holdings = Holding::all(state, history.key_name(KeyId(index as u32)));
-            looks.extend(holdings.into_iter().map(|holding| Look {
-                eye: Eye::End(holding),
+            looks.extend(holdings.into_iter().map(|holding| Observation {
+                eye: ObservedBy::End(holding),
                 value: holding.value,
                 began: end,
                 ended: end,

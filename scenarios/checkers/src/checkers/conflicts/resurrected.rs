@@ -22,7 +22,7 @@ use crate::history::{Function, History, Operation, OperationId, Value};
 use super::super::holding::Holding;
 use super::super::story::{capital, object, quote, quote_update, tell, user};
 use super::super::{Question, Ruling, Unsupported, Witness};
-use super::objects::{Eye, Kind, Look, kinds, looks};
+use super::objects::{Kind, Observation, ObservedBy, kinds, looks};
 use super::{nothing_to_judge, why_no_reads_name_writes};
 
 /// Checks that no deleted data has reappeared. See the [module](self).
@@ -125,13 +125,13 @@ fn told(
     holding: Holding<'_>,
     write: OperationId,
     delete: OperationId,
-    looks: &[Look<'_>],
+    looks: &[Observation<'_>],
 ) -> Witness {
     let history = question.history;
     let (writer, deleter) = (history.operation(write), history.operation(delete));
     // Look for a read that found the key absent after the delete.
     let gone = looks.iter().find_map(|look| match look.eye {
-        Eye::Read(read) if look.value.is_none() && look.began > history.invoked(delete) => {
+        ObservedBy::Read(read) if look.value.is_none() && look.began > history.invoked(delete) => {
             Some(read)
         }
         _ => None,

@@ -14,13 +14,13 @@ use crate::history::{KeyId, OperationId};
 use super::super::story::{clock, counted, omitted, shorten, tell, user};
 use super::super::{Question, Ruling, Unsupported, Witness};
 use super::nothing_to_judge;
-use super::objects::{Eye, Kind, kinds, looks};
+use super::objects::{Kind, ObservedBy, kinds, looks};
 
 /// The default maximum number of siblings per key, which is the limit at which Riak rejects writes.
 const SIBLINGS_MAX: u64 = 100;
 
 /// The maximum number of sibling writes that a witness lists.
-const TOLD_MAX: usize = 4;
+const REPORTED_MAX: usize = 4;
 
 /// Checks that no key has too many siblings. See the [module](self).
 pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
@@ -48,13 +48,13 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
                 continue;
             }
             let writes = siblings.iter().filter_map(|it| history.find_write(key, it));
-            let mut operations: Vec<OperationId> = writes.take(TOLD_MAX).collect();
+            let mut operations: Vec<OperationId> = writes.take(REPORTED_MAX).collect();
             let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
             let name = shorten(history.key_name(key));
             let count = siblings.len();
             let unshown = omitted(count - operations.len(), "more write");
             let (at, summary) = match look.eye {
-                Eye::Read(read) => {
+                ObservedBy::Read(read) => {
                     let reader = history.operation(read);
                     operations.push(read);
                     story.push(tell(history, read));
@@ -62,7 +62,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
                     let who = user(reader);
                     (at, format!("{who} read {name} and got {count} siblings"))
                 }
-                Eye::End(holding) => {
+                ObservedBy::End(holding) => {
                     let fact = format!("{} {count} siblings of {name}", holding.replicas_hold());
                     story.push(format!("{}  {fact} in the end", clock(question.at)));
                     (question.at, fact)

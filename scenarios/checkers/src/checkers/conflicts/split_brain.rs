@@ -48,7 +48,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
         return Ok(Ruling::undecided(reason));
     }
     let mut witnesses = both_accepted(question);
-    witnesses.extend(goes_on_ruling(question, &names));
+    witnesses.extend(stale_leader_reads(question, &names));
     witnesses.sort_by_key(|witness| witness.at);
     Ok(Ruling::from_witnesses(witnesses, 0))
 }
@@ -110,7 +110,7 @@ struct Accepted {
 
 /// Finds reads at a replica that keeps accepting updates although it lacks an update that another
 /// replica accepted.
-fn goes_on_ruling(question: &Question<'_>, names: &[&Arc<str>]) -> Vec<Witness> {
+fn stale_leader_reads(question: &Question<'_>, names: &[&Arc<str>]) -> Vec<Witness> {
     let history = question.history;
     let number = |id| replica_of(history, id).and_then(|it| names.binary_search(&it).ok());
     let mut accepted: BTreeMap<(KeyId, usize), Vec<Accepted>> = BTreeMap::new();

@@ -7,10 +7,10 @@ use crate::checkers::story::{capital, counted, noun, omitted, quote, quote_updat
 use crate::checkers::{InitialState, Question, Witness};
 use crate::history::{Function, History, Operation, OperationId, Value};
 
-use super::{Held, Wrong, acknowledged, phantom, sets};
+use super::{Defect, FinalValue, acknowledged, phantom, sets};
 
 /// The maximum number of updates that a witness lists.
-const TOLD_MAX: usize = 6;
+const REPORTED_MAX: usize = 6;
 
 /// Returns the violation in a replica's value for a key, if there is one. Returns an error if this
 /// cannot be determined.
@@ -18,8 +18,8 @@ pub(super) fn judge(
     question: &Question<'_>,
     kind: Kind,
     updates: &[&Operation],
-    held: &Held<'_>,
-) -> Result<Option<Wrong>, String> {
+    held: &FinalValue<'_>,
+) -> Result<Option<Defect>, String> {
     if question.setting.initial_state == InitialState::Any {
         return Err("additions made before the history began are unknown".to_owned());
     }
@@ -96,7 +96,7 @@ fn lost_of_queue<'a>(
     })
 }
 
-fn missing(history: &History, lost: &Operation, held: &Held<'_>) -> Wrong {
+fn missing(history: &History, lost: &Operation, held: &FinalValue<'_>) -> Defect {
     let is_removal = matches!(lost.function, Function::Remove(_));
     let mut story = vec![tell(history, lost.id)];
     story.push(held.holding.line(held.at));
@@ -123,7 +123,7 @@ fn missing(history: &History, lost: &Operation, held: &Held<'_>) -> Wrong {
         },
         held.holding.key_name()
     );
-    Wrong::Lost(Witness::new(
+    Defect::Lost(Witness::new(
         history,
         vec![lost.id],
         held.at,
@@ -137,8 +137,8 @@ fn missing(history: &History, lost: &Operation, held: &Held<'_>) -> Wrong {
 fn counter(
     question: &Question<'_>,
     updates: &[&Operation],
-    held: &Held<'_>,
-) -> Result<Option<Wrong>, String> {
+    held: &FinalValue<'_>,
+) -> Result<Option<Defect>, String> {
     let history = question.history;
     let number = |value: Option<&Value>| match value {
         None => Ok(0),
@@ -166,7 +166,7 @@ fn counter(
         return Ok(None);
     }
     let all: Vec<OperationId> = acknowledged(updates).map(|it| it.id).collect();
-    let untold = all.len().saturating_sub(TOLD_MAX);
+    let untold = all.len().saturating_sub(REPORTED_MAX);
     let mut story: Vec<String> = all[untold..].iter().map(|&id| tell(history, id)).collect();
     story.extend(omitted(untold, "earlier addition"));
     story.push(held.holding.line(held.at));
@@ -191,7 +191,7 @@ fn counter(
     );
     let witness = Witness::new(history, all[untold..].to_vec(), held.at, summary, story);
     Ok(Some(match sum < low {
-        true => Wrong::Lost(witness),
-        false => Wrong::Phantom(witness),
+        true => Defect::Lost(witness),
+        false => Defect::Phantom(witness),
     }))
 }

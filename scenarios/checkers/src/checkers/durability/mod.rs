@@ -42,7 +42,7 @@ use super::{FinalState, Level, Question, Ruling, Unsupported, Witness};
 
 /// One final value of a key.
 #[derive(Clone, Copy)]
-struct Held<'a> {
+struct FinalValue<'a> {
     holding: Holding<'a>,
     /// All final values of the key, including this one.
     all: &'a [Holding<'a>],
@@ -50,7 +50,7 @@ struct Held<'a> {
 }
 
 /// A durability violation in a final value.
-enum Wrong {
+enum Defect {
     /// An update is missing.
     Lost(Witness),
     /// A value is present that should not be.
@@ -81,7 +81,7 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
         let updates = history
             .find_key(key)
             .map_or(&[][..], |it| &updates[it.0 as usize]);
-        let judge = |held: &Held<'_>| match kind(key) {
+        let judge = |held: &FinalValue<'_>| match kind(key) {
             Kind::Untouched | Kind::Whole => {
                 let setting = question.setting;
                 let value = held.holding.value;
@@ -100,15 +100,15 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
         };
         let (mut lost, mut lacking) = (Vec::<Witness>::new(), 0);
         for &holding in &all {
-            let held = Held {
+            let held = FinalValue {
                 holding,
                 all: &all,
                 at: question.at,
             };
             match judge(&held) {
                 Ok(None) => {}
-                Ok(Some(Wrong::Phantom(witness))) => witnesses.push(witness),
-                Ok(Some(Wrong::Lost(witness))) => {
+                Ok(Some(Defect::Phantom(witness))) => witnesses.push(witness),
+                Ok(Some(Defect::Lost(witness))) => {
                     lacking += holding.count();
                     let update = witness.operations.last();
                     if lost.iter().all(|it| it.operations.last() != update) {
@@ -147,8 +147,8 @@ fn lost_update(
     history: &History,
     lost: OperationId,
     older: Option<OperationId>,
-    held: &Held<'_>,
-) -> Wrong {
+    held: &FinalValue<'_>,
+) -> Defect {
     let update = history.operation(lost);
     let operations: Vec<OperationId> = older.into_iter().chain([lost]).collect();
     let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
@@ -171,15 +171,15 @@ fn lost_update(
         noun(update),
         holding.key_name(),
     );
-    Wrong::Lost(Witness::new(history, operations, held.at, summary, story))
+    Defect::Lost(Witness::new(history, operations, held.at, summary, story))
 }
 
 fn phantom(
     history: &History,
     value: &Value,
     failed: Option<OperationId>,
-    held: &Held<'_>,
-) -> Wrong {
+    held: &FinalValue<'_>,
+) -> Defect {
     let operations: Vec<OperationId> = failed.into_iter().collect();
     let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
     let holding = held.holding;
@@ -205,7 +205,7 @@ fn phantom(
         format!("{quoted} in {key}")
     };
     let summary = format!("{} {what}, {whence}", holding.replicas_hold());
-    Wrong::Phantom(Witness::new(history, operations, held.at, summary, story))
+    Defect::Phantom(Witness::new(history, operations, held.at, summary, story))
 }
 
 /// Returns the acknowledged updates among `updates`, in order of invocation.

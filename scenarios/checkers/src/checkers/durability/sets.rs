@@ -17,7 +17,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Held, acknowledged};
+use super::{FinalValue, acknowledged};
 use crate::history::{Function, History, Operation, SetMerge, Value};
 
 /// Finds an acknowledged insertion whose element is missing from `there`, or an acknowledged
@@ -26,7 +26,7 @@ pub(super) fn lost_update<'a>(
     history: &History,
     updates: &'a [&'a Operation],
     there: &BTreeMap<Value, u64>,
-    held: &Held<'_>,
+    held: &FinalValue<'_>,
 ) -> Option<&'a Operation> {
     let mut by_element: BTreeMap<&Value, Vec<&Operation>> = BTreeMap::new();
     for update in updates.iter().filter(|it| !it.is_fail()) {
@@ -111,7 +111,7 @@ fn was_read_before(
 
 /// Returns whether the replicas agree on the element, meaning that either all of them have it or
 /// none does.
-fn replicas_agree(held: &Held<'_>, element: &Value) -> bool {
+fn replicas_agree(held: &FinalValue<'_>, element: &Value) -> bool {
     let is_here = contains(held.holding.value, element);
     held.all
         .iter()

@@ -20,7 +20,7 @@
 use std::collections::BTreeSet;
 
 use crate::checkers::conflicts::lost_update::updates;
-use crate::checkers::conflicts::objects::{Kind, Look, elements, kinds, looks};
+use crate::checkers::conflicts::objects::{Kind, Observation, elements, kinds, looks};
 use crate::checkers::story::{
     between, capital, left_behind, object, quote, quote_option, quote_update, tell, user,
 };
@@ -140,7 +140,7 @@ fn of_elements(
     question: &Question<'_>,
     kind: Kind,
     updates: &[&Operation],
-    looks: &[Look<'_>],
+    looks: &[Observation<'_>],
 ) -> Result<Vec<Witness>, String> {
     let history = question.history;
     let added = |it: &Operation| match &it.function {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::checkers::conflicts::objects::shown;
 use crate::history::{Completion, History, KeyId, Operation, OperationId, Place, Value};
 
-use super::{FinalState, Held, Wrong, lost_update, phantom};
+use super::{Defect, FinalState, FinalValue, lost_update, phantom};
 
 /// The facts that the history establishes about one key.
 #[derive(Clone, Copy, Debug, Default)]
@@ -55,9 +55,9 @@ fn may_take_effect_until(history: &History, operation: &Operation) -> Option<Pla
 pub(super) fn judge(
     history: &History,
     facts: KeyFacts,
-    held: &Held<'_>,
+    held: &FinalValue<'_>,
     is_initial: bool,
-) -> Option<Wrong> {
+) -> Option<Defect> {
     let Some(value) = held.holding.value else {
         let floor = facts.floor?;
         let lost = facts.deleted < Some(history.invoked(floor));
@@ -82,10 +82,10 @@ pub(super) fn judge(
 
 fn find_phantom(
     history: &History,
-    held: &Held<'_>,
+    held: &FinalValue<'_>,
     value: &Value,
     writes: &[OperationId],
-) -> Option<Wrong> {
+) -> Option<Defect> {
     let failed = writes.iter().find(|it| history.operation(**it).is_fail());
     if let Some(failed) = failed {
         let written = history.operation(*failed).written();

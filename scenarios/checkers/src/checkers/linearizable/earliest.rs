@@ -22,7 +22,7 @@
 
 use crate::history::{OperationId, Place};
 
-use super::explain::{Looks, find_culprit};
+use super::explain::{CulpritLimits, find_culprit};
 use super::judge::{Decision, Judge, Kept, Precedence};
 
 /// The minimum number of states that each key gets in the first round. A key gets two states per
@@ -34,7 +34,7 @@ const GROWTH: u64 = 16;
 
 /// The violations found among the keys of a history.
 #[derive(Debug, Default)]
-pub(super) struct Falls {
+pub(super) struct KeyViolations {
     /// The key with the earliest violation, and the operation whose completion caused it.
     pub(super) first: Option<(usize, OperationId)>,
     /// The number of keys that are known to have a violation. Keys that were not searched beyond
@@ -46,11 +46,11 @@ pub(super) struct Falls {
 }
 
 /// Checks each key as far as is needed to find the earliest violation.
-pub(super) fn find(judge: &mut Judge<'_>, keys: &[&Kept]) -> Falls {
-    let mut search = Shared {
+pub(super) fn find(judge: &mut Judge<'_>, keys: &[&Kept]) -> KeyViolations {
+    let mut search = KeySearch {
         judge,
         keys,
-        falls: Falls::default(),
+        falls: KeyViolations::default(),
     };
     let mut pending = search.first_round();
     let mut share = FIRST_STATES;
@@ -78,13 +78,13 @@ pub(super) fn find(judge: &mut Judge<'_>, keys: &[&Kept]) -> Falls {
 }
 
 /// The state of a search over several keys that share one budget.
-struct Shared<'j, 'a> {
+struct KeySearch<'j, 'a> {
     judge: &'j mut Judge<'a>,
     keys: &'j [&'j Kept],
-    falls: Falls,
+    falls: KeyViolations,
 }
 
-impl Shared<'_, '_> {
+impl KeySearch<'_, '_> {
     /// Checks each key in full with a small share of the budget, so that violations in easy keys
     /// are counted. Returns the keys for which that share was too small.
     fn first_round(&mut self) -> Vec<usize> {
@@ -99,7 +99,7 @@ impl Shared<'_, '_> {
     /// Checks each pending key up to the earliest known violation, using at most `share` states.
     /// Returns the keys that needed more states.
     fn round(&mut self, mut pending: Vec<usize>, share: u64) -> Vec<usize> {
-        pending.retain(|&key| self.is_undecided(key, self.before_first_fall(), share));
+        pending.retain(|&key| self.is_undecided(key, self.before_first_violation(), share));
         pending
     }
 
@@ -108,7 +108,7 @@ impl Shared<'_, '_> {
         let by = Precedence::RealTime;
         match self.judge.judge_within(kept, by, until, share) {
             Decision::Holds => {}
-            Decision::Violated => self.note_fall(key, share.saturating_mul(GROWTH)),
+            Decision::Violated => self.record_violation(key, share.saturating_mul(GROWTH)),
             Decision::Undecided(reason) => {
                 self.falls.unclear.get_or_insert(reason);
                 return true;
@@ -119,15 +119,15 @@ impl Shared<'_, '_> {
 
     /// Records that `key` has a violation, which may be the earliest so far. Each check of a prefix
     /// may use up to `states_max` states.
-    fn note_fall(&mut self, key: usize, states_max: u64) {
+    fn record_violation(&mut self, key: usize, states_max: u64) {
         self.falls.count += 1;
         let kept = self.keys[key];
-        let until = self.before_first_fall();
+        let until = self.before_first_violation();
         let by = Precedence::RealTime;
         let is_first = self.falls.first.is_none()
             || self.judge.judge_within(kept, by, until, states_max) == Decision::Violated;
         if is_first {
-            let looks = Looks { until, states_max };
+            let looks = CulpritLimits { until, states_max };
             let culprit = find_culprit(self.judge, kept, by, looks);
             self.falls.first = Some((key, culprit));
         }
@@ -135,7 +135,7 @@ impl Shared<'_, '_> {
 
     /// Returns the last position at which another violation would precede the earliest known
     /// violation.
-    fn before_first_fall(&self) -> Place {
+    fn before_first_violation(&self) -> Place {
         let Some((_, culprit)) = self.falls.first else {
             return Place(u32::MAX);
         };

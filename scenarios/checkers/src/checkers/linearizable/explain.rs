@@ -2,13 +2,13 @@
 //! could have returned.
 
 use crate::checkers::Witness;
-use crate::checkers::story::{Clock, StoryFormat, noun, object, tell_in, user, values};
+use crate::checkers::story::{Clock, StoryFormat, describe_in_story, noun, object, user, values};
 use crate::history::{Function, History, Operation, OperationId, Place, Value};
 
 use super::fifo;
 use super::item::Duty;
 use super::judge::{Decision, Judge, Kept, Precedence};
-use super::search::{Asked, Search};
+use super::search::{QueriedItem, Search};
 
 /// The maximum number of alternative results that are reported.
 const ANSWERS_MAX: usize = 6;
@@ -19,7 +19,7 @@ const STATES_MAX: u64 = 100_000;
 /// state, so a long history would make even an early violation expensive to explain.
 const HORIZON_EVENTS: u32 = 8_192;
 /// The maximum number of operations that are reported in addition to the culprit.
-const TOLD_MAX: usize = 10;
+const REPORTED_MAX: usize = 10;
 
 /// The operation after which no valid order exists, and the results that it could validly have
 /// returned.
@@ -41,7 +41,7 @@ pub(in crate::checkers) fn explain(
     judge: &mut Judge<'_>,
     kept: &Kept,
     by: Precedence,
-    looks: Looks,
+    looks: CulpritLimits,
 ) -> Impossible {
     let culprit = find_culprit(judge, kept, by, looks);
     // The remaining work does not affect the verdict, so the rest of the budget is not needed.
@@ -66,7 +66,7 @@ pub(super) fn explain_culprit(
 
 /// The limits on the search for a culprit.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::checkers) struct Looks {
+pub(in crate::checkers) struct CulpritLimits {
     /// A position up to which the history is known to have no valid order.
     pub(in crate::checkers) until: Place,
     /// The maximum number of states for each check.
@@ -74,7 +74,7 @@ pub(in crate::checkers) struct Looks {
 }
 
 #[cfg(test)]
-impl Looks {
+impl CulpritLimits {
     pub(super) const ALL: Self = Self {
         until: Place(u32::MAX),
         states_max: u64::MAX,
@@ -87,7 +87,7 @@ pub(super) fn find_culprit(
     judge: &mut Judge<'_>,
     kept: &Kept,
     by: Precedence,
-    looks: Looks,
+    looks: CulpritLimits,
 ) -> OperationId {
     let mut ends: Vec<(Place, OperationId)> = kept
         .iter()
@@ -158,7 +158,7 @@ fn find_legal(
     }
     let mut budget = judge.budget;
     budget.states = budget.states.min(STATES_MAX);
-    let asked = Asked {
+    let asked = QueriedItem {
         item: place,
         function,
         answers_max: ANSWERS_MAX + 1,
@@ -196,7 +196,7 @@ pub(in crate::checkers) fn witness(
     let format = &StoryFormat::new(Clock::Times, shown);
     let mut story: Vec<String> = operations
         .iter()
-        .map(|&id| tell_in(history, id, format))
+        .map(|&id| describe_in_story(history, id, format))
         .collect();
     story.push(why(culprit, impossible, by, format));
     let at = culprit
@@ -233,7 +233,7 @@ fn around(
         .rev()
         .map(|&(id, _)| id)
         .filter(|&id| is_told(id))
-        .take(TOLD_MAX)
+        .take(REPORTED_MAX)
         .collect();
     if let Some(source) = source.filter(|&id| is_told(id) && !told.contains(&id)) {
         told.push(source);

@@ -118,7 +118,7 @@ pub(super) fn decide(items: &[Item], machine: &dyn Machine) -> Option<bool> {
     if let Some(initial) = machine.elements() {
         return Calls::of(items, machine, &initial, None)?.decide();
     }
-    let initial = found_at_first(items, machine)?;
+    let initial = initial_elements(items, machine)?;
     let mut calls = Calls::of(items, machine, &initial, None)?;
     let last = calls.initial.saturating_sub(1);
     for (_, span, _) in calls.puts.iter_mut().filter(|put| put.1.1 <= last) {
@@ -128,7 +128,7 @@ pub(super) fn decide(items: &[Item], machine: &dyn Machine) -> Option<bool> {
 }
 
 /// Returns the elements that were dequeued but never enqueued.
-fn found_at_first(items: &[Item], machine: &dyn Machine) -> Option<Vec<Value>> {
+fn initial_elements(items: &[Item], machine: &dyn Machine) -> Option<Vec<Value>> {
     let mut put: Vec<&Value> = Vec::new();
     let mut taken: Vec<&Value> = Vec::new();
     for item in items {
@@ -290,14 +290,14 @@ impl<'a> Calls<'a> {
     }
 
     /// Matches enqueues with dequeues. Returns `None` if a dequeued element was never enqueued.
-    fn line(&self) -> Option<Line> {
+    fn line(&self) -> Option<QueueElements> {
         let mut takes = self.takes.clone();
         takes.sort_unstable();
         let mut takes = takes.chunk_by(|one, other| one.0 == other.0).peekable();
-        let mut line = Line {
+        let mut line = QueueElements {
             is_whole: true,
             keeps_order: self.keeps_order,
-            ..Line::default()
+            ..QueueElements::default()
         };
         for puts in self.puts.chunk_by(|one, other| one.0 == other.0) {
             let element = puts[0].0;
@@ -342,7 +342,7 @@ impl Taken {
 
 /// The elements of one queue.
 #[derive(Debug, Default)]
-struct Line {
+struct QueueElements {
     taken: Vec<Taken>,
     /// The latest possible enqueue times (`put_by`) of the elements that no dequeue is known to
     /// have removed, in sorted order.
@@ -364,7 +364,7 @@ enum Mark {
     EmptyEnds(Moment),
 }
 
-impl Line {
+impl QueueElements {
     /// Returns whether no two elements were enqueued in one order and dequeued in the other.
     fn is_in_order(&self) -> bool {
         if !self.keeps_order {

@@ -91,7 +91,7 @@ impl Cells {
 /// Removes each optional update whose resulting state no other item requires. In any valid order
 /// that includes such an update, the next operation on its object ignores that state, so the order
 /// is also valid without the update.
-pub(in crate::checkers) fn without_the_useless(
+pub(in crate::checkers) fn without_unneeded_updates(
     items: Vec<Item>,
     machine: &dyn Machine,
 ) -> Vec<Item> {

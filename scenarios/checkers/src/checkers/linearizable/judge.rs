@@ -4,7 +4,7 @@ use crate::checkers::models::{Call, CallId, Ending, Machine};
 use crate::checkers::{Budget, InitialState, NullRead, Setting, Unsupported, sequential};
 use crate::history::{Completion, Function, History, Operation, OperationId, Place, SessionId};
 
-use super::item::{Duty, Item, without_the_useless};
+use super::item::{Duty, Item, without_unneeded_updates};
 use super::search::{Outcome, Search};
 use super::{fifo, zones};
 
@@ -164,7 +164,7 @@ impl<'a> Judge<'a> {
 
     /// Checks the items of one object.
     fn decide(&mut self, items: Vec<Item>) -> Decision {
-        let items = without_the_useless(items, &*self.machine);
+        let items = without_unneeded_updates(items, &*self.machine);
         decide_at_once(&items, &*self.machine).unwrap_or_else(|| self.search(&items, &[]))
     }
 

@@ -89,8 +89,8 @@ mod search;
 mod tests;
 mod zones;
 
-pub(super) use explain::{Looks, explain, witness};
-pub(super) use item::{Duty, Item, without_the_useless};
+pub(super) use explain::{CulpritLimits, explain, witness};
+pub(super) use item::{Duty, Item, without_unneeded_updates};
 pub(super) use judge::{Decision, Judge, Kept, Precedence};
 
 use crate::history::OperationId;

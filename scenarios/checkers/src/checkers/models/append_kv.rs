@@ -60,9 +60,9 @@ fn machine(setting: &Setting, history: &History) -> Result<Box<dyn Machine>, Str
     guides.dedup();
     Ok(Interned::boxed(AppendKv {
         kind,
-        initial: Beginning {
+        initial: Prefix {
             is_end: !is_known,
-            ..Beginning::all_of(initial)
+            ..Prefix::all_of(initial)
         },
         guides,
     }))
@@ -71,7 +71,7 @@ fn machine(setting: &Setting, history: &History) -> Result<Box<dyn Machine>, Str
 #[derive(Debug)]
 struct AppendKv {
     kind: Kind,
-    initial: Beginning,
+    initial: Prefix,
     /// The results of all reads, sorted.
     guides: Vec<Whole>,
 }
@@ -138,7 +138,7 @@ impl Whole {
         }
     }
 
-    fn ends_with(&self, end: &Beginning) -> bool {
+    fn ends_with(&self, end: &Prefix) -> bool {
         let Some(from) = self.len().checked_sub(end.len) else {
             return false;
         };
@@ -166,7 +166,7 @@ impl Whole {
 
 /// A prefix of a text or list.
 #[derive(Clone, Debug)]
-struct Beginning {
+struct Prefix {
     whole: Whole,
     len: usize,
     /// A polynomial hash of the contents, which an append can update without rescanning them.
@@ -175,14 +175,14 @@ struct Beginning {
     is_end: bool,
 }
 
-impl PartialEq for Beginning {
+impl PartialEq for Prefix {
     fn eq(&self, other: &Self) -> bool {
         (self.len, self.digest, self.is_end) == (other.len, other.digest, other.is_end)
             && self.whole.same_start(&other.whole, self.len)
     }
 }
 
-impl Eq for Beginning {}
+impl Eq for Prefix {}
 
 const BASE: u64 = 0x9E37_79B9_7F4A_7C15;
 
@@ -199,7 +199,7 @@ fn extend_by_element(digest: u64, element: &Value) -> u64 {
     extend(digest, mix(element.fixed_hash(0), 9))
 }
 
-impl Beginning {
+impl Prefix {
     fn all_of(whole: Whole) -> Self {
         let digest = match &whole {
             Whole::Text(text) => extend_by_text(0, text),
@@ -224,7 +224,7 @@ impl Beginning {
 }
 
 impl AppendKv {
-    fn append(&self, state: &Beginning, piece: &Value) -> Beginning {
+    fn append(&self, state: &Prefix, piece: &Value) -> Prefix {
         let (digest, grown) = match (self.kind, piece) {
             (Kind::Text, Value::Text(piece)) => (extend_by_text(state.digest, piece), piece.len()),
             _ => (extend_by_element(state.digest, piece), 1),
@@ -234,7 +234,7 @@ impl AppendKv {
         } else {
             self.guided(copy(state, piece))
         };
-        Beginning {
+        Prefix {
             whole,
             len: state.len + grown,
             digest,
@@ -255,7 +255,7 @@ impl AppendKv {
     }
 }
 
-fn copy(state: &Beginning, piece: &Value) -> Whole {
+fn copy(state: &Prefix, piece: &Value) -> Whole {
     match &state.whole {
         Whole::Text(text) => {
             let mut text = text[..state.len].to_owned();
@@ -271,9 +271,9 @@ fn copy(state: &Beginning, piece: &Value) -> Whole {
 }
 
 impl Object for AppendKv {
-    type State = Beginning;
+    type State = Prefix;
 
-    fn initial(&self) -> Beginning {
+    fn initial(&self) -> Prefix {
         self.initial.clone()
     }
 
@@ -296,32 +296,32 @@ impl Object for AppendKv {
         }
     }
 
-    fn apply(&self, state: &Beginning, call: &Call) -> Option<Beginning> {
+    fn apply(&self, state: &Prefix, call: &Call) -> Option<Prefix> {
         match (&call.function, call.returned()) {
             (Function::Append(piece), _) => Some(self.append(state, piece)),
-            (Function::Write(value), _) => Some(Beginning::all_of(self.kind.whole(value)?)),
+            (Function::Write(value), _) => Some(Prefix::all_of(self.kind.whole(value)?)),
             (_, Some(Some(value))) => state.read(self.kind.whole(value)?),
             (_, Some(None)) => state.read(self.kind.empty()),
             (_, None) => Some(state.clone()),
         }
     }
 
-    fn answer(&self, state: &Beginning, _: &Function) -> Option<Value> {
+    fn answer(&self, state: &Prefix, _: &Function) -> Option<Value> {
         Some(match &state.whole {
             Whole::Text(text) => Value::from(&text[..state.len]),
             Whole::List(list) => Value::List(list[..state.len].into()),
         })
     }
 
-    fn digest(&self, state: &Beginning) -> u64 {
+    fn digest(&self, state: &Prefix) -> u64 {
         state.digest
     }
 
     /// Counts a state's text as unshared, unless it is the result of a read.
-    fn size_bytes(&self, state: &Beginning) -> u64 {
+    fn size_bytes(&self, state: &Prefix) -> u64 {
         let shared = self.guides.binary_search(&state.whole).is_ok();
         let own = if shared { 0 } else { state.whole.len() as u64 };
-        size_of::<Beginning>() as u64 + own
+        size_of::<Prefix>() as u64 + own
     }
 
     fn grows(&self, call: &Call) -> bool {
@@ -336,7 +336,7 @@ impl Object for AppendKv {
         }
     }
 
-    fn reaches(&self, state: &Beginning, goal: &Call) -> bool {
+    fn reaches(&self, state: &Prefix, goal: &Call) -> bool {
         if state.is_end {
             return true;
         }
@@ -349,7 +349,7 @@ impl Object for AppendKv {
         }
     }
 
-    fn keeps_to(&self, state: &Beginning, call: &Call, goal: &Call) -> bool {
+    fn keeps_to(&self, state: &Prefix, call: &Call, goal: &Call) -> bool {
         if state.is_end {
             return true;
         }

@@ -33,8 +33,8 @@ pub(in crate::checkers) trait Machine: Debug {
     /// See [`Object::answer`].
     fn answer(&self, state: StateId, function: &Function) -> Option<Value>;
 
-    /// See [`Object::only_asks`].
-    fn only_asks(&self, call: CallId) -> bool;
+    /// See [`Object::is_read_only`].
+    fn is_read_only(&self, call: CallId) -> bool;
 
     /// See [`Object::demands`].
     fn demands(&self, call: CallId) -> Option<StateId>;
@@ -79,13 +79,13 @@ pub(super) struct Interned<O: Object> {
     object: O,
     states: Vec<O::State>,
     state_table: Table,
-    calls: Vec<Known>,
+    calls: Vec<InternedCall>,
     call_table: Table,
     size_bytes: u64,
 }
 
 #[derive(Debug)]
-struct Known {
+struct InternedCall {
     call: Call,
     demands: Option<StateId>,
     leaves: Option<StateId>,
@@ -129,7 +129,7 @@ impl<O: Object> Interned<O> {
         &self.states[state.0 as usize]
     }
 
-    fn known(&self, call: CallId) -> &Known {
+    fn known(&self, call: CallId) -> &InternedCall {
         &self.calls[call.0 as usize]
     }
 }
@@ -152,10 +152,10 @@ impl<O: Object> Machine for Interned<O> {
         self.call_table.insert(hash, number);
         let demands = self.object.demands(&call).map(|state| self.state(state));
         let leaves = self.object.leaves(&call).map(|state| self.state(state));
-        self.calls.push(Known {
+        self.calls.push(InternedCall {
             demands,
             leaves,
-            only_asks: self.object.only_asks(&call),
+            only_asks: self.object.is_read_only(&call),
             grows: self.object.grows(&call),
             goal: self.object.goal(&call),
             call,
@@ -189,7 +189,7 @@ impl<O: Object> Machine for Interned<O> {
         self.object.answer(self.get(state), function)
     }
 
-    fn only_asks(&self, call: CallId) -> bool {
+    fn is_read_only(&self, call: CallId) -> bool {
         self.known(call).only_asks
     }
 

@@ -217,7 +217,7 @@ pub(super) trait Object: Debug {
     fn size_bytes(&self, state: &Self::State) -> u64;
 
     /// Returns whether the call is read-only in every state in which it can happen.
-    fn only_asks(&self, call: &Call) -> bool {
+    fn is_read_only(&self, call: &Call) -> bool {
         !call.function.is_update()
     }
 

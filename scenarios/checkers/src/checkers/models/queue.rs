@@ -27,12 +27,12 @@ pub(super) const ENTRY: ModelEntry = ModelEntry {
 };
 
 fn machine(setting: &Setting, _: &History) -> Result<Box<dyn Machine>, String> {
-    let mut initial = Waiting {
+    let mut initial = QueueState {
         gone: match setting.initial_state {
             InitialState::Given => None,
             InitialState::Any => Some(Vec::new()),
         },
-        ..Waiting::default()
+        ..QueueState::default()
     };
     for element in initial_of(setting, "a queue", "is a list", Value::as_list)? {
         initial.push(element);
@@ -42,11 +42,11 @@ fn machine(setting: &Setting, _: &History) -> Result<Box<dyn Machine>, String> {
 
 #[derive(Debug)]
 struct Queue {
-    initial: Waiting,
+    initial: QueueState,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-struct Waiting {
+struct QueueState {
     /// A polynomial hash of the elements, in which the last element has a factor of 1.
     digest: u64,
     elements: Vector<Value>,
@@ -59,7 +59,7 @@ struct Waiting {
 
 const BASE: u64 = 0x9E37_79B9_7F4A_7C15;
 
-impl Waiting {
+impl QueueState {
     fn push(&mut self, element: &Value) {
         self.digest = self.digest.wrapping_mul(BASE).wrapping_add(hash(element));
         self.elements.push_back(element.clone());
@@ -102,9 +102,9 @@ fn hash(element: &Value) -> u64 {
 }
 
 impl Object for Queue {
-    type State = Waiting;
+    type State = QueueState;
 
-    fn initial(&self) -> Waiting {
+    fn initial(&self) -> QueueState {
         self.initial.clone()
     }
 
@@ -115,7 +115,7 @@ impl Object for Queue {
         }
     }
 
-    fn apply(&self, state: &Waiting, call: &Call) -> Option<Waiting> {
+    fn apply(&self, state: &QueueState, call: &Call) -> Option<QueueState> {
         if let Function::Enqueue(element) = &call.function {
             let mut after = state.clone();
             after.push(element);
@@ -133,7 +133,7 @@ impl Object for Queue {
         })
     }
 
-    fn only_asks(&self, call: &Call) -> bool {
+    fn is_read_only(&self, call: &Call) -> bool {
         matches!(call.function, Function::Dequeue) && call.returned() == Some(&None)
     }
 
@@ -146,16 +146,16 @@ impl Object for Queue {
         is_known.then(|| self.initial.elements.iter().cloned().collect())
     }
 
-    fn answer(&self, state: &Waiting, _: &Function) -> Option<Value> {
+    fn answer(&self, state: &QueueState, _: &Function) -> Option<Value> {
         state.elements.front().cloned()
     }
 
-    fn digest(&self, state: &Waiting) -> u64 {
+    fn digest(&self, state: &QueueState) -> u64 {
         state.digest
     }
 
     /// Queues share structure, so each additional state costs only one path in a tree.
-    fn size_bytes(&self, state: &Waiting) -> u64 {
+    fn size_bytes(&self, state: &QueueState) -> u64 {
         64 + 24 * state.elements.len().min(64) as u64
     }
 }

@@ -165,7 +165,7 @@ impl Object for Register {
         matches!(state, Held::Any(_)) && !self.has_mismatches
     }
 
-    fn only_asks(&self, call: &Call) -> bool {
+    fn is_read_only(&self, call: &Call) -> bool {
         self.left(call).is_none()
     }
 

@@ -97,7 +97,7 @@ impl Elements {
 
     /// Returns the state after learning whether `element` is present, or `None` if that result is
     /// impossible.
-    fn told(&self, element: &Value, is_there: bool) -> Option<Self> {
+    fn after_membership_test(&self, element: &Value, is_there: bool) -> Option<Self> {
         let knows_missing = match &self.missing {
             None => true,
             Some(missing) => missing.contains(element),
@@ -152,7 +152,7 @@ impl Object for Set {
             (Function::Remove(element), _) => Some(state.without(element)),
             (Function::Write(value), _) => Some(Elements::of(value.as_list().unwrap_or_default())),
             (Function::Contains(element), Some(Some(Value::Bool(answer)))) => {
-                state.told(element, *answer)
+                state.after_membership_test(element, *answer)
             }
             (_, Some(Some(Value::List(listed)))) => state.listed(listed),
             (_, Some(_)) => state.listed(&[]),

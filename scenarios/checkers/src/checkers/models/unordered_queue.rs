@@ -199,7 +199,7 @@ impl Object for UnorderedQueue {
         }
     }
 
-    fn only_asks(&self, call: &Call) -> bool {
+    fn is_read_only(&self, call: &Call) -> bool {
         matches!(call.function, Function::Dequeue) && call.returned() == Some(&None)
     }
 

@@ -50,7 +50,8 @@ pub(super) fn find(items: usize, registers: &Registers) -> Option<Forced> {
     for &(one, other) in registers.session_pairs() {
         order.add(one, other);
     }
-    let mut known: Vec<Known> = registers.all.iter().map(Known::of).collect();
+    let mut known: Vec<RegisterConstraints> =
+        registers.all.iter().map(RegisterConstraints::of).collect();
     for (register, known) in registers.all.iter().zip(&known) {
         for cluster in &known.clusters {
             cluster.add_to(&mut order);
@@ -79,19 +80,19 @@ pub(super) fn find(items: usize, registers: &Registers) -> Option<Forced> {
 /// If a written value could also be the initial value, a read of that value is ambiguous. The read
 /// is known to have observed the write only if some other write definitely precedes the read, and
 /// so has replaced the initial value.
-struct Known {
-    clusters: Vec<Names>,
+struct RegisterConstraints {
+    clusters: Vec<WriteWithReads>,
     /// The clusters whose reads may have found the initial value.
-    open: Vec<Names>,
+    open: Vec<WriteWithReads>,
 }
 
 /// A write and the reads that definitely returned its value.
-struct Names {
+struct WriteWithReads {
     write: u32,
     reads: Vec<u32>,
 }
 
-impl Names {
+impl WriteWithReads {
     fn add_to(&self, order: &mut Relation) {
         for &read in &self.reads {
             order.add(self.write, read);
@@ -99,9 +100,9 @@ impl Names {
     }
 }
 
-impl Known {
+impl RegisterConstraints {
     fn of(register: &Register) -> Self {
-        let names = |cluster: &Cluster| Names {
+        let names = |cluster: &Cluster| WriteWithReads {
             write: cluster.write,
             reads: cluster.reads.clone(),
         };
@@ -114,7 +115,7 @@ impl Known {
         let certain = register.clusters.iter().filter(|it| it.is_certain);
         Self {
             clusters: certain
-                .map(|cluster| Names {
+                .map(|cluster| WriteWithReads {
                     write: cluster.write,
                     reads: Vec::new(),
                 })
@@ -140,7 +141,7 @@ impl Known {
             }
             match self.clusters.iter_mut().find(|it| it.write == open.write) {
                 Some(known) => known.reads.extend(later),
-                None => self.clusters.push(Names {
+                None => self.clusters.push(WriteWithReads {
                     write: open.write,
                     reads: later,
                 }),
@@ -150,8 +151,8 @@ impl Known {
 }
 
 /// Applies the last two rules in the module documentation to all pairs of writes to a key.
-fn apply(clusters: &[Names], order: &mut Relation) {
-    for Names { write, reads } in clusters {
+fn apply(clusters: &[WriteWithReads], order: &mut Relation) {
+    for WriteWithReads { write, reads } in clusters {
         for other in clusters.iter().map(|it| it.write) {
             if other == *write {
                 continue;

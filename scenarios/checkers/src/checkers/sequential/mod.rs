@@ -61,8 +61,8 @@ mod tests;
 use crate::history::Place;
 
 use super::linearizable::{
-    Decision, Item, Judge, Kept, Looks, Precedence, explain, undecided, without_the_useless,
-    witness,
+    CulpritLimits, Decision, Item, Judge, Kept, Precedence, explain, undecided,
+    without_unneeded_updates, witness,
 };
 use super::{Question, Ruling, Unsupported};
 
@@ -90,7 +90,7 @@ pub fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
         Decision::Violated => {
             // The search for the culprit should cost about as much as the verdict did.
             let events = until.min(question.history.end()).0;
-            let looks = Looks {
+            let looks = CulpritLimits {
                 until,
                 states_max: LOOK_STATES_MIN + 2 * judge.states + share(events),
             };
@@ -134,7 +134,7 @@ pub(super) fn decide(judge: &mut Judge<'_>, kept: &Kept, until: Place) -> Decisi
         return Decision::Holds;
     }
     let items: Vec<Item> = judge.items(kept, Precedence::Session, until);
-    let items = without_the_useless(items, judge.machine());
+    let items = without_unneeded_updates(items, judge.machine());
     let registers = match Registers::of(&items, judge.machine()) {
         Ok(registers) => registers,
         Err(Unfit::Impossible) => return Decision::Violated,

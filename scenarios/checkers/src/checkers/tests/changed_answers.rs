@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use super::replicated_stores::{Delivery, HISTORIES, Kind, Settled, histories, judged, store};
+use super::replicated_stores::{Arbitration, Delivery, HISTORIES, Kind, histories, judged, store};
 use super::with_answer;
 use crate::history::{Function, History, Operation, OperationId, Value};
 
@@ -63,8 +63,8 @@ fn would_lose(history: &History, lost: Lost) -> Vec<OperationId> {
 fn a_lost_value_breaks(lost: Lost, guarantees: &[&str]) {
     let mut changed = 0;
     for kind in [
-        store(Delivery::AtOnce, Settled::ByCommit),
-        store(Delivery::InLogOrder, Settled::ByCommit),
+        store(Delivery::AtOnce, Arbitration::ByCommit),
+        store(Delivery::InLogOrder, Arbitration::ByCommit),
     ] {
         for history in histories(kind) {
             let reads = would_lose(&history, lost);
@@ -159,7 +159,7 @@ fn appends_that_are_shown_in_the_wrong_order_are_caught() {
     let kind = Kind {
         is_list: true,
         forgets: true,
-        ..store(Delivery::Anyhow, Settled::ByCommit)
+        ..store(Delivery::Anyhow, Arbitration::ByCommit)
     };
     for history in histories(kind) {
         for guarantee in ["monotonic-writes", "writes-follow-reads"] {

@@ -35,7 +35,7 @@ pub(super) enum Delivery {
 
 /// The rule that decides which of two updates wins.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) enum Settled {
+pub(super) enum Arbitration {
     /// The update that was written later wins.
     ByCommit,
     /// The update that a replica received last wins.
@@ -51,7 +51,7 @@ pub(super) enum Settled {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Kind {
     pub(super) delivery: Delivery,
-    pub(super) settled: Settled,
+    pub(super) settled: Arbitration,
     /// Whether a session's updates reach its own replica immediately.
     pub(super) sees_own: bool,
     /// Whether each read sees only a fresh random subset of the other sessions' writes.
@@ -62,7 +62,7 @@ pub(super) struct Kind {
 
 /// Returns a store in which each session has its own replica, which shows the session's own updates
 /// and forgets nothing.
-pub(super) const fn store(delivery: Delivery, settled: Settled) -> Kind {
+pub(super) const fn store(delivery: Delivery, settled: Arbitration) -> Kind {
     Kind {
         delivery,
         settled,
@@ -120,12 +120,12 @@ impl Store {
         let update = self.updates.len();
         let key = usize::from(which) % KEYS;
         let rank = match self.kind.settled {
-            Settled::ByCommit | Settled::ByArrival => update,
-            Settled::AfterOnesOwn | Settled::AfterWhatWasRead => {
+            Arbitration::ByCommit | Arbitration::ByArrival => update,
+            Arbitration::AfterOnesOwn | Arbitration::AfterWhatWasRead => {
                 self.rank[session] + 1 + usize::from(which)
             }
         };
-        if self.kind.settled == Settled::AfterOnesOwn {
+        if self.kind.settled == Arbitration::AfterOnesOwn {
             self.rank[session] = rank;
         }
         let own = (0..update).filter(|&it| self.updates[it].session == session);
@@ -164,10 +164,10 @@ impl Store {
             .copied()
             .filter(is_shown)
             .collect();
-        if self.kind.settled != Settled::ByArrival {
+        if self.kind.settled != Arbitration::ByArrival {
             shown.sort_unstable_by_key(|&update| (self.updates[update].rank, update));
         }
-        if self.kind.settled == Settled::AfterWhatWasRead {
+        if self.kind.settled == Arbitration::AfterWhatWasRead {
             let highest = shown.last().map_or(0, |&update| self.updates[update].rank);
             self.rank[session] = self.rank[session].max(highest);
         }
@@ -264,7 +264,7 @@ const WEAKER_THAN_SEQUENTIAL: [&str; 10] = [
 
 #[test]
 fn one_copy_keeps_every_guarantee() {
-    let kind = store(Delivery::AtOnce, Settled::ByCommit);
+    let kind = store(Delivery::AtOnce, Arbitration::ByCommit);
     keeps_and_breaks(kind, &WEAKER_THAN_SEQUENTIAL, &[]);
     let stronger = [
         "sequential",
@@ -277,7 +277,7 @@ fn one_copy_keeps_every_guarantee() {
 
 #[test]
 fn replicas_that_apply_one_log_and_catch_up_to_write_are_sequential_and_late() {
-    let kind = store(Delivery::InLogOrder, Settled::ByCommit);
+    let kind = store(Delivery::InLogOrder, Arbitration::ByCommit);
     keeps_and_breaks(kind, &WEAKER_THAN_SEQUENTIAL, &["linearizable"]);
     let own_in_order = [
         "sequential",
@@ -299,7 +299,7 @@ fn causal_delivery_and_one_order_keep_causal_convergence_and_no_causal_memory() 
         "monotonic-writes",
         "writes-follow-reads",
     ];
-    let kind = store(Delivery::Causally, Settled::ByCommit);
+    let kind = store(Delivery::Causally, Arbitration::ByCommit);
     keeps_and_breaks(kind, &keeps, &["cm", "sequential", "linearizable"]);
 }
 
@@ -313,7 +313,7 @@ fn causal_delivery_and_the_order_of_arrival_keep_causal_memory_and_do_not_conver
         "monotonic-writes",
         "writes-follow-reads",
     ];
-    let kind = store(Delivery::Causally, Settled::ByArrival);
+    let kind = store(Delivery::Causally, Arbitration::ByArrival);
     keeps_and_breaks(kind, &keeps, &["ccv", "sequential", "linearizable"]);
 }
 
@@ -325,25 +325,25 @@ fn delivery_in_session_order_and_one_order_keep_pram_and_show_effects_without_ca
         "monotonic-reads",
         "monotonic-writes",
     ];
-    let kind = store(Delivery::InSessionOrder, Settled::ByCommit);
+    let kind = store(Delivery::InSessionOrder, Arbitration::ByCommit);
     keeps_and_breaks(kind, &keeps, &["consistent-prefix", "cc", "cm", "ccv"]);
 }
 
 #[test]
 fn delivery_in_session_order_and_the_order_of_arrival_keep_pram_per_process() {
-    let kind = store(Delivery::InSessionOrder, Settled::ByArrival);
+    let kind = store(Delivery::InSessionOrder, Arbitration::ByArrival);
     keeps_and_breaks(kind, &["pram-per-process"], &["pram", "cc"]);
 }
 
 #[test]
 fn delivery_in_any_order_breaks_pram_of_both_kinds() {
-    let one_order = store(Delivery::Anyhow, Settled::ByCommit);
+    let one_order = store(Delivery::Anyhow, Arbitration::ByCommit);
     keeps_and_breaks(
         one_order,
         &["read-your-writes", "monotonic-reads"],
         &["pram", "consistent-prefix"],
     );
-    let by_arrival = store(Delivery::Anyhow, Settled::ByArrival);
+    let by_arrival = store(Delivery::Anyhow, Arbitration::ByArrival);
     keeps_and_breaks(by_arrival, &[], &["pram-per-process", "pram", "cc"]);
 }
 
@@ -351,7 +351,7 @@ fn delivery_in_any_order_breaks_pram_of_both_kinds() {
 fn a_store_that_forgets_what_others_wrote_keeps_read_your_writes_and_no_monotonic_reads() {
     let kind = Kind {
         forgets: true,
-        ..store(Delivery::AtOnce, Settled::ByCommit)
+        ..store(Delivery::AtOnce, Arbitration::ByCommit)
     };
     let breaks = ["monotonic-reads", "monotonic-reads-in-real-time", "pram"];
     keeps_and_breaks(kind, &["read-your-writes"], &breaks);
@@ -361,7 +361,7 @@ fn a_store_that_forgets_what_others_wrote_keeps_read_your_writes_and_no_monotoni
 fn a_store_that_shows_ones_own_writes_late_keeps_monotonic_reads_and_no_read_your_writes() {
     let kind = Kind {
         sees_own: false,
-        ..store(Delivery::Anyhow, Settled::ByCommit)
+        ..store(Delivery::Anyhow, Arbitration::ByCommit)
     };
     let breaks = ["read-your-writes", "read-your-writes-in-real-time", "pram"];
     keeps_and_breaks(kind, &["monotonic-reads"], &breaks);
@@ -377,7 +377,7 @@ fn lists_in_an_order_that_keeps_sessions_keep_monotonic_writes_and_no_writes_fol
     let kind = Kind {
         is_list: true,
         forgets: true,
-        ..store(Delivery::Anyhow, Settled::AfterOnesOwn)
+        ..store(Delivery::Anyhow, Arbitration::AfterOnesOwn)
     };
     keeps_and_breaks(kind, &["monotonic-writes"], &["writes-follow-reads"]);
 }
@@ -388,7 +388,7 @@ fn lists_in_an_order_that_keeps_what_was_read_keep_writes_follow_reads_and_no_mo
         is_list: true,
         forgets: true,
         sees_own: false,
-        ..store(Delivery::Anyhow, Settled::AfterWhatWasRead)
+        ..store(Delivery::Anyhow, Arbitration::AfterWhatWasRead)
     };
     keeps_and_breaks(kind, &["writes-follow-reads"], &["monotonic-writes"]);
 }

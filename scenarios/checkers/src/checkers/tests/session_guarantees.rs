@@ -17,7 +17,7 @@ fn assert_holds(check: &str, history: &History) {
 
 /// Asserts that the guarantee is violated exactly once and that the witness consists of
 /// `operations`, with the offending operation last.
-fn assert_falls(check: &str, history: &History, operations: &[OperationId]) {
+fn assert_violated(check: &str, history: &History, operations: &[OperationId]) {
     let (verdict, found) = judge(check, history);
     assert_eq!(verdict.holds(), Some(false), "{check} should fall");
     assert_eq!(found.len(), 1, "{found:?}");
@@ -33,7 +33,7 @@ fn reading_nothing_after_ones_own_acknowledged_write_breaks_read_your_writes() {
     let own = s.does(ALICE, write("a"));
     s.reads(BOB, None);
     let culprit = s.reads(ALICE, None);
-    assert_falls(READ_YOUR_WRITES, &s.history, &[own, culprit]);
+    assert_violated(READ_YOUR_WRITES, &s.history, &[own, culprit]);
     assert_holds(MONOTONIC_READS, &s.history);
 }
 
@@ -75,7 +75,7 @@ fn reading_an_older_value_of_anybody_breaks_read_your_writes() {
         let older = s.does(older_writer, write("old"));
         let own = s.does(ALICE, write("new"));
         let culprit = s.reads(ALICE, Some("old"));
-        assert_falls(READ_YOUR_WRITES, &s.history, &[older, own, culprit]);
+        assert_violated(READ_YOUR_WRITES, &s.history, &[older, own, culprit]);
     }
 }
 
@@ -85,7 +85,7 @@ fn a_value_back_after_ones_own_delete_breaks_read_your_writes() {
     let older = s.does(BOB, write("old"));
     let own = s.does(ALICE, Function::Delete);
     let culprit = s.reads(ALICE, Some("old"));
-    assert_falls(READ_YOUR_WRITES, &s.history, &[older, own, culprit]);
+    assert_violated(READ_YOUR_WRITES, &s.history, &[older, own, culprit]);
 }
 
 #[test]
@@ -122,7 +122,7 @@ fn a_write_seen_before_it_was_acknowledged_is_as_old_as_its_first_reader_says() 
     let own = s.does(ALICE, write("a"));
     s.ok(slow);
     let culprit = s.reads(ALICE, Some("slow"));
-    assert_falls(READ_YOUR_WRITES, &s.history, &[slow, own, culprit]);
+    assert_violated(READ_YOUR_WRITES, &s.history, &[slow, own, culprit]);
 }
 
 #[test]
@@ -152,7 +152,7 @@ fn a_delete_that_was_over_before_explains_nothing() {
     s.does(BOB, Function::Delete);
     let own = s.does(ALICE, write("a"));
     let culprit = s.reads(ALICE, None);
-    assert_falls(READ_YOUR_WRITES, &s.history, &[own, culprit]);
+    assert_violated(READ_YOUR_WRITES, &s.history, &[own, culprit]);
 }
 
 #[test]
@@ -165,10 +165,10 @@ fn when_the_only_delete_fails_the_violation_is_found_then() {
     assert_holds(READ_YOUR_WRITES, &s.history);
     let late = s.begin(BOB, Function::Delete);
     s.fail(delete);
-    assert_falls(READ_YOUR_WRITES, &s.history, &[own, culprit]);
-    assert_falls(MONOTONIC_READS, &s.history, &[own, shown, culprit]);
+    assert_violated(READ_YOUR_WRITES, &s.history, &[own, culprit]);
+    assert_violated(MONOTONIC_READS, &s.history, &[own, shown, culprit]);
     s.ok(late);
-    assert_falls(READ_YOUR_WRITES, &s.history, &[own, culprit]);
+    assert_violated(READ_YOUR_WRITES, &s.history, &[own, culprit]);
 }
 
 #[test]
@@ -180,7 +180,7 @@ fn a_delete_that_began_after_the_read_does_not_help_when_the_first_one_fails() {
     s.does(2, Function::Delete);
     assert_holds(READ_YOUR_WRITES, &s.history);
     s.fail(delete);
-    assert_falls(READ_YOUR_WRITES, &s.history, &[own, culprit]);
+    assert_violated(READ_YOUR_WRITES, &s.history, &[own, culprit]);
 }
 
 #[test]
@@ -189,7 +189,7 @@ fn what_was_seen_and_then_not_breaks_monotonic_reads() {
     let write = s.does(BOB, write("a"));
     let first = s.reads(ALICE, Some("a"));
     let culprit = s.reads(ALICE, None);
-    assert_falls(MONOTONIC_READS, &s.history, &[write, first, culprit]);
+    assert_violated(MONOTONIC_READS, &s.history, &[write, first, culprit]);
     assert_holds(READ_YOUR_WRITES, &s.history);
 }
 
@@ -200,7 +200,7 @@ fn an_older_value_after_a_newer_one_breaks_monotonic_reads() {
     let new = s.does(BOB, write("new"));
     let first = s.reads(ALICE, Some("new"));
     let culprit = s.reads(ALICE, Some("old"));
-    assert_falls(MONOTONIC_READS, &s.history, &[old, new, first, culprit]);
+    assert_violated(MONOTONIC_READS, &s.history, &[old, new, first, culprit]);
 }
 
 #[test]
@@ -212,7 +212,7 @@ fn the_newest_value_seen_is_what_counts() {
     s.reads(ALICE, Some("one"));
     let newest = s.reads(ALICE, Some("three"));
     let culprit = s.reads(ALICE, Some("two"));
-    assert_falls(MONOTONIC_READS, &s.history, &[two, three, newest, culprit]);
+    assert_violated(MONOTONIC_READS, &s.history, &[two, three, newest, culprit]);
 }
 
 #[test]
@@ -226,7 +226,7 @@ fn going_back_and_forth_between_concurrent_values_breaks_monotonic_reads() {
     let other = s.reads(ALICE, Some("b"));
     assert_holds(MONOTONIC_READS, &s.history);
     let culprit = s.reads(ALICE, Some("a"));
-    assert_falls(MONOTONIC_READS, &s.history, &[a, first, other, culprit]);
+    assert_violated(MONOTONIC_READS, &s.history, &[a, first, other, culprit]);
 }
 
 #[test]
@@ -239,7 +239,7 @@ fn a_value_that_was_deleted_does_not_come_back() {
     assert_holds(MONOTONIC_READS, &s.history);
     let culprit = s.reads(ALICE, Some("a"));
     s.ok(delete);
-    assert_falls(MONOTONIC_READS, &s.history, &[a, first, gone, culprit]);
+    assert_violated(MONOTONIC_READS, &s.history, &[a, first, gone, culprit]);
 }
 
 #[test]
@@ -292,7 +292,7 @@ fn a_value_of_nobody_does_not_hide_a_violation() {
     s.reads(BOB, Some("thin air"));
     let own = s.does(ALICE, write("a"));
     let culprit = s.reads(ALICE, None);
-    assert_falls(READ_YOUR_WRITES, &s.history, &[own, culprit]);
+    assert_violated(READ_YOUR_WRITES, &s.history, &[own, culprit]);
 }
 
 #[test]

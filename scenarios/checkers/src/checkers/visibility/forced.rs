@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::checkers::Witness;
 use crate::checkers::acts::{ActId, Acts, Graph, Source, Why};
-use crate::checkers::causal::order::{tell_cycle, tell_pattern, thin_air_read};
+use crate::checkers::causal::order::{cycle_witness, pattern_witness, thin_air_read};
 use crate::checkers::story::{object, quote, quote_option, quote_update, their_own, user};
 use crate::history::History;
 
@@ -25,7 +25,7 @@ pub(super) struct Forced<'a> {
 /// A sequence of updates, any prefix of which can be referred to as a single node.
 #[derive(Clone, Debug)]
 pub(super) struct Prefix {
-    of: Of,
+    of: PrefixOrigin,
     updates: Vec<ActId>,
     /// For each update, the operation that makes it visible. This is either the update itself or
     /// the read that returned it.
@@ -40,7 +40,7 @@ pub(super) struct Prefix {
 
 /// The origin of the updates in a prefix.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Of {
+pub(super) enum PrefixOrigin {
     /// The updates that a session wrote, each listed once, in order of invocation.
     Written,
     /// The updates that a session read. Reading one update, then another, and then the first again
@@ -50,7 +50,7 @@ pub(super) enum Of {
 
 impl Prefix {
     /// Creates an empty prefix.
-    pub(super) const fn new(of: Of) -> Self {
+    pub(super) const fn new(of: PrefixOrigin) -> Self {
         Self {
             of,
             updates: Vec::new(),
@@ -63,7 +63,8 @@ impl Prefix {
     /// Returns the position of an update among the first `len` updates that the session wrote.
     fn place_of(&self, len: usize, update: ActId) -> Option<usize> {
         let place = self.updates[..len].partition_point(|&it| it < update);
-        let is_there = self.of == Of::Written && self.updates[..len].get(place) == Some(&update);
+        let is_there =
+            self.of == PrefixOrigin::Written && self.updates[..len].get(place) == Some(&update);
         is_there.then_some(place)
     }
 
@@ -173,7 +174,7 @@ impl<'a> Forced<'a> {
         } = self;
         if let Err(cycle) = graph.order() {
             let circle = "no single order of the updates fits";
-            found.push(tell_cycle(history, acts, &cycle, circle, guarantee));
+            found.push(cycle_witness(history, acts, &cycle, circle, guarantee));
         }
         found.sort_by_key(|witness| witness.operations.last().copied());
         (found, acts.all.len() as u64 + edges)
@@ -240,7 +241,7 @@ impl<'a> Forced<'a> {
             quote_option(reader.returned())
         );
         let why = format!("{reason}, but the read shows neither it nor anything newer");
-        let pattern = tell_pattern(history, acts, &[update, by, read], &why, self.guarantee);
+        let pattern = pattern_witness(history, acts, &[update, by, read], &why, self.guarantee);
         let summary = format!("{got}{summary}");
         self.found.push(Witness::new(
             history,

@@ -111,7 +111,7 @@ struct Live {
     /// The number of keys that have deletes and were found empty.
     ambiguous: u32,
     sessions: Pages<Session>,
-    seen: PerSession<Seen>,
+    seen: PerSession<SessionKeyState>,
     /// The state of each update, indexed by operation number. Entries for other operations are
     /// unused.
     updates: Pages<Update>,
@@ -162,7 +162,7 @@ struct Update {
 
 /// A session's reads and updates of one key.
 #[derive(Clone, Debug)]
-struct Seen {
+struct SessionKeyState {
     /// The session's last acknowledged update to the key. `knot` is a node that stands for all such
     /// updates.
     own: Option<OperationId>,
@@ -173,7 +173,7 @@ struct Seen {
     early: Vec<OperationId>,
 }
 
-impl Default for Seen {
+impl Default for SessionKeyState {
     fn default() -> Self {
         Self {
             own: None,
@@ -457,7 +457,7 @@ impl Live {
 
     /// Orders all of a session's updates to a key, other than `found` itself, before `found`.
     fn force_own(&mut self, session: SessionId, key: KeyId, found: &Operation) {
-        let Some(Seen { own, knot, .. }) = self.seen.get(session, key).cloned() else {
+        let Some(SessionKeyState { own, knot, .. }) = self.seen.get(session, key).cloned() else {
             return;
         };
         let Update { node, number, .. } = *self.update(found.id);

@@ -8,7 +8,7 @@ use crate::checkers::acts::{ActId, Acts, Judged, Objects, Source, settle};
 use crate::checkers::{Question, Ruling, Unsupported};
 use crate::history::{History, KeyId};
 
-use super::forced::{Forced, Of, Prefix};
+use super::forced::{Forced, Prefix, PrefixOrigin};
 use super::{shown, source};
 
 /// See the [module](self).
@@ -21,7 +21,7 @@ pub(crate) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
 
 /// The updates to one key that a chain has read, and the number of such updates after each
 /// operation.
-struct Seen {
+struct ReadUpdates {
     prefix: Prefix,
     after: Vec<(u32, usize)>,
     /// The last list that was read, whose elements need not be recorded again.
@@ -30,7 +30,7 @@ struct Seen {
 
 fn judge(history: &History, acts: &Acts, _: u64) -> Judged {
     let mut forced = Forced::new(history, acts, "monotonic-reads");
-    let mut seen: BTreeMap<(usize, KeyId), Seen> = BTreeMap::new();
+    let mut seen: BTreeMap<(usize, KeyId), ReadUpdates> = BTreeMap::new();
     for (id, act) in acts.all.iter().enumerate().filter(|(_, act)| act.is_read()) {
         forced.list(id);
         for &before in &act.after {
@@ -43,11 +43,13 @@ fn judge(history: &History, acts: &Acts, _: u64) -> Judged {
                 forced.visible(&mut seen.prefix, len, id);
             }
         }
-        let seen = seen.entry((act.chain, act.key)).or_insert_with(|| Seen {
-            prefix: Prefix::new(Of::Read),
-            after: Vec::new(),
-            list: Vec::new(),
-        });
+        let seen = seen
+            .entry((act.chain, act.key))
+            .or_insert_with(|| ReadUpdates {
+                prefix: Prefix::new(PrefixOrigin::Read),
+                after: Vec::new(),
+                list: Vec::new(),
+            });
         let now = shown(acts, id);
         if matches!(source(act), Some(Source::List(_))) {
             let same = now

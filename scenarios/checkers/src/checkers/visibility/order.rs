@@ -35,13 +35,13 @@ const ALIKE_MAX: usize = 24;
 /// A topological order of nodes.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Order {
-    nodes: Pages<Knot>,
+    nodes: Pages<NodeEntry>,
     edges: Pages<Edge>,
 }
 
 /// A node's position, and its most recent outgoing and incoming edges.
 #[derive(Clone, Copy, Debug)]
-struct Knot {
+struct NodeEntry {
     place: u32,
     out: u32,
     into: u32,
@@ -67,7 +67,7 @@ pub(super) enum Refused {
 }
 
 #[derive(Clone, Copy)]
-enum Way {
+enum Direction {
     Forwards,
     Backwards,
 }
@@ -76,7 +76,7 @@ impl Order {
     /// Adds a node after all the others.
     pub(super) fn node(&mut self) -> Node {
         let node = self.nodes.len() as u32;
-        self.nodes.push(Knot {
+        self.nodes.push(NodeEntry {
             place: node,
             out: NONE,
             into: NONE,
@@ -96,17 +96,17 @@ impl Order {
             }
             return Ok(());
         }
-        let after = self.reach(to, Way::Forwards, low..=high)?;
+        let after = self.reach(to, Direction::Forwards, low..=high)?;
         if after.contains(&from) {
             return Err(Refused::Circle);
         }
-        let before = self.reach(from, Way::Backwards, low..=high)?;
+        let before = self.reach(from, Direction::Backwards, low..=high)?;
         self.exchange(&before, &after);
         self.push(from, to);
         Ok(())
     }
 
-    fn knot(&self, node: Node) -> Knot {
+    fn knot(&self, node: Node) -> NodeEntry {
         *self.nodes.get(node as usize).expect("a known node")
     }
 
@@ -114,7 +114,7 @@ impl Order {
         *self.edges.get(edge as usize).expect("a known edge")
     }
 
-    fn knot_mut(&mut self, node: Node) -> &mut Knot {
+    fn knot_mut(&mut self, node: Node) -> &mut NodeEntry {
         self.nodes.get_mut(node as usize).expect("a known node")
     }
 
@@ -149,7 +149,7 @@ impl Order {
     fn reach(
         &self,
         node: Node,
-        way: Way,
+        way: Direction,
         within: std::ops::RangeInclusive<u32>,
     ) -> Result<BTreeSet<Node>, Refused> {
         let mut found = BTreeSet::from([node]);
@@ -158,8 +158,8 @@ impl Order {
         while let Some(node) = next.pop() {
             let knot = self.knot(node);
             let mut edge = match way {
-                Way::Forwards => knot.out,
-                Way::Backwards => knot.into,
+                Direction::Forwards => knot.out,
+                Direction::Backwards => knot.into,
             };
             while edge != NONE {
                 looked_at += 1;
@@ -168,8 +168,8 @@ impl Order {
                 }
                 let it = self.edge(edge);
                 let (other, following) = match way {
-                    Way::Forwards => (it.to, it.next_out),
-                    Way::Backwards => (it.from, it.next_into),
+                    Direction::Forwards => (it.to, it.next_out),
+                    Direction::Backwards => (it.from, it.next_into),
                 };
                 if within.contains(&self.knot(other).place) && found.insert(other) {
                     next.push(other);

@@ -10,7 +10,7 @@
 //! the reads-from relation, and must be acyclic, so a cycle in those two is also a violation.
 
 use crate::checkers::acts::{ActId, Acts, Clocks, Graph, Judged, Objects, Source, Why, settle};
-use crate::checkers::causal::order::tell_cycle;
+use crate::checkers::causal::order::cycle_witness;
 use crate::checkers::{Question, Ruling, Unsupported};
 use crate::history::History;
 
@@ -57,7 +57,7 @@ fn judge(history: &History, acts: &Acts, bytes: u64) -> Judged {
     }
     if let Err(cycle) = causes.order() {
         let circle = "causality forms a cycle";
-        let witness = tell_cycle(history, acts, &cycle, circle, GUARANTEE);
+        let witness = cycle_witness(history, acts, &cycle, circle, GUARANTEE);
         return (Ok(vec![witness]), states);
     }
     let (found, edges) = forced.judge();

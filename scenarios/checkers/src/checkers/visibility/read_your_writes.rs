@@ -8,7 +8,7 @@ use crate::checkers::acts::{Acts, Judged, Objects, settle};
 use crate::checkers::{Question, Ruling, Unsupported};
 use crate::history::{History, KeyId};
 
-use super::forced::{Forced, Of, Prefix};
+use super::forced::{Forced, Prefix, PrefixOrigin};
 
 /// See the [module](self).
 ///
@@ -24,7 +24,7 @@ fn judge(history: &History, acts: &Acts, _: u64) -> Judged {
     let mut written: BTreeMap<(usize, KeyId), (Prefix, Vec<u32>)> = BTreeMap::new();
     for (id, act) in acts.all.iter().enumerate() {
         if !act.is_read() {
-            let empty = || (Prefix::new(Of::Written), Vec::new());
+            let empty = || (Prefix::new(PrefixOrigin::Written), Vec::new());
             let (prefix, numbers) = written.entry((act.chain, act.key)).or_insert_with(empty);
             prefix.push(id, id);
             numbers.push(act.number);

@@ -5,7 +5,7 @@ use crate::checkers::acts::{Acts, Judged, Objects, Why, settle};
 use crate::checkers::{Question, Ruling, Unsupported};
 use crate::history::History;
 
-use super::forced::{Forced, Of, Prefix};
+use super::forced::{Forced, Prefix, PrefixOrigin};
 use super::shown;
 
 /// See the [module](self).
@@ -20,7 +20,7 @@ fn judge(history: &History, acts: &Acts, _: u64) -> Judged {
     let mut forced = Forced::new(history, acts, "writes-follow-reads");
     // Track the updates to any key that each chain has read, and the number of such updates after
     // each operation.
-    let empty = || (Prefix::new(Of::Read), Vec::new());
+    let empty = || (Prefix::new(PrefixOrigin::Read), Vec::new());
     let mut read: Vec<(Prefix, Vec<(u32, usize)>)> = Vec::new();
     read.resize_with(acts.chain_count, empty);
     for (id, act) in acts.all.iter().enumerate() {

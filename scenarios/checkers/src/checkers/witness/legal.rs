@@ -13,15 +13,15 @@ use std::collections::BTreeSet;
 use crate::checkers::Model;
 use crate::history::{Completion, Function, Operation, OperationId, Value};
 
-use super::search::{Bench, Said, sorted};
+use super::search::{CoreSearch, SubVerdict, sorted};
 
 /// The maximum number of guesses that are tried.
 const GUESSES_MAX: usize = 12;
 /// The history size, in operations, above which fewer guesses are tried, because each guess becomes
 /// expensive to check.
-const MANY: usize = 20_000;
+const MANY_OPERATIONS: usize = 20_000;
 
-impl Bench<'_> {
+impl CoreSearch<'_> {
     /// Returns the results that the culprit could legally have returned, and whether there may be
     /// more. `until` lists the operations up to and including the culprit. `rest` holds the other
     /// operations in the `Core`, whose values are also tried.
@@ -35,10 +35,14 @@ impl Bench<'_> {
         let returned = operation.returned();
         let mut guesses = self.guesses(until, culprit);
         guesses.retain(|guess| guess.as_ref() != returned);
-        let guesses_max = if until.len() > MANY { 4 } else { GUESSES_MAX };
+        let guesses_max = if until.len() > MANY_OPERATIONS {
+            4
+        } else {
+            GUESSES_MAX
+        };
         let mut more = guesses.len() > guesses_max;
         guesses.truncate(guesses_max);
-        for told in self.told_of(rest, culprit) {
+        for told in self.values_in_core(rest, culprit) {
             if told.as_ref() != returned && !guesses.contains(&told) {
                 guesses.push(told);
             }
@@ -50,10 +54,10 @@ impl Bench<'_> {
             if let Some(completed) = &mut changed.completed {
                 completed.completion = Completion::Ok(guess.clone());
             }
-            match self.said_if(&kept, &changed) {
-                Said::Explained => legal.push(guess),
-                Said::Violated(_) => {}
-                Said::Undecided => more = true,
+            match self.verdict_if(&kept, &changed) {
+                SubVerdict::Explained => legal.push(guess),
+                SubVerdict::Violated(_) => {}
+                SubVerdict::Undecided => more = true,
             }
         }
         // The guesses were tried from latest to earliest.
@@ -73,7 +77,7 @@ impl Bench<'_> {
             (Function::Read, Model::Register | Model::CasRegister) => {
                 self.left_in_register(until, culprit)
             }
-            (Function::Read, _) => self.become_of(until, culprit),
+            (Function::Read, _) => self.accumulated_values(until, culprit),
             _ => return Vec::new(),
         };
         let mut known = BTreeSet::new();
@@ -99,7 +103,7 @@ impl Bench<'_> {
 
     /// Returns the values that the operations in `rest` wrote to or read from the culprit's
     /// register.
-    fn told_of(&self, rest: &[OperationId], culprit: OperationId) -> Vec<Option<Value>> {
+    fn values_in_core(&self, rest: &[OperationId], culprit: OperationId) -> Vec<Option<Value>> {
         let history = self.question.history;
         let is_register = matches!(
             self.question.setting.model,
@@ -160,7 +164,11 @@ impl Bench<'_> {
     /// Returns the values produced by applying the updates to the initial value in order of
     /// completion. The first value reflects the updates that ended before the culprit began, and
     /// each subsequent value reflects one more update.
-    fn become_of(&self, until: &[OperationId], culprit: OperationId) -> Vec<Option<Value>> {
+    fn accumulated_values(
+        &self,
+        until: &[OperationId],
+        culprit: OperationId,
+    ) -> Vec<Option<Value>> {
         let history = self.question.history;
         let setting = self.question.setting;
         let returned = history.operation(culprit).returned();

@@ -70,11 +70,11 @@ pub use lines::WitnessLines;
 use crate::history::{OperationId, Value};
 
 use super::fingerprint::Fingerprints;
-use super::story::{Clock, StoryFormat, tell, tell_by, tell_in, values};
+use super::story::{Clock, StoryFormat, describe_in_story, describe_with_clock, tell, values};
 use super::unwritten::failed_source;
 use super::{Check, InitialState, Question, Witness, linearizable, sequential};
 use reason::Explanation;
-use search::Bench;
+use search::CoreSearch;
 
 /// The guarantees whose checkers search for an order. These checkers can report only that no order
 /// exists, with no better explanation.
@@ -112,7 +112,7 @@ impl Core {
 /// operations in the checker's own proof, with the culprit last. Returns `None` if `check` finds no
 /// violation within the budget, or relies on the replicas' final contents.
 pub fn minimise(question: &Question<'_>, check: Check, hint: &[OperationId]) -> Option<Core> {
-    Bench::new(question, check).core(hint)
+    CoreSearch::new(question, check).core(hint)
 }
 
 /// Reduces a violation found by `check` to a minimal set of operations, and explains it. The
@@ -126,7 +126,7 @@ pub fn explain(
     found: &Witness,
     clock: Clock<'_>,
 ) -> Witness {
-    let mut bench = Bench::for_guarantee(question, guarantee, check);
+    let mut bench = CoreSearch::for_guarantee(question, guarantee, check);
     let Some(core) = bench.core(&found.operations) else {
         return retell(question, found, clock);
     };
@@ -157,7 +157,7 @@ pub fn explain(
     };
     let story = operations
         .iter()
-        .map(|&id| tell_in(history, id, format))
+        .map(|&id| describe_in_story(history, id, format))
         .chain(explanation.reasons())
         .collect();
     let at = culprit.completed.as_ref().map_or(found.at, |c| c.at);
@@ -181,7 +181,7 @@ pub fn retell(question: &Question<'_>, found: &Witness, clock: Clock<'_>) -> Wit
     for &id in &found.operations {
         let told = fingerprints.remove_unneeded(&tell(question.history, id));
         for line in found.story.iter_mut().filter(|line| **line == told) {
-            *line = fingerprints.remove_unneeded(&tell_by(question.history, id, clock));
+            *line = fingerprints.remove_unneeded(&describe_with_clock(question.history, id, clock));
         }
     }
     found

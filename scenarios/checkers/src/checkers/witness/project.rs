@@ -15,7 +15,7 @@ pub(super) struct SubHistory {
 
 /// The role of an operation in a sub-history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Part {
+enum Inclusion {
     Kept,
     /// The operation may take effect at any time after its invocation, in a session of its own, or
     /// not at all.
@@ -30,18 +30,22 @@ pub(super) fn project(
     optional: &[OperationId],
     changed: Option<&Operation>,
 ) -> SubHistory {
-    let mut events: Vec<(Place, OperationId, Part)> = Vec::new();
+    let mut events: Vec<(Place, OperationId, Inclusion)> = Vec::new();
     for &id in kept {
-        events.push((whole.invoked(id), id, Part::Kept));
-        events.extend(whole.completed(id).map(|place| (place, id, Part::Kept)));
+        events.push((whole.invoked(id), id, Inclusion::Kept));
+        events.extend(
+            whole
+                .completed(id)
+                .map(|place| (place, id, Inclusion::Kept)),
+        );
     }
     events.extend(
         optional
             .iter()
-            .map(|&id| (whole.invoked(id), id, Part::Optional)),
+            .map(|&id| (whole.invoked(id), id, Inclusion::Optional)),
     );
     events.sort_unstable();
-    let mut making = Making {
+    let mut making = SubHistoryBuilder {
         whole,
         made: SubHistory {
             history: History::new(),
@@ -85,27 +89,27 @@ impl Numbers {
     }
 }
 
-struct Making<'a> {
+struct SubHistoryBuilder<'a> {
     whole: &'a History,
     made: SubHistory,
     processes: Numbers,
     sessions: Numbers,
 }
 
-impl Making<'_> {
-    fn invoke(&mut self, id: OperationId, part: Part) {
+impl SubHistoryBuilder<'_> {
+    fn invoke(&mut self, id: OperationId, part: Inclusion) {
         let operation = self.whole.operation(id);
         let (process, session) = match part {
-            Part::Kept => (
+            Inclusion::Kept => (
                 self.processes.of(operation.process.0),
                 self.sessions.of(operation.session.0),
             ),
             // A lock operation keeps its session, because only the holder can release a lock.
-            Part::Optional if is_of_lock(&operation.function) => (
+            Inclusion::Optional if is_of_lock(&operation.function) => (
                 self.processes.fresh(),
                 self.sessions.of(operation.session.0),
             ),
-            Part::Optional => (self.processes.fresh(), self.sessions.fresh()),
+            Inclusion::Optional => (self.processes.fresh(), self.sessions.fresh()),
         };
         self.made.history.invoke(Invocation {
             process: ProcessId(process),

@@ -189,7 +189,7 @@ impl Explanation<'_> {
             return Some(siblings_reason(count));
         }
         let saw = sight(culprit)?;
-        let past = Past {
+        let past = SeenValue {
             question,
             order: self.order(),
             core,
@@ -319,7 +319,7 @@ fn sources(history: &History, culprit: &Operation, value: Option<&Value>) -> Vec
 }
 
 /// The facts about the value that the culprit saw.
-struct Past<'a> {
+struct SeenValue<'a> {
     question: &'a Question<'a>,
     /// The order that the guarantee must respect.
     order: Order,
@@ -329,7 +329,7 @@ struct Past<'a> {
     sources: Vec<OperationId>,
 }
 
-impl Past<'_> {
+impl SeenValue<'_> {
     fn is_initial(&self) -> bool {
         match self.question.setting.initial_state {
             InitialState::Given => self.saw == self.question.setting.initial.as_ref(),

@@ -25,7 +25,7 @@ pub(super) struct Updates<'a> {
 
 /// The observations that the kept operations make of one key.
 #[derive(Debug, Default)]
-struct Sight<'a> {
+struct Observations<'a> {
     /// The observed values, where `None` stands for an absent value.
     values: BTreeSet<Option<&'a Value>>,
     /// The observed texts and lists, to which an append may have contributed.
@@ -73,7 +73,7 @@ impl<'a> Updates<'a> {
         kept: &[OperationId],
         changed: Option<&Operation>,
     ) -> Vec<OperationId> {
-        let mut sights: BTreeMap<KeyId, Sight<'_>> = BTreeMap::new();
+        let mut sights: BTreeMap<KeyId, Observations<'_>> = BTreeMap::new();
         for &id in kept {
             let sight = sights.entry(self.history.key_id(id)).or_default();
             let changed = changed.filter(|changed| changed.id == id);
@@ -99,7 +99,7 @@ impl<'a> Updates<'a> {
 
     /// Returns the updates of `key` that produce the observed values. For each kind of update, it
     /// returns no more than could be observed.
-    fn seen<'s>(&'s self, key: KeyId, mut sight: Sight<'s>) -> Vec<OperationId> {
+    fn seen<'s>(&'s self, key: KeyId, mut sight: Observations<'s>) -> Vec<OperationId> {
         let function = |id: OperationId| &self.history.operation(id).function;
         if !sight.wholes.is_empty() {
             let in_sight = |id: &OperationId| sight.may_show(function(*id));
@@ -139,7 +139,7 @@ impl<'a> Updates<'a> {
     }
 }
 
-impl<'a> Sight<'a> {
+impl<'a> Observations<'a> {
     fn look(&mut self, operation: &'a Operation, setting: &'a Setting) {
         self.observers += 1;
         if let Some(expected) = expectation(&operation.function) {

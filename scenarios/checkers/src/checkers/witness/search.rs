@@ -13,7 +13,7 @@ use super::relevance::Updates;
 use super::{Core, SEARCHED};
 
 /// The state of a search for a `Core` in one history, including the cost so far.
-pub(super) struct Bench<'a> {
+pub(super) struct CoreSearch<'a> {
     pub(super) question: &'a Question<'a>,
     check: Check,
     pub(super) updates: Updates<'a>,
@@ -28,14 +28,14 @@ pub(super) struct Bench<'a> {
 
 /// A checker's verdict on a sub-history.
 #[derive(Debug)]
-pub(super) enum Said {
+pub(super) enum SubVerdict {
     /// The sub-history violates the guarantee no matter how the omitted operations are restored.
     Violated(Box<Witness>),
     Explained,
     Undecided,
 }
 
-impl Said {
+impl SubVerdict {
     pub(super) fn is_violated(&self) -> bool {
         matches!(self, Self::Violated(_))
     }
@@ -44,12 +44,12 @@ impl Said {
 /// The divisor that limits each sub-history to a fraction of the budget.
 const SHARE: u64 = 16;
 /// The number of passes over the whole history that the total cost limit allows for.
-const LOOKS: u64 = 24;
+const PASSES_MAX: u64 = 24;
 /// The maximum number of operations in a usable hint. A longer hint is too vague to help in finding
 /// the `Core`.
 const HINT_MAX: usize = 64;
 
-impl<'a> Bench<'a> {
+impl<'a> CoreSearch<'a> {
     pub(super) fn new(question: &'a Question<'a>, check: Check) -> Self {
         let budget = question.setting.budget;
         let share = Budget {
@@ -67,7 +67,7 @@ impl<'a> Bench<'a> {
             updates: Updates::new(question.history, question.setting),
             setting,
             cost: 0,
-            cost_max: (budget.states / 2).saturating_add(events.saturating_mul(LOOKS)),
+            cost_max: (budget.states / 2).saturating_add(events.saturating_mul(PASSES_MAX)),
             is_hurried: false,
         }
     }
@@ -89,13 +89,13 @@ impl<'a> Bench<'a> {
 
     /// Checks the sorted operations in `kept`, allowing all other operations to be restored in any
     /// way.
-    pub(super) fn said(&mut self, kept: &[OperationId]) -> Said {
+    pub(super) fn verdict(&mut self, kept: &[OperationId]) -> SubVerdict {
         let optional = self.updates.relevant(kept, None);
         self.ask(&project(self.question.history, kept, &optional, None))
     }
 
-    /// Checks the operations in `kept` as `said` does, but with one of them replaced by `changed`.
-    pub(super) fn said_if(&mut self, kept: &[OperationId], changed: &Operation) -> Said {
+    /// Checks the operations in `kept` as `verdict` does, but with one of them replaced by `changed`.
+    pub(super) fn verdict_if(&mut self, kept: &[OperationId], changed: &Operation) -> SubVerdict {
         let optional = self.updates.relevant(kept, Some(changed));
         self.ask(&project(
             self.question.history,
@@ -105,9 +105,9 @@ impl<'a> Bench<'a> {
         ))
     }
 
-    fn ask(&mut self, sub: &SubHistory) -> Said {
+    fn ask(&mut self, sub: &SubHistory) -> SubVerdict {
         if self.cost >= self.cost_max {
-            return Said::Undecided;
+            return SubVerdict::Undecided;
         }
         let mut setting = self.setting.clone();
         if self.is_hurried {
@@ -122,22 +122,22 @@ impl<'a> Bench<'a> {
         let ruled = (self.check)(&question);
         self.cost += sub.history.len() as u64;
         let Ok(ruling) = ruled else {
-            return Said::Undecided;
+            return SubVerdict::Undecided;
         };
         self.cost += ruling.states;
         match ruling.finding {
-            Finding::Holds => Said::Explained,
-            Finding::Undecided(_) => Said::Undecided,
-            Finding::Violated { first, .. } => Said::Violated(first),
+            Finding::Holds => SubVerdict::Explained,
+            Finding::Undecided(_) => SubVerdict::Undecided,
+            Finding::Violated { first, .. } => SubVerdict::Violated(first),
         }
     }
 
     /// Returns the checker's own witness for the operations in `core`, if the checker finds a
     /// violation in them.
     pub(super) fn judge_of(&mut self, core: &[OperationId]) -> Option<Box<Witness>> {
-        match self.said(&sorted(core.iter().copied())) {
-            Said::Violated(witness) => Some(witness),
-            Said::Explained | Said::Undecided => None,
+        match self.verdict(&sorted(core.iter().copied())) {
+            SubVerdict::Violated(witness) => Some(witness),
+            SubVerdict::Explained | SubVerdict::Undecided => None,
         }
     }
 
@@ -151,11 +151,11 @@ impl<'a> Bench<'a> {
         // Reads are dropped first, because the write of a value is more informative than another
         // read of it.
         window.sort_by_key(|&id| {
-            let said_at = Reverse(self.said_at(id));
+            let said_at = Reverse(self.constraint_position(id));
             (!self.question.history.operation(id).is_update(), said_at)
         });
         let rest = ddmin::fewest(window, &mut |count, make| {
-            (0..count).find(|&index| self.said(&with(make(index), culprit)).is_violated())
+            (0..count).find(|&index| self.verdict(&with(make(index), culprit)).is_violated())
         });
         let is_minimal = self.is_minimal(&rest, culprit);
         let (legal, more_legal) = self.legal(&scope[..=until], &rest, culprit);
@@ -187,7 +187,7 @@ impl<'a> Bench<'a> {
             let in_keys = |operation: &&Operation| keys.contains(&history.key_id(operation.id));
             let speaking = history.operations().filter(in_keys).filter(says_something);
             let mut scope: Vec<OperationId> = speaking.map(|operation| operation.id).collect();
-            scope.sort_by_key(|&id| self.said_at(id));
+            scope.sort_by_key(|&id| self.constraint_position(id));
             scope
         };
         scopes.into_iter().map(operations).collect()
@@ -195,7 +195,7 @@ impl<'a> Bench<'a> {
 
     /// Returns the position at which an operation constrains the history. This is its end if it
     /// succeeded, and its start otherwise.
-    fn said_at(&self, id: OperationId) -> Place {
+    fn constraint_position(&self, id: OperationId) -> Place {
         let history = self.question.history;
         let ended = history.operation(id).is_ok().then(|| history.completed(id));
         ended.flatten().unwrap_or_else(|| history.invoked(id))
@@ -240,7 +240,7 @@ impl<'a> Bench<'a> {
     }
 
     fn violates_until(&mut self, scope: &[OperationId], count: usize) -> bool {
-        self.said(&sorted(scope[..count].iter().copied()))
+        self.verdict(&sorted(scope[..count].iter().copied()))
             .is_violated()
     }
 
@@ -250,22 +250,22 @@ impl<'a> Bench<'a> {
     fn window(&mut self, until: &[OperationId], hint: &[OperationId]) -> Option<Vec<OperationId>> {
         let (&culprit, before) = until.split_last()?;
         let is_before = |id: &OperationId| {
-            let place = self.said_at(*id);
+            let place = self.constraint_position(*id);
             before
-                .binary_search_by_key(&place, |&other| self.said_at(other))
+                .binary_search_by_key(&place, |&other| self.constraint_position(other))
                 .is_ok()
         };
         // A long hint is not useful.
         let hint = hint.iter().take(HINT_MAX + 1).copied();
         let hinted: Vec<OperationId> = hint.filter(is_before).collect();
-        if hinted.len() <= HINT_MAX && self.said(&with(hinted.clone(), culprit)).is_violated() {
+        if hinted.len() <= HINT_MAX && self.verdict(&with(hinted.clone(), culprit)).is_violated() {
             return Some(hinted);
         }
         let mut count = 1;
         loop {
             let near: Vec<OperationId> = before.iter().rev().take(count).copied().collect();
             let window = self.with_sources(near, culprit, before);
-            if self.said(&with(window.clone(), culprit)).is_violated() {
+            if self.verdict(&with(window.clone(), culprit)).is_violated() {
                 return Some(window);
             }
             if count >= before.len() {
@@ -285,7 +285,7 @@ impl<'a> Bench<'a> {
     ) -> Vec<OperationId> {
         let history = self.question.history;
         let mut known: BTreeSet<OperationId> = near.iter().copied().chain([culprit]).collect();
-        let last = before.last().map(|&id| self.said_at(id));
+        let last = before.last().map(|&id| self.constraint_position(id));
         let mut window = near;
         let mut index = 0;
         // The added updates may have sources too.
@@ -294,7 +294,7 @@ impl<'a> Bench<'a> {
             for value in seen(history.operation(id)) {
                 let sources = self.updates.of(history.key_id(id), value);
                 // If many updates produce the same value, take only the last few.
-                let in_time = |id: &&OperationId| Some(self.said_at(**id)) <= last;
+                let in_time = |id: &&OperationId| Some(self.constraint_position(**id)) <= last;
                 for &source in sources.iter().rev().filter(in_time).take(4) {
                     if known.insert(source) {
                         window.push(source);
@@ -312,7 +312,7 @@ impl<'a> Bench<'a> {
         (0..rest.len()).all(|left_out| {
             let mut others = rest.to_vec();
             others.remove(left_out);
-            matches!(self.said(&with(others, culprit)), Said::Explained)
+            matches!(self.verdict(&with(others, culprit)), SubVerdict::Explained)
         })
     }
 }

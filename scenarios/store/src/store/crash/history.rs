@@ -234,13 +234,13 @@ impl Running<'_> {
                 }
             }
         }
-        self.believe();
-        self.look(random)
+        self.record_durability_claim();
+        self.check_reads(random)
     }
 
     /// Records which writes the engine reports as durable, so that the crash images can be checked
     /// against that report.
-    fn believe(&mut self) {
+    fn record_durability_claim(&mut self) {
         let durable = self.engine.stats().durable;
         let claimed = self
             .history
@@ -282,7 +282,7 @@ impl Running<'_> {
     }
 
     /// Checks the current value of one key, and occasionally the full contents of the snapshots.
-    fn look(&mut self, random: &mut Stream) -> Result<(), Violation> {
+    fn check_reads(&mut self, random: &mut Stream) -> Result<(), Violation> {
         let key = self.mix.key(random);
         let now = self.history.states.last().expect("the empty one");
         let got = self.engine.get(self.disk.as_disk(), &key, None)?;

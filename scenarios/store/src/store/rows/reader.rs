@@ -170,7 +170,7 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Reader<F> {
     }
 
     /// Detects the format of the file, unless it was specified.
-    fn look(&mut self) -> Result<(), Box<Diagnostic>> {
+    fn detect_form(&mut self) -> Result<(), Box<Diagnostic>> {
         while self.form.is_none() {
             let is_over = !self.fill()?;
             let begin = self.text.trim_ascii_start();
@@ -186,7 +186,7 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Reader<F> {
     }
 
     fn next_row(&mut self) -> Result<Option<KeyValue>, Box<Diagnostic>> {
-        self.look()?;
+        self.detect_form()?;
         loop {
             let Some((at, length)) = self.piece()? else {
                 if self.form == Some(Form::Csv) && self.separator.is_none() {

@@ -13,7 +13,7 @@ const EDGE: f64 = 26.0;
 /// The extra width, in steps, of a gap in which many operations are omitted.
 const BREAK: f64 = 2.5;
 /// The minimum number of omitted operations that causes a gap to be widened.
-const MANY: u32 = 20;
+const BREAK_SKIPPED_MIN: u32 = 20;
 
 /// The horizontal axis of a timeline.
 #[derive(Debug)]
@@ -92,7 +92,7 @@ fn parts(timeline: &Timeline<'_>, shown: &Shown) -> Vec<f64> {
             Clock::Times => (gap(index) as f64 / usual).min(2.0),
             Clock::Lines(_) => 0.0,
         };
-        let left_out = if shown.skipped[index] >= MANY {
+        let left_out = if shown.skipped[index] >= BREAK_SKIPPED_MIN {
             BREAK
         } else {
             0.0

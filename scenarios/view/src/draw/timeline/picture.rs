@@ -64,7 +64,7 @@ fn description(timeline: &Timeline<'_>, shown: &Shown) -> String {
         extent(timeline, shown)
     );
     for fault in timeline.faults.iter().take(FAULTS_LISTED_MAX) {
-        words.push_str(&format!(" Fault: {}.", spell(timeline, fault)));
+        words.push_str(&format!(" Fault: {}.", describe_fault(timeline, fault)));
     }
     if let Some((guarantee, witness)) = timeline.fallen {
         words.push_str(&format!(" {guarantee} is violated: {}", witness.summary));
@@ -97,7 +97,7 @@ fn extent(timeline: &Timeline<'_>, shown: &Shown) -> String {
 }
 
 /// Describes a fault and the interval during which it was active.
-fn spell(timeline: &Timeline<'_>, fault: &FaultMark) -> String {
+fn describe_fault(timeline: &Timeline<'_>, fault: &FaultMark) -> String {
     let name = |moment: super::Moment| timeline.clock.name(moment.at, moment.place);
     match fault.to {
         Some(to) if to == fault.from => format!("{} ({})", fault.what, name(fault.from)),
@@ -158,7 +158,7 @@ impl Drawing<'_> {
                 width: (right - left).max(3.0),
                 height: bottom - top,
             };
-            let words = spell(self.timeline, fault);
+            let words = describe_fault(self.timeline, fault);
             self.canvas.group(&words, |canvas| {
                 canvas.area("band", area, 0.0);
                 for x in [left, right] {
@@ -449,7 +449,7 @@ fn caption(pen: &mut Pen<'_>, timeline: &Timeline<'_>, shown: &Shown, labels_lef
     }
     if !timeline.faults.is_empty() {
         let told = timeline.faults.iter().take(FAULTS_LISTED_MAX);
-        let told: Vec<String> = told.map(|fault| spell(timeline, fault)).collect();
+        let told: Vec<String> = told.map(|fault| describe_fault(timeline, fault)).collect();
         let more = timeline.faults.len() - told.len();
         let more = match more {
             0 => String::new(),

@@ -4,7 +4,7 @@ use crate::checkers::models::Machine;
 
 use super::super::item::{Duty, Item};
 use super::super::links::Links;
-use super::Asked;
+use super::QueriedItem;
 
 /// The whole-state reads that constrain the operations leading up to them.
 #[derive(Debug, Default)]
@@ -24,7 +24,7 @@ impl Goals {
         items: &[Item],
         machine: &dyn Machine,
         objects: usize,
-        asked: Option<Asked<'_>>,
+        asked: Option<QueriedItem<'_>>,
     ) -> Self {
         let is_asked = |n: usize| asked.is_some_and(|a| a.item == n);
         let goal = |n: usize| {
@@ -51,7 +51,7 @@ impl Goals {
             found.is_goal[n] = true;
         }
         for (n, item) in items.iter().enumerate() {
-            if !machine.grows(item.call) && !machine.only_asks(item.call) {
+            if !machine.grows(item.call) && !machine.is_read_only(item.call) {
                 found.resets.append(head(n), n as u32);
                 found.is_reset[n] = true;
             }

@@ -31,7 +31,7 @@ pub(in crate::checkers) enum Outcome {
 /// An item for which the search should find all legal responses, instead of checking a given
 /// response.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Asked<'a> {
+pub(super) struct QueriedItem<'a> {
     /// The index of the item. The item must have happened, and its call must not specify a
     /// response.
     pub(super) item: usize,
@@ -87,7 +87,7 @@ pub(super) struct Search<'a> {
     waits: Vec<u32>,
     waiters: Vec<Vec<u32>>,
 
-    asked: Option<Asked<'a>>,
+    asked: Option<QueriedItem<'a>>,
     /// The index of the response that the queried item gave on the current path.
     answered: Option<usize>,
     pub(super) answers: Vec<Option<Value>>,
@@ -136,7 +136,7 @@ impl<'a> Search<'a> {
         earlier: &[(u32, u32)],
         machine: &'a mut dyn Machine,
         budget: Budget,
-        asked: Option<Asked<'a>>,
+        asked: Option<QueriedItem<'a>>,
     ) -> Self {
         let items = items.to_vec();
         let lanes = items.iter().map(|i| i.lane + 1).max().unwrap_or(1);
@@ -360,7 +360,7 @@ impl<'a> Search<'a> {
                     if item.duty == Duty::Must
                         && !is_asked
                         && self.waits[(node / 2) as usize] == 0
-                        && self.machine.only_asks(item.call)
+                        && self.machine.is_read_only(item.call)
                     {
                         let held = self.held.get(item.object);
                         if self.machine.step(held, item.call) == Some(held) {
@@ -412,7 +412,7 @@ impl<'a> Search<'a> {
     }
 
     /// Applies the queried item at this position, with whatever response it would give here.
-    fn ask(&mut self, asked: Asked<'_>) -> bool {
+    fn ask(&mut self, asked: QueriedItem<'_>) -> bool {
         let item = self.items[asked.item];
         let held = self.held.get(item.object);
         let answer = self.machine.answer(held, asked.function);

@@ -1,7 +1,7 @@
 //! Checks that one hard key does not prevent the other keys from being checked, and that the
 //! earliest violation is reported.
 
-use crate::checkers::linearizable::Looks;
+use crate::checkers::linearizable::CulpritLimits;
 use proptest::prelude::*;
 
 use super::{Kind, on_kinds, question, setting, show};
@@ -91,7 +91,8 @@ fn first_of_all(history: &History, model: Model) -> Option<OperationId> {
         let mut kept = judge.everything();
         kept.retain(|&(id, _)| history.key_id(id).0 as usize == key);
         if judge.judge(&kept, Precedence::RealTime) == linearizable::Decision::Violated {
-            culprits.push(explain(&mut judge, &kept, Precedence::RealTime, Looks::ALL).culprit);
+            culprits
+                .push(explain(&mut judge, &kept, Precedence::RealTime, CulpritLimits::ALL).culprit);
         }
     }
     culprits.into_iter().min_by_key(|&id| history.completed(id))

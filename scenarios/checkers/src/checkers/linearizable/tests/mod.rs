@@ -419,7 +419,12 @@ fn the_culprit_is_one_demand_too_many_and_its_legal_answers_are_all_found() {
             }
             let mut judge = Judge::new(history, &setting(model)).expect("known functions");
             let kept = judge.everything();
-            let impossible = explain(&mut judge, &kept, Precedence::RealTime, super::Looks::ALL);
+            let impossible = explain(
+                &mut judge,
+                &kept,
+                Precedence::RealTime,
+                super::CulpritLimits::ALL,
+            );
             let end = history
                 .completed(impossible.culprit)
                 .expect("culprits have ended");

@@ -100,14 +100,15 @@ fn nothing_can_be_left_out_of_a_core() {
 fn the_culprit_is_where_it_became_impossible() {
     for_each_core(|history, setting, core| {
         let culprit = core.culprit();
-        let said = |id: OperationId| match history.operation(id).is_ok() {
+        let completion = |id: OperationId| match history.operation(id).is_ok() {
             true => history.completed(id).expect("it has ended"),
             false => history.invoked(id),
         };
-        let end = said(culprit);
+        let end = completion(culprit);
         let until = |last: bool| -> Vec<OperationId> {
-            let ended =
-                |o: &&crate::history::Operation| said(o.id) < end || last && said(o.id) == end;
+            let ended = |o: &&crate::history::Operation| {
+                completion(o.id) < end || last && completion(o.id) == end
+            };
             history.operations().filter(ended).map(|o| o.id).collect()
         };
         let can_be = |kept: &[OperationId]| {

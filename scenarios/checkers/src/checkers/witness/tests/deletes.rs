@@ -4,7 +4,7 @@
 use seedbed_sim::Instant;
 
 use crate::checkers::models::table::mix;
-use crate::checkers::witness::search::Bench;
+use crate::checkers::witness::search::CoreSearch;
 use crate::checkers::{Finding, Question, Setting, guarantee, sequential};
 use crate::history::sketch::{Sketch, write};
 use crate::history::{Function, History};
@@ -71,7 +71,7 @@ fn the_ladder_and_its_stories_cost_a_few_passes_over_a_history_with_deletes() {
             if !guarantee::is_in_lattice(entry.name) {
                 continue;
             }
-            let mut bench = Bench::for_guarantee(&question, entry.name, entry.check());
+            let mut bench = CoreSearch::for_guarantee(&question, entry.name, entry.check());
             assert!(bench.core(&first.operations).is_some(), "{}", entry.name);
             let cost = standing.states + bench.cost;
             assert!(cost < 200_000, "{seed}: {} cost {cost}", entry.name);
