@@ -325,9 +325,10 @@ fn parse_guarantees(words: impl Iterator<Item = String>) -> Result<Guarantees, S
         }
     }
     let is_whole = !asked.scenario.is_empty() && asked.seeds > 0 && !asked.ways.is_empty();
-    match is_whole {
-        true => Ok(asked),
-        false => Err("`guarantees` needs a scenario, seeds, and a way at least".into()),
+    if is_whole {
+        Ok(asked)
+    } else {
+        Err("`guarantees` needs a scenario, seeds, and a way at least".into())
     }
 }
 

@@ -177,9 +177,12 @@ fn command(run: &Run) -> String {
 /// Returns the command that a reader would type to get the same comparison.
 fn comparison(compare: &Compare) -> String {
     let is_plain = |text: &str| !text.contains([' ', '"', '{', '[']);
-    let settings = compare.typed.iter().map(|typed| match is_plain(typed) {
-        true => format!(" --set {typed}"),
-        false => format!(" --set '{typed}'"),
+    let settings = compare.typed.iter().map(|typed| {
+        if is_plain(typed) {
+            format!(" --set {typed}")
+        } else {
+            format!(" --set '{typed}'")
+        }
     });
     let settings: String = settings.collect();
     format!(

@@ -33,9 +33,10 @@ pub(crate) fn meets_its_expectations(name: &str) {
         "lag/long-read",
         "quorum/sibling-explosion",
     ];
-    let seeds = match is_long.iter().any(|it| name.starts_with(it)) {
-        true => LONG_SEEDS,
-        false => SEEDS,
+    let seeds = if is_long.iter().any(|it| name.starts_with(it)) {
+        LONG_SEEDS
+    } else {
+        SEEDS
     };
     for seed in seeds {
         let report = run(text(name), seed);

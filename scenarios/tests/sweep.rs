@@ -16,16 +16,20 @@ fn header(seeds: &str, until: Until, shard: &str) -> Header {
 
 /// Returns a synthetic result for a seed. Its line depends only on the seed.
 fn ran(seed: u64, failing: bool) -> Ran {
-    let outcome = |bad| match bad {
-        true => Outcome::Violated,
-        false => Outcome::Holds,
+    let outcome = |bad| {
+        if bad {
+            Outcome::Violated
+        } else {
+            Outcome::Holds
+        }
     };
     let line = Line {
         seed,
         failing,
-        unmet: match failing {
-            true => vec!["durability holds".to_owned()],
-            false => Vec::new(),
+        unmet: if failing {
+            vec!["durability holds".to_owned()]
+        } else {
+            Vec::new()
         },
         verdicts: vec![
             (

@@ -336,9 +336,12 @@ fn benches(c: &mut Criterion) {
         return group.finish();
     };
     let all = published(&data);
-    let model = |name: &str| match name.starts_with('c') {
-        true => Model::AppendKv,
-        false => Model::CasRegister,
+    let model = |name: &str| {
+        if name.starts_with('c') {
+            Model::AppendKv
+        } else {
+            Model::CasRegister
+        }
     };
     let mut slowest = (std::time::Duration::ZERO, "");
     for (name, history) in &all {

@@ -103,12 +103,13 @@ fn run(
         asked += 1;
         let key = Bytes::from(format!("k{:06}", number.wrapping_mul(7_919) % keys));
         let draw = number.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32;
-        let operation = match draw % 100 < reads_percent {
-            true => kv::Operation::Get { key },
-            false => kv::Operation::Put {
+        let operation = if draw % 100 < reads_percent {
+            kv::Operation::Get { key }
+        } else {
+            kv::Operation::Put {
                 key,
                 value: Bytes::from(vec![b'v'; 100]),
-            },
+            }
         };
         let path = PathKey::of_name("client", number);
         let request = kv::Request::new(operation, None);

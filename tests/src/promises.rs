@@ -130,15 +130,16 @@ end = "2400ms"
 "#
         )
     };
-    let loads = match mode.single_writers {
-        false => load("client", 4, "", 50),
-        true => ["a", "b"]
+    let loads = if !mode.single_writers {
+        load("client", 4, "", 50)
+    } else {
+        ["a", "b"]
             .map(|name| {
                 let prefix = format!(", prefix = \"{name}-\"");
                 let writer = load(&format!("writer-{name}"), 1, &prefix, 20);
                 writer + &load(&format!("reader-{name}"), 2, &prefix, 100)
             })
-            .concat(),
+            .concat()
     };
     let kinds = match beyond {
         Some(Step::Fault(kind)) => format!("[\"{kind}\", \"partition\"]"),

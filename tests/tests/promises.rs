@@ -148,9 +148,10 @@ fn the_page_on_replication_says_what_each_mode_promises() {
             mode.copies.to_string(),
             mode.down_max.to_string(),
             mode.budget.to_string(),
-            match beyond.is_empty() {
-                true => "–".to_owned(),
-                false => beyond.join("; "),
+            if beyond.is_empty() {
+                "–".to_owned()
+            } else {
+                beyond.join("; ")
             },
         ]);
     }

@@ -79,9 +79,10 @@ impl<T> Calls<T> {
     /// Rejects an operation that is not supported by a log of whole values. Also rejects an
     /// oversized operation, or a write when the write queue is full.
     pub(super) fn check(&self, operation: &Operation, size: StoredSize) -> Result<(), Reason> {
-        match operation.is_plain() {
-            true => self.check_size(operation, size),
-            false => Err(Reason::Refused),
+        if operation.is_plain() {
+            self.check_size(operation, size)
+        } else {
+            Err(Reason::Refused)
         }
     }
 
@@ -162,9 +163,10 @@ impl<T> Calls<T> {
     ) -> Option<OpenCall<T>> {
         call.cancel_timers(cx);
         cx.reply(call.request, outcome);
-        match call.is_write {
-            true => self.waiting.pop_front(),
-            false => None,
+        if call.is_write {
+            self.waiting.pop_front()
+        } else {
+            None
         }
     }
 

@@ -193,9 +193,10 @@ impl Copy {
     /// persist its data and therefore still needs the copy.
     pub fn settle(self, disk: &mut dyn Disk, is_needed: bool) -> Result<(), EngineError> {
         self.frames.close(disk)?;
-        match is_needed {
-            true => disk.rename(WHOLE_NAME, BASE_NAME)?,
-            false => disk.remove(WHOLE_NAME)?,
+        if is_needed {
+            disk.rename(WHOLE_NAME, BASE_NAME)?
+        } else {
+            disk.remove(WHOLE_NAME)?
         }
         Ok(disk.sync_dir()?)
     }

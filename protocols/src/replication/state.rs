@@ -409,9 +409,10 @@ impl State {
         log: &mut ReplicatedLog,
         to: LogIndex,
     ) -> Result<(), EngineError> {
-        match log.is_recent(self.applied) {
-            true => self.apply(disk, log.recent(self.applied, to)),
-            false => self.replay(disk, log, to),
+        if log.is_recent(self.applied) {
+            self.apply(disk, log.recent(self.applied, to))
+        } else {
+            self.replay(disk, log, to)
         }
     }
 

@@ -247,9 +247,10 @@ impl Forms {
     }
 
     fn stranger(&self, byte: u8) -> Box<LocatedProblem> {
-        let shown = match byte.is_ascii() {
-            true => quoted(&char::from(byte).to_string()),
-            false => "this".to_owned(),
+        let shown = if byte.is_ascii() {
+            quoted(&char::from(byte).to_string())
+        } else {
+            "this".to_owned()
         };
         let (message, expected) = match self.list {
             List::Closed => (

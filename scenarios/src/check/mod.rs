@@ -96,9 +96,10 @@ impl<'a> Case<'a> {
 
     /// Returns the clock used in explanations. It uses line numbers if the file has no times.
     fn clock(&self) -> Clock<'a> {
-        match self.imported.has_times {
-            true => Clock::Times,
-            false => Clock::Lines(self.imported.lines()),
+        if self.imported.has_times {
+            Clock::Times
+        } else {
+            Clock::Lines(self.imported.lines())
         }
     }
 }

@@ -68,9 +68,10 @@ fn is_time(term: &Term) -> bool {
 fn undecided(judge: Judge, terms: Terms) -> Standing {
     let others = judge.terms.iter().filter(|term| !is_time(term));
     let others: Vec<String> = others.map(|term| format!("`{}`", term.name())).collect();
-    let bound = match terms.are_plain() {
-        true => "no bound was given, and the",
-        false => "the",
+    let bound = if terms.are_plain() {
+        "no bound was given, and the"
+    } else {
+        "the"
     };
     let reason = format!(
         "{bound} history has no timestamps, so durations are unknown; it can be checked only by {}",

@@ -97,9 +97,10 @@ fn quantile(share: f64) -> f64 {
     let (mut low, mut high) = (-10.0, 10.0);
     for _ in 0..64 {
         let middle = (low + high) / 2.0;
-        match below(middle) < share {
-            true => low = middle,
-            false => high = middle,
+        if below(middle) < share {
+            low = middle
+        } else {
+            high = middle
         }
     }
     (low + high) / 2.0

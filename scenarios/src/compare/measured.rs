@@ -102,9 +102,10 @@ fn find(measure: &str) -> &'static MeasureEntry {
 
 impl Compared {
     fn new(title: String, entry: &'static MeasureEntry, subject: Subject) -> Self {
-        let better = match THE_MORE_THE_BETTER.contains(&entry.name) {
-            true => Better::More,
-            false => Better::Less,
+        let better = if THE_MORE_THE_BETTER.contains(&entry.name) {
+            Better::More
+        } else {
+            Better::Less
         };
         Self {
             title,

@@ -71,9 +71,10 @@ pub(crate) fn range(unit: &str, difference: &Difference) -> String {
         }
     };
     let (low, high) = (signed(low), signed(high));
-    match low == high {
-        true => format!("{low}{name}"),
-        false => format!("{low} to {high}{name}"),
+    if low == high {
+        format!("{low}{name}")
+    } else {
+        format!("{low} to {high}{name}")
     }
 }
 
@@ -89,9 +90,10 @@ pub(crate) fn finding(finding: Finding) -> &'static str {
 /// Describes a design in one line.
 pub(crate) fn design(settings: &[Chosen]) -> String {
     let settings: Vec<String> = settings.iter().map(Chosen::to_string).collect();
-    match settings.is_empty() {
-        true => "the unchanged file".to_owned(),
-        false => settings.join(", "),
+    if settings.is_empty() {
+        "the unchanged file".to_owned()
+    } else {
+        settings.join(", ")
     }
 }
 

@@ -1,6 +1,11 @@
 //! Reads, writes and simplifies the settings that a protocol has
 //! [declared](seedbed_protocols::settings).
 
+#![allow(
+    clippy::redundant_closure_for_method_calls,
+    reason = "a path to a method of `Value` is not generic over the value's lifetime"
+)]
+
 use seedbed_protocols::settings::{Form, Setting};
 
 use crate::file::fields::{

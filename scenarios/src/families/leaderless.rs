@@ -305,9 +305,10 @@ fn read_changes(
         };
         let before = all.iter().rev().find(|it| it.node == node);
         if before.is_some_and(|it| it.joins == joins) {
-            let message = match joins {
-                true => "names a replica that is already a member at that time",
-                false => "names a replica that has already left at that time",
+            let message = if joins {
+                "names a replica that is already a member at that time"
+            } else {
+                "names a replica that has already left at that time"
             };
             replica.wrong(message, |problem| {
                 problem.expected("a replica that joins and leaves in turn")

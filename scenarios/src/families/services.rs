@@ -80,9 +80,10 @@ pub(crate) fn read_services(
     let mut services = Vec::new();
     for table in root.tables("service", "a service", SERVICES_MAX) {
         let id = node_id(replica_count + services.len());
-        let named = match table.says("kind", "outside-store") {
-            true => Named::OutsideStore(id),
-            false => Named::Service(id),
+        let named = if table.says("kind", "outside-store") {
+            Named::OutsideStore(id)
+        } else {
+            Named::Service(id)
         };
         let name = read_name(&table, named, names);
         let site = read_site(&table, names);

@@ -140,11 +140,14 @@ fn read_load(value: &Value<'_>, loads: &[Load]) -> Option<String> {
     if loads.iter().all(|load| load.name != name) {
         let names = || loads.iter().map(|load| load.name.as_str());
         let message = format!("is {}, but there is no such load", quoted(name));
-        value.wrong(&message, |problem| match loads.is_empty() {
-            true => problem.expected("no `load`: the file has none"),
-            false => problem
-                .expected(alternatives(names()))
-                .did_you_mean(nearest(name, names())),
+        value.wrong(&message, |problem| {
+            if loads.is_empty() {
+                problem.expected("no `load`: the file has none")
+            } else {
+                problem
+                    .expected(alternatives(names()))
+                    .did_you_mean(nearest(name, names()))
+            }
         });
         return None;
     }

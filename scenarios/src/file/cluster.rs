@@ -1,5 +1,10 @@
 //! Reads `[cluster]`, `[[node]]` and `[[client]]`.
 
+#![allow(
+    clippy::redundant_closure_for_method_calls,
+    reason = "a path to a method of `Value` is not generic over the value's lifetime"
+)]
+
 use seedbed_sim::{ClockConfig, NodeId, Span};
 
 use super::disk::{Disk, disk_fields};

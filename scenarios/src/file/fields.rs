@@ -11,6 +11,11 @@
 //! table's [`fields!`]. A test also requires an example of the field in `examples/`. Rules that
 //! involve several fields, or the rest of the file, belong in the table's reader.
 
+#![allow(
+    clippy::redundant_closure_for_method_calls,
+    reason = "a path to a method of `Value` is not generic over the value's lifetime"
+)]
+
 use std::ops::RangeInclusive;
 
 use seedbed_sim::Span;

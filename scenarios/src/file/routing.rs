@@ -66,9 +66,10 @@ pub(super) fn strategy(routing: Routing) -> (&'static str, Routing) {
 
 /// Reads a routing setting for a cluster with `replica_count` replicas.
 pub(super) fn read(value: &Value<'_>, replica_count: usize) -> Option<Routing> {
-    let routing = match value.is_table() {
-        true => read_table(value.table("a routing")?)?,
-        false => value.one_of(STRATEGIES)?,
+    let routing = if value.is_table() {
+        read_table(value.table("a routing")?)?
+    } else {
+        value.one_of(STRATEGIES)?
     };
     if routing != Routing::Leader && replica_count == 1 {
         value.wrong("sends reads to followers, but there are none", |problem| {

@@ -214,18 +214,20 @@ pub(super) fn terms_of(
         }
         Err(error) => problems.report(|| syntax_problem(&error)),
     }
-    match problems.is_empty() {
-        true => Ok(terms),
-        false => Err(problems.into_errors("the terms", &text)),
+    if problems.is_empty() {
+        Ok(terms)
+    } else {
+        Err(problems.into_errors("the terms", &text))
     }
 }
 
 /// Formats a name as a TOML key, quoting it only if necessary.
 fn key(name: &str) -> String {
     let is_bare = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
-    match !name.is_empty() && name.chars().all(is_bare) {
-        true => name.to_owned(),
-        false => basic_string(name),
+    if !name.is_empty() && name.chars().all(is_bare) {
+        name.to_owned()
+    } else {
+        basic_string(name)
     }
 }
 

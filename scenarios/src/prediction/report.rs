@@ -119,9 +119,10 @@ impl Report {
         let predictions = quorums.map(|(quorum, counts)| {
             let sample = Cumulative::from(counts);
             assert_eq!(sample.count(), inputs.samples, "a batch is missing");
-            let visible_after = match quorum.is_strict() {
-                true => FRESH_LEVELS.map(at_once).into(),
-                false => percentiles(&sample, &FRESH_LEVELS),
+            let visible_after = if quorum.is_strict() {
+                FRESH_LEVELS.map(at_once).into()
+            } else {
+                percentiles(&sample, &FRESH_LEVELS)
             };
             Prediction {
                 quorum: *quorum,
@@ -197,9 +198,10 @@ impl Prediction {
     pub fn fresh(&self, after: Span) -> Probability {
         let probability = probability(self.sample.count_within(after), self.sample.count());
         // Strict quorums are always fresh, so there is no uncertainty.
-        let low = match self.quorum.is_strict() {
-            true => probability.value,
-            false => probability.low,
+        let low = if self.quorum.is_strict() {
+            probability.value
+        } else {
+            probability.low
         };
         Probability { low, ..probability }
     }

@@ -127,9 +127,10 @@ impl Cell {
             let line = first + part(rise, eighth << 61);
             sample.abs_diff(line) <= sample / 10_000 + 1
         };
-        match (1..8).all(is_on_line) {
-            true => Self::Line { first, rise },
-            false => Self::Curved,
+        if (1..8).all(is_on_line) {
+            Self::Line { first, rise }
+        } else {
+            Self::Curved
         }
     }
 }

@@ -77,10 +77,9 @@ impl Sites {
     /// replica.
     pub(super) fn longer(&self, client: usize) -> Vec<u64> {
         let between = self.between.as_nanos();
-        let far = self.of_replicas().map(|site| match site == client {
-            true => 0,
-            false => between,
-        });
+        let far = self
+            .of_replicas()
+            .map(|site| if site == client { 0 } else { between });
         far.collect()
     }
 }

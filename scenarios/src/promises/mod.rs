@@ -176,9 +176,10 @@ impl fmt::Display for Budget {
     /// Describes only the ways in which this budget differs from the baseline that all budgets
     /// share.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let replaced = match self.followers_are_replaced {
-            true => "followers that lose their disks",
-            false => "no disk is lost",
+        let replaced = if self.followers_are_replaced {
+            "followers that lose their disks"
+        } else {
+            "no disk is lost"
         };
         match self.clock_error_ppm {
             None => f.write_str(replaced),

@@ -252,13 +252,14 @@ pub(super) fn failovers(out: &mut Page, report: &Report) {
             before,
             ..
         } = failover;
-        let head = match leader == before {
-            true => format!("{leader} leads again"),
-            false => format!(
+        let head = if leader == before {
+            format!("{leader} leads again")
+        } else {
+            format!(
                 "{} takes over from {}",
                 label_in_role(leader, NamedRole::Leader),
                 label_when_deposed(before)
-            ),
+            )
         };
         out.paragraph("", &format!("Epoch {epoch}: {head}"));
         out.paragraph("  outage       ", &outage(failover));
@@ -346,15 +347,14 @@ fn parked(failover: &FailoverReport) -> String {
     let mut words = format!("{} of {}", failover.parked.len(), failover.lost);
     let mut at = "";
     for update in failover.parked.iter().take(PARKED_SHOWN) {
-        match update.replica == at {
-            true => words.push_str(", "),
-            false => {
-                let _ = write!(
-                    words,
-                    ", at {}: ",
-                    label_in_role(&update.replica, NamedRole::Follower)
-                );
-            }
+        if update.replica == at {
+            words.push_str(", ")
+        } else {
+            let _ = write!(
+                words,
+                ", at {}: ",
+                label_in_role(&update.replica, NamedRole::Follower)
+            );
         }
         at = &update.replica;
         let _ = match &update.value {

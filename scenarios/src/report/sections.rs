@@ -124,9 +124,10 @@ fn heading(section: &ProtocolSection) -> String {
 }
 
 fn chart(out: &mut Page, section: &ProtocolSection, view: &SectionView) {
-    let title = match view.aside.is_empty() {
-        true => heading(section),
-        false => format!("{}: {}", heading(section), view.aside),
+    let title = if view.aside.is_empty() {
+        heading(section)
+    } else {
+        format!("{}: {}", heading(section), view.aside)
     };
     out.section(&shorten(&title, COLUMNS));
     let names = view.bars.rows.iter().map(|row| width(&row.name));
@@ -162,9 +163,10 @@ fn rows(out: &mut Page, view: &SectionView, name: &dyn Fn(&str) -> String) {
         let boxes: String = cells.iter().map(|cell| cell.sign).collect();
         // An unnamed row annotates the row above, so its note directly follows the positions that
         // it refers to.
-        let boxes = match row.name.is_empty() {
-            true => boxes,
-            false => pad(&boxes, columns.count()),
+        let boxes = if row.name.is_empty() {
+            boxes
+        } else {
+            pad(&boxes, columns.count())
         };
         out.paragraph(&format!("{}{boxes}  ", name(&row.name)), &row.note);
     }

@@ -23,9 +23,10 @@ pub(super) fn with_slots(doing: String, log: Option<Retained>, names: &[String])
     });
     let slots: Vec<String> = slots.collect();
     let slots = format!("log {}: {}", bytes(log.bytes), slots.join(", "));
-    match doing.is_empty() {
-        true => slots,
-        false => format!("{doing}; {slots}"),
+    if doing.is_empty() {
+        slots
+    } else {
+        format!("{doing}; {slots}")
     }
 }
 

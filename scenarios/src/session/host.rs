@@ -253,10 +253,11 @@ impl Play {
         assert!(at <= now, "what is planned for {at} can't be done at {now}");
         if planned == Planned::GiveUp {
             let why = format!("it did not settle within {}", self.plan.scenario.settle);
-            self.lifecycle.phase = Phase::Over(match self.is_idle {
+            self.lifecycle.phase = Phase::Over(if self.is_idle {
                 // Replicas that differ and have no work left will never converge.
-                true => Ending::Settled,
-                false => Ending::Unsettled(why),
+                Ending::Settled
+            } else {
+                Ending::Unsettled(why)
             });
             return;
         }

@@ -59,9 +59,10 @@ pub(super) fn view(plan: &Plan, core: &Core, window: Window, cache: &mut ViewCac
         in_flight: message_views(core),
         log: latest_log_lines(plan, core, window),
         storage: super::insides::views(plan, core, window),
-        sections: match window.logs {
-            true => charts(plan, core, cache),
-            false => Vec::new(),
+        sections: if window.logs {
+            charts(plan, core, cache)
+        } else {
+            Vec::new()
         },
         expectations: expectation_views(plan, core),
     }
@@ -126,13 +127,12 @@ fn node_view(plan: &Plan, core: &Core, id: NodeId) -> NodeView {
                 };
                 let leads = process.and_then(|it| it.progress().leads);
                 let is_waiting = leads.is_some_and(|it| it.acknowledged < durable);
-                let doing = match is_waiting {
-                    true => {
-                        let configuration = plan.scenario.configuration_at(cluster.now());
-                        let mode = cluster.acknowledges(configuration, Some(id), &plan.names);
-                        event_text::with_mode(doing, &mode)
-                    }
-                    false => doing,
+                let doing = if is_waiting {
+                    let configuration = plan.scenario.configuration_at(cluster.now());
+                    let mode = cluster.acknowledges(configuration, Some(id), &plan.names);
+                    event_text::with_mode(doing, &mode)
+                } else {
+                    doing
                 };
                 event_text::with_slots(doing, log, &plan.names)
             }

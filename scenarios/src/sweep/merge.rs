@@ -110,9 +110,10 @@ fn gap(from: u64, to: u64, whole: &Header, beside: &Header) -> String {
 fn foreign(header: &Header, first: &Header, first_name: &str) -> Option<String> {
     if header.scenario_hash != first.scenario_hash {
         let (this, that) = (&header.scenario, &first.scenario);
-        return Some(match this == that {
-            true => format!("this sweep used a different version of {this} than {first_name}"),
-            false => format!("this is a sweep of {this}, but {first_name} is a sweep of {that}"),
+        return Some(if this == that {
+            format!("this sweep used a different version of {this} than {first_name}")
+        } else {
+            format!("this is a sweep of {this}, but {first_name} is a sweep of {that}")
         });
     }
     // The same text under another name or path is the same scenario.

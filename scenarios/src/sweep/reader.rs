@@ -44,10 +44,10 @@ impl Reader {
     pub fn take(&mut self, text: &str) -> Result<Line, String> {
         let line = Line::from_json(text)?;
         if self.is_complete() {
-            let why = match self.found_first {
-                true => "the sweep ends at the first failing seed, which was the previous one"
-                    .to_owned(),
-                false => format!("its seeds are {}", self.header.own_seeds()),
+            let why = if self.found_first {
+                "the sweep ends at the first failing seed, which was the previous one".to_owned()
+            } else {
+                format!("its seeds are {}", self.header.own_seeds())
             };
             return Err(format!(
                 "seed {} does not belong in this file: {why}",

@@ -52,9 +52,12 @@ impl FromStr for Seeds {
             )
         };
         let (from, to) = text.split_once("..").ok_or_else(wrong)?;
-        let number = |text: &str| match text.bytes().all(|b| b.is_ascii_digit()) {
-            true => text.parse().map_err(|_| wrong()),
-            false => Err(wrong()),
+        let number = |text: &str| {
+            if text.bytes().all(|b| b.is_ascii_digit()) {
+                text.parse().map_err(|_| wrong())
+            } else {
+                Err(wrong())
+            }
         };
         let seeds = Self {
             from: number(from)?,

@@ -47,9 +47,10 @@ fn written_out(text: &str, is_written_out: impl Fn(char) -> bool) -> Cow<'_, str
     }
     let mut out = String::with_capacity(text.len() + 8);
     for c in text.chars() {
-        match is_written_out(c) {
-            true => push_written_out(&mut out, c),
-            false => out.push(c),
+        if is_written_out(c) {
+            push_written_out(&mut out, c)
+        } else {
+            out.push(c)
         }
     }
     Cow::Owned(out)

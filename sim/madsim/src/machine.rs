@@ -11,7 +11,7 @@ use seedbed_sim::{
 };
 use tokio::sync::Notify;
 
-use crate::wire::{Packet, DueOutcome, Wire};
+use crate::wire::{DueOutcome, Packet, Wire};
 
 /// An item in a node's inbox.
 pub(crate) enum Item<P: Process> {

@@ -69,9 +69,10 @@ async fn play<P: Hosted>(staged: Staged<P>) -> Report {
     let cluster = Cluster::start_with_disk_times(spec, play.disk_times()).await;
     let replicas = || (0..replica_count as u32).map(NodeId);
     while let Some(next) = play.next_at() {
-        let until = match play.is_settling() {
-            true => next.min(cluster.now() + SETTLE_POLL_INTERVAL),
-            false => next,
+        let until = if play.is_settling() {
+            next.min(cluster.now() + SETTLE_POLL_INTERVAL)
+        } else {
+            next
         };
         cluster.wait(until).await;
         for answer in cluster.take_answers() {

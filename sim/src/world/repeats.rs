@@ -137,9 +137,10 @@ impl<P: Process> World<P> {
                 follows = true;
                 self.pass_anew(index, &mut envelope, observer);
             }
-            let arrives_at = match follows {
-                false => due,
-                true => self.now.max(envelope.left_at + envelope.travels),
+            let arrives_at = if !follows {
+                due
+            } else {
+                self.now.max(envelope.left_at + envelope.travels)
             };
             self.put_in_order(envelope, arrives_at);
         }

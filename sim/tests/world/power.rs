@@ -124,9 +124,10 @@ fn a_node_that_is_down_already_dies_no_second_time_and_comes_up_when_both_are_ov
         lab.until(30);
         assert_eq!(crashes(&lab).len(), 1);
         let off = lab.world.faults()[1].id;
-        let (first, second) = match switch_first {
-            true => (off, crash),
-            false => (crash, off),
+        let (first, second) = if switch_first {
+            (off, crash)
+        } else {
+            (crash, off)
         };
         lab.lift(first);
         lab.until(40);

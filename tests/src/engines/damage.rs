@@ -199,9 +199,10 @@ fn rows_of(disk: &mut SimDisk, opening: &Opening) -> Result<Model, StoreError> {
         is_ascending &= last.as_ref().is_none_or(|last| *last < copy(key));
         last = Some(copy(key));
         rows.insert(copy(key), copy(value));
-        match is_ascending {
-            true => ControlFlow::Continue(()),
-            false => ControlFlow::Break(()),
+        if is_ascending {
+            ControlFlow::Continue(())
+        } else {
+            ControlFlow::Break(())
         }
     })?;
     assert!(is_ascending, "a scan goes back at {last:?}");

@@ -86,9 +86,10 @@ impl Subject for Ours {
                 from: Some(&from),
                 to: None,
             };
-            let most = match self.is_unordered {
-                true => limit,
-                false => AT_ONCE.min(limit - count),
+            let most = if self.is_unordered {
+                limit
+            } else {
+                AT_ONCE.min(limit - count)
             };
             let (disk, out) = (&mut self.disk, &mut self.found);
             next = self

@@ -161,9 +161,10 @@ fn size_mib(folder: &Path) -> anyhow::Result<f64> {
             let Ok(found) = entry.metadata() else {
                 continue;
             };
-            sum += match found.is_dir() {
-                true => bytes(&entry.path())?,
-                false => found.len(),
+            sum += if found.is_dir() {
+                bytes(&entry.path())?
+            } else {
+                found.len()
             };
         }
         Ok(sum)

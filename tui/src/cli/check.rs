@@ -104,9 +104,10 @@ fn warn_about_null_reads(options: &CheckOptions, imported: &Imported, setting: &
 
 /// Returns the name of a file as shown in messages.
 fn name(path: &Path) -> String {
-    match path.as_os_str() == STDIN {
-        true => "standard input".to_owned(),
-        false => path.display().to_string(),
+    if path.as_os_str() == STDIN {
+        "standard input".to_owned()
+    } else {
+        path.display().to_string()
     }
 }
 

@@ -82,9 +82,10 @@ pub(super) fn compare(scenario: &str, options: &Options) -> anyhow::Result<Exit>
         Format::Json => comparison.to_json() + "\n",
     };
     print_as(options.format, &answer)?;
-    Ok(match comparison.is_whole() {
-        true => Exit::Done,
-        false => Exit::NotAsExpected,
+    Ok(if comparison.is_whole() {
+        Exit::Done
+    } else {
+        Exit::NotAsExpected
     })
 }
 

@@ -77,9 +77,10 @@ pub(super) fn screen(model: &Model, path: Option<&Path>) -> anyhow::Result<Vec<u
 /// Infers the image format from a file name.
 fn by_name(path: Option<&Path>) -> ImageFormat {
     let ending = path.and_then(Path::extension);
-    match ending.is_some_and(|ending| ending.eq_ignore_ascii_case("png")) {
-        true => ImageFormat::Png,
-        false => ImageFormat::Svg,
+    if ending.is_some_and(|ending| ending.eq_ignore_ascii_case("png")) {
+        ImageFormat::Png
+    } else {
+        ImageFormat::Svg
     }
 }
 

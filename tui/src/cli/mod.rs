@@ -136,9 +136,10 @@ fn perform(command: Option<Command>) -> anyhow::Result<Exit> {
         Some(Command::List { format }) => list(format),
         Some(Command::Show { which, settings }) => {
             let source = Source::find(&which.scenario)?;
-            print_file(&match settings.is_empty() {
-                true => source.text()?,
-                false => compare::changed(&source, &settings)?,
+            print_file(&if settings.is_empty() {
+                source.text()?
+            } else {
+                compare::changed(&source, &settings)?
             })?;
             Ok(Exit::Done)
         }
@@ -204,9 +205,10 @@ fn perform(command: Option<Command>) -> anyhow::Result<Exit> {
                 (false, true) => sweep::Existing::Replace,
                 (false, false) => sweep::Existing::Keep,
             },
-            repeat: match check_determinism {
-                true => Repeat::Compare,
-                false => Repeat::Once,
+            repeat: if check_determinism {
+                Repeat::Compare
+            } else {
+                Repeat::Once
             },
             format,
         }),

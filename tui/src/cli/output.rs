@@ -180,9 +180,10 @@ impl OutputFile {
             .map_err(io::IntoInnerError::into_error)
             .with_context(told)?;
         file.as_file().sync_all().with_context(told)?;
-        let renamed = match self.replace {
-            true => file.persist(&self.path),
-            false => file.persist_noclobber(&self.path),
+        let renamed = if self.replace {
+            file.persist(&self.path)
+        } else {
+            file.persist_noclobber(&self.path)
         };
         renamed.map_err(|e| e.error).with_context(told)?;
         Ok(())

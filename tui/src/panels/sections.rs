@@ -271,9 +271,10 @@ fn axis(
         };
         let last = lines.last_mut().expect("there is a line");
         let taken = text::width(last);
-        match taken <= name + column {
-            true => last.push_str(&" ".repeat(name + column - taken)),
-            false => lines.push(" ".repeat(name + column)),
+        if taken <= name + column {
+            last.push_str(&" ".repeat(name + column - taken))
+        } else {
+            lines.push(" ".repeat(name + column))
         }
         let last = lines.last_mut().expect("there is a line");
         last.push_str(&words);
@@ -287,9 +288,10 @@ fn row_line(model: &Model, row: &RowView, columns: Columns, name: usize) -> Line
     let named = !row.name.is_empty();
     let cells = columns.cells(row);
     // The note of an unnamed row directly follows the positions that it describes.
-    let gap = match named {
-        true => columns.count().saturating_sub(cells.len()) + 2,
-        false => 1,
+    let gap = if named {
+        columns.count().saturating_sub(cells.len()) + 2
+    } else {
+        1
     };
     let name = text::left(&text::fit(&row.name, name - 1), name);
     let mut spans = vec![Span::styled(name, model.theme.style(Tint::Strong))];

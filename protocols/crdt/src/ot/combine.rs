@@ -42,7 +42,7 @@ impl TextOperation {
                     match (before, after) {
                         (_, ComponentSlice::Retain(_)) => composed.push(before),
                         (ComponentSlice::Retain(count), _) => {
-                            composed.push(ComponentSlice::Delete(count))
+                            composed.push(ComponentSlice::Delete(count));
                         }
                         // The second operation deletes text that the first inserted, so the two
                         // cancel out.

@@ -144,7 +144,7 @@ impl TextOperation {
             (Some(Component::Insert(last)), ComponentSlice::Insert(text)) => last.push_str(text),
             (_, ComponentSlice::Retain(count)) => self.components.push(Component::Retain(count)),
             (_, ComponentSlice::Insert(text)) => {
-                self.components.push(Component::Insert(text.to_owned()))
+                self.components.push(Component::Insert(text.to_owned()));
             }
             (_, ComponentSlice::Delete(count)) => self.components.push(Component::Delete(count)),
         }

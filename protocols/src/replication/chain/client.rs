@@ -168,10 +168,11 @@ impl Client {
             return;
         };
         let reason = Reason::WrongNode;
-        let outcome = match open.is_write {
+        let outcome = if open.is_write {
             // An earlier copy of the write may have arrived while the replica was the head.
-            true => Outcome::Info(reason),
-            false => Outcome::Fail(reason),
+            Outcome::Info(reason)
+        } else {
+            Outcome::Fail(reason)
         };
         self.end(open, outcome, cx);
     }

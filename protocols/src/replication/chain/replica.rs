@@ -265,9 +265,10 @@ impl Replica {
                 life: self.life,
                 at: cx.clock(),
             },
-            settled: match self.has_settled() {
-                true => self.epoch(),
-                false => Epoch::default(),
+            settled: if self.has_settled() {
+                self.epoch()
+            } else {
+                Epoch::default()
             },
             ready: self.ready(),
         };

@@ -78,9 +78,10 @@ impl Replica {
     ) -> Handled {
         let (tree, rings) = (&self.store.tree, &self.rings);
         let is_near = rings.nodes.contains(&from);
-        let own: Vec<Segment> = match is_near {
-            true => Vec::new(),
-            false => rings.segments_of(self.coordinator.epoch, self.id).collect(),
+        let own: Vec<Segment> = if is_near {
+            Vec::new()
+        } else {
+            rings.segments_of(self.coordinator.epoch, self.id).collect()
         };
         let differs = |(segment, root): &&(Segment, u64)| {
             tree.root(*segment) != *root && (is_near || own.binary_search(segment).is_ok())
@@ -152,9 +153,10 @@ impl Replica {
             self.merge(key, record, cx)?;
             self.confirm_tombstone(from, key, record, cx)?;
         }
-        match wanted.is_empty() {
-            true => Ok(()),
-            false => self.send_records(from, wanted, Arc::new([]), cx),
+        if wanted.is_empty() {
+            Ok(())
+        } else {
+            self.send_records(from, wanted, Arc::new([]), cx)
         }
     }
 

@@ -96,9 +96,10 @@ impl Cells {
                 for (name, cell) in &mut self.cells {
                     // If the client has not read the value, the delete applies to the versions that
                     // the coordinator has.
-                    let read = match name == VALUE && !context.is_empty() {
-                        true => context.clone(),
-                        false => cell.context(),
+                    let read = if name == VALUE && !context.is_empty() {
+                        context.clone()
+                    } else {
+                        cell.context()
                     };
                     let read = if name == COUNTER {
                         read

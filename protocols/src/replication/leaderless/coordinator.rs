@@ -201,9 +201,10 @@ impl Coordinator {
     }
 
     fn send(&mut self, to: NodeId, message: Message, cx: &mut Cx<'_>) {
-        match to == self.id {
-            true => self.to_self.push_back(message),
-            false => cx.send(to, message),
+        if to == self.id {
+            self.to_self.push_back(message)
+        } else {
+            cx.send(to, message)
         }
     }
 
@@ -265,9 +266,10 @@ impl Coordinator {
 
     /// Returns the rings used for reads if `is_read` is true, and otherwise those used for writes.
     fn rings_of(&self, is_read: bool) -> &[Ring] {
-        match is_read {
-            true => std::slice::from_ref(self.rings.of_reads(self.epoch)),
-            false => self.rings.of_writes(self.epoch),
+        if is_read {
+            std::slice::from_ref(self.rings.of_reads(self.epoch))
+        } else {
+            self.rings.of_writes(self.epoch)
         }
     }
 
@@ -299,9 +301,12 @@ impl Coordinator {
             let replicas = self.replicas(index).into_owned();
             let request = &mut self.requests[index];
             let is_repairing = request.stage == Stage::Repairing;
-            let is_open = |it: &ContactedNode| match is_repairing {
-                true => !it.is_current,
-                false => it.answered_at.is_none(),
+            let is_open = |it: &ContactedNode| {
+                if is_repairing {
+                    !it.is_current
+                } else {
+                    it.answered_at.is_none()
+                }
             };
             let asked = &mut request.asked;
             asked.retain(|it| it.answered_at.is_some() || replicas.contains(&it.replica));
@@ -461,9 +466,10 @@ impl Coordinator {
         let request = &self.requests[index];
         let is_over = request.stage == Stage::Answered
             && request.asked.iter().all(|it| it.answered_at.is_some());
-        let mut finished = match is_over {
-            true => self.finish(index, cx),
-            false => Finished::default(),
+        let mut finished = if is_over {
+            self.finish(index, cx)
+        } else {
+            Finished::default()
         };
         finished.answer = answer;
         finished
@@ -530,13 +536,15 @@ impl Coordinator {
         let is_read = request.task.write.is_none();
         // The client has not seen the values that are concurrent with its write, so its next write
         // must not replace them.
-        let context = match is_read || record.is_one_value() {
-            true => record.context(&self.settings),
-            false => CausalContext::default(),
+        let context = if is_read || record.is_one_value() {
+            record.context(&self.settings)
+        } else {
+            CausalContext::default()
         };
-        let content = match is_read {
-            true => record.content().map(Content::into_bytes),
-            false => None,
+        let content = if is_read {
+            record.content().map(Content::into_bytes)
+        } else {
+            None
         };
         Answer {
             caller: request.task.caller.clone(),

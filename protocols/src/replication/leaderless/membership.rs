@@ -244,9 +244,10 @@ impl Replica {
                 return Ok(());
             }
         };
-        match is_over && rings.is_majority(epoch, |node| leads.adopted.contains(&node)) {
-            true => self.take_step(cx),
-            false => Ok(()),
+        if is_over && rings.is_majority(epoch, |node| leads.adopted.contains(&node)) {
+            self.take_step(cx)
+        } else {
+            Ok(())
         }
     }
 

@@ -304,15 +304,17 @@ fn push_row(name: &[u8], versions: &[u8], out: &mut Vec<u8>) {
 fn check_row(name: &[u8], versions: &[u8]) -> Result<(), String> {
     if name == TIMES {
         let times = UpdateTimes::decode(versions).map_err(|error| error.to_string())?;
-        return match times == UpdateTimes::default() {
-            true => Err("update times without an actor".to_owned()),
-            false => Ok(()),
+        return if times == UpdateTimes::default() {
+            Err("update times without an actor".to_owned())
+        } else {
+            Ok(())
         };
     }
     let versions = EncodedVersions::new(versions).map_err(|error| error.to_string())?;
-    match versions.values().any(|it| it.len() < HEADER_BYTES) {
-        true => Err("a version without a timestamp".to_owned()),
-        false => Ok(()),
+    if versions.values().any(|it| it.len() < HEADER_BYTES) {
+        Err("a version without a timestamp".to_owned())
+    } else {
+        Ok(())
     }
 }
 

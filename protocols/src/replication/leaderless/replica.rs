@@ -418,16 +418,18 @@ impl Replica {
         }
         let conflicts = self.config.settings.conflicts;
         if conflicts != Conflicts::LastReceived && record.covers(&own) {
-            return match own.covers(record) {
-                true => Ok(()),
-                false => self.put(key, record, cx),
+            return if own.covers(record) {
+                Ok(())
+            } else {
+                self.put(key, record, cx)
             };
         }
         let mut merged = own.clone();
         merged.merge(record, conflicts);
-        match merged == own {
-            true => Ok(()),
-            false => self.put(key, &merged, cx),
+        if merged == own {
+            Ok(())
+        } else {
+            self.put(key, &merged, cx)
         }
     }
 

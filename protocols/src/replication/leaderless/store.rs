@@ -221,12 +221,11 @@ impl Store {
             nodes.push(replica);
         }
         let hint_key: Bytes = [&[HINT], &key[..]].concat().into();
-        let change = match nodes.is_empty() {
-            true => Change::Delete(hint_key),
-            false => {
-                let value = nodes.iter().flat_map(|it| it.0.to_le_bytes());
-                Change::Put(hint_key, value.collect::<Vec<u8>>().into())
-            }
+        let change = if nodes.is_empty() {
+            Change::Delete(hint_key)
+        } else {
+            let value = nodes.iter().flat_map(|it| it.0.to_le_bytes());
+            Change::Put(hint_key, value.collect::<Vec<u8>>().into())
         };
         if nodes.is_empty() {
             self.hints.remove(key);

@@ -88,9 +88,10 @@ impl Reader {
     ) -> Result<Segment, EngineError> {
         let is_followed = looks_ahead && file_exists(disk, number + 1)?;
         let options = FrameOptions {
-            bad_end: match is_followed {
-                true => BadEnd::IsCorrupt,
-                false => BadEnd::IsTorn,
+            bad_end: if is_followed {
+                BadEnd::IsCorrupt
+            } else {
+                BadEnd::IsTorn
             },
             ..FrameOptions::default()
         };

@@ -171,9 +171,10 @@ impl Client {
             }
         }
         let untried = settings.leaders().find(|it| !delivery.tried.contains(it));
-        match delivery.tried.contains(&nearest) {
-            true => untried.unwrap_or(nearest),
-            false => nearest,
+        if delivery.tried.contains(&nearest) {
+            untried.unwrap_or(nearest)
+        } else {
+            nearest
         }
     }
 

@@ -129,9 +129,10 @@ impl Data {
             let updates = match value.content() {
                 crdt::Content::Number(number) => {
                     let amount = u64::try_from(number.unsigned_abs()).unwrap_or(u64::MAX);
-                    match number > 0 {
-                        true => vec![Update::Decrement(amount)],
-                        false => vec![Update::Increment(amount)],
+                    if number > 0 {
+                        vec![Update::Decrement(amount)]
+                    } else {
+                        vec![Update::Increment(amount)]
                     }
                 }
                 crdt::Content::Elements(elements) => {

@@ -138,9 +138,10 @@ impl Replica {
         known.place = self.store.position_after(place, &seen);
         let place = known.place;
         if !seen.dominates(&self.store.cut) {
-            return match asks || last_seen == seen {
-                true => self.send_copy(from, cx),
-                false => Ok(()),
+            return if asks || last_seen == seen {
+                self.send_copy(from, cx)
+            } else {
+                Ok(())
             };
         }
         // If the neighbour has received more of a leader's changes since the last report, the rest

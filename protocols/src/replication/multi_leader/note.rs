@@ -176,9 +176,10 @@ impl Conflict {
             Conflicts::Handler => "the handler decides",
             Conflicts::LastReceived => "the last write to arrive wins",
         };
-        match discarded.is_empty() {
-            true => format!("keeps {kept} ({why})"),
-            false => format!("keeps {kept} and discards {discarded} ({why})"),
+        if discarded.is_empty() {
+            format!("keeps {kept} ({why})")
+        } else {
+            format!("keeps {kept} and discards {discarded} ({why})")
         }
     }
 }

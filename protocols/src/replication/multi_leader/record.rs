@@ -163,9 +163,10 @@ impl Record {
             Planted::TiesByArrival => version.stamp >= old.stamp,
             _ => version.order() > old.order(),
         };
-        let (kept, lost) = match is_newer {
-            true => (version, old),
-            false => (old, version),
+        let (kept, lost) = if is_newer {
+            (version, old)
+        } else {
+            (old, version)
         };
         let loses_later_write = !is_conflict && !is_newer;
         let value = kept.value.clone();

@@ -258,9 +258,10 @@ impl Replica {
         // Only updates that are merged need to read the existing record.
         let is_merged = written_value(&asked.operation).is_none()
             || self.config.settings.conflicts == Conflicts::Edits;
-        let record = match is_merged {
-            true => self.store.get(cx.disk(), &key)?,
-            false => None,
+        let record = if is_merged {
+            self.store.get(cx.disk(), &key)?
+        } else {
+            None
         };
         let update = match self.update(&record.unwrap_or_default(), asked, cx) {
             Ok(update) => update,

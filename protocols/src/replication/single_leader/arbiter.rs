@@ -320,9 +320,10 @@ impl Arbiter {
                     {
                         *before = None;
                         let needs_people = vacancy.as_ref().is_some_and(Vacancy::needs_people);
-                        cx.note(match needs_people {
-                            true => Note::NobodyFit { answers },
-                            false => Note::ChoseNobody { answers },
+                        cx.note(if needs_people {
+                            Note::NobodyFit { answers }
+                        } else {
+                            Note::ChoseNobody { answers }
                         });
                     }
                     self.ask(cx);

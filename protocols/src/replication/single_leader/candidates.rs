@@ -122,9 +122,10 @@ impl Appointments {
             return replicas.to_vec();
         }
         let leaders: Vec<NodeId> = self.leaders.range(latest..).map(|(_, it)| *it).collect();
-        match leaders.is_empty() {
-            true => vec![replicas[0]],
-            false => leaders,
+        if leaders.is_empty() {
+            vec![replicas[0]]
+        } else {
+            leaders
         }
     }
 
@@ -291,13 +292,12 @@ impl Vacancy {
                 mode,
             } => {
                 let count = holders.len();
-                let of = match is_everybody {
-                    true => format!("{answered} of {count} replicas answered"),
-                    false => {
-                        let names = holders.iter().map(|it| name(*it).to_string());
-                        let names = names.collect::<Vec<_>>().join(", ");
-                        format!("{answered} of {names} answered")
-                    }
+                let of = if is_everybody {
+                    format!("{answered} of {count} replicas answered")
+                } else {
+                    let names = holders.iter().map(|it| name(*it).to_string());
+                    let names = names.collect::<Vec<_>>().join(", ");
+                    format!("{answered} of {names} answered")
                 };
                 format!(
                     "{of}, but with `{mode}` it needs {wanted} to be sure of every acknowledged write"

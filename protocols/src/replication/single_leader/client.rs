@@ -294,9 +294,10 @@ impl Client {
         let is_for_leader = open.at.is_none() && follower.is_none();
         // If the leader never changes, the request cannot reach a former leader, so no restriction
         // is needed.
-        message.answered_by(match is_for_leader && self.config.seeks_leader {
-            true => AnsweredBy::Leader,
-            false => AnsweredBy::Anybody,
+        message.answered_by(if is_for_leader && self.config.seeks_leader {
+            AnsweredBy::Leader
+        } else {
+            AnsweredBy::Anybody
         })
     }
 

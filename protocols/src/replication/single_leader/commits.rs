@@ -67,9 +67,10 @@ impl Commits {
     ) -> Self {
         let mut commits = Self {
             committed,
-            answerable: match config.applies_after_commit() {
-                true => LogIndex::ZERO,
-                false => committed,
+            answerable: if config.applies_after_commit() {
+                LogIndex::ZERO
+            } else {
+                committed
             },
             waiting: VecDeque::new(),
             is_alone: false,
@@ -160,9 +161,10 @@ impl Commits {
             self.is_alone = false;
             cx.note(Note::WaitsAgain { from: durable });
         }
-        let (committed, answerable) = match self.is_alone {
-            true => (durable, durable),
-            false => (confirmed, answerable),
+        let (committed, answerable) = if self.is_alone {
+            (durable, durable)
+        } else {
+            (confirmed, answerable)
         };
         self.committed = self.committed.max(committed);
         self.answerable = self.answerable.max(answerable);

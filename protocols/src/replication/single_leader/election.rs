@@ -191,9 +191,10 @@ impl Replica {
             member.watch(cx);
             return Ok(());
         }
-        match member.uses_pre_vote {
-            true => self.request_pre_votes(cx),
-            false => self.stand(false, cx),
+        if member.uses_pre_vote {
+            self.request_pre_votes(cx)
+        } else {
+            self.stand(false, cx)
         }
     }
 
@@ -255,9 +256,10 @@ impl Replica {
             return Ok(());
         }
         member.pre_votes.insert(by);
-        match member.pre_votes.len() >= member.majority() {
-            true => self.stand(false, cx),
-            false => Ok(()),
+        if member.pre_votes.len() >= member.majority() {
+            self.stand(false, cx)
+        } else {
+            Ok(())
         }
     }
 
@@ -302,17 +304,18 @@ impl Replica {
         let log = &self.core.log;
         for peer in &*member.peers {
             let (last, last_epoch) = (log.written(), log.last_epoch());
-            let request = match is_successor {
-                true => Message::Succeed {
+            let request = if is_successor {
+                Message::Succeed {
                     epoch,
                     last,
                     last_epoch,
-                },
-                false => Message::VoteRequest {
+                }
+            } else {
+                Message::VoteRequest {
                     epoch,
                     last,
                     last_epoch,
-                },
+                }
             };
             cx.send(*peer, request);
         }

@@ -297,13 +297,14 @@ impl Follower {
             return;
         }
         let durable = core.log.durable();
-        let message = match core.is_member() {
-            false => Message::AppendOk { durable },
-            true => Message::Reached {
+        let message = if !core.is_member() {
+            Message::AppendOk { durable }
+        } else {
+            Message::Reached {
                 epoch: core.config.epoch,
                 level: Level::Durable,
                 index: durable,
-            },
+            }
         };
         cx.send(self.leader, message);
     }
@@ -349,13 +350,14 @@ impl Follower {
         let after = core.log.written();
         let at = cx.clock();
         self.sync_state = SyncState::Requested { after, at };
-        let message = match core.is_member() {
-            false => Message::Want { have: after },
-            true => Message::Join {
+        let message = if !core.is_member() {
+            Message::Want { have: after }
+        } else {
+            Message::Join {
                 epoch: core.config.epoch,
                 have: after,
                 have_epoch: core.log.last_epoch(),
-            },
+            }
         };
         cx.send(self.leader, message);
     }

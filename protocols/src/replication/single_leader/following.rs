@@ -74,9 +74,10 @@ impl Replica {
         }
         let follows = matches!(&self.role, Role::Follower(it) if it.leader() == from);
         let follows = follows && epoch == known;
-        match follows {
-            true => member.record_heartbeat_interval(self.core.config.settings.heartbeat, cx),
-            false => member.detector.forget(),
+        if follows {
+            member.record_heartbeat_interval(self.core.config.settings.heartbeat, cx)
+        } else {
+            member.detector.forget()
         }
         member.hears(cx);
         if epoch > known {

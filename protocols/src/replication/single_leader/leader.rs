@@ -242,9 +242,10 @@ impl Leader {
         let proves =
             confirmed >= self.reign || core.config.settings.planted == Planted::CountPastEpochs;
         let confirmed = if proves { confirmed } else { LogIndex::ZERO };
-        let answerable = match core.config.applies_after_commit() {
-            true => confirmed.min(self.confirmed(core, durable, cx.clock(), |it| it.applied)),
-            false => confirmed,
+        let answerable = if core.config.applies_after_commit() {
+            confirmed.min(self.confirmed(core, durable, cx.clock(), |it| it.applied))
+        } else {
+            confirmed
         };
         let before = self.commits.committed();
         let acknowledgement = &core.config.acknowledgement;
@@ -344,15 +345,17 @@ impl Leader {
         }
         if let Some(arbiter) = core.config.arbiter() {
             let epoch = core.config.epoch;
-            let alive = match core.config.reports_position() {
-                true => Message::AliveAt {
+            let alive = if core.config.reports_position() {
+                Message::AliveAt {
                     epoch,
-                    acknowledged: match self.is_settled() {
-                        true => self.acknowledged(core),
-                        false => LogIndex::ZERO,
+                    acknowledged: if self.is_settled() {
+                        self.acknowledged(core)
+                    } else {
+                        LogIndex::ZERO
                     },
-                },
-                false => Message::Alive { epoch },
+                }
+            } else {
+                Message::Alive { epoch }
             };
             cx.send(arbiter, alive);
         }

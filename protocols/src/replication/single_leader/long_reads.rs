@@ -191,9 +191,10 @@ impl Replica {
             takes,
             is_latest,
         } = &**read;
-        match is_latest {
-            true => self.on_read_latest((client, read.call, read.key.clone()), *takes, cx),
-            false => self.on_read_after(client, Arc::new(read.clone()), *takes, cx),
+        if is_latest {
+            self.on_read_latest((client, read.call, read.key.clone()), *takes, cx)
+        } else {
+            self.on_read_after(client, Arc::new(read.clone()), *takes, cx)
         }
     }
 

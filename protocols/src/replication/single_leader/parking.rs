@@ -142,9 +142,10 @@ impl Parking {
             .take(NAMED_MAX)
             .map(|it| String::from_utf8_lossy(&it.key).into_owned())
             .collect();
-        let more = match self.entries.len() > NAMED_MAX {
-            true => ", …",
-            false => "",
+        let more = if self.entries.len() > NAMED_MAX {
+            ", …"
+        } else {
+            ""
         };
         match self.entries.len() {
             0 => String::new(),

@@ -102,9 +102,10 @@ impl Core {
 
     /// Returns the position up to which entries may be applied, ignoring any configured delay.
     pub(super) fn may_apply_to(&self) -> LogIndex {
-        match self.is_member() {
-            true => self.committed.min(self.log.durable()),
-            false => self.log.durable(),
+        if self.is_member() {
+            self.committed.min(self.log.durable())
+        } else {
+            self.log.durable()
         }
     }
 

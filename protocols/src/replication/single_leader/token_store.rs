@@ -72,9 +72,10 @@ impl NodeRole<Node> for TokenStore {
 
 impl Inspect for TokenStore {
     fn status(&self) -> Status {
-        Status::service(match self.floors.iter().all(Option::is_some) {
-            true => format!("keeps the tokens of {} users", self.users.len()),
-            false => "asks the leaders for their positions".to_owned(),
+        Status::service(if self.floors.iter().all(Option::is_some) {
+            format!("keeps the tokens of {} users", self.users.len())
+        } else {
+            "asks the leaders for their positions".to_owned()
         })
     }
 }

@@ -118,9 +118,10 @@ impl Replica {
     /// event, and usually no reads are waiting.
     #[inline]
     pub(super) fn serve_waiting(&mut self, cx: &mut Cx<'_>) -> Handled {
-        match self.waiting.reads.is_empty() {
-            true => Ok(()),
-            false => self.answer_waiting(cx),
+        if self.waiting.reads.is_empty() {
+            Ok(())
+        } else {
+            self.answer_waiting(cx)
         }
     }
 

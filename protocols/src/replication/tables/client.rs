@@ -99,9 +99,10 @@ impl NodeRole<Node> for Client {
         let call = self.calls.next_call();
         let only_reads = statements.iter().all(Statement::only_reads);
         let text: Arc<str> = text.into();
-        let (to, message) = match only_reads {
-            true => (self.route_read(cx), Message::Query { call, text }),
-            false => (self.config.leader, Message::Execute { call, text }),
+        let (to, message) = if only_reads {
+            (self.route_read(cx), Message::Query { call, text })
+        } else {
+            (self.config.leader, Message::Execute { call, text })
         };
         cx.send(request.at.unwrap_or(to), message);
         self.calls.opens(OpenCall {

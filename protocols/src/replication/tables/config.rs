@@ -86,9 +86,10 @@ impl Settings {
         }
         Config::Replica(ReplicaConfig {
             settings: Arc::new(self.clone()),
-            followers: match node == self.leader {
-                true => self.followers(),
-                false => Arc::new([]),
+            followers: if node == self.leader {
+                self.followers()
+            } else {
+                Arc::new([])
             },
             storage: Arc::new(storage.into()),
         })

@@ -228,9 +228,12 @@ fn read_statements(reader: &mut Reader<'_>) -> Option<Record> {
         }
         given.seed = Some(u64::from_le_bytes(seed));
     }
-    let mut starts = |is_there: bool| match is_there {
-        true => reader.list(|it| Some((it.text()?, it.signed()?))),
-        false => Some(Vec::new()),
+    let mut starts = |is_there: bool| {
+        if is_there {
+            reader.list(|it| Some((it.text()?, it.signed()?)))
+        } else {
+            Some(Vec::new())
+        }
     };
     given.numbers = starts(has(2))?;
     given.sequences = starts(has(3))?;

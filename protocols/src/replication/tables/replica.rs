@@ -82,12 +82,11 @@ impl NodeRole<Node> for Replica {
 
     fn boot(config: &ReplicaConfig, cx: &mut Cx<'_>) -> Result<Self, Halt> {
         let mut core = Core::recover(config, cx)?;
-        let role = match config.settings.leader == cx.node() {
-            true => {
-                core.check_that_it_can_lead(cx.disk())?;
-                Role::Leader(Leader::boot(&core, cx))
-            }
-            false => Role::Follower(Follower::boot(&core, cx)),
+        let role = if config.settings.leader == cx.node() {
+            core.check_that_it_can_lead(cx.disk())?;
+            Role::Leader(Leader::boot(&core, cx))
+        } else {
+            Role::Follower(Follower::boot(&core, cx))
         };
         Ok(Self { core, role })
     }

@@ -140,9 +140,10 @@ impl Checkpoints {
     fn due_after_bytes(store: &Store) -> u64 {
         let settings = store.settings();
         let file_bytes = store.file_bytes();
-        let for_file = match file_bytes > SMALL_FILE_BYTES {
-            true => file_bytes.min(settings.checkpoint_log_bytes_max),
-            false => 1,
+        let for_file = if file_bytes > SMALL_FILE_BYTES {
+            file_bytes.min(settings.checkpoint_log_bytes_max)
+        } else {
+            1
         };
         settings.checkpoint_log_bytes.max(for_file)
     }

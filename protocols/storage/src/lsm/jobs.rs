@@ -36,9 +36,10 @@ impl TableMaker {
         id: TableId,
         level: u32,
     ) -> Result<TableBuilder, EngineError> {
-        let compression = match level >= self.options.compression_from_level {
-            true => self.options.compression,
-            false => Compression::None,
+        let compression = if level >= self.options.compression_from_level {
+            self.options.compression
+        } else {
+            Compression::None
         };
         let name = self.name(id);
         TableBuilder::new(disk, name, id, &self.options, compression, self.planted)
@@ -71,11 +72,11 @@ impl Retention {
     }
 
     fn stripe(&self, sequence: Sequence) -> usize {
-        match self.snapshots.is_empty() {
-            true => 0,
-            false => self
-                .snapshots
-                .partition_point(|&snapshot| snapshot < sequence),
+        if self.snapshots.is_empty() {
+            0
+        } else {
+            self.snapshots
+                .partition_point(|&snapshot| snapshot < sequence)
         }
     }
 

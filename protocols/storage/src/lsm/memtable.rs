@@ -154,9 +154,10 @@ impl Memtable {
         if key.starts_with(&self.prefix) {
             return PrefixPosition::Among(Probe::behind(self.prefix.len(), key));
         }
-        match *key < *self.prefix {
-            true => PrefixPosition::Before,
-            false => PrefixPosition::After,
+        if *key < *self.prefix {
+            PrefixPosition::Before
+        } else {
+            PrefixPosition::After
         }
     }
 

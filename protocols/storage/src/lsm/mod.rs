@@ -236,9 +236,10 @@ impl LsmEngine {
         let is_poisoned = self.poisoned
             || self.wal.frames.is_poisoned()
             || logs.any(|wal| wal.frames.is_poisoned());
-        match is_poisoned {
-            true => Err(EngineError::Poisoned),
-            false => Ok(()),
+        if is_poisoned {
+            Err(EngineError::Poisoned)
+        } else {
+            Ok(())
         }
     }
 

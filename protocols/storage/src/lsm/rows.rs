@@ -74,9 +74,10 @@ impl Chunk {
     /// Splits off the upper half of the chunk. If the new row goes at the end, as with sequential
     /// inserts, a smaller part is split off.
     fn split_off(&mut self, at: usize) -> Self {
-        let half = match at == self.heads.len() {
-            true => CHUNK_ROWS - CHUNK_ROWS / 16,
-            false => CHUNK_ROWS / 2,
+        let half = if at == self.heads.len() {
+            CHUNK_ROWS - CHUNK_ROWS / 16
+        } else {
+            CHUNK_ROWS / 2
         };
         let part = |range: std::ops::Range<usize>| Self {
             heads: self.heads[range.clone()].to_vec(),
@@ -214,13 +215,14 @@ impl Rows {
 
     /// Normalises a position, so that the end of a chunk becomes the start of the next.
     fn seat(&self, chunk: usize, at: usize) -> RowPosition {
-        match self
+        if self
             .chunks
             .get(chunk)
             .is_some_and(|held| at < held.heads.len())
         {
-            true => (chunk, at),
-            false => (chunk + 1, 0),
+            (chunk, at)
+        } else {
+            (chunk + 1, 0)
         }
     }
 

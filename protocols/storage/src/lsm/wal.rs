@@ -218,9 +218,10 @@ pub(super) fn recover(
             let is_next = before.is_none_or(|before| before.number == said.before);
             let is_short = before.is_some_and(|before| before.frames.data_end() < said.before_end);
             is_torn_off = lost.contains(&said.before) || is_next && is_short;
-            match is_next && !is_torn_off {
-                true => Ok(()),
-                false => Err("the previous log is missing".to_owned()),
+            if is_next && !is_torn_off {
+                Ok(())
+            } else {
+                Err("the previous log is missing".to_owned())
             }
         }
         Payload::Batch(first, changes) => {

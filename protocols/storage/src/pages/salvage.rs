@@ -171,10 +171,11 @@ impl Walk {
         let mut walk = Self::default();
         let level = root.height.clamp(1, HEIGHT_MAX) - 1;
         walk.subtree(pages, disk, root.page, level, KeyRange::default())?;
-        match walk.is_mixed {
+        if walk.is_mixed {
             // With pages from different times, the links between pages cannot be trusted.
-            true => Ok(Self::nowhere()),
-            false => Ok(walk),
+            Ok(Self::nowhere())
+        } else {
+            Ok(walk)
         }
     }
 
@@ -219,15 +220,14 @@ impl Walk {
         }
         let mut from = span.from;
         for position in 0..=page.count() {
-            let to = match position == page.count() {
-                true => span.to.clone(),
+            let to = if position == page.count() {
+                span.to.clone()
+            } else {
                 // If the end of a separator is damaged, use its prefix, which is no greater than
                 // the whole key.
-                false => {
-                    let key = page.key(position);
-                    let whole = readable(chain::whole_key(pages, disk, key))?;
-                    Some(whole.unwrap_or_else(|| key.inline.to_vec()))
-                }
+                let key = page.key(position);
+                let whole = readable(chain::whole_key(pages, disk, key))?;
+                Some(whole.unwrap_or_else(|| key.inline.to_vec()))
             };
             let below = KeyRange {
                 from: from.clone(),

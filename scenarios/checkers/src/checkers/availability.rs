@@ -206,9 +206,10 @@ impl<'a> Judge<'a> {
             return None;
         }
         let one_too_many = &failed[..=usize::try_from(most).expect("it is below the count")];
-        let when = match self.faults().is_empty() {
-            true => "",
-            false => " while a fault was active",
+        let when = if self.faults().is_empty() {
+            ""
+        } else {
+            " while a fault was active"
         };
         let reason = format!(
             "{count} operations were not served{when}; the limit is {most}: availability is violated."

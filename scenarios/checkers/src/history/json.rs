@@ -92,9 +92,10 @@ fn completion(operation: &Operation, place: Place) -> Line<'_> {
         .completed
         .as_ref()
         .expect("an operation that ended");
-    let value = match operation.function.returns() {
-        true => operation.returned().cloned(),
-        false => operation.function.argument(),
+    let value = if operation.function.returns() {
+        operation.returned().cloned()
+    } else {
+        operation.function.argument()
     };
     let error = match &completed.completion {
         Completion::Ok(_) => None,

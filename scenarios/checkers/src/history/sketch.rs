@@ -82,9 +82,10 @@ impl Sketch {
             at: Instant::from_millis(ended),
             by: self.event(),
             replica: None,
-            completion: match is_ok {
-                true => Completion::Ok(None),
-                false => Completion::Info("timeout".into()),
+            completion: if is_ok {
+                Completion::Ok(None)
+            } else {
+                Completion::Info("timeout".into())
             },
             position: 0,
         };

@@ -186,9 +186,10 @@ mod tests {
         let mut sketch = three_writes();
         for (value, ends) in [("refused", true), ("unknown", false)] {
             let id = sketch.begin(0, write(value));
-            match ends {
-                true => sketch.fail(id),
-                false => sketch.info(id),
+            if ends {
+                sketch.fail(id)
+            } else {
+                sketch.info(id)
             }
         }
         assert_eq!(lost(&sketch, &[Some("c")]), 0);

@@ -24,7 +24,7 @@ fn imported(file: &str, hints: Hints, text: &str) -> Result<Imported, ImportErro
         let pieces = fed.and_then(|()| reader.finish());
         match (&whole, &pieces) {
             (Ok(one), Ok(other)) => {
-                assert_eq!(event_lines(one), event_lines(other), "in pieces of {size}")
+                assert_eq!(event_lines(one), event_lines(other), "in pieces of {size}");
             }
             (Err(one), Err(other)) => assert_eq!(one, other, "in pieces of {size}"),
             _ => panic!(

@@ -267,9 +267,12 @@ fn written_election(settings: &Settings) -> String {
 /// Checks that every initial leader is a replica that is allowed to lead.
 fn check_first_leaders(members: &Members<'_, '_>, leader: NodeId) {
     let partitions = members.partitions;
-    let leads_first = |id: &NodeId| match partitions.is_empty() {
-        true => *id == leader,
-        false => partitions.iter().any(|it| it.replicas.first() == Some(id)),
+    let leads_first = |id: &NodeId| {
+        if partitions.is_empty() {
+            *id == leader
+        } else {
+            partitions.iter().any(|it| it.replicas.first() == Some(id))
+        }
     };
     let never_lead = members.places.never_lead.iter();
     for (id, value) in never_lead.filter(|(id, _)| leads_first(id)) {
@@ -277,9 +280,10 @@ fn check_first_leaders(members: &Members<'_, '_>, leader: NodeId) {
         value.wrong(
             &format!("is false, but {name} is the initial leader"),
             |problem| {
-                problem.expected(match partitions.is_empty() {
-                    true => "another `leader` in [cluster]",
-                    false => "another replica listed first in its [[partition]]",
+                problem.expected(if partitions.is_empty() {
+                    "another `leader` in [cluster]"
+                } else {
+                    "another replica listed first in its [[partition]]"
                 })
             },
         );

@@ -110,9 +110,10 @@ impl Settings {
         // request the table's fields.
         let network = "\n[network]\n";
         let has_network = DeTable::parse(text).is_ok_and(|it| it.get_ref().contains_key("network"));
-        let text = match has_network {
-            true => text.to_owned(),
-            false => format!("{text}{network}"),
+        let text = if has_network {
+            text.to_owned()
+        } else {
+            format!("{text}{network}")
         };
         let problems = Problems::and_grammar();
         read_text(protocols, &text, &problems);

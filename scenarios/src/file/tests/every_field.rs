@@ -285,9 +285,10 @@ fn examples_have_every_table_field_and_word_that_files_may_have() {
                 }
                 let other = changed(text, path, |table, field| {
                     let is_list = table.get(field).is_some_and(Item::is_array);
-                    let value = match is_list {
-                        true => Value::from_iter([word]),
-                        false => word.into(),
+                    let value = if is_list {
+                        Value::from_iter([word])
+                    } else {
+                        word.into()
                     };
                     table.insert(field, Item::Value(value));
                 });

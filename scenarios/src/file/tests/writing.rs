@@ -361,9 +361,10 @@ impl Draw {
                     leader: NodeId(0),
                     heartbeat: self.one_of(&[Span::from_millis(50), Span::from_nanos(1)]),
                     checkpoint_every: self.one_of(&[1_024, 1, 1_000_000_000]),
-                    acknowledgement: match partitions.is_empty() {
-                        true => self.acknowledgement(count),
-                        false => Acknowledgement::default(),
+                    acknowledgement: if partitions.is_empty() {
+                        self.acknowledgement(count)
+                    } else {
+                        Acknowledgement::default()
                     },
                     election,
                     phi: election.and_then(|_| self.one_of(&[None, Some(8)])),
@@ -554,23 +555,26 @@ impl Draw {
             let start = self.before(duration);
             let left = duration.saturating_sub(start).as_nanos();
             let first = self.below(all_kinds().count() as u64) as usize;
-            let kinds = match self.chance() {
-                true => all_kinds().collect(),
-                false => all_kinds().skip(first).take(3).collect(),
+            let kinds = if self.chance() {
+                all_kinds().collect()
+            } else {
+                all_kinds().skip(first).take(3).collect()
             };
             let shortest = self.positive();
             let most = self.one_of(&[1, 7]);
             scenario.nemeses.push(Nemesis {
                 name: self.one_of(&[format!("nemesis-{}", index + 1), format!("storm-{index}")]),
                 kinds,
-                targets: match self.chance() {
-                    true => nodes[..scenario.replicas.len()].to_vec(),
-                    false => vec![self.one_of(&nodes)],
+                targets: if self.chance() {
+                    nodes[..scenario.replicas.len()].to_vec()
+                } else {
+                    vec![self.one_of(&nodes)]
                 },
                 start,
-                end: match self.chance() && left > 0 {
-                    true => start + Span::from_nanos(1 + self.below(left)),
-                    false => duration,
+                end: if self.chance() && left > 0 {
+                    start + Span::from_nanos(1 + self.below(left))
+                } else {
+                    duration
                 },
                 per_minute: 1..=most,
                 lasts: shortest..=self.one_of(&[shortest, shortest + Span::from_millis(3)]),

@@ -22,16 +22,15 @@ impl Writer<'_> {
         let upstreams = family.upstreams();
         let numbered = |index| family.numbered_name(index);
         let nodes: Vec<Table> =
-            match are_numbered(&replicas, &template, numbered) && upstreams.is_empty() {
-                true => Vec::new(),
-                false => {
-                    let nodes = self.node_ids().zip(&replicas);
-                    let node = |(id, it): (NodeId, &&Replica)| {
-                        let upstream = upstreams.iter().find(|upstream| upstream.follower == id);
-                        node(it, &template, upstream.map(|it| self.upstream(it)))
-                    };
-                    nodes.map(node).collect()
-                }
+            if are_numbered(&replicas, &template, numbered) && upstreams.is_empty() {
+                Vec::new()
+            } else {
+                let nodes = self.node_ids().zip(&replicas);
+                let node = |(id, it): (NodeId, &&Replica)| {
+                    let upstream = upstreams.iter().find(|upstream| upstream.follower == id);
+                    node(it, &template, upstream.map(|it| self.upstream(it)))
+                };
+                nodes.map(node).collect()
             };
         let Cluster {
             protocol,
@@ -127,9 +126,10 @@ impl Writer<'_> {
     pub(super) fn routing(&self) -> Routing {
         let mut routings = self.scenario.clients.iter().map(|client| client.routing);
         let first = routings.next().unwrap_or(Routing::Leader);
-        match routings.all(|routing| routing == first) {
-            true => first,
-            false => Routing::Leader,
+        if routings.all(|routing| routing == first) {
+            first
+        } else {
+            Routing::Leader
         }
     }
 

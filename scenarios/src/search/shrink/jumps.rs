@@ -63,9 +63,10 @@ enum Variant {
 pub(super) fn first_violating(written: &ExplicitRun, goal: &Goal<'_>) -> Option<Scenario> {
     let parts = parts(written, goal.asked.is_online());
     let has_rules = goal.lab.keeps_design() && written.by_rule.contains(&true);
-    let ways = match has_rules {
-        true => &[Reads::ByRule, Reads::AsTheyWent][..],
-        false => &[Reads::AsTheyWent],
+    let ways = if has_rules {
+        &[Reads::ByRule, Reads::AsTheyWent][..]
+    } else {
+        &[Reads::AsTheyWent]
     };
     let mut jumps = Vec::new();
     for &reads in ways {

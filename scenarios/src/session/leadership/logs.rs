@@ -207,9 +207,10 @@ fn part(kind: PartKind, stretch: &Stretch, label: String) -> PartView {
 fn in_words(stretches: &[Stretch]) -> String {
     let words = |it: &Stretch| {
         let Stretch { epoch, first, last } = it;
-        match first == last {
-            true => format!("entry {first} of epoch {epoch}"),
-            false => format!("entries {first} to {last} of epoch {epoch}"),
+        if first == last {
+            format!("entry {first} of epoch {epoch}")
+        } else {
+            format!("entries {first} to {last} of epoch {epoch}")
         }
     };
     let words: Vec<String> = stretches.iter().map(words).collect();

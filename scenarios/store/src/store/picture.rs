@@ -82,9 +82,10 @@ fn tree_legend() -> Vec<(Kind, &'static str)> {
 /// Returns one row per level of pages, starting at the root, and a row for the file's free space.
 fn tree_rows(tree: &TreeView) -> Vec<Row> {
     let part = |page: &PageView| Part {
-        kind: match page.is_dirty {
-            true => Kind::Mark,
-            false => Kind::Live,
+        kind: if page.is_dirty {
+            Kind::Mark
+        } else {
+            Kind::Live
         },
         size: 1,
         words: format!("page {}: {}", page.page, page.words),

@@ -130,9 +130,10 @@ impl Comparison {
         for (name, of) in MEASURES {
             table.push(row(name, &|simulation| {
                 let last = simulation.samples.last().map_or(0.0, of);
-                match last.fract() == 0.0 {
-                    true => format!("{last}"),
-                    false => format!("{last:.2}"),
+                if last.fract() == 0.0 {
+                    format!("{last}")
+                } else {
+                    format!("{last:.2}")
                 }
             }));
         }

@@ -341,9 +341,10 @@ fn a_store_without_its_marker_says_whose_it_is_and_salvage_makes_it_anew() {
             .unwrap();
         let damaged = disk.open("STORE", OpenMode::Existing).unwrap();
         for is_gone in [false, true] {
-            match is_gone {
-                false => disk.write_at(damaged, 3, b"?").unwrap(),
-                true => disk.remove("STORE").unwrap(),
+            if !is_gone {
+                disk.write_at(damaged, 3, b"?").unwrap()
+            } else {
+                disk.remove("STORE").unwrap()
             }
             let refused = refusal(&mut disk, &Opening::default()).to_string();
             assert!(

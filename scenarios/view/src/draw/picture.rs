@@ -554,9 +554,10 @@ impl Drawing<'_> {
             // Other labels must not cover the bar.
             self.room.keep(area);
             label.class = if is_proof { "halo strong" } else { "halo" };
-            let rows: &[f64] = match self.scene.operations.len() > LABELLED_MAX && !is_proof {
-                true => &[14.0],
-                false => &[14.0, 28.0],
+            let rows: &[f64] = if self.scene.operations.len() > LABELLED_MAX && !is_proof {
+                &[14.0]
+            } else {
+                &[14.0, 28.0]
             };
             let x = area.x.min(self.places.right - long);
             let ends_at = (area.x + area.width - long).max(self.places.left);

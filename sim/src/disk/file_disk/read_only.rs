@@ -193,9 +193,10 @@ impl Disk for ReadOnlyDisk {
         while done < count {
             let at = offset + done as u64;
             // A file that has not been written to can be read in a single step.
-            let room = match file.pages.is_empty() {
-                true => count,
-                false => (PAGE_BYTES - at % PAGE_BYTES) as usize,
+            let room = if file.pages.is_empty() {
+                count
+            } else {
+                (PAGE_BYTES - at % PAGE_BYTES) as usize
             };
             let next = (done + room).min(count);
             file.read_page(at, &mut buffer[done..next])?;

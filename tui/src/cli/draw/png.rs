@@ -97,9 +97,10 @@ fn path_of(shape: &Shape, look: &Look, fonts: &Fonts) -> Vec<Command> {
             path.close();
         }
         Shape::Text { at, anchor, words } => {
-            let font = match look.is_bold {
-                true => &fonts.bold,
-                false => &fonts.regular,
+            let font = if look.is_bold {
+                &fonts.bold
+            } else {
+                &fonts.regular
             };
             push_text(
                 &mut path,

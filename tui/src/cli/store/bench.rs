@@ -19,13 +19,14 @@ use crate::cli::output::print_exactly;
 
 /// Runs each workload on its own store in the directory, and removes the store afterwards.
 pub(super) fn bench(options: &Options, dir: &Path, asked: &BenchArguments) -> anyhow::Result<Exit> {
-    let workloads: Vec<&Workload> = match asked.workload.is_empty() {
-        true => CATALOG.iter().collect(),
-        false => asked
+    let workloads: Vec<&Workload> = if asked.workload.is_empty() {
+        CATALOG.iter().collect()
+    } else {
+        asked
             .workload
             .iter()
             .filter_map(|name| workload::find(name))
-            .collect(),
+            .collect()
     };
     let opening = Opening {
         engine: options.engine.clone(),

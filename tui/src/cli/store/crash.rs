@@ -24,9 +24,10 @@ pub(super) fn crash(options: &Options, dir: &Path, asked: &CrashOptions) -> anyh
     trial.images = asked.images;
     trial.steps = asked.steps;
     trial.seed = asked.seed.seed;
-    trial.syncs = match asked.lying_syncs {
-        true => Syncs::Lying,
-        false => Syncs::Honest,
+    trial.syncs = if asked.lying_syncs {
+        Syncs::Lying
+    } else {
+        Syncs::Honest
     };
     take_empty(dir).with_context(|| dir.display().to_string())?;
     let bar = if io::stderr().is_terminal() {
@@ -47,8 +48,9 @@ pub(super) fn crash(options: &Options, dir: &Path, asked: &CrashOptions) -> anyh
     let report = trial.run(&mut make, |images| bar.set_position(images))?;
     bar.finish_and_clear();
     tell(asked.told, &report.to_text(), &report.to_json())?;
-    Ok(match report.holds() {
-        true => Exit::Done,
-        false => Exit::NotAsExpected,
+    Ok(if report.holds() {
+        Exit::Done
+    } else {
+        Exit::NotAsExpected
     })
 }

@@ -99,9 +99,10 @@ fn open(path: &Path) -> anyhow::Result<(String, File)> {
     let metadata = file
         .metadata()
         .with_context(|| format!("can't read {name}"))?;
-    match metadata.is_file() {
-        true => Ok((name, file)),
-        false => keep(&mut file, name),
+    if metadata.is_file() {
+        Ok((name, file))
+    } else {
+        keep(&mut file, name)
     }
 }
 

@@ -67,9 +67,10 @@ pub(super) fn store(options: &Options, command: &Command) -> anyhow::Result<Exit
     let request = Request {
         command,
         dir,
-        spelling: match options.hex {
-            true => Spelling::Hex,
-            false => Spelling::Text,
+        spelling: if options.hex {
+            Spelling::Hex
+        } else {
+            Spelling::Text
         },
         rows: None,
         value: Vec::new(),

@@ -34,9 +34,10 @@ pub(super) fn create(path: &Path, header: &Header, replace: bool) -> anyhow::Res
     }
     let mut options = File::options();
     options.read(true).write(true);
-    match replace {
-        true => options.create(true),
-        false => options.create_new(true),
+    if replace {
+        options.create(true)
+    } else {
+        options.create_new(true)
     };
     let told = || format!("can't write {}", path.display());
     let file = match options.open(path) {

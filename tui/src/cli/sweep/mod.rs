@@ -192,8 +192,9 @@ fn finish(tally: &Tally, format: Format) -> anyhow::Result<Exit> {
         Format::Json => summary.to_json() + "\n",
     };
     print_as(format, &answer)?;
-    Ok(match tally.has_failed() {
-        false => Exit::Done,
-        true => Exit::NotAsExpected,
+    Ok(if !tally.has_failed() {
+        Exit::Done
+    } else {
+        Exit::NotAsExpected
     })
 }

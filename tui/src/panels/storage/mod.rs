@@ -155,9 +155,10 @@ fn doing_lines(model: &Model, fact: &FactView, width: usize) -> Vec<Line<'static
     let first = words.next().unwrap_or_default();
     let rest: Vec<String> = words.collect();
     let rest = rest.join(" ");
-    let text = match width < NARROW {
-        true => vec![first, text::fit(&rest, room)],
-        false => vec![text::fit(&format!("{first} {rest}"), room)],
+    let text = if width < NARROW {
+        vec![first, text::fit(&rest, room)]
+    } else {
+        vec![text::fit(&format!("{first} {rest}"), room)]
     };
     let tint = tint(fact);
     let line = |(index, text): (usize, String)| {
@@ -171,9 +172,10 @@ fn doing_lines(model: &Model, fact: &FactView, width: usize) -> Vec<Line<'static
 }
 
 fn tint(fact: &FactView) -> Tint {
-    match fact.is_under_way {
-        true => Tint::Doubtful,
-        false => Tint::Plain,
+    if fact.is_under_way {
+        Tint::Doubtful
+    } else {
+        Tint::Plain
     }
 }
 

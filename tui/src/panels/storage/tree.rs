@@ -132,9 +132,10 @@ fn path(model: &Model, tree: &TreeView, width: usize) -> Line<'static> {
         numbers.join(" → ")
     };
     let ways: Vec<String> = tree.paths.iter().map(way).collect();
-    let words = match ways.is_empty() {
-        true => "no operation yet".to_owned(),
-        false => format!("page {}", ways.join(", then ")),
+    let words = if ways.is_empty() {
+        "no operation yet".to_owned()
+    } else {
+        format!("page {}", ways.join(", then "))
     };
     Line::from(vec![
         Span::styled(text::left("last path", LABEL), model.theme.style(Tint::Dim)),

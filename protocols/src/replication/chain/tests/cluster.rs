@@ -105,9 +105,10 @@ impl Cluster {
     /// Cuts or restores the link between two nodes.
     pub(super) fn set_cut(&mut self, one: NodeId, other: NodeId, is_cut: bool) {
         for pair in [(one, other), (other, one)] {
-            match is_cut {
-                true => self.cut.insert(pair),
-                false => self.cut.remove(&pair),
+            if is_cut {
+                self.cut.insert(pair)
+            } else {
+                self.cut.remove(&pair)
             };
         }
     }

@@ -181,9 +181,10 @@ impl Run {
             node: NodeId(node),
             joins,
         };
-        let changes = match setup.changes {
-            true => vec![change(50, setup.replicas - 1, true), change(400, 0, false)],
-            false => Vec::new(),
+        let changes = if setup.changes {
+            vec![change(50, setup.replicas - 1, true), change(400, 0, false)]
+        } else {
+            Vec::new()
         };
         let clusters = 1 + u32::from(setup.has_other_cluster);
         let sites = (0..clusters).flat_map(|site| vec![site; setup.replicas as usize]);
@@ -193,9 +194,10 @@ impl Run {
             changes,
             read_repair: setup.read_repair,
             hints: setup.hints,
-            reads_ask: match setup.lean_reads[0] {
-                true => ReadsAsk::Enough,
-                false => ReadsAsk::All,
+            reads_ask: if setup.lean_reads[0] {
+                ReadsAsk::Enough
+            } else {
+                ReadsAsk::All
             },
             digests: setup.lean_reads[1],
             speculative_retry: Speculation::After(Span::from_millis(20)),
@@ -328,9 +330,10 @@ impl Run {
                     self.surely_replaced.extend(values(&value.key, replaced));
                     // A reply without a context means that the client has not seen the key's other
                     // values.
-                    let known = match reply.context.0.is_empty() {
-                        true => Vec::new(),
-                        false => vec![value.text.clone()],
+                    let known = if reply.context.0.is_empty() {
+                        Vec::new()
+                    } else {
+                        vec![value.text.clone()]
                     };
                     let known = (reply.context.clone(), known);
                     self.contexts.insert((*client, value.key.clone()), known);

@@ -59,9 +59,10 @@ fn replicas(changes: &[Change], conflicts: Conflicts) -> [Record; 3] {
     for change in changes {
         let record = &mut records[change.replica];
         // Clients send no context when timestamps resolve conflicts.
-        let context = match change.has_read && conflicts == Conflicts::Siblings {
-            true => record.context(&settings),
-            false => CausalContext::default(),
+        let context = if change.has_read && conflicts == Conflicts::Siblings {
+            record.context(&settings)
+        } else {
+            CausalContext::default()
         };
         record.apply(&Update {
             operation: &change.operation,

@@ -160,9 +160,10 @@ impl Leader {
         let Some(follower) = record_contact(&mut self.followers, from, cx) else {
             return Ok(());
         };
-        let is_news = match core.config.applies_after_commit() {
-            true => follower.shows(index),
-            false => follower.confirm(index),
+        let is_news = if core.config.applies_after_commit() {
+            follower.shows(index)
+        } else {
+            follower.confirm(index)
         };
         if is_news {
             self.advance(core, cx)?;
@@ -268,9 +269,10 @@ fn record_contact<'a>(
 fn check_not_ahead(core: &Core, follower: NodeId, its_end: LogIndex) -> Handled {
     // An elected leader may have written, but not yet synced, entries that a follower has already
     // received from the previous leader.
-    let end = match core.is_member() {
-        true => core.log.written(),
-        false => core.log.durable(),
+    let end = if core.is_member() {
+        core.log.written()
+    } else {
+        core.log.durable()
     };
     if its_end <= end {
         return Ok(());

@@ -223,9 +223,10 @@ impl Cluster {
 
 /// Returns the suffix used to mark leader-only reads.
 fn leading(read: &Message) -> &'static str {
-    match read.is_for_leader() {
-        true => " from the leader",
-        false => "",
+    if read.is_for_leader() {
+        " from the leader"
+    } else {
+        ""
     }
 }
 

@@ -217,9 +217,10 @@ impl Setup {
             acknowledgement: self.acknowledgement.clone(),
             reads: self.reads,
             // If acknowledged writes can be lost, they are parked rather than discarded.
-            rewound: match self.acknowledgement == Acknowledgement::default() {
-                true => Rewound::Park,
-                false => Rewound::Discard,
+            rewound: if self.acknowledgement == Acknowledgement::default() {
+                Rewound::Park
+            } else {
+                Rewound::Discard
             },
             outside: self.has_outside_store.then(|| Outside {
                 node: outside_store(self),
@@ -539,9 +540,10 @@ impl Run {
             seen.values().all(|count| *count == 1),
             "several effects: {seen:?}"
         );
-        match self.is_safe {
-            true => self.check_acknowledged(&log),
-            false => self.check_kept(&log),
+        if self.is_safe {
+            self.check_acknowledged(&log)
+        } else {
+            self.check_kept(&log)
         }
     }
 
@@ -699,9 +701,10 @@ fn who_waits_for_all_to_apply_finds_the_write_everywhere_whoever_chooses_the_lea
         let write = run.cluster.put(client, "k", "v");
         while run.cluster.outcome(write).is_none() {
             let host = &mut run.cluster.host;
-            match host.in_flight.is_empty() {
-                true => assert!(host.ids().any(|id| host.complete_sync(id)), "{arbiter:?}"),
-                false => host.deliver(0),
+            if host.in_flight.is_empty() {
+                assert!(host.ids().any(|id| host.complete_sync(id)), "{arbiter:?}")
+            } else {
+                host.deliver(0)
             }
         }
         let outcome = run.cluster.outcome(write);
@@ -775,9 +778,10 @@ fn what_was_written_before_joining_a_leader_is_not_confirmed_to_it() {
         let host = &mut run.cluster.host;
         host.fire(others[round % 2], |_| true);
         while let Some(message) = host.in_flight.first() {
-            match [message.from, message.to].contains(&old) {
-                true => drop(host.in_flight.remove(0)),
-                false => host.deliver(0),
+            if [message.from, message.to].contains(&old) {
+                drop(host.in_flight.remove(0))
+            } else {
+                host.deliver(0)
             }
         }
         for id in &others {

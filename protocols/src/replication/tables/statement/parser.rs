@@ -113,9 +113,10 @@ impl Parser<'_> {
     }
 
     fn sign(&mut self, sign: &str) -> ParseResult<()> {
-        match self.takes(sign) {
-            true => Ok(()),
-            false => Err(self.error(&format!("`{sign}`"))),
+        if self.takes(sign) {
+            Ok(())
+        } else {
+            Err(self.error(&format!("`{sign}`")))
         }
     }
 
@@ -240,9 +241,10 @@ impl Parser<'_> {
             ColumnRole::Unique
         } else if self.takes_word("primary") {
             self.words(&["KEY"])?;
-            match kind == ColumnKind::Int && self.takes_word("auto_increment") {
-                true => ColumnRole::CountingKey,
-                false => ColumnRole::Key,
+            if kind == ColumnKind::Int && self.takes_word("auto_increment") {
+                ColumnRole::CountingKey
+            } else {
+                ColumnRole::Key
             }
         } else {
             ColumnRole::Plain
@@ -259,9 +261,10 @@ impl Parser<'_> {
     fn trigger(&mut self) -> ParseResult<Asks> {
         self.words(&["ON"])?;
         let table = self.name("a table")?;
-        let conditions = match self.takes_word("when") {
-            true => self.conditions()?,
-            false => Vec::new(),
+        let conditions = if self.takes_word("when") {
+            self.conditions()?
+        } else {
+            Vec::new()
         };
         let mut conflict = Conflict::default();
         if self.takes_word("on") {
@@ -332,21 +335,21 @@ impl Parser<'_> {
     }
 
     fn selection(&mut self, table: Name) -> ParseResult<Selection> {
-        let conditions = match self.takes_word("where") {
-            true => self.conditions()?,
-            false => Vec::new(),
+        let conditions = if self.takes_word("where") {
+            self.conditions()?
+        } else {
+            Vec::new()
         };
         let mut order = Vec::new();
         if self.takes_word("order") {
             self.words(&["BY"])?;
             order = self.list(|it| {
                 let column = it.name("a column")?;
-                let direction = match it.takes_word("desc") {
-                    true => Direction::Descending,
-                    false => {
-                        it.takes_word("asc");
-                        Direction::Ascending
-                    }
+                let direction = if it.takes_word("desc") {
+                    Direction::Descending
+                } else {
+                    it.takes_word("asc");
+                    Direction::Ascending
                 };
                 Ok((column, direction))
             })?;

@@ -97,9 +97,10 @@ impl Runner {
     fn take_output(&mut self) -> String {
         let events = std::mem::take(&mut self.cluster.host.events);
         let lines: Vec<String> = events.iter().filter_map(shown).collect();
-        match lines.is_empty() {
-            true => "nothing".to_owned(),
-            false => lines.join("\n"),
+        if lines.is_empty() {
+            "nothing".to_owned()
+        } else {
+            lines.join("\n")
         }
     }
 

@@ -139,9 +139,10 @@ impl TableBuilder {
         }
         self.cover(&tombstones);
         let filter_at = self.written + self.buffer.len() as u64;
-        let filter = match self.hashes.is_empty() {
-            true => Bytes::new(),
-            false => Filter::build(&self.hashes, self.bloom_bits_per_key).into(),
+        let filter = if self.hashes.is_empty() {
+            Bytes::new()
+        } else {
+            Filter::build(&self.hashes, self.bloom_bits_per_key).into()
         };
         let mut encoded = Vec::new();
         tombstones.encode(&mut encoded);
@@ -152,9 +153,10 @@ impl TableBuilder {
         let parts = [&filter[..], &encoded, &index, &properties];
         for (length, part) in lengths.iter_mut().zip(parts) {
             // A filter consists of random bits and cannot be compressed.
-            let compression = match part.as_ptr() == filter.as_ptr() {
-                true => Compression::None,
-                false => self.compression,
+            let compression = if part.as_ptr() == filter.as_ptr() {
+                Compression::None
+            } else {
+                self.compression
             };
             *length = self.seal(part, compression) as u32;
         }
@@ -198,9 +200,10 @@ impl TableBuilder {
             };
             let properties = &mut self.properties;
             let is_first = properties.newest == Sequence(0) && properties.entries == 0;
-            properties.range = match is_first {
-                true => range,
-                false => properties.range.hull(&range),
+            properties.range = if is_first {
+                range
+            } else {
+                properties.range.hull(&range)
             };
             let newest = fragment.sequences.first().copied().unwrap_or_default();
             let oldest = fragment.sequences.last().copied().unwrap_or_default();

@@ -53,9 +53,10 @@ pub(super) fn run_with_fault(
 ) -> Result<usize, Violation> {
     let mut random = Stream::named(Seed(seed), "faults");
     let mut disk = SimDisk::named(DiskConfig::instant(), Seed(seed), "n1");
-    let durability = match seed < EACH_WRITE_FROM {
-        true => Durability::Group,
-        false => Durability::EachWrite,
+    let durability = if seed < EACH_WRITE_FROM {
+        Durability::Group
+    } else {
+        Durability::EachWrite
     };
     let options = EngineOptions {
         planted,

@@ -215,9 +215,10 @@ impl Live {
                 (None, _) => may_change = true,
             }
         }
-        match is_unknown || may_change {
-            true => (After::Nothing, may_change && !is_unknown),
-            false => (after, false),
+        if is_unknown || may_change {
+            (After::Nothing, may_change && !is_unknown)
+        } else {
+            (after, false)
         }
     }
 

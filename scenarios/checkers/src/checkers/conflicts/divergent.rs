@@ -54,9 +54,10 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
         witnesses.extend(other.map(|(other, _)| told(question, key, conflict, [one, other])));
     }
     if !conflicts {
-        let reason = match kinds.contains(&Kind::Whole) {
-            true => "no key was updated concurrently".to_owned(),
-            false => nothing_to_judge(history, &kinds, "how a handler resolved a conflict"),
+        let reason = if kinds.contains(&Kind::Whole) {
+            "no key was updated concurrently".to_owned()
+        } else {
+            nothing_to_judge(history, &kinds, "how a handler resolved a conflict")
         };
         return Ok(Ruling::undecided(reason));
     }

@@ -153,9 +153,10 @@ impl Key<'_> {
             let began =
                 additions.partition_point(|(it, _)| self.history().invoked(*it) < look.ended);
             let (possible, held) = (sums[began], i128::from(held));
-            let is_too_much = match possible >= *initial {
-                true => held > possible,
-                false => held < possible,
+            let is_too_much = if possible >= *initial {
+                held > possible
+            } else {
+                held < possible
             };
             if !is_too_much {
                 continue;

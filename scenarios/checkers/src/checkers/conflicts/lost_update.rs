@@ -86,9 +86,10 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
         return Ok(Ruling::undecided(reason));
     }
     if !judged {
-        let reason = match kinds.contains(&Kind::Whole) {
-            true => "no client wrote a key after reading it".to_owned(),
-            false => nothing_to_judge(history, &kinds, "read-modify-writes"),
+        let reason = if kinds.contains(&Kind::Whole) {
+            "no client wrote a key after reading it".to_owned()
+        } else {
+            nothing_to_judge(history, &kinds, "read-modify-writes")
         };
         return Ok(Ruling::undecided(reason));
     }
@@ -503,9 +504,10 @@ impl Sum {
 
     /// Returns whether `held` falls short of the acknowledged sum.
     pub(super) fn is_short(&self, held: i128) -> bool {
-        match self.is_negative {
-            false => held < self.acknowledged,
-            true => held > self.acknowledged,
+        if !self.is_negative {
+            held < self.acknowledged
+        } else {
+            held > self.acknowledged
         }
     }
 }

@@ -40,9 +40,10 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
         .count()
         > 0;
     if !has_deletes {
-        let reason = match kinds.contains(&Kind::Whole) || kinds.contains(&Kind::Set) {
-            true => "nothing was deleted".to_owned(),
-            false => nothing_to_judge(history, &kinds, "deletes"),
+        let reason = if kinds.contains(&Kind::Whole) || kinds.contains(&Kind::Set) {
+            "nothing was deleted".to_owned()
+        } else {
+            nothing_to_judge(history, &kinds, "deletes")
         };
         return Ok(Ruling::undecided(reason));
     }

@@ -78,9 +78,10 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
     }
     witnesses.sort_by_key(|witness| witness.at);
     if !looked {
-        let reason = match kinds.contains(&Kind::Whole) {
-            true => "the written values were never read".to_owned(),
-            false => nothing_to_judge(history, &kinds, "siblings"),
+        let reason = if kinds.contains(&Kind::Whole) {
+            "the written values were never read".to_owned()
+        } else {
+            nothing_to_judge(history, &kinds, "siblings")
         };
         return Ok(Ruling::undecided(reason));
     }

@@ -155,9 +155,10 @@ fn counter(
             continue;
         };
         let amount = i128::from(amount);
-        let (down, up) = match update.is_ok() {
-            true => (amount, amount),
-            false => (amount.min(0), amount.max(0)),
+        let (down, up) = if update.is_ok() {
+            (amount, amount)
+        } else {
+            (amount.min(0), amount.max(0))
         };
         low += down;
         high += up;
@@ -190,8 +191,9 @@ fn counter(
         held.holding.key_name()
     );
     let witness = Witness::new(history, all[untold..].to_vec(), held.at, summary, story);
-    Ok(Some(match sum < low {
-        true => Defect::Lost(witness),
-        false => Defect::Phantom(witness),
+    Ok(Some(if sum < low {
+        Defect::Lost(witness)
+    } else {
+        Defect::Phantom(witness)
     }))
 }

@@ -137,19 +137,18 @@ impl Bag {
 
     /// Drops the layers that are certainly empty.
     fn forget_taken(&mut self) {
-        let gone = match self.holds_others {
-            true => self
-                .layers
+        let gone = if self.holds_others {
+            self.layers
                 .iter()
                 .take_while(|layer| layer.count == 0)
-                .count(),
-            false => self
-                .left()
+                .count()
+        } else {
+            self.left()
                 .enumerate()
                 .filter(|&(_, left)| left == 0)
                 .map(|it| it.0 + 1)
                 .last()
-                .unwrap_or(0),
+                .unwrap_or(0)
         };
         for layer in self.layers.slice(..gone) {
             for (element, times) in &layer.elements {

@@ -102,9 +102,10 @@ fn registers(items: &[Item], machine: &dyn Machine) -> Result<(Vec<Register>, bo
         .collect();
     let is_ambiguous = |cell: &(u32, StateId)| ambiguous.binary_search(cell).is_ok();
     let is_any = machine.is_any(machine.initial());
-    let mut found_at_first: Vec<Option<StateId>> = match is_any {
-        true => vec![None; registers.len()],
-        false => vec![Some(machine.initial()); registers.len()],
+    let mut found_at_first: Vec<Option<StateId>> = if is_any {
+        vec![None; registers.len()]
+    } else {
+        vec![Some(machine.initial()); registers.len()]
     };
     let mut readers: Vec<Vec<u32>> = vec![Vec::new(); writes.len()];
     for (n, item) in (0u32..).zip(items) {

@@ -144,9 +144,10 @@ impl Store {
         }
         let (name, value) = (format!("k{key}"), update.to_string());
         let reads = std::mem::take(&mut self.reads);
-        self.reads = match self.kind.is_list {
-            true => reads.append(session as u32, &name, &value),
-            false => reads.write(session as u32, &name, &value),
+        self.reads = if self.kind.is_list {
+            reads.append(session as u32, &name, &value)
+        } else {
+            reads.write(session as u32, &name, &value)
         };
     }
 

@@ -512,9 +512,10 @@ impl Live {
             .len()
             .min(clock.len().max(session.0 as usize + 1));
         for of in 0..sessions {
-            let count = match of == session.0 as usize {
-                true => u32::MAX,
-                false => clock.get(of).copied().unwrap_or(0),
+            let count = if of == session.0 as usize {
+                u32::MAX
+            } else {
+                clock.get(of).copied().unwrap_or(0)
             };
             if count == 0 {
                 continue;

@@ -229,9 +229,10 @@ impl<'a> CoreSearch<'a> {
         };
         while explained + 1 < violated {
             let middle = explained + (violated - explained) / 2;
-            match self.violates_until(scope, middle) {
-                true => violated = middle,
-                false => explained = middle,
+            if self.violates_until(scope, middle) {
+                violated = middle
+            } else {
+                explained = middle
             }
         }
         let index = violated.checked_sub(1)?;

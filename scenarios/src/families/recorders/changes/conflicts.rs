@@ -150,9 +150,10 @@ impl Conflicts {
                 if is_disputed {
                     outcome.text += &format!(" (on {replicas})");
                 }
-                let decisive = match is_timed {
-                    true => write.timestamp(settings.clock),
-                    false => resolution.vector(write, leaders, state),
+                let decisive = if is_timed {
+                    write.timestamp(settings.clock)
+                } else {
+                    resolution.vector(write, leaders, state)
                 };
                 let plain = [
                     if row == 0 {
@@ -346,13 +347,17 @@ impl Contender {
             WallTime::AT_WORLD_START,
         );
         // Timestamps that differ by less than a millisecond must not look equal.
-        let exact = |span: Span| match span < Span::LONG {
-            true => format!("{} ms", (span.as_nanos() / 1_000) as f64 / 1e3),
-            false => (Instant::ZERO + span).to_string(),
+        let exact = |span: Span| {
+            if span < Span::LONG {
+                format!("{} ms", (span.as_nanos() / 1_000) as f64 / 1e3)
+            } else {
+                (Instant::ZERO + span).to_string()
+            }
         };
-        let mut text = match stamp < start {
-            true => format!("-{}", exact(start.since(stamp))),
-            false => exact(stamp.since(start)),
+        let mut text = if stamp < start {
+            format!("-{}", exact(start.since(stamp)))
+        } else {
+            exact(stamp.since(start))
         };
         if self.stamp.logical > 0 {
             text += &format!(" +{}", self.stamp.logical);

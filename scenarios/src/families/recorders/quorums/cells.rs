@@ -13,13 +13,19 @@ use crate::view::{TableCell, Tone};
 pub(super) fn operation_text(request: &Request, names_key: bool, state: &State<'_>) -> String {
     let key = words::plain(&request.key, VALUE_CHARS_MAX);
     let quoted = |value: &Bytes| words::quoted(value, VALUE_CHARS_MAX);
-    let write = |verb: &str, value: String| match names_key {
-        true => format!("{verb} {key} = {value}"),
-        false => format!("{verb} {value}"),
+    let write = |verb: &str, value: String| {
+        if names_key {
+            format!("{verb} {key} = {value}")
+        } else {
+            format!("{verb} {value}")
+        }
     };
-    let on_key = |text: String, preposition: &str| match names_key {
-        true => format!("{text}{preposition} {key}"),
-        false => text,
+    let on_key = |text: String, preposition: &str| {
+        if names_key {
+            format!("{text}{preposition} {key}")
+        } else {
+            text
+        }
     };
     match &request.operation {
         Some(Operation::CompareAndSet { .. }) if request.is_read => {

@@ -246,9 +246,12 @@ fn group_cell(request: &Request, group: &Group, state: &State<'_>) -> TableCell 
     let Some(tone) = answers.iter().map(|it| it.1.tone).max() else {
         return TableCell::new("–", Tone::Quiet);
     };
-    let text = |(names, cell): (Vec<&str>, TableCell)| match group.is_replica {
-        true => cell.text,
-        false => format!("{}: {}", names.join(", "), cell.text),
+    let text = |(names, cell): (Vec<&str>, TableCell)| {
+        if group.is_replica {
+            cell.text
+        } else {
+            format!("{}: {}", names.join(", "), cell.text)
+        }
     };
     TableCell::new(
         Vec::from_iter(answers.into_iter().map(text)).join("; "),

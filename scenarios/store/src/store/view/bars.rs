@@ -95,9 +95,10 @@ pub(in crate::store) fn segment_role(it: &SegmentView) -> &'static str {
 }
 
 fn segment_row(it: &SegmentView, largest: u64) -> RowView {
-    let live = match it.is_merging {
-        true => PartKind::Busy,
-        false => PartKind::Live,
+    let live = if it.is_merging {
+        PartKind::Busy
+    } else {
+        PartKind::Live
     };
     let numbers = match (it.first, it.last) {
         (first, last) if first == last => format!("segment {first}"),
@@ -145,18 +146,17 @@ pub(super) fn of_lsm(shape: &LsmShape, key_words: KeyWords) -> BarsView {
 }
 
 fn memtable_row(shape: &LsmShape, it: &LsmMemtable, is_frozen: bool, is_flushing: bool) -> RowView {
-    let kind = match is_flushing {
-        true => PartKind::Busy,
-        false => PartKind::Mark,
+    let kind = if is_flushing {
+        PartKind::Busy
+    } else {
+        PartKind::Mark
     };
     let most = shape.memtable_bytes_max.max(1);
-    let name = match is_frozen {
-        true => "  frozen",
-        false => "memtable",
-    };
-    let size = match is_frozen {
-        true => bytes(it.bytes),
-        false => format!("{} of {}", bytes(it.bytes), bytes(most)),
+    let name = if is_frozen { "  frozen" } else { "memtable" };
+    let size = if is_frozen {
+        bytes(it.bytes)
+    } else {
+        format!("{} of {}", bytes(it.bytes), bytes(most))
     };
     let mut parts = beside(most, &[(kind, it.bytes.min(most), "")]);
     for part in &mut parts {
@@ -211,14 +211,15 @@ fn level_rows(
             .collect(),
         may_go: index > 0,
     };
-    match level.runs.is_empty() {
-        true => vec![RowView {
+    if level.runs.is_empty() {
+        vec![RowView {
             name: format!("level {}", level.level),
             note,
             parts: Vec::new(),
             may_go: false,
-        }],
-        false => level.runs.iter().enumerate().map(row).collect(),
+        }]
+    } else {
+        level.runs.iter().enumerate().map(row).collect()
     }
 }
 
@@ -231,9 +232,10 @@ fn table_part(shape: &LsmShape, it: &LsmTable, axis: &Axis<'_>, key_words: KeyWo
         RangeEnd::Unbounded => "past the last".to_owned(),
     };
     PartView {
-        kind: match shape.merging.contains(&it.id) {
-            true => PartKind::Busy,
-            false => PartKind::Live,
+        kind: if shape.merging.contains(&it.id) {
+            PartKind::Busy
+        } else {
+            PartKind::Live
         },
         size: it.bytes,
         from,

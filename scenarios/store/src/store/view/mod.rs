@@ -315,9 +315,10 @@ fn tree_facts(facts: &mut Facts, shape: &TreeShape) {
         ),
     );
     if let Some(log) = log {
-        let images = match log.full_page_images {
-            true => "the first change to a page after a checkpoint logs the full page",
-            false => "no full-page images: a torn page can't be repaired",
+        let images = if log.full_page_images {
+            "the first change to a page after a checkpoint logs the full page"
+        } else {
+            "no full-page images: a torn page can't be repaired"
         };
         facts.tell(
             "redo log",

@@ -103,9 +103,10 @@ impl<'a> Drawing<'a> {
 
     /// Draws the section, and returns the y coordinate of its bottom.
     fn draw(mut self) -> f64 {
-        let marks = match self.section.marks.is_empty() {
-            true => 0.0,
-            false => MARK_WORDS,
+        let marks = if self.section.marks.is_empty() {
+            0.0
+        } else {
+            MARK_WORDS
         };
         let first = self.top + ABOVE_ROWS + marks;
         let mut y = first;
@@ -178,9 +179,10 @@ impl<'a> Drawing<'a> {
         }
         // The note goes after the last box, or below the row if there is no room.
         let has_room = end + 8.0 + width(&row.note, TEXT_SIZE) <= RIGHT;
-        let (x, below) = match has_room {
-            true => (end + 8.0, 0.0),
-            false => (self.left, LINE),
+        let (x, below) = if has_room {
+            (end + 8.0, 0.0)
+        } else {
+            (self.left, LINE)
         };
         let at = Point {
             x,

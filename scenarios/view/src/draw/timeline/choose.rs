@@ -225,9 +225,10 @@ fn skipped(
 
 /// Returns an operation's label, such as `read → 2` or `x: write 1`.
 fn label(operation: &Operation, is_one_key: bool) -> String {
-    let key = match is_one_key || operation.key.is_empty() {
-        true => String::new(),
-        false => format!("{}: ", short(&operation.key)),
+    let key = if is_one_key || operation.key.is_empty() {
+        String::new()
+    } else {
+        format!("{}: ", short(&operation.key))
     };
     let quote = |value: &Value| short(&operation.show(value));
     let name = operation.function.name();

@@ -93,9 +93,10 @@ pub fn first_at(history: &History, at: Instant) -> Place {
     let (mut below, mut above) = (0, history.len() as u32);
     while below < above {
         let middle = below + (above - below) / 2;
-        match time_of(history, Place(middle)) < at {
-            true => below = middle + 1,
-            false => above = middle,
+        if time_of(history, Place(middle)) < at {
+            below = middle + 1
+        } else {
+            above = middle
         }
     }
     Place(below)

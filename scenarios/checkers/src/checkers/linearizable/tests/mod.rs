@@ -345,9 +345,10 @@ fn keys_that_held_anything_at_first_are_judged_as_by_trying_all_beginnings() {
                 };
                 let mut judge = Judge::new(history, &setting).expect("known functions");
                 let kept = judge.everything();
-                let expected = match holds {
-                    true => Decision::Holds,
-                    false => Decision::Violated,
+                let expected = if holds {
+                    Decision::Holds
+                } else {
+                    Decision::Violated
                 };
                 let found = judge.judge(&kept, by);
                 prop_assert_eq!(found, expected, "{:?} {}", model, show(history));

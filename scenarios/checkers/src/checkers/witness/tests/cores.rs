@@ -100,9 +100,12 @@ fn nothing_can_be_left_out_of_a_core() {
 fn the_culprit_is_where_it_became_impossible() {
     for_each_core(|history, setting, core| {
         let culprit = core.culprit();
-        let completion = |id: OperationId| match history.operation(id).is_ok() {
-            true => history.completed(id).expect("it has ended"),
-            false => history.invoked(id),
+        let completion = |id: OperationId| {
+            if history.operation(id).is_ok() {
+                history.completed(id).expect("it has ended")
+            } else {
+                history.invoked(id)
+            }
         };
         let end = completion(culprit);
         let until = |last: bool| -> Vec<OperationId> {
