@@ -194,9 +194,9 @@ impl Copy {
     pub fn settle(self, disk: &mut dyn Disk, is_needed: bool) -> Result<(), EngineError> {
         self.frames.close(disk)?;
         if is_needed {
-            disk.rename(WHOLE_NAME, BASE_NAME)?
+            disk.rename(WHOLE_NAME, BASE_NAME)?;
         } else {
-            disk.remove(WHOLE_NAME)?
+            disk.remove(WHOLE_NAME)?;
         }
         Ok(disk.sync_dir()?)
     }

@@ -98,9 +98,9 @@ fn quantile(share: f64) -> f64 {
     for _ in 0..64 {
         let middle = (low + high) / 2.0;
         if below(middle) < share {
-            low = middle
+            low = middle;
         } else {
-            high = middle
+            high = middle;
         }
     }
     (low + high) / 2.0

@@ -64,10 +64,12 @@ pub(crate) fn range(unit: &str, difference: &Difference) -> String {
     let signed = |number: f64| {
         let told = digits(number / size);
         let is_zero = told.bytes().all(|b| !(b'1'..=b'9').contains(&b));
-        match number > 0.0 && !is_zero {
-            true => format!("+{told}"),
-            false if is_zero => "0".to_owned(),
-            false => told,
+        if is_zero {
+            "0".to_owned()
+        } else if number > 0.0 {
+            format!("+{told}")
+        } else {
+            told
         }
     };
     let (low, high) = (signed(low), signed(high));

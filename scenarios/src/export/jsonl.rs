@@ -107,7 +107,7 @@ fn line(nodes: &[NodeView], event: &TraceEvent, text: String) -> Line {
         What::Synced { ticket, .. } => (line.kind, line.number) = (Kind::Synced, Some(ticket)),
         What::Invoke { request } => (line.kind, line.request) = (Kind::Invoke, Some(request.0)),
         What::Request { request, .. } => {
-            (line.kind, line.request) = (Kind::Request, Some(request.0))
+            (line.kind, line.request) = (Kind::Request, Some(request.0));
         }
         What::Reply { request, outcome } => {
             (line.kind, line.request) = (Kind::Reply, Some(request.0));

@@ -348,7 +348,7 @@ fn parked(failover: &FailoverReport) -> String {
     let mut at = "";
     for update in failover.parked.iter().take(PARKED_SHOWN) {
         if update.replica == at {
-            words.push_str(", ")
+            words.push_str(", ");
         } else {
             let _ = write!(
                 words,

@@ -48,9 +48,9 @@ fn written_out(text: &str, is_written_out: impl Fn(char) -> bool) -> Cow<'_, str
     let mut out = String::with_capacity(text.len() + 8);
     for c in text.chars() {
         if is_written_out(c) {
-            push_written_out(&mut out, c)
+            push_written_out(&mut out, c);
         } else {
-            out.push(c)
+            out.push(c);
         }
     }
     Cow::Owned(out)

@@ -272,9 +272,9 @@ fn axis(
         let last = lines.last_mut().expect("there is a line");
         let taken = text::width(last);
         if taken <= name + column {
-            last.push_str(&" ".repeat(name + column - taken))
+            last.push_str(&" ".repeat(name + column - taken));
         } else {
-            lines.push(" ".repeat(name + column))
+            lines.push(" ".repeat(name + column));
         }
         let last = lines.last_mut().expect("there is a line");
         last.push_str(&words);

@@ -202,9 +202,9 @@ impl Coordinator {
 
     fn send(&mut self, to: NodeId, message: Message, cx: &mut Cx<'_>) {
         if to == self.id {
-            self.to_self.push_back(message)
+            self.to_self.push_back(message);
         } else {
-            cx.send(to, message)
+            cx.send(to, message);
         }
     }
 

@@ -292,7 +292,7 @@ impl Vacancy {
                 mode,
             } => {
                 let count = holders.len();
-                let of = if is_everybody {
+                let of = if *is_everybody {
                     format!("{answered} of {count} replicas answered")
                 } else {
                     let names = holders.iter().map(|it| name(*it).to_string());

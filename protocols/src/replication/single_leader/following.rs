@@ -75,9 +75,9 @@ impl Replica {
         let follows = matches!(&self.role, Role::Follower(it) if it.leader() == from);
         let follows = follows && epoch == known;
         if follows {
-            member.record_heartbeat_interval(self.core.config.settings.heartbeat, cx)
+            member.record_heartbeat_interval(self.core.config.settings.heartbeat, cx);
         } else {
-            member.detector.forget()
+            member.detector.forget();
         }
         member.hears(cx);
         if epoch > known {

@@ -191,7 +191,7 @@ impl Replica {
             takes,
             is_latest,
         } = &**read;
-        if is_latest {
+        if *is_latest {
             self.on_read_latest((client, read.call, read.key.clone()), *takes, cx)
         } else {
             self.on_read_after(client, Arc::new(read.clone()), *takes, cx)

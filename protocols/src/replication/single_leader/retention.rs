@@ -155,10 +155,12 @@ impl Slots {
     fn statuses(&self, core: &Core) -> Vec<SlotStatus> {
         let status = |slot: &Slot| SlotStatus {
             node: slot.node,
-            state: match slot.at < core.own_need() {
-                _ if slot.is_lost => SlotState::Lost,
-                true => SlotState::Extended,
-                false => SlotState::Reserved,
+            state: if slot.is_lost {
+                SlotState::Lost
+            } else if slot.at < core.own_need() {
+                SlotState::Extended
+            } else {
+                SlotState::Reserved
             },
             bytes: core.log.bytes_after(slot.at),
         };

@@ -187,9 +187,9 @@ mod tests {
         for (value, ends) in [("refused", true), ("unknown", false)] {
             let id = sketch.begin(0, write(value));
             if ends {
-                sketch.fail(id)
+                sketch.fail(id);
             } else {
-                sketch.info(id)
+                sketch.info(id);
             }
         }
         assert_eq!(lost(&sketch, &[Some("c")]), 0);

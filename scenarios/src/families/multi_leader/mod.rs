@@ -191,7 +191,7 @@ impl Family for Settings {
             match self.writes_at {
                 WritesAt::Home => self.homes = leaders.read_homes(&value),
                 WritesAt::Nearest => {
-                    value.out_of_place("it applies only with `writes_at = \"home\"`")
+                    value.out_of_place("it applies only with `writes_at = \"home\"`");
                 }
             }
         }

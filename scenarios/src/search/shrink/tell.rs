@@ -66,13 +66,15 @@ impl Shrunk {
         if !self.is_least {
             head.push(NOT_LEAST.to_owned());
         }
-        head.push(match self.falls_under_any_seed {
-            true => "The violation occurs with any seed.".to_owned(),
-            false if !self.is_least => format!("Run it with --seed {}.", self.seed.0),
-            false => format!(
+        head.push(if self.falls_under_any_seed {
+            "The violation occurs with any seed.".to_owned()
+        } else if self.is_least {
+            format!(
                 "It depends on the seed: run it with --seed {}.",
                 self.seed.0
-            ),
+            )
+        } else {
+            format!("Run it with --seed {}.", self.seed.0)
         });
         let about_nodes = self.reasons.iter().filter(|it| it.part.is_none());
         head.extend(about_nodes.map(|it| it.text.clone()));

@@ -342,9 +342,9 @@ fn a_store_without_its_marker_says_whose_it_is_and_salvage_makes_it_anew() {
         let damaged = disk.open("STORE", OpenMode::Existing).unwrap();
         for is_gone in [false, true] {
             if !is_gone {
-                disk.write_at(damaged, 3, b"?").unwrap()
+                disk.write_at(damaged, 3, b"?").unwrap();
             } else {
-                disk.remove("STORE").unwrap()
+                disk.remove("STORE").unwrap();
             }
             let refused = refusal(&mut disk, &Opening::default()).to_string();
             assert!(

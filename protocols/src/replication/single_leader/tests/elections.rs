@@ -702,9 +702,9 @@ fn who_waits_for_all_to_apply_finds_the_write_everywhere_whoever_chooses_the_lea
         while run.cluster.outcome(write).is_none() {
             let host = &mut run.cluster.host;
             if host.in_flight.is_empty() {
-                assert!(host.ids().any(|id| host.complete_sync(id)), "{arbiter:?}")
+                assert!(host.ids().any(|id| host.complete_sync(id)), "{arbiter:?}");
             } else {
-                host.deliver(0)
+                host.deliver(0);
             }
         }
         let outcome = run.cluster.outcome(write);
@@ -779,9 +779,9 @@ fn what_was_written_before_joining_a_leader_is_not_confirmed_to_it() {
         host.fire(others[round % 2], |_| true);
         while let Some(message) = host.in_flight.first() {
             if [message.from, message.to].contains(&old) {
-                drop(host.in_flight.remove(0))
+                drop(host.in_flight.remove(0));
             } else {
-                host.deliver(0)
+                host.deliver(0);
             }
         }
         for id in &others {

@@ -127,9 +127,9 @@ fn a_follower_that_comes_to_lead_cancels_the_reads_that_hold_its_log_up() {
         assert_eq!(cluster.ends_long_read(FOLLOWER), !is_cancelled);
         let outcome = cluster.outcome(read).expect("it is over");
         if is_cancelled {
-            assert_eq!(outcome, Outcome::Fail(Reason::Cancelled))
+            assert_eq!(outcome, Outcome::Fail(Reason::Cancelled));
         } else {
-            assert!(matches!(outcome, Outcome::Ok(_)), "{outcome:?}")
+            assert!(matches!(outcome, Outcome::Ok(_)), "{outcome:?}");
         }
     }
 }

@@ -323,13 +323,13 @@ impl Parser<'_> {
             self.next = before;
             Columns::These(self.list(Self::expression)?)
         };
-        let rows = match self.takes_word("from") {
-            true => {
-                let table = self.name("a table")?;
-                Some(self.selection(table)?)
-            }
-            false if matches!(what, Columns::These(_)) => None,
-            false => return Err(self.error("`FROM`")),
+        let rows = if self.takes_word("from") {
+            let table = self.name("a table")?;
+            Some(self.selection(table)?)
+        } else if matches!(what, Columns::These(_)) {
+            None
+        } else {
+            return Err(self.error("`FROM`"));
         };
         Ok(Asks::Select { rows, what })
     }

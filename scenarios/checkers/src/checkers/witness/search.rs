@@ -230,9 +230,9 @@ impl<'a> CoreSearch<'a> {
         while explained + 1 < violated {
             let middle = explained + (violated - explained) / 2;
             if self.violates_until(scope, middle) {
-                violated = middle
+                violated = middle;
             } else {
-                explained = middle
+                explained = middle;
             }
         }
         let index = violated.checked_sub(1)?;

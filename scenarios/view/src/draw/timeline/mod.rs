@@ -94,9 +94,9 @@ pub fn first_at(history: &History, at: Instant) -> Place {
     while below < above {
         let middle = below + (above - below) / 2;
         if time_of(history, Place(middle)) < at {
-            below = middle + 1
+            below = middle + 1;
         } else {
-            above = middle
+            above = middle;
         }
     }
     Place(below)
