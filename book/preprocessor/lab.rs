@@ -414,7 +414,7 @@ mod tests {
             from: Some(first),
             to: None,
         };
-        assert!(draw("ddia/5-3", late).is_err_and(|why| why.contains("over")));
+        assert!(draw("ddia/5-3", late).is_err_and(|why| why.contains("the run ends at")));
         assert!(draw("ddia/5-33", Frame::Telling).is_err());
     }
 

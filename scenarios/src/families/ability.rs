@@ -8,7 +8,7 @@ use super::{CATALOG, Family, Protocol};
 pub(crate) enum Ability {
     /// Clients choose the replica that they read from.
     Routing,
-    /// Clients can use a [guard](Guard) for their reads.
+    /// Clients can use a [guard](super::Guard) for their reads.
     Guards,
     /// Each replica holds a subset of the keys.
     Partitions,

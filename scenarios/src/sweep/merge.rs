@@ -1,6 +1,6 @@
 //! Merges shards, by checking that their files form one complete sweep and putting them in order.
 //!
-//! The caller first makes a [plan](plan) from the headers of all files, and then reads the files in
+//! The caller first makes a [`plan`] from the headers of all files, and then reads the files in
 //! turn with a [`Reader`](super::Reader). The shards need not share the same shard count, as long
 //! as their seeds cover the range exactly once. Every error is reported with its position in the
 //! file.

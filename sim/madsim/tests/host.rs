@@ -8,7 +8,7 @@ use seedbed_sim::*;
 #[path = "../../tests/probe.rs"]
 mod probe;
 
-use probe::{Ask, Done, Heard, Probe};
+use probe::{Ask, Done, Probe, ProbeEvent};
 
 const A: NodeId = NodeId(0);
 const B: NodeId = NodeId(1);
@@ -56,7 +56,7 @@ fn link(direction: Direction) -> LinkTarget {
 /// The notes and responses that a test has observed.
 #[derive(Default)]
 struct Observations {
-    notes: Vec<(Instant, NodeId, Heard)>,
+    notes: Vec<(Instant, NodeId, ProbeEvent)>,
     answers: Vec<Answer<Done>>,
 }
 
@@ -85,8 +85,8 @@ impl Lab {
     }
     /// Returns the numbers that `node` received, with their arrival times.
     fn told(&self, node: NodeId) -> Vec<(Instant, u32)> {
-        let told = |(at, by, note): &(Instant, NodeId, Heard)| match note {
-            Heard::Message { number, .. } if *by == node => Some((*at, *number)),
+        let told = |(at, by, note): &(Instant, NodeId, ProbeEvent)| match note {
+            ProbeEvent::Message { number, .. } if *by == node => Some((*at, *number)),
             _ => None,
         };
         self.ear.notes.iter().filter_map(told).collect()
@@ -98,15 +98,15 @@ impl Lab {
             .collect()
     }
     fn boots(&self) -> Vec<u64> {
-        let boot = |(_, _, note): &(Instant, NodeId, Heard)| match note {
-            Heard::Booted { kib_found } => Some(*kib_found),
+        let boot = |(_, _, note): &(Instant, NodeId, ProbeEvent)| match note {
+            ProbeEvent::Booted { kib_found } => Some(*kib_found),
             _ => None,
         };
         self.ear.notes.iter().filter_map(boot).collect()
     }
     fn ticks(&self) -> Vec<(Instant, usize)> {
-        let tick = |(at, _, note): &(Instant, NodeId, Heard)| match note {
-            Heard::Ticked(index) => Some((*at, *index)),
+        let tick = |(at, _, note): &(Instant, NodeId, ProbeEvent)| match note {
+            ProbeEvent::Ticked(index) => Some((*at, *index)),
             _ => None,
         };
         self.ear.notes.iter().filter_map(tick).collect()
@@ -347,11 +347,10 @@ fn what_had_arrived_before_a_cut_falls_is_not_cut() {
             in_flight: InFlight::Lost,
         });
         lab.until(50).await;
-        let from_a = lab
-            .ear
-            .notes
-            .iter()
-            .filter(|(_, _, note)| matches!(note, Heard::Message { from, .. } if *from == A));
+        let from_a =
+            lab.ear.notes.iter().filter(
+                |(_, _, note)| matches!(note, ProbeEvent::Message { from, .. } if *from == A),
+            );
         assert_eq!(from_a.count(), 1);
     });
 }
@@ -474,7 +473,7 @@ fn a_drifting_clock_moves_timers_and_an_offset_only_the_wall_clock() {
         lab.ask(B, Ask::Clock);
         lab.until(22).await;
         let walls = lab.ear.notes.iter().filter_map(|(at, _, note)| match note {
-            Heard::Wall(wall) => {
+            ProbeEvent::Wall(wall) => {
                 Some(wall.since(WallTime::AT_WORLD_START).as_millis_f64() - at.as_millis_f64())
             }
             _ => None,
