@@ -133,7 +133,7 @@ fn without_a_bound_without_real_time_or_without_reads_nobody_can_say() {
     assert!(why(&twice, &on(versions(0))).contains("twice"));
     let mut appends = stale();
     appends.does(0, Function::Append("d".into()));
-    assert!(why(&appends, &on(versions(0))).contains("whole values"));
+    assert!(why(&appends, &on(versions(0))).contains("written whole"));
 }
 
 #[test]
