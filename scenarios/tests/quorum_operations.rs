@@ -427,11 +427,11 @@ fn replication_factors_that_make_no_sense_are_errors() {
     for (factors, message) in [
         (
             "{ site = 'eu', copies = 4 }",
-            "more than the site has replicas",
+            "exceeds the number of replicas in the site",
         ),
         (
             "{ at = '1s', copies = 7 }",
-            "more than the cluster has replicas",
+            "exceeds the number of replicas in the cluster",
         ),
         ("{ site = 'asia', copies = 1 }", "which has no replicas"),
         (

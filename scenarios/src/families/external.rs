@@ -69,14 +69,19 @@ impl External {
         })
     }
 
-    /// The protocols that can read a file that names this one.
-    pub(crate) fn protocols(&self) -> Protocols {
-        self.family.protocols()
-    }
-
     fn settings<P: ExternalProtocol>(&self) -> Option<&P::Settings> {
         let family: &dyn Any = &*self.family;
         Some(&family.downcast_ref::<FamilyOf<P>>()?.0)
+    }
+}
+
+impl Protocol {
+    /// Returns the set of protocols with which a file that names this one can be read.
+    pub(crate) fn protocols(&self) -> Protocols {
+        match self {
+            Self::External(external) => external.family.protocols(),
+            _ => Protocols::BUILT_IN,
+        }
     }
 }
 

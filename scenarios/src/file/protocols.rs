@@ -47,10 +47,7 @@ impl Protocols {
 
     /// The protocols that can read the text of `scenario`.
     pub fn of(scenario: &Scenario) -> Self {
-        match &scenario.cluster.protocol {
-            Protocol::External(external) => external.protocols(),
-            _ => Self::BUILT_IN,
-        }
+        scenario.cluster.protocol.protocols()
     }
 
     /// Returns the shell command that starts the program with these protocols.
