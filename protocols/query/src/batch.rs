@@ -1,0 +1,221 @@
+//! Batches of rows, held column by column. Operators exchange batches, so the cost of interpreting
+//! a plan is paid once for thousands of rows, and inner loops run over plain arrays.
+
+use std::sync::Arc;
+
+use crate::Value;
+
+/// The usual number of rows in a batch. A few columns of this length fit in a processor's cache.
+pub(crate) const BATCH_ROWS: usize = 2048;
+
+/// Some rows, as one vector for each column. A batch may have rows but no columns.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Batch {
+    pub(crate) columns: Vec<Arc<Vector>>,
+    pub(crate) len: usize,
+}
+
+/// The values of one column in a batch. Any variant may represent any values that it can hold, and
+/// the batches of one scan may use different variants.
+#[derive(Clone, Debug)]
+pub(crate) enum Vector {
+    Integers(Numbers<i64>),
+    Reals(Numbers<f64>),
+    Booleans(Vec<Option<bool>>),
+    /// Row `i` has the value `values[codes[i]]`. The values may include NULL and duplicates.
+    Dictionary {
+        codes: Vec<u32>,
+        values: Arc<[Value]>,
+    },
+    Mixed(Vec<Value>),
+}
+
+/// Numbers that may be NULL.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Numbers<T> {
+    /// The number in each row, or an arbitrary finite number where the row is NULL.
+    pub(crate) values: Vec<T>,
+    /// Whether each row is NULL. This may be empty if no row is.
+    pub(crate) nulls: Vec<bool>,
+}
+
+impl Batch {
+    pub(crate) fn new(columns: Vec<Vector>, len: usize) -> Self {
+        debug_assert!(columns.iter().all(|column| column.len() == len));
+        let columns = columns.into_iter().map(Arc::new).collect();
+        Self { columns, len }
+    }
+
+    /// Creates a batch from rows that have `width` values each.
+    pub(crate) fn from_rows(width: usize, rows: impl IntoIterator<Item = Vec<Value>>) -> Self {
+        let (mut columns, mut len) = (vec![Vector::default(); width], 0);
+        for row in rows {
+            for (column, value) in columns.iter_mut().zip(row) {
+                column.push(value);
+            }
+            len += 1;
+        }
+        Self::new(columns, len)
+    }
+
+    pub(crate) fn row(&self, row: usize) -> Vec<Value> {
+        self.columns.iter().map(|column| column.get(row)).collect()
+    }
+
+    pub(crate) fn rows(&self) -> impl Iterator<Item = Vec<Value>> {
+        (0..self.len).map(|row| self.row(row))
+    }
+
+    /// Returns the rows at the given positions.
+    pub(crate) fn take(&self, rows: &[u32]) -> Self {
+        let columns = self.columns.iter().map(|column| column.take(rows));
+        Self::new(columns.collect(), rows.len())
+    }
+
+    /// Returns the approximate memory use of the rows, in bytes.
+    pub(crate) fn size_bytes(&self) -> usize {
+        self.columns.iter().map(|column| column.size_bytes()).sum()
+    }
+}
+
+impl<T: Copy + Default> Numbers<T> {
+    /// Creates numbers of which none is NULL.
+    pub(crate) fn dense(values: Vec<T>) -> Self {
+        let nulls = Vec::new();
+        Self { values, nulls }
+    }
+
+    #[inline]
+    pub(crate) fn get(&self, row: usize) -> Option<T> {
+        (self.nulls.get(row) != Some(&true)).then(|| self.values[row])
+    }
+
+    #[inline]
+    pub(crate) fn push(&mut self, number: Option<T>) {
+        if number.is_none() || !self.nulls.is_empty() {
+            self.nulls.resize(self.values.len(), false);
+            self.nulls.push(number.is_none());
+        }
+        self.values.push(number.unwrap_or_default());
+    }
+
+    fn take(&self, rows: &[u32]) -> Self {
+        let nulls = if self.nulls.is_empty() { &[] } else { rows };
+        Self {
+            values: gather(&self.values, rows),
+            nulls: gather(&self.nulls, nulls),
+        }
+    }
+}
+
+/// Returns the items at the given positions.
+pub(crate) fn gather<T: Clone>(items: &[T], rows: &[u32]) -> Vec<T> {
+    rows.iter()
+        .map(|&row| items[row as usize].clone())
+        .collect()
+}
+
+impl Vector {
+    /// Creates a vector that repeats one value.
+    pub(crate) fn repeat(value: Value, len: usize) -> Self {
+        match value {
+            Value::Integer(integer) => Self::Integers(Numbers::dense(vec![integer; len])),
+            Value::Real(real) => Self::Reals(Numbers::dense(vec![real; len])),
+            other => Self::Dictionary {
+                codes: vec![0; len],
+                values: [other].into(),
+            },
+        }
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        match self {
+            Self::Integers(numbers) => numbers.values.len(),
+            Self::Reals(numbers) => numbers.values.len(),
+            Self::Booleans(bits) => bits.len(),
+            Self::Dictionary { codes, .. } => codes.len(),
+            Self::Mixed(values) => values.len(),
+        }
+    }
+
+    #[inline]
+    pub(crate) fn get(&self, row: usize) -> Value {
+        match self {
+            Self::Integers(numbers) => numbers.get(row).map_or(Value::Null, Value::Integer),
+            Self::Reals(numbers) => numbers.get(row).map_or(Value::Null, Value::real),
+            Self::Booleans(bits) => bits[row].map_or(Value::Null, Value::Boolean),
+            Self::Dictionary { codes, values } => values[codes[row] as usize].clone(),
+            Self::Mixed(values) => values[row].clone(),
+        }
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = Value> {
+        (0..self.len()).map(|row| self.get(row))
+    }
+
+    /// Appends a value, and changes the variant if the current one cannot hold it.
+    #[inline]
+    pub(crate) fn push(&mut self, value: Value) {
+        match (&mut *self, value) {
+            (Self::Integers(numbers), Value::Integer(integer)) => numbers.push(Some(integer)),
+            (Self::Integers(numbers), Value::Null) => numbers.push(None),
+            (Self::Reals(numbers), Value::Real(real)) => numbers.push(Some(real)),
+            (Self::Reals(numbers), Value::Null) => numbers.push(None),
+            (Self::Booleans(bits), Value::Boolean(bit)) => bits.push(Some(bit)),
+            (Self::Booleans(bits), Value::Null) => bits.push(None),
+            (Self::Mixed(values), value) => values.push(value),
+            (_, value) => self.widen_and_push(value),
+        }
+    }
+
+    #[cold]
+    fn widen_and_push(&mut self, value: Value) {
+        let (len, is_all_null) = (self.len(), self.iter().all(|value| value.is_null()));
+        *self = match value {
+            Value::Real(_) if is_all_null => Self::Reals(Numbers {
+                values: vec![0.0; len],
+                nulls: vec![true; len],
+            }),
+            Value::Boolean(_) if is_all_null => Self::Booleans(vec![None; len]),
+            _ => Self::Mixed(self.iter().collect()),
+        };
+        self.push(value);
+    }
+
+    /// Returns the values at the given positions.
+    pub(crate) fn take(&self, rows: &[u32]) -> Self {
+        match self {
+            Self::Integers(numbers) => Self::Integers(numbers.take(rows)),
+            Self::Reals(numbers) => Self::Reals(numbers.take(rows)),
+            Self::Booleans(bits) => Self::Booleans(gather(bits, rows)),
+            Self::Dictionary { codes, values } => Self::Dictionary {
+                codes: gather(codes, rows),
+                values: Arc::clone(values),
+            },
+            Self::Mixed(values) => Self::Mixed(gather(values, rows)),
+        }
+    }
+
+    /// Returns the approximate memory use of the values once they are copied out, in bytes.
+    pub(crate) fn size_bytes(&self) -> usize {
+        match self {
+            Self::Integers(_) | Self::Reals(_) | Self::Booleans(_) => 8 * self.len(),
+            Self::Dictionary { codes, .. } => 24 * codes.len(),
+            Self::Mixed(values) => values.iter().map(Value::size_bytes).sum(),
+        }
+    }
+}
+
+impl Default for Vector {
+    fn default() -> Self {
+        Self::Integers(Numbers::default())
+    }
+}
+
+impl FromIterator<Value> for Vector {
+    fn from_iter<I: IntoIterator<Item = Value>>(values: I) -> Self {
+        let mut vector = Self::default();
+        values.into_iter().for_each(|value| vector.push(value));
+        vector
+    }
+}

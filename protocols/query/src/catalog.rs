@@ -1,0 +1,283 @@
+//! The definitions of tables, indexes and views. Names are compared without regard to ASCII case,
+//! and keep the spelling with which they were created.
+
+use std::sync::Arc;
+
+use crate::{Error, Layout, Result, TableEngine, Type, Value};
+
+/// Everything that a database defines. Tables and views share one set of names.
+#[derive(Clone, Debug, Default)]
+pub struct Catalog {
+    pub(crate) tables: Vec<Arc<Table>>,
+    pub(crate) views: Vec<View>,
+}
+
+/// A table, or the stored rows of a materialised view.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Table {
+    /// The table's name.
+    pub name: String,
+    /// The columns.
+    pub columns: Vec<Column>,
+    /// The positions of the primary key's columns. This is empty if there is no primary key.
+    pub primary_key: Vec<usize>,
+    /// The positions of the columns by which column blocks are sorted.
+    pub sort_key: Vec<usize>,
+    /// The foreign keys.
+    pub foreign_keys: Vec<ForeignKey>,
+    /// The arrangement of the rows.
+    pub layout: Layout,
+    /// The engine that holds the rows and the indexes.
+    pub engine: TableEngine,
+    /// The indexes. The store adds one for the primary key if the layout needs it.
+    pub indexes: Vec<Index>,
+    /// The query that defines the rows, if this is a materialised view.
+    pub materialised: Option<Materialised>,
+    /// The prefix of the table's keys. The store assigns it.
+    pub(crate) id: u32,
+}
+
+/// A column of a table.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Column {
+    /// The column's name.
+    pub name: String,
+    /// The type of its values.
+    pub kind: Type,
+    /// Whether it may hold NULL.
+    pub is_nullable: bool,
+    /// The value of rows that do not give one, including rows that are older than the column.
+    pub default: Value,
+    /// Whether queries cannot see the column. Materialised views keep counts in such columns.
+    pub is_hidden: bool,
+}
+
+/// A constraint that some columns are NULL or match a row of another table.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ForeignKey {
+    /// The positions of the referring columns.
+    pub columns: Vec<usize>,
+    /// The name of the table that they refer to.
+    pub parent: String,
+    /// The positions of the matching columns in that table, which form a primary or unique key.
+    pub parent_columns: Vec<usize>,
+}
+
+/// An index on a table.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Index {
+    /// The index's name, which is unique in the database.
+    pub name: String,
+    /// The data structure.
+    pub kind: IndexKind,
+    /// The indexed values, most significant first.
+    pub parts: Vec<KeyPart>,
+    /// The positions of further columns whose values the index holds.
+    pub included: Vec<usize>,
+    /// Whether two rows may not have the same key, unless it contains NULL.
+    pub is_unique: bool,
+    /// The prefix of the index's keys. The store assigns it.
+    pub(crate) id: u32,
+}
+
+/// The data structure of an index.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum IndexKind {
+    /// One sorted entry for each row, with the row's identifier appended to the key.
+    Sorted,
+    /// Sorted keys, each with a list of row identifiers.
+    Postings,
+    /// Two numbers with their bits interleaved.
+    ZOrder,
+    /// A tree of rectangles over two numbers.
+    RTree,
+    /// The terms of a text, each with the rows that contain it.
+    Text,
+    /// A copy of some columns in column blocks, sorted by the index's key.
+    Columns,
+}
+
+/// One part of an index's key.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct KeyPart {
+    /// The indexed value.
+    pub field: Field,
+    /// Whether larger values come first.
+    pub is_descending: bool,
+}
+
+/// A column, or a value inside a JSON column.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Field {
+    /// The position of the column.
+    pub column: usize,
+    /// The names and array positions that lead to the value, as in `column -> 'a' ->> 0`. This is
+    /// empty for the column itself.
+    pub path: Vec<Value>,
+}
+
+/// A virtual view, whose query runs whenever the view is read.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct View {
+    /// The view's name.
+    pub name: String,
+    /// Its query.
+    pub definition: Definition,
+}
+
+/// The query of a view.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Definition {
+    /// The SQL text of the query.
+    pub query: String,
+    /// The names of the view's columns. Columns that a table gains later are not part of the view.
+    pub columns: Vec<String>,
+    /// The tables and views that the query names.
+    pub sources: Vec<String>,
+}
+
+/// The query of a materialised view, and how its rows follow its tables.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Materialised {
+    /// The query.
+    pub definition: Definition,
+    /// Whether every write updates the view. Otherwise it changes only when it is refreshed.
+    pub is_kept_on_write: bool,
+}
+
+impl Catalog {
+    /// Returns the tables and materialised views.
+    pub fn tables(&self) -> impl Iterator<Item = &Table> {
+        self.tables.iter().map(|table| &**table)
+    }
+
+    /// Returns the virtual views.
+    pub fn views(&self) -> impl Iterator<Item = &View> {
+        self.views.iter()
+    }
+
+    /// Returns a table or a materialised view.
+    ///
+    /// # Errors
+    /// Fails if there is none with this name.
+    pub fn table(&self, name: &str) -> Result<&Arc<Table>> {
+        let found = self.tables.iter().find(|it| is_same_name(&it.name, name));
+        found.ok_or_else(|| {
+            let tables = self.tables().map(|table| table.name.as_str());
+            let views = self.views().map(|view| view.name.as_str());
+            Error::unknown("table", name, tables.chain(views))
+        })
+    }
+
+    /// Returns a virtual view, if there is one with this name.
+    pub fn view(&self, name: &str) -> Option<&View> {
+        self.views().find(|view| is_same_name(&view.name, name))
+    }
+
+    /// Returns an index and its table, if there is an index with this name.
+    pub fn index(&self, name: &str) -> Option<(&Arc<Table>, &Index)> {
+        self.tables.iter().find_map(|table| {
+            let index = table.indexes.iter().find(|it| is_same_name(&it.name, name));
+            Some((table, index?))
+        })
+    }
+}
+
+impl Table {
+    /// Creates the definition of a table without keys or indexes.
+    pub fn new(name: &str, columns: Vec<Column>, layout: Layout, engine: TableEngine) -> Self {
+        Self {
+            name: name.to_owned(),
+            columns,
+            primary_key: Vec::new(),
+            sort_key: Vec::new(),
+            foreign_keys: Vec::new(),
+            layout,
+            engine,
+            indexes: Vec::new(),
+            materialised: None,
+            id: 0,
+        }
+    }
+
+    /// Returns the position of a column.
+    ///
+    /// # Errors
+    /// Fails if there is none with this name.
+    pub fn column(&self, name: &str) -> Result<usize> {
+        let is_named = |column: &Column| !column.is_hidden && is_same_name(&column.name, name);
+        self.columns.iter().position(is_named).ok_or_else(|| {
+            let visible = self.columns.iter().filter(|column| !column.is_hidden);
+            Error::unknown("column", name, visible.map(|column| column.name.as_str()))
+        })
+    }
+}
+
+impl Column {
+    /// Creates a column that may hold NULL and has no default.
+    pub fn new(name: &str, kind: Type) -> Self {
+        Self {
+            name: name.to_owned(),
+            kind,
+            is_nullable: true,
+            default: Value::Null,
+            is_hidden: false,
+        }
+    }
+}
+
+impl IndexKind {
+    /// All kinds of index.
+    pub const ALL: &[Self] = &[
+        Self::Sorted,
+        Self::Postings,
+        Self::ZOrder,
+        Self::RTree,
+        Self::Text,
+        Self::Columns,
+    ];
+
+    /// Returns the name that follows `USING` in SQL.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Sorted => "sorted",
+            Self::Postings => "postings",
+            Self::ZOrder => "zorder",
+            Self::RTree => "rtree",
+            Self::Text => "text",
+            Self::Columns => "columns",
+        }
+    }
+}
+
+impl Field {
+    /// Creates the field for a whole column.
+    pub(crate) fn column(column: usize) -> Self {
+        let path = Vec::new();
+        Self { column, path }
+    }
+
+    /// Returns the field's value in a row of its table.
+    pub(crate) fn of(&self, row: &[Value]) -> Value {
+        if self.path.is_empty() {
+            row[self.column].clone()
+        } else {
+            crate::exec::json::extract_scalar(&row[self.column], &self.path)
+        }
+    }
+}
+
+/// Returns whether two names refer to the same table, column or index.
+pub fn is_same_name(a: &str, b: &str) -> bool {
+    a.eq_ignore_ascii_case(b)
+}

@@ -1,0 +1,217 @@
+//! The public interface of a database.
+
+mod write;
+
+use std::ops::ControlFlow;
+
+use seedbed_sim::Disk;
+
+use crate::catalog::{Catalog, Table};
+use crate::sql::{self, Statement};
+use crate::store::Store;
+use crate::{Cost, Error, Footprint, Options, Region, Result, Step, Value, views};
+
+/// Tables on a disk. Each statement is atomic, and is durable when it returns.
+///
+/// ```
+/// use seedbed_query::{Database, Options, Value};
+/// use seedbed_sim::{DiskConfig, SimDisk};
+///
+/// let mut disk = SimDisk::new(DiskConfig::default());
+/// let mut database = Database::open(&mut disk, Options::default())?;
+/// database.execute("CREATE TABLE sales (cents INTEGER); INSERT INTO sales VALUES (250), (99)")?;
+/// let total = database.execute("SELECT sum(cents) FROM sales")?;
+/// assert_eq!(total.rows, [[Value::Integer(349)]]);
+/// # Ok::<(), seedbed_query::Error>(())
+/// ```
+pub struct Database<'d> {
+    store: Store<'d>,
+}
+
+/// Receives the result of a query as it is computed.
+pub trait Sink {
+    /// Receives the headings, before any row. A statement that is not a query has none.
+    fn columns(&mut self, headings: &[String]);
+
+    /// Receives a row. Breaking ends the query early, without an error.
+    fn row(&mut self, row: Vec<Value>) -> ControlFlow<()>;
+
+    /// Is called regularly while a statement runs. Breaking cancels it, with an error.
+    fn poll(&mut self) -> ControlFlow<()> {
+        ControlFlow::Continue(())
+    }
+}
+
+/// The result of a query, held in memory.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Rows {
+    /// The headings.
+    pub columns: Vec<String>,
+    /// The rows.
+    pub rows: Vec<Vec<Value>>,
+}
+
+/// What a statement did and what it cost.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Report {
+    /// What changed, such as `inserted 3 rows into sales`. This is `None` for a query.
+    pub change: Option<String>,
+    /// The number of rows that were returned, inserted, updated or deleted.
+    pub rows: u64,
+    /// The total cost.
+    pub cost: Cost,
+    /// The plan of the query, or of the query that supplied or found the changed rows.
+    pub plan: Option<Step>,
+    /// The size in bytes of the keys and values written to each region.
+    pub written: Vec<(Region, u64)>,
+}
+
+impl<'d> Database<'d> {
+    /// Opens the database on a disk, which may be empty.
+    ///
+    /// # Errors
+    /// Fails if the disk fails or holds corrupt data.
+    pub fn open(disk: &'d mut dyn Disk, options: Options) -> Result<Self> {
+        let store = Store::open(disk, options)?;
+        Ok(Self { store })
+    }
+
+    /// Returns the options.
+    pub fn options(&self) -> &Options {
+        &self.store.options
+    }
+
+    /// Returns the definitions of the tables, indexes and views.
+    pub fn catalog(&self) -> &Catalog {
+        self.store.catalog()
+    }
+
+    /// Returns the number of rows in a table.
+    pub fn row_count(&self, table: &Table) -> u64 {
+        self.store.row_count(table)
+    }
+
+    /// Runs SQL statements in order, and returns the rows of the last query.
+    ///
+    /// # Errors
+    /// Returns the first error. The statements before it have taken effect.
+    pub fn execute(&mut self, text: &str) -> Result<Rows> {
+        let mut rows = Rows::default();
+        for statement in sql::parse(text)? {
+            self.run(&statement, &mut rows)?;
+        }
+        Ok(rows)
+    }
+
+    /// Runs one statement.
+    ///
+    /// # Errors
+    /// Every error has a position in the statement's text, and leaves the database unchanged.
+    pub fn run(&mut self, statement: &Statement, sink: &mut dyn Sink) -> Result<Report> {
+        let result = self.atomically(|store| {
+            let command = statement.bind(store.catalog(), &store.options)?;
+            write::run(store, command, sink)
+        });
+        result.map_err(|error: Error| error.at(statement.span()))
+    }
+
+    /// Inserts rows as one statement, in bounded memory. If the catalog has no table with the name
+    /// of `table`, the statement creates it. Each row has a value for every column.
+    ///
+    /// # Errors
+    /// Returns the error of `rows`, or rejects the row that `rows` gave last. Nothing is left
+    /// behind, not even the new table.
+    pub fn load<E: From<Error>>(
+        &mut self,
+        table: &Table,
+        rows: &mut dyn Iterator<Item = Result<Vec<Value>, E>>,
+    ) -> Result<Report, E> {
+        self.atomically(|store| write::load(store, table, rows))
+    }
+
+    fn atomically<E: From<Error>>(
+        &mut self,
+        change: impl FnOnce(&mut Store<'d>) -> Result<Report, E>,
+    ) -> Result<Report, E> {
+        let before = self.store.cost();
+        let result = change(&mut self.store).and_then(|report| {
+            let written = self.store.commit()?;
+            let cost = self.store.cost() - before;
+            Ok(Report {
+                cost,
+                written,
+                ..report
+            })
+        });
+        if result.is_err() {
+            // If the disk fails here too, opening the database again undoes the statement.
+            self.store.roll_back().ok();
+        }
+        result
+    }
+
+    /// Writes everything that the engines have deferred, such as dirty pages and memtables, and
+    /// returns the cost. A fair count of the bytes that statements wrote includes this.
+    ///
+    /// # Errors
+    /// Fails if the disk fails.
+    pub fn settle(&mut self) -> Result<Cost> {
+        let before = self.store.cost();
+        self.store.settle()?;
+        Ok(self.store.cost() - before)
+    }
+
+    /// Settles the engines and empties their caches, so that the next statement pays for every
+    /// read. From here on, reads are recorded for [`Database::footprints`].
+    ///
+    /// # Errors
+    /// Fails if the disk fails.
+    pub fn start_cold(&mut self) -> Result<()> {
+        self.store.empty_caches()?;
+        self.store.trace_reads();
+        Ok(())
+    }
+
+    /// Returns the regions of a table with their sizes, and the parts that were read since
+    /// [`Database::start_cold`]. This reads the whole table.
+    ///
+    /// # Errors
+    /// Fails if the table does not exist or the disk fails.
+    pub fn footprints(&mut self, table: &str) -> Result<Vec<Footprint>> {
+        let table = self.catalog().table(table)?.clone();
+        self.store.footprints(&table)
+    }
+
+    /// Returns the total size of the database's files, in bytes.
+    pub fn stored_bytes(&self) -> u64 {
+        self.store.stored_bytes()
+    }
+
+    /// Checks that every index, and every view that is kept on write, matches its tables.
+    ///
+    /// # Errors
+    /// Describes the first difference.
+    pub fn verify(&mut self) -> Result<()> {
+        for table in self.catalog().tables.clone() {
+            self.store.verify(&table)?;
+            if matches!(&table.materialised, Some(view) if view.is_kept_on_write) {
+                views::verify(&mut self.store, &table)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Sink for Rows {
+    fn columns(&mut self, headings: &[String]) {
+        self.columns = headings.to_vec();
+        self.rows.clear();
+    }
+
+    fn row(&mut self, row: Vec<Value>) -> ControlFlow<()> {
+        self.rows.push(row);
+        ControlFlow::Continue(())
+    }
+}

@@ -1,0 +1,42 @@
+#![doc = include_str!("../README.md")]
+//!
+//! ```text
+//!   SQL text ─► sql ─► plan ─► planner ─► plan ─► exec ─► rows, and the cost of each step
+//!                                 │                │
+//!                  which paths, at what cost?      batches
+//!                                 ▼                ▼
+//!                               store: catalog, layouts, indexes ─► Engine ─► Disk
+//! ```
+//!
+//! A language is a front end that translates text into a `plan`. The planner rewrites the plan into
+//! a cheaper one with the same result, and the executor runs it on batches of rows. Neither knows
+//! about SQL.
+//!
+//! Three rules keep answers independent of how the data is stored:
+//!
+//! - The store returns a superset of the rows that a scan asks for, and the executor applies the
+//!   whole filter again. An index can only avoid work.
+//! - Scalar expressions never fail, so it does not matter which rows a plan evaluates them on.
+//! - Sums are exact, so it does not matter in which order the rows arrive.
+//!
+//! As in any SQL database, the order of rows is unspecified without `ORDER BY`.
+
+mod batch;
+pub mod catalog;
+mod cost;
+mod database;
+mod error;
+mod exec;
+mod options;
+mod plan;
+mod planner;
+pub mod sql;
+mod store;
+mod value;
+mod views;
+
+pub use cost::{Cost, Footprint, Region, RegionKind, Step};
+pub use database::{Database, Report, Rows, Sink};
+pub use error::{Details, Error, Result};
+pub use options::{Layout, Limits, Options, Planted, TableEngine};
+pub use value::{Type, Value};

@@ -1,0 +1,56 @@
+//! Statements whose names have been resolved against the catalog.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use super::Query;
+use crate::catalog::{Column, Index, Table, View};
+
+/// A statement that is ready to run.
+#[derive(Clone, Debug)]
+pub(crate) enum Command {
+    Select(Query),
+    /// Inserts the rows of a query, which has one output for each column of the table.
+    Insert {
+        table: Arc<Table>,
+        rows: Query,
+        /// For literal rows, the position in the text of each value, by row and table column.
+        spans: Vec<Vec<Range<usize>>>,
+    },
+    /// Replaces rows. The query gives the old row, its row number and then the new row.
+    Update {
+        table: Arc<Table>,
+        rows: Query,
+    },
+    /// Deletes rows. The query gives the old row and its row number.
+    Delete {
+        table: Arc<Table>,
+        rows: Query,
+    },
+    /// Creates a table, and fills it from the query if there is one.
+    CreateTable {
+        table: Table,
+        rows: Option<Query>,
+    },
+    AddColumn {
+        table: Arc<Table>,
+        column: Column,
+    },
+    CreateIndex {
+        table: Arc<Table>,
+        index: Index,
+    },
+    CreateView(View),
+    /// Creates a materialised view, whose definition is in the table.
+    CreateMaterialisedView(Table),
+    Refresh(Arc<Table>),
+    /// Drops a table or a materialised view.
+    DropTable(Arc<Table>),
+    DropIndex(String),
+    DropView(String),
+    /// Merges the buffered rows of a table into column blocks, and compacts its engine. Without a
+    /// table, this applies to all tables.
+    Vacuum(Option<Arc<Table>>),
+    /// Does nothing, as `IF EXISTS` or `IF NOT EXISTS` asked. The text gives the reason.
+    Nothing(String),
+}

@@ -1,0 +1,121 @@
+//! Scalar expressions and aggregates.
+
+use super::{Plan, Variable};
+use crate::{Type, Value};
+
+/// An expression that gives one value for each row. Logic has three values, with NULL as unknown.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Expr {
+    Constant(Value),
+    Variable(Variable),
+    Not(Box<Expr>),
+    And(Vec<Expr>),
+    Or(Vec<Expr>),
+    IsNull(Box<Expr>),
+    /// A comparison in the order of [`Value`], or NULL if an operand is NULL.
+    Compare(Comparison, Box<[Expr; 2]>),
+    Arithmetic(Arithmetic, Box<[Expr; 2]>),
+    /// Whether the first expression equals one of the others.
+    In(Box<Expr>, Vec<Expr>),
+    /// The result of the first branch whose condition is true, or else the last expression.
+    Case(Vec<(Expr, Expr)>, Box<Expr>),
+    Call(Function, Vec<Expr>),
+    Subquery(Box<Subquery>),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Comparison {
+    Equal,
+    NotEqual,
+    Less,
+    LessOrEqual,
+    Greater,
+    GreaterOrEqual,
+}
+
+/// An arithmetic operator. Integers give an integer, or a real number if that would overflow.
+/// Division by zero gives NULL.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Arithmetic {
+    Add,
+    Subtract,
+    Multiply,
+    Divide,
+    Remainder,
+}
+
+/// A scalar function. Arguments and results follow SQLite's function of the same name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Function {
+    Abs,
+    Round,
+    Coalesce,
+    NullIf,
+    Length,
+    Substr,
+    Lower,
+    Upper,
+    Trim,
+    Replace,
+    Instr,
+    Strftime,
+    /// The concatenation of all arguments, or NULL if one is NULL.
+    Concat,
+    /// Whether a text matches a pattern, heeding case. The third argument is an optional escape.
+    Like,
+    /// Whether a text satisfies a full-text query.
+    Matches,
+    /// The JSON at a path in a document. Each further argument is a name or an array position.
+    JsonAt,
+    /// As `JsonAt`, but a string, number, boolean or null becomes a plain value.
+    JsonScalarAt,
+    Cast(Type),
+}
+
+/// A query inside an expression. It may refer to the variables of the enclosing operator.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Subquery {
+    pub(crate) kind: SubqueryKind,
+    pub(crate) plan: Plan,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum SubqueryKind {
+    /// The value in the only column of the only row, or NULL if there is no row.
+    Scalar,
+    /// Whether there is a row.
+    Exists,
+    /// Whether the expression equals a value in the only column.
+    In(Expr),
+}
+
+/// A function of all rows in a group. NULL arguments are ignored.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Aggregate {
+    pub(crate) kind: AggregateKind,
+    /// The argument. Rows are counted by counting a constant.
+    pub(crate) argument: Expr,
+    pub(crate) is_distinct: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum AggregateKind {
+    Count,
+    Sum,
+    Average,
+    Min,
+    Max,
+    /// 1 if the row's grouping leaves out the key at this position, and otherwise 0. The argument
+    /// is ignored.
+    Grouping(usize),
+}
+
+impl Expr {
+    pub(crate) fn compare(self, comparison: Comparison, right: Self) -> Self {
+        Self::Compare(comparison, Box::new([self, right]))
+    }
+
+    pub(crate) fn arithmetic(self, operator: Arithmetic, right: Self) -> Self {
+        Self::Arithmetic(operator, Box::new([self, right]))
+    }
+}

@@ -1,0 +1,272 @@
+//! The plan of a query: a tree of relational operators that every language translates into.
+//!
+//! A column is identified by a [`Variable`] that is unique in its statement, and never by its
+//! position. An expression therefore keeps its meaning when the planner moves it or reorders joins.
+//! A variable that no input of an operator produces belongs to an enclosing query, and is constant
+//! while the operator runs. Correlated subqueries and index joins both work this way.
+//!
+//! A front end builds the plain form of each operator with the functions here. The planner fills in
+//! the rest: the path and conditions of a scan, and the method and keys of a join.
+
+mod command;
+mod expr;
+
+use std::sync::Arc;
+
+pub(crate) use command::Command;
+pub(crate) use expr::{
+    Aggregate, AggregateKind, Arithmetic, Comparison, Expr, Function, Subquery, SubqueryKind,
+};
+
+use crate::catalog::Table;
+use crate::store::{Condition, Path};
+
+/// A column of an intermediate result.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Variable(pub(crate) u32);
+
+/// The variables of a statement, with the names under which plans display them.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Variables {
+    names: Vec<String>,
+}
+
+/// A complete query.
+#[derive(Clone, Debug)]
+pub(crate) struct Query {
+    /// The plan, whose outputs are the columns of the result.
+    pub(crate) plan: Plan,
+    /// The headings of the result.
+    pub(crate) headings: Vec<String>,
+    pub(crate) variables: Variables,
+}
+
+/// An operator and its inputs. A variable is defined by one operator only, and appears once in the
+/// outputs of a plan.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Plan {
+    Scan(Box<Scan>),
+    /// Literal rows. One row without columns is the input of a query that names no table.
+    Values {
+        columns: Vec<Variable>,
+        rows: Vec<Vec<Expr>>,
+    },
+    /// The rows for which the predicate is true.
+    Filter {
+        input: Box<Plan>,
+        predicate: Expr,
+    },
+    /// Computed columns, which replace those of the input. A column passes through unchanged as
+    /// `(variable, Expr::Variable(variable))`.
+    Project {
+        input: Box<Plan>,
+        columns: Vec<(Variable, Expr)>,
+    },
+    Join(Box<Join>),
+    Group(Box<Group>),
+    Sort {
+        input: Box<Plan>,
+        keys: Vec<SortKey>,
+        /// The number of leading rows that are needed. The planner sets it.
+        first: Option<u64>,
+    },
+    Limit {
+        input: Box<Plan>,
+        offset: u64,
+        count: Option<u64>,
+    },
+    /// A set operation. The outputs of both inputs correspond to `columns` by position.
+    Combine {
+        operation: SetOperation,
+        left: Box<Plan>,
+        right: Box<Plan>,
+        columns: Vec<Variable>,
+    },
+    /// Runs `body`, in which [`Plan::Read`] returns the rows of `relation`.
+    With {
+        relation: Box<Relation>,
+        body: Box<Plan>,
+    },
+    /// The rows of an enclosing [`Relation`], whose outputs correspond to `columns` by position.
+    Read {
+        id: u32,
+        columns: Vec<Variable>,
+    },
+}
+
+/// Reads a table.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Scan {
+    pub(crate) table: Arc<Table>,
+    /// The outputs, each with its position in the table or [`crate::store::ROW_NUMBER`].
+    pub(crate) columns: Vec<(Variable, usize)>,
+    /// The predicate that every returned row satisfies.
+    pub(crate) filter: Option<Expr>,
+    /// The consequences of the filter that the store can use to avoid reading rows.
+    pub(crate) conditions: Vec<Condition<Expr>>,
+    pub(crate) path: Path,
+}
+
+/// Combines the rows of two inputs.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Join {
+    pub(crate) kind: JoinKind,
+    pub(crate) left: Plan,
+    pub(crate) right: Plan,
+    /// The predicate that a pair of rows must satisfy, in addition to the method's keys.
+    pub(crate) condition: Option<Expr>,
+    pub(crate) method: JoinMethod,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum JoinKind {
+    Inner,
+    /// A left row without a match is returned once, with NULL for the right columns.
+    Left,
+    /// The left rows that have a match.
+    Semi,
+    /// The left rows that have no match.
+    Anti,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum JoinMethod {
+    /// The right input is held in a hash table. Each key is an expression over the left input and
+    /// one over the right, which must be equal and not NULL. Without keys, every pair is tested.
+    Hash(Vec<(Expr, Expr)>),
+    /// The right input refers to variables of the left one, and runs again for each left row.
+    Lookup,
+}
+
+/// Groups rows and aggregates each group. The outputs are the keys and then the aggregates.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Group {
+    pub(crate) input: Plan,
+    pub(crate) keys: Vec<(Variable, Expr)>,
+    pub(crate) aggregates: Vec<(Variable, Aggregate)>,
+    /// The groupings to compute, each as the positions of its keys. The other keys are NULL in its
+    /// rows. A grouping without keys has one row even if the input is empty.
+    pub(crate) sets: Vec<Vec<usize>>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct SortKey {
+    pub(crate) value: Expr,
+    pub(crate) is_descending: bool,
+    pub(crate) are_nulls_first: bool,
+}
+
+/// A set operation. All but `UnionAll` remove duplicates.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum SetOperation {
+    UnionAll,
+    Union,
+    Intersect,
+    Except,
+}
+
+/// A named intermediate result, which is computed at most once for each run of its [`Plan::With`].
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Relation {
+    /// A number that is unique in the statement.
+    pub(crate) id: u32,
+    pub(crate) name: String,
+    pub(crate) start: Plan,
+    pub(crate) recursion: Option<Recursion>,
+}
+
+/// The recursive part of a relation.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Recursion {
+    /// The plan that derives more rows. Here, reading the relation returns only the rows that the
+    /// previous round added. Rounds repeat until one adds nothing.
+    pub(crate) step: Plan,
+    /// Whether rows that the relation already has are dropped.
+    pub(crate) is_distinct: bool,
+}
+
+impl Variables {
+    /// Creates a variable.
+    pub(crate) fn add(&mut self, name: impl Into<String>) -> Variable {
+        self.names.push(name.into());
+        Variable(self.names.len() as u32 - 1)
+    }
+
+    pub(crate) fn name(&self, variable: Variable) -> &str {
+        &self.names[variable.0 as usize]
+    }
+}
+
+impl Plan {
+    pub(crate) fn scan(table: Arc<Table>, columns: Vec<(Variable, usize)>) -> Self {
+        Self::Scan(Box::new(Scan {
+            table,
+            columns,
+            filter: None,
+            conditions: Vec::new(),
+            path: Path::Table,
+        }))
+    }
+
+    pub(crate) fn filter(self, predicate: Expr) -> Self {
+        let input = Box::new(self);
+        Self::Filter { input, predicate }
+    }
+
+    pub(crate) fn project(self, columns: Vec<(Variable, Expr)>) -> Self {
+        let input = Box::new(self);
+        Self::Project { input, columns }
+    }
+
+    pub(crate) fn join(self, kind: JoinKind, right: Self, condition: Option<Expr>) -> Self {
+        Self::Join(Box::new(Join {
+            kind,
+            left: self,
+            right,
+            condition,
+            method: JoinMethod::Hash(Vec::new()),
+        }))
+    }
+
+    /// Groups by all of the keys. Without aggregates, this removes duplicates.
+    pub(crate) fn group(
+        self,
+        keys: Vec<(Variable, Expr)>,
+        aggregates: Vec<(Variable, Aggregate)>,
+    ) -> Self {
+        Self::Group(Box::new(Group {
+            input: self,
+            sets: vec![(0..keys.len()).collect()],
+            keys,
+            aggregates,
+        }))
+    }
+
+    pub(crate) fn sort(self, keys: Vec<SortKey>) -> Self {
+        let (input, first) = (Box::new(self), None);
+        Self::Sort { input, keys, first }
+    }
+
+    /// Returns the columns that the plan produces, in order.
+    pub(crate) fn outputs(&self) -> Vec<Variable> {
+        fn defined<T>(columns: &[(Variable, T)]) -> Vec<Variable> {
+            columns.iter().map(|(variable, _)| *variable).collect()
+        }
+        match self {
+            Self::Scan(scan) => defined(&scan.columns),
+            Self::Project { columns, .. } => defined(columns),
+            Self::Values { columns, .. }
+            | Self::Combine { columns, .. }
+            | Self::Read { columns, .. } => columns.clone(),
+            Self::Filter { input, .. } | Self::Sort { input, .. } | Self::Limit { input, .. } => {
+                input.outputs()
+            }
+            Self::With { body, .. } => body.outputs(),
+            Self::Group(group) => [defined(&group.keys), defined(&group.aggregates)].concat(),
+            Self::Join(join) => match join.kind {
+                JoinKind::Semi | JoinKind::Anti => join.left.outputs(),
+                _ => [join.left.outputs(), join.right.outputs()].concat(),
+            },
+        }
+    }
+}

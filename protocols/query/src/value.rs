@@ -1,0 +1,264 @@
+//! Values and their types.
+
+use std::cmp::Ordering;
+use std::fmt;
+use std::sync::Arc;
+
+/// The type of a column.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Type {
+    /// A signed 64-bit integer.
+    Integer,
+    /// A 64-bit floating-point number.
+    Real,
+    /// Unicode text. Dates and timestamps are text in ISO 8601 form.
+    Text,
+    /// True or false.
+    Boolean,
+    /// A JSON document.
+    Json,
+    /// Any value. This is the type of a computed column in a materialised view.
+    Any,
+}
+
+/// A value in a row.
+///
+/// Values have one total order, which sorting, grouping and indexes share. NULL is first. Numbers
+/// follow, compared by value, with false as 0 and true as 1. Text and JSON are last, compared by
+/// their bytes. `==` follows this order, so `Integer(1) == Real(1.0)` and `Null == Null`.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub enum Value {
+    /// A missing value.
+    #[default]
+    Null,
+    /// True or false.
+    Boolean(bool),
+    /// An integer.
+    Integer(i64),
+    /// A finite number other than negative zero. [`Value::real`] ensures this.
+    Real(f64),
+    /// Text.
+    Text(Arc<str>),
+    /// Valid JSON without white space between its tokens. [`Value::json`] ensures this.
+    Json(Arc<str>),
+}
+
+/// 2⁶³, the first number above every `i64`.
+const INTEGER_END: f64 = 9_223_372_036_854_775_808.0;
+
+impl Type {
+    /// Returns the type's name in SQL.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Integer => "INTEGER",
+            Self::Real => "REAL",
+            Self::Text => "TEXT",
+            Self::Boolean => "BOOLEAN",
+            Self::Json => "JSON",
+            Self::Any => "ANY",
+        }
+    }
+
+    /// Converts a value for storing in a column of this type. NULL fits every type.
+    ///
+    /// # Errors
+    /// Returns the value unchanged if it has no equivalent of this type.
+    pub fn coerce(self, value: Value) -> Result<Value, Value> {
+        let converted = match (self, &value) {
+            (Self::Any, _)
+            | (_, Value::Null)
+            | (Self::Integer, Value::Integer(_))
+            | (Self::Real, Value::Real(_))
+            | (Self::Text, Value::Text(_))
+            | (Self::Boolean, Value::Boolean(_))
+            | (Self::Json, Value::Json(_)) => return Ok(value),
+            (Self::Text, other) => Some(Value::text(&other.to_string())),
+            (Self::Json, other) => Value::json(&other.to_string()),
+            (Self::Boolean, Value::Text(text)) if text.eq_ignore_ascii_case("true") => {
+                Some(Value::Boolean(true))
+            }
+            (Self::Boolean, Value::Text(text)) if text.eq_ignore_ascii_case("false") => {
+                Some(Value::Boolean(false))
+            }
+            (_, Value::Text(text) | Value::Json(text)) => {
+                Value::parse_number(text).and_then(|number| self.coerce(number).ok())
+            }
+            (Self::Integer, number) => number.as_integer().map(Value::Integer),
+            (Self::Real, number) => number.as_real().map(Value::real),
+            (Self::Boolean, number) => match number.as_integer() {
+                Some(bit @ (0 | 1)) => Some(Value::Boolean(bit == 1)),
+                _ => None,
+            },
+        };
+        converted.ok_or(value)
+    }
+}
+
+impl Value {
+    /// Creates a text value.
+    pub fn text(text: &str) -> Self {
+        Self::Text(text.into())
+    }
+
+    /// Creates a real number, or NULL if `number` is infinite or not a number.
+    pub fn real(number: f64) -> Self {
+        if number.is_finite() {
+            // Adding zero turns -0.0 into 0.0.
+            Self::Real(number + 0.0)
+        } else {
+            Self::Null
+        }
+    }
+
+    /// Creates a JSON value, or returns `None` if `text` is not valid JSON. The order of fields and
+    /// the spelling of numbers are kept.
+    pub fn json(text: &str) -> Option<Self> {
+        serde_json::from_str::<serde_json::Value>(text).ok()?;
+        let (mut is_in_string, mut is_escaped) = (false, false);
+        let mut compact = text.to_owned();
+        compact.retain(|c| {
+            is_in_string ^= c == '"' && !is_escaped;
+            is_escaped = c == '\\' && !is_escaped;
+            is_in_string || !c.is_ascii_whitespace()
+        });
+        Some(Self::Json(compact.into()))
+    }
+
+    /// Parses a decimal number, which may be surrounded by white space.
+    pub fn parse_number(text: &str) -> Option<Self> {
+        let text = text.trim();
+        let real = || text.parse().ok().filter(|real: &f64| real.is_finite());
+        let integer = text.parse().ok().map(Self::Integer);
+        integer.or_else(|| real().map(Self::real))
+    }
+
+    /// Returns whether the value is NULL.
+    pub fn is_null(&self) -> bool {
+        matches!(self, Self::Null)
+    }
+
+    /// Returns the integer that equals this value, if there is one.
+    pub fn as_integer(&self) -> Option<i64> {
+        match *self {
+            Self::Boolean(bit) => Some(bit.into()),
+            Self::Integer(integer) => Some(integer),
+            Self::Real(real) if (-INTEGER_END..INTEGER_END).contains(&real) => {
+                Some(real as i64).filter(|&integer| integer as f64 == real)
+            }
+            _ => None,
+        }
+    }
+
+    /// Returns the nearest floating-point number, if this value is a number.
+    pub fn as_real(&self) -> Option<f64> {
+        match *self {
+            Self::Real(real) => Some(real),
+            _ => self.as_integer().map(|integer| integer as f64),
+        }
+    }
+
+    /// Returns the text of a text or JSON value.
+    pub fn as_text(&self) -> Option<&str> {
+        match self {
+            Self::Text(text) | Self::Json(text) => Some(text),
+            _ => None,
+        }
+    }
+
+    /// Returns a hash that is the same for equal values, on every platform.
+    pub(crate) fn stable_hash(&self) -> u64 {
+        match (self, self.as_integer()) {
+            (_, Some(integer)) => hash_integer(integer),
+            (Self::Real(real), _) => hash_integer(real.to_bits() as i64),
+            (Self::Text(text) | Self::Json(text), _) => xxhash_rust::xxh3::xxh3_64(text.as_bytes()),
+            _ => 0,
+        }
+    }
+
+    /// Returns the approximate memory use of the value, in bytes.
+    pub(crate) fn size_bytes(&self) -> usize {
+        24 + self.as_text().map_or(0, str::len)
+    }
+
+    /// Returns the value as it is written in a query.
+    pub fn literal(&self) -> String {
+        match self.as_text() {
+            Some(text) => format!("'{}'", text.replace('\'', "''")),
+            None => self.to_string(),
+        }
+    }
+}
+
+/// Returns the [`Value::stable_hash`] of an integer.
+pub(crate) fn hash_integer(integer: i64) -> u64 {
+    let product = u128::from(integer as u64 ^ 0x2545_f491_4f6c_dd1d) * 0x9e37_79b9_7f4a_7c15;
+    (product as u64 ^ (product >> 64) as u64).wrapping_mul(0xd6e8_feb8_6659_fd93)
+}
+
+/// Compares exactly, although not every integer is a floating-point number.
+fn compare_integer_with_real(integer: i64, real: f64) -> Ordering {
+    match (integer as f64).total_cmp(&real) {
+        Ordering::Equal if real >= INTEGER_END => Ordering::Less,
+        Ordering::Equal => integer.cmp(&(real as i64)),
+        unequal => unequal,
+    }
+}
+
+impl Ord for Value {
+    fn cmp(&self, other: &Self) -> Ordering {
+        use Value::{Boolean, Integer, Json, Null, Real, Text};
+        match (self, other) {
+            (Integer(a), Integer(b)) => a.cmp(b),
+            (Text(a) | Json(a), Text(b) | Json(b)) => a.cmp(b),
+            (Real(a), Real(b)) => a.total_cmp(b),
+            (Null, Null) => Ordering::Equal,
+            (Null, _) | (_, Text(_) | Json(_)) => Ordering::Less,
+            (_, Null) | (Text(_) | Json(_), _) => Ordering::Greater,
+            (Integer(a), Real(b)) => compare_integer_with_real(*a, *b),
+            (Real(a), Integer(b)) => compare_integer_with_real(*b, *a).reverse(),
+            (Boolean(a), b) => Integer(i64::from(*a)).cmp(b),
+            (a, Boolean(b)) => a.cmp(&Integer(i64::from(*b))),
+        }
+    }
+}
+
+impl PartialOrd for Value {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl PartialEq for Value {
+    fn eq(&self, other: &Self) -> bool {
+        self.cmp(other).is_eq()
+    }
+}
+
+impl Eq for Value {}
+
+/// Text is written without quotes. A real number always has a decimal point or an exponent.
+impl fmt::Display for Value {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Null => f.write_str("NULL"),
+            Self::Boolean(bit) => write!(f, "{bit}"),
+            Self::Integer(integer) => write!(f, "{integer}"),
+            Self::Real(real) => write!(f, "{real:?}"),
+            Self::Text(text) | Self::Json(text) => f.write_str(text),
+        }
+    }
+}
+
+impl From<i64> for Value {
+    fn from(integer: i64) -> Self {
+        Self::Integer(integer)
+    }
+}
+
+impl From<&str> for Value {
+    fn from(text: &str) -> Self {
+        Self::text(text)
+    }
+}
