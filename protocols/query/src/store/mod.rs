@@ -1,6 +1,14 @@
 //! Tables and indexes as keys in storage engines.
 
+mod columns;
+mod estimate;
+mod index;
+mod key;
+mod kv;
+mod layout;
 mod request;
+mod row;
+mod statistics;
 pub(crate) mod text;
 
 use std::sync::Arc;
@@ -18,7 +26,7 @@ use crate::{Cost, Footprint, Options, Region, Result, Value};
 /// Changes belong to the current statement. Reads see them at once, and they become durable together
 /// in [`Store::commit`]. After an error, the caller must call [`Store::roll_back`].
 pub(crate) struct Store<'d> {
-    disk: &'d mut dyn Disk,
+    kv: kv::Kv<'d>,
     pub(crate) options: Options,
     catalog: Catalog,
 }

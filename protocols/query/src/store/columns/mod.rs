@@ -1,0 +1,5 @@
+//! Column storage.
+
+pub(crate) struct ColumnLayout;
+
+pub(crate) struct ColumnCopy;

@@ -1,0 +1,3 @@
+//! The postings index.
+
+pub(super) struct Postings;

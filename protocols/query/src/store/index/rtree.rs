@@ -1,0 +1,3 @@
+//! The R-tree.
+
+pub(super) struct RTree;

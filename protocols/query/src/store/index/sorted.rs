@@ -1,0 +1,3 @@
+//! The sorted index.
+
+pub(super) struct Sorted;

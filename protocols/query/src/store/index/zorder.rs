@@ -1,0 +1,3 @@
+//! The Z-order index.
+
+pub(super) struct ZOrder;

@@ -1,0 +1,3 @@
+//! Clustered rows.
+
+pub(super) struct Clustered;
