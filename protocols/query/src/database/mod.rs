@@ -184,6 +184,11 @@ impl<'d> Database<'d> {
         self.store.footprints(&table)
     }
 
+    /// Returns the total cost since the database was opened.
+    pub fn cost(&self) -> Cost {
+        self.store.cost()
+    }
+
     /// Returns the total size of the database's files, in bytes.
     pub fn stored_bytes(&self) -> u64 {
         self.store.stored_bytes()
