@@ -6,10 +6,9 @@
 pub(crate) mod fetch;
 pub(crate) mod lists;
 mod postings;
-mod rtree;
 mod sorted;
+mod spatial;
 mod terms;
-mod zorder;
 
 use std::sync::Arc;
 
@@ -25,8 +24,8 @@ pub(crate) fn of(index: &Index) -> &'static dyn IndexMethod {
     match index.kind {
         IndexKind::Sorted => &sorted::Sorted,
         IndexKind::Postings => &postings::Postings,
-        IndexKind::ZOrder => &zorder::ZOrder,
-        IndexKind::RTree => &rtree::RTree,
+        IndexKind::ZOrder => &spatial::ZOrder,
+        IndexKind::RTree => &spatial::RTree,
         IndexKind::Text => &terms::Terms,
         IndexKind::Columns => &columns::ColumnCopy,
     }

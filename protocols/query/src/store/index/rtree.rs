@@ -1,3 +1,0 @@
-//! The R-tree.
-
-pub(super) struct RTree;

@@ -1,3 +1,0 @@
-//! The Z-order index.
-
-pub(super) struct ZOrder;
