@@ -39,4 +39,5 @@ pub use cost::{Cost, Footprint, Region, RegionKind, Step};
 pub use database::{Database, Report, Rows, Sink};
 pub use error::{Details, Error, Result};
 pub use options::{Layout, Limits, Options, Planted, TableEngine};
+pub use store::encodings;
 pub use value::{Type, Value};

@@ -7,6 +7,7 @@ use std::ops::ControlFlow;
 use seedbed_sim::Disk;
 
 use crate::catalog::{Catalog, Table};
+use crate::encodings::{self, ColumnStorage};
 use crate::sql::{self, Statement};
 use crate::store::Store;
 use crate::{Cost, Error, Footprint, Options, Region, Result, Step, Value, views};
@@ -187,6 +188,15 @@ impl<'d> Database<'d> {
     /// Returns the total cost since the database was opened.
     pub fn cost(&self) -> Cost {
         self.store.cost()
+    }
+
+    /// Describes the column blocks of a table, if it has them, and of each of its column copies.
+    ///
+    /// # Errors
+    /// Fails if the table does not exist or the disk fails.
+    pub fn column_storage(&mut self, table: &str) -> Result<Vec<ColumnStorage>> {
+        let table = self.catalog().table(table)?.clone();
+        encodings::describe(&mut self.store, &table)
     }
 
     /// Returns the total size of the database's files, in bytes.

@@ -15,6 +15,7 @@ use std::sync::Arc;
 
 use seedbed_sim::Disk;
 
+pub use columns::encodings;
 pub(crate) use request::{Condition, Estimate, Path, ROW_COST, ROW_NUMBER, Request, Test};
 
 use crate::batch::Batch;
