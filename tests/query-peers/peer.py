@@ -1,0 +1,71 @@
+"""Measures DuckDB or SQLite for `cargo query-peers`.
+
+Usage: peer.py duckdb|sqlite
+
+The working directory holds job.json and a CSV file for each table. The script prints the
+measurements as JSON. Times are seconds of CPU time.
+"""
+
+import csv
+import json
+import sqlite3
+import sys
+import time
+from pathlib import Path
+
+import duckdb
+
+
+def load_duckdb(path: Path, tables: dict[str, str]) -> duckdb.DuckDBPyConnection:
+    database = duckdb.connect(path, config={"threads": 1})
+    database.execute("SET enable_progress_bar = false")
+    for name, definition in tables.items():
+        database.execute(definition)
+        database.execute(f"COPY {name} FROM '{name}.csv' (HEADER false)")
+    database.execute("CHECKPOINT")
+    return database
+
+
+def load_sqlite(path: Path, tables: dict[str, str]) -> sqlite3.Connection:
+    database = sqlite3.connect(path)
+    for name, definition in tables.items():
+        database.execute(definition)
+        columns = database.execute(f"SELECT * FROM {name}").description
+        placeholders = ", ".join("?" for _ in columns)
+        with open(f"{name}.csv", newline="", encoding="utf-8") as file:
+            insert = f"INSERT INTO {name} VALUES ({placeholders})"
+            database.executemany(insert, csv.reader(file))
+    database.execute("ANALYZE")
+    database.commit()
+    return database
+
+
+def main() -> None:
+    system = sys.argv[1]
+    job = json.loads(Path("job.json").read_text(encoding="utf-8"))
+    path = Path(f"star.{system}")
+    database: duckdb.DuckDBPyConnection | sqlite3.Connection
+    start = time.process_time()
+    if system == "duckdb":
+        database, version = load_duckdb(path, job["tables"]), duckdb.__version__
+    else:
+        database, version = load_sqlite(path, job["tables"]), sqlite3.sqlite_version
+    load = time.process_time() - start
+
+    queries = []
+    for query in job["queries"]:
+        # The first run warms the caches.
+        rows = database.execute(query).fetchall()
+        times = []
+        for _ in range(job["runs"]):
+            start = time.process_time()
+            database.execute(query).fetchall()
+            times.append(time.process_time() - start)
+        answer = [",".join(str(value) for value in row) for row in rows]
+        queries.append({"times": times, "answer": answer})
+    size = path.stat().st_size
+    print(json.dumps({"version": version, "load": load, "bytes": size, "queries": queries}))
+
+
+if __name__ == "__main__":
+    main()

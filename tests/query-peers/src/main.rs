@@ -1,0 +1,161 @@
+//! Benchmarks four queries on a star schema, in Seedbed's three layouts, DuckDB and SQLite:
+//!
+//! ```console
+//! $ cargo query-peers
+//! $ cargo query-peers -- --rows 500000 columns duckdb
+//! $ cargo query-peers -- --dir target/star --no-growth --steps --query sum --runs 500 columns
+//! ```
+//!
+//! Every system uses one thread, a real directory and otherwise its default settings. A figure is
+//! the median CPU time of five runs, after one run that warms the caches. The layouts are also
+//! measured with a tenth of the facts. The exit status is 1 if answers differ or a goal is missed.
+//!
+//! DuckDB and SQLite run in Python, from a virtual environment that the first run creates. Their
+//! load times include reading CSV, whereas Seedbed's include generating the rows.
+//!
+//! The third command is for profiling. `--dir` keeps Seedbed's tables, so that the next run does not
+//! load them again, and `--steps` prints each plan.
+
+mod figures;
+mod ours;
+mod peers;
+mod star;
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use anyhow::{Context, bail};
+use seedbed_query::Layout;
+
+use figures::Goal;
+use peers::{DUCKDB, Peers, SQLITE};
+use star::{QUERIES, Query};
+
+const USAGE: &str = "usage: query-peers [--rows N] [--runs N] [--no-growth] [--steps] [--dir DIR] \
+    [--query filtered|unfiltered|group|sum]… [heap|clustered|columns|duckdb|sqlite]…";
+
+/// The highest acceptable ratio of the times at the full size and at a tenth of it.
+const GROWTH_LIMIT: f64 = 12.0;
+
+/// What to measure.
+struct Plan {
+    facts: i64,
+    runs: u32,
+    queries: Vec<Query>,
+    layouts: Vec<Layout>,
+    peers: Vec<&'static str>,
+    measures_growth: bool,
+    shows_steps: bool,
+    directory: Option<PathBuf>,
+}
+
+fn main() -> ExitCode {
+    match read_arguments().and_then(|plan| run(&plan)) {
+        Ok(true) => ExitCode::SUCCESS,
+        Ok(false) => ExitCode::FAILURE,
+        Err(error) => {
+            eprintln!("error: {error:#}");
+            ExitCode::from(2)
+        }
+    }
+}
+
+fn read_arguments() -> anyhow::Result<Plan> {
+    let mut plan = Plan {
+        facts: 2_000_000,
+        runs: 5,
+        queries: Vec::new(),
+        layouts: Vec::new(),
+        peers: Vec::new(),
+        measures_growth: true,
+        shows_steps: false,
+        directory: None,
+    };
+    let mut arguments = std::env::args().skip(1);
+    while let Some(argument) = arguments.next() {
+        let mut value = || {
+            let value = arguments.next();
+            value.with_context(|| format!("{argument} needs a value; {USAGE}"))
+        };
+        let number = |text: String, least: u32| {
+            let number = text.parse().ok().filter(|&number: &u32| number >= least);
+            number.with_context(|| format!("{argument} is {text}; expected {least} or more"))
+        };
+        match argument.as_str() {
+            "--rows" => plan.facts = number(value()?, 10)?.into(),
+            "--runs" => plan.runs = number(value()?, 1)?,
+            "--dir" => plan.directory = Some(value()?.into()),
+            "--no-growth" => plan.measures_growth = false,
+            "--steps" => plan.shows_steps = true,
+            "--query" => {
+                let name = value()?;
+                let query = QUERIES.into_iter().find(|query| query.name == name);
+                let query = query.with_context(|| format!("there is no query {name}; {USAGE}"))?;
+                plan.queries.push(query);
+            }
+            DUCKDB => plan.peers.push(DUCKDB),
+            SQLITE => plan.peers.push(SQLITE),
+            name => match Layout::from_name(name) {
+                Some(layout) => plan.layouts.push(layout),
+                None => bail!("there is no {name}; {USAGE}"),
+            },
+        }
+    }
+    if plan.queries.is_empty() {
+        plan.queries = QUERIES.into();
+    }
+    if plan.layouts.is_empty() && plan.peers.is_empty() {
+        plan.layouts = Layout::ALL.into();
+        plan.peers = vec![DUCKDB, SQLITE];
+    }
+    Ok(plan)
+}
+
+/// Measures and prints everything, and returns whether the answers agree and the goals are met.
+fn run(plan: &Plan) -> anyhow::Result<bool> {
+    let temporary = tempfile::tempdir()?;
+    let directory = plan.directory.as_deref().unwrap_or(temporary.path());
+    let (mut full, mut tenth) = (Vec::new(), Vec::new());
+    for &layout in &plan.layouts {
+        full.push(ours::measure(plan, layout, plan.facts, directory)?);
+        if plan.measures_growth {
+            tenth.push(ours::measure(plan, layout, plan.facts / 10, directory)?);
+        }
+    }
+    if !plan.peers.is_empty() {
+        let peers = Peers::prepare(plan)?;
+        for system in &plan.peers {
+            full.push(peers.measure(system)?);
+        }
+    }
+
+    let mut goals = Vec::new();
+    for (&layout, measured) in plan.layouts.iter().zip(&full) {
+        let (peer, limit) = match layout {
+            Layout::Columns => (DUCKDB, 3.0),
+            _ => (SQLITE, 2.0),
+        };
+        let base = full.iter().find(|system| system.name.starts_with(peer));
+        goals.extend(base.map(|base| Goal {
+            name: format!("{layout} / {peer}"),
+            measured,
+            base,
+            limit,
+        }));
+    }
+    goals.extend(full.iter().zip(&tenth).map(|(measured, base)| Goal {
+        name: format!("{} / a tenth", measured.name),
+        measured,
+        base,
+        limit: GROWTH_LIMIT,
+    }));
+
+    let mut is_well = figures::print_times(plan.facts, &plan.queries, &full);
+    if !tenth.is_empty() {
+        is_well &= figures::print_times(plan.facts / 10, &plan.queries, &tenth);
+    }
+    if !goals.is_empty() {
+        is_well &= figures::print_ratios(&plan.queries, &goals);
+    }
+    Ok(is_well)
+}
