@@ -1,6 +1,7 @@
 //! Batches of rows, held column by column. Operators exchange batches, so the cost of interpreting
 //! a plan is paid once for thousands of rows, and inner loops run over plain arrays.
 
+use std::cmp::Ordering;
 use std::sync::Arc;
 
 use crate::Value;
@@ -72,6 +73,23 @@ impl Batch {
         Self::new(columns.collect(), rows.len())
     }
 
+    /// Appends the rows of a batch with the same columns.
+    pub(crate) fn append(&mut self, other: &Self) {
+        self.columns.resize_with(other.columns.len(), Arc::default);
+        for (column, other) in self.columns.iter_mut().zip(&other.columns) {
+            Arc::make_mut(column).append(other);
+        }
+        self.len += other.len;
+    }
+
+    /// Returns the rows from position `start` on, in batches of the usual size.
+    pub(crate) fn chunks(&self, start: usize) -> impl Iterator<Item = Self> {
+        (start..self.len).step_by(BATCH_ROWS).map(|start| {
+            let end = self.len.min(start + BATCH_ROWS);
+            self.take(&(start as u32..end as u32).collect::<Vec<_>>())
+        })
+    }
+
     /// Returns the approximate memory use of the rows, in bytes.
     pub(crate) fn size_bytes(&self) -> usize {
         self.columns.iter().map(|column| column.size_bytes()).sum()
@@ -113,6 +131,19 @@ pub(crate) fn gather<T: Clone>(items: &[T], rows: &[u32]) -> Vec<T> {
     rows.iter()
         .map(|&row| items[row as usize].clone())
         .collect()
+}
+
+/// Returns the positions of the items that pass a test.
+#[inline]
+pub(crate) fn positions<T>(items: &[T], test: impl Fn(&T) -> bool) -> Vec<u32> {
+    // Every position is written, and kept or not, so that there is no branch to mispredict.
+    let (mut rows, mut count) = (vec![0; items.len()], 0);
+    for (row, item) in items.iter().enumerate() {
+        rows[count] = row as u32;
+        count += usize::from(test(item));
+    }
+    rows.truncate(count);
+    rows
 }
 
 impl Vector {
@@ -168,6 +199,45 @@ impl Vector {
         }
     }
 
+    fn append(&mut self, other: &Self) {
+        match (&mut *self, other) {
+            (Self::Integers(to), Self::Integers(from))
+                if to.nulls.is_empty() && from.nulls.is_empty() =>
+            {
+                to.values.extend_from_slice(&from.values);
+            }
+            _ => other.iter().for_each(|value| self.push(value)),
+        }
+    }
+
+    /// Returns the values if they are held as integers and none is NULL.
+    pub(crate) fn dense_integers(&self) -> Option<&[i64]> {
+        match self {
+            Self::Integers(numbers) if numbers.nulls.is_empty() => Some(&numbers.values),
+            _ => None,
+        }
+    }
+
+    /// Compares the values in two rows.
+    pub(crate) fn compare(&self, a: usize, b: usize) -> Ordering {
+        match self {
+            Self::Integers(numbers) => numbers.get(a).cmp(&numbers.get(b)),
+            Self::Mixed(values) => values[a].cmp(&values[b]),
+            _ => self.get(a).cmp(&self.get(b)),
+        }
+    }
+
+    #[inline]
+    pub(crate) fn is_null(&self, row: usize) -> bool {
+        match self {
+            Self::Integers(numbers) => numbers.get(row).is_none(),
+            Self::Reals(numbers) => numbers.get(row).is_none(),
+            Self::Booleans(bits) => bits[row].is_none(),
+            Self::Dictionary { codes, values } => values[codes[row] as usize].is_null(),
+            Self::Mixed(values) => values[row].is_null(),
+        }
+    }
+
     #[cold]
     fn widen_and_push(&mut self, value: Value) {
         let (len, is_all_null) = (self.len(), self.iter().all(|value| value.is_null()));
@@ -200,7 +270,10 @@ impl Vector {
     pub(crate) fn size_bytes(&self) -> usize {
         match self {
             Self::Integers(_) | Self::Reals(_) | Self::Booleans(_) => 8 * self.len(),
-            Self::Dictionary { codes, .. } => 24 * codes.len(),
+            Self::Dictionary { codes, values } => {
+                let sizes = codes.iter().map(|&code| values[code as usize].size_bytes());
+                sizes.sum()
+            }
             Self::Mixed(values) => values.iter().map(Value::size_bytes).sum(),
         }
     }

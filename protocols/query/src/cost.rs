@@ -30,6 +30,8 @@ pub struct Cost {
 pub struct Step {
     /// The operation, such as `Scan sales` or `Hash join`.
     pub operation: String,
+    /// The table that the step reads, directly or through an index.
+    pub table: Option<String>,
     /// Phrases that give its particulars, such as the index or the filter. They contain users' text.
     pub details: Vec<String>,
     /// The number of times that the step was started.

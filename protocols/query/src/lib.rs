@@ -16,10 +16,11 @@
 //!
 //! - The store returns a superset of the rows that a scan asks for, and the executor applies the
 //!   whole filter again. An index can only avoid work.
-//! - Scalar expressions never fail, so it does not matter which rows a plan evaluates them on.
+//! - Arithmetic and conversions never fail, so it does not matter which rows a plan applies them to.
 //! - Sums are exact, so it does not matter in which order the rows arrive.
 //!
-//! As in any SQL database, the order of rows is unspecified without `ORDER BY`.
+//! A sort breaks ties by the remaining columns. As in any SQL database, the order of rows is
+//! unspecified without `ORDER BY`.
 
 mod batch;
 pub mod catalog;

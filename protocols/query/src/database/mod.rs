@@ -1,6 +1,6 @@
 //! The public interface of a database.
 
-mod write;
+mod commands;
 
 use std::ops::ControlFlow;
 
@@ -113,7 +113,7 @@ impl<'d> Database<'d> {
     pub fn run(&mut self, statement: &Statement, sink: &mut dyn Sink) -> Result<Report> {
         let result = self.atomically(|store| {
             let command = statement.bind(store.catalog(), &store.options)?;
-            write::run(store, command, sink)
+            commands::run(store, command, sink)
         });
         result.map_err(|error: Error| error.at(statement.span()))
     }
@@ -129,7 +129,7 @@ impl<'d> Database<'d> {
         table: &Table,
         rows: &mut dyn Iterator<Item = Result<Vec<Value>, E>>,
     ) -> Result<Report, E> {
-        self.atomically(|store| write::load(store, table, rows))
+        self.atomically(|store| commands::load(store, table, rows))
     }
 
     fn atomically<E: From<Error>>(

@@ -1,5 +1,8 @@
 //! Scalar expressions and aggregates.
 
+use std::cmp::Ordering;
+use std::slice;
+
 use super::{Plan, Variable};
 use crate::{Type, Value};
 
@@ -110,7 +113,69 @@ pub(crate) enum AggregateKind {
     Grouping(usize),
 }
 
+impl Comparison {
+    /// Returns whether the comparison holds between values in this order.
+    #[inline]
+    pub(crate) fn holds(self, order: Ordering) -> bool {
+        match self {
+            Self::Equal => order.is_eq(),
+            Self::NotEqual => order.is_ne(),
+            Self::Less => order.is_lt(),
+            Self::LessOrEqual => order.is_le(),
+            Self::Greater => order.is_gt(),
+            Self::GreaterOrEqual => order.is_ge(),
+        }
+    }
+
+    /// Returns the comparison that means the same with its operands exchanged.
+    pub(crate) fn mirrored(self) -> Self {
+        match self {
+            Self::Equal | Self::NotEqual => self,
+            Self::Less => Self::Greater,
+            Self::LessOrEqual => Self::GreaterOrEqual,
+            Self::Greater => Self::Less,
+            Self::GreaterOrEqual => Self::LessOrEqual,
+        }
+    }
+
+    /// Returns the comparison that holds exactly when this one is false.
+    pub(crate) fn negated(self) -> Self {
+        match self {
+            Self::Equal => Self::NotEqual,
+            Self::NotEqual => Self::Equal,
+            Self::Less => Self::GreaterOrEqual,
+            Self::LessOrEqual => Self::Greater,
+            Self::Greater => Self::LessOrEqual,
+            Self::GreaterOrEqual => Self::Less,
+        }
+    }
+}
+
 impl Expr {
+    /// Returns the conjunction of the predicates, or `None` if there are none.
+    pub(crate) fn all(mut predicates: Vec<Self>) -> Option<Self> {
+        if predicates.len() > 1 {
+            Some(Self::And(predicates))
+        } else {
+            predicates.pop()
+        }
+    }
+
+    /// Returns predicates that are all true exactly when this one is.
+    pub(crate) fn conjuncts(&self) -> &[Self] {
+        match self {
+            Self::And(predicates) => predicates,
+            _ => slice::from_ref(self),
+        }
+    }
+
+    pub(crate) fn as_constant(&self) -> Option<&Value> {
+        match self {
+            Self::Constant(value) => Some(value),
+            _ => None,
+        }
+    }
+
     pub(crate) fn compare(self, comparison: Comparison, right: Self) -> Self {
         Self::Compare(comparison, Box::new([self, right]))
     }

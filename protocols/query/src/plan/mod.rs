@@ -10,6 +10,8 @@
 
 mod command;
 mod expr;
+mod text;
+mod walk;
 
 use std::sync::Arc;
 
@@ -17,6 +19,8 @@ pub(crate) use command::Command;
 pub(crate) use expr::{
     Aggregate, AggregateKind, Arithmetic, Comparison, Expr, Function, Subquery, SubqueryKind,
 };
+
+pub(crate) use walk::References;
 
 use crate::catalog::Table;
 use crate::store::{Condition, Path};
@@ -69,6 +73,8 @@ pub(crate) enum Plan {
         keys: Vec<SortKey>,
         /// The number of leading rows that are needed. The planner sets it.
         first: Option<u64>,
+        /// Whether the input arrives in the order of the first key. The planner sets it.
+        is_presorted: bool,
     },
     Limit {
         input: Box<Plan>,
@@ -116,6 +122,8 @@ pub(crate) struct Join {
     /// The predicate that a pair of rows must satisfy, in addition to the method's keys.
     pub(crate) condition: Option<Expr>,
     pub(crate) method: JoinMethod,
+    /// The outputs, which are some of the outputs of the two inputs.
+    pub(crate) columns: Vec<Variable>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -123,10 +131,6 @@ pub(crate) enum JoinKind {
     Inner,
     /// A left row without a match is returned once, with NULL for the right columns.
     Left,
-    /// The left rows that have a match.
-    Semi,
-    /// The left rows that have no match.
-    Anti,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -135,6 +139,7 @@ pub(crate) enum JoinMethod {
     /// one over the right, which must be equal and not NULL. Without keys, every pair is tested.
     Hash(Vec<(Expr, Expr)>),
     /// The right input refers to variables of the left one, and runs again for each left row.
+    /// The join has no condition of its own.
     Lookup,
 }
 
@@ -221,6 +226,7 @@ impl Plan {
     pub(crate) fn join(self, kind: JoinKind, right: Self, condition: Option<Expr>) -> Self {
         Self::Join(Box::new(Join {
             kind,
+            columns: [self.outputs(), right.outputs()].concat(),
             left: self,
             right,
             condition,
@@ -243,8 +249,12 @@ impl Plan {
     }
 
     pub(crate) fn sort(self, keys: Vec<SortKey>) -> Self {
-        let (input, first) = (Box::new(self), None);
-        Self::Sort { input, keys, first }
+        Self::Sort {
+            input: Box::new(self),
+            keys,
+            first: None,
+            is_presorted: false,
+        }
     }
 
     /// Returns the columns that the plan produces, in order.
@@ -263,10 +273,7 @@ impl Plan {
             }
             Self::With { body, .. } => body.outputs(),
             Self::Group(group) => [defined(&group.keys), defined(&group.aggregates)].concat(),
-            Self::Join(join) => match join.kind {
-                JoinKind::Semi | JoinKind::Anti => join.left.outputs(),
-                _ => [join.left.outputs(), join.right.outputs()].concat(),
-            },
+            Self::Join(join) => join.columns.clone(),
         }
     }
 }

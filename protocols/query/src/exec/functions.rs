@@ -1,0 +1,242 @@
+//! Operators and functions on single values. They convert their arguments as SQLite does: a number
+//! is used as its text, and a text as the number that it begins with.
+
+use std::borrow::Cow;
+
+use seedbed_storage::VALUE_BYTES_MAX;
+
+use super::{dates, eval, json};
+use crate::plan::{Arithmetic, Function};
+use crate::store::text::TextQuery;
+use crate::{Error, Result, Type, Value};
+
+/// Returns whether a value counts as true, or `None` if it is NULL.
+pub(super) fn truth(value: &Value) -> Option<bool> {
+    match value {
+        Value::Boolean(bit) => Some(*bit),
+        _ => number(value).as_real().map(|real| real != 0.0),
+    }
+}
+
+/// Converts a value to an integer, a real number or NULL.
+pub(super) fn number(value: &Value) -> Value {
+    match value {
+        Value::Boolean(bit) => Value::Integer(i64::from(*bit)),
+        Value::Text(text) | Value::Json(text) => leading_number(text.trim_start()),
+        _ => value.clone(),
+    }
+}
+
+fn leading_number(text: &str) -> Value {
+    let bytes = text.as_bytes();
+    let after_one =
+        |at: usize, of: &[u8]| at + usize::from(bytes.get(at).is_some_and(|it| of.contains(it)));
+    let after_digits = |at: usize| {
+        at + bytes[at..]
+            .iter()
+            .take_while(|it| it.is_ascii_digit())
+            .count()
+    };
+    let mantissa = after_digits(after_one(after_digits(after_one(0, b"+-")), b"."));
+    let exponent = match after_one(mantissa, b"eE") {
+        start if start > mantissa => after_digits(after_one(start, b"+-")),
+        _ => mantissa,
+    };
+    let parse = |end| Value::parse_number(&text[..end]);
+    parse(exponent)
+        .or_else(|| parse(mantissa))
+        .unwrap_or(Value::Integer(0))
+}
+
+/// Converts a value to an integer, rounding towards zero.
+fn integer(value: &Value) -> i64 {
+    match number(value) {
+        Value::Integer(integer) => integer,
+        other => other.as_real().unwrap_or(0.0) as i64,
+    }
+}
+
+fn real(value: &Value) -> f64 {
+    number(value).as_real().unwrap_or(0.0)
+}
+
+pub(super) fn text(value: &Value) -> Cow<'_, str> {
+    value
+        .as_text()
+        .map_or_else(|| value.to_string().into(), Cow::from)
+}
+
+/// Returns `None` on overflow and on division by zero.
+#[inline]
+pub(super) fn integer_arithmetic(operator: Arithmetic, a: i64, b: i64) -> Option<i64> {
+    match operator {
+        Arithmetic::Add => a.checked_add(b),
+        Arithmetic::Subtract => a.checked_sub(b),
+        Arithmetic::Multiply => a.checked_mul(b),
+        Arithmetic::Divide => a.checked_div(b),
+        Arithmetic::Remainder => (b != 0).then(|| a.wrapping_rem(b)),
+    }
+}
+
+pub(super) fn arithmetic(operator: Arithmetic, a: &Value, b: &Value) -> Value {
+    let (a, b) = (number(a), number(b));
+    if let (Value::Integer(a), Value::Integer(b)) = (&a, &b)
+        && let Some(result) = integer_arithmetic(operator, *a, *b)
+    {
+        return Value::Integer(result);
+    }
+    let (Some(x), Some(y)) = (a.as_real(), b.as_real()) else {
+        return Value::Null;
+    };
+    Value::real(match operator {
+        Arithmetic::Add => x + y,
+        Arithmetic::Subtract => x - y,
+        Arithmetic::Multiply => x * y,
+        Arithmetic::Divide => x / y,
+        Arithmetic::Remainder => {
+            let remainder = integer_arithmetic(operator, integer(&a), integer(&b));
+            remainder.map_or(f64::NAN, |it| it as f64)
+        }
+    })
+}
+
+/// Applies a function. Fails only for an invalid full-text query or a result that is too long.
+pub(super) fn call(function: Function, arguments: &[Value]) -> Result<Value> {
+    let first = &arguments[0];
+    let text_of = |position: usize| text(&arguments[position]);
+    Ok(match function {
+        Function::Coalesce => arguments
+            .iter()
+            .find(|it| !it.is_null())
+            .unwrap_or(first)
+            .clone(),
+        Function::NullIf if *first == arguments[1] => Value::Null,
+        Function::NullIf => first.clone(),
+        _ if arguments.iter().any(Value::is_null) => Value::Null,
+        Function::Abs => match number(first) {
+            Value::Integer(integer) if integer != i64::MIN => Value::Integer(integer.abs()),
+            other => Value::real(real(&other).abs()),
+        },
+        Function::Round => Value::real(round(real(first), arguments.get(1).map_or(0, integer))),
+        Function::Length => Value::Integer(text_of(0).chars().count() as i64),
+        Function::Substr => substr(
+            &text_of(0),
+            integer(&arguments[1]),
+            arguments.get(2).map(integer),
+        ),
+        Function::Lower => Value::text(&text_of(0).to_lowercase()),
+        Function::Upper => Value::text(&text_of(0).to_uppercase()),
+        Function::Trim => {
+            let unwanted = arguments.get(1).map_or(Cow::from(" "), text);
+            Value::text(text_of(0).trim_matches(|c| unwanted.contains(c)))
+        }
+        Function::Replace => replace(&text_of(0), &text_of(1), &text_of(2))?,
+        Function::Instr => {
+            let haystack = text_of(0);
+            let found = haystack.find(&*text_of(1));
+            Value::Integer(found.map_or(0, |at| haystack[..at].chars().count() as i64 + 1))
+        }
+        Function::Strftime => {
+            dates::format(&text_of(0), &text_of(1)).map_or(Value::Null, |it| Value::text(&it))
+        }
+        Function::Concat => {
+            let parts: Vec<_> = arguments.iter().map(text).collect();
+            check_length(parts.iter().map(|part| part.len()).sum())?;
+            Value::text(&parts.concat())
+        }
+        Function::Like => {
+            let escape = arguments.get(2).and_then(|it| text(it).chars().next());
+            Value::Boolean(is_like(&text_of(0), &text_of(1), escape))
+        }
+        Function::Matches => eval::matches(&text_query(&arguments[1])?, first),
+        Function::JsonAt => json::extract(first, &arguments[1..]),
+        Function::JsonScalarAt => json::extract_scalar(first, &arguments[1..]),
+        Function::Cast(Type::Integer) => Value::Integer(integer(first)),
+        Function::Cast(Type::Real) => Value::real(real(first)),
+        Function::Cast(Type::Boolean) => Type::Boolean
+            .coerce(first.clone())
+            .unwrap_or_else(|it| Value::Boolean(truth(&it) == Some(true))),
+        Function::Cast(kind) => kind.coerce(first.clone()).unwrap_or_default(),
+    })
+}
+
+/// Parses a full-text query that was computed, and so has no position in the statement.
+pub(super) fn text_query(query: &Value) -> Result<TextQuery> {
+    TextQuery::parse(&text(query)).map_err(|error| {
+        Error::new(format!(
+            "the text query {} is invalid: {error}",
+            query.literal()
+        ))
+    })
+}
+
+/// Rounds halves away from zero.
+fn round(real: f64, digits: i64) -> f64 {
+    /// From 2⁵² on, every floating-point number is an integer.
+    const WHOLE: f64 = 4_503_599_627_370_496.0;
+    let scale = 10_u128.pow(digits.clamp(0, 30) as u32) as f64;
+    if (real * scale).abs() < WHOLE {
+        (real * scale).round() / scale
+    } else {
+        real
+    }
+}
+
+/// Positions count characters from 1, or from the end if negative. A negative length selects the
+/// characters before the position.
+fn substr(text: &str, position: i64, length: Option<i64>) -> Value {
+    let count = text.chars().count() as i128;
+    let from = i128::from(position) + if position < 0 { count } else { -1 };
+    let to = from + i128::from(length.unwrap_or(i64::MAX));
+    let (start, end) = (from.min(to).clamp(0, count), from.max(to).clamp(0, count));
+    let characters = text.chars().take(end as usize).skip(start as usize);
+    Value::text(&characters.collect::<String>())
+}
+
+fn replace(text: &str, from: &str, to: &str) -> Result<Value> {
+    if from.is_empty() {
+        return Ok(Value::text(text));
+    }
+    let count = text.matches(from).count();
+    check_length((text.len() - count * from.len()).saturating_add(count.saturating_mul(to.len())))?;
+    Ok(Value::text(&text.replace(from, to)))
+}
+
+fn check_length(bytes: usize) -> Result<()> {
+    if bytes > VALUE_BYTES_MAX {
+        let limit = VALUE_BYTES_MAX >> 20;
+        return Err(Error::new(format!(
+            "a computed text exceeds the limit of {limit} MiB"
+        )));
+    }
+    Ok(())
+}
+
+/// Matches a pattern in which `%` is any text and `_` is any character. After a mismatch only the
+/// last `%` is retried, so the time is at most the product of the two lengths.
+fn is_like(text: &str, pattern: &str, escape: Option<char>) -> bool {
+    let (mut text, mut pattern) = (text.chars(), pattern.chars());
+    let mut retry = None;
+    loop {
+        let is_match = match pattern.next() {
+            Some(c) if Some(c) == escape => pattern.next().is_some_and(|c| text.next() == Some(c)),
+            Some('%') => {
+                retry = Some((text.clone(), pattern.clone()));
+                true
+            }
+            Some('_') => text.next().is_some(),
+            Some(c) => text.next() == Some(c),
+            None if text.as_str().is_empty() => return true,
+            None => false,
+        };
+        if !is_match {
+            let Some((rest, after_wildcard)) = &mut retry else {
+                return false;
+            };
+            if rest.next().is_none() {
+                return false;
+            }
+            (text, pattern) = (rest.clone(), after_wildcard.clone());
+        }
+    }
+}

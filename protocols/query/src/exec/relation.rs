@@ -1,0 +1,139 @@
+//! Named relations and recursion.
+//!
+//! A relation is computed when it is first read. Recursion is semi-naive: each round derives rows
+//! only from those that the previous round added. Rows are passed on between rounds, so a `LIMIT`
+//! ends an endless recursion.
+
+use std::mem;
+
+use super::keys::KeyTable;
+use super::{ENOUGH, Executor, Flow, MORE, Output};
+use crate::batch::{BATCH_ROWS, Batch};
+use crate::plan::{Plan, Relation};
+use crate::{Error, Result};
+
+/// A relation that is in scope.
+pub(super) struct Binding<'p> {
+    relation: &'p Relation,
+    /// A number that differs between bindings, whose rows may differ.
+    version: i64,
+    /// The rows, once all of them are known.
+    rows: Option<Batch>,
+    held_bytes: usize,
+}
+
+/// The rows of a relation that is being computed.
+#[derive(Default)]
+struct Progress {
+    rows: Batch,
+    /// The rows again, if duplicates are dropped.
+    seen: Option<KeyTable>,
+    row_bytes: usize,
+    held_bytes: usize,
+}
+
+impl<'p, 'd> Executor<'p, 'd> {
+    pub(super) fn with(
+        &mut self,
+        relation: &'p Relation,
+        body: &'p Plan,
+        output: &mut Output<'_, 'p, 'd>,
+    ) -> Flow {
+        self.bind(relation, None, |it| it.run(body, output))
+    }
+
+    pub(super) fn read(&mut self, id: u32, output: &mut Output<'_, 'p, 'd>) -> Flow {
+        let position = self.binding(id);
+        if let Some(rows) = self.relations[position].rows.clone() {
+            return self.emit(&rows, 0, output);
+        }
+        let relation = self.relations[position].relation;
+        let is_distinct = relation.recursion.as_ref().is_some_and(|it| it.is_distinct);
+        let mut progress = Progress {
+            seen: is_distinct.then(KeyTable::default),
+            ..Progress::default()
+        };
+        let mut added = self.round(relation, &relation.start, &mut progress)?;
+        let (mut emitted, mut rounds) = (0, 0);
+        while let Some(recursion) = relation.recursion.as_ref().filter(|_| added.len > 0) {
+            if progress.rows.len - emitted > emitted.min(BATCH_ROWS) {
+                let start = mem::replace(&mut emitted, progress.rows.len);
+                if self.emit(&progress.rows, start, output)?.is_break() {
+                    self.release(progress.held_bytes);
+                    return ENOUGH;
+                }
+            }
+            rounds += 1;
+            self.check_rounds(relation, rounds)?;
+            let step = |it: &mut Self| it.round(relation, &recursion.step, &mut progress);
+            added = self.bind(relation, Some(added), step)?;
+        }
+        let binding = &mut self.relations[position];
+        binding.rows = Some(progress.rows.clone());
+        binding.held_bytes += progress.held_bytes;
+        self.emit(&progress.rows, emitted, output)
+    }
+
+    pub(super) fn relation_version(&self, id: u32) -> i64 {
+        self.relations[self.binding(id)].version
+    }
+
+    fn binding(&self, id: u32) -> usize {
+        let position = self.relations.iter().rposition(|it| it.relation.id == id);
+        position.expect("the relation is in scope")
+    }
+
+    fn bind<T>(
+        &mut self,
+        relation: &'p Relation,
+        rows: Option<Batch>,
+        run: impl FnOnce(&mut Self) -> T,
+    ) -> T {
+        self.version += 1;
+        self.relations.push(Binding {
+            relation,
+            version: self.version,
+            rows,
+            held_bytes: 0,
+        });
+        let result = run(self);
+        let binding = self.relations.pop().expect("the binding was pushed");
+        self.release(binding.held_bytes);
+        result
+    }
+
+    /// Runs a plan, adds its rows to a relation, and returns those that were added.
+    fn round(
+        &mut self,
+        relation: &Relation,
+        plan: &'p Plan,
+        progress: &mut Progress,
+    ) -> Result<Batch> {
+        let mut added = Batch::default();
+        let what = format!("the intermediate result `{}`", relation.name);
+        self.consume(plan, &mut |it, mut batch| {
+            if let Some(seen) = &mut progress.seen {
+                batch = seen.keep_new(&batch);
+            }
+            progress.rows.append(&batch);
+            progress.row_bytes += batch.size_bytes();
+            if relation.recursion.is_some() {
+                added.append(&batch);
+            }
+            let bytes = progress.row_bytes + progress.seen.as_ref().map_or(0, KeyTable::size_bytes);
+            it.hold(&mut progress.held_bytes, bytes, &what)?;
+            MORE
+        })?;
+        Ok(added)
+    }
+
+    fn check_rounds(&self, relation: &Relation, rounds: u64) -> Result<()> {
+        let (name, limit) = (&relation.name, self.store.options.limits.recursion_rounds);
+        if rounds > limit {
+            let message = format!("the recursion `{name}` exceeds the limit of {limit} rounds");
+            let help = "add a condition that ends it, drop duplicates if the data has cycles, or raise the limit";
+            return Err(Error::new(message).help(help));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,178 @@
+//! The description of a plan that has run.
+
+use std::ptr;
+
+use super::Executor;
+use crate::plan::{
+    Expr, Group, Join, JoinKind, JoinMethod, Plan, Scan, SetOperation, SortKey, Variables,
+};
+use crate::{Step, planner};
+
+impl Executor<'_, '_> {
+    pub(super) fn step(&self, plan: &Plan, names: &Variables) -> Step {
+        self.step_within(plan, names, &mut Vec::new())
+    }
+
+    /// `relations` holds the identifiers and names of the relations described so far.
+    fn step_within(
+        &self,
+        plan: &Plan,
+        names: &Variables,
+        relations: &mut Vec<(u32, String)>,
+    ) -> Step {
+        let (operation, details) = match plan {
+            Plan::Scan(scan) => (
+                format!("Scan {}", scan.table.name),
+                self.scan_details(scan, names),
+            ),
+            Plan::Values { .. } => ("Values".to_owned(), Vec::new()),
+            Plan::Filter { predicate, .. } => ("Filter".to_owned(), vec![names.show(predicate)]),
+            Plan::Project { input, columns } => {
+                let computed = columns.iter().map(|(_, expr)| expr);
+                let computed: Vec<_> = computed
+                    .filter(|it| !matches!(it, Expr::Variable(_)))
+                    .collect();
+                if computed.is_empty() {
+                    return self.step_within(input, names, relations);
+                }
+                (
+                    "Compute".to_owned(),
+                    vec![list(computed, |it| names.show(it))],
+                )
+            }
+            Plan::Join(join) => describe_join(join, names),
+            Plan::Group(group) => describe_group(group, names),
+            Plan::Sort {
+                keys,
+                first,
+                is_presorted,
+                ..
+            } => {
+                let mut details = vec![format!("by {}", list(keys, |key| sort_key(key, names)))];
+                details.extend(first.map(|count| format!("keeps the first {count}")));
+                details.extend(is_presorted.then(|| "the input is already in order".to_owned()));
+                ("Sort".to_owned(), details)
+            }
+            Plan::Limit { offset, count, .. } => {
+                let mut details = Vec::from_iter(count.map(|count| count.to_string()));
+                details.extend((*offset > 0).then(|| format!("offset {offset}")));
+                ("Limit".to_owned(), details)
+            }
+            Plan::Combine { operation, .. } => {
+                let name = match operation {
+                    SetOperation::UnionAll => "Union all",
+                    SetOperation::Union => "Union",
+                    SetOperation::Intersect => "Intersect",
+                    SetOperation::Except => "Except",
+                };
+                (name.to_owned(), Vec::new())
+            }
+            Plan::With { relation, .. } => {
+                relations.push((relation.id, relation.name.clone()));
+                let kind = relation.recursion.as_ref().map_or("", |_| "recursive ");
+                (format!("With {kind}{}", relation.name), Vec::new())
+            }
+            Plan::Read { id, .. } => {
+                let relation = relations.iter().find(|(it, _)| it == id);
+                (
+                    format!("Read {}", relation.map_or("", |it| &it.1)),
+                    Vec::new(),
+                )
+            }
+        };
+        let mut inputs = Vec::new();
+        for input in plan.inputs() {
+            inputs.push(self.step_within(input, names, relations));
+        }
+        for subquery in plan.subqueries() {
+            let mut step = self.step_within(&subquery.plan, names, relations);
+            step.operation.insert_str(0, "Subquery: ");
+            inputs.push(step);
+        }
+        let node = self.nodes.get(&ptr::from_ref(plan));
+        let (runs, rows, cost) = node
+            .map(|it| (it.runs, it.rows, it.cost))
+            .unwrap_or_default();
+        Step {
+            operation,
+            table: match plan {
+                Plan::Scan(scan) => Some(scan.table.name.clone()),
+                _ => None,
+            },
+            details,
+            runs,
+            rows,
+            cost,
+            inputs,
+        }
+    }
+
+    fn scan_details(&self, scan: &Scan, names: &Variables) -> Vec<String> {
+        let mut details =
+            vec![
+                self.store
+                    .describe(&scan.table, scan.path, &planner::request(scan)),
+            ];
+        details.extend(
+            scan.filter
+                .iter()
+                .map(|it| format!("where {}", names.show(it))),
+        );
+        details
+    }
+}
+
+fn describe_join(join: &Join, names: &Variables) -> (String, Vec<String>) {
+    let (method, mut details) = match &join.method {
+        JoinMethod::Lookup => ("Index", Vec::new()),
+        JoinMethod::Hash(keys) if keys.is_empty() => ("Nested loop", Vec::new()),
+        JoinMethod::Hash(keys) => {
+            let keys = list(keys, |(a, b)| {
+                format!("{} = {}", names.show(a), names.show(b))
+            });
+            ("Hash", vec![format!("on {keys}")])
+        }
+    };
+    details.extend(
+        join.condition
+            .iter()
+            .map(|it| format!("where {}", names.show(it))),
+    );
+    let kind = if join.kind == JoinKind::Left {
+        "left "
+    } else {
+        ""
+    };
+    (format!("{method} {kind}join"), details)
+}
+
+fn describe_group(group: &Group, names: &Variables) -> (String, Vec<String>) {
+    let mut details = Vec::new();
+    if !group.keys.is_empty() {
+        details.push(format!(
+            "by {}",
+            list(&group.keys, |(_, key)| names.show(key))
+        ));
+    }
+    if group.sets.len() > 1 {
+        details.push(format!("{} groupings", group.sets.len()));
+    }
+    if !group.aggregates.is_empty() {
+        details.push(list(&group.aggregates, |(_, it)| names.show_aggregate(it)));
+    }
+    let operation = if group.keys.is_empty() {
+        "Aggregate"
+    } else {
+        "Group"
+    };
+    (operation.to_owned(), details)
+}
+
+fn sort_key(key: &SortKey, names: &Variables) -> String {
+    let direction = if key.is_descending { " DESC" } else { "" };
+    format!("{}{direction}", names.show(&key.value))
+}
+
+fn list<T>(items: impl IntoIterator<Item = T>, show: impl Fn(T) -> String) -> String {
+    items.into_iter().map(show).collect::<Vec<_>>().join(", ")
+}

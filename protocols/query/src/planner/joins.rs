@@ -1,0 +1,294 @@
+//! The order and the methods of joins.
+//!
+//! Adjacent inner joins are taken apart into their inputs and predicates. The planner starts with
+//! the smallest input, and repeatedly adds the connected input that gives the fewest rows.
+
+use std::mem;
+
+use super::{Planned, Planner, split_late, unknown_selectivity};
+use crate::Planted;
+use crate::plan::{Comparison, Expr, Join, JoinKind, JoinMethod, Plan, Variable};
+use crate::store::ROW_COST;
+
+/// The cost of putting a row into a hash table, in microseconds.
+const BUILD_COST: f64 = 2.0 * ROW_COST;
+
+/// The processor time for starting the right input of an index join, in microseconds.
+const LOOKUP_COST: f64 = 40.0 * ROW_COST;
+
+/// An input that waits to be joined.
+struct Input {
+    planned: Planned,
+    outputs: Vec<Variable>,
+    /// The input before planning and its predicates, if it reads one table and so may use an index.
+    source: Option<(Plan, Vec<Expr>)>,
+}
+
+impl Planner<'_, '_> {
+    pub(super) fn join(&mut self, join: Join, predicates: Vec<Expr>) -> Planned {
+        let right = join.right.outputs();
+        let is_inner =
+            join.kind == JoinKind::Inner || predicates.iter().any(|it| is_null_without(it, &right));
+        if is_inner {
+            self.inner_joins(
+                Join {
+                    kind: JoinKind::Inner,
+                    ..join
+                },
+                predicates,
+            )
+        } else {
+            self.left_join(join, predicates)
+        }
+    }
+
+    fn inner_joins(&mut self, join: Join, mut predicates: Vec<Expr>) -> Planned {
+        let columns = join.columns.clone();
+        let (mut plans, mut late) = (Vec::new(), Vec::new());
+        flatten(
+            Plan::Join(Box::new(join)),
+            &mut plans,
+            &mut predicates,
+            &mut late,
+        );
+        // The variables of the inputs that have not been joined yet.
+        let mut missing: Vec<Variable> = plans.iter().flat_map(Plan::outputs).collect();
+        let mut inputs = Vec::new();
+        for plan in plans {
+            let own = take_testable(&mut predicates, &missing, &plan.outputs());
+            inputs.push(self.input(plan, own));
+        }
+        // An input that changes from run to run goes first, so that the hash tables can be reused.
+        let key = |input: &Input| (!self.varies(&input.planned.plan), input.planned.rows);
+        let first = inputs.remove(position_of_min(inputs.iter().map(key)));
+        missing.retain(|it| !first.outputs.contains(it));
+        let mut joined = first.planned;
+        while !inputs.is_empty() {
+            let outputs = joined.plan.outputs();
+            let next = position_of_min(inputs.iter().map(|input| {
+                let testable = take_testable(&mut predicates.clone(), &missing, &input.outputs);
+                (
+                    testable.is_empty(),
+                    self.joined_rows(joined.rows, &outputs, input, testable),
+                )
+            }));
+            let input = inputs.remove(next);
+            let testable = take_testable(&mut predicates, &missing, &input.outputs);
+            missing.retain(|it| !input.outputs.contains(it));
+            joined = self.join_two(JoinKind::Inner, joined, input, testable);
+        }
+        joined.filter(late).map(|plan| with_outputs(plan, columns))
+    }
+
+    fn left_join(&mut self, join: Join, predicates: Vec<Expr>) -> Planned {
+        let (left, right) = (join.left.outputs(), join.right.outputs());
+        let (mut above, below): (Vec<_>, Vec<_>) =
+            predicates.into_iter().partition(|it| it.uses_any(&right));
+        let (late, mut condition) = join.condition.as_ref().map(split_late).unwrap_or_default();
+        if self.store.options.planted == Some(Planted::FilterBelowLeftJoin) {
+            condition.append(&mut above);
+        }
+        let own = take_testable(&mut condition, &left, &[]);
+        let mut input = self.input(join.right, own);
+        input.source = input.source.filter(|_| late.is_empty());
+        condition.extend(late);
+        let left = self.place(join.left, below, None);
+        let joined = self.join_two(JoinKind::Left, left, input, condition);
+        joined
+            .map(|plan| with_outputs(plan, join.columns))
+            .filter(above)
+    }
+
+    fn input(&mut self, plan: Plan, predicates: Vec<Expr>) -> Input {
+        Input {
+            source: reads_one_table(&plan).then(|| (plan.clone(), predicates.clone())),
+            outputs: plan.outputs(),
+            planned: self.place(plan, predicates, None),
+        }
+    }
+
+    fn joined_rows(
+        &self,
+        rows: f64,
+        outputs: &[Variable],
+        input: &Input,
+        predicates: Vec<Expr>,
+    ) -> f64 {
+        let (keys, others) = split_keys(predicates, outputs, &input.outputs);
+        let distinct = keys.iter().map(|(left, right)| {
+            self.distinct_values(left, rows)
+                .max(self.distinct_values(right, input.planned.rows))
+        });
+        rows * input.planned.rows / distinct.fold(1.0, f64::max) * unknown_selectivity(others.len())
+    }
+
+    /// Joins two inputs by the cheaper method.
+    fn join_two(
+        &mut self,
+        kind: JoinKind,
+        left: Planned,
+        input: Input,
+        predicates: Vec<Expr>,
+    ) -> Planned {
+        let outputs = left.plan.outputs();
+        let mut rows = self.joined_rows(left.rows, &outputs, &input, predicates.clone());
+        if kind == JoinKind::Left {
+            rows = rows.max(left.rows);
+        }
+        let base_cost = left.cost + rows * ROW_COST;
+        let (keys, others) = split_keys(predicates.clone(), &outputs, &input.outputs);
+        let right = input.planned;
+        let is_swapped =
+            kind == JoinKind::Inner && left.rows < right.rows && !self.varies(&left.plan);
+        let (probe_rows, build_rows) = if is_swapped {
+            (right.rows, left.rows)
+        } else {
+            (left.rows, right.rows)
+        };
+        let tests = if keys.is_empty() {
+            probe_rows * build_rows
+        } else {
+            probe_rows
+        };
+        let hash_cost = right.cost + build_rows * BUILD_COST + tests * ROW_COST;
+
+        if let Some((source, own)) = input.source.filter(|_| !predicates.is_empty()) {
+            let was_subquery = mem::replace(&mut self.is_subquery, false);
+            let lookup = self.place(source, [predicates, own].concat(), None);
+            self.is_subquery = was_subquery;
+            // A path that costs as much as the whole input makes no use of the left row.
+            let cost = left.rows.max(1.0) * (lookup.cost + LOOKUP_COST);
+            if lookup.cost < right.cost && cost < hash_cost {
+                let columns = [outputs, input.outputs].concat();
+                let (left, right, method) = (left.plan, lookup.plan, JoinMethod::Lookup);
+                let join = Join {
+                    kind,
+                    left,
+                    right,
+                    condition: None,
+                    method,
+                    columns,
+                };
+                return Planned::new(Plan::Join(Box::new(join)), rows, base_cost + cost);
+            }
+        }
+        let plan = if is_swapped {
+            let keys = keys
+                .into_iter()
+                .map(|(left, right)| (right, left))
+                .collect();
+            hash_join(kind, [right.plan, left.plan], keys, others)
+        } else {
+            hash_join(kind, [left.plan, right.plan], keys, others)
+        };
+        Planned::new(plan, rows, base_cost + hash_cost)
+    }
+}
+
+pub(super) fn hash_join(
+    kind: JoinKind,
+    [left, right]: [Plan; 2],
+    keys: Vec<(Expr, Expr)>,
+    others: Vec<Expr>,
+) -> Plan {
+    Plan::Join(Box::new(Join {
+        kind,
+        columns: [left.outputs(), right.outputs()].concat(),
+        left,
+        right,
+        condition: Expr::all(others),
+        method: JoinMethod::Hash(keys),
+    }))
+}
+
+/// Splits predicates into equalities between the two sides, and the others.
+pub(super) fn split_keys(
+    predicates: Vec<Expr>,
+    left: &[Variable],
+    right: &[Variable],
+) -> (Vec<(Expr, Expr)>, Vec<Expr>) {
+    let is_key = |a: &Expr, b: &Expr| {
+        a.uses_any(left) && !a.uses_any(right) && b.uses_any(right) && !b.uses_any(left)
+    };
+    let (mut keys, mut others) = (Vec::new(), Vec::new());
+    for predicate in predicates {
+        match predicate {
+            Expr::Compare(Comparison::Equal, pair) if is_key(&pair[0], &pair[1]) => {
+                keys.push((*pair).into())
+            }
+            Expr::Compare(Comparison::Equal, pair) if is_key(&pair[1], &pair[0]) => {
+                let [right, left] = *pair;
+                keys.push((left, right));
+            }
+            other => others.push(other),
+        }
+    }
+    (keys, others)
+}
+
+/// Collects the inputs and the predicates of adjacent inner joins.
+fn flatten(plan: Plan, inputs: &mut Vec<Plan>, predicates: &mut Vec<Expr>, late: &mut Vec<Expr>) {
+    match plan {
+        Plan::Join(join) if join.kind == JoinKind::Inner => {
+            let (expensive, movable) = join.condition.as_ref().map(split_late).unwrap_or_default();
+            late.extend(expensive);
+            predicates.extend(movable);
+            flatten(join.left, inputs, predicates, late);
+            flatten(join.right, inputs, predicates, late);
+        }
+        input => inputs.push(input),
+    }
+}
+
+/// Removes and returns the predicates that use no `missing` variable other than the `added` ones.
+fn take_testable(
+    predicates: &mut Vec<Expr>,
+    missing: &[Variable],
+    added: &[Variable],
+) -> Vec<Expr> {
+    let is_known = |variable: &Variable| !missing.contains(variable) || added.contains(variable);
+    predicates
+        .extract_if(.., |it| it.variables().iter().all(is_known))
+        .collect()
+}
+
+/// Returns the position of the smallest key, of which there is at least one.
+fn position_of_min(keys: impl Iterator<Item = (bool, f64)>) -> usize {
+    let smallest = keys
+        .enumerate()
+        .min_by(|(_, a), (_, b)| a.0.cmp(&b.0).then(a.1.total_cmp(&b.1)));
+    smallest.expect("a join has inputs").0
+}
+
+fn reads_one_table(plan: &Plan) -> bool {
+    match plan {
+        Plan::Filter { input, .. } | Plan::Project { input, .. } => reads_one_table(input),
+        _ => matches!(plan, Plan::Scan(_)),
+    }
+}
+
+/// Returns whether an expression is NULL whenever all of the variables are. Such a predicate rejects
+/// the unmatched rows of a left join.
+fn is_null_without(expr: &Expr, variables: &[Variable]) -> bool {
+    match expr {
+        Expr::Variable(variable) => variables.contains(variable),
+        Expr::Compare(_, pair) | Expr::Arithmetic(_, pair) => {
+            pair.iter().any(|it| is_null_without(it, variables))
+        }
+        Expr::In(operand, list) => !list.is_empty() && is_null_without(operand, variables),
+        _ => false,
+    }
+}
+
+/// Gives a plan the outputs that it had before its joins were reordered.
+fn with_outputs(plan: Plan, columns: Vec<Variable>) -> Plan {
+    match plan {
+        Plan::Join(join) => Plan::Join(Box::new(Join { columns, ..*join })),
+        other => other.project(
+            columns
+                .into_iter()
+                .map(|it| (it, Expr::Variable(it)))
+                .collect(),
+        ),
+    }
+}
