@@ -43,6 +43,7 @@ use crate::store::Store;
 use crate::{Cost, Error, Result, Step, Value, planner};
 
 pub(crate) use eval::constant;
+pub(crate) use sum::RunningSum;
 
 /// Receives the batches of a result. It also gets an empty batch now and then while a step is busy.
 /// It may write to tables that the query does not read.

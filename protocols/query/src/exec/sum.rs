@@ -5,6 +5,9 @@
 //! added in 128 bits. Real numbers are kept as an expansion: a short list of numbers whose bits do
 //! not overlap (Shewchuk, *Adaptive Precision Floating-Point Arithmetic*, 1997, section 2.4).
 
+use std::fmt;
+
+use super::functions::number;
 use crate::{Error, Result, Value};
 
 /// 2⁶⁴. Huge numbers are divided by this while they are added, so that no partial sum overflows.
@@ -18,6 +21,17 @@ pub(super) struct Sums {
     totals: Vec<(i128, u64)>,
     /// The totals of each group's ordinary and scaled real numbers. This stays empty until one occurs.
     reals: Vec<[Expansion; 2]>,
+}
+
+/// One sum from which values can be subtracted again, and which can be stored as text. It has the
+/// same results as [`Sums`].
+#[derive(Clone, Default)]
+pub(crate) struct RunningSum {
+    count: i64,
+    integers: i128,
+    /// How many of the numbers are real. The sum is an integer if none is.
+    real_count: i64,
+    reals: [Expansion; 2],
 }
 
 /// An exact sum, as parts in increasing order of magnitude. It has a part once a number is added.
@@ -52,12 +66,7 @@ impl Sums {
             Value::Integer(integer) => self.totals[group].0 += i128::from(integer),
             Value::Real(real) => {
                 self.reals.resize_with(self.totals.len(), Default::default);
-                let [ordinary, scaled] = &mut self.reals[group];
-                if real.abs() < HUGE {
-                    ordinary.add(real);
-                } else {
-                    scaled.add(real / SCALE);
-                }
+                add_real(&mut self.reals[group], real);
             }
             _ => return,
         }
@@ -91,6 +100,89 @@ impl Sums {
             rest -= rest as f64 as i128;
         }
         total.rounded()
+    }
+}
+
+impl RunningSum {
+    /// Adds a value, or subtracts it if `sign` is -1.
+    pub(crate) fn add(&mut self, value: &Value, sign: i64) {
+        match number(value) {
+            Value::Integer(integer) => self.integers += i128::from(integer) * i128::from(sign),
+            Value::Real(real) => {
+                add_real(&mut self.reals, real * sign as f64);
+                self.real_count += sign;
+            }
+            _ => return,
+        }
+        self.count += sign;
+    }
+
+    pub(crate) fn merge(&mut self, other: &Self) {
+        // Only a corrupt stored sum can wrap around.
+        self.count = self.count.wrapping_add(other.count);
+        self.integers = self.integers.wrapping_add(other.integers);
+        self.real_count = self.real_count.wrapping_add(other.real_count);
+        for (total, other) in self.reals.iter_mut().zip(&other.reals) {
+            other.0.iter().for_each(|&part| total.add(part));
+        }
+    }
+
+    pub(crate) fn count(&self) -> i64 {
+        self.count
+    }
+
+    pub(crate) fn sum(&self) -> Result<Value> {
+        self.as_group().sum(0)
+    }
+
+    pub(crate) fn average(&self) -> Value {
+        self.as_group().average(0)
+    }
+
+    fn as_group(&self) -> Sums {
+        Sums {
+            totals: vec![(self.integers, self.count as u64)],
+            reals: Vec::from_iter((self.real_count != 0).then(|| self.reals.clone())),
+        }
+    }
+
+    /// Reads the text that `Display` writes.
+    pub(crate) fn parse(text: &str) -> Option<Self> {
+        let mut words = text.split(' ');
+        let mut sum = Self {
+            count: words.next()?.parse().ok()?,
+            integers: words.next()?.parse().ok()?,
+            real_count: words.next().unwrap_or("0").parse().ok()?,
+            reals: Default::default(),
+        };
+        for word in words {
+            let part = word.trim_start_matches('*').parse().ok()?;
+            sum.reals[usize::from(word.starts_with('*'))].0.push(part);
+        }
+        Some(sum)
+    }
+}
+
+/// Writes the count and the total of the integers. If there are real numbers, their count and their
+/// parts follow, with `*` before a scaled part.
+impl fmt::Display for RunningSum {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}", self.count, self.integers)?;
+        if self.real_count != 0 {
+            write!(f, " {}", self.real_count)?;
+            for (mark, parts) in ["", "*"].iter().zip(&self.reals) {
+                (parts.0.iter()).try_for_each(|part| write!(f, " {mark}{part:?}"))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+fn add_real([ordinary, scaled]: &mut [Expansion; 2], real: f64) {
+    if real.abs() < HUGE {
+        ordinary.add(real);
+    } else {
+        scaled.add(real / SCALE);
     }
 }
 
