@@ -143,6 +143,8 @@ pub struct Definition {
     pub columns: Vec<String>,
     /// The tables and views that the query names.
     pub sources: Vec<String>,
+    /// The number of columns that each source had when the view was created.
+    pub(crate) source_widths: Vec<usize>,
 }
 
 /// The query of a materialised view, and how its rows follow its tables.

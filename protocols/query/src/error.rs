@@ -65,6 +65,13 @@ impl Error {
         self
     }
 
+    /// Replaces the position.
+    #[must_use]
+    pub(crate) fn moved_to(mut self, span: Range<usize>) -> Self {
+        self.0.span = Some(span);
+        self
+    }
+
     /// Sets what was expected.
     #[must_use]
     pub fn expected(mut self, expected: impl Into<String>) -> Self {

@@ -1,41 +1,129 @@
-//! SQL.
+//! The SQL front end, which translates text into plans.
+//!
+//! ```text
+//!   script ─► statements ─► tokens ─► syntax tree ─► Command, with its plans
+//!          source        source    syntax        binder, with the catalog
+//! ```
+//!
+//! The `sqlparser` crate supplies the tokenizer and the grammar of queries and expressions. It
+//! accepts much more than Seedbed runs, so the binder takes each node apart field by field and
+//! refuses the rest by name. The statements around queries have a short grammar, which `syntax.rs`
+//! builds from the same parser's pieces.
+//!
+//! The binder resolves names and builds the plain form of a plan, with its operators in the order in
+//! which SQL defines them. It makes no choice that affects cost; that is the planner's job.
+//!
+//! Every later stage recurses over trees, so this module bounds their depth. `limits.rs` checks the
+//! tokens before a syntax tree exists, and the binder counts levels as it descends.
 
+mod binder;
+mod change;
+mod define;
+mod dialect;
+mod errors;
+mod expr;
+mod from;
+mod functions;
+mod grouping;
+mod limits;
+mod query;
+mod select;
+mod source;
+mod syntax;
+mod types;
+
+use std::fmt;
 use std::ops::Range;
+use std::sync::Arc;
 
 use crate::catalog::{Catalog, Definition};
 use crate::plan::{Command, Query};
 use crate::{Options, Result};
+use binder::Binder;
+use syntax::{Parsed, Syntax};
 
-/// A parsed statement.
-#[derive(Clone, Debug)]
-pub struct Statement {}
+/// The number of statements of a script that keep their syntax trees. A tree is hundreds of times
+/// as large as its text, so the later statements are parsed again when they run.
+const TREES_KEPT: usize = 1_000;
+
+/// A statement whose syntax has been checked.
+#[derive(Clone)]
+pub struct Statement {
+    text: Arc<str>,
+    /// The position of `text` in the script.
+    offset: usize,
+    is_query: bool,
+    parsed: Option<Arc<Parsed>>,
+}
 
 /// Parses statements that are separated by semicolons.
 ///
 /// # Errors
 /// Returns the first syntax error, with its position in `text`.
 pub fn parse(text: &str) -> Result<Vec<Statement>> {
-    todo!()
+    let (without_comments, ranges) = source::split(text)?;
+    let statement = |(position, range): (usize, Range<usize>)| {
+        let offset = range.start;
+        let text: Arc<str> = without_comments[range].into();
+        let parsed = syntax::parse(&text, offset)?;
+        Ok(Statement {
+            text,
+            offset,
+            is_query: matches!(parsed.syntax, Syntax::Query(_)),
+            parsed: (position < TREES_KEPT).then(|| Arc::new(parsed)),
+        })
+    };
+    ranges.into_iter().enumerate().map(statement).collect()
 }
 
 impl Statement {
-    /// Returns the byte range of the statement in the text that it was parsed from.
+    /// Returns the byte range of the statement in the text that it was parsed from, without its
+    /// semicolon.
     pub fn span(&self) -> Range<usize> {
-        todo!()
+        self.offset..self.offset + self.text.len()
     }
 
     /// Returns whether the statement only reads.
     pub fn is_query(&self) -> bool {
-        todo!()
+        self.is_query
     }
 
     /// Resolves the statement's names and translates it into plans.
     pub(crate) fn bind(&self, catalog: &Catalog, options: &Options) -> Result<Command> {
-        todo!()
+        let parsed = match &self.parsed {
+            Some(parsed) => parsed.clone(),
+            None => Arc::new(syntax::parse(&self.text, self.offset)?),
+        };
+        let mut binder = Binder::new(&parsed.source, catalog);
+        match &parsed.syntax {
+            Syntax::Query(query) => {
+                let rows = binder.query(query)?;
+                Ok(Command::Select(binder.finish(rows)))
+            }
+            Syntax::Insert(insert) => binder.insert(insert),
+            Syntax::Update(target, assignments) => binder.update(target, assignments),
+            Syntax::Delete(target) => binder.delete(target),
+            Syntax::CreateTable(table) => binder.create_table(table, options),
+            Syntax::CreateView(view) => binder.create_view(view, options),
+            Syntax::CreateIndex(index) => binder.create_index(index),
+            Syntax::AddColumn(table, column) => binder.add_column(table, column),
+            Syntax::Refresh(view) => binder.refresh(view),
+            Syntax::DropObject(object) => binder.drop_object(object),
+            Syntax::Vacuum(table) => binder.vacuum(table.as_ref()),
+        }
+    }
+}
+
+impl fmt::Debug for Statement {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Statement").field(&self.text).finish()
     }
 }
 
 /// Translates the query of a view into a plan.
 pub(crate) fn bind_definition(definition: &Definition, catalog: &Catalog) -> Result<Query> {
-    todo!()
+    let source = source::Source::default();
+    let mut binder = Binder::new(&source, catalog);
+    let rows = binder.definition(definition)?;
+    Ok(binder.finish(rows))
 }

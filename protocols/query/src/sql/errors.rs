@@ -1,0 +1,179 @@
+//! Syntax errors, and refusals of SQL that Seedbed does not run.
+
+use std::ops::Range;
+
+use sqlparser::keywords::Keyword;
+use sqlparser::parser::{Parser, ParserError};
+use sqlparser::tokenizer::Token;
+
+use super::dialect::{Seedbed, is_reserved};
+use super::limits::{PARSER_DEPTH, too_deep};
+use super::source::{Source, keyword};
+use crate::{Error, Result};
+
+const STATEMENTS: &[&str] = &[
+    "SELECT", "WITH", "VALUES", "INSERT", "UPDATE", "DELETE", "CREATE", "ALTER", "DROP", "REFRESH",
+    "VACUUM",
+];
+
+/// Phrases of other dialects, with advice. A syntax error at one of them is reported as a refusal.
+#[rustfmt::skip]
+const FOREIGN: &[(&[&str], &str)] = &[
+    (&["EXPLAIN"], "Use `seedbed query --explain` to see the plan and the cost of each step."),
+    (&["BEGIN", "START", "COMMIT", "END TRANSACTION", "ROLLBACK", "SAVEPOINT", "RELEASE"],
+     "There are no transactions. Each statement is atomic by itself."),
+    (&["COPY", "LOAD"], "Use `seedbed query --load FILE` to load a file."),
+    (&["TRUNCATE"], "Use DELETE FROM without a WHERE clause."),
+    (&["RIGHT JOIN", "RIGHT OUTER JOIN"], "Swap the tables and use LEFT JOIN."),
+    (&["FULL JOIN", "FULL OUTER JOIN"], "Combine two left joins with UNION ALL."),
+    (&["NATURAL"], "Name the common columns with USING (…)."),
+    (&["OVER", "WINDOW", "QUALIFY"],
+     "There are no window functions. Use GROUP BY or a correlated subquery."),
+    (&["FILTER"], "Put a CASE expression inside the aggregate."),
+    (&["TOP", "FETCH"], "Use LIMIT."),
+    (&["WITH ROLLUP"], "Use GROUP BY ROLLUP (…)."),
+    (&["ILIKE", "COLLATE"], "Text is compared by its bytes. Use lower(…) to ignore case."),
+    (&["GLOB", "REGEXP", "RLIKE", "SIMILAR TO", "MATCH"], "Use LIKE or matches(text, query)."),
+    (&["ISNULL"], "Use IS NULL."),
+    (&["EXTRACT"], "Use strftime, as in strftime('%Y', day)."),
+    (&["CURRENT_DATE", "CURRENT_TIME", "CURRENT_TIMESTAMP"],
+     "Queries have no clock, so that every run gives the same result. Write the date as text."),
+    (&["AUTOINCREMENT", "AUTO_INCREMENT", "GENERATED"],
+     "An INTEGER PRIMARY KEY that is omitted or NULL gets the next unused number."),
+    (&["ON DELETE", "ON UPDATE", "CASCADE"], "Change or remove whatever refers to it first."),
+    (&["WITHOUT ROWID"], "Use WITH (layout = 'clustered')."),
+    (&["CREATE OR REPLACE"], "Use DROP … IF EXISTS first."),
+    (&["RETURNING", "ON CONFLICT", "ON DUPLICATE KEY", "OR REPLACE", "OR IGNORE", "CHECK",
+       "DEFAULT VALUES", "DEFERRABLE", "STRICT", "INDEXED BY", "NOT INDEXED", "CONCURRENTLY",
+       "RENAME", "DROP COLUMN", "ALTER COLUMN", "ADD CONSTRAINT", "ADD PRIMARY KEY", "ADD UNIQUE",
+       "ADD FOREIGN KEY", "ADD CHECK"],
+     SEE_REFERENCE),
+];
+
+const SEE_REFERENCE: &str = "The book's SQL reference lists what is supported.";
+
+/// Creates the error for a feature that is not supported. `what` is a singular noun phrase.
+pub(super) fn unsupported(what: &str) -> Error {
+    Error::new(format!("{what} is not supported")).help(SEE_REFERENCE)
+}
+
+/// Creates the error for a phrase that is not supported.
+fn refusal(phrase: &str, range: Range<usize>) -> Error {
+    let found = FOREIGN.iter().find(|(all, _)| all.contains(&phrase));
+    let help = found.map_or(SEE_REFERENCE, |(_, help)| help);
+    unsupported(&format!("`{phrase}`")).help(help).at(range)
+}
+
+impl Source {
+    /// Refuses a phrase, at its first occurrence from `from` on.
+    pub(super) fn refuse(&self, from: &Range<usize>, phrase: &str) -> Error {
+        let found = self.find(from.start, &[phrase]);
+        refusal(phrase, found.map_or(from.clone(), |(_, range)| range))
+    }
+
+    /// Refuses the phrase that occurs first from `from` on, for a node that can have several.
+    pub(super) fn refuse_one_of(&self, from: &Range<usize>, phrases: &[&str]) -> Error {
+        match self.find(from.start, phrases) {
+            Some((phrase, range)) => refusal(phrase, range),
+            None => unsupported("this syntax").at(from.clone()),
+        }
+    }
+
+    /// Refuses the first of some phrases that is present.
+    pub(super) fn refuse_any(&self, from: &Range<usize>, phrases: &[(bool, &str)]) -> Result<()> {
+        match phrases.iter().find(|(is_present, _)| *is_present) {
+            Some((_, phrase)) => Err(self.refuse(from, phrase)),
+            None => Ok(()),
+        }
+    }
+
+    /// Converts an error of the parser, which stopped at the token `stop`.
+    pub(super) fn syntax_error(&self, mut error: ParserError, mut stop: usize) -> Error {
+        // The parser retries a subquery that has an error as a join or a list, and then complains
+        // about its first word. The real error appears when the subquery is parsed alone.
+        loop {
+            let (message, index) = match &error {
+                ParserError::RecursionLimitExceeded => {
+                    return too_deep(PARSER_DEPTH).at(self.range_of(stop));
+                }
+                ParserError::ParserError(text) | ParserError::TokenizerError(text) => {
+                    self.locate(text, stop)
+                }
+            };
+            let starts_subquery = index > 0
+                && ["( SELECT", "( WITH", "( VALUES"]
+                    .iter()
+                    .any(|start| self.phrase_at(index - 1, start).is_some());
+            if starts_subquery {
+                let mut parser = parser().with_tokens_with_locations(self.tokens[index..].to_vec());
+                let query = parser.parse_query();
+                if let Err(inner) = query.and_then(|_| parser.expect_token(&Token::RParen))
+                    && inner != error
+                {
+                    (error, stop) = (inner, index + parser.index());
+                    continue;
+                }
+            }
+            return self.describe(message, index);
+        }
+    }
+
+    /// Splits a message of the parser into its text and the index of its token.
+    fn locate<'m>(&self, message: &'m str, stop: usize) -> (&'m str, usize) {
+        if message.ends_with("found: EOF") {
+            return (message, self.tokens.len());
+        }
+        let located = message.rsplit_once(" at Line: 1, Column: ");
+        located
+            .and_then(|(text, offset)| Some((text, self.index_at(offset.parse().ok()?))))
+            .unwrap_or((message, stop))
+    }
+
+    fn describe(&self, message: &str, index: usize) -> Error {
+        for phrase in FOREIGN.iter().flat_map(|(phrases, _)| *phrases) {
+            // The parser may have accepted the first words of the phrase.
+            let first = index.saturating_sub(phrase.matches(' ').count());
+            if let Some(range) = (first..=index).find_map(|index| self.phrase_at(index, phrase)) {
+                return refusal(phrase, range);
+            }
+        }
+        let range = self.range_of(index);
+        let Some(token) = self.tokens.get(index) else {
+            return with_expected(Error::new("the statement ends too early"), message).at(range);
+        };
+        let text = self.text(&range);
+        let is_keyword = keyword(token) != Keyword::NoKeyword;
+        let is_known = STATEMENTS.contains(&text.to_uppercase().as_str());
+        let names_object = index == 1 && is_keyword && message.contains("TABLE");
+        if names_object || (index == 0 && is_keyword && !is_known) {
+            let range = self.range_of(0).start..range.end;
+            return refusal(&self.text(&range).to_uppercase(), range);
+        }
+        let mut error = Error::new(format!("unexpected `{text}`"));
+        if index == 0 && matches!(token.token, Token::Word(_)) {
+            error = Error::unknown("statement", &text, STATEMENTS.iter().copied());
+        }
+        let error = with_expected(error, message).at(range);
+        let wants_name = ["an expression", "a name", "table name"];
+        if is_reserved(keyword(token)) && wants_name.iter().any(|it| message.contains(it)) {
+            return error.help(format!("If `{text}` is a name, put it in double quotes."));
+        }
+        error
+    }
+}
+
+/// Adds what a message of the parser says was expected.
+fn with_expected(error: Error, message: &str) -> Error {
+    let expectation = message.strip_prefix("Expected: ");
+    match expectation.and_then(|rest| rest.split_once(", found: ")) {
+        Some((symbol, _)) if symbol.len() == 1 => error.expected(format!("`{symbol}`")),
+        Some(("identifier", _)) => error.expected("a name"),
+        Some(("table name", _)) => error.expected("the name of a table"),
+        Some((expected, _)) => error.expected(expected),
+        None => error.help(SEE_REFERENCE),
+    }
+}
+
+pub(super) fn parser() -> Parser<'static> {
+    Parser::new(&Seedbed).with_recursion_limit(PARSER_DEPTH)
+}
