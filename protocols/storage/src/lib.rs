@@ -351,6 +351,19 @@ pub trait Engine: Send + Sync {
         Ok(())
     }
 
+    /// Writes the changes that so far exist only in memory and in the log, such as dirty pages and
+    /// memtables, to the engine's main files.
+    ///
+    /// # Errors
+    /// Returns the same errors as [`Engine::maintain`].
+    fn flush(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
+        self.checkpoint(disk)
+    }
+
+    /// Drops the cached copies of data that is in the engine's files, so that reading it costs disk
+    /// reads again. After [`Engine::sync`] and [`Engine::flush`], this leaves no page or block cached.
+    fn empty_cache(&mut self) {}
+
     /// Performs all possible background work, whether or not it is due, so that reads are as fast
     /// as possible and no space is wasted. This is meant for callers that can afford to wait.
     /// Returns the number of bytes read and written.

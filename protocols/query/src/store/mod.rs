@@ -1,16 +1,61 @@
 //! Tables and indexes as keys in storage engines.
+//!
+//! ```text
+//!   scan ───► layout (heap, clustered, columns) ◄─── locators ─── index (sorted, postings, …)
+//!                 │           ▲                                      │           ▲
+//!                 │           └───── write: constraints, statistics ─│───────────┘
+//!                 ▼                                                  ▼
+//!             kv: pending changes, atomic statements ───► one instance of each engine ───► disk
+//! ```
+//!
+//! # Keys
+//!
+//! Every key starts with three numbers, which name its *space*. Keys use the encoding of [`key`], and
+//! values that of [`row`].
+//!
+//! | table | index | part | rest of the key | value |
+//! |---|---|---|---|---|
+//! | 0 | 0 | 0, 1 | identifier | the definition of a table, or of a view (`records.rs`) |
+//! | 0 | 0 | 2, 3 | identifier | a table's row count, or its columns' statistics (`metadata.rs`) |
+//! | 0 | 0 | 4, 5 | | an undo record, or a garbage record (`kv/journal.rs`) |
+//! | t | 0 | any | chosen by the [layout] | the rows of table t |
+//! | t | i | any | chosen by the kind of [index] | the entries of its index i |
+//!
+//! # Invariants
+//!
+//! - Everything about a table is in the table's engine, and a statement changes only one engine. So a
+//!   table, its indexes, its row count and its definition always change together.
+//! - An index refers to a row by a locator, which stays valid until the row is updated or deleted.
+//! - Changes that a writer holds back are written before their table is read.
+//! - Statistics affect costs and never results.
+//! - Stored bytes that cannot be decoded cause an error, not a panic.
+//!
+//! A real database keeps its heap pages and index pages directly in files, and logs changes to parts
+//! of them. Here they are values in an engine, so that every layout runs on every engine. There are
+//! no concurrent statements, and therefore no locks or old versions of rows.
 
 mod columns;
+mod constraints;
+mod decode;
 mod estimate;
 mod index;
+mod inspect;
 mod key;
 mod kv;
 mod layout;
+mod metadata;
+mod ranges;
+mod records;
 mod request;
 mod row;
+mod schema;
 mod statistics;
+#[cfg(test)]
+mod tests;
 pub(crate) mod text;
+mod write;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use seedbed_sim::Disk;
@@ -18,18 +63,33 @@ use seedbed_sim::Disk;
 pub use columns::encodings;
 pub(crate) use request::{Condition, Estimate, Path, ROW_COST, ROW_NUMBER, Request, Test};
 
+use self::estimate::{Access, Estimator};
+use self::index::IndexedRow;
+use self::kv::Kv;
+use self::metadata::Metadata;
+use self::statistics::Statistics;
 use crate::batch::Batch;
-use crate::catalog::{Catalog, Column, Index, Table, View};
-use crate::{Cost, Footprint, Options, Region, Result, Value};
+use crate::catalog::{Catalog, Table};
+use crate::{Cost, Error, Options, Region, Result, Value};
 
 /// The tables on one disk.
 ///
 /// Changes belong to the current statement. Reads see them at once, and they become durable together
 /// in [`Store::commit`]. After an error, the caller must call [`Store::roll_back`].
 pub(crate) struct Store<'d> {
-    kv: kv::Kv<'d>,
+    kv: Kv<'d>,
     pub(crate) options: Options,
-    catalog: Catalog,
+    metadata: Metadata,
+    /// The metadata before the current statement, if the statement has changed it.
+    committed: Option<Metadata>,
+    /// The last identifier given to a table, an index or a view.
+    last_id: u32,
+    /// The writers of the tables that the statement is changing, by their identifiers.
+    writers: BTreeMap<u32, write::TableWriter>,
+    /// References that must be satisfied when the statement ends.
+    unchecked: Vec<constraints::References>,
+    /// What the statement wrote in earlier commits. Only `VACUUM` commits more than once.
+    written: Vec<(Region, u64)>,
 }
 
 /// A scan in progress. Its table must not change while it is in use, but other tables may.
@@ -50,21 +110,37 @@ pub(crate) struct StoredRow {
 impl<'d> Store<'d> {
     /// Opens the tables on a disk, and undoes a statement that a crash interrupted.
     pub(crate) fn open(disk: &'d mut dyn Disk, options: Options) -> Result<Self> {
-        todo!()
+        let mut kv = Kv::open(disk, &options)?;
+        let metadata = Metadata::load(&mut kv)?;
+        let mut store = Self {
+            kv,
+            options,
+            last_id: metadata.last_id(),
+            metadata,
+            committed: None,
+            writers: BTreeMap::new(),
+            unchecked: Vec::new(),
+            written: Vec::new(),
+        };
+        store.analyse_small_tables();
+        Ok(store)
     }
 
     pub(crate) fn catalog(&self) -> &Catalog {
-        &self.catalog
+        &self.metadata.catalog
     }
 
-    /// Returns the number of rows in a table.
+    /// Returns the number of rows in a table, or 0 if the catalog does not have it.
     pub(crate) fn row_count(&self, table: &Table) -> u64 {
-        todo!()
+        self.metadata
+            .statistics
+            .get(&table.id)
+            .map_or(0, |it| it.rows)
     }
 
     /// Returns the estimated number of different values in a column, which is at least 1.
     pub(crate) fn distinct_count(&self, table: &Table, column: usize) -> f64 {
-        todo!()
+        self.statistics(table).distinct(column)
     }
 
     /// Returns the estimated share of a table's rows that satisfy all of the conditions.
@@ -73,12 +149,25 @@ impl<'d> Store<'d> {
         table: &Table,
         conditions: &[Condition<Option<Value>>],
     ) -> f64 {
-        todo!()
+        self.estimator(table, &[]).selectivity(conditions)
     }
 
     /// Returns the paths that can serve a request, starting with [`Path::Table`]. Reads nothing.
     pub(crate) fn paths(&self, table: &Table, request: &Request<Option<Value>>) -> Vec<Estimate> {
-        todo!()
+        let estimator = self.estimator(table, &request.conditions);
+        let whole = (Path::Table, layout::of(table).estimate(&estimator, request));
+        let indexes = table
+            .indexes
+            .iter()
+            .enumerate()
+            .filter_map(|(position, index)| {
+                Some((
+                    Path::Index(position),
+                    index::of(index).estimate(&estimator, index, request)?,
+                ))
+            });
+        let estimate = |(path, Access { cost, order })| Estimate { path, cost, order };
+        [whole].into_iter().chain(indexes).map(estimate).collect()
     }
 
     /// Describes a path for a plan, such as `heap` or `covering index by_date`.
@@ -88,7 +177,13 @@ impl<'d> Store<'d> {
         path: Path,
         request: &Request<Option<Value>>,
     ) -> String {
-        todo!()
+        match path {
+            Path::Table => layout::of(table).describe(table, request),
+            Path::Index(position) => {
+                let index = &table.indexes[position];
+                index::of(index).describe(table, index, request)
+            }
+        }
     }
 
     /// Starts a scan along one of the [`Store::paths`].
@@ -98,115 +193,90 @@ impl<'d> Store<'d> {
         path: Path,
         request: Request<Value>,
     ) -> Result<Box<dyn Cursor>> {
-        todo!()
-    }
-
-    /// Creates a table with its indexes, and returns its definition as the catalog holds it.
-    pub(crate) fn create_table(&mut self, table: Table) -> Result<Arc<Table>> {
-        todo!()
-    }
-
-    /// Drops a table and its indexes. Fails if a foreign key or a view refers to it.
-    pub(crate) fn drop_table(&mut self, table: &Table) -> Result<()> {
-        todo!()
-    }
-
-    /// Adds a column without rewriting any row.
-    pub(crate) fn add_column(&mut self, table: &Table, column: Column) -> Result<()> {
-        todo!()
-    }
-
-    pub(crate) fn create_index(&mut self, table: &Table, index: Index) -> Result<()> {
-        todo!()
-    }
-
-    pub(crate) fn drop_index(&mut self, name: &str) -> Result<()> {
-        todo!()
-    }
-
-    pub(crate) fn create_view(&mut self, view: View) -> Result<()> {
-        todo!()
-    }
-
-    /// Drops a virtual view. Fails if another view refers to it.
-    pub(crate) fn drop_view(&mut self, name: &str) -> Result<()> {
-        todo!()
-    }
-
-    /// Inserts a row, after converting its values in place to the types of the columns and checking
-    /// the constraints. NULL in a single INTEGER primary key becomes the next unused number.
-    pub(crate) fn insert(&mut self, table: &Arc<Table>, row: &mut [Value]) -> Result<()> {
-        todo!()
-    }
-
-    /// Replaces rows, and converts the new values in place. Constraints apply to the final state, so
-    /// the order of the rows does not matter.
-    pub(crate) fn update(
-        &mut self,
-        table: &Arc<Table>,
-        rows: &mut [(StoredRow, Vec<Value>)],
-    ) -> Result<()> {
-        todo!()
-    }
-
-    /// Deletes rows. Constraints apply to the final state.
-    pub(crate) fn delete(&mut self, table: &Arc<Table>, rows: &[StoredRow]) -> Result<()> {
-        todo!()
-    }
-
-    /// Deletes all rows of a materialised view.
-    pub(crate) fn clear(&mut self, table: &Arc<Table>) -> Result<()> {
-        todo!()
-    }
-
-    /// Merges a table's buffered rows, commits, and compacts the table's engine.
-    pub(crate) fn vacuum(&mut self, table: &Arc<Table>) -> Result<()> {
-        todo!()
+        self.finish_writing(table)?;
+        match path {
+            Path::Table => layout::of(table).scan(&mut self.kv, table, request),
+            Path::Index(position) => {
+                let index = &table.indexes[position];
+                index::of(index).search(&mut self.kv, table, index, request)
+            }
+        }
     }
 
     /// Makes the current statement's changes durable, and does the engine's due background work.
     /// Returns the size of the keys and values that the statement wrote to each region.
     pub(crate) fn commit(&mut self) -> Result<Vec<(Region, u64)>> {
-        todo!()
+        self.finish_statement()?;
+        self.save_counts()?;
+        let spaces = self.kv.commit()?;
+        self.committed = None;
+        let mut written = std::mem::take(&mut self.written);
+        written.extend(self.by_region(&spaces));
+        Ok(written)
     }
 
     /// Discards the current statement's changes, including those to the catalog.
     pub(crate) fn roll_back(&mut self) -> Result<()> {
-        todo!()
+        self.writers.clear();
+        self.unchecked.clear();
+        self.written.clear();
+        if let Some(committed) = self.committed.take() {
+            self.metadata = committed;
+        }
+        self.kv.roll_back()
     }
 
-    /// Returns the total cost since the store was opened. This is cheap.
+    /// Returns the total cost so far. This is cheap.
     pub(crate) fn cost(&self) -> Cost {
-        todo!()
+        Cost::new(&self.kv.engines.counters(), self.kv.rows_examined)
     }
 
     /// Writes everything that the engines have deferred, such as dirty pages and memtables.
     pub(crate) fn settle(&mut self) -> Result<()> {
-        todo!()
+        self.kv.engines.settle()
     }
 
     /// Settles the engines and empties their caches.
     pub(crate) fn empty_caches(&mut self) -> Result<()> {
-        todo!()
+        self.settle()?;
+        self.kv.engines.empty_caches();
+        Ok(())
     }
 
     /// Returns the total size of the files on the disk.
     pub(crate) fn stored_bytes(&self) -> u64 {
-        todo!()
+        self.kv.engines.counters().stored_bytes
     }
 
-    /// Forgets which keys have been read, and records those that are read from now on.
-    pub(crate) fn trace_reads(&mut self) {
-        todo!()
+    fn statistics(&self, table: &Table) -> &Statistics {
+        &self.metadata.statistics[&table.id]
     }
 
-    /// Returns the regions of a table, with the parts that were read since [`Store::trace_reads`].
-    pub(crate) fn footprints(&mut self, table: &Table) -> Result<Vec<Footprint>> {
-        todo!()
+    fn estimator<'a>(
+        &'a self,
+        table: &'a Table,
+        conditions: &[Condition<Option<Value>>],
+    ) -> Estimator<'a> {
+        Estimator::new(table, self.statistics(table), &self.kv.limits, conditions)
     }
 
-    /// Checks that a table's indexes hold exactly its rows, and that its row count is right.
-    pub(crate) fn verify(&mut self, table: &Arc<Table>) -> Result<()> {
-        todo!()
+    fn for_each_row(
+        &mut self,
+        table: &Arc<Table>,
+        mut visit: impl FnMut(&mut Kv<'d>, &IndexedRow<'_>) -> Result<()>,
+    ) -> Result<()> {
+        let request = Request {
+            columns: (0..table.columns.len()).chain([ROW_NUMBER]).collect(),
+            conditions: Vec::new(),
+        };
+        let mut cursor = self.scan(table, Path::Table, request)?;
+        while let Some(batch) = cursor.next(self)? {
+            for mut values in batch.rows() {
+                let number = values.pop().and_then(|number| number.as_integer());
+                let number = number.ok_or_else(|| Error::corrupt("a row's number"))?;
+                visit(&mut self.kv, &write::indexed(table, &values, number))?;
+            }
+        }
+        Ok(())
     }
 }

@@ -155,7 +155,7 @@ fn integer(body: &[u8]) -> i64 {
 
 /// Appends a varint.
 pub(crate) fn push_count(out: &mut Vec<u8>, count: usize) {
-    seedbed_codec::varint::push(out, count as u64);
+    seedbed_codec::varint::push(count as u64, out);
 }
 
 /// Consumes a varint.
@@ -165,7 +165,7 @@ pub(crate) fn read_count(bytes: &mut &[u8]) -> Result<usize> {
         *bytes = rest;
         return Ok(count.into());
     }
-    let count = seedbed_codec::varint::take(bytes).ok_or_else(corrupt)?;
+    let count = seedbed_codec::varint::take(bytes).map_err(|_| corrupt())?;
     usize::try_from(count).map_err(|_| corrupt())
 }
 

@@ -387,6 +387,10 @@ impl Engine for BTreeEngine {
         Self::checkpoint(self, disk)
     }
 
+    fn empty_cache(&mut self) {
+        self.store.pool.forget_clean_pages();
+    }
+
     /// Forces a checkpoint to shorten the log, and rewrites the file if many pages are free.
     fn compact(&mut self, disk: &mut dyn Disk) -> Result<u64, EngineError> {
         let moved = |store: &Store| {

@@ -306,6 +306,10 @@ impl Engine for CowEngine {
         Ok(Progress::IDLE)
     }
 
+    fn empty_cache(&mut self) {
+        self.store.pool.forget_clean_pages();
+    }
+
     /// Truncates the file, or rewrites it if many pages are free. All writes are durable
     /// afterwards.
     fn compact(&mut self, disk: &mut dyn Disk) -> Result<u64, EngineError> {

@@ -142,6 +142,10 @@ impl BlockCache {
             }
         }
     }
+
+    pub(super) fn clear(&mut self) {
+        self.state = Arc::default();
+    }
 }
 
 impl State {

@@ -498,6 +498,15 @@ impl Engine for LsmEngine {
         Ok(())
     }
 
+    fn flush(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
+        self.check_poison()?;
+        self.flush_all(disk).map(drop)
+    }
+
+    fn empty_cache(&mut self) {
+        self.cache.clear();
+    }
+
     fn compact(&mut self, disk: &mut dyn Disk) -> Result<u64, EngineError> {
         self.check_poison()?;
         self.compact_all(disk)

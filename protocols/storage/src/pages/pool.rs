@@ -242,4 +242,11 @@ impl Pool {
     pub(crate) fn frames(&self) -> &[Frame] {
         &self.frames
     }
+
+    /// Removes every page that is neither dirty nor pinned.
+    pub(crate) fn forget_clean_pages(&mut self) {
+        for index in (0..self.frames.len()).rev() {
+            self.let_go(self.frames[index].no);
+        }
+    }
 }

@@ -7,6 +7,7 @@ pub(crate) mod fetch;
 pub(crate) mod lists;
 mod postings;
 mod sorted;
+mod sorter;
 mod spatial;
 mod terms;
 
@@ -15,9 +16,9 @@ use std::sync::Arc;
 use super::estimate::{Access, Estimator};
 use super::kv::Kv;
 use super::layout::Locator;
-use super::{Cursor, Request, columns};
+use super::{Cursor, Request, columns, constraints};
 use crate::catalog::{Index, IndexKind, Table};
-use crate::{Result, Value};
+use crate::{Error, Result, Value};
 
 /// Returns the implementation of an index. This is the catalog of index kinds.
 pub(crate) fn of(index: &Index) -> &'static dyn IndexMethod {
@@ -31,11 +32,34 @@ pub(crate) fn of(index: &Index) -> &'static dyn IndexMethod {
     }
 }
 
+/// Checks the definition of an index.
+pub(crate) fn validate(table: &Table, index: &Index) -> Result<()> {
+    let parts = index.parts.iter().map(|part| &part.field.column);
+    if parts
+        .chain(&index.included)
+        .any(|&column| column >= table.columns.len())
+    {
+        return Err(constraints::no_such_column(table));
+    }
+    let kind = index.kind.name();
+    let problem = match index.kind {
+        _ if index.parts.is_empty() => "needs a column",
+        IndexKind::Sorted => return of(index).validate(table, index),
+        _ if index.is_unique => "cannot be UNIQUE",
+        IndexKind::Columns => return of(index).validate(table, index),
+        _ if !index.included.is_empty() => "cannot INCLUDE columns",
+        _ => return of(index).validate(table, index),
+    };
+    Err(Error::new(format!("an index USING {kind} {problem}")))
+}
+
 /// A kind of index, stored in the parts of `Space::of_index`. A new index has no keys.
 pub(crate) trait IndexMethod {
     /// Checks the definition of a new index. The store has checked that it has a part, that it is
     /// unique only if it is sorted, and that it includes columns only if it is sorted or a copy.
-    fn validate(&self, table: &Table, index: &Index) -> Result<()>;
+    fn validate(&self, _table: &Table, _index: &Index) -> Result<()> {
+        Ok(())
+    }
 
     /// Starts changing an index. The index is not searched until the writer has finished.
     fn writer(

@@ -1,8 +1,10 @@
 //! Key spaces and ranges of keys.
 
-use crate::TableEngine;
+use std::ops::Range;
+
 use crate::catalog::{Index, Table};
 use crate::store::key;
+use crate::{Result, TableEngine};
 
 /// The keys of one engine that start with a common prefix.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -21,6 +23,17 @@ pub(crate) struct Space {
 pub(crate) struct KeyRange {
     pub(crate) from: Vec<u8>,
     pub(crate) to: Option<Vec<u8>>,
+}
+
+/// The kinds of records that the store keeps for itself in each engine.
+#[derive(Clone, Copy)]
+pub(crate) enum Records {
+    Tables = 0,
+    Views = 1,
+    RowCounts = 2,
+    ColumnStatistics = 3,
+    Undo = 4,
+    Garbage = 5,
 }
 
 impl Space {
@@ -47,6 +60,32 @@ impl Space {
         Self { part, ..self }
     }
 
+    /// Returns the space of one kind of the store's own records.
+    pub(crate) fn of_records(engine: TableEngine, records: Records) -> Self {
+        Self {
+            engine,
+            table: 0,
+            index: 0,
+            part: records as u32,
+        }
+    }
+
+    /// Returns the part to which a key of an engine belongs.
+    pub(super) fn part_of(mut absolute: &[u8]) -> Result<u32> {
+        key::take(&mut absolute, false)?;
+        key::take(&mut absolute, false)?;
+        Ok(key::read_integer(&mut absolute)? as u32)
+    }
+
+    /// Returns a range of this space as the engine holds it.
+    pub(super) fn bounds(self, range: &KeyRange) -> Range<Vec<u8>> {
+        let end = match &range.to {
+            Some(to) => self.absolute(to),
+            None => end_of_prefix(self.absolute(&[])),
+        };
+        self.absolute(&range.from)..end
+    }
+
     /// Returns a key of this space as the engine holds it.
     pub(super) fn absolute(self, key: &[u8]) -> Vec<u8> {
         let mut absolute = Vec::with_capacity(3 + key.len());
@@ -67,11 +106,7 @@ impl KeyRange {
 
     /// Returns the range of the keys that start with `prefix`.
     pub(crate) fn prefix(prefix: &[u8]) -> Self {
-        let mut to = prefix.to_vec();
-        while to.pop_if(|byte| *byte == 0xff).is_some() {}
-        if let Some(last) = to.last_mut() {
-            *last += 1;
-        }
+        let to = end_of_prefix(prefix.to_vec());
         Self {
             from: prefix.to_vec(),
             to: (!to.is_empty()).then_some(to),
@@ -88,7 +123,21 @@ impl KeyRange {
     pub(crate) fn inclusive(first: &[u8], last: &[u8]) -> Self {
         Self {
             from: first.to_vec(),
-            to: Some([last, &[0]].concat()),
+            to: Some(successor(last)),
         }
     }
+}
+
+/// Returns the first key after all keys that start with `prefix`, or the empty key if there is none.
+pub(crate) fn end_of_prefix(mut prefix: Vec<u8>) -> Vec<u8> {
+    while prefix.pop_if(|byte| *byte == 0xff).is_some() {}
+    if let Some(last) = prefix.last_mut() {
+        *last += 1;
+    }
+    prefix
+}
+
+/// Returns the first key after `key`.
+pub(crate) fn successor(key: &[u8]) -> Vec<u8> {
+    [key, &[0]].concat()
 }

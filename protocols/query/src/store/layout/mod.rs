@@ -6,6 +6,8 @@
 
 mod clustered;
 mod heap;
+mod heap_page;
+mod heap_writer;
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -30,6 +32,11 @@ pub(crate) fn of(table: &Table) -> &'static dyn RowLayout {
         Layout::Clustered => &clustered::Clustered,
         Layout::Columns => &columns::ColumnLayout,
     }
+}
+
+/// Returns whether a table's rows are stored under their primary key, which is then their locator.
+pub(crate) fn is_clustered_by_key(table: &Table) -> bool {
+    table.layout == Layout::Clustered && !table.primary_key.is_empty()
 }
 
 /// A way to store rows in the parts of `Space::of_table`. An empty table has no keys.
@@ -60,8 +67,13 @@ pub(crate) trait RowLayout {
         request: Request<Value>,
     ) -> Result<Box<dyn Cursor>>;
 
-    /// Returns some columns of the rows with the given locators, which ascend strictly. The rows may
-    /// be returned in any order. Fails if a row does not exist.
+    /// Returns whether [`RowLayout::fetch`] returns the rows in the order of their locators.
+    fn fetches_in_order(&self) -> bool {
+        false
+    }
+
+    /// Returns some columns of the rows with the given locators, which ascend strictly. Fails if a
+    /// row does not exist.
     fn fetch(
         &self,
         kv: &mut Kv<'_>,
@@ -86,7 +98,7 @@ pub(crate) trait RowWriter {
     /// Returns the new row's number.
     fn insert(&mut self, kv: &mut Kv<'_>, row: &[Value]) -> Result<i64>;
 
-    /// Replaces a row whose primary key stays the same, and returns the row's new number.
+    /// Replaces a row, and returns its new number. In a clustered table, the key stays the same.
     fn update(&mut self, kv: &mut Kv<'_>, old: &StoredRow, new: &[Value]) -> Result<i64>;
 
     fn delete(&mut self, kv: &mut Kv<'_>, old: &StoredRow) -> Result<()>;

@@ -1,0 +1,344 @@
+//! Types, NOT NULL, unique keys and foreign keys.
+//!
+//! Layouts and indexes detect duplicate keys as they write. A new reference is checked at once, by
+//! one lookup in the parent's key. A reference within a table is checked again at the commit if it is
+//! missing, because a later row may satisfy it. When parent rows disappear, one scan of each child
+//! table looks for all of their keys.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::kv::{KeyRange, Kv, Space};
+use super::ranges::{ascending_parts, key_of};
+use super::{Condition, Request, Store, Test, key, layout};
+use crate::catalog::{Field, ForeignKey, KeyPart, Table, is_same_name};
+use crate::{Error, Result, Type, Value};
+
+/// The number of parent keys that a statement remembers for each foreign key.
+const KNOWN_KEYS_MAX: usize = 1 << 16;
+/// The number of characters of a value that a message shows.
+const SHOWN_CHARACTERS: usize = 60;
+
+/// A space that has one entry for each value of some columns, with nothing else in its key.
+pub(super) struct UniqueKey {
+    space: Space,
+    /// The parts of the key. Each gives a position in the list of columns that was asked for.
+    parts: Vec<KeyPart>,
+}
+
+/// Checks the references that one foreign key makes in a statement.
+pub(super) struct References {
+    table: Arc<Table>,
+    key: ForeignKey,
+    parent_key: UniqueKey,
+    /// Keys that another table is known to have.
+    known: BTreeSet<Vec<u8>>,
+    /// References within the table that were missing when their rows were written.
+    missing: BTreeSet<Vec<Value>>,
+    missing_bytes: usize,
+}
+
+impl UniqueKey {
+    /// Returns the primary or unique key that consists of the given columns, in any order.
+    pub(super) fn find(table: &Table, columns: &[usize]) -> Option<Self> {
+        let on = |space, parts: &[KeyPart]| {
+            let renumbered = |part: &KeyPart| {
+                let position = columns
+                    .iter()
+                    .position(|&it| Field::column(it) == part.field)?;
+                let field = Field::column(position);
+                Some(KeyPart { field, ..*part })
+            };
+            let is_part = |&column: &usize| parts.iter().any(|it| it.field.column == column);
+            let parts = parts.iter().map(renumbered).collect::<Option<_>>()?;
+            columns.iter().all(is_part).then_some(Self { space, parts })
+        };
+        let is_clustered = layout::is_clustered_by_key(table);
+        let primary = on(Space::of_table(table), &ascending_parts(&table.primary_key));
+        let mut indexes = table.indexes.iter().filter(|index| index.is_unique);
+        (primary.filter(|_| is_clustered))
+            .or_else(|| indexes.find_map(|index| on(Space::of_index(table, index), &index.parts)))
+    }
+
+    fn contains(&self, kv: &mut Kv<'_>, values: &[Value]) -> Result<bool> {
+        Ok(kv
+            .get(self.space, &key_of(&self.parts, values).0)?
+            .is_some())
+    }
+
+    /// Returns the largest value of a key that is one integer.
+    pub(super) fn largest(&self, kv: &mut Kv<'_>) -> Result<Option<i64>> {
+        let is_descending = self.parts[0].is_descending;
+        let entry = if is_descending {
+            kv.first(self.space, &KeyRange::ALL)?
+        } else {
+            kv.last(self.space, &KeyRange::ALL)?
+        };
+        let Some(entry) = entry else { return Ok(None) };
+        Ok(key::read(&mut &entry.key[..], Type::Integer, is_descending)?.as_integer())
+    }
+}
+
+impl References {
+    pub(super) fn new(store: &Store<'_>, table: &Arc<Table>, key: &ForeignKey) -> Result<Self> {
+        Ok(Self {
+            table: Arc::clone(table),
+            key: key.clone(),
+            parent_key: parent_key(store.parent(table, key)?, key)?,
+            known: BTreeSet::new(),
+            missing: BTreeSet::new(),
+            missing_bytes: 0,
+        })
+    }
+
+    /// Checks a new row, or the new version of an `old` one.
+    pub(super) fn check(
+        &mut self,
+        kv: &mut Kv<'_>,
+        row: &[Value],
+        old: Option<&[Value]>,
+    ) -> Result<()> {
+        let columns = &self.key.columns;
+        if columns.iter().any(|&column| row[column].is_null())
+            || old.is_some_and(|old| columns.iter().all(|&column| old[column] == row[column]))
+        {
+            return Ok(());
+        }
+        let encoded = key::of_columns(row, columns);
+        if self.known.contains(&encoded) {
+            return Ok(());
+        }
+        let values = project(row, columns);
+        let is_own_parent = self.parent_key.space.table == self.table.id;
+        if self.parent_key.contains(kv, &values)? {
+            if !is_own_parent && self.known.len() < KNOWN_KEYS_MAX {
+                self.known.insert(encoded);
+            }
+            return Ok(());
+        }
+        if !is_own_parent {
+            return Err(self.dangling(&values));
+        }
+        let bytes = 64 + values.iter().map(Value::size_bytes).sum::<usize>();
+        self.missing_bytes += if self.missing.insert(values) {
+            bytes
+        } else {
+            0
+        };
+        if self.missing_bytes > kv.limits.memory_bytes {
+            let message = format!("too many rows of `{}` refer to later rows", self.table.name);
+            return Err(Error::new(message).help("Put each row after the row that it refers to."));
+        }
+        Ok(())
+    }
+
+    pub(super) fn has_missing(&self) -> bool {
+        !self.missing.is_empty()
+    }
+
+    /// Checks that the references that were missing are satisfied.
+    pub(super) fn finish(self, kv: &mut Kv<'_>) -> Result<()> {
+        for values in &self.missing {
+            if !self.parent_key.contains(kv, values)? {
+                return Err(self.dangling(values));
+            }
+        }
+        Ok(())
+    }
+
+    fn dangling(&self, values: &[Value]) -> Error {
+        let reference = equation(&self.table, &ascending_parts(&self.key.columns), values);
+        let (table, parent) = (&self.table.name, &self.key.parent);
+        Error::new(format!(
+            "{reference} in `{table}` refers to no row of `{parent}`"
+        ))
+        .in_column(self.key.columns[0])
+    }
+}
+
+fn parent_key(parent: &Table, key: &ForeignKey) -> Result<UniqueKey> {
+    UniqueKey::find(parent, &key.parent_columns).ok_or_else(|| Error::corrupt("a foreign key"))
+}
+
+impl Store<'_> {
+    pub(super) fn parent<'a>(&'a self, table: &'a Table, key: &ForeignKey) -> Result<&'a Table> {
+        if is_same_name(&key.parent, &table.name) {
+            return Ok(table);
+        }
+        Ok(self.catalog().table(&key.parent)?)
+    }
+
+    /// Returns the foreign keys that refer to a table, with their tables.
+    pub(super) fn children(&self, parent: &Table) -> Vec<(Arc<Table>, ForeignKey)> {
+        let keys = self.catalog().tables.iter().flat_map(|child| {
+            let keys = child.foreign_keys.iter();
+            let keys = keys.filter(|key| is_same_name(&key.parent, &parent.name));
+            keys.map(|key| (Arc::clone(child), key.clone()))
+        });
+        keys.collect()
+    }
+
+    /// Checks that nothing refers to a key that only the given old rows had.
+    pub(super) fn check_no_orphans<'r>(
+        &mut self,
+        table: &Table,
+        old_rows: &(impl Iterator<Item = &'r [Value]> + Clone),
+    ) -> Result<()> {
+        for (child, key) in self.children(table) {
+            let (present, mut gone) = (parent_key(table, &key)?, BTreeSet::new());
+            for row in old_rows.clone() {
+                let values = project(row, &key.parent_columns);
+                if !values.iter().any(Value::is_null) && !present.contains(&mut self.kv, &values)? {
+                    gone.insert(values);
+                }
+            }
+            if let Some(values) = self.find_any(&child, &key.columns, &gone)? {
+                let parent = equation(table, &ascending_parts(&key.parent_columns), &values);
+                let (table, child) = (&table.name, &child.name);
+                let message = format!("a row of `{child}` still refers to {parent} in `{table}`");
+                return Err(Error::new(message)
+                    .help(format!("Delete or update the rows of `{child}` first.")));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns one of the `wanted` combinations of values that some columns of a table contain.
+    fn find_any(
+        &mut self,
+        table: &Arc<Table>,
+        columns: &[usize],
+        wanted: &BTreeSet<Vec<Value>>,
+    ) -> Result<Option<Vec<Value>>> {
+        if wanted.is_empty() {
+            return Ok(None);
+        }
+        let condition = |(position, &column): (usize, &usize)| Condition {
+            field: Field::column(column),
+            test: Test::OneOf(
+                wanted
+                    .iter()
+                    .map(|values| values[position].clone())
+                    .collect(),
+            ),
+        };
+        let conditions: Vec<_> = columns.iter().enumerate().map(condition).collect();
+        let distinct = Vec::from_iter(BTreeSet::from_iter(columns.iter().copied()));
+        let outputs: Vec<_> = columns
+            .iter()
+            .map(|it| distinct.partition_point(|other| other < it))
+            .collect();
+        let planned = Request {
+            columns: distinct.clone(),
+            conditions: conditions
+                .iter()
+                .map(|it| it.map(|value| Some(value.clone())))
+                .collect(),
+        };
+        let paths = self.paths(table, &planned).into_iter();
+        let best = paths.min_by(|a, b| a.cost.total_cmp(&b.cost));
+        let path = best.expect("the table itself is a path").path;
+        let request = Request {
+            columns: distinct,
+            conditions,
+        };
+        let mut cursor = self.scan(table, path, request)?;
+        while let Some(batch) = cursor.next(self)? {
+            let mut rows = batch.rows().map(|row| project(&row, &outputs));
+            if let Some(found) = rows.find(|values| wanted.contains(values)) {
+                return Ok(Some(found));
+            }
+        }
+        Ok(None)
+    }
+}
+
+fn project(row: &[Value], columns: &[usize]) -> Vec<Value> {
+    columns.iter().map(|&column| row[column].clone()).collect()
+}
+
+/// Converts a row's values to the types of the columns, and checks NOT NULL. The key of a
+/// materialised view may be NULL, because a group's key may be.
+pub(super) fn convert(table: &Table, row: &mut [Value]) -> Result<()> {
+    if row.len() != table.columns.len() {
+        let message = format!("a row for `{}` has {} values", table.name, row.len());
+        return Err(Error::new(message).expected(table.columns.len().to_string()));
+    }
+    for (position, (column, value)) in table.columns.iter().zip(row).enumerate() {
+        let converted = column.kind.coerce(std::mem::take(value));
+        *value = converted.map_err(|value| wrong_type(table, position, &value))?;
+        let is_key = || table.materialised.is_none() && table.primary_key.contains(&position);
+        if value.is_null() && (!column.is_nullable || is_key()) {
+            let message = format!(
+                "column `{}` of `{}` cannot be NULL",
+                column.name, table.name
+            );
+            return Err(Error::new(message).in_column(position));
+        }
+    }
+    Ok(())
+}
+
+pub(super) fn wrong_type(table: &Table, position: usize, value: &Value) -> Error {
+    let column = &table.columns[position];
+    let message = format!(
+        "column `{}` of `{}` cannot hold {}",
+        column.name,
+        table.name,
+        shown(value)
+    );
+    let expected = match column.kind {
+        Type::Integer => "an integer",
+        Type::Real => "a number",
+        Type::Boolean => "true or false",
+        Type::Json => "valid JSON",
+        Type::Text | Type::Any => "text",
+    };
+    Error::new(message).expected(expected).in_column(position)
+}
+
+pub(super) fn duplicate(table: &Table, parts: &[KeyPart], row: &[Value]) -> Error {
+    let values: Vec<_> = parts.iter().map(|part| part.field.of(row)).collect();
+    let is_primary = parts == ascending_parts(&table.primary_key);
+    let kind = if is_primary { "primary" } else { "unique" };
+    let key = equation(table, parts, &values);
+    Error::new(format!(
+        "two rows of `{}` have the {kind} key {key}",
+        table.name
+    ))
+    .in_column(parts[0].field.column)
+}
+
+pub(super) fn no_such_column(table: &Table) -> Error {
+    Error::new(format!(
+        "a key of `{}` has a column that does not exist",
+        table.name
+    ))
+}
+
+/// Formats the values of some fields, as in `id = 7` or `(a, b) = (1, 'x')`.
+fn equation(table: &Table, parts: &[KeyPart], values: &[Value]) -> String {
+    let name = |part: &KeyPart| {
+        let mut name = table.columns[part.field.column].name.clone();
+        for (step, remaining) in part.field.path.iter().zip((0..part.field.path.len()).rev()) {
+            name += if remaining == 0 { " ->> " } else { " -> " };
+            name += &step.literal();
+        }
+        name
+    };
+    let names = parts.iter().map(name).collect::<Vec<_>>().join(", ");
+    let values = values.iter().map(shown).collect::<Vec<_>>().join(", ");
+    if parts.len() == 1 {
+        format!("{names} = {values}")
+    } else {
+        format!("({names}) = ({values})")
+    }
+}
+
+fn shown(value: &Value) -> String {
+    let text = value.as_text().unwrap_or_default();
+    match text.char_indices().nth(SHOWN_CHARACTERS) {
+        Some((end, _)) => Value::text(&format!("{}…", &text[..end])).literal(),
+        None => value.literal(),
+    }
+}
