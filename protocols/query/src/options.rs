@@ -16,6 +16,9 @@ pub struct Options {
     pub tuning: EngineOptions,
     /// Sizes and limits.
     pub limits: Limits,
+    /// Whether the planner takes any index that applies, even if reading the table is cheaper. This
+    /// resembles `enable_seqscan = off` in PostgreSQL.
+    pub prefers_indexes: bool,
     /// A planted bug, used to check that the tests detect it.
     pub planted: Option<Planted>,
 }

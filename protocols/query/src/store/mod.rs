@@ -155,7 +155,11 @@ impl<'d> Store<'d> {
     /// Returns the paths that can serve a request, starting with [`Path::Table`]. Reads nothing.
     pub(crate) fn paths(&self, table: &Table, request: &Request<Option<Value>>) -> Vec<Estimate> {
         let estimator = self.estimator(table, &request.conditions);
-        let whole = (Path::Table, layout::of(table).estimate(&estimator, request));
+        let mut whole = layout::of(table).estimate(&estimator, request);
+        if self.options.prefers_indexes {
+            // An hour is longer than any search of an index takes.
+            whole.cost += 3600e6;
+        }
         let indexes = table
             .indexes
             .iter()
@@ -167,7 +171,8 @@ impl<'d> Store<'d> {
                 ))
             });
         let estimate = |(path, Access { cost, order })| Estimate { path, cost, order };
-        [whole].into_iter().chain(indexes).map(estimate).collect()
+        let all = [(Path::Table, whole)].into_iter().chain(indexes);
+        all.map(estimate).collect()
     }
 
     /// Describes a path for a plan, such as `heap` or `covering index by_date`.
