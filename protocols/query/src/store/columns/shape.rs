@@ -142,15 +142,18 @@ impl Shape {
     ) -> f64 {
         let first = &self.fields[self.key[0].0];
         let narrowing = request.conditions.iter().filter(|it| it.field == *first);
-        let (all_blocks, rows_per_block) = block_counts(estimator);
-        let blocks = (all_blocks * estimator.selectivity(narrowing))
-            .ceil()
-            .max(1.0);
+        let (all_blocks, _) = block_counts(estimator);
+        let share = estimator.selectivity(narrowing);
+        let blocks = (all_blocks * share).ceil().max(1.0);
         let entry_bytes = 12.0 * self.fields.len() as f64;
+        let directory = if self.space == Space::of_table(estimator.table) {
+            estimator.full_scan_cost(all_blocks, entry_bytes)
+        } else {
+            estimator.read_cost(1.0, all_blocks, all_blocks, entry_bytes)
+        };
         let column = |&column: &usize| self.column_cost(estimator, column, 1.0, blocks);
-        estimator.read_cost(1.0, all_blocks, all_blocks, entry_bytes)
-            + request.columns.iter().map(column).sum::<f64>()
-            + blocks * rows_per_block * ROW_COST
+        let columns: f64 = request.columns.iter().map(column).sum();
+        directory + columns + share * estimator.rows() * ROW_COST
     }
 
     /// Estimates fetching scattered rows. Each one needs a whole chunk of each wanted column, and of

@@ -1,0 +1,4 @@
+//! Tests that use only the public interface.
+
+mod columns;
+mod views;
