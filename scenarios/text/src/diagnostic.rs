@@ -148,6 +148,12 @@ impl Problem {
         self
     }
 
+    /// Adds a description of the expected input, unless the problem already has one.
+    pub fn or_expected(mut self, expected: impl Into<String>) -> Self {
+        self.expected.get_or_insert_with(|| expected.into());
+        self
+    }
+
     /// Adds advice on how to fix the mistake.
     pub fn help(mut self, help: impl Into<String>) -> Self {
         self.help = Some(help.into());

@@ -35,33 +35,34 @@ pub struct FieldSpan {
 /// be valid JSON. This is called only after an error, so that valid input needs no position
 /// tracking.
 pub fn find_field(text: &str, from: usize, is_it: impl Fn(&str) -> bool) -> Option<FieldSpan> {
+    fields(text, from).find(|field| {
+        let name = text
+            .get(field.name.clone())
+            .map(serde_json::from_str::<String>);
+        name.is_some_and(|name| name.is_ok_and(|name| is_it(&name)))
+    })
+}
+
+/// Locates the fields of the object that starts at `from`, in order. `text` must be valid JSON.
+pub fn fields(text: &str, from: usize) -> impl Iterator<Item = FieldSpan> {
     let bytes = text.as_bytes();
-    let mut at = skip_blank(bytes, from);
-    if bytes.get(at) != Some(&b'{') {
-        return None;
-    }
-    at += 1;
-    loop {
+    let opening = skip_blank(bytes, from);
+    let is_object = bytes.get(opening) == Some(&b'{');
+    let mut at = opening + 1;
+    std::iter::from_fn(move || {
         at = skip_blank(bytes, at);
         if bytes.get(at) == Some(&b',') {
             at = skip_blank(bytes, at + 1);
         }
-        if bytes.get(at) != Some(&b'"') {
+        if !is_object || bytes.get(at) != Some(&b'"') {
             return None;
         }
         let name = at..skip_value(bytes, at);
-        at = skip_blank(bytes, name.end);
-        let start = skip_blank(bytes, at + 1);
-        let end = skip_value(bytes, start);
-        let decoded: Result<String, _> = serde_json::from_str(text.get(name.clone())?);
-        if decoded.is_ok_and(|decoded| is_it(&decoded)) {
-            return Some(FieldSpan {
-                name,
-                value: start..end,
-            });
-        }
-        at = end;
-    }
+        let start = skip_blank(bytes, skip_blank(bytes, name.end) + 1);
+        at = skip_value(bytes, start);
+        let value = start..at;
+        Some(FieldSpan { name, value })
+    })
 }
 
 fn skip_blank(bytes: &[u8], from: usize) -> usize {

@@ -1,8 +1,10 @@
 #![doc = include_str!("../README.md")]
 
+pub mod csv;
 pub mod diagnostic;
 pub mod encoding;
 pub mod json;
 pub mod near;
+pub mod records;
 pub mod synonyms;
 pub mod visible;

@@ -28,6 +28,14 @@ impl Script {
         })
     }
 
+    /// Decodes and parses a file of SQL. `name` stands for it in error messages.
+    ///
+    /// # Errors
+    /// Fails if the file is not text, or returns the first syntax error.
+    pub fn decode(name: &str, bytes: &[u8]) -> Result<Self, Box<Diagnostic>> {
+        Self::parse(name, &seedbed_text::encoding::decode(name, bytes)?)
+    }
+
     /// Returns the name that stands for the text in error messages.
     pub fn name(&self) -> &str {
         &self.name
@@ -99,11 +107,11 @@ pub(crate) fn problem(error: &Error, span: std::ops::Range<usize>) -> Problem {
         }
         problem = problem.did_you_mean(suggestion);
     }
-    problem.or_help(|| help(error))
+    problem.or_help(|| advice(error))
 }
 
 /// Returns the advice for an error, including that for a full disk.
-pub(crate) fn help(error: &Error) -> Option<String> {
+pub fn advice(error: &Error) -> Option<String> {
     match &error.cause {
         Some(EngineError::Disk(DiskError::Full(_))) => Some(
             "the simulated disk is held in memory; --disk raises its size, and --dir uses a real \

@@ -7,7 +7,7 @@ use clap::Command;
 /// | status | meaning |
 /// |--:|---|
 /// | 0 | Success. If a scenario was run, its expectations hold (at every seed of a sweep). If a history was checked, the requested guarantee holds. |
-/// | 1 | A negative result. A scenario's expectations do not hold, one seed gave two different runs, or a compared run was aborted. For `shrink`, no check is violated or nothing smaller was found in time. For `check`, the history violates the requested guarantee. For a store, the key does not exist, `verify` found damage, or the engine failed `crash`. |
+/// | 1 | A negative result. A scenario's expectations do not hold, one seed gave two different runs, or a compared run was aborted. For `shrink`, no check is violated or nothing smaller was found in time. For `check`, the history violates the requested guarantee. For a store, the key does not exist, `verify` found damage, or the engine failed `crash`. For `query --compare`, the designs gave different rows. |
 /// | 2 | Bad input. The arguments or a file with a scenario, history or rows are invalid, a directory is not a store or is damaged, or an output file already exists or cannot be written. |
 /// | 3 | Undecided. A history could not be decided within the budget or from the information that it contains. |
 /// | 101 | A bug in Seedbed. The message explains how to replay it. |
@@ -96,6 +96,11 @@ fn meanings(command: &str) -> &'static [&'static str] {
         ],
         "store bench" | "store simulate" | "store salvage" => &["success", "", "bad input"],
         _ if command.starts_with("store ") => &["success", "", BAD_STORE],
+        "query" => &[
+            "success",
+            "--compare found that the designs gave different rows",
+            "an argument, file, statement or directory is invalid, or a limit was exceeded",
+        ],
         "course" => &[
             "success",
             "check found a wrong answer, or replay an expectation that is not met",

@@ -8,9 +8,11 @@ pub mod course;
 mod draw;
 pub mod exit;
 pub mod explore;
+mod input;
 pub mod output;
 pub mod predict;
 mod progress;
+pub mod query;
 mod run_settings;
 mod shrink;
 pub mod source;
@@ -24,7 +26,7 @@ use std::process::ExitCode;
 use std::sync::OnceLock;
 
 use anyhow::bail;
-use clap::{CommandFactory, Parser};
+use clap::{ArgMatches, CommandFactory, FromArgMatches};
 use seedbed_scenarios::catalog::CATALOG;
 use seedbed_scenarios::families::ExternalProtocol;
 use seedbed_scenarios::file::{self, Diagnostic, Protocols, ScenarioErrors};
@@ -71,8 +73,8 @@ pub(crate) fn protocols() -> Protocols {
 }
 
 fn parse_and_perform() -> ExitCode {
-    let arguments = match Arguments::try_parse() {
-        Ok(arguments) => arguments,
+    let matches = match Arguments::command().try_get_matches() {
+        Ok(matches) => matches,
         Err(error) => {
             // Requests for help or the version are not errors. Nor is it an error if the output
             // pipe closes while the help or version is being printed.
@@ -85,7 +87,7 @@ fn parse_and_perform() -> ExitCode {
             return exit.into();
         }
     };
-    match perform(arguments.command) {
+    match perform(&matches) {
         Ok(exit) => exit.into(),
         Err(error) if is_closed_pipe(&error) => Exit::Done.into(),
         Err(error) => {
@@ -125,8 +127,11 @@ fn colours_are_wanted() -> bool {
     std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
 }
 
-fn perform(command: Option<Command>) -> anyhow::Result<Exit> {
-    match command {
+fn perform(matches: &ArgMatches) -> anyhow::Result<Exit> {
+    if let Some((query::NAME, matches)) = matches.subcommand() {
+        return query::query(matches);
+    }
+    match Arguments::from_arg_matches(matches)?.command {
         None => explore::browse().map(|()| Exit::Done),
         Some(Command::Explore {
             which,

@@ -26,3 +26,12 @@ pub(super) fn bar(all: u64, done: u64) -> ProgressBar {
     bar.reset_eta();
     bar
 }
+
+/// Returns a bar that shows which share of a task is done, and the time remaining. It is hidden
+/// unless standard error is a terminal, and disappears when it is dropped.
+pub(super) fn share(task: String, all: u64) -> ProgressBar {
+    let bar = ProgressBar::with_draw_target(Some(all), ProgressDrawTarget::stderr_with_hz(4));
+    let style = ProgressStyle::with_template("{bar:30} {percent:>3}%, {eta} left: {wide_msg}");
+    let style = style.expect("the template is right").progress_chars("█▌░");
+    bar.with_style(style).with_message(task)
+}

@@ -57,7 +57,7 @@ impl Grid {
 }
 
 /// Breaks text into lines of at most `width` columns, at spaces where possible.
-pub(crate) fn wrap(mut text: &str, width: usize) -> Vec<&str> {
+pub fn wrap(mut text: &str, width: usize) -> Vec<&str> {
     let mut lines = Vec::new();
     loop {
         let mut used = 0;

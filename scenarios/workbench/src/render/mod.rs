@@ -16,6 +16,7 @@ use seedbed_query::{Cost, Rows, Sink, Value};
 use seedbed_sim::Span;
 use seedbed_text::visible;
 
+pub use grid::wrap;
 pub use plan::{plan, region};
 pub use seedbed_checkers::measures::grouped;
 pub use seedbed_view::view::bytes;

@@ -13,12 +13,7 @@ use serde_json::json;
 
 use super::arguments::{InputFormat, Told};
 use super::{backup, output, say};
-
-/// The number of bytes that are read at a time.
-const CHUNK_BYTES: usize = 1 << 16;
-
-/// The file name that means standard input.
-const STDIN: &str = "-";
+use crate::cli::input::{STDIN, open, read_chunk};
 
 /// A file of rows that has been validated in full. It is read a second time for loading.
 pub(super) struct RowsFile {
@@ -71,38 +66,8 @@ impl RowsFile {
     fn reader(&self) -> anyhow::Result<Reader<impl FnMut() -> Result<Vec<u8>, String>>> {
         let mut file = &self.file;
         file.seek(SeekFrom::Start(0))?;
-        let source = move || {
-            let mut chunk = Vec::with_capacity(CHUNK_BYTES);
-            let read = file.take(CHUNK_BYTES as u64).read_to_end(&mut chunk);
-            read.map(|_| chunk).map_err(|error| error.to_string())
-        };
+        let source = move || read_chunk(file).map_err(|error| error.to_string());
         Ok(Reader::new(&self.name, source, self.form, self.spelling))
-    }
-}
-
-/// Opens a file, and returns it with its name for messages. Input that can be read only once, such
-/// as a pipe, is copied to an anonymous temporary file.
-fn open(path: &Path) -> anyhow::Result<(String, File)> {
-    let keep = |mut source: &mut dyn Read, name: String| {
-        let mut file = tempfile::tempfile().context("can't create a temporary file")?;
-        io::copy(&mut source, &mut file).with_context(|| format!("can't read {name}"))?;
-        anyhow::Ok((name, file))
-    };
-    if path.as_os_str() == STDIN {
-        if io::stdin().is_terminal() {
-            bail!("expected rows on standard input, but it is a terminal");
-        }
-        return keep(&mut io::stdin().lock(), "standard input".to_owned());
-    }
-    let name = path.display().to_string();
-    let mut file = File::open(path).with_context(|| format!("can't read {name}"))?;
-    let metadata = file
-        .metadata()
-        .with_context(|| format!("can't read {name}"))?;
-    if metadata.is_file() {
-        Ok((name, file))
-    } else {
-        keep(&mut file, name)
     }
 }
 

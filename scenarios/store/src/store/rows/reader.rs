@@ -1,14 +1,11 @@
 //! Reads files of rows incrementally, so that a file may be larger than memory.
 
-use seedbed_text::diagnostic::{Diagnostic, Origin};
-use seedbed_text::encoding::Decoder;
+use seedbed_text::csv::Dialect;
+use seedbed_text::diagnostic::Diagnostic;
+use seedbed_text::records::{Framing, Records};
 
-use super::table::{self, HEADER, Separator};
-use super::{Form, KeyValue, LINE_BYTES_MAX, OBJECT, Problem, Spelling, read_json_line};
-
-/// The number of leading bytes used to classify a line. An error about an unfinished line quotes
-/// the same bytes.
-const PREVIEW_BYTES: usize = 256;
+use super::table::{self, HEADER};
+use super::{Form, KeyValue, OBJECT, Problem, Spelling, read_json_line};
 
 /// A file that begins with more than this many bytes of whitespace is assumed to be JSON Lines.
 const BLANK_BYTES_MAX: usize = 1 << 20;
@@ -18,20 +15,13 @@ const BLANK_BYTES_MAX: usize = 1 << 20;
 /// Each call to `source` returns the next chunk of the file, an empty chunk at the end of the file,
 /// or the reason why the file cannot be read.
 pub struct Reader<F> {
-    source: F,
-    file: String,
+    records: Records<F>,
     form: Option<Form>,
     spelling: Spelling,
-    decoder: Option<Decoder>,
-    /// The decoded text. The part from `at` onwards has not been processed yet.
-    text: Vec<u8>,
-    at: usize,
-    origin: Origin,
-    /// The separator of a table, once its header has been read.
-    separator: Option<Separator>,
+    /// The dialect of a table, once its header has been read.
+    dialect: Option<Dialect>,
     empty_rows: u64,
-    /// The encoding of the file, if it is not UTF-8.
-    encoding: Option<&'static str>,
+    has_failed: bool,
 }
 
 impl<F: FnMut() -> Result<Vec<u8>, String>> Reader<F> {
@@ -39,17 +29,12 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Reader<F> {
     /// is detected from the first few characters.
     pub fn new(file: &str, source: F, form: Option<Form>, spelling: Spelling) -> Self {
         Self {
-            source,
-            file: file.to_owned(),
+            records: Records::new(file, source),
             form,
             spelling,
-            decoder: Some(Decoder::default()),
-            text: Vec::new(),
-            at: 0,
-            origin: Origin::START,
-            separator: None,
+            dialect: None,
             empty_rows: 0,
-            encoding: None,
+            has_failed: false,
         }
     }
 
@@ -59,177 +44,66 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Reader<F> {
         self.empty_rows
     }
 
-    /// Reads and decodes the next chunk. Returns `false` at the end of the file.
-    fn fill(&mut self) -> Result<bool, Box<Diagnostic>> {
-        let Some(mut decoder) = self.decoder.take() else {
-            return Ok(false);
-        };
-        self.text.drain(..self.at);
-        self.at = 0;
-        let chunk = (self.source)();
-        let chunk = chunk.map_err(|why| self.mistake(Problem::new(0..0, why), ""))?;
-        let told = |error: seedbed_text::encoding::DecodeError| Box::new(error.in_file(&self.file));
-        if chunk.is_empty() {
-            self.text.extend(decoder.finish().map_err(told)?);
-            return Ok(true);
-        }
-        let text = decoder.feed(&chunk).map_err(told)?;
-        // The buffer doubles as usual, but does not grow much beyond the maximum line length.
-        if self.text.capacity() - self.text.len() < text.len() {
-            let growth = self
-                .text
-                .len()
-                .min(LINE_BYTES_MAX.saturating_sub(self.text.len()));
-            if self.text.try_reserve_exact(growth + text.len()).is_err() {
-                return Err(self.mistake_in_preview(Problem::new(
-                    0..1,
-                    "there is not enough memory for this line",
-                )));
-            }
-        }
-        self.text.extend_from_slice(&text);
-        self.encoding = decoder.encoding();
-        self.decoder = Some(decoder);
-        Ok(true)
-    }
-
-    /// Locates the next line, or all the lines of the next CSV row. Returns `None` at the end of
-    /// the file.
-    fn piece(&mut self) -> Result<Option<(usize, usize)>, Box<Diagnostic>> {
-        let (mut length, mut searched, mut is_quoted) = (0, 0, false);
-        loop {
-            let rest = &self.text[self.at..];
-            if self.form == Some(Form::JsonLines) {
-                self.refuse_array()?;
-            }
-            let found = rest[searched..].iter().position(|byte| *byte == b'\n');
-            if let Some(end) = found.map(|found| searched + found) {
-                if self.form == Some(Form::Csv) && self.separator != Some(Separator::Tab) {
-                    let quotes = rest[length..end].iter().filter(|byte| **byte == b'"');
-                    is_quoted ^= quotes.count() % 2 == 1;
-                }
-                (length, searched) = (end + 1, end + 1);
-                // If a stray quote makes a row too long, the row is passed to the parser, which
-                // locates the quote.
-                if !is_quoted || length > LINE_BYTES_MAX {
-                    return Ok(Some((self.at, length)));
-                }
-                continue;
-            }
-            searched = rest.len();
-            if searched - length > LINE_BYTES_MAX {
-                let message = format!(
-                    "this line is longer than the limit of {} MiB",
-                    LINE_BYTES_MAX >> 20
-                );
-                return Err(self.mistake_in_preview(
-                    Problem::new(0..1, message).expected("one row on each line"),
-                ));
-            }
-            if !self.fill()? {
-                let length = self.text.len() - self.at;
-                return Ok((length > 0).then_some((self.at, length)));
-            }
-        }
-    }
-
-    fn preview(&self) -> &[u8] {
-        let rest = &self.text[self.at..];
-        &rest[..rest.len().min(PREVIEW_BYTES)]
-    }
-
-    /// Rejects a line that starts a JSON array. A JSON file is often a single array on one line, so
-    /// it is rejected without reading to the end.
-    fn refuse_array(&self) -> Result<(), Box<Diagnostic>> {
-        let preview = self.preview();
-        let start = preview.trim_ascii_start();
-        match start.strip_prefix(b"[").map(<[u8]>::trim_ascii_start) {
-            Some([b'{' | b'[' | b']', ..]) => {
-                let at = preview.len() - start.len();
-                let problem = Problem::new(at..at + 1, "this is a JSON array, not JSON Lines")
-                    .expected(format!("{OBJECT} on each line"))
-                    .help("`jq -c '.[]' FILE` prints each element on its own line");
-                Err(self.mistake_in_preview(problem))
-            }
-            _ => Ok(()),
-        }
-    }
-
-    fn mistake_in_preview(&self, problem: Problem) -> Box<Diagnostic> {
-        self.mistake(problem, &String::from_utf8_lossy(self.preview()))
-    }
-
-    fn mistake(&self, problem: Problem, piece: &str) -> Box<Diagnostic> {
-        let read_as = || Some(format!("the file is read as {}", self.encoding?));
-        let line_ends = || {
-            (piece.trim_end().contains('\r') && !piece.contains('\n'))
-                .then(|| "lines must end with LF or CRLF, not with CR alone".to_owned())
-        };
-        let problem = problem.or_help(line_ends).or_help(read_as);
-        Box::new(problem.locate_in(&self.file, piece, self.origin))
-    }
-
     /// Detects the format of the file, unless it was specified.
-    fn detect_form(&mut self) -> Result<(), Box<Diagnostic>> {
-        while self.form.is_none() {
-            let is_over = !self.fill()?;
-            let begin = self.text.trim_ascii_start();
-            if begin.len() >= 4 || is_over || self.text.len() > BLANK_BYTES_MAX {
-                let name = begin.strip_prefix(b"\"").unwrap_or(begin);
-                let is_csv = name
-                    .get(..3)
-                    .is_some_and(|it| it.eq_ignore_ascii_case(b"key"));
-                self.form = Some(if is_csv { Form::Csv } else { Form::JsonLines });
-            }
+    fn form(&mut self) -> Result<Form, Box<Diagnostic>> {
+        if let Some(form) = self.form {
+            return Ok(form);
         }
-        Ok(())
+        let is_enough =
+            |text: &[u8]| text.trim_ascii_start().len() >= 4 || text.len() > BLANK_BYTES_MAX;
+        let begin = self.records.peek(is_enough)?.trim_ascii_start();
+        let name = begin.strip_prefix(b"\"").unwrap_or(begin);
+        let is_csv = (name.get(..3)).is_some_and(|it| it.eq_ignore_ascii_case(b"key"));
+        Ok(*self
+            .form
+            .insert(if is_csv { Form::Csv } else { Form::JsonLines }))
     }
 
     fn next_row(&mut self) -> Result<Option<KeyValue>, Box<Diagnostic>> {
-        self.detect_form()?;
+        let form = self.form()?;
         loop {
-            let Some((at, length)) = self.piece()? else {
-                if self.form == Some(Form::Csv) && self.separator.is_none() {
+            let framing = match (form, self.dialect) {
+                (Form::JsonLines, _) => Framing::JsonLines(OBJECT),
+                (Form::Csv, dialect) => dialect.map_or(Framing::Lines, Dialect::framing),
+            };
+            if !self.records.advance(framing)? {
+                if form == Form::Csv && self.dialect.is_none() {
                     let problem = Problem::new(0..0, "the file is empty");
-                    return Err(self.mistake(problem.expected(HEADER), ""));
+                    return Err(self.records.locate(problem.expected(HEADER)));
                 }
                 return Ok(None);
-            };
-            let bytes = &self.text[at..at + length];
-            let piece = std::str::from_utf8(bytes).map_err(|error| {
-                let at = error.valid_up_to();
-                let problem = Problem::new(at..at + 1, "this is not UTF-8 text")
-                    .help("with --hex, keys and values are written as hexadecimal digits");
-                self.mistake(problem, &String::from_utf8_lossy(bytes))
-            })?;
-            let told = |problem| self.mistake(problem, piece);
-            let mut row = None;
-            let is_tsv_row = self.separator == Some(Separator::Tab) && piece.contains('\t');
-            if !is_tsv_row && piece.trim_ascii().is_empty() {
-                // Blank lines are skipped.
-            } else if self.form == Some(Form::JsonLines) {
-                row = Some(read_json_line(piece, self.spelling).map_err(told)?);
-            } else if let Some(separator) = self.separator {
-                let fields = table::fields(piece, separator).map_err(told)?;
-                if fields.iter().all(|field| field.span.is_empty()) {
-                    self.empty_rows += 1;
-                } else {
-                    row = Some(table::read_row(&fields, self.spelling).map_err(told)?);
-                }
-            } else {
-                let separator = Separator::of_header(piece);
-                let fields = table::fields(piece, separator).map_err(told)?;
-                table::read_header(&fields, separator).map_err(told)?;
-                self.separator = Some(separator);
             }
-            let lines = bytes.iter().filter(|byte| **byte == b'\n').count();
-            self.origin.line += lines;
-            self.origin.offset += length;
-            self.at = at + length;
-            if row.is_some() {
-                return Ok(row);
+            let row = self.read_record(form);
+            if let Some(row) = row.map_err(|problem| self.records.locate(problem))? {
+                return Ok(Some(row));
             }
         }
+    }
+
+    /// Reads the current record, which may also be blank or a header.
+    fn read_record(&mut self, form: Form) -> Result<Option<KeyValue>, Problem> {
+        let record = std::str::from_utf8(self.records.bytes()).map_err(|error| {
+            let at = error.valid_up_to();
+            Problem::new(at..at + 1, "this is not UTF-8 text")
+                .help("with --hex, keys and values are written as hexadecimal digits")
+        })?;
+        let is_tsv_row = self.dialect == Some(Dialect::EscapedTabs) && record.contains('\t');
+        if !is_tsv_row && record.trim_ascii().is_empty() {
+            return Ok(None);
+        }
+        if form == Form::JsonLines {
+            return read_json_line(record, self.spelling).map(Some);
+        }
+        let dialect = self.dialect.unwrap_or_else(|| table::dialect(record));
+        let fields = table::fields(record, dialect)?;
+        if self.dialect.replace(dialect).is_none() {
+            table::read_header(&fields, dialect.separator())?;
+        } else if fields.iter().all(|field| field.span.is_empty()) {
+            self.empty_rows += 1;
+        } else {
+            return table::read_row(&fields, self.spelling).map(Some);
+        }
+        Ok(None)
     }
 }
 
@@ -237,13 +111,13 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Iterator for Reader<F> {
     type Item = Result<KeyValue, Box<Diagnostic>>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        let row = self.next_row().transpose();
-        if let Some(Err(_)) = &row {
-            // Stop reading, because the input after an error cannot be trusted.
-            (self.decoder, self.at) = (None, self.text.len());
-            self.form = Some(Form::JsonLines);
+        // The input after an error cannot be trusted.
+        if self.has_failed {
+            return None;
         }
-        row
+        let row = self.next_row();
+        self.has_failed = row.is_err();
+        row.transpose()
     }
 }
 
@@ -251,7 +125,7 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Iterator for Reader<F> {
 mod tests {
     use std::cell::Cell;
 
-    use super::super::{Table, cells};
+    use super::super::{LINE_BYTES_MAX, Table, cells};
     use super::*;
 
     /// Reads a text in chunks of three bytes, detecting its format.

@@ -1,0 +1,219 @@
+//! Splits a file into records incrementally, so that it may be larger than memory. A record is a
+//! line, or all the lines of a CSV row.
+
+use crate::csv::Separator;
+use crate::diagnostic::{Diagnostic, Origin, Problem};
+use crate::encoding::{DecodeError, Decoder};
+
+/// The maximum length of a record, in bytes.
+pub const LINE_BYTES_MAX: usize = 100 * 1024 * 1024;
+
+/// The number of leading bytes used to classify a line. An error about an unfinished line quotes
+/// the same bytes.
+const PREVIEW_BYTES: usize = 256;
+
+/// The number of bytes without a line feed that show that lines end with CR alone.
+const CR_PROBE_BYTES: usize = 1 << 16;
+
+/// What ends a record.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Framing {
+    /// Every line break.
+    Lines,
+    /// Every line break, but a JSON array is rejected. The text describes the expected line.
+    JsonLines(&'static str),
+    /// Every line break outside the quotes around a field.
+    Quoted(Separator),
+}
+
+/// A cursor over the records of a file.
+///
+/// Each call to `source` returns the next chunk of the file, an empty chunk at the end of the file,
+/// or the reason why the file cannot be read.
+pub struct Records<F> {
+    source: F,
+    file: String,
+    decoder: Option<Decoder>,
+    /// The decoded text. The current record begins at `at`, and has `length` bytes.
+    text: Vec<u8>,
+    at: usize,
+    length: usize,
+    origin: Origin,
+    /// The encoding of the file, if it is not UTF-8.
+    encoding: Option<&'static str>,
+    cr_ends_lines: bool,
+}
+
+impl<F: FnMut() -> Result<Vec<u8>, String>> Records<F> {
+    /// Creates a cursor before the first record. `file` is the name used in error messages.
+    pub fn new(file: &str, source: F) -> Self {
+        Self {
+            source,
+            file: file.to_owned(),
+            decoder: Some(Decoder::default()),
+            text: Vec::new(),
+            at: 0,
+            length: 0,
+            origin: Origin::START,
+            encoding: None,
+            cr_ends_lines: false,
+        }
+    }
+
+    /// Returns the text after the current record. It reads until `is_enough` accepts that text, or
+    /// the file ends.
+    ///
+    /// # Errors
+    /// Fails if the file cannot be read or decoded.
+    pub fn peek(&mut self, is_enough: impl Fn(&[u8]) -> bool) -> Result<&[u8], Box<Diagnostic>> {
+        while !is_enough(&self.text[self.at + self.length..]) && self.fill()? {}
+        Ok(&self.text[self.at + self.length..])
+    }
+
+    /// Treats CR as the end of a line if the start of the file has no LF. Call this first.
+    ///
+    /// # Errors
+    /// Fails if the file cannot be read or decoded.
+    pub fn accept_cr_line_ends(&mut self) -> Result<(), Box<Diagnostic>> {
+        let start = self.peek(|text| text.len() >= CR_PROBE_BYTES || text.contains(&b'\n'))?;
+        if !start.contains(&b'\n') && start.trim_ascii_end().contains(&b'\r') {
+            self.cr_ends_lines = true;
+            replace_cr(&mut self.text);
+        }
+        Ok(())
+    }
+
+    /// Moves to the next record. Returns `false` at the end of the file.
+    ///
+    /// # Errors
+    /// Fails if the file cannot be read or decoded, or if the record is too long.
+    pub fn advance(&mut self, framing: Framing) -> Result<bool, Box<Diagnostic>> {
+        self.origin.line += self.bytes().iter().filter(|&&byte| byte == b'\n').count();
+        self.origin.offset += self.length;
+        self.at += std::mem::take(&mut self.length);
+        self.length = self.measure(framing)?;
+        Ok(self.length > 0)
+    }
+
+    /// Returns the current record with its line ending. It may be invalid UTF-8.
+    pub fn bytes(&self) -> &[u8] {
+        &self.text[self.at..self.at + self.length]
+    }
+
+    /// Returns the position of the current record.
+    pub fn origin(&self) -> Origin {
+        self.origin
+    }
+
+    /// Locates a problem whose span is relative to the current record.
+    pub fn locate(&self, problem: Problem) -> Box<Diagnostic> {
+        self.locate_in(problem, self.bytes())
+    }
+
+    /// Returns the length of the record that begins at `self.at`.
+    fn measure(&mut self, framing: Framing) -> Result<usize, Box<Diagnostic>> {
+        let (mut length, mut searched, mut is_quoted) = (0, 0, false);
+        loop {
+            let rest = &self.text[self.at..];
+            if let Framing::JsonLines(expected) = framing {
+                self.refuse_array(expected)?;
+            }
+            let found = rest[searched..].iter().position(|byte| *byte == b'\n');
+            if let Some(end) = found.map(|found| searched + found) {
+                if let Framing::Quoted(separator) = framing {
+                    is_quoted = separator.ends_in_quotes(&rest[length..end], is_quoted);
+                }
+                (length, searched) = (end + 1, end + 1);
+                // If a stray quote makes a row too long, the row is passed to the parser, which
+                // locates the quote.
+                if !is_quoted || length > LINE_BYTES_MAX {
+                    return Ok(length);
+                }
+                continue;
+            }
+            searched = rest.len();
+            if searched - length > LINE_BYTES_MAX {
+                let limit = LINE_BYTES_MAX >> 20;
+                let message = format!("this line is longer than the limit of {limit} MiB");
+                let problem = Problem::new(0..1, message).expected("one row on each line");
+                return Err(self.locate_in(problem, self.preview()));
+            }
+            if !self.fill()? {
+                return Ok(self.text.len() - self.at);
+            }
+        }
+    }
+
+    /// Reads and decodes the next chunk. Returns `false` at the end of the file.
+    fn fill(&mut self) -> Result<bool, Box<Diagnostic>> {
+        let Some(mut decoder) = self.decoder.take() else {
+            return Ok(false);
+        };
+        self.text.drain(..self.at);
+        self.at = 0;
+        let chunk = (self.source)();
+        let chunk = chunk.map_err(|why| self.locate_in(Problem::new(0..0, why), b""))?;
+        let locate = |error: DecodeError| Box::new(error.in_file(&self.file));
+        if chunk.is_empty() {
+            self.text.extend(decoder.finish().map_err(locate)?);
+            return Ok(true);
+        }
+        let text = decoder.feed(&chunk).map_err(locate)?;
+        let start = self.text.len();
+        // The buffer doubles as usual, but does not grow much beyond the maximum line length.
+        if self.text.capacity() - start < text.len() {
+            let growth = start.min(LINE_BYTES_MAX.saturating_sub(start));
+            if self.text.try_reserve_exact(growth + text.len()).is_err() {
+                let problem = Problem::new(0..1, "there is not enough memory for this line");
+                return Err(self.locate_in(problem, self.preview()));
+            }
+        }
+        self.text.extend_from_slice(&text);
+        if self.cr_ends_lines {
+            replace_cr(&mut self.text[start..]);
+        }
+        self.encoding = decoder.encoding();
+        self.decoder = Some(decoder);
+        Ok(true)
+    }
+
+    fn preview(&self) -> &[u8] {
+        let rest = &self.text[self.at..];
+        &rest[..rest.len().min(PREVIEW_BYTES)]
+    }
+
+    /// Rejects a line that starts a JSON array. A JSON file is often a single array on one line, so
+    /// it is rejected without reading to the end.
+    fn refuse_array(&self, expected: &str) -> Result<(), Box<Diagnostic>> {
+        let preview = self.preview();
+        let start = preview.trim_ascii_start();
+        match start.strip_prefix(b"[").map(<[u8]>::trim_ascii_start) {
+            Some([b'{' | b'[' | b']', ..]) => {
+                let at = preview.len() - start.len();
+                let problem = Problem::new(at..at + 1, "this is a JSON array, not JSON Lines")
+                    .expected(format!("{expected} on each line"))
+                    .help("`jq -c '.[]' FILE` prints each element on its own line");
+                Err(self.locate_in(problem, preview))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn locate_in(&self, problem: Problem, piece: &[u8]) -> Box<Diagnostic> {
+        let piece = String::from_utf8_lossy(piece);
+        let read_as = || Some(format!("the file is read as {}", self.encoding?));
+        let line_ends = || {
+            (piece.trim_end().contains('\r') && !piece.contains('\n'))
+                .then(|| "lines must end with LF or CRLF, not with CR alone".to_owned())
+        };
+        let problem = problem.or_help(line_ends).or_help(read_as);
+        Box::new(problem.locate_in(&self.file, &piece, self.origin))
+    }
+}
+
+fn replace_cr(text: &mut [u8]) {
+    for byte in text.iter_mut().filter(|byte| **byte == b'\r') {
+        *byte = b'\n';
+    }
+}

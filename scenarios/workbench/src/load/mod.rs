@@ -1,0 +1,277 @@
+//! Loads CSV, TSV and JSON Lines into a table.
+//!
+//! ```text
+//!   first rows ─► separator, header ─► pass 1: check every row, profile every column ─► Survey
+//!                                      pass 2: convert each row ─► Database::load, one statement
+//! ```
+//!
+//! The first pass needs no database, so a malformed file is rejected before anything is created.
+//! It sees every value, so a surprise in the last line cannot contradict an inferred type. Both
+//! passes hold one row at a time.
+//!
+//! Nothing is guessed silently. Skipped lines, renamed columns and decimal commas are reported in
+//! notes, and a number that could mean two things is an error.
+
+mod column;
+mod header;
+mod names;
+mod number;
+mod reader;
+mod survey;
+
+use std::fmt;
+
+use seedbed_query::catalog::{Column, Table, is_same_name};
+use seedbed_query::{Database, Error, Report, Type, Value};
+use seedbed_sim::DiskError;
+use seedbed_storage::EngineError;
+use seedbed_text::diagnostic::{Diagnostic, Problem};
+use seedbed_text::near::quoted;
+
+pub use names::table_name;
+pub use number::Decimal;
+pub use survey::Survey;
+
+use crate::render::counted;
+use crate::script::problem;
+use column::{convert_field, convert_json};
+use reader::{File, Headings, Reader, Syntax};
+
+/// Returns some of a file's bytes from an offset, or none at its end, or the reason why the file
+/// cannot be read.
+pub type Source<'a> = dyn Fn(u64) -> Result<Vec<u8>, String> + 'a;
+
+/// The outcome of a load.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Loaded {
+    /// The number of rows and the cost.
+    pub report: Report,
+    /// One line that names the table, and its columns if it is new.
+    pub summary: String,
+    /// The decisions about the file that its owner should check.
+    pub notes: Vec<String>,
+}
+
+/// The reason why a load failed. The database is unchanged.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub enum LoadError {
+    /// A line of the file is at fault.
+    File(Box<Diagnostic>),
+    /// The table or the disk is at fault.
+    Database(Error),
+}
+
+/// Converts the rows of a file for a table.
+struct Converter<'a> {
+    reader: Reader<'a>,
+    headings: Headings,
+    syntax: Syntax,
+    table: &'a Table,
+    /// For each of the file's columns, the table's column and the decimal mark.
+    targets: Vec<Option<(usize, Decimal)>>,
+    defaults: Vec<Value>,
+}
+
+impl Survey {
+    /// Loads the surveyed file into the table `name`, which is created if it does not exist.
+    ///
+    /// # Errors
+    /// Fails at the first row that does not fit the table.
+    pub fn load(
+        &self,
+        database: &mut Database<'_>,
+        name: &str,
+        source: &Source<'_>,
+    ) -> Result<Loaded, LoadError> {
+        let existing = database.catalog().table(name).ok().cloned();
+        let is_materialised = existing
+            .as_ref()
+            .is_some_and(|it| it.materialised.is_some());
+        if is_materialised || database.catalog().view(name).is_some() {
+            return Err(Error::new(format!("{} is a view", quoted(name)))
+                .expected("a table")
+                .into());
+        }
+        let mut notes = self.notes.clone();
+        let table = match &existing {
+            Some(table) => Table::clone(table),
+            None => self.new_table(database, name, &mut notes)?,
+        };
+        let targets = self.targets(&table, &mut notes)?;
+        let file = File {
+            name: &self.file,
+            source,
+        };
+        let (reader, headings) = Reader::open(file, self.syntax)?;
+        let mut converter = Converter {
+            reader,
+            headings,
+            syntax: self.syntax,
+            table: &table,
+            targets,
+            defaults: table.columns.iter().map(|it| it.default.clone()).collect(),
+        };
+        let mut has_rows = false;
+        let rows = std::iter::from_fn(|| converter.next_row().map_err(LoadError::File).transpose());
+        let report = match database.load(&table, &mut rows.inspect(|_| has_rows = true)) {
+            Err(LoadError::Database(error)) if has_rows => return Err(converter.blame(error)),
+            other => other?,
+        };
+        let rows = counted(report.rows, "row");
+        let mut summary = format!("loaded {rows} into {}", names::in_sql(&table.name));
+        if existing.is_none() {
+            let define = |it: &Column| format!("{} {}", names::in_sql(&it.name), it.kind.name());
+            let columns: Vec<String> = table.columns.iter().map(define).collect();
+            summary += &format!(" ({})", columns.join(", "));
+        }
+        Ok(Loaded {
+            report,
+            summary,
+            notes,
+        })
+    }
+
+    fn new_table(
+        &self,
+        database: &Database<'_>,
+        name: &str,
+        notes: &mut Vec<String>,
+    ) -> Result<Table, Error> {
+        let mut columns = Vec::new();
+        for column in self.columns.iter().flatten() {
+            let kind = column.profile.kind(column.decimal);
+            if kind == Type::Text {
+                notes.extend(column.profile.surprise(&column.name, column.decimal));
+            }
+            columns.push(Column::new(&column.name, kind));
+        }
+        if columns.is_empty() {
+            let message = format!(
+                "the file has no fields from which to create {}",
+                quoted(name)
+            );
+            return Err(Error::new(message));
+        }
+        let options = database.options();
+        Ok(Table::new(name, columns, options.layout, options.engine))
+    }
+
+    /// Matches the file's columns with the table's by name.
+    fn targets(
+        &self,
+        table: &Table,
+        notes: &mut Vec<String>,
+    ) -> Result<Vec<Option<(usize, Decimal)>>, Box<Diagnostic>> {
+        let mut targets: Vec<Option<(usize, Decimal)>> = Vec::new();
+        let mut with_commas = Vec::new();
+        for column in &self.columns {
+            let Some(column) = column else {
+                targets.push(None);
+                continue;
+            };
+            let (heading, identifier) = (&column.heading, names::identifier(&column.name));
+            let similar = (table.columns.iter()).position(|it| is_same_name(&it.name, &identifier));
+            let position = table
+                .column(&column.name)
+                .or_else(|error| similar.ok_or(error));
+            let position = position.map_err(|error| {
+                let (table, name) = (quoted(&table.name), quoted(&column.name));
+                let mut diagnostic =
+                    heading.locate(&self.file, problem(&error, heading.span.clone()));
+                diagnostic.message = format!("the table {table} has no column {name}");
+                diagnostic
+            })?;
+            let target = &table.columns[position];
+            if targets
+                .iter()
+                .flatten()
+                .any(|(other, _)| *other == position)
+            {
+                let message = format!("this is the second heading for {}", quoted(&target.name));
+                return Err(heading.locate(&self.file, Problem::new(heading.span.clone(), message)));
+            }
+            if matches!(target.kind, Type::Integer | Type::Real) {
+                column.check_unambiguous(&self.file)?;
+                with_commas.extend(column.uses_decimal_comma().then(|| quoted(&column.name)));
+            }
+            targets.push(Some((position, column.decimal)));
+        }
+        if !with_commas.is_empty() {
+            notes.push(format!(
+                "numbers in {} are read as in 1.234,5",
+                with_commas.join(", ")
+            ));
+        }
+        Ok(targets)
+    }
+}
+
+impl Converter<'_> {
+    fn next_row(&mut self) -> Result<Option<Vec<Value>>, Box<Diagnostic>> {
+        while self.reader.advance()? {
+            let Some(cells) = self.reader.cells(&mut self.headings)? else {
+                continue;
+            };
+            let mut row = self.defaults.clone();
+            for cell in cells {
+                let target = self.targets.get(cell.column).copied().flatten();
+                let Some((position, decimal)) = target else {
+                    if cell.text.is_some_and(|text| !text.is_empty()) {
+                        let problem = Problem::new(cell.span, "the file changed while it was read");
+                        return Err(self.reader.locate(problem));
+                    }
+                    continue;
+                };
+                let column = &self.table.columns[position];
+                let value = match (&cell.text, self.syntax) {
+                    (None, _) => Ok(Value::Null),
+                    (Some(text), Syntax::JsonLines) => convert_json(text, &cell.span, column),
+                    (Some(text), _) => convert_field(text, &cell.span, column, decimal),
+                };
+                row[position] = value.map_err(|problem| self.reader.locate(problem))?;
+            }
+            return Ok(Some(row));
+        }
+        Ok(None)
+    }
+
+    /// Locates the database's error in the current row, unless the row is not its cause.
+    fn blame(&mut self, error: Error) -> LoadError {
+        let is_full = matches!(error.cause, Some(EngineError::Disk(DiskError::Full(_))));
+        if is_full || self.reader.span().is_empty() {
+            return LoadError::Database(error);
+        }
+        let cells = self.reader.cells(&mut self.headings).ok().flatten();
+        let cell = cells.into_iter().flatten().find(|cell| {
+            let target = self.targets.get(cell.column).copied().flatten();
+            target.is_some_and(|(position, _)| Some(position) == error.column)
+        });
+        let span = cell.map_or(self.reader.span(), |cell| cell.span);
+        LoadError::File(self.reader.locate(problem(&error, span)))
+    }
+}
+
+impl From<Error> for LoadError {
+    fn from(error: Error) -> Self {
+        Self::Database(error)
+    }
+}
+
+impl From<Box<Diagnostic>> for LoadError {
+    fn from(diagnostic: Box<Diagnostic>) -> Self {
+        Self::File(diagnostic)
+    }
+}
+
+impl fmt::Display for LoadError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::File(diagnostic) => diagnostic.fmt(f),
+            Self::Database(error) => error.fmt(f),
+        }
+    }
+}
+
+impl std::error::Error for LoadError {}

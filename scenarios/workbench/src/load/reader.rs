@@ -1,0 +1,335 @@
+//! Reads the rows of a table or of JSON Lines as cells, without interpreting their text.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use seedbed_text::csv::{Dialect, FIELDS_MAX, Field, Separator};
+use seedbed_text::diagnostic::{Diagnostic, Origin, Problem};
+use seedbed_text::json;
+use seedbed_text::near::quoted;
+use seedbed_text::records::{Framing, Records};
+use serde::de::IgnoredAny;
+
+use super::Source;
+use super::header::{self, Header};
+use crate::render::counted;
+
+const OBJECT: &str = "a JSON object";
+
+pub(super) type Chunks<'a> = Box<dyn FnMut() -> Result<Vec<u8>, String> + 'a>;
+
+/// A file and its name in messages.
+#[derive(Clone, Copy)]
+pub(super) struct File<'a> {
+    pub(super) name: &'a str,
+    pub(super) source: &'a Source<'a>,
+}
+
+/// The format of a file.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Syntax {
+    Table(Header),
+    JsonLines,
+}
+
+/// One value in a row. Its text is a field without its quotes, or JSON.
+pub(super) struct Cell<'a> {
+    /// The position among the file's columns.
+    pub(super) column: usize,
+    /// This is `None` for an empty field or JSON's `null`.
+    pub(super) text: Option<Cow<'a, str>>,
+    pub(super) span: Range<usize>,
+}
+
+/// A place in a file that is kept for a later message.
+#[derive(Clone, Debug)]
+pub(super) struct Excerpt {
+    pub(super) origin: Origin,
+    pub(super) span: Range<usize>,
+    record: String,
+}
+
+/// The names of a file's columns, in order. JSON Lines adds a name where it first occurs.
+#[derive(Default)]
+pub(super) struct Headings {
+    pub(super) names: Vec<(String, Excerpt)>,
+    /// The position of each name in lower case, for JSON Lines.
+    positions: BTreeMap<String, usize>,
+}
+
+/// A cursor over the rows of a file.
+pub(super) struct Reader<'a> {
+    records: Records<Chunks<'a>>,
+    syntax: Syntax,
+}
+
+impl<'a> File<'a> {
+    pub(super) fn records(self) -> Result<Records<Chunks<'a>>, Box<Diagnostic>> {
+        let mut offset = 0;
+        let chunks: Chunks<'a> =
+            Box::new(move || (self.source)(offset).inspect(|chunk| offset += chunk.len() as u64));
+        let mut records = Records::new(self.name, chunks);
+        records.accept_cr_line_ends()?;
+        Ok(records)
+    }
+
+    /// Detects the format from the extension, or else from the first characters.
+    pub(super) fn syntax(self) -> Result<Syntax, Box<Diagnostic>> {
+        let mut records = self.records()?;
+        let start = records.peek(|text| text.len() >= 256)?.trim_ascii_start();
+        let archives: [&[u8]; 5] = [
+            b"PK\x03\x04",
+            b"\x1f\x8b",
+            b"PAR1\x15",
+            b"\xd0\xcf\x11",
+            b"SQLite format 3\0",
+        ];
+        if archives.iter().any(|magic| start.starts_with(magic)) {
+            let problem = Problem::new(0..0, "this is a binary file")
+                .expected("CSV, TSV or JSON Lines")
+                .help("unpack the file, or export its table as CSV");
+            return Err(records.locate(problem));
+        }
+        let in_array = start.strip_prefix(b"[").map(<[u8]>::trim_ascii_start);
+        let starts_as_json = in_array.unwrap_or(start).starts_with(b"{");
+        let extension = self.name.rsplit_once('.').map(|(_, it)| it.to_lowercase());
+        match extension.as_deref() {
+            Some("jsonl" | "ndjson" | "json") => Ok(Syntax::JsonLines),
+            Some("tsv" | "tab") => header::find(self, Separator::Tab).map(Syntax::Table),
+            _ if starts_as_json => Ok(Syntax::JsonLines),
+            _ => header::find(self, Separator::Comma).map(Syntax::Table),
+        }
+    }
+}
+
+impl Excerpt {
+    pub(super) fn text(&self) -> &str {
+        &self.record[self.span.clone()]
+    }
+
+    /// Locates a problem whose span is that of the excerpt.
+    pub(super) fn locate(&self, file: &str, problem: Problem) -> Box<Diagnostic> {
+        Box::new(problem.locate_in(file, &self.record, self.origin))
+    }
+}
+
+impl<'a> Reader<'a> {
+    /// Opens a file before its first row, and returns the headings of its header.
+    pub(super) fn open(
+        file: File<'a>,
+        syntax: Syntax,
+    ) -> Result<(Self, Headings), Box<Diagnostic>> {
+        let records = file.records()?;
+        let (mut reader, mut headings) = (Self { records, syntax }, Headings::default());
+        if let Syntax::Table(header) = syntax {
+            for _ in 0..=header.position {
+                reader.advance()?;
+            }
+            let names = reader.read_header(header.separator);
+            headings.names = names.map_err(|problem| reader.locate(problem))?;
+        }
+        Ok((reader, headings))
+    }
+
+    /// Moves to the next row. Returns `false` at the end of the file.
+    pub(super) fn advance(&mut self) -> Result<bool, Box<Diagnostic>> {
+        self.records.advance(match self.syntax {
+            Syntax::Table(header) => Framing::Quoted(header.separator),
+            Syntax::JsonLines => Framing::JsonLines(OBJECT),
+        })
+    }
+
+    /// Returns the cells of the current row, or `None` if the row is empty.
+    pub(super) fn cells(
+        &self,
+        headings: &mut Headings,
+    ) -> Result<Option<Vec<Cell<'_>>>, Box<Diagnostic>> {
+        let cells = text_of(self.records.bytes()).and_then(|text| match self.syntax {
+            _ if text.trim_ascii().is_empty() => Ok(None),
+            Syntax::Table(header) => table_cells(text, header.separator, headings),
+            Syntax::JsonLines => self.json_cells(text, headings).map(Some),
+        });
+        cells.map_err(|problem| self.locate(problem))
+    }
+
+    /// Returns the span of the whole current row, which is empty at the end of the file.
+    pub(super) fn span(&self) -> Range<usize> {
+        0..self.records.bytes().trim_ascii_end().len()
+    }
+
+    pub(super) fn line(&self) -> usize {
+        self.records.origin().line
+    }
+
+    pub(super) fn locate(&self, problem: Problem) -> Box<Diagnostic> {
+        self.records.locate(problem)
+    }
+
+    /// Keeps a place in the current row, with no more of a long row than a message shows.
+    pub(super) fn excerpt(&self, span: Range<usize>) -> Excerpt {
+        const CONTEXT_BYTES: usize = 200;
+        let text = text_of(self.records.bytes()).unwrap_or_default();
+        let boundary = |at: usize| {
+            (0..=at.min(text.len()))
+                .rfind(|&at| text.is_char_boundary(at))
+                .unwrap_or(0)
+        };
+        let start = boundary(span.start.saturating_sub(CONTEXT_BYTES));
+        let end = boundary(span.start + CONTEXT_BYTES);
+        let (mut origin, skipped) = (self.records.origin(), &text[..start]);
+        origin.line += skipped.matches('\n').count();
+        origin.column += skipped.chars().rev().take_while(|&c| c != '\n').count();
+        origin.offset += start;
+        Excerpt {
+            origin,
+            span: span.start - start..span.end.min(end) - start,
+            record: text[start..end].to_owned(),
+        }
+    }
+
+    fn read_header(&self, separator: Separator) -> Result<Vec<(String, Excerpt)>, Problem> {
+        let fields = Dialect::Lenient(separator).fields(text_of(self.records.bytes())?)?;
+        let mut names = fields
+            .iter()
+            .map(|field| &field.text)
+            .filter(|it| !it.is_empty());
+        let expected = "a header with the names of the columns";
+        if names.clone().next().is_none() {
+            return Err(Problem::new(0..0, "the file is empty").expected(expected));
+        }
+        if !fields[0].text.is_empty() && names.all(|name| header::is_number(name)) {
+            return Err(Problem::new(self.span(), "the first row has only numbers")
+                .expected(expected)
+                .help("add a line with the names above it"));
+        }
+        let headings = fields.iter().map(|field| {
+            let words: Vec<&str> = field.text.split_whitespace().collect();
+            (words.join(" "), self.excerpt(field.span.clone()))
+        });
+        Ok(headings.collect())
+    }
+
+    fn json_cells<'t>(
+        &self,
+        text: &'t str,
+        headings: &mut Headings,
+    ) -> Result<Vec<Cell<'t>>, Problem> {
+        check_object(text)?;
+        let mut cells: Vec<Cell<'t>> = Vec::with_capacity(headings.names.len());
+        let mut is_in_order = true;
+        for field in json::fields(text, 0) {
+            let name = json_string(&text[field.name.clone()], &field.name)?;
+            // Most lines have the same fields in the same order.
+            is_in_order &= matches!(headings.names.get(cells.len()), Some((it, _)) if *it == name);
+            let column = if is_in_order {
+                cells.len()
+            } else {
+                headings.position(&name, || self.excerpt(field.name.clone()))
+            };
+            if column == FIELDS_MAX {
+                let message = format!("the file has more than {FIELDS_MAX} different fields");
+                return Err(Problem::new(field.name, message)
+                    .help("nest the fields in one object, which becomes a JSON column"));
+            }
+            if !is_in_order && cells.iter().any(|cell| cell.column == column) {
+                let message = format!("the field {} occurs twice", quoted(&name));
+                return Err(Problem::new(field.name, message).expected("a name of its own"));
+            }
+            let value = &text[field.value.clone()];
+            cells.push(Cell {
+                column,
+                text: (value != "null").then_some(Cow::Borrowed(value)),
+                span: field.value,
+            });
+        }
+        Ok(cells)
+    }
+}
+
+impl Headings {
+    /// Returns the position of a field's column, and adds the column if it is new.
+    fn position(&mut self, name: &str, excerpt: impl FnOnce() -> Excerpt) -> usize {
+        let entry = self.positions.entry(name.to_ascii_lowercase());
+        *entry.or_insert_with(|| {
+            self.names.push((name.to_owned(), excerpt()));
+            self.names.len() - 1
+        })
+    }
+}
+
+pub(super) fn text_of(record: &[u8]) -> Result<&str, Problem> {
+    std::str::from_utf8(record).map_err(|error| {
+        seedbed_text::encoding::not_utf8(error).help(
+            "save the file as UTF-8 (in Excel, \"CSV UTF-8\"), or convert it, as in \
+             `iconv -f WINDOWS-1252 -t UTF-8 OLD > NEW`",
+        )
+    })
+}
+
+/// Decodes a JSON string, which is written with its quotes at `span`.
+pub(super) fn json_string<'t>(json: &'t str, span: &Range<usize>) -> Result<Cow<'t, str>, Problem> {
+    if !json.contains('\\') {
+        return Ok(Cow::Borrowed(&json[1..json.len() - 1]));
+    }
+    let invalid = |_| Problem::new(span.clone(), "this string has half of a surrogate pair");
+    serde_json::from_str(json).map(Cow::Owned).map_err(invalid)
+}
+
+fn check_object(line: &str) -> Result<(), Problem> {
+    let (start, end) = (line.len() - line.trim_start().len(), line.trim_end().len());
+    let expected = format!("{OBJECT} on each line");
+    if !line[start..].starts_with('{') {
+        return Err(Problem::new(start..end, "this line is not an object").expected(expected));
+    }
+    match serde_json::from_str::<IgnoredAny>(&line[..end]) {
+        Ok(_) => Ok(()),
+        Err(error) if error.is_eof() => Err(Problem::new(
+            end..end,
+            "the line ends in the middle of an object",
+        )
+        .expected(expected)
+        .help("`jq -c . FILE` prints each object on one line")),
+        Err(error) => Err(json::syntax_problem(&error, line)),
+    }
+}
+
+fn table_cells<'t>(
+    text: &'t str,
+    separator: Separator,
+    headings: &Headings,
+) -> Result<Option<Vec<Cell<'t>>>, Problem> {
+    let fields = Dialect::Lenient(separator).fields(text)?;
+    // A lone `""` is a row with empty text, but spreadsheets write `"",""` for an empty row.
+    let is_blank = |field: &Field<'_>| field.text.is_empty();
+    if fields.len() > 1 && fields.iter().all(is_blank) {
+        return Ok(None);
+    }
+    let width = headings.names.len();
+    let named = headings
+        .names
+        .iter()
+        .rposition(|(name, _)| !name.is_empty());
+    let named = named.map_or(0, |last| last + 1);
+    let extra = fields.iter().skip(width).find(|field| !is_blank(field));
+    if extra.is_some() || fields.len() < named {
+        let end = fields[fields.len() - 1].span.end;
+        let message = format!("this row has {}", counted(fields.len() as u64, "value"));
+        let expected = format!("{named}, as in the header");
+        return Err(match extra {
+            Some(field) => Problem::new(field.span.start..end, message).help(format!(
+                "a value that contains {} needs double quotes",
+                separator.name()
+            )),
+            None => Problem::new(end..end, message),
+        }
+        .expected(expected));
+    }
+    let cells = fields.into_iter().take(width).enumerate();
+    let cells = cells.map(|(column, field)| Cell {
+        column,
+        text: (!field.span.is_empty()).then_some(field.text),
+        span: field.span,
+    });
+    Ok(Some(cells.collect()))
+}

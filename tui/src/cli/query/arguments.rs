@@ -1,0 +1,292 @@
+//! The arguments of `seedbed query`.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::bail;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use clap::{ArgMatches, Args, FromArgMatches, ValueEnum, value_parser};
+use seedbed_workbench::DISK_BYTES_DEFAULT;
+use seedbed_workbench::load::Decimal;
+use seedbed_workbench::query::{self, Layout, TableEngine};
+use seedbed_workbench::render::Format;
+use seedbed_workbench::sample::{self, Sample};
+
+/// The name of the subcommand.
+pub(in crate::cli) const NAME: &str = "query";
+
+const EXAMPLES: &str = r#"Examples:
+  seedbed query --sample grocery
+  seedbed query --load sales.csv "SELECT city, sum(price) FROM sales GROUP BY city"
+  seedbed query --dir my-tables --file schema.sql --load sales=2024.csv
+  seedbed query --dir my-tables --explain "SELECT * FROM sales WHERE city = 'Oslo'"
+  seedbed query --sample grocery --compare "SELECT sum(quantity) FROM fact_sales"
+  seedbed query --load sales.csv --compare --indexes "CREATE INDEX by_city ON sales (city)" \
+      "SELECT * FROM sales WHERE city = 'Oslo'""#;
+
+const DATA: &str = "Tables";
+const OUTPUT: &str = "Output";
+const COMPARISON: &str = "Comparison";
+const LIMITS: &str = "Limits";
+
+#[derive(Debug, Args)]
+pub(super) struct Arguments {
+    /// SQL statements to run. Without any, they are read from a pipe, or typed on a screen
+    #[arg(value_name = "QUERY")]
+    pub(super) queries: Vec<String>,
+
+    /// Load CSV, TSV or JSON Lines into the table NAME, or the one that the file's name gives; `-`
+    /// is standard input
+    #[arg(long, value_name = "[NAME=]FILE", help_heading = DATA)]
+    load: Vec<PathBuf>,
+    /// Run the statements in a file. --load, --file and --sample can be repeated, and run in order
+    #[arg(long, value_name = "FILE", help_heading = DATA)]
+    file: Vec<PathBuf>,
+    #[arg(long, value_name = "NAME[=SCALE]", value_parser = parse_sample, help = sample_help(), help_heading = DATA)]
+    sample: Vec<SampleRequest>,
+    /// The seed of the samples
+    #[arg(long, value_name = "N", default_value_t = 1, help_heading = DATA)]
+    pub(super) seed: u64,
+    /// The decimal mark in loaded tables [default: detected]
+    #[arg(long, value_enum, value_name = "MARK", help_heading = DATA)]
+    decimal: Option<DecimalMark>,
+    /// The layout of new tables; --compare takes a list [default: heap]
+    #[arg(long, value_delimiter = ',', value_parser = layouts(), help_heading = DATA)]
+    pub(super) layout: Vec<Layout>,
+    /// The engine of new tables; --compare takes a list [default: btree]
+    #[arg(long, value_delimiter = ',', value_parser = engines(), help_heading = DATA)]
+    pub(super) engine: Vec<TableEngine>,
+    /// The number of rows in a full column block [default: 16,384]
+    #[arg(long, value_name = "N", value_parser = value_parser!(u16).range(2..), help_heading = DATA)]
+    block_rows: Option<u16>,
+    /// Keep the tables in this directory, instead of on a simulated disk in memory
+    #[arg(long, value_name = "DIR", help_heading = DATA)]
+    pub(super) dir: Option<PathBuf>,
+
+    /// The format of results
+    #[arg(long, value_enum, default_value_t, help_heading = OUTPUT)]
+    format: OutputFormat,
+    /// In CSV, do not put an apostrophe before text that a spreadsheet would run as a formula
+    #[arg(long, help_heading = OUTPUT)]
+    raw: bool,
+    /// Show each statement's plan and what every step cost, from a cold cache
+    #[arg(long, help_heading = OUTPUT)]
+    pub(super) explain: bool,
+
+    /// Run everything under each layout, engine and set of indexes, and show the costs side by
+    /// side. By default, compare the three layouts
+    #[arg(long, help_heading = COMPARISON)]
+    pub(super) compare: bool,
+    /// Also try the indexes that these statements create; repeat for each set
+    #[arg(long, value_name = "SQL", requires = "compare", help_heading = COMPARISON)]
+    pub(super) indexes: Vec<String>,
+    /// Draw the comparison in this file
+    #[arg(long, value_name = "FILE", requires = "compare", help_heading = COMPARISON)]
+    pub(super) svg: Option<PathBuf>,
+    /// Replace the picture if it exists
+    #[arg(long, help_heading = COMPARISON)]
+    pub(super) force: bool,
+
+    /// The memory for one statement's sorts, joins, groups and recursion [default: 1GiB]
+    #[arg(long, value_name = "SIZE", value_parser = parse_bytes, help_heading = LIMITS)]
+    memory: Option<u64>,
+    /// The size of the simulated disk, which is held in memory [default: 2GiB]
+    #[arg(long, value_name = "SIZE", value_parser = parse_bytes, help_heading = LIMITS)]
+    disk: Option<u64>,
+    /// The number of rounds of a recursive query [default: 100,000]
+    #[arg(long, value_name = "N", value_parser = parse_count, help_heading = LIMITS)]
+    rounds: Option<u64>,
+    /// The number of pairs of rows that joins without a key may examine [default: 1,000,000,000]
+    #[arg(long, value_name = "N", value_parser = parse_count, help_heading = LIMITS)]
+    pairs: Option<u64>,
+
+    /// The loads, files and samples, in the order given.
+    #[arg(skip)]
+    pub(super) setup: Vec<Request>,
+}
+
+/// One part of the set-up, as it was asked for.
+#[derive(Clone, Debug)]
+pub(super) enum Request {
+    /// A path, which may begin with `NAME=`.
+    Load(PathBuf),
+    File(PathBuf),
+    Sample(SampleRequest),
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct SampleRequest {
+    pub(super) sample: &'static Sample,
+    pub(super) scale: u64,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+enum OutputFormat {
+    #[default]
+    Text,
+    Csv,
+    Json,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum DecimalMark {
+    Point,
+    Comma,
+}
+
+/// Returns the definition of the subcommand.
+pub(in crate::cli) fn command() -> clap::Command {
+    Arguments::augment_args(clap::Command::new(NAME))
+        .about("Load tables, run SQL on them, and see what each query costs")
+        .after_help(EXAMPLES)
+}
+
+impl Arguments {
+    /// Reads the arguments, and checks that they go together.
+    pub(super) fn new(matches: &ArgMatches) -> anyhow::Result<Self> {
+        let mut arguments = Self::from_arg_matches(matches)?;
+        let loads = arguments.load.iter().cloned().map(Request::Load);
+        let files = arguments.file.iter().cloned().map(Request::File);
+        let samples = arguments.sample.iter().copied().map(Request::Sample);
+        let indices = ["load", "file", "sample"].map(|id| matches.indices_of(id));
+        let indices = indices.into_iter().flatten().flatten();
+        let mut setup: Vec<_> = indices.zip(loads.chain(files).chain(samples)).collect();
+        setup.sort_by_key(|(index, _)| *index);
+        arguments.setup = setup.into_iter().map(|(_, request)| request).collect();
+        arguments.check()?;
+        Ok(arguments)
+    }
+
+    fn check(&self) -> anyhow::Result<()> {
+        if !self.compare && (self.layout.len() > 1 || self.engine.len() > 1) {
+            bail!("several layouts or engines need --compare");
+        }
+        if self.raw && self.format != OutputFormat::Csv {
+            bail!("--raw needs --format csv");
+        }
+        if self.dir.is_some() && self.engine.iter().any(|it| is_volatile(*it)) {
+            bail!(
+                "the engine memory keeps nothing in a directory; use memory-log, or leave out --dir"
+            );
+        }
+        if self.stdin_uses() > 1 {
+            bail!("standard input can be read only once");
+        }
+        Ok(())
+    }
+
+    /// Returns the number of loads and files that read standard input.
+    pub(super) fn stdin_uses(&self) -> usize {
+        let loads = self.load.iter().map(|path| split_name(path).1);
+        let paths = loads.chain(self.file.iter().map(PathBuf::as_path));
+        paths
+            .filter(|path| path.as_os_str() == crate::cli::input::STDIN)
+            .count()
+    }
+
+    pub(super) fn format(&self) -> Format {
+        match self.format {
+            OutputFormat::Text => Format::Text,
+            OutputFormat::Csv if self.raw => Format::RawCsv,
+            OutputFormat::Csv => Format::Csv,
+            OutputFormat::Json => Format::Json,
+        }
+    }
+
+    pub(super) fn decimal(&self) -> Option<Decimal> {
+        self.decimal.map(|mark| match mark {
+            DecimalMark::Point => Decimal::Point,
+            DecimalMark::Comma => Decimal::Comma,
+        })
+    }
+
+    pub(super) fn disk_bytes(&self) -> u64 {
+        self.disk.unwrap_or(DISK_BYTES_DEFAULT)
+    }
+
+    pub(super) fn options(&self) -> query::Options {
+        let mut options = query::Options::default();
+        options.layout = self.layout.first().copied().unwrap_or_default();
+        options.engine = self.engine.first().copied().unwrap_or_default();
+        let limits = &mut options.limits;
+        if let Some(bytes) = self.memory {
+            limits.memory_bytes = usize::try_from(bytes).unwrap_or(usize::MAX);
+        }
+        limits.block_rows = self.block_rows.map_or(limits.block_rows, usize::from);
+        limits.recursion_rounds = self.rounds.unwrap_or(limits.recursion_rounds);
+        limits.unkeyed_pairs = self.pairs.unwrap_or(limits.unkeyed_pairs);
+        options
+    }
+}
+
+/// Returns whether an engine loses its rows when the program ends.
+pub(super) fn is_volatile(engine: TableEngine) -> bool {
+    engine.name() == "memory"
+}
+
+/// Splits `NAME=FILE`. The path of an existing file is not split, even if it contains `=`.
+pub(super) fn split_name(argument: &Path) -> (Option<&str>, &Path) {
+    match argument.to_str().and_then(|text| text.split_once('=')) {
+        Some((name, path)) if !name.contains(std::path::is_separator) && !argument.exists() => {
+            (Some(name), Path::new(path))
+        }
+        _ => (None, argument),
+    }
+}
+
+fn layouts() -> impl TypedValueParser<Value = Layout> {
+    PossibleValuesParser::new(Layout::ALL.iter().map(|layout| layout.name()))
+        .map(|name| Layout::from_name(&name).expect("the name is a possible value"))
+}
+
+fn engines() -> impl TypedValueParser<Value = TableEngine> {
+    PossibleValuesParser::new(TableEngine::all().map(TableEngine::name))
+        .map(|name| TableEngine::from_name(&name).expect("the name is a possible value"))
+}
+
+fn sample_help() -> String {
+    let lines = (sample::CATALOG.iter()).map(|it| format!("\n{}: {}", it.name, it.about));
+    format!(
+        "Generate the tables of a sample{}",
+        lines.collect::<String>()
+    )
+}
+
+fn parse_sample(text: &str) -> Result<SampleRequest, String> {
+    let (name, scale) = text
+        .split_once('=')
+        .map_or((text, None), |(name, it)| (name, Some(it)));
+    let Some(sample) = sample::find(name) else {
+        let names: Vec<&str> = sample::CATALOG.iter().map(|sample| sample.name).collect();
+        return Err(format!("the samples are: {}", names.join(", ")));
+    };
+    let scale = scale.map_or(Ok(sample.scale_default), parse_count)?;
+    Ok(SampleRequest { sample, scale })
+}
+
+fn parse_count(text: &str) -> Result<u64, String> {
+    let mut groups = text.split([',', '_']);
+    let is_grouped = groups.by_ref().skip(1).all(|group| group.len() == 3);
+    let count = text
+        .replace([',', '_'], "")
+        .parse()
+        .ok()
+        .filter(|_| is_grouped);
+    count.ok_or_else(|| "expected a whole number, such as 50000".to_owned())
+}
+
+fn parse_bytes(text: &str) -> Result<u64, String> {
+    let (number, unit) = text.split_at(text.find(char::is_alphabetic).unwrap_or(text.len()));
+    let factor = match &*unit.to_lowercase() {
+        "" | "b" => Some(1),
+        "k" | "kib" => Some(1 << 10),
+        "m" | "mib" => Some(1 << 20),
+        "g" | "gib" => Some(1 << 30),
+        "kb" => Some(1_000),
+        "mb" => Some(1_000_000),
+        "gb" => Some(1_000_000_000),
+        _ => None,
+    };
+    let bytes = || parse_count(number.trim()).ok()?.checked_mul(factor?);
+    let bytes = bytes().filter(|&bytes| bytes > 0);
+    bytes.ok_or_else(|| "expected a size such as 500MiB or 4GiB".to_owned())
+}

@@ -1,0 +1,100 @@
+//! `seedbed query --compare`.
+
+use anyhow::bail;
+use seedbed_workbench::compare::{Comparison, Design, Workload};
+use seedbed_workbench::query::{Database, Error, Layout};
+use seedbed_workbench::render::Format;
+use seedbed_workbench::{Disk, Script, simulated_disk};
+
+use super::arguments::Arguments;
+use super::console::Console;
+use super::inputs::{Inputs, parse_all};
+use super::run::{Detail, Runner};
+use super::{advised, directory};
+use crate::cli::exit::Exit;
+use crate::cli::output::OutputFile;
+
+pub(super) fn compare(arguments: &Arguments, console: &Console) -> anyhow::Result<Exit> {
+    let designs = designs(arguments, &parse_all("indexes", &arguments.indexes)?)?;
+    let svg = arguments
+        .svg
+        .as_ref()
+        .filter(|_| console.transcript.is_none());
+    let svg = svg
+        .map(|path| OutputFile::new(path, arguments.force))
+        .transpose()?;
+    let inputs = Inputs::read(arguments, console)?;
+    if inputs.setup.is_empty() && inputs.queries.is_empty() {
+        bail!("--compare needs a query, and tables from --load, --file, --sample or --dir");
+    }
+    let mut runner = Runner {
+        arguments,
+        console,
+        detail: Detail::Notes,
+    };
+    let mut workload = Workload {
+        options: &arguments.options(),
+        disk: &mut || match &arguments.dir {
+            Some(path) => directory::scratch_copy(path),
+            None => Ok(Box::new(simulated_disk(arguments.disk_bytes())) as Box<dyn Disk>),
+        },
+        setup: &mut |database: &mut Database<'_>| {
+            runner.set_up(database, &inputs.setup)?;
+            runner.detail = Detail::Nothing;
+            Ok(())
+        },
+        scripts: &inputs.queries,
+    };
+    let comparison = Comparison::run(&designs, &mut workload);
+    let comparison =
+        comparison.map_err(|error| error.downcast::<Error>().map_or_else(|it| it, advised))?;
+    // SCREEN: svg
+    let _ = svg;
+    let format = arguments.format();
+    console.print(&comparison.render(format, console.width))?;
+    match format {
+        Format::Text if arguments.explain => console.print(&comparison.plans(console.width))?,
+        _ if arguments.explain => console.tell(&comparison.plans(console.width)),
+        _ => {}
+    }
+    if comparison.agrees() {
+        return Ok(Exit::Done);
+    }
+    if format != Format::Text {
+        console.note("the designs gave different rows");
+    }
+    Ok(Exit::NotAsExpected)
+}
+
+/// Returns the designs that the arguments ask for. If they ask for one, the layout varies.
+fn designs(arguments: &Arguments, index_sets: &[Script]) -> anyhow::Result<Vec<Design>> {
+    let (layouts, engines) = (distinct(&arguments.layout), distinct(&arguments.engine));
+    if arguments.dir.is_some() && (index_sets.is_empty() || layouts.len() * engines.len() > 1) {
+        bail!(
+            "the tables in a directory keep their layout and engine, so --compare can only try \
+             --indexes on them\n  = help: to compare layouts or engines, leave out --dir and --load \
+             the rows; `--format csv --raw` exports a table"
+        );
+    }
+    let designs = Design::all(&layouts, &engines, index_sets);
+    if designs.len() > 1 {
+        Ok(designs)
+    } else if arguments.layout.is_empty() {
+        Ok(Design::all(Layout::ALL, &engines, &[]))
+    } else {
+        bail!(
+            "there is only one design to compare; list several layouts or engines, or add --indexes"
+        )
+    }
+}
+
+/// Returns the items without repetitions, or the default if there are none.
+fn distinct<T: Copy + Default + PartialEq>(items: &[T]) -> Vec<T> {
+    let mut distinct = vec![items.first().copied().unwrap_or_default()];
+    for item in items {
+        if !distinct.contains(item) {
+            distinct.push(*item);
+        }
+    }
+    distinct
+}

@@ -1,0 +1,81 @@
+//! Where the command's text goes: to the standard streams, or into a transcript for the book.
+
+use std::cell::RefCell;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use indicatif::ProgressBar;
+use seedbed_scenarios::visible;
+use seedbed_workbench::render;
+
+use crate::cli::output::{self, DataOutput};
+use crate::cli::progress;
+
+/// What a command printed and drew.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Transcript {
+    /// Standard output and standard error, in the order in which a terminal shows them.
+    pub text: String,
+    /// The picture of a comparison.
+    pub svg: Option<String>,
+}
+
+pub(super) struct Console {
+    pub(super) width: usize,
+    /// The folder in which relative paths of input files start.
+    folder: PathBuf,
+    pub(super) transcript: Option<RefCell<Transcript>>,
+}
+
+impl Console {
+    pub(super) fn standard() -> Self {
+        Self {
+            width: output::width(),
+            folder: PathBuf::new(),
+            transcript: None,
+        }
+    }
+
+    pub(super) fn recording(folder: &Path, width: usize) -> Self {
+        Self {
+            width,
+            folder: folder.to_owned(),
+            transcript: Some(RefCell::default()),
+        }
+    }
+
+    pub(super) fn resolve(&self, path: &Path) -> PathBuf {
+        self.folder.join(path)
+    }
+
+    /// Prints part of a result.
+    pub(super) fn print(&self, text: &str) -> io::Result<()> {
+        match &self.transcript {
+            Some(transcript) => transcript.borrow_mut().text.push_str(text),
+            None => DataOutput::stdout().write_lines(text.as_bytes())?,
+        }
+        Ok(())
+    }
+
+    /// Prints whole lines that are not part of a result.
+    pub(super) fn tell(&self, lines: &str) {
+        match &self.transcript {
+            Some(transcript) => transcript.borrow_mut().text += &format!("{}\n", lines.trim_end()),
+            None => output::tell(lines.trim_end()),
+        }
+    }
+
+    /// Prints a message that is not part of a result, wrapped to the width.
+    pub(super) fn note(&self, message: &str) {
+        let message = visible::line(message);
+        self.tell(&render::wrap(&message, self.width.saturating_sub(2)).join("\n  "));
+    }
+
+    pub(super) fn progress(&self, task: &str, all: u64) -> ProgressBar {
+        match self.transcript {
+            Some(_) => ProgressBar::hidden(),
+            None => progress::share(visible::line(task).into_owned(), all),
+        }
+    }
+}

@@ -1,0 +1,103 @@
+//! Opens the real directory of `--dir`.
+
+use std::fs;
+use std::io::ErrorKind;
+use std::path::Path;
+
+use anyhow::{Context, bail};
+use seedbed_sim::{FileDisk, ReadOnlyDisk};
+use seedbed_workbench::query::{Database, Options};
+use seedbed_workbench::{Disk, directory};
+
+use super::advised;
+
+/// What a command does with a directory.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Access {
+    /// It only reads, so the tables must exist, but need not be writable.
+    Read,
+    /// It creates the directory if necessary.
+    Write,
+}
+
+/// Runs `work` on the tables in a directory. If the directory had no tables and has none
+/// afterwards, it is left as it was found.
+pub(super) fn with_database<T>(
+    path: &Path,
+    access: Access,
+    options: Options,
+    work: impl FnOnce(&mut Database<'_>) -> anyhow::Result<T>,
+) -> anyhow::Result<T> {
+    let place = || path.display().to_string();
+    let is_missing = |folder: &&Path| !folder.as_os_str().is_empty() && !folder.exists();
+    let new_folders: Vec<&Path> = path.ancestors().take_while(is_missing).collect();
+    check(path, access).with_context(place)?;
+    let mut disk: Box<dyn Disk> = match (FileDisk::open(path), access) {
+        (Ok(disk), _) => Box::new(disk),
+        (Err(error), Access::Read) => Box::new(ReadOnlyDisk::open(path).or(Err(error))?),
+        (Err(error), Access::Write) => return Err(error.into()),
+    };
+    // Another process may have created tables before this one got the lock.
+    let was_empty = disk.list()?.is_empty();
+    directory::claim(&mut *disk)
+        .map_err(advised)
+        .with_context(place)?;
+    let mut database = Database::open(&mut *disk, options)
+        .map_err(advised)
+        .with_context(place)?;
+    let result = work(&mut database);
+    let catalog = database.catalog();
+    if was_empty && catalog.tables().next().is_none() && catalog.views().next().is_none() {
+        drop(database);
+        // The outcome of the work is reported whether or not this succeeds.
+        let _ = remove(disk, path, &new_folders);
+        return result;
+    }
+    // Otherwise the next command would have to replay the engines' logs.
+    let value = result?;
+    database.settle().map_err(advised).with_context(place)?;
+    Ok(value)
+}
+
+/// Returns a disk with the directory's tables, which keeps all changes in memory.
+pub(super) fn scratch_copy(path: &Path) -> anyhow::Result<Box<dyn Disk>> {
+    let place = || path.display().to_string();
+    check(path, Access::Read).with_context(place)?;
+    let mut disk = ReadOnlyDisk::open(path)?;
+    directory::claim(&mut disk)
+        .map_err(advised)
+        .with_context(place)?;
+    Ok(Box::new(disk))
+}
+
+/// Checks the names in a directory before anything is written to it, even a lock file.
+fn check(path: &Path, access: Access) -> anyhow::Result<()> {
+    let entries = match (fs::read_dir(path), access) {
+        (Ok(entries), _) => entries,
+        (Err(error), _) if error.kind() != ErrorKind::NotFound => return Err(error.into()),
+        (Err(_), Access::Read) => bail!("there is no such directory"),
+        (Err(_), Access::Write) => return Ok(()),
+    };
+    let mut names = Vec::new();
+    for entry in entries {
+        names.push(entry?.file_name().to_string_lossy().into_owned());
+    }
+    names.retain(|name| name != FileDisk::LOCK_NAME);
+    names.sort();
+    if !directory::has_tables(&names).map_err(advised)? && access == Access::Read {
+        bail!("there are no tables in this directory");
+    }
+    Ok(())
+}
+
+/// Removes the files of a database without tables, and the folders that were created for it.
+fn remove(mut disk: Box<dyn Disk>, path: &Path, new_folders: &[&Path]) -> anyhow::Result<()> {
+    let mut names = disk.list()?;
+    names.sort_by_key(|name| name == directory::MARKER);
+    for name in names {
+        disk.remove(&name)?;
+    }
+    fs::remove_file(path.join(FileDisk::LOCK_NAME))?;
+    drop(disk);
+    Ok(new_folders.iter().try_for_each(fs::remove_dir)?)
+}

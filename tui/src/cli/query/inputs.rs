@@ -1,0 +1,164 @@
+//! Reads and checks the files and statements of a command, before any database is opened.
+
+use std::fs::File;
+use std::io::{self, IsTerminal, Read, Seek, SeekFrom};
+use std::path::Path;
+
+use anyhow::{Context, bail};
+use indicatif::ProgressBar;
+use seedbed_workbench::Script;
+use seedbed_workbench::load::{Survey, table_name};
+use seedbed_workbench::query::sql::Statement;
+
+use super::arguments::{Arguments, Request, SampleRequest, split_name};
+use super::console::Console;
+use crate::cli::input::{self, STDIN};
+
+/// The size limit of a file of statements, which is parsed as a whole.
+const SCRIPT_BYTES_MAX: u64 = 32 << 20;
+
+/// The extensions of files that hold rows.
+const ROW_EXTENSIONS: [&str; 5] = ["csv", "tsv", "jsonl", "ndjson", "json"];
+
+/// Everything that a command runs.
+pub(super) struct Inputs {
+    pub(super) setup: Vec<Setup>,
+    pub(super) queries: Vec<Script>,
+}
+
+/// One part of the set-up.
+pub(super) enum Setup {
+    Load(Box<Load>),
+    Script(Script),
+    Sample(SampleRequest),
+}
+
+/// A file whose rows are well formed.
+pub(super) struct Load {
+    pub(super) table: String,
+    pub(super) name: String,
+    pub(super) file: File,
+    pub(super) size_bytes: u64,
+    pub(super) survey: Survey,
+}
+
+impl Inputs {
+    pub(super) fn read(arguments: &Arguments, console: &Console) -> anyhow::Result<Self> {
+        // A mistake in a query is reported before a long file is read.
+        let mut queries = parse_all("query", &arguments.queries)?;
+        let setup = arguments.setup.iter().map(|request| match request {
+            Request::Load(path) => Ok(Setup::Load(survey(path, arguments, console)?.into())),
+            Request::File(path) => read_script(path, console).map(Setup::Script),
+            Request::Sample(sample) => Ok(Setup::Sample(*sample)),
+        });
+        let setup = setup.collect::<anyhow::Result<_>>()?;
+        let has_pipe = console.transcript.is_none() && !io::stdin().is_terminal();
+        if queries.is_empty() && has_pipe && arguments.stdin_uses() == 0 {
+            let piped = read_script(Path::new(STDIN), console)?;
+            queries.extend((!piped.statements().is_empty()).then_some(piped));
+        }
+        Ok(Self { setup, queries })
+    }
+
+    /// Returns whether nothing creates or changes a table.
+    pub(super) fn only_read(&self) -> bool {
+        let reads = |script: &Script| script.statements().iter().all(Statement::is_query);
+        let mut setup = self.setup.iter();
+        setup.all(|it| matches!(it, Setup::Script(script) if reads(script)))
+            && self.queries.iter().all(reads)
+    }
+}
+
+/// Parses arguments that hold SQL. In messages they are called `noun`, with a number if necessary.
+pub(super) fn parse_all(noun: &str, texts: &[String]) -> anyhow::Result<Vec<Script>> {
+    let mut scripts = Vec::new();
+    for (index, text) in texts.iter().enumerate() {
+        let name = match texts.len() {
+            1 => noun.to_owned(),
+            _ => format!("{noun} {}", index + 1),
+        };
+        let script = Script::parse(&name, text).map_err(|mut error| {
+            if Path::new(text).is_file() {
+                error.help = Some("to use this file, put --load or --file before it".to_owned());
+            }
+            error
+        })?;
+        if script.statements().is_empty() {
+            bail!("{name} is empty; expected an SQL statement");
+        }
+        scripts.push(script);
+    }
+    Ok(scripts)
+}
+
+fn open(path: &Path, console: &Console) -> anyhow::Result<(String, File)> {
+    if path.as_os_str() == STDIN {
+        return input::open(path);
+    }
+    let (_, file) = input::open(&console.resolve(path))?;
+    Ok((path.display().to_string(), file))
+}
+
+fn extension(path: &Path) -> Option<String> {
+    Some(path.extension()?.to_string_lossy().to_lowercase())
+}
+
+fn read_script(path: &Path, console: &Console) -> anyhow::Result<Script> {
+    match extension(path).as_deref() {
+        None | Some("sql" | "txt") => {}
+        Some(other) if ROW_EXTENSIONS.contains(&other) => {
+            bail!("{} holds rows, not statements; use --load", path.display())
+        }
+        Some(other) => bail!(
+            "{}: `.{other}` is not a known language; expected `.sql`",
+            path.display()
+        ),
+    }
+    let (name, mut file) = open(path, console)?;
+    let mut bytes = Vec::new();
+    file.rewind()
+        .and_then(|()| file.take(SCRIPT_BYTES_MAX + 1).read_to_end(&mut bytes))
+        .with_context(|| format!("can't read {name}"))?;
+    if bytes.len() as u64 > SCRIPT_BYTES_MAX {
+        let limit = SCRIPT_BYTES_MAX >> 20;
+        bail!("{name} exceeds the limit of {limit} MiB of statements; use --load for many rows");
+    }
+    Ok(Script::decode(&name, &bytes)?)
+}
+
+fn survey(argument: &Path, arguments: &Arguments, console: &Console) -> anyhow::Result<Load> {
+    let (table, path) = split_name(argument);
+    let table = match table {
+        Some("") => bail!("--load {} has no table name before `=`", argument.display()),
+        Some(table) => table.to_owned(),
+        None if path.as_os_str() == STDIN => "stdin".to_owned(),
+        None => table_name(&path.file_stem().unwrap_or_default().to_string_lossy()),
+    };
+    if extension(path).as_deref() == Some("sql") {
+        bail!("{} holds statements, not rows; use --file", path.display());
+    }
+    let (name, file) = open(path, console)?;
+    let size_bytes = file.metadata()?.len();
+    let bar = console.progress(&format!("checking {name}"), size_bytes);
+    let survey = Survey::new(
+        &name,
+        &|offset| read_at(&file, offset, &bar),
+        arguments.decimal(),
+    )?;
+    Ok(Load {
+        table,
+        name,
+        file,
+        size_bytes,
+        survey,
+    })
+}
+
+/// Reads the part of a file that begins at `offset`, and moves a progress bar there.
+pub(super) fn read_at(mut file: &File, offset: u64, bar: &ProgressBar) -> Result<Vec<u8>, String> {
+    bar.set_position(offset);
+    let chunk = file
+        .seek(SeekFrom::Start(offset))
+        .and_then(|_| input::read_chunk(file));
+    chunk.map_err(|error| error.to_string())
+}

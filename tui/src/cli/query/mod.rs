@@ -1,0 +1,132 @@
+//! The `seedbed query` command.
+//!
+//! ```text
+//!   arguments ─► inputs: parse all SQL, check every file ─► open the disk ─► run: set-up, queries
+//!                                                       └─► compare: the same, for each design
+//! ```
+//!
+//! The work is done by `seedbed-workbench`. This module supplies files, a directory and a terminal.
+//! Standard output carries only results, and everything else goes to standard error. Each statement
+//! and each load is atomic, so the command needs no handler for Ctrl-C: opening a directory undoes
+//! whatever was interrupted.
+
+mod arguments;
+mod compare;
+mod console;
+mod directory;
+mod inputs;
+mod run;
+
+use std::io::{self, IsTerminal};
+use std::path::Path;
+
+use anyhow::{anyhow, bail};
+use clap::ArgMatches;
+use seedbed_workbench::query::{Database, Error};
+use seedbed_workbench::{advice, simulated_disk};
+
+pub(super) use arguments::{NAME, command};
+pub use console::Transcript;
+
+use super::exit::Exit;
+use arguments::{Arguments, is_volatile};
+use console::Console;
+use directory::Access;
+use inputs::Inputs;
+use run::{Detail, Runner};
+
+/// Runs the command with the program's standard streams.
+pub(super) fn query(matches: &ArgMatches) -> anyhow::Result<Exit> {
+    perform(&Arguments::new(matches)?, &Console::standard())
+}
+
+/// Runs the command and returns what it would print on a terminal that is `width` columns wide.
+/// `arguments` follow the word `query`, and the paths of input files start in `folder`.
+///
+/// # Errors
+/// Fails if the command would not exit with status 0.
+pub fn transcript(arguments: &[String], folder: &Path, width: usize) -> anyhow::Result<Transcript> {
+    let matches = command()
+        .no_binary_name(true)
+        .try_get_matches_from(arguments)?;
+    let console = Console::recording(folder, width);
+    let exit = perform(&Arguments::new(&matches)?, &console)?;
+    let transcript = console.transcript.unwrap_or_default().into_inner();
+    if exit != Exit::Done {
+        bail!("the designs gave different rows:\n{}", transcript.text);
+    }
+    Ok(transcript)
+}
+
+fn perform(arguments: &Arguments, console: &Console) -> anyhow::Result<Exit> {
+    if arguments.compare {
+        return compare::compare(arguments, console);
+    }
+    let inputs = Inputs::read(arguments, console)?;
+    let is_terminal = io::stdin().is_terminal() && io::stdout().is_terminal();
+    let opens_screen = inputs.queries.is_empty() && is_terminal && console.transcript.is_none();
+    if inputs.setup.is_empty() && inputs.queries.is_empty() && !opens_screen {
+        bail!("expected a query, --load, --file or --sample; the screen needs a terminal");
+    }
+    let work = |database: &mut Database<'_>| {
+        run(database, &inputs, arguments, console)?;
+        if opens_screen {
+            // SCREEN: open
+            bail!("expected a query");
+        }
+        Ok(())
+    };
+    if let Some(path) = &arguments.dir {
+        let only_reads = inputs.only_read() && !opens_screen;
+        let access = if only_reads {
+            Access::Read
+        } else {
+            Access::Write
+        };
+        directory::with_database(path, access, arguments.options(), work)?;
+    } else {
+        let mut disk = simulated_disk(arguments.disk_bytes());
+        work(&mut Database::open(&mut disk, arguments.options()).map_err(advised)?)?;
+    }
+    Ok(Exit::Done)
+}
+
+fn run(
+    database: &mut Database<'_>,
+    inputs: &Inputs,
+    arguments: &Arguments,
+    console: &Console,
+) -> anyhow::Result<()> {
+    let runner = |explains: bool| Runner {
+        arguments,
+        console,
+        detail: if explains {
+            Detail::Plans
+        } else {
+            Detail::Results
+        },
+    };
+    runner(arguments.explain && inputs.queries.is_empty()).set_up(database, &inputs.setup)?;
+    runner(arguments.explain).queries(database, &inputs.queries)?;
+    if arguments.dir.is_some() {
+        for table in database
+            .catalog()
+            .tables()
+            .filter(|table| is_volatile(table.engine))
+        {
+            let name = &table.name;
+            console.note(&format!(
+                "note: `{name}` has the engine memory, so its rows are not kept"
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// Converts an error that has no position in any text, keeping its advice.
+fn advised(error: Error) -> anyhow::Error {
+    match advice(&error) {
+        Some(help) => anyhow!("{error}\n  = help: {help}"),
+        None => anyhow::Error::new(error),
+    }
+}

@@ -1,0 +1,193 @@
+//! Runs the set-up and the queries on a database, and prints what they return.
+
+use std::ops::ControlFlow;
+
+use anyhow::{Context, bail};
+use seedbed_sim::Seed;
+use seedbed_workbench::Script;
+use seedbed_workbench::load::LoadError;
+use seedbed_workbench::query::sql::Statement;
+use seedbed_workbench::query::{Database, Report};
+use seedbed_workbench::render::{self, Format, ResultWriter, counted};
+
+use super::advised;
+use super::arguments::{Arguments, SampleRequest};
+use super::console::Console;
+use super::inputs::{Load, Setup, read_at};
+
+/// How much a part of the command prints.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Detail {
+    /// Nothing, as when a comparison repeats the set-up.
+    Nothing,
+    /// Notes on what was loaded.
+    Notes,
+    /// Notes and results.
+    Results,
+    /// Notes, results and plans.
+    Plans,
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Runner<'a> {
+    pub(super) arguments: &'a Arguments,
+    pub(super) console: &'a Console,
+    pub(super) detail: Detail,
+}
+
+impl Runner<'_> {
+    pub(super) fn set_up(self, database: &mut Database<'_>, setup: &[Setup]) -> anyhow::Result<()> {
+        for part in setup {
+            match part {
+                Setup::Load(load) => self.load(database, load)?,
+                Setup::Sample(sample) => self.sample(database, *sample)?,
+                Setup::Script(script) => {
+                    for statement in script.statements() {
+                        self.statement(database, script, statement)?;
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Runs the queries, and also reports what each of the other statements changed.
+    pub(super) fn queries(
+        self,
+        database: &mut Database<'_>,
+        scripts: &[Script],
+    ) -> anyhow::Result<()> {
+        for script in scripts {
+            for statement in script.statements() {
+                let change = self.statement(database, script, statement)?.change;
+                if let Some(change) = change.filter(|_| self.detail != Detail::Plans) {
+                    self.note(&change);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn note(self, message: &str) {
+        if self.detail != Detail::Nothing {
+            self.console.note(message);
+        }
+    }
+
+    fn load(self, database: &mut Database<'_>, load: &Load) -> anyhow::Result<()> {
+        let existing = database.catalog().table(&load.table).ok();
+        let engine = existing.map_or(database.options().engine, |table| table.engine);
+        // These engines hold every row in memory, whatever the disk's size is.
+        if engine.name().starts_with("memory") && load.size_bytes > self.arguments.disk_bytes() / 2
+        {
+            bail!(
+                "{} is too large for the engine {engine}; use another engine, or raise --disk",
+                load.name
+            );
+        }
+        if self.detail == Detail::Plans {
+            database.start_cold().map_err(advised)?;
+        }
+        let bar = self
+            .console
+            .progress(&format!("loading {}", load.name), load.size_bytes);
+        let source = |offset| read_at(&load.file, offset, &bar);
+        let mut loaded = match load.survey.load(database, &load.table, &source) {
+            Ok(loaded) => loaded,
+            Err(LoadError::Database(error)) => {
+                return Err(advised(error).context(format!("can't load {}", load.name)));
+            }
+            Err(LoadError::File(diagnostic)) => return Err(diagnostic.into()),
+            Err(other) => return Err(other.into()),
+        };
+        bar.finish_and_clear();
+        for note in &loaded.notes {
+            self.note(&format!("note: {}: {note}", load.name));
+        }
+        self.note(&loaded.summary);
+        if self.detail == Detail::Plans {
+            loaded.report.cost += database.settle().map_err(advised)?;
+            self.write(|_| Ok(loaded.report))?;
+        }
+        Ok(())
+    }
+
+    fn sample(self, database: &mut Database<'_>, request: SampleRequest) -> anyhow::Result<()> {
+        let SampleRequest { sample, scale } = request;
+        let bar = self
+            .console
+            .progress(&format!("generating {}", sample.name), scale);
+        let before = database.catalog().tables().count();
+        let seed = Seed(self.arguments.seed);
+        let rows = sample.load(database, scale, seed, &mut |rows| bar.set_position(rows));
+        let rows = rows
+            .map_err(advised)
+            .with_context(|| format!("can't generate {}", sample.name))?;
+        bar.finish_and_clear();
+        // Tables on a simulated disk are generated for every command, so a note would be noise.
+        if self.arguments.dir.is_some() {
+            let tables = (database.catalog().tables().count() - before) as u64;
+            self.note(&format!(
+                "generated {} in {}",
+                counted(rows, "row"),
+                counted(tables, "table")
+            ));
+        }
+        Ok(())
+    }
+
+    fn statement(
+        self,
+        database: &mut Database<'_>,
+        script: &Script,
+        statement: &Statement,
+    ) -> anyhow::Result<Report> {
+        self.write(|writer| match self.detail {
+            Detail::Plans => Ok(script.measure(statement, database, writer)?),
+            _ => Ok(script.run(statement, database, writer)?),
+        })
+    }
+
+    /// Prints the rows that `run` produces, and then its plan.
+    fn write(
+        self,
+        run: impl FnOnce(&mut ResultWriter<'_>) -> anyhow::Result<Report>,
+    ) -> anyhow::Result<Report> {
+        let format = self.arguments.format();
+        let (mut printed, mut is_mid_line) = (Ok(()), false);
+        let mut emit = |text: &str| {
+            if printed.is_ok() && matches!(self.detail, Detail::Results | Detail::Plans) {
+                printed = self.console.print(text);
+                is_mid_line = !text.ends_with('\n');
+            }
+            match printed {
+                Ok(()) => ControlFlow::Continue(()),
+                Err(_) => ControlFlow::Break(()),
+            }
+        };
+        let mut writer = ResultWriter::new(format, &mut emit);
+        let result = run(&mut writer);
+        match (&result, self.detail) {
+            (Ok(report), Detail::Plans) => writer.finish_explained(report),
+            (Ok(report), _) => writer.finish(report),
+            (Err(_), _) => drop(writer),
+        }
+        printed.context("can't write the result")?;
+        if is_mid_line {
+            self.console.print("\n")?;
+        }
+        let report = result?;
+        if self.detail == Detail::Plans {
+            let plan = render::plan(&report, self.console.width);
+            match format {
+                Format::Text if report.change.is_none() => {
+                    self.console.print(&format!("\n{plan}"))?
+                }
+                Format::Text => self.console.print(&plan)?,
+                Format::Json => {}
+                _ => self.console.tell(&plan),
+            }
+        }
+        Ok(report)
+    }
+}
