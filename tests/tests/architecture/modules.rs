@@ -53,6 +53,7 @@ fn protocols_know_the_contracts_and_not_the_world() {
         "Disk",
         "DiskError",
         "DiskCounters",
+        "DiskConfig",
         "OpenMode",
         "Spent",
         // Node-local time, and randomness.
@@ -69,6 +70,17 @@ fn protocols_know_the_contracts_and_not_the_world() {
         "ChunkedVec",
     ];
     name_only(&sources_under("protocols"), "seedbed_sim", &contracts);
+}
+
+#[test]
+fn plans_know_no_language_and_no_way_of_storing_rows() {
+    page_says("the plan, the planner and the executor know no language, layout or kind of index");
+    let sources =
+        ["plan", "planner", "exec"].map(|it| production(&format!("protocols/query/src/{it}")));
+    have_no_word(
+        &sources.concat(),
+        &["sql", "sqlparser", "Layout", "IndexKind", "TableEngine"],
+    );
 }
 
 #[test]
@@ -283,7 +295,7 @@ fn only_sessions_make_views() {
 fn the_program_draws_views_and_computes_no_meaning() {
     page_says("The program draws views and does not interpret runs.");
     page_says(
-        "From `sim`, the program uses only basic types (identifiers, times, faults, the seed) and the real directory that `seedbed store` lends to an engine.",
+        "From `sim`, the program uses only basic types (identifiers, times, faults, the seed) and the real directory that it lends to an engine.",
     );
     let program = sources("tui");
     have_no_word(&program, &["seedbed_protocols"]);
