@@ -204,6 +204,9 @@ impl<'a> Estimator<'a> {
 
     /// Returns the cost of fetching some columns of `rows` rows by their locators.
     pub(crate) fn fetch_cost(&self, columns: &[usize], rows: f64) -> f64 {
+        if self.is_small() {
+            return self.lookup_cost(rows, self.rows(), self.row_bytes);
+        }
         super::layout::of(self.table).fetch_cost(self, columns, rows)
     }
 

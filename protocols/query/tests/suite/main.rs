@@ -1,4 +1,5 @@
 //! Tests that use only the public interface.
 
 mod columns;
+mod store;
 mod views;

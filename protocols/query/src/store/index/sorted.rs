@@ -99,7 +99,8 @@ impl IndexMethod for Sorted {
             rows = rows.min(ranges);
             estimator.lookup_cost(ranges, all, entry_bytes)
         } else if matched.conditions.is_empty() {
-            estimator.full_scan_cost(all, entry_bytes) + all * ROW_COST
+            // The extra cost leaves a full scan to the table, unless the index is smaller.
+            estimator.full_scan_cost(all, entry_bytes) + (all + 2.0) * ROW_COST
         } else {
             estimator.read_cost(ranges, rows, all, entry_bytes)
         };
