@@ -361,7 +361,8 @@ pub trait Engine: Send + Sync {
     }
 
     /// Drops the cached copies of data that is in the engine's files, so that reading it costs disk
-    /// reads again. After [`Engine::sync`] and [`Engine::flush`], this leaves no page or block cached.
+    /// reads again. After [`Engine::sync`] and [`Engine::flush`], this leaves no page or block
+    /// cached.
     fn empty_cache(&mut self) {}
 
     /// Performs all possible background work, whether or not it is due, so that reads are as fast

@@ -1,9 +1,9 @@
 //! Types, NOT NULL, unique keys and foreign keys.
 //!
 //! Layouts and indexes detect duplicate keys as they write. A new reference is checked at once, by
-//! one lookup in the parent's key. A reference within a table is checked again at the commit if it is
-//! missing, because a later row may satisfy it. When parent rows disappear, one scan of each child
-//! table looks for all of their keys.
+//! one lookup in the parent's key. A reference within a table is checked again at the commit if it
+//! is missing, because a later row may satisfy it. When parent rows disappear, one scan of each
+//! child table looks for all of their keys.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -34,9 +34,9 @@ pub(crate) fn is_exact_in_key(table: &Table, column: usize) -> bool {
 }
 
 impl Decoder {
-    /// Creates a decoder for the `wanted` columns. `key` gives the column, if any, and the direction
-    /// of each part of an entry's key, and `row` gives the columns of its row. Together they must
-    /// contain the wanted columns.
+    /// Creates a decoder for the `wanted` columns. `key` gives the column, if any, and the
+    /// direction of each part of an entry's key, and `row` gives the columns of its row. Together
+    /// they must contain the wanted columns.
     pub(crate) fn new(
         table: &Table,
         wanted: &[usize],

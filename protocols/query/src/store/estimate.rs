@@ -3,8 +3,9 @@
 //! Values are assumed to be spread evenly between a column's minimum and maximum, and columns to be
 //! independent. PostgreSQL also keeps histograms and the most common values, so it copes with skew.
 //!
-//! The cost of a read depends on the engine. In a table of a few pages, reading any part costs about
-//! as much as reading all of it, so only the examined rows count, and an index that helps is used.
+//! The cost of a read depends on the engine. In a table of a few pages, reading any part costs
+//! about as much as reading all of it, so only the examined rows count, and an index that helps is
+//! used.
 
 use std::ops::{Bound, Range};
 
@@ -43,8 +44,8 @@ pub(crate) struct Estimator<'a> {
     pub(crate) table: &'a Table,
     pub(crate) statistics: &'a Statistics,
     pub(crate) limits: &'a Limits,
-    /// Whether an operand is unknown. Such a scan is repeated, so it finds the upper levels of a tree
-    /// in the cache.
+    /// Whether an operand is unknown. Such a scan is repeated, so it finds the upper levels of a
+    /// tree in the cache.
     is_repeated: bool,
     row_bytes: f64,
 }
@@ -246,8 +247,8 @@ fn operand<V>(bound: &Bound<V>) -> Option<&V> {
     }
 }
 
-/// Returns where a value lies between a column's minimum, at 0, and its maximum, at 1. The result is
-/// outside this range for a value outside theirs.
+/// Returns where a value lies between a column's minimum, at 0, and its maximum, at 1. The result
+/// is outside this range for a value outside theirs.
 fn position(column: &ColumnStatistics, value: &Value) -> Option<f64> {
     let (min, max) = (&column.min, &column.max);
     let extends_max =

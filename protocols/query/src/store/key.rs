@@ -1,6 +1,6 @@
-//! The encoding of values in keys. Encoded values compare as bytes in the order of `Value`, whatever
-//! their types, and none is a prefix of another. So an operand of any type can be looked up in any
-//! column, and the parts of a key can simply be concatenated.
+//! The encoding of values in keys. Encoded values compare as bytes in the order of `Value`,
+//! whatever their types, and none is a prefix of another. So an operand of any type can be looked
+//! up in any column, and the parts of a key can simply be concatenated.
 //!
 //! ```text
 //!   NULL             01

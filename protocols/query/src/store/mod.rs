@@ -10,8 +10,8 @@
 //!
 //! # Keys
 //!
-//! Every key starts with three numbers, which name its *space*. Keys use the encoding of [`key`], and
-//! values that of [`row`].
+//! Every key starts with three numbers, which name its *space*. Keys use the encoding of [`key`],
+//! and values that of [`row`].
 //!
 //! | table | index | part | rest of the key | value |
 //! |---|---|---|---|---|
@@ -23,16 +23,16 @@
 //!
 //! # Invariants
 //!
-//! - Everything about a table is in the table's engine, and a statement changes only one engine. So a
-//!   table, its indexes, its row count and its definition always change together.
+//! - Everything about a table is in the table's engine, and a statement changes only one engine. So
+//!   a table, its indexes, its row count and its definition always change together.
 //! - An index refers to a row by a locator, which stays valid until the row is updated or deleted.
 //! - Changes that a writer holds back are written before their table is read.
 //! - Statistics affect costs and never results.
 //! - Stored bytes that cannot be decoded cause an error, not a panic.
 //!
-//! A real database keeps its heap pages and index pages directly in files, and logs changes to parts
-//! of them. Here they are values in an engine, so that every layout runs on every engine. There are
-//! no concurrent statements, and therefore no locks or old versions of rows.
+//! A real database keeps its heap pages and index pages directly in files, and logs changes to
+//! parts of them. Here they are values in an engine, so that every layout runs on every engine.
+//! There are no concurrent statements, and therefore no locks or old versions of rows.
 
 mod columns;
 mod constraints;
@@ -74,8 +74,8 @@ use crate::{Cost, Error, Options, Region, Result, Value};
 
 /// The tables on one disk.
 ///
-/// Changes belong to the current statement. Reads see them at once, and they become durable together
-/// in [`Store::commit`]. After an error, the caller must call [`Store::roll_back`].
+/// Changes belong to the current statement. Reads see them at once, and they become durable
+/// together in [`Store::commit`]. After an error, the caller must call [`Store::roll_back`].
 pub(crate) struct Store<'d> {
     kv: Kv<'d>,
     pub(crate) options: Options,

@@ -74,8 +74,8 @@ impl<'a, V> KeyMatch<'a, V> {
 }
 
 impl KeyMatch<'_, Value> {
-    /// Returns the ranges in ascending order, without overlaps. `is_unique` says that nothing follows
-    /// the last part of a key that has no NULL.
+    /// Returns the ranges in ascending order, without overlaps. `is_unique` says that nothing
+    /// follows the last part of a key that has no NULL.
     pub(crate) fn ranges(&self, is_unique: bool) -> Vec<KeyRange> {
         // Each prefix, and whether it contains NULL.
         let mut prefixes = vec![(Vec::new(), false)];

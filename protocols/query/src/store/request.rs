@@ -55,8 +55,8 @@ pub(crate) struct Estimate {
     /// The cost in microseconds, of the default disk with cold caches plus [`ROW_COST`] for each
     /// row examined.
     pub(crate) cost: f64,
-    /// The columns by which the returned rows are sorted, each with whether it descends. NULL is the
-    /// smallest value.
+    /// The columns by which the returned rows are sorted, each with whether it descends. NULL is
+    /// the smallest value.
     pub(crate) order: Vec<(usize, bool)>,
 }
 

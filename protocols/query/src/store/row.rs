@@ -1,5 +1,5 @@
-//! The compact encoding of rows. A row is a sequence of values, each of which starts with a tag that
-//! gives its type and its size, so that unwanted values can be skipped.
+//! The compact encoding of rows. A row is a sequence of values, each of which starts with a tag
+//! that gives its type and its size, so that unwanted values can be skipped.
 //!
 //! ```text
 //!   00 NULL     01 false     02 true     03 real · 8 bytes

@@ -1,7 +1,7 @@
 //! The statistics of a table, from which `estimate.rs` predicts costs.
 //!
-//! The row count is exact. The statistics of a column summarise every value that was ever written to
-//! it, so deletions leave them too wide until `VACUUM` computes them again.
+//! The row count is exact. The statistics of a column summarise every value that was ever written
+//! to it, so deletions leave them too wide until `VACUUM` computes them again.
 
 use super::row;
 use crate::catalog::Table;

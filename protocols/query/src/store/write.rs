@@ -12,8 +12,8 @@ use super::{Store, StoredRow};
 use crate::catalog::{Index, Table};
 use crate::{Error, Planted, Result, Type, Value};
 
-/// The writers of a table and its indexes. They may hold changes back until the table is read or the
-/// statement commits.
+/// The writers of a table and its indexes. They may hold changes back until the table is read or
+/// the statement commits.
 pub(super) struct TableWriter {
     table: Arc<Table>,
     rows: Box<dyn RowWriter>,
@@ -53,8 +53,8 @@ impl<'d> Store<'d> {
         Ok(())
     }
 
-    /// Replaces rows, and converts the new values in place. Constraints apply to the final state, so
-    /// the order of the rows does not matter.
+    /// Replaces rows, and converts the new values in place. Constraints apply to the final state,
+    /// so the order of the rows does not matter.
     pub(crate) fn update(
         &mut self,
         table: &Arc<Table>,

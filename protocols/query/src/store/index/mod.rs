@@ -69,7 +69,8 @@ pub(crate) trait IndexMethod {
         index: &Index,
     ) -> Result<Box<dyn IndexWriter>>;
 
-    /// Estimates a search, including any fetching of rows. Returns `None` if the index is of no use.
+    /// Estimates a search, including any fetching of rows. Returns `None` if the index is of no
+    /// use.
     fn estimate(
         &self,
         estimator: &Estimator<'_>,
@@ -104,8 +105,8 @@ pub(crate) trait IndexMethod {
 }
 
 /// Changes one index. Like a `RowWriter`, it may hold back a bounded amount of changes until it
-/// finishes. An update is a removal and a later addition. It is skipped if the row keeps its number,
-/// its locator and its values in the index's columns.
+/// finishes. An update is a removal and a later addition. It is skipped if the row keeps its
+/// number, its locator and its values in the index's columns.
 pub(crate) trait IndexWriter {
     fn add(&mut self, kv: &mut Kv<'_>, row: &IndexedRow<'_>) -> Result<()>;
 

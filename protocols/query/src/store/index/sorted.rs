@@ -7,8 +7,8 @@
 //! ```
 //!
 //! In the second form, checking uniqueness and finding a row are lookups of one key, which every
-//! engine can do quickly. A search is *covering* if the entries hold all requested columns, in their
-//! parts, their included columns or a locator that is a primary key. It then fetches no row.
+//! engine can do quickly. A search is *covering* if the entries hold all requested columns, in
+//! their parts, their included columns or a locator that is a primary key. It then fetches no row.
 
 use std::sync::Arc;
 

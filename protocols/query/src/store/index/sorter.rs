@@ -1,5 +1,6 @@
-//! An external merge sort for new index entries. Inserting millions of entries in random order would
-//! rewrite most pages of the index again and again, whereas in key order each page is written once.
+//! An external merge sort for new index entries. Inserting millions of entries in random order
+//! would rewrite most pages of the index again and again, whereas in key order each page is written
+//! once.
 //!
 //! Entries that do not fit in memory are written as sorted runs to part 1 of the index, in blocks
 //! whose key is the number of the run and of the block. The merge deletes them.

@@ -1,8 +1,9 @@
 //! Atomic statements of any size, on engines whose atomic batches are limited.
 //!
-//! A small statement is one batch. A large one *spills*: it writes several batches before it commits,
-//! and each batch contains an *undo record* that reverses it. An engine keeps its batches in order,
-//! so after a crash the undo records describe exactly what has to be reversed, last record first.
+//! A small statement is one batch. A large one *spills*: it writes several batches before it
+//! commits, and each batch contains an *undo record* that reverses it. An engine keeps its batches
+//! in order, so after a crash the undo records describe exactly what has to be reversed, last
+//! record first.
 //!
 //! ```text
 //!   undo record   a sequence of:   0 · key · old value      the key had a value
@@ -11,8 +12,9 @@
 //! ```
 //!
 //! Deleting a large range may not fit in a batch either. So a statement only writes a *garbage
-//! record*, whose key and value are the ends of the range, and the range is erased after the commit.
-//! The last batch of a spilled statement declares its undo records garbage, and that commits it.
+//! record*, whose key and value are the ends of the range, and the range is erased after the
+//! commit. The last batch of a spilled statement declares its undo records garbage, and that
+//! commits it.
 
 use std::mem;
 use std::ops::Range;
@@ -136,7 +138,8 @@ impl Kv<'_> {
             self.engines.write(engine, &late)?;
         }
         self.engines.sync(engine)?;
-        // The statement has taken effect, so it must not fail. Work that is left is tried again later.
+        // The statement has taken effect, so it must not fail. Work that is left is tried again
+        // later.
         if has_garbage && erase_garbage(&mut self.engines, engine).is_err() {
             self.untidy.insert(engine);
         }

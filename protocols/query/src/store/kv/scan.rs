@@ -38,7 +38,8 @@ impl Scan {
         Self { space, remaining }
     }
 
-    /// Returns the next entries in key order, at most `limit` of them. Returns none only at the end.
+    /// Returns the next entries in key order, at most `limit` of them. Returns none only at the
+    /// end.
     pub(crate) fn next(&mut self, kv: &mut Kv<'_>, limit: usize) -> Result<Vec<Row>> {
         let Some(mut range) = self.remaining.take() else {
             return Ok(Vec::new());
@@ -174,7 +175,7 @@ impl Changes {
                 (None, _) => range.end.clear(),
                 (Some(key), Forward) => (covered.end, range.start) = (key.to_vec(), key.to_vec()),
                 (Some(key), Backward) => {
-                    (covered.start, range.end) = (successor(&key), successor(&key))
+                    (covered.start, range.end) = (successor(&key), successor(&key));
                 }
             }
             let pending = (self.pending)
@@ -190,7 +191,8 @@ impl Changes {
     }
 }
 
-/// Applies pending changes to stored entries, and appends the result until `out` has `limit` entries.
+/// Applies pending changes to stored entries, and appends the result until `out` has `limit`
+/// entries.
 fn merge<'a>(
     stored: Vec<Row>,
     pending: impl Iterator<Item = (&'a Vec<u8>, &'a Option<Bytes>)>,

@@ -128,7 +128,8 @@ impl KeyRange {
     }
 }
 
-/// Returns the first key after all keys that start with `prefix`, or the empty key if there is none.
+/// Returns the first key after all keys that start with `prefix`, or the empty key if there is
+/// none.
 pub(crate) fn end_of_prefix(mut prefix: Vec<u8>) -> Vec<u8> {
     while prefix.pop_if(|byte| *byte == 0xff).is_some() {}
     if let Some(last) = prefix.last_mut() {

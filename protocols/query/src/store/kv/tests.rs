@@ -99,8 +99,8 @@ proptest! {
     }
 }
 
-/// Kills a statement that spills at each disk operation, and returns how many of the recovered states
-/// are the old one, the new one and neither.
+/// Kills a statement that spills at each disk operation, and returns how many of the recovered
+/// states are the old one, the new one and neither.
 fn outcomes_of_kills(engine: TableEngine, planted: Option<Planted>) -> [usize; 3] {
     let (mut disk, mut options) = (
         RecordingDisk::new(SimDisk::new(DiskConfig::default())),

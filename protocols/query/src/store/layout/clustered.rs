@@ -1,5 +1,5 @@
-//! Clustered rows: each row is one entry, whose key is the primary key, as in InnoDB. The value holds
-//! the other columns. A table without a primary key uses the row's number instead.
+//! Clustered rows: each row is one entry, whose key is the primary key, as in InnoDB. The value
+//! holds the other columns. A table without a primary key uses the row's number instead.
 
 use std::sync::Arc;
 

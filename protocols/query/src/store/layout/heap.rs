@@ -1,8 +1,8 @@
 //! The heap: rows in pages, in the order of their arrival.
 //!
-//! A row's number is its page and slot. An update replaces the row in place. If the row has outgrown
-//! its page, it moves and leaves a forwarding pointer, so that no index has to change but a fetch
-//! reads a second page. A row that moves again updates the pointer, so there are no chains.
+//! A row's number is its page and slot. An update replaces the row in place. If the row has
+//! outgrown its page, it moves and leaves a forwarding pointer, so that no index has to change but
+//! a fetch reads a second page. A row that moves again updates the pointer, so there are no chains.
 //!
 //! ```text
 //!   part 0   page number                 → page (see `heap_page.rs`)
