@@ -7,6 +7,13 @@ use seedbed_storage::EngineError;
 use seedbed_text::diagnostic::{Diagnostic, Origin, Problem};
 use seedbed_text::near::{alternatives, nearest};
 
+/// A word in the message about each limit, and the option that raises that limit.
+const LIMIT_OPTIONS: [(&str, &str); 3] = [
+    (" rounds", "--rounds"),
+    (" pairs", "--pairs"),
+    (" memory ", "--memory"),
+];
+
 /// Parsed statements from one file or argument.
 #[derive(Clone, Debug)]
 pub struct Script {
@@ -110,7 +117,7 @@ pub(crate) fn problem(error: &Error, span: std::ops::Range<usize>) -> Problem {
     problem.or_help(|| advice(error))
 }
 
-/// Returns the advice for an error, including that for a full disk.
+/// Returns the advice for an error, with the option that raises an exceeded limit.
 pub fn advice(error: &Error) -> Option<String> {
     match &error.cause {
         Some(EngineError::Disk(DiskError::Full(_))) => Some(
@@ -118,6 +125,14 @@ pub fn advice(error: &Error) -> Option<String> {
              directory, which needs free space"
                 .to_owned(),
         ),
-        _ => error.help.clone(),
+        _ => error.help.as_ref().map(|help| {
+            let mut limits = LIMIT_OPTIONS.iter();
+            match limits.find(|(word, _)| error.message.contains(word)) {
+                Some((_, option)) if help.ends_with("raise the limit") => {
+                    format!("{help} with {option}")
+                }
+                _ => help.clone(),
+            }
+        }),
     }
 }

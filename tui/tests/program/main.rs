@@ -11,6 +11,7 @@ mod families;
 mod lab;
 mod pictures;
 mod predict;
+mod query;
 mod reports;
 mod store;
 mod store_kills;

@@ -61,16 +61,11 @@ pub(super) fn with_database<T>(
 
 /// Returns a disk with the directory's tables, which keeps all changes in memory.
 pub(super) fn scratch_copy(path: &Path) -> anyhow::Result<Box<dyn Disk>> {
-    let place = || path.display().to_string();
-    check(path, Access::Read).with_context(place)?;
-    let mut disk = ReadOnlyDisk::open(path)?;
-    directory::claim(&mut disk)
-        .map_err(advised)
-        .with_context(place)?;
-    Ok(Box::new(disk))
+    check(path, Access::Read).with_context(|| path.display().to_string())?;
+    Ok(Box::new(ReadOnlyDisk::open(path)?))
 }
 
-/// Checks the names in a directory before anything is written to it, even a lock file.
+/// Checks the names and the marker in a directory before even a lock file is written to it.
 fn check(path: &Path, access: Access) -> anyhow::Result<()> {
     let entries = match (fs::read_dir(path), access) {
         (Ok(entries), _) => entries,
@@ -84,7 +79,9 @@ fn check(path: &Path, access: Access) -> anyhow::Result<()> {
     }
     names.retain(|name| name != FileDisk::LOCK_NAME);
     names.sort();
-    if !directory::has_tables(&names).map_err(advised)? && access == Access::Read {
+    if directory::has_tables(&names).map_err(advised)? {
+        directory::claim(&mut ReadOnlyDisk::open(path)?).map_err(advised)?;
+    } else if access == Access::Read {
         bail!("there are no tables in this directory");
     }
     Ok(())

@@ -1,0 +1,82 @@
+//! Comparisons of designs.
+
+use seedbed_workbench::compare::{Comparison, Design, Workload};
+use seedbed_workbench::query::{Database, Error, Layout, Options, TableEngine, Value};
+use seedbed_workbench::render::Format;
+use seedbed_workbench::{DISK_BYTES_DEFAULT, Script, simulated_disk};
+
+/// Compares designs on a table whose rows arrive in descending order of their key.
+fn compare(designs: &[Design], statements: &str) -> Comparison {
+    let mut workload = Workload::<Box<dyn std::error::Error>> {
+        options: &Options::default(),
+        disk: &mut || Ok(Box::new(simulated_disk(DISK_BYTES_DEFAULT))),
+        setup: &mut |database: &mut Database<'_>| {
+            database.execute("CREATE TABLE t (id INTEGER PRIMARY KEY, n INTEGER, note TEXT)")?;
+            let table = database.catalog().table("t")?.clone();
+            let row = |id: i64| {
+                Ok(vec![
+                    id.into(),
+                    (id * 2).into(),
+                    Value::text(&format!("{id:x<300}")),
+                ])
+            };
+            database.load::<Error>(&table, &mut (1..=1000).rev().map(row))?;
+            Ok(())
+        },
+        scripts: &[Script::parse("q", statements).unwrap()],
+    };
+    Comparison::run(designs, &mut workload).unwrap()
+}
+
+#[test]
+fn rows_are_compared_in_any_order_and_a_difference_is_reported() {
+    let designs = Design::all(Layout::ALL, &[TableEngine::default()], &[]);
+    let comparison = compare(
+        &designs,
+        "SELECT id, note FROM t; SELECT note FROM t LIMIT 1",
+    );
+    let labels: Vec<&str> = comparison.outcomes.iter().map(|it| &*it.label).collect();
+    assert_eq!(labels, ["heap", "clustered", "columns"]);
+    assert!(comparison.agrees_on(0));
+    assert!(!comparison.agrees_on(1));
+    assert!(!comparison.agrees());
+    assert_eq!(
+        comparison
+            .render(Format::Text, 80)
+            .matches("DIFFERENT")
+            .count(),
+        1
+    );
+}
+
+#[test]
+fn an_index_trades_writes_and_space_for_reads() {
+    let index = Script::parse("i", "CREATE INDEX by_n ON t (n)").unwrap();
+    let designs = Design::all(&[Layout::Heap], &[TableEngine::default()], &[index]);
+    let comparison = compare(
+        &designs,
+        "SELECT id FROM t WHERE n = 8; INSERT INTO t VALUES (0, 0, '')",
+    );
+    let [plain, indexed] = &comparison.outcomes[..] else {
+        panic!("two designs");
+    };
+    assert_eq!(indexed.label, "with by_n");
+    assert!(indexed.stored_bytes > plain.stored_bytes);
+    assert!(indexed.setup.written_bytes > plain.setup.written_bytes);
+    let costs = |index: usize| [plain, indexed].map(|it| it.measurements[index].report.cost);
+    assert!(costs(0)[1].read_bytes * 5 < costs(0)[0].read_bytes);
+    assert!(costs(1)[1].written_bytes > costs(1)[0].written_bytes);
+
+    let json: serde_json::Value =
+        serde_json::from_str(&comparison.render(Format::Json, 80)).unwrap();
+    assert_eq!(
+        json["designs"][1]["statements"][0]["cost"]["reads"],
+        costs(0)[1].reads
+    );
+    let csv = comparison.render(Format::Csv, 80);
+    assert_eq!(csv.lines().count(), 1 + 2 * 3);
+    assert!(
+        csv.contains("with by_n,heap,btree,by_n,SELECT id FROM t WHERE n = 8,1,true,"),
+        "{csv}"
+    );
+}

@@ -1,0 +1,313 @@
+//! Loading files as people save them, and rejecting bad ones with their position.
+
+use seedbed_workbench::load::{Decimal, LoadError, Survey, table_name};
+use seedbed_workbench::query::{Database, Options};
+use seedbed_workbench::{advice, simulated_disk};
+
+use crate::{literals, with_database};
+
+/// What a load produced.
+#[derive(Debug)]
+struct Outcome {
+    columns: String,
+    rows: String,
+    notes: String,
+}
+
+/// Returns a file in chunks of five bytes, which split characters, quotes and line ends.
+fn chunks(bytes: &[u8]) -> impl Fn(u64) -> Result<Vec<u8>, String> {
+    |offset| Ok(bytes[offset as usize..].iter().take(5).copied().collect())
+}
+
+/// Loads a file into the table `t`, and checks that a failure changes nothing.
+fn try_load(setup: &str, bytes: &[u8], decimal: Option<Decimal>) -> Result<Outcome, String> {
+    let source = chunks(bytes);
+    let survey = Survey::new("t.txt", &source, decimal).map_err(|error| error.to_string())?;
+    with_database(setup, |database| {
+        let before = database.execute("SELECT * FROM t").ok();
+        let loaded = survey.load(database, "t", &source).map_err(|error| {
+            assert_eq!(database.execute("SELECT * FROM t").ok(), before);
+            error.to_string()
+        })?;
+        assert_eq!(loaded.report.rows, survey.rows());
+        let columns = database.catalog().table("t").unwrap().columns.iter();
+        let columns: Vec<_> = columns
+            .map(|it| format!("{} {}", it.name, it.kind.name()))
+            .collect();
+        Ok(Outcome {
+            columns: columns.join(", "),
+            rows: literals(database, "SELECT * FROM t"),
+            notes: loaded.notes.join("\n"),
+        })
+    })
+}
+
+#[track_caller]
+fn load(setup: &str, text: &str) -> Outcome {
+    try_load(setup, text.as_bytes(), None).unwrap_or_else(|error| panic!("{error}"))
+}
+
+#[track_caller]
+fn refuses(setup: &str, text: &str, phrases: &[&str]) {
+    let error = try_load(setup, text.as_bytes(), None).unwrap_err();
+    for phrase in phrases {
+        assert!(error.contains(phrase), "{phrase}\n{error}");
+    }
+}
+
+const CLEAN: &str = "id,name,price\n1,Müller,1234.5\n2,\"b, \"\"c\"\"\",-0.25\n";
+
+#[test]
+fn a_file_as_people_save_it_is_read_like_a_clean_one() {
+    let clean = load("", CLEAN);
+    assert_eq!(clean.columns, "id INTEGER, name TEXT, price REAL");
+    assert_eq!(clean.rows, "1 'Müller' 1234.5; 2 'b, \"c\"' -0.25");
+    assert_eq!(clean.notes, "");
+    let semicolons = "id;name;price\n1;Müller;1234,5\n2;b, \"c\";-0,25\n";
+    let texts = [
+        format!("\u{feff}{CLEAN}"),
+        CLEAN.replace('\n', "\r\n"),
+        CLEAN.replace('\n', "\r"),
+        CLEAN.trim_end().to_owned(),
+        CLEAN.replace('\n', "\n\n  \n,,\n\"\",\"\",\"\"\n"),
+        CLEAN.replace('\n', ",\n"),
+        CLEAN.replace("5\n", "5,,\n"),
+        CLEAN.replace("price\n", "price,\n"),
+        CLEAN.replace("1234.5", "\"1,234.5\""),
+        CLEAN.replace("1234.5", "1.2345e3").replace('-', "−"),
+        format!("sep=,\n{CLEAN}"),
+        format!("Sales report\n{CLEAN}"),
+        format!("Sales report,,\n,,\n{CLEAN}"),
+        format!("# Exported: 2024-01-01\n# Source: till 1, till 2\n{CLEAN}"),
+        semicolons.to_owned(),
+        semicolons.replace("1234", "1.234"),
+        semicolons.replace("1234", "1\u{a0}234"),
+        format!("SEP=;\r\nSales, by item\r\n\r\n{semicolons}"),
+        format!("Sales, by item\n{semicolons}"),
+        semicolons.replace(';', "\t"),
+        semicolons.replace(';', "|"),
+        "id , name, price\n 1, Müller ,1234.5\n2, \"b, \"\"c\"\"\" , -0.25\n".to_owned(),
+        "\"id\",\"name\",\"price\"\n\"1\",\"Müller\",\"1234.5\"\n\"2\",\"b, \"\"c\"\"\",\"-0.25\"".to_owned(),
+        "{\"id\":1,\"name\":\"M\\u00fcller\",\"price\":1234.5}\n\n{ \"price\": -0.25, \"ID\": 2, \"name\": \"b, \\\"c\\\"\" }\r\n".to_owned(),
+    ];
+    let units = || {
+        format!("\u{feff}{CLEAN}")
+            .encode_utf16()
+            .collect::<Vec<_>>()
+            .into_iter()
+    };
+    let utf16 = [u16::to_le_bytes, u16::to_be_bytes].map(|order| units().flat_map(order).collect());
+    for bytes in texts.map(String::into_bytes).into_iter().chain(utf16) {
+        let shown = String::from_utf8_lossy(&bytes);
+        let outcome = try_load("", &bytes, None).unwrap_or_else(|error| panic!("{shown}\n{error}"));
+        assert_eq!(
+            (&outcome.columns, &outcome.rows),
+            (&clean.columns, &clean.rows),
+            "{shown}"
+        );
+    }
+}
+
+#[test]
+fn a_type_fits_every_value_without_loss() {
+    for (values, kind, rows) in [
+        ("1|-2|", "INTEGER", "1; -2; NULL"),
+        ("1|\"\"", "INTEGER", "1; NULL"),
+        ("1|2.5", "REAL", "1.0; 2.5"),
+        ("TRUE|false", "BOOLEAN", "true; false"),
+        ("7|007", "TEXT", "'7'; '007'"),
+        ("+15550100", "TEXT", "'+15550100'"),
+        ("0|0.5", "REAL", "0.0; 0.5"),
+        ("9223372036854775807", "INTEGER", "9223372036854775807"),
+        ("9223372036854775808", "TEXT", "'9223372036854775808'"),
+        ("9007199254740993|0.5", "TEXT", "'9007199254740993'; '0.5'"),
+        ("NULL|\"\"||\" a \"", "TEXT", "'NULL'; ''; NULL; ' a '"),
+        ("NaN|inf|1e999", "TEXT", "'NaN'; 'inf'; '1e999'"),
+        ("1.5|\"1,5\"", "TEXT", "'1.5'; '1,5'"),
+        ("31.01.2024", "TEXT", "'31.01.2024'"),
+        (
+            "5\" pipe|\"two\nlines\"",
+            "TEXT",
+            "'5\" pipe'; 'two\nlines'",
+        ),
+    ] {
+        let lines: Vec<String> = values
+            .split('|')
+            .map(|value| format!("x,{value}\n"))
+            .collect();
+        let outcome = load("", &format!("k,v\n{}", lines.concat()));
+        assert_eq!(outcome.columns, format!("k TEXT, v {kind}"), "{values}");
+        assert_eq!(outcome.rows.replace("'x' ", ""), rows, "{values}");
+    }
+}
+
+#[test]
+fn the_last_line_can_change_a_type_and_a_note_names_it() {
+    let outcome = load("", &format!("v\n{}n/a\n", "1\n".repeat(500)));
+    assert_eq!(outcome.columns, "v TEXT");
+    assert_eq!(
+        outcome.notes,
+        "`v` has numbers, but is TEXT because line 502 has `n/a`"
+    );
+}
+
+#[test]
+fn guesses_are_reported() {
+    for (text, note) in [
+        ("Report\na,b\nx,1\ny,2\n", "the header is line 2"),
+        ("a;b\nx;1,5\n", "`b` are read as in 1.234,5"),
+        ("a,b\nx,1\n,\n", "skipped 1 empty row"),
+        ("a,b\nx,1\nTotal,1\n", "line 3 looks like a total"),
+        ("1,x\n2,y\n", "line 1 looks like data"),
+        ("a\n1/2/2024\n", "YYYY-MM-DD"),
+    ] {
+        let notes = load("", text).notes;
+        assert!(notes.contains(note), "{text}\n{notes}");
+    }
+}
+
+#[test]
+fn a_number_with_two_meanings_needs_evidence_or_an_option() {
+    let ambiguous = "a,b\nx,\"1,234\"\n";
+    refuses("", ambiguous, &["t.txt:2:3:", "--decimal"]);
+    refuses("", "a;b\nx;1.234\n", &["t.txt:2:3:", "--decimal"]);
+    for (decimal, rows) in [(Decimal::Point, "'x' 1234"), (Decimal::Comma, "'x' 1.234")] {
+        assert_eq!(
+            try_load("", ambiguous.as_bytes(), Some(decimal))
+                .unwrap()
+                .rows,
+            rows
+        );
+    }
+    assert_eq!(
+        load("CREATE TABLE t (a TEXT, b TEXT)", ambiguous).rows,
+        "'x' '1,234'"
+    );
+    for (text, rows) in [
+        ("a,b\nx,1.234\n", "'x' 1.234"),
+        ("a;b\nx;1,234\n", "'x' 1.234"),
+        ("a,b\n0.5,\"1,234\"\n", "0.5 1234"),
+        ("a;b\n0,5;1.234\n", "0.5 1234"),
+        (
+            "a,b\nx,\"1,234\"\ny,\"1,234,567\"\n",
+            "'x' 1234; 'y' 1234567",
+        ),
+    ] {
+        assert_eq!(load("", text).rows, rows, "{text}");
+    }
+}
+
+#[test]
+fn every_column_and_table_gets_a_usable_name() {
+    let outcome = load("", ",a,A,a_2,\"unit\n price\",\n0,1,2,3,4,\n");
+    let names = outcome.columns.replace(" INTEGER", "");
+    assert_eq!(names, "column_1, a, A_3, a_2, unit price");
+    assert_eq!(
+        load("", "Report\n\nland,2019,2020\nx,1,2\n").rows,
+        "'x' 1 2"
+    );
+    assert_eq!(load("", "a,b\n").columns, "a TEXT, b TEXT");
+    for (stem, name) in [
+        ("Sales 2024 (1)", "Sales_2024_1"),
+        ("2024", "t_2024"),
+        ("-", "data"),
+        ("größe", "größe"),
+    ] {
+        assert_eq!(table_name(stem), name);
+    }
+}
+
+#[test]
+fn json_lines_give_the_union_of_their_fields() {
+    let text = "{\"b\":1,\"a\":{\"z\": [1, 2],\"y\":null}}\n{\"c\":\"007\",\"a\":\"x\",\"b\":null,\"d\":true}\n{}\n";
+    let outcome = load("", text);
+    assert_eq!(outcome.columns, "b INTEGER, a JSON, c TEXT, d BOOLEAN");
+    assert_eq!(
+        outcome.rows,
+        "1 '{\"z\":[1,2],\"y\":null}' NULL NULL; NULL '\"x\"' '007' true; NULL NULL NULL NULL"
+    );
+}
+
+#[test]
+fn an_existing_table_gives_its_types_and_defaults() {
+    let setup = "CREATE TABLE t (id INTEGER PRIMARY KEY, code TEXT, unit_price REAL DEFAULT 9,
+                 tags JSON, state TEXT DEFAULT 'new')";
+    let outcome = load(
+        setup,
+        "Unit price,CODE,id,tags\n2,12,007,\"[1, 2]\"\n,13,8.0,\n",
+    );
+    assert_eq!(
+        outcome.rows,
+        "7 '12' 2.0 '[1,2]' 'new'; 8 '13' NULL NULL 'new'"
+    );
+    assert_eq!(
+        load(setup, "{\"code\":1.50,\"id\":\"3\"}").rows,
+        "3 '1.50' 9.0 NULL 'new'"
+    );
+}
+
+#[test]
+fn a_malformed_file_is_refused_at_its_line_and_column() {
+    for (text, phrases) in [
+        ("", ["1:1:", "the file is empty"]),
+        ("1,2\n3,4\n", ["1:1:", "only numbers"]),
+        ("a,b\n1,2\n1,2,3\n", ["3:5:", "this row has 3 values"]),
+        ("a,b\n1,2,3\n4,5,6\n", ["2:5:", "this row has 3 values"]),
+        (
+            "a,b,c\n\"x\ny\",2,3\n1,2",
+            ["4:4:", "this row has 2 values"],
+        ),
+        ("price\n1,5\n2,5\n", ["2:3:", "this row has 2 values"]),
+        ("a,b\n1,\"x\n2,y\n", ["2:3:", "never closed"]),
+        ("a,b\n1,\"x\"y\n", ["2:6:", "after a closing quote"]),
+        ("[{\"a\":1}]", ["1:1:", "jq -c"]),
+        ("{\"a\":1}\n{\"a\":1,}\n", ["2:8:", "error"]),
+        ("{\"a\":1}\n7\n", ["2:1:", "not an object"]),
+        ("{\n\"a\":1}\n", ["1:2:", "middle of an object"]),
+        ("{\"a\":1,\"A\":2}\n", ["1:8:", "occurs twice"]),
+        ("{\"a\":\"\\ud800\"}\n", ["1:6:", "surrogate"]),
+        ("PK\x03\x04\x14", ["1:1:", "binary file"]),
+    ] {
+        refuses("", text, &phrases);
+    }
+    let latin = try_load("", b"a,b\n1,M\xfcller\n", None).unwrap_err();
+    assert!(
+        latin.starts_with("t.txt:2:4: error: this is not UTF-8"),
+        "{latin}"
+    );
+}
+
+#[test]
+fn a_row_that_breaks_a_rule_of_the_table_is_located_and_nothing_is_loaded() {
+    let setup = "CREATE TABLE p (id INTEGER PRIMARY KEY); INSERT INTO p VALUES (1);
+                 CREATE TABLE t (id INTEGER PRIMARY KEY, name TEXT NOT NULL, p INTEGER REFERENCES p (id));
+                 INSERT INTO t VALUES (1, 'old', 1)";
+    for (text, phrases) in [
+        ("name,id\na,2\nb,two\n", ["3:3:", "INTEGER column `id`"]),
+        ("name,id\na,2.5\n", ["2:3:", "a whole number"]),
+        ("name,id\na,-9223372036854775809\n", ["2:3:", "64 bits"]),
+        ("name,id\na,NULL\n", ["2:3:", "leave the field empty"]),
+        ("name,id\na,2\nb,1\n", ["3:3:", "id"]),
+        ("id,name\n2,a\n3,\n", ["3:3:", "NULL"]),
+        ("id,name,p\n2,a,1\n3,b,9\n", ["3:5:", "`p`"]),
+        ("id,nmae\n2,a\n", ["1:4:", "did you mean `name`?"]),
+        ("{\"name\":\"a\",\"id\":[2]}", ["1:18:", "INTEGER column"]),
+    ] {
+        refuses(setup, text, &phrases);
+    }
+    refuses("CREATE VIEW t AS SELECT 1 AS a", "a\n1\n", &["is a view"]);
+}
+
+#[test]
+fn a_full_disk_stops_a_load_with_advice_and_leaves_no_table() {
+    let text = format!("a\n{}", format!("{}\n", "x".repeat(500)).repeat(1000));
+    let source = |offset: u64| Ok(text.as_bytes()[offset as usize..].to_vec());
+    let mut disk = simulated_disk(200_000);
+    let mut database = Database::open(&mut disk, Options::default()).unwrap();
+    let survey = Survey::new("t.csv", &source, None).unwrap();
+    let Err(LoadError::Database(error)) = survey.load(&mut database, "t", &source) else {
+        panic!("the disk is too small");
+    };
+    assert!(advice(&error).unwrap().contains("--disk"));
+    assert!(database.catalog().table("t").is_err());
+}

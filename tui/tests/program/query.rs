@@ -1,0 +1,315 @@
+//! End-to-end tests of `seedbed query`: its streams, its directories and its refusals.
+
+use std::fs;
+use std::io::{Read, Write};
+use std::process::{Output, Stdio};
+
+use serde_json::{Value, json};
+
+use crate::bench::{Bench, text};
+use crate::wording::says;
+
+const COUNT: &str = "SELECT count(*) AS n FROM sales";
+
+fn bench() -> Bench {
+    let bench = Bench::of(&["query"]);
+    bench.put("sales.csv", "id,city\n1,Oslo\n2,=Porto\n");
+    bench.put(
+        "schema.sql",
+        "CREATE TABLE sales (id INTEGER PRIMARY KEY, city TEXT);",
+    );
+    bench
+}
+
+fn piped(bench: &Bench, arguments: &[&str], input: &str) -> Output {
+    let mut command = bench.command(arguments);
+    let command = command.stdin(Stdio::piped()).stdout(Stdio::piped());
+    let mut child = command.stderr(Stdio::piped()).spawn().unwrap();
+    child
+        .stdin
+        .take()
+        .unwrap()
+        .write_all(input.as_bytes())
+        .unwrap();
+    child.wait_with_output().unwrap()
+}
+
+/// Returns the names and contents of the files in a directory.
+fn contents(bench: &Bench, directory: &str) -> Vec<(String, Vec<u8>)> {
+    let entries = fs::read_dir(bench.path(directory))
+        .unwrap()
+        .map(Result::unwrap);
+    let mut files: Vec<_> = entries
+        .map(|it| {
+            (
+                it.file_name().into_string().unwrap(),
+                fs::read(it.path()).unwrap(),
+            )
+        })
+        .collect();
+    files.sort();
+    files
+}
+
+#[test]
+fn loads_and_files_run_in_order_and_only_results_are_printed() {
+    let bench = bench();
+    bench.put("change.sql", "UPDATE sales SET id = id + 10");
+    let output = bench.ends(
+        &[
+            "SELECT id FROM sales ORDER BY id",
+            "--file",
+            "schema.sql",
+            "--load",
+            "sales.csv",
+            "--file",
+            "change.sql",
+            "--load",
+            "sales=sales.csv",
+            "--format",
+            "json",
+            "DELETE FROM sales WHERE id > 1",
+            COUNT,
+        ],
+        0,
+    );
+    let lines = text(&output.stdout);
+    let lines: Vec<Value> = lines
+        .lines()
+        .map(|it| serde_json::from_str(it).unwrap())
+        .collect();
+    assert_eq!(lines.len(), 2);
+    assert_eq!(lines[0]["rows"], json!([[1], [2], [11], [12]]));
+    assert_eq!(
+        (&lines[1]["schema"], &lines[1]["columns"]),
+        (&json!(1), &json!(["n"]))
+    );
+    says(
+        &text(&output.stderr),
+        &["loaded 2 rows into sales", "deleted 3 rows"],
+    );
+    assert_eq!(bench.files(), ["change.sql", "sales.csv", "schema.sql"]);
+}
+
+#[test]
+fn standard_input_holds_rows_or_statements() {
+    let bench = bench();
+    let rows = piped(
+        &bench,
+        &["--load", "sales=-", "--format", "csv", COUNT],
+        "a;b\n1;2\n",
+    );
+    assert_eq!(text(&rows.stdout), "n\n1\n");
+    let load = ["--load", "sales.csv", "--format", "csv"];
+    let query = "SELECT city FROM sales WHERE id = 2;\n";
+    assert_eq!(text(&piped(&bench, &load, query).stdout), "city\n'=Porto\n");
+    let raw = [&load[..], &["--raw"]].concat();
+    assert_eq!(text(&piped(&bench, &raw, query).stdout), "city\n=Porto\n");
+}
+
+#[test]
+fn explain_shows_the_plan_in_every_format() {
+    let bench = bench();
+    let explain = ["--load", "sales.csv", "--explain", COUNT];
+    says(
+        &bench.prints(&explain),
+        &["rows examined reads bytes time", "Scan sales"],
+    );
+    let (answer, _) = bench.answer(&explain);
+    assert!(answer["cost"]["reads"].as_u64().unwrap() > 0);
+    assert!(answer["plan"].to_string().contains("Scan sales"));
+    let output = bench.ends(&[&explain[..], &["--format", "csv"]].concat(), 0);
+    assert_eq!(text(&output.stdout), "n\n2\n");
+    says(&text(&output.stderr), &["Scan sales"]);
+    let (answer, _) = bench.answer(&["--load", "sales.csv", "--explain"]);
+    assert_eq!(answer["written"][0]["table"], "sales");
+}
+
+#[test]
+fn a_closed_pipe_ends_a_long_result_quietly() {
+    let query = "WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r WHERE n < 500)
+                 SELECT * FROM r a, r b";
+    let bench = bench();
+    let mut command = bench.command(&["--format", "csv", query]);
+    let mut child = command
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()
+        .unwrap();
+    child
+        .stdout
+        .take()
+        .unwrap()
+        .read_exact(&mut [0; 10])
+        .unwrap();
+    let output = child.wait_with_output().unwrap();
+    assert_eq!(
+        (output.status.code(), &*text(&output.stderr)),
+        (Some(0), "")
+    );
+}
+
+#[test]
+fn a_directory_keeps_its_tables_and_a_failed_load_adds_nothing() {
+    let bench = bench();
+    bench.prints("--dir d --engine lsm --layout columns --file schema.sql --load sales.csv");
+    bench.put("more.csv", "id,city\n3,Graz\n1,Riga\n");
+    says(
+        &bench.refuses("--dir d --load sales=more.csv"),
+        &["more.csv:3:1: error"],
+    );
+    assert_eq!(bench.answer(&["--dir", "d", COUNT]).0["rows"], json!([[2]]));
+}
+
+#[test]
+fn a_load_that_is_killed_leaves_no_rows() {
+    let bench = bench();
+    bench.prints("--dir d --file schema.sql --load sales.csv");
+    // The last row is a duplicate, so no row may remain even if the kill comes too late.
+    let rows = (3..3000)
+        .chain([1])
+        .map(|id| format!("{id},{:x<4000}\n", ""));
+    bench.put(
+        "more.csv",
+        &format!("id,city\n{}", rows.collect::<String>()),
+    );
+    let size = || {
+        let entries = fs::read_dir(bench.path("d")).unwrap().flatten();
+        entries
+            .flat_map(|it| it.metadata())
+            .map(|it| it.len())
+            .sum::<u64>()
+    };
+    let mut command = bench.command("--dir d --load sales=more.csv");
+    let mut child = command.stderr(Stdio::null()).spawn().unwrap();
+    while size() < 4 << 20 && child.try_wait().unwrap().is_none() {
+        std::thread::yield_now();
+    }
+    child.kill().unwrap();
+    child.wait().unwrap();
+    assert_eq!(bench.answer(&["--dir", "d", COUNT]).0["rows"], json!([[2]]));
+}
+
+#[test]
+fn a_command_that_fails_on_its_input_creates_nothing() {
+    let bench = bench();
+    bench.put("bad.csv", "a,b\n1\n");
+    bench.put("bad.sql", "INSERT INTO nothing VALUES (1)");
+    let before = bench.files();
+    for (arguments, phrase) in [
+        ("--load sales.csv --load bad.csv", "bad.csv:2:2: error"),
+        ("--load sales.csv SELEC", "query:1:1: error"),
+        ("--load sales.csv --engine memory", "memory-log"),
+        ("--load absent.csv", "can't read absent.csv"),
+        ("--file bad.sql", "there is no table `nothing`"),
+        ("--file sales.csv", "use --load"),
+        ("--load schema.sql", "use --file"),
+        ("--file q.cypher", "expected `.sql`"),
+        ("sales.csv", "put --load or --file before it"),
+        ("--load - --file -", "only once"),
+        ("--layout heap,columns --load sales.csv", "need --compare"),
+        ("--raw --load sales.csv", "--format csv"),
+        ("--sample grocer", "grocery"),
+        ("--sample grocery=1,5", "a whole number"),
+        ("--memory 1parsec --load sales.csv", "500MiB"),
+        ("SELECT(1)", "there is no such directory"),
+        ("", "expected a query"),
+    ] {
+        says(
+            &bench.refuses(&format!("--dir new/d {arguments}")),
+            &[phrase],
+        );
+        assert_eq!(bench.files(), before, "{arguments}");
+    }
+}
+
+#[test]
+fn a_directory_of_another_kind_or_version_is_refused_untouched() {
+    let bench = bench();
+    for (name, file, content, phrase) in [
+        ("photos", "cat.jpg", "", "not a directory of tables"),
+        ("store", "STORE", "", "seedbed store"),
+        ("newer", "TABLES", "seedbed tables, format 2\n", "format 2"),
+        (
+            "damaged",
+            "TABLES",
+            "seedbed tab",
+            "expected `seedbed tables, format 1`",
+        ),
+    ] {
+        fs::create_dir(bench.path(name)).unwrap();
+        bench.put(&format!("{name}/{file}"), content);
+        let before = contents(&bench, name);
+        says(
+            &bench.refuses(&["--dir", name, "--load", "sales.csv"]),
+            &[phrase],
+        );
+        assert_eq!(contents(&bench, name), before);
+    }
+    bench.prints("--dir d --load sales.csv");
+    let _lock = seedbed_sim::FileDisk::open(bench.path("d")).unwrap();
+    says(&bench.refuses(&["--dir", "d", COUNT]), &["in use"]);
+}
+
+#[test]
+fn compare_takes_lists_and_does_not_swallow_the_query() {
+    let bench = bench();
+    let labels = |more: &[&str]| {
+        let (answer, status) =
+            bench.answer(&[&["--load", "sales.csv"], more, &["--compare", COUNT]].concat());
+        assert_eq!(
+            (status, &answer["statements"][0]["text"]),
+            (0, &json!(COUNT))
+        );
+        let designs = answer["designs"].as_array().unwrap().iter();
+        designs
+            .map(|it| it["label"].as_str().unwrap())
+            .collect::<Vec<_>>()
+            .join("; ")
+    };
+    assert_eq!(labels(&[]), "heap; clustered; columns");
+    assert_eq!(
+        labels(&[
+            "--engine",
+            "btree,lsm",
+            "--indexes",
+            "CREATE INDEX a ON sales (city)"
+        ]),
+        "btree; btree, with a; lsm; lsm, with a"
+    );
+    bench.put("sales.csv", "id,city\n2,Oslo\n1,Porto\n");
+    let unordered = "SELECT city FROM sales LIMIT 1";
+    bench.ends(
+        &[
+            "--file",
+            "schema.sql",
+            "--load",
+            "sales.csv",
+            "--compare",
+            unordered,
+        ],
+        1,
+    );
+}
+
+#[test]
+fn compare_tries_indexes_on_a_directory_without_changing_it() {
+    let bench = bench();
+    bench.prints("--dir d --load sales.csv");
+    let before = contents(&bench, "d");
+    let index = "CREATE INDEX by_city ON sales (city)";
+    let output = bench.prints(&[
+        "--dir",
+        "d",
+        "--compare",
+        "--indexes",
+        index,
+        "DELETE FROM sales",
+    ]);
+    says(&output, &["with by_city", "Every design changed 2 rows"]);
+    says(
+        &bench.refuses(&["--dir", "d", "--compare", COUNT]),
+        &["keep their layout"],
+    );
+    assert_eq!(contents(&bench, "d"), before);
+}
