@@ -158,10 +158,12 @@ impl<'d> Engines<'d> {
 
 impl Instance {
     fn open(disk: &mut dyn Disk, engine: TableEngine, tuning: &EngineOptions) -> Result<Self> {
-        let options = EngineOptions {
+        let mut options = EngineOptions {
             file_prefix: file_prefix(engine),
             ..tuning.clone()
         };
+        // No replica reads the log, and old segments would count as space that tables use.
+        options.btree.log_kept_bytes = 0;
         let (engine, log) = match engine {
             TableEngine::Plain(kind) => (open_engine(kind, disk, &options)?.0, None),
             TableEngine::LoggedMemory => {
