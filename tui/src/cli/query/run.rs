@@ -57,8 +57,14 @@ impl Runner<'_> {
         database: &mut Database<'_>,
         scripts: &[Script],
     ) -> anyhow::Result<()> {
+        let mut has_printed = false;
         for script in scripts {
             for statement in script.statements() {
+                let prints = statement.is_query() || self.detail == Detail::Plans;
+                if prints && has_printed && self.arguments.format() == Format::Text {
+                    self.console.print("\n")?;
+                }
+                has_printed |= prints;
                 let change = self.statement(database, script, statement)?.change;
                 if let Some(change) = change.filter(|_| self.detail != Detail::Plans) {
                     self.note(&change);
