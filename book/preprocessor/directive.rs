@@ -35,6 +35,26 @@ pub enum Directive {
     Exercises(String),
     /// The reference table with the given name.
     Reference(String),
+    /// The output of the `seedbed query` command in the following code block.
+    Query(Query),
+    /// A figure of the sample warehouse.
+    Warehouse {
+        /// The figure's name.
+        name: String,
+        /// Phrases that the figure must contain.
+        shows: Vec<String>,
+    },
+}
+
+/// `{{#query [shows='TEXT']… [claim='A < B']… [chart=true]}}`
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Query {
+    /// Phrases that the output must contain.
+    pub shows: Vec<String>,
+    /// Inequalities between cells of the output's tables.
+    pub claims: Vec<String>,
+    /// Whether to add the chart of a comparison.
+    pub has_chart: bool,
 }
 
 /// `{{#guarantees SCENARIO seeds=N line='TEXT' way='TEXT' way='TEXT' …}}`
@@ -192,7 +212,7 @@ pub struct Lines {
 }
 
 /// The prefixes of this preprocessor's directives.
-pub(crate) const DIRECTIVES: [&str; 12] = [
+pub(crate) const DIRECTIVES: [&str; 14] = [
     "{{#run",
     "{{#show",
     "{{#screen",
@@ -205,6 +225,8 @@ pub(crate) const DIRECTIVES: [&str; 12] = [
     "{{#logs",
     "{{#exercises",
     "{{#reference",
+    "{{#query",
+    "{{#warehouse",
 ];
 
 /// Parses a line of a chapter. Returns `None` if it is not one of this preprocessor's directives.
@@ -234,6 +256,14 @@ fn parse_inner(inner: &str) -> Result<Directive, String> {
         "logs" => return only_argument(&name, words).map(Directive::Logs),
         "lattice" => return Ok(Directive::Lattice),
         "guarantees" => return parse_guarantees(words).map(Directive::Guarantees),
+        "warehouse" => {
+            let figure = words.next().unwrap_or_default();
+            let mut options = Options::default();
+            words.try_for_each(|word| options.read(&name, &["shows"], &word))?;
+            let (name, shows) = (figure, options.shows);
+            return Ok(Directive::Warehouse { name, shows });
+        }
+        "query" => return parse_query(words).map(Directive::Query),
         _ => {}
     }
     let scenario = words
@@ -330,6 +360,23 @@ fn parse_guarantees(words: impl Iterator<Item = String>) -> Result<Guarantees, S
     } else {
         Err("`guarantees` needs a scenario, seeds, and a way at least".into())
     }
+}
+
+fn parse_query(words: impl Iterator<Item = String>) -> Result<Query, String> {
+    let mut query = Query::default();
+    for word in words {
+        match word.split_once('=') {
+            Some(("shows", value)) => query.shows.push(value.into()),
+            Some(("claim", value)) => query.claims.push(value.into()),
+            Some(("chart", "true")) => query.has_chart = true,
+            _ => {
+                return Err(format!(
+                    "`query` does not take `{word}`: it takes shows, claim and chart=true"
+                ));
+            }
+        }
+    }
+    Ok(query)
 }
 
 #[derive(Default)]
@@ -582,7 +629,7 @@ mod tests {
             ),
             (
                 "{{#running ddia/5-3}}",
-                "unknown directive `running`: expected one of run, show, screen, lab, draw, compare, verdicts, lattice, guarantees, logs, exercises, reference",
+                "unknown directive `running`: expected one of run, show, screen, lab, draw, compare, verdicts, lattice, guarantees, logs, exercises, reference, query, warehouse",
             ),
             ("{{#run ddia/5-3 seed=x}}", "`x` is not a whole number"),
             (

@@ -3,7 +3,8 @@
 use crate::directive::{
     self, Compare, DIRECTIVES, Directive, Draw, Guarantees, Lines, Run, Screen,
 };
-use seedbed_scenarios::course;
+use crate::{query, warehouse};
+use seedbed::cli::course;
 use seedbed_scenarios::file::reference;
 use std::fmt;
 
@@ -63,10 +64,12 @@ impl fmt::Display for Problem {
 pub fn expand(text: &str, lab: &impl Lab) -> Result<String, Vec<Problem>> {
     let mut expanded = String::with_capacity(text.len());
     let mut problems = Vec::new();
-    for (index, line) in text.lines().enumerate() {
+    let mut lines = text.lines().enumerate();
+    while let Some((index, line)) = lines.next() {
+        let mut following = lines.by_ref().map(|(_, line)| line);
         let block = match directive::parse(line) {
             None => Ok(unescape(line)),
-            Some(parsed) => parsed.and_then(|directive| block(&directive, lab)),
+            Some(parsed) => parsed.and_then(|directive| block(&directive, &mut following, lab)),
         };
         match block {
             Ok(block) => {
@@ -94,7 +97,12 @@ fn unescape(line: &str) -> String {
     })
 }
 
-fn block(directive: &Directive, lab: &impl Lab) -> Result<String, String> {
+/// Expands a directive, which may consume some of the `following` lines.
+fn block<'a>(
+    directive: &Directive,
+    following: &mut impl Iterator<Item = &'a str>,
+    lab: &impl Lab,
+) -> Result<String, String> {
     match directive {
         Directive::Run(run) => {
             let report = lab.run(run)?;
@@ -121,6 +129,12 @@ fn block(directive: &Directive, lab: &impl Lab) -> Result<String, String> {
         }
         Directive::Reference(name) => reference::markdown(name)
             .ok_or_else(|| format!("no reference table is called `{name}`")),
+        Directive::Query(query) => query::expand(query, following),
+        Directive::Warehouse { name, shows } => {
+            let figure = warehouse::figure(name).map_err(|error| error.to_string())?;
+            require_phrases(&figure, shows)?;
+            Ok(figure)
+        }
         Directive::Verdicts(histories) => lab.verdicts(histories),
         Directive::Guarantees(asked) => lab.guarantees(asked),
         Directive::Logs(scenario) => lab.logs(scenario),
@@ -133,7 +147,7 @@ fn block(directive: &Directive, lab: &impl Lab) -> Result<String, String> {
 }
 
 /// Formats a command and its output as an element with the given CSS class.
-fn console(class: &str, command: &str, output: &str) -> String {
+pub(crate) fn console(class: &str, command: &str, output: &str) -> String {
     let output = output.trim_end();
     format!("<div class=\"report {class}\">\n\n```console\n$ {command}\n{output}\n```\n\n</div>\n")
 }
@@ -154,7 +168,7 @@ pub(crate) fn require_phrases(output: &str, phrases: &[String]) -> Result<(), St
 
 /// Formats a picture as a single HTML block. Blank lines are removed, because they would end the
 /// block in Markdown.
-fn html(svg: &str) -> String {
+pub(crate) fn html(svg: &str) -> String {
     let lines: Vec<&str> = svg.lines().filter(|line| !line.trim().is_empty()).collect();
     format!("<div>\n{}\n</div>\n", lines.join("\n"))
 }

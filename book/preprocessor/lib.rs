@@ -7,6 +7,7 @@
 //! `book/src/contributing/book.md` lists the directives.
 
 mod chapters;
+mod claim;
 mod directive;
 mod expand;
 mod figure;
@@ -15,10 +16,14 @@ mod lab;
 mod links;
 mod logs;
 mod pack;
+mod query;
 mod site;
+mod warehouse;
 
 pub use chapters::expand_book;
-pub use directive::{Change, Compare, Directive, Draw, Guarantees, Lines, Run, Screen, Show};
+pub use directive::{
+    Change, Compare, Directive, Draw, Guarantees, Lines, Query, Run, Screen, Show,
+};
 pub use expand::{Lab, Problem, ReportText, expand};
 pub use lab::Catalog;
 pub use site::build_site;

@@ -145,7 +145,7 @@ fn every_directive_of_the_book_can_be_expanded() {
 }
 
 #[test]
-fn every_page_of_the_course_has_a_lab() {
+fn every_page_of_the_course_has_a_lab_or_runs_queries() {
     let summary = fs::read_to_string(source().join("SUMMARY.md")).expect("a summary");
     let course = summary
         .split("\n# ")
@@ -156,7 +156,13 @@ fn every_page_of_the_course_has_a_lab() {
         .filter(|page| *page != "exercises.md")
     {
         let text = fs::read_to_string(source().join(page)).expect("a page");
-        assert!(text.contains("\n{{#lab "), "{page}");
+        // The database is not part of the browser's lab.
+        let directive = if page.starts_with("tables/") {
+            "query"
+        } else {
+            "lab"
+        };
+        assert!(text.contains(&format!("\n{{{{#{directive} ")), "{page}");
     }
 }
 
@@ -190,6 +196,32 @@ fn a_broken_expectation_fails_its_page() {
         ("lab ddia/5-3 set=hartbeat=7ms", "heartbeat"),
     ] {
         let problems = expand(directive).expect_err(directive);
+        assert_eq!(problems[0].line, 2);
+        assert!(problems[0].message.contains(message), "{problems:?}");
+    }
+}
+
+#[test]
+fn a_query_shows_its_output_and_fails_its_page_if_a_claim_is_wrong() {
+    let expand = |options: &str, command: &str| {
+        let page = format!("Text.\n{{{{#query {options}}}}}\n```sh\n{command}\n```\nMore.\n");
+        seedbed_book::expand(&page, &seedbed_book::Catalog)
+    };
+    let command = "seedbed query \\\n  \"SELECT 'a' AS name, 6 * 7 AS product\"";
+    let page = expand("shows=42 claim='41 < product[a]'", command).expect("a page");
+    assert!(page.contains(&format!("$ {command}\nname")), "{page}");
+    assert!(
+        !page.contains("```sh") && page.ends_with("More.\n"),
+        "{page}"
+    );
+    for (options, command, message) in [
+        ("shows=43", command, "expects `43`"),
+        ("claim='42 < product[a]'", command, "claims"),
+        ("chart=true", command, "only a comparison"),
+        ("", "seedbed query 'SELECT nothing'", "nothing"),
+        ("", "seedbed run ddia/5-3", "must begin"),
+    ] {
+        let problems = expand(options, command).expect_err(options);
         assert_eq!(problems[0].line, 2);
         assert!(problems[0].message.contains(message), "{problems:?}");
     }

@@ -3,6 +3,7 @@
 pub mod compare;
 pub mod directory;
 mod disk;
+pub mod exercises;
 pub mod load;
 pub mod render;
 pub mod sample;
@@ -12,3 +13,4 @@ pub use disk::{DISK_BYTES_DEFAULT, simulated_disk};
 pub use script::{Script, advice, diagnose};
 pub use seedbed_query as query;
 pub use seedbed_sim::Disk;
+pub use seedbed_text::near;

@@ -2,6 +2,7 @@
 //! need a compiler.
 
 use std::fs;
+use std::process::Command;
 
 use seedbed_scenarios::course::{EXERCISES, Exercise, Kind, lookup};
 use serde_json::Value;
@@ -175,6 +176,58 @@ fn answers_in_utf_16_with_crlf_pass() {
         hand_in(&bench, HOME, name, bytes);
     }
     bench.prints("check");
+}
+
+#[test]
+fn a_folder_with_earlier_work_gains_an_sql_exercise() {
+    let bench = bench();
+    hand_in(&bench, HOME, "2", solved("2"));
+    bench.prints("check");
+    let list = unwrapped(&bench.prints("list"));
+    assert!(list.contains("49 build read-repair") && list.contains("50 sql column-order"));
+    assert!(
+        bench
+            .refuses("start colum-order")
+            .contains("`column-order`")
+    );
+    assert!(
+        bench
+            .prints("start 50")
+            .contains("at most 250 rows examined")
+    );
+    assert!(bench.prints("hint 50").contains("Hint 1 of 2"));
+    assert!(bench.refuses("lab 50").contains("seedbed query"));
+
+    // The printed command shows the figure that the check reports.
+    let output = text(&bench.ends("check 50", 1).stdout);
+    let reason = unwrapped(&output);
+    let (_, excess) = reason.split_once("returns examines ").expect(&output);
+    let (examined, _) = excess.split_once(" rows, which is").expect(&output);
+    let (_, command) = output.split_once("Plans:").expect(&output);
+    let command = command.lines().next().expect("a command");
+    let mut plans = Command::new(env!("CARGO_BIN_EXE_seedbed"));
+    plans.args(command.split_whitespace().skip(1));
+    let plans = plans.current_dir(bench.path("")).output().expect("it runs");
+    let plans = unwrapped(&text(&plans.stdout));
+    assert!(plans.contains(&format!("total 1 {examined} ")), "{plans}");
+
+    let path = "seedbed-course/50-column-order/answer.sql";
+    bench.put(path, "\nCREATE INDEX a ON orders (statos);");
+    let told = bench.refuses("check 50");
+    assert!(
+        told.contains("answer.sql:2:") && told.contains("`status`"),
+        "{told}"
+    );
+    let solution = bench.prints("solution 50");
+    let solution = solution.split("\n\n").nth(1).expect("a statement");
+    let windows = format!("\u{feff}-- Mine\r\n{solution}\r\n");
+    let bytes: Vec<u8> = windows.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    fs::write(bench.path(path), bytes).expect("a file");
+    assert!(bench.prints("check 50").contains("course start 51"));
+    assert!(bench.prints("progress").contains("Passed 2 of"));
+    let csv = bench.prints("grade seedbed-course --exercises 50,51");
+    assert!(csv.contains(",50,column-order,sql,passed,"), "{csv}");
+    assert!(csv.contains(",51,covering-index,sql,missing,"), "{csv}");
 }
 
 fn rows(gradebook: &str) -> Vec<Value> {

@@ -211,7 +211,7 @@ fn label(design: &Design, indexes: &[String], all: &[Design]) -> String {
 }
 
 /// The sum of the hashes of some rows, which does not depend on their order.
-struct Digest(u64);
+pub(crate) struct Digest(pub(crate) u64);
 
 impl Sink for Digest {
     fn columns(&mut self, _: &[String]) {}

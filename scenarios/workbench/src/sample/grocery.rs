@@ -7,7 +7,7 @@
 use seedbed_query::Value;
 use seedbed_sim::{Seed, Stream};
 
-use super::{Sample, Tables};
+use super::{Sample, Tables, cycled, integer};
 
 pub(super) const SAMPLE: Sample = Sample {
     name: "grocery",
@@ -117,15 +117,6 @@ fn tables(sales: u64, seed: Seed) -> Tables {
         ("dim_promotion", numbered(PROMOTIONS, promotion)),
         ("fact_sales", Box::new(facts(sizes, seed))),
     ]
-}
-
-fn integer(number: u64) -> Value {
-    Value::Integer(number as i64)
-}
-
-/// Returns the item for a key that counts from 1, repeating the list as often as necessary.
-fn cycled<T: Copy>(items: &[T], key: u64) -> T {
-    items[((key - 1) % items.len() as u64) as usize]
 }
 
 impl Date {

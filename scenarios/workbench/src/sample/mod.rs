@@ -5,12 +5,14 @@
 //! file like `grocery.rs` and list it in [`CATALOG`].
 
 mod grocery;
+mod places;
+mod shop;
 
 use seedbed_query::{Database, Error, Result, Value};
 use seedbed_sim::Seed;
 
 /// All samples.
-pub const CATALOG: &[Sample] = &[grocery::SAMPLE];
+pub const CATALOG: &[Sample] = &[grocery::SAMPLE, places::SAMPLE, shop::SAMPLE];
 
 /// The rows of one table, each with a value for every column.
 pub type Generator = Box<dyn Iterator<Item = Vec<Value>>>;
@@ -89,4 +91,13 @@ impl Sample {
         }
         Ok(count)
     }
+}
+
+fn integer(number: u64) -> Value {
+    Value::Integer(number as i64)
+}
+
+/// Returns the item for a key that counts from 1, repeating the list as often as necessary.
+fn cycled<T: Copy>(items: &[T], key: u64) -> T {
+    items[((key - 1) % items.len() as u64) as usize]
 }

@@ -2,6 +2,7 @@
 //! linked separately.
 
 mod compare;
+mod exercises;
 mod load;
 mod render;
 mod samples;

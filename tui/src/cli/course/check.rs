@@ -2,8 +2,9 @@
 //! results.
 
 use anyhow::ensure;
-use seedbed_scenarios::course::{EXERCISES, Exercise, Grade, RunCount, Status};
+use seedbed_scenarios::course::{Grade, RunCount, Status};
 
+use super::exercise::{EXERCISES, Exercise, Source};
 use super::folder::Folder;
 use super::limits::Limits;
 use super::progress_file::Progress;
@@ -39,8 +40,8 @@ pub(super) fn check(
         let grade = grade_and_record(folder, exercise, limits)?;
         let heading = format!(
             "Exercise {} ({}): {}\n",
-            exercise.number(),
-            exercise.title(),
+            exercise.number,
+            exercise.title,
             grade.status.name()
         );
         match grade.status {
@@ -71,9 +72,9 @@ fn grade_and_record(folder: &Folder, exercise: &Exercise, limits: Limits) -> any
         bar.set_length(count.total as u64);
         bar.set_position(count.done as u64);
     };
-    let grade = match exercise.grade(file.answer(), &advance) {
-        Some(grade) => Ok(grade),
-        None => compile::grade(exercise, &file.text, limits, &advance),
+    let grade = match exercise.as_build() {
+        Some(build) => compile::grade(build, &file.text, limits, &advance),
+        None => Ok(exercise.grade(file.answer(), &advance)),
     };
     bar.finish_and_clear();
     let grade = grade?;
@@ -99,11 +100,14 @@ fn next_steps(folder: &Folder, exercise: &Exercise, grade: &Grade) -> String {
             format!("{} --at {}ms", command("lab"), moment.at_ms),
         ));
     }
+    if let Source::Sql(source) = exercise.source {
+        commands.push(("Plans:", replay::explain_command(folder, exercise, source)));
+    }
     if grade.status == Status::Passed {
         commands.push(("Explanation:", folder.command("solution", exercise)));
         commands.extend(
             EXERCISES
-                .get(exercise.number())
+                .get(exercise.number)
                 .map(|next| ("Next:", folder.command("start", next))),
         );
     } else {

@@ -6,9 +6,11 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, ensure};
-use seedbed_scenarios::course::{Answer, EXERCISES, Exercise};
+use seedbed_scenarios::course::Answer;
 use seedbed_scenarios::encoding;
 use seedbed_scenarios::report::shell_word;
+
+use super::exercise::{EXERCISES, Exercise};
 
 pub(super) const DEFAULT_NAME: &str = "seedbed-course";
 const PROGRESS_FILE: &str = "seedbed-progress.json";
@@ -84,8 +86,7 @@ impl Folder {
     }
 
     pub(super) fn answer_path(&self, exercise: &Exercise) -> PathBuf {
-        self.exercise_path(exercise)
-            .join(exercise.kind.answer_file())
+        self.exercise_path(exercise).join(exercise.answer_file)
     }
 
     pub(super) fn has_started(&self, exercise: &Exercise) -> bool {
@@ -120,7 +121,7 @@ impl Folder {
 
     /// Returns a command for an exercise in this folder, ready to paste into a shell.
     pub(super) fn command(&self, verb: &str, exercise: &Exercise) -> String {
-        let command = format!("seedbed course {verb} {}", exercise.number());
+        let command = format!("seedbed course {verb} {}", exercise.number);
         if !self.is_explicit {
             return command;
         }

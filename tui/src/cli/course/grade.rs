@@ -7,11 +7,12 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, ensure};
 use clap::{Args, ValueEnum};
-use seedbed_scenarios::course::{EXERCISES, Exercise, Grade, Kind, Status, lookup};
+use seedbed_scenarios::course::{Grade, Status};
 use seedbed_scenarios::visible;
 use serde::Serialize;
 
 use super::compile;
+use super::exercise::{EXERCISES, Exercise, lookup};
 use super::folder::{DEFAULT_NAME, Folder};
 use super::limits::{Ending, Limits};
 use crate::cli::arguments::wildcards;
@@ -71,9 +72,10 @@ pub(super) fn grade(options: &Options) -> anyhow::Result<()> {
         .iter()
         .map(|path| submission(path))
         .collect::<anyhow::Result<Vec<_>>>()?;
+    let selected: Vec<_> = options.exercises.iter().map(|it| it.number).collect();
     let exercises: Vec<_> = EXERCISES
         .iter()
-        .filter(|it| options.exercises.is_empty() || options.exercises.contains(it))
+        .filter(|it| selected.is_empty() || selected.contains(&it.number))
         .collect();
     let count = folders.len() * exercises.len();
     let bar = progress::bar(count as u64, 0);
@@ -82,9 +84,9 @@ pub(super) fn grade(options: &Options) -> anyhow::Result<()> {
         let grade = grade_isolated(&folders[index / exercises.len()], exercise, options.limits)?;
         bar.inc(1);
         Ok(Row {
-            exercise: exercise.number(),
+            exercise: exercise.number,
             name: exercise.slug,
-            kind: exercise.kind.name(),
+            kind: exercise.kind,
             status: grade.status,
             steps: grade.steps,
             reason: grade.reason,
@@ -115,9 +117,11 @@ pub(super) fn grade(options: &Options) -> anyhow::Result<()> {
 /// Grades one answer in the child process that [`grade_isolated`] starts.
 pub(super) fn grade_one(folder: &Folder, exercise: &Exercise) -> anyhow::Result<()> {
     let file = folder.read_answer(exercise)?;
-    let grade = exercise
-        .grade(file.answer(), &|_| {})
-        .context("a build exercise is not graded by simulation")?;
+    ensure!(
+        exercise.as_build().is_none(),
+        "a build exercise is not graded by simulation"
+    );
+    let grade = exercise.grade(file.answer(), &|_| {});
     print_exactly(&serde_json::to_string(&grade)?)
 }
 
@@ -147,8 +151,8 @@ fn grade_isolated(folder: &Folder, exercise: &Exercise, limits: Limits) -> anyho
         Ok(file) => file,
         Err(error) => return Ok(Grade::invalid(&format!("{error:#}"))),
     };
-    if exercise.kind == Kind::Build {
-        return compile::grade(exercise, &file.text, limits, &|_| {});
+    if let Some(build) = exercise.as_build() {
+        return compile::grade(build, &file.text, limits, &|_| {});
     }
     let mut command = limits.command(env::current_exe().context("can't find the seedbed program")?);
     command

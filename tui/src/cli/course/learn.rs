@@ -4,9 +4,9 @@
 use std::fs;
 
 use anyhow::Context;
-use seedbed_scenarios::course::{EXERCISES, Exercise, Kind};
 use serde_json::json;
 
+use super::exercise::{EXERCISES, Exercise};
 use super::folder::Folder;
 use super::progress_file::{Progress, Record};
 use crate::cli::arguments::Format;
@@ -18,11 +18,11 @@ pub(super) fn list(format: Format) -> anyhow::Result<()> {
             .iter()
             .map(|it| {
                 json!({
-                    "exercise": it.number(),
+                    "exercise": it.number,
                     "name": it.slug,
                     "topic": it.topic,
-                    "kind": it.kind.name(),
-                    "title": it.title(),
+                    "kind": it.kind,
+                    "title": it.title,
                 })
             })
             .collect();
@@ -37,10 +37,7 @@ pub(super) fn list(format: Format) -> anyhow::Result<()> {
         for it in topic {
             text += &format!(
                 "{:>4}  {:9}  {:21}  {}\n",
-                it.number(),
-                it.kind.name(),
-                it.slug,
-                it.title()
+                it.number, it.kind, it.slug, it.title
             );
         }
     }
@@ -92,24 +89,14 @@ pub(super) fn solution(folder: &Folder, exercise: &Exercise) -> anyhow::Result<(
     if folder.exists() {
         Progress::update(folder, exercise, |it| it.saw_solution = true)?;
     }
-    let action = match exercise.kind {
-        Kind::Predict | Kind::Build => "Write this in",
-        Kind::Configure => "Change these settings (`a.b` is the field `b` of the table `a`) in",
-        Kind::Find => "Add this to the original",
-    };
-    print(&format!(
-        "{action} {}:\n\n{}\n{}",
-        exercise.kind.answer_file(),
-        exercise.solution,
-        exercise.explanation
-    ))
+    print(&exercise.solution())
 }
 
 pub(super) fn progress(folder: &Folder) -> anyhow::Result<()> {
     let progress = Progress::load(folder)?;
     let mut text = String::new();
     let mut remaining = Vec::new();
-    for exercise in EXERCISES {
+    for exercise in &*EXERCISES {
         let record = progress.of(exercise);
         let is_current = folder
             .read_answer(exercise)
@@ -126,7 +113,7 @@ pub(super) fn progress(folder: &Folder) -> anyhow::Result<()> {
         };
         text += format!(
             "{:>4}  {:21}  {state:10}  {}",
-            exercise.number(),
+            exercise.number,
             exercise.slug,
             notes(&record)
         )

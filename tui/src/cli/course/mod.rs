@@ -1,5 +1,5 @@
 //! The `seedbed course` command. This module handles files and processes, and
-//! [`seedbed_scenarios::course`] decides the grades.
+//! [`seedbed_scenarios::course`] and [`seedbed_workbench::exercises`] decide the grades.
 //!
 //! ```text
 //! seedbed-course/              a learner's folder
@@ -12,6 +12,7 @@
 
 mod check;
 mod compile;
+mod exercise;
 mod folder;
 mod grade;
 mod learn;
@@ -23,9 +24,10 @@ use std::path::PathBuf;
 
 use anyhow::ensure;
 use clap::{Args, Subcommand};
-use seedbed_scenarios::course::{Exercise, lookup};
 use seedbed_sim::Span;
 
+pub use self::exercise::markdown;
+use self::exercise::{Exercise, lookup};
 use self::folder::Folder;
 use self::limits::Limits;
 use super::arguments::{Format, ReportLayout};

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use anyhow::{anyhow, ensure};
-use seedbed_scenarios::course::Exercise;
 use serde::{Deserialize, Serialize};
 
+use super::exercise::Exercise;
 use super::folder::{Folder, read_text};
 use crate::cli::output::OutputFile;
 

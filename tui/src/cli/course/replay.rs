@@ -3,15 +3,18 @@
 
 use std::io::{self, IsTerminal};
 
-use anyhow::ensure;
+use anyhow::{bail, ensure};
 use clap::Args;
-use seedbed_scenarios::course::{Exercise, Simulation, Variant, lookup};
+use seedbed_scenarios::course::{self, Simulation, Variant};
 use seedbed_scenarios::file::ScenarioErrors;
+use seedbed_scenarios::report::shell_word;
 use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::Keep;
 use seedbed_scenarios::sweep::replay_command;
 use seedbed_sim::Span;
+use seedbed_workbench::exercises as sql;
 
+use super::exercise::{Exercise, Source, lookup};
 use super::folder::Folder;
 use crate::cli::arguments::{ReportLayout, Seed};
 use crate::cli::exit::Exit;
@@ -59,6 +62,23 @@ pub(super) fn command(
     }
 }
 
+/// Returns the command that shows the plans and costs of an SQL exercise, which has no scenario to
+/// replay.
+pub(super) fn explain_command(
+    folder: &Folder,
+    exercise: &Exercise,
+    source: &sql::Exercise,
+) -> String {
+    let [answer, workload] = [sql::ANSWER_FILE, sql::WORKLOAD_FILE].map(|name| {
+        folder
+            .exercise_path(exercise)
+            .join(name)
+            .display()
+            .to_string()
+    });
+    source.explain_command(&shell_word(&answer), &shell_word(&workload))
+}
+
 pub(super) fn report(folder: &Folder, run: &Run, layout: ReportLayout) -> anyhow::Result<Exit> {
     let (simulation, seed) = (simulation(folder, run)?, run.seed.seed);
     let mut report = simulation.open(seed, Keep::Digest).narrated_report();
@@ -87,13 +107,28 @@ pub(super) fn lab(folder: &Folder, run: &Run, at: Option<Span>) -> anyhow::Resul
         io::stdin().is_terminal() && io::stdout().is_terminal(),
         "the lab needs a terminal; `seedbed course replay` works without one"
     );
-    explore::explore_exercise(run.exercise, simulation, run.seed.seed, at)
+    explore::explore_exercise(
+        scenario_exercise(folder, run)?,
+        simulation,
+        run.seed.seed,
+        at,
+    )
+}
+
+fn scenario_exercise(folder: &Folder, run: &Run) -> anyhow::Result<&'static course::Exercise> {
+    match run.exercise.source {
+        Source::Scenario(source) => Ok(source),
+        Source::Sql(source) => bail!(
+            "an SQL exercise has no scenario; to see its plans, run `{}`",
+            explain_command(folder, run.exercise, source)
+        ),
+    }
 }
 
 fn simulation(folder: &Folder, run: &Run) -> anyhow::Result<Simulation> {
     folder.require_started(run.exercise)?;
     let file = folder.read_answer(run.exercise)?;
-    run.exercise
+    scenario_exercise(folder, run)?
         .simulation(file.answer(), run.variant())
         .map_err(|error| match error.downcast::<ScenarioErrors>() {
             Ok(mistakes) => anyhow::Error::new(*mistakes),

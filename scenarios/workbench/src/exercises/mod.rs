@@ -1,0 +1,269 @@
+//! The exercises of the course whose answers are SQL, and the code that grades them.
+//!
+//! ```text
+//!   sample ─► answer.sql ─► are the sample's tables intact? ─► workload: rows and budgets
+//! ```
+//!
+//! An answer creates indexes, tables or views. The exercise's workload then runs from cold caches.
+//! Each of its statements can have a budget, and a reference query whose rows it must return. All
+//! of this happens twice: with the seed that `seedbed query` uses, so that the learner can
+//! reproduce every figure, and with a hidden seed, so that copied rows do not pass.
+//!
+//! Costs are counted on a simulated disk, so the same answer always gets the same grade. The grader
+//! never reads a solution.
+//!
+//! To add an exercise, write a file in `catalog/`, add it to the end of [`CATALOG`], and give it
+//! wrong answers in `tests/suite/exercises.rs`. Leave room in its budgets, so that they tell designs
+//! apart and still hold after a small change to the planner or a layout.
+
+mod catalog;
+mod grade;
+
+use std::fmt;
+
+use seedbed_query::{Cost, Layout, Options};
+
+pub use catalog::CATALOG;
+pub use grade::{Grade, Status};
+
+use crate::render::{bytes, counted};
+use crate::sample::Sample;
+
+/// The name of the file that the learner edits.
+pub const ANSWER_FILE: &str = "answer.sql";
+
+/// The name of the learner's copy of the workload.
+pub const WORKLOAD_FILE: &str = "workload.sql";
+
+/// An exercise whose answer is SQL.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Exercise {
+    /// The exercise's short name, such as `covering-index`.
+    pub slug: &'static str,
+    /// The chapter that the exercise belongs to.
+    pub topic: &'static str,
+    /// The title.
+    pub title: &'static str,
+    /// The first paragraph of the task.
+    pub summary: &'static str,
+    /// The hints. Each gives away more than the previous one.
+    pub hints: &'static [&'static str],
+    /// The initial contents of the answer file.
+    pub starter: &'static str,
+    /// An answer that passes.
+    pub solution: &'static str,
+    /// An explanation of why the solution passes.
+    pub explanation: &'static str,
+    /// The rest of the task.
+    details: &'static str,
+    data: Data,
+    workload: &'static [Step],
+}
+
+/// The tables that exist before the answer runs.
+#[derive(Debug)]
+struct Data {
+    sample: &'static str,
+    scale: u64,
+    layout: Layout,
+    /// The number of rows in a column block, if the sample is too small for the default.
+    block_rows: Option<usize>,
+}
+
+/// One statement of a workload.
+#[derive(Debug)]
+struct Step {
+    /// A noun phrase for the statement, such as `the monthly report`.
+    name: &'static str,
+    sql: &'static str,
+    /// A query of the sample's tables that gives the right rows, in any order.
+    reference: Option<&'static str>,
+    budget: Option<Budget>,
+}
+
+/// The most that a statement may cost.
+#[derive(Clone, Copy, Debug)]
+struct Budget {
+    measure: Measure,
+    limit: u64,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Measure {
+    Examined,
+    Read,
+    Written,
+}
+
+impl Exercise {
+    /// Returns the task in Markdown, followed by the rules that the grader applies.
+    pub fn instructions(&self) -> String {
+        let mut text = format!("# {}\n\n", self.title);
+        for paragraph in [self.summary, self.details] {
+            text += &format!("{}\n\n", wrapped(paragraph));
+        }
+        text += &wrapped(&format!(
+            "The check loads the sample `{}`, runs `{ANSWER_FILE}`, and then runs the statements \
+             of `{WORKLOAD_FILE}`, each from cold caches:",
+            self.data.sample
+        ));
+        text += "\n\n";
+        for (index, step) in self.workload.iter().enumerate() {
+            text += &format!("{}. {}\n", index + 1, step.heading());
+        }
+        let rules = "It repeats this on data from a hidden seed. Your answer must leave the rows \
+                     and columns of the sample's tables as they are, and use the default engine. \
+                     To see the plans and costs yourself, run this in the exercise's folder:";
+        format!(
+            "{text}\n{}\n\n    {}\n\nThe sample has these tables:\n\n```sql\n{}\n```\n",
+            wrapped(rules),
+            self.explain_command(ANSWER_FILE, WORKLOAD_FILE),
+            self.data.sample().schema
+        )
+    }
+
+    /// Returns the files that a learner starts with, as pairs of a name and the contents.
+    pub fn files(&self) -> Vec<(&'static str, String)> {
+        let mut workload = "-- The check uses its own copy of this file.\n".to_owned();
+        for (index, step) in self.workload.iter().enumerate() {
+            workload += &format!("\n-- {}. {}\n{};\n", index + 1, step.heading(), step.sql);
+        }
+        vec![
+            ("README.md", self.instructions()),
+            (WORKLOAD_FILE, workload),
+            (ANSWER_FILE, self.starter.to_owned()),
+        ]
+    }
+
+    /// Returns the command that shows the plans and costs that the grader measures. The arguments
+    /// are the paths of the two files, quoted for a shell.
+    pub fn explain_command(&self, answer: &str, workload: &str) -> String {
+        let Data { sample, scale, .. } = self.data;
+        let mut command = format!("seedbed query --sample {sample}={scale}");
+        if self.data.layout != Layout::default() {
+            command += &format!(" --layout {}", self.data.layout);
+        }
+        if let Some(rows) = self.data.block_rows {
+            command += &format!(" --block-rows {rows}");
+        }
+        format!("{command} --file {answer} --file {workload} --explain")
+    }
+}
+
+impl Data {
+    /// Returns a sample in the default layout.
+    const fn heap(sample: &'static str, scale: u64) -> Self {
+        Self {
+            sample,
+            scale,
+            layout: Layout::Heap,
+            block_rows: None,
+        }
+    }
+
+    fn sample(&self) -> &'static Sample {
+        crate::sample::find(self.sample).expect("an exercise names a sample")
+    }
+
+    fn options(&self) -> Options {
+        let mut options = Options::default();
+        options.layout = self.layout;
+        options.limits.block_rows = self.block_rows.unwrap_or(options.limits.block_rows);
+        options
+    }
+}
+
+impl Step {
+    const fn new(name: &'static str, sql: &'static str) -> Self {
+        Self {
+            name,
+            sql,
+            reference: None,
+            budget: None,
+        }
+    }
+
+    const fn same_as(mut self, reference: &'static str) -> Self {
+        self.reference = Some(reference);
+        self
+    }
+
+    const fn examines(self, rows: u64) -> Self {
+        self.within(Measure::Examined, rows)
+    }
+
+    const fn reads_kib(self, kib: u64) -> Self {
+        self.within(Measure::Read, kib << 10)
+    }
+
+    const fn writes_kib(self, kib: u64) -> Self {
+        self.within(Measure::Written, kib << 10)
+    }
+
+    const fn within(mut self, measure: Measure, limit: u64) -> Self {
+        self.budget = Some(Budget { measure, limit });
+        self
+    }
+
+    /// Returns the name and the requirements, such as `The report: at most 64.0 KiB read`.
+    fn heading(&self) -> String {
+        let rows = self.reference.map(|_| "the right rows".to_owned());
+        let budget = self.budget.map(|budget| format!("at most {budget}"));
+        let requirements: Vec<String> = rows.into_iter().chain(budget).collect();
+        if requirements.is_empty() {
+            self.title()
+        } else {
+            format!("{}: {}", self.title(), requirements.join(", with "))
+        }
+    }
+
+    fn title(&self) -> String {
+        let (first, rest) = self.name.split_at(1);
+        first.to_uppercase() + rest
+    }
+}
+
+impl Measure {
+    fn of(self, cost: &Cost) -> u64 {
+        match self {
+            Self::Examined => cost.rows_examined,
+            Self::Read => cost.read_bytes,
+            Self::Written => cost.written_bytes,
+        }
+    }
+
+    /// Formats an amount with its unit.
+    fn amount(self, amount: u64) -> String {
+        match self {
+            Self::Examined => counted(amount, "row"),
+            Self::Read | Self::Written => bytes(amount),
+        }
+    }
+
+    /// Returns the verb in the present tense, and its participle.
+    fn verb(self) -> (&'static str, &'static str) {
+        match self {
+            Self::Examined => ("examines", "examined"),
+            Self::Read => ("reads", "read"),
+            Self::Written => ("writes", "written"),
+        }
+    }
+}
+
+impl fmt::Display for Budget {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (_, participle) = self.measure.verb();
+        write!(f, "{} {participle}", self.measure.amount(self.limit))
+    }
+}
+
+/// The width to which tasks and plans are wrapped.
+const WIDTH: usize = 80;
+
+/// Wraps each line of a task, a hint or an explanation for a terminal.
+pub fn wrapped(text: &str) -> String {
+    let lines = text.lines();
+    let lines = lines.flat_map(|line| crate::render::grid::wrap(line, WIDTH));
+    lines.collect::<Vec<_>>().join("\n")
+}

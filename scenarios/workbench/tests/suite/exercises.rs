@@ -1,0 +1,217 @@
+//! Every solution must pass, and every starter and wrong answer must fail for the expected reason.
+
+use seedbed_sim::Seed;
+use seedbed_workbench::exercises::{CATALOG, Exercise, Status};
+use seedbed_workbench::query::{Database, Options, Value};
+use seedbed_workbench::{DISK_BYTES_DEFAULT, sample, simulated_disk};
+
+fn exercise(slug: &str) -> &'static Exercise {
+    CATALOG.iter().find(|it| it.slug == slug).expect(slug)
+}
+
+#[track_caller]
+fn assert_grade(slug: &str, answer: &str, status: Status, reason: &str) {
+    let grade = exercise(slug).grade("answer.sql", answer);
+    assert!(
+        grade.status == status && grade.reason.contains(reason),
+        "expected {status:?} and {reason:?} for\n{answer}\n{:?}: {}\n{}",
+        grade.status,
+        grade.reason,
+        grade.details
+    );
+}
+
+/// Grades the solution, the starter, and wrong answers. Each wrong answer is a text in the solution,
+/// its replacement, and the reason why the result fails.
+#[track_caller]
+fn check(slug: &str, starter_reason: &str, wrong: &[(&str, &str, &str)]) {
+    let Exercise {
+        solution, starter, ..
+    } = exercise(slug);
+    assert_grade(slug, solution, Status::Passed, "");
+    assert_grade(slug, starter, Status::Failed, starter_reason);
+    for (right, mistake, reason) in wrong {
+        assert_eq!(solution.matches(right).count(), 1, "{right}");
+        let answer = solution.replace(right, mistake);
+        assert_grade(slug, &answer, Status::Failed, reason);
+    }
+}
+
+/// The numbers of the exercises depend on this order. Each has a test below.
+#[test]
+fn the_exercises_keep_their_order() {
+    let slugs: Vec<&str> = CATALOG.iter().map(|it| it.slug).collect();
+    assert_eq!(
+        slugs.join(" "),
+        "column-order covering-index index-budget bounding-box text-search etl star-query \
+         sort-key live-cube"
+    );
+}
+
+#[test]
+fn the_column_with_the_equality_goes_first() {
+    check(
+        "column-order",
+        "over its budget of 250 rows",
+        &[("(status, placed)", "(status)", "returns examines")],
+    );
+}
+
+#[test]
+fn a_covering_index_holds_only_what_the_query_needs() {
+    check(
+        "covering-index",
+        "product page reads",
+        &[
+            ("(placed, ", "(", "product page reads"),
+            ("(placed, ", "(placed, status, ", "update writes"),
+        ],
+    );
+}
+
+#[test]
+fn unused_indexes_exceed_the_budget_for_writes() {
+    let extra = "(customer_id); CREATE INDEX a ON orders (product_id); \
+                 CREATE INDEX b ON orders (total_cents)";
+    check(
+        "index-budget",
+        "parcel lookup reads",
+        &[
+            ("(customer_id)", extra, "new orders writes"),
+            (
+                "(customer_id)",
+                "(product_id, customer_id)",
+                "history reads",
+            ),
+        ],
+    );
+}
+
+#[test]
+fn a_rectangle_needs_a_spatial_index() {
+    let both = "(latitude, longitude); CREATE INDEX b ON places (longitude, latitude)";
+    check(
+        "bounding-box",
+        "square examines",
+        &[(
+            "USING zorder (latitude, longitude)",
+            both,
+            "square examines",
+        )],
+    );
+    let tree = exercise("bounding-box").solution.replace("zorder", "rtree");
+    assert_grade("bounding-box", &tree, Status::Passed, "");
+}
+
+#[test]
+fn a_search_must_be_fuzzy_indexed_and_current() {
+    check(
+        "text-search",
+        "search returns",
+        &[
+            ("~1", "", "search returns"),
+            ("USING text ", "", "search examines"),
+            ("CREATE VIEW", "CREATE TABLE", "search returns"),
+        ],
+    );
+}
+
+#[test]
+fn a_load_must_clean_the_rows_and_use_columns() {
+    check(
+        "etl",
+        "listing returns",
+        &[
+            ("upper(c.country)", "c.country", "wrong values"),
+            (", 'returned'", "", "rows instead of"),
+            ("'columns'", "'heap'", "country reads"),
+            ("AS day", "AS placed", "no column `day`"),
+        ],
+    );
+}
+
+#[test]
+fn a_star_query_must_keep_sales_without_a_promotion() {
+    check(
+        "star-query",
+        "report returns",
+        &[
+            ("LEFT JOIN", "JOIN", "rows instead of"),
+            ("sum(f.quantity)", "count(*)", "wrong values"),
+        ],
+    );
+}
+
+#[test]
+fn one_sort_key_serves_one_report() {
+    let only_sorted = "'store_sk, product_sk') AS SELECT * FROM fact_sales; --";
+    check(
+        "sort-key",
+        "store report reads",
+        &[
+            (
+                "'store_sk') AS SELECT * FROM fact_sales;\n",
+                only_sorted,
+                "product report reads",
+            ),
+            (
+                "fact_sales;",
+                "fact_sales WHERE store_sk = 3 OR product_sk = 31;",
+                "listing returns",
+            ),
+        ],
+    );
+}
+
+#[test]
+fn a_cube_must_be_small_and_kept_on_write() {
+    check(
+        "live-cube",
+        "by store reads",
+        &[
+            (" WITH (refresh = 'write')", "", "wrong values"),
+            ("GROUP BY", "GROUP BY date_key,", "over its budget"),
+        ],
+    );
+}
+
+#[test]
+fn copied_rows_fail_at_the_hidden_seed() {
+    let mut disk = simulated_disk(DISK_BYTES_DEFAULT);
+    let mut database = Database::open(&mut disk, Options::default()).unwrap();
+    let grocery = sample::find("grocery").unwrap();
+    grocery
+        .load(&mut database, 3_000, Seed(1), &mut |_| {})
+        .unwrap();
+    database.execute(exercise("star-query").solution).unwrap();
+    let rows = database.execute("SELECT * FROM weekend_sales").unwrap();
+    let mut answer = "CREATE TABLE weekend_sales (state TEXT, ad_type TEXT, units INT);".to_owned();
+    for row in rows.rows {
+        let values: Vec<String> = row.iter().map(Value::literal).collect();
+        answer += &format!("INSERT INTO weekend_sales VALUES ({});", values.join(", "));
+    }
+    assert_grade("star-query", &answer, Status::Failed, "another seed");
+}
+
+#[test]
+fn an_answer_cannot_avoid_the_work() {
+    for (answer, reason) in [
+        ("DELETE FROM fact_sales", "changes the table `fact_sales`"),
+        ("UPDATE dim_store SET state = 'WA'", "changes the table"),
+        ("DROP TABLE dim_date", "changes the table `dim_date`"),
+        (
+            "CREATE TABLE weekend_sales WITH (engine = 'memory') AS SELECT 1 AS units",
+            "uses the engine memory",
+        ),
+        ("\nCREATE VEIW v", "answer.sql:2:"),
+    ] {
+        assert_grade("star-query", answer, Status::Invalid, reason);
+    }
+    assert_grade("star-query", "", Status::Failed, "no table `weekend_sales`");
+}
+
+#[test]
+fn a_runaway_answer_is_stopped() {
+    let answer = "SELECT count(*) FROM fact_sales a, fact_sales b, dim_date c";
+    assert_grade("star-query", answer, Status::OverLimit, "far too many rows");
+}

@@ -1,0 +1,181 @@
+//! One numbered list of the exercises about scenarios and those about SQL. They are in separate
+//! crates so that the browser's lab does not link the database.
+
+use std::sync::LazyLock;
+
+use seedbed_scenarios::course::{self, Answer, Grade, Kind, RunCount, Status};
+use seedbed_workbench::exercises::{self as sql, wrapped};
+use seedbed_workbench::near::{nearest, quoted};
+
+/// The number of exercises that come before those about SQL.
+const SQL_POSITION: usize = 49;
+
+/// All exercises, in the order of their numbers.
+pub(super) static EXERCISES: LazyLock<Vec<Exercise>> = LazyLock::new(|| {
+    let (earlier, later) = course::EXERCISES.split_at(SQL_POSITION);
+    let sources = (earlier.iter().map(Source::Scenario))
+        .chain(sql::CATALOG.iter().map(Source::Sql))
+        .chain(later.iter().map(Source::Scenario));
+    (1..).zip(sources).map(Exercise::new).collect()
+});
+
+/// An exercise of either crate.
+#[derive(Debug)]
+pub(super) struct Exercise {
+    pub(super) number: usize,
+    pub(super) slug: &'static str,
+    pub(super) topic: &'static str,
+    pub(super) title: &'static str,
+    /// The name of the kind of task.
+    pub(super) kind: &'static str,
+    /// The path of the file that the learner edits, relative to the exercise's folder.
+    pub(super) answer_file: &'static str,
+    pub(super) source: Source,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Source {
+    Scenario(&'static course::Exercise),
+    Sql(&'static sql::Exercise),
+}
+
+/// Finds an exercise by its number, its slug or the name of its folder.
+pub(super) fn lookup(given: &str) -> Result<&'static Exercise, String> {
+    let name = given.trim_end_matches(['/', '\\']);
+    let is_named =
+        |it: &&Exercise| name.parse() == Ok(it.number) || name == it.slug || name == it.folder();
+    EXERCISES.iter().find(is_named).ok_or_else(|| {
+        let help = match nearest(name, EXERCISES.iter().map(|it| it.slug)) {
+            Some(slug) => format!("did you mean `{slug}`?"),
+            None => format!(
+                "expected a number from 1 to {}, as `seedbed course list` shows",
+                EXERCISES.len()
+            ),
+        };
+        format!("there is no exercise {}; {help}", quoted(given))
+    })
+}
+
+/// Lists the exercises of a topic as Markdown for the book, or returns `None` if there is no such
+/// topic.
+pub fn markdown(topic: &str) -> Option<String> {
+    let exercises: Vec<_> = EXERCISES.iter().filter(|it| it.topic == topic).collect();
+    let first = exercises.first()?.number;
+    let mut text = String::new();
+    for it in exercises {
+        let summary = match it.source {
+            Source::Scenario(source) => source.summary(),
+            Source::Sql(source) => source.summary.to_owned(),
+        };
+        text += &format!(
+            "- **Exercise {}: {}** (*{}*). {summary}\n",
+            it.number, it.title, it.kind
+        );
+    }
+    Some(format!(
+        "{text}\nRun `seedbed course start {first}` to begin and `seedbed course check {first}` to check your answer.\n"
+    ))
+}
+
+impl Exercise {
+    fn new((number, source): (usize, Source)) -> Self {
+        match source {
+            Source::Scenario(it) => Self {
+                number,
+                slug: it.slug,
+                topic: it.topic,
+                title: it.title(),
+                kind: it.kind.name(),
+                answer_file: it.kind.answer_file(),
+                source,
+            },
+            Source::Sql(it) => Self {
+                number,
+                slug: it.slug,
+                topic: it.topic,
+                title: it.title,
+                kind: "sql",
+                answer_file: sql::ANSWER_FILE,
+                source,
+            },
+        }
+    }
+
+    /// Returns the name of the exercise's folder, such as `01-lost-reply`.
+    pub(super) fn folder(&self) -> String {
+        format!("{:02}-{}", self.number, self.slug)
+    }
+
+    pub(super) fn instructions(&self) -> String {
+        match self.source {
+            Source::Scenario(it) => it.instructions(),
+            Source::Sql(it) => it.instructions(),
+        }
+    }
+
+    /// Returns the path and the contents of each file that a learner starts with.
+    pub(super) fn files(&self) -> Vec<(&'static str, String)> {
+        match self.source {
+            Source::Scenario(it) => it.files(),
+            Source::Sql(it) => it.files(),
+        }
+    }
+
+    pub(super) fn hints(&self) -> Vec<String> {
+        match self.source {
+            Source::Scenario(it) => it.hints(),
+            Source::Sql(it) => it.hints.iter().copied().map(wrapped).collect(),
+        }
+    }
+
+    /// Returns a solution, with where to write it and why it is correct.
+    pub(super) fn solution(&self) -> String {
+        let write = "Write this in";
+        let (action, solution, explanation) = match self.source {
+            Source::Scenario(it) => {
+                let action = match it.kind {
+                    Kind::Predict | Kind::Build => write,
+                    Kind::Configure => {
+                        "Change these settings (`a.b` is the field `b` of the table `a`) in"
+                    }
+                    Kind::Find => "Add this to the original",
+                };
+                (action, it.solution, it.explanation.to_owned())
+            }
+            Source::Sql(it) => (write, it.solution, wrapped(it.explanation) + "\n"),
+        };
+        format!(
+            "{action} {}:\n\n{solution}\n{explanation}",
+            self.answer_file
+        )
+    }
+
+    /// Returns the exercise's source if its answer is Rust code, which needs a compiler.
+    pub(super) fn as_build(&self) -> Option<&'static course::Exercise> {
+        match self.source {
+            Source::Scenario(it) if it.kind == Kind::Build => Some(it),
+            _ => None,
+        }
+    }
+
+    /// Grades an answer in this process.
+    ///
+    /// # Panics
+    /// Panics if this is a build exercise.
+    pub(super) fn grade(&self, answer: Answer<'_>, progress: &dyn Fn(RunCount)) -> Grade {
+        let grade = match self.source {
+            Source::Scenario(it) => return it.grade(answer, progress).expect("no Rust code"),
+            Source::Sql(it) => it.grade(answer.file, answer.text),
+        };
+        let status = match grade.status {
+            sql::Status::Passed => Status::Passed,
+            sql::Status::Invalid => Status::Invalid,
+            sql::Status::OverLimit => Status::OverLimit,
+            _ => Status::Failed,
+        };
+        Grade {
+            story: grade.details,
+            ..Grade::new(status, grade.reason)
+        }
+    }
+}
