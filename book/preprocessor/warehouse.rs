@@ -18,7 +18,7 @@ pub(crate) fn figure(name: &str) -> anyhow::Result<String> {
         "star" => (star, 5_000),
         "columns" => (columns, 5_000),
         "encodings" => (encoding_sizes, 5_000),
-        "cube" => (cube, 60_000),
+        "cube" => (cube, 20_000),
         _ => bail!(
             "no figure is called `{name}`: expected star, columns, encodings, bitmaps or cube"
         ),

@@ -5,7 +5,7 @@ pub(super) const EXERCISE: Exercise = Exercise {
     topic: "search",
     title: "Index a map",
     summary: "\
-        A map counts the places in the rectangle that it shows. Make that cheap for rectangles \
+        A map lists the places in the rectangle that it shows. Make that cheap for rectangles \
         of any shape.",
     details: "\
         The concatenated index in the answer file suits only one of the three rectangles.",
@@ -14,24 +14,24 @@ pub(super) const EXERCISE: Exercise = Exercise {
         Step::new(
             "the square",
             "\
-SELECT count(*) FROM places
-WHERE latitude BETWEEN 51.4 AND 51.6 AND longitude BETWEEN -0.4 AND -0.2",
+SELECT id, kind FROM places
+WHERE latitude BETWEEN 51.4 AND 51.48 AND longitude BETWEEN -0.4 AND -0.32",
         )
-        .examines(700),
+        .examines(350),
         Step::new(
             "the wide rectangle",
             "\
-SELECT count(*) FROM places
-WHERE latitude BETWEEN 51.7 AND 51.75 AND longitude BETWEEN -0.5 AND -0.1",
+SELECT id, kind FROM places
+WHERE latitude BETWEEN 51.7 AND 51.71 AND longitude BETWEEN -0.5 AND -0.2",
         )
-        .examines(700),
+        .examines(350),
         Step::new(
             "the tall rectangle",
             "\
-SELECT count(*) FROM places
-WHERE latitude BETWEEN 51.2 AND 51.6 AND longitude BETWEEN 0.2 AND 0.25",
+SELECT id, kind FROM places
+WHERE latitude BETWEEN 51.2 AND 51.5 AND longitude BETWEEN 0.2 AND 0.21",
         )
-        .examines(700),
+        .examines(350),
     ],
     starter: "CREATE INDEX by_position ON places (latitude, longitude);\n",
     hints: &[

@@ -24,12 +24,12 @@ pub(super) const EXERCISE: Exercise = Exercise {
             "the store report",
             "SELECT sum(quantity * discount_price) FROM sales WHERE store_sk = 3",
         )
-        .reads_kib(48),
+        .reads_kib(60),
         Step::new(
             "the product report",
             "SELECT sum(quantity * discount_price) FROM sales WHERE product_sk = 31",
         )
-        .reads_kib(48),
+        .reads_kib(60),
     ],
     starter: "CREATE TABLE sales WITH (layout = 'columns') AS SELECT * FROM fact_sales;\n",
     hints: &[
