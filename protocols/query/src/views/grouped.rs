@@ -70,8 +70,8 @@ impl GroupedQuery {
         replace(&mut input, table, rows).then_some(input)
     }
 
-    /// Returns the plan that computes the visible columns, in order, from the keys and aggregates of
-    /// some groups.
+    /// Returns the plan that computes the visible columns, in order, from the keys and aggregates
+    /// of some groups.
     pub(super) fn output_for(&self, groups: Vec<Vec<Expr>>) -> Plan {
         let groups = Plan::Values {
             columns: self.input.outputs(),

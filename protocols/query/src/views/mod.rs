@@ -10,8 +10,9 @@
 //!
 //! If each table appears once, the input distributes over a change: running it on the changed rows
 //! alone gives exactly the rows that it gains or loses. These rows are added to or subtracted from
-//! the totals of their groups (`delta.rs`), and the output is recomputed for those groups. A minimum
-//! or a maximum cannot be kept this way, because deleting it requires the group's other rows.
+//! the totals of their groups (`delta.rs`), and the output is recomputed for those groups. A
+//! minimum or a maximum cannot be kept this way, because deleting it requires the group's other
+//! rows.
 //!
 //! Two hidden columns follow the visible ones:
 //!

@@ -45,7 +45,8 @@ fn storage(database: &mut Database<'_>, table: &str) -> ColumnStorage {
     database.column_storage(table).unwrap().remove(0)
 }
 
-/// Returns the number of blocks that a query reads of `day`, `product`, `cents` and the row numbers.
+/// Returns the number of blocks that a query reads of `day`, `product`, `cents` and the row
+/// numbers.
 fn blocks_read(database: &mut Database<'_>, query: &str) -> Vec<usize> {
     database.start_cold().unwrap();
     database.execute(query).unwrap();
@@ -170,6 +171,51 @@ fn a_load_in_sort_order_writes_each_block_once() {
     let report = load_sales(&mut database, 0..2000);
     assert_eq!(storage(&mut database, "sales").runs, 1);
     assert_eq!(report.cost.rows_examined, 0);
+}
+
+#[test]
+fn blocks_of_the_default_size_are_filtered_and_changed_across_batches() {
+    let mut disk = disk();
+    let mut database = Database::open(&mut disk, Options::default()).unwrap();
+    load_sales(&mut database, (0..20_000).rev());
+    run(&mut database, "DELETE FROM sales WHERE product IN (2, 4)");
+    run(
+        &mut database,
+        "UPDATE sales SET cents = NULL WHERE cents >= 30 OR day < 5000",
+    );
+    let kept = (0..20_000_i64).filter(|day| ![2, 4].contains(&(day * 14 % 100)));
+    let (cheap, others): (Vec<_>, Vec<_>) =
+        kept.partition(|&day| day * 31 % 997 < 30 && day >= 5000);
+    for (condition, days) in [("cents < 30", cheap), ("cents IS NULL", others)] {
+        let query = format!("SELECT sum(day) FROM sales WHERE day > 99 AND {condition}");
+        let expected: i64 = days.iter().filter(|&&day| day > 99).sum();
+        assert_eq!(integer(&mut database, &query), expected, "{condition}");
+    }
+    let columns = storage(&mut database, "sales").columns;
+    // The first block's long run of NULL makes all of its run lengths wide, which favours bitmaps.
+    let cents = columns.iter().filter(|it| it.column == "cents");
+    let encodings: Vec<_> = cents.map(|it| it.encoding).collect();
+    assert_eq!(encodings, [Encoding::RunLength, Encoding::Bitmaps]);
+}
+
+#[test]
+fn a_sort_key_that_is_too_long_is_refused() {
+    let mut disk = disk();
+    let mut database = Database::open(&mut disk, Options::default()).unwrap();
+    let columns = vec![Column::new("title", Type::Text)];
+    let mut table = Table::new("pages", columns, Layout::Columns, database.options().engine);
+    table.sort_key = vec![0];
+    let mut load = |bytes: usize| {
+        let row = Ok::<_, Error>(vec![Value::text(&"x".repeat(bytes))]);
+        database.load(&table, &mut [row].into_iter())
+    };
+    load(49_990).unwrap();
+    assert!(load(50_001).unwrap_err().message.contains("sort key"));
+    run(&mut database, "VACUUM pages");
+    assert_eq!(
+        integer(&mut database, "SELECT length(title) FROM pages"),
+        49_990
+    );
 }
 
 #[test]

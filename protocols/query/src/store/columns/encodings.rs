@@ -107,9 +107,10 @@ impl Encoding {
         }
     }
 
-    /// Returns the encoding that a block with these values gets. It is the smallest one, except that
-    /// plain and bit-packed values, which are the fastest to read, are kept unless another encoding
-    /// saves a fifth. An encoding is not tried if too few values repeat for it to be useful.
+    /// Returns the encoding that a block with these values gets. It is the smallest one, except
+    /// that plain and bit-packed values, which are the fastest to read, are kept unless another
+    /// encoding saves a fifth. An encoding is not tried if too few values repeat for it to be
+    /// useful.
     pub fn best_for(values: &[Value]) -> Self {
         Encoder::new(&vector(values)).best().0
     }

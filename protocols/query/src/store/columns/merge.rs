@@ -69,7 +69,11 @@ pub(super) fn merge_runs(
         let is_apart = highest_key < block.first_key
             && (blocks.peek()).is_none_or(|next| block.last_key < next.first_key);
         highest_key = highest_key.max(block.last_key.clone());
-        if is_apart && block.rows == full && block.deleted.count() == 0 && pool.len % full == 0 {
+        if is_apart
+            && block.rows == full
+            && block.deleted.count() == 0
+            && pool.len.is_multiple_of(full)
+        {
             // Rewriting this block would reproduce it, so only its entry moves.
             output.drain(kv, &mut pool, None)?;
             output.adopt(kv, block)?;

@@ -105,8 +105,8 @@ impl ColumnScan {
         Ok(None)
     }
 
-    /// Computes the AND of the filters. It reads the smallest chunk first, and no further chunk once
-    /// no row is left.
+    /// Computes the AND of the filters. It reads the smallest chunk first, and no further chunk
+    /// once no row is left.
     fn select(&self, kv: &mut Kv<'_>, entry: Block) -> Result<Selection> {
         let summary = |position: usize| entry.summaries.get(position);
         let mut filters: Vec<_> = self.filters.iter().collect();

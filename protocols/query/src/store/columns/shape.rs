@@ -156,8 +156,8 @@ impl Shape {
         directory + columns + share * estimator.rows() * ROW_COST
     }
 
-    /// Estimates fetching scattered rows. Each one needs a whole chunk of each wanted column, and of
-    /// each column of the key.
+    /// Estimates fetching scattered rows. Each one needs a whole chunk of each wanted column, and
+    /// of each column of the key.
     pub(super) fn fetch_cost(
         &self,
         estimator: &Estimator<'_>,

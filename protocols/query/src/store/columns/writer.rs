@@ -2,7 +2,7 @@
 
 use std::mem;
 
-use super::directory::Header;
+use super::directory::{Header, Run};
 use super::merge::{self, BLOCK_TEXT_BYTES, RowPool};
 use super::scan::ENTRIES_PER_READ;
 use super::shape::{Shape, block_rows};
@@ -59,13 +59,14 @@ impl Writer {
 
     fn add_row(&mut self, kv: &mut Kv<'_>, row: Vec<Value>) -> Result<()> {
         let parts = self.shape.key.iter();
-        if parts.map(|part| row[part.0].size_bytes()).sum::<usize>() > KEY_BYTES_MAX {
+        let key_bytes: usize = parts.map(|part| row::size_bytes(&row[part.0])).sum();
+        if key_bytes > KEY_BYTES_MAX {
             let expected = format!("at most {KEY_BYTES_MAX} bytes");
             return Err(Error::new("the sort key of a row is too long").expected(expected));
         }
         self.added.push(row);
         // A run of whole blocks is not rewritten by a merge if the rows arrive in order.
-        let has_whole_blocks = self.added.len % block_rows(&kv.limits) == 0;
+        let has_whole_blocks = self.added.len.is_multiple_of(block_rows(&kv.limits));
         let allowance = if has_whole_blocks {
             0
         } else {
@@ -178,7 +179,7 @@ impl Writer {
             .iter()
             .position(|run| run.deleted_rows > run.live_rows());
         let mut start = (runs.len() - self.levels.len()).min(sparse.unwrap_or(usize::MAX));
-        let mut rows: usize = runs[start..].iter().map(|run| run.live_rows()).sum();
+        let mut rows: usize = runs[start..].iter().map(Run::live_rows).sum();
         while start > 0 && runs[start - 1].live_rows() <= 2 * rows {
             start -= 1;
             rows += runs[start].live_rows();
