@@ -11,6 +11,9 @@ use super::reader::{Chunks, File, text_of};
 const SAMPLE_ROWS: usize = 100;
 const SAMPLE_BYTES: usize = 1 << 20;
 
+/// The number of rows of any kind that may precede an empty row above the header.
+const PREAMBLE_ROWS_MAX: usize = 10;
+
 /// The separators, from the one that is least likely to occur within a value.
 const SEPARATORS: [Separator; 4] = [
     Separator::Tab,
@@ -56,10 +59,9 @@ pub(super) fn find(file: File<'_>, usual: Separator) -> Result<Header, Box<Diagn
         }
     }
     let ((score, _), separator, shapes) = best.expect("one separator is tried");
-    let titles = if score.is_some() {
-        count_titles(&shapes)
-    } else {
-        0
+    let titles = match score {
+        Some(_) => count_titles(&shapes),
+        None => usize::from(has_title_above_one_column(&shapes)),
     };
     let first = usize::from(declared.is_some());
     Ok(Header {
@@ -141,17 +143,36 @@ fn score(shapes: &[Shape]) -> Option<(usize, bool)> {
 /// Returns the number of rows above the header, such as a title or the date of an export.
 fn count_titles(shapes: &[Shape]) -> usize {
     let width = shapes.iter().map(|shape| shape.filled).max().unwrap_or(0);
+    let is_apart = |count: usize| shapes[count - 1].position + 1 < shapes[count].position;
+    // Narrower rows of any kind may be set off by an empty row.
+    let narrow = shapes.iter().take_while(|it| it.filled < width).count();
+    if (1..=PREAMBLE_ROWS_MAX).contains(&narrow) && is_apart(narrow) && shapes[narrow].numbers == 0
+    {
+        let has_data = shapes[1..narrow].iter().any(|it| is_number(&it.first));
+        if !has_data && !shapes[0].first.is_empty() {
+            return narrow;
+        }
+    }
     let is_title = |shape: &&Shape| {
-        let is_comment = shape.first.starts_with("# ") && shape.filled < width;
-        let is_sparse = shape.filled == 1 && width > 1 || shape.filled * 2 < width;
-        is_comment || is_sparse && !shape.first.is_empty()
+        let is_remark = shape.first.starts_with("# ") || shape.first.ends_with(':');
+        let is_sparse = shape.filled == 1 || shape.filled * 2 < width && shape.fields >= width;
+        shape.filled < width && !shape.first.is_empty() && (is_remark || is_sparse)
     };
     let count = shapes.iter().take_while(is_title).count();
     let (Some(title), Some(header)) = (shapes[..count].last(), shapes.get(count)) else {
         return 0;
     };
     // A row with numbers is more likely to be data, but headings can be years.
-    let is_apart = title.fields == 1 || title.position + 1 < header.position;
-    let is_header = header.numbers == 0 || is_apart && !is_number(&header.first);
-    if is_header { count } else { 0 }
+    let allows_years = (title.fields == 1 || is_apart(count)) && !is_number(&header.first);
+    if header.numbers == 0 || allows_years {
+        count
+    } else {
+        0
+    }
+}
+
+/// Returns whether a table with one column begins with a title, an empty row, a heading and a number.
+fn has_title_above_one_column(shapes: &[Shape]) -> bool {
+    matches!(shapes, [title, header, row, ..]
+        if title.position + 1 < header.position && header.numbers == 0 && row.numbers > 0)
 }

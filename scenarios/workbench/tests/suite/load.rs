@@ -79,6 +79,8 @@ fn a_file_as_people_save_it_is_read_like_a_clean_one() {
         format!("Sales report\n{CLEAN}"),
         format!("Sales report,,\n,,\n{CLEAN}"),
         format!("# Exported: 2024-01-01\n# Source: till 1, till 2\n{CLEAN}"),
+        format!("Report,,\nExported,2024-01-01,\n,,\n{CLEAN}"),
+        format!("Exported:,2024-01-01\n{CLEAN}"),
         semicolons.to_owned(),
         semicolons.replace("1234", "1.234"),
         semicolons.replace("1234", "1\u{a0}234"),
@@ -206,6 +208,8 @@ fn every_column_and_table_gets_a_usable_name() {
         load("", "Report\n\nland,2019,2020\nx,1,2\n").rows,
         "'x' 1 2"
     );
+    assert_eq!(load("", "Report\n\nv\n1\n").columns, "v INTEGER");
+    assert_eq!(load("", ",a\n\nx,y\n").rows, "'x' 'y'");
     assert_eq!(load("", "a,b\n").columns, "a TEXT, b TEXT");
     for (stem, name) in [
         ("Sales 2024 (1)", "Sales_2024_1"),
@@ -256,6 +260,10 @@ fn a_malformed_file_is_refused_at_its_line_and_column() {
         (
             "a,b,c\n\"x\ny\",2,3\n1,2",
             ["4:4:", "this row has 2 values"],
+        ),
+        (
+            "a,b\nv,w,x,y,z\nv,w,x,y,z\n",
+            ["2:5:", "this row has 5 values"],
         ),
         ("price\n1,5\n2,5\n", ["2:3:", "this row has 2 values"]),
         ("a,b\n1,\"x\n2,y\n", ["2:3:", "never closed"]),
