@@ -48,6 +48,11 @@ impl Script {
         &self.name
     }
 
+    /// Returns the whole source text.
+    pub fn text(&self) -> &str {
+        &self.text
+    }
+
     /// Returns the statements.
     pub fn statements(&self) -> &[Statement] {
         &self.statements

@@ -5,6 +5,7 @@ use std::io::{self, IsTerminal, Write};
 use std::path::Path;
 
 use anyhow::{Context, bail};
+use ratatui::buffer::Buffer;
 use seedbed_scenarios::draw::{self, Around, Frame, Picture, Theme};
 use seedbed_scenarios::session::{self, Keep};
 use seedbed_sim::{Instant, Seed};
@@ -38,14 +39,21 @@ pub(super) fn draw(argument: &str, seed: u64, options: &DrawOptions) -> anyhow::
         (.., Some(key)) => versions(argument, seed, key)?,
         _ => picture_of_run(argument, seed, options.frame())?,
     };
-    let bytes = match format {
-        ImageFormat::Svg => picture.svg(options.theme).into_bytes(),
+    write_image(&encode(&picture, options.theme, format)?, out.as_ref())?;
+    Ok(Exit::Done)
+}
+
+pub(super) fn encode(
+    picture: &Picture,
+    theme: Theme,
+    format: ImageFormat,
+) -> anyhow::Result<Vec<u8>> {
+    match format {
+        ImageFormat::Svg => Ok(picture.svg(theme).into_bytes()),
         // A PNG cannot adapt to the page's colour scheme, so it uses the light theme unless the
         // dark one is requested.
-        ImageFormat::Png => png::encode(&picture, options.theme)?,
-    };
-    write_image(&bytes, out.as_ref())?;
-    Ok(Exit::Done)
+        ImageFormat::Png => png::encode(picture, theme),
+    }
 }
 
 /// Writes an image to a file, or to standard output if no file is given.
@@ -60,13 +68,20 @@ pub(super) fn write_image(bytes: &[u8], out: Option<&OutputFile>) -> anyhow::Res
 
 /// Renders the lab's screen in the format implied by the name of the output file.
 pub(super) fn screen(model: &Model, path: Option<&Path>) -> anyhow::Result<Vec<u8>> {
-    let cells = crate::draw::screen(model);
+    let (cells, title) = (crate::draw::screen(model), crate::draw::title(model));
+    encode_screen(&cells, &title, path)
+}
+
+/// Renders the cells of a screen in the format implied by the name of the output file.
+pub(super) fn encode_screen(
+    cells: &Buffer,
+    title: &str,
+    path: Option<&Path>,
+) -> anyhow::Result<Vec<u8>> {
     match by_name(path) {
-        ImageFormat::Svg => {
-            Ok(crate::picture::svg(&cells, &crate::draw::title(model)).into_bytes())
-        }
+        ImageFormat::Svg => Ok(crate::picture::svg(cells, title).into_bytes()),
         #[cfg(feature = "png")]
-        ImageFormat::Png => Ok(crate::picture::png(&cells)),
+        ImageFormat::Png => Ok(crate::picture::png(cells)),
         #[cfg(not(feature = "png"))]
         ImageFormat::Png => {
             bail!("no PNG can be drawn: this program was built without the feature `png`")
@@ -75,7 +90,7 @@ pub(super) fn screen(model: &Model, path: Option<&Path>) -> anyhow::Result<Vec<u
 }
 
 /// Infers the image format from a file name.
-fn by_name(path: Option<&Path>) -> ImageFormat {
+pub(super) fn by_name(path: Option<&Path>) -> ImageFormat {
     let ending = path.and_then(Path::extension);
     if ending.is_some_and(|ending| ending.eq_ignore_ascii_case("png")) {
         ImageFormat::Png

@@ -1,4 +1,4 @@
-//! Tests `seedbed explore` in a real terminal and with plain-text output.
+//! Tests the screens in a real terminal, and `seedbed explore` with plain-text output.
 
 use std::io::{self, Write};
 use std::process::Command;
@@ -7,14 +7,23 @@ use crate::bench::{Bench, text};
 
 #[test]
 fn the_whole_walk_works_in_a_real_terminal() {
+    walk("lab-walk.sh");
+}
+
+#[test]
+fn the_query_screen_works_in_a_real_terminal() {
+    walk("query-walk.sh");
+}
+
+fn walk(script: &str) {
     if Command::new("tmux").arg("-V").output().is_err() {
-        writeln!(io::stderr(), "skipped: the walk through the lab needs tmux").unwrap();
+        writeln!(io::stderr(), "skipped: {script} needs tmux").unwrap();
         return;
     }
-    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/lab-walk.sh");
+    let script = format!("{}/../tests/{script}", env!("CARGO_MANIFEST_DIR"));
     for size in [["120", "40"], ["80", "24"]] {
         let walk = Command::new("bash")
-            .args([script, env!("CARGO_BIN_EXE_seedbed")])
+            .args([&script, env!("CARGO_BIN_EXE_seedbed")])
             .args(size)
             .output()
             .unwrap();

@@ -12,6 +12,7 @@ mod lab;
 mod pictures;
 mod predict;
 mod query;
+mod query_pictures;
 mod reports;
 mod store;
 mod store_kills;

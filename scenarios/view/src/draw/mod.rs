@@ -9,8 +9,10 @@
 //! | [`timeline`] | the operations of a history |
 //! | [`sections`] | the tables, graphs and charts of a protocol |
 //! | [`charts`] | line charts |
+//! | [`bars`] | bar charts |
 //! | [`boxes`] | rows of boxes, such as the files of a storage engine |
 
+pub mod bars;
 pub mod boxes;
 pub mod canvas;
 mod caption;

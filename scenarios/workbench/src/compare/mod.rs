@@ -8,6 +8,7 @@
 //! Engines defer writes, so every cost includes settling them. Rows are compared by a digest that
 //! ignores their order, so no result is held in memory.
 
+mod picture;
 mod tables;
 
 use std::collections::BTreeSet;

@@ -7,6 +7,7 @@ mod preferences_file;
 mod terminal;
 
 pub use desktop::Desktop;
+pub(super) use terminal::Screen;
 
 use std::io::{self, IsTerminal};
 
@@ -171,13 +172,24 @@ fn start(theme: Option<Theme>, parent: Parent) -> anyhow::Result<(Host, Preferen
         super::protocols().program()
     );
     let file = PreferencesFile::read(preferences_file::default_path())?;
-    let theme = theme
-        .or((!colours_are_wanted()).then_some(Theme::Mono))
-        .or(file.preferences().theme)
-        .unwrap_or_else(theme_of_terminal);
+    let theme = theme.unwrap_or_else(|| default_theme(&file));
     let mut model = Model::new(SMALLEST, theme, parent);
     model.preferences = file.preferences().clone();
     Ok((Host::new(model, Box::new(Desktop)), file))
+}
+
+/// Returns the theme in which the lab would open.
+pub(super) fn preferred_theme() -> anyhow::Result<Theme> {
+    let file = PreferencesFile::read(preferences_file::default_path())?;
+    Ok(default_theme(&file))
+}
+
+fn default_theme(file: &PreferencesFile) -> Theme {
+    if colours_are_wanted() {
+        file.preferences().theme.unwrap_or_else(theme_of_terminal)
+    } else {
+        Theme::Mono
+    }
 }
 
 /// Chooses a theme to match the terminal. Many terminals export their colours as

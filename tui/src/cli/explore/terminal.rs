@@ -39,23 +39,19 @@ const IDLE: Duration = Duration::from_secs(3_600);
 const STORE_AFTER: Duration = Duration::from_millis(300);
 
 /// A guard that restores the terminal when it is dropped for any reason.
-struct Screen {
-    terminal: Terminal<CrosstermBackend<BufWriter<Stdout>>>,
+pub(in crate::cli) struct Screen {
+    pub(in crate::cli) terminal: Terminal<CrosstermBackend<BufWriter<Stdout>>>,
 }
 
 impl Screen {
-    fn open() -> anyhow::Result<Self> {
+    /// Takes over the terminal.
+    pub(in crate::cli) fn open() -> anyhow::Result<Self> {
         // Force colour output, because the theme already respects `NO_COLOR` and the user may
         // choose a different theme.
         crossterm::style::force_color_output(true);
         crash::terminal_is_taken();
         enable_raw_mode().context("can't take over the terminal")?;
-        execute!(
-            io::stdout(),
-            EnterAlternateScreen,
-            event::EnableMouseCapture
-        )
-        .context("can't take over the terminal")?;
+        execute!(io::stdout(), EnterAlternateScreen).context("can't take over the terminal")?;
         let terminal = Terminal::new(CrosstermBackend::new(BufWriter::with_capacity(
             1 << 16,
             io::stdout(),
@@ -91,6 +87,7 @@ fn event_loop(
     host: &mut Host,
     file: &mut PreferencesFile,
 ) -> anyhow::Result<()> {
+    execute!(io::stdout(), event::EnableMouseCapture).context("can't take over the terminal")?;
     let mut frame_start = Instant::now();
     let mut shows_progress = false;
     loop {

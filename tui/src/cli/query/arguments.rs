@@ -79,10 +79,10 @@ pub(super) struct Arguments {
     /// Also try the indexes that these statements create; repeat for each set
     #[arg(long, value_name = "SQL", requires = "compare", help_heading = COMPARISON)]
     pub(super) indexes: Vec<String>,
-    /// Draw the comparison in this file
+    /// Draw the comparison in this file, as PNG if its name ends in .png
     #[arg(long, value_name = "FILE", requires = "compare", help_heading = COMPARISON)]
     pub(super) svg: Option<PathBuf>,
-    /// Replace the picture if it exists
+    /// Replace the file of --svg or --picture if it exists
     #[arg(long, help_heading = COMPARISON)]
     pub(super) force: bool,
 
@@ -98,6 +98,9 @@ pub(super) struct Arguments {
     /// The number of pairs of rows that joins without a key may examine [default: 1,000,000,000]
     #[arg(long, value_name = "N", value_parser = parse_count, help_heading = LIMITS)]
     pairs: Option<u64>,
+
+    #[command(flatten)]
+    pub(super) screen: super::screen::Options,
 
     /// The loads, files and samples, in the order given.
     #[arg(skip)]

@@ -11,18 +11,12 @@ use super::console::Console;
 use super::inputs::{Inputs, parse_all};
 use super::run::{Detail, Runner};
 use super::{advised, directory};
+use crate::cli::draw;
 use crate::cli::exit::Exit;
-use crate::cli::output::OutputFile;
 
 pub(super) fn compare(arguments: &Arguments, console: &Console) -> anyhow::Result<Exit> {
     let designs = designs(arguments, &parse_all("indexes", &arguments.indexes)?)?;
-    let svg = arguments
-        .svg
-        .as_ref()
-        .filter(|_| console.transcript.is_none());
-    let svg = svg
-        .map(|path| OutputFile::new(path, arguments.force))
-        .transpose()?;
+    let svg = console.image_file(arguments.svg.as_deref(), arguments.force)?;
     let inputs = Inputs::read(arguments, console)?;
     if inputs.setup.is_empty() && inputs.queries.is_empty() {
         bail!("--compare needs a query, and tables from --load, --file, --sample or --dir");
@@ -48,8 +42,11 @@ pub(super) fn compare(arguments: &Arguments, console: &Console) -> anyhow::Resul
     let comparison = Comparison::run(&designs, &mut workload);
     let comparison =
         comparison.map_err(|error| error.downcast::<Error>().map_or_else(|it| it, advised))?;
-    // SCREEN: svg
-    let _ = svg;
+    if svg.is_some() || console.transcript.is_some() {
+        let (path, theme) = (arguments.svg.as_deref(), arguments.screen.page_theme());
+        let image = draw::encode(&comparison.picture(), theme, draw::by_name(path))?;
+        console.write_image(&image, svg.as_ref())?;
+    }
     let format = arguments.format();
     console.print(&comparison.render(format, console.width))?;
     match format {

@@ -8,7 +8,7 @@ use indicatif::ProgressBar;
 use seedbed_scenarios::visible;
 use seedbed_workbench::render;
 
-use crate::cli::output::{self, DataOutput};
+use crate::cli::output::{self, DataOutput, OutputFile};
 use crate::cli::progress;
 
 /// What a command printed and drew.
@@ -17,7 +17,7 @@ use crate::cli::progress;
 pub struct Transcript {
     /// Standard output and standard error, in the order in which a terminal shows them.
     pub text: String,
-    /// The picture of a comparison.
+    /// The picture of a comparison or of the screen.
     pub svg: Option<String>,
 }
 
@@ -70,6 +70,28 @@ impl Console {
     pub(super) fn note(&self, message: &str) {
         let message = visible::line(message);
         self.tell(&render::wrap(&message, self.width.saturating_sub(2)).join("\n  "));
+    }
+
+    /// Checks that an image may be written to `path`. A transcript needs no file.
+    pub(super) fn image_file(
+        &self,
+        path: Option<&Path>,
+        force: bool,
+    ) -> anyhow::Result<Option<OutputFile>> {
+        let path = path.filter(|_| self.transcript.is_none());
+        path.map(|path| OutputFile::new(path, force)).transpose()
+    }
+
+    /// Writes an image to its file, or to the transcript if it is SVG.
+    pub(super) fn write_image(
+        &self,
+        image: &[u8],
+        file: Option<&OutputFile>,
+    ) -> anyhow::Result<()> {
+        if let Some(transcript) = &self.transcript {
+            transcript.borrow_mut().svg = String::from_utf8(image.to_vec()).ok();
+        }
+        file.map_or(Ok(()), |file| file.write(|out| out.write_all(image)))
     }
 
     pub(super) fn progress(&self, task: &str, all: u64) -> ProgressBar {

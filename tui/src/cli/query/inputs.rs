@@ -60,6 +60,15 @@ impl Inputs {
         Ok(Self { setup, queries })
     }
 
+    /// Returns the example queries of the samples.
+    pub(super) fn examples(&self) -> Vec<&'static str> {
+        let queries = self.setup.iter().flat_map(|it| match it {
+            Setup::Sample(request) => request.sample.queries,
+            _ => &[],
+        });
+        queries.copied().collect()
+    }
+
     /// Returns whether nothing creates or changes a table.
     pub(super) fn only_read(&self) -> bool {
         let reads = |script: &Script| script.statements().iter().all(Statement::is_query);

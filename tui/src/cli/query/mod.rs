@@ -16,6 +16,7 @@ mod console;
 mod directory;
 mod inputs;
 mod run;
+mod screen;
 
 use std::io::{self, IsTerminal};
 use std::path::Path;
@@ -62,17 +63,28 @@ fn perform(arguments: &Arguments, console: &Console) -> anyhow::Result<Exit> {
     if arguments.compare {
         return compare::compare(arguments, console);
     }
-    let inputs = Inputs::read(arguments, console)?;
+    let picture = arguments.screen.picture.as_deref();
+    let picture_file = console.image_file(picture, arguments.force)?;
+    let mut inputs = Inputs::read(arguments, console)?;
     let is_terminal = io::stdin().is_terminal() && io::stdout().is_terminal();
-    let opens_screen = inputs.queries.is_empty() && is_terminal && console.transcript.is_none();
+    let opens_screen = picture.is_some()
+        || inputs.queries.is_empty() && is_terminal && console.transcript.is_none();
+    let screen_queries = if opens_screen {
+        std::mem::take(&mut inputs.queries)
+    } else {
+        Vec::new()
+    };
     if inputs.setup.is_empty() && inputs.queries.is_empty() && !opens_screen {
         bail!("expected a query, --load, --file or --sample; the screen needs a terminal");
     }
     let work = |database: &mut Database<'_>| {
         run(database, &inputs, arguments, console)?;
-        if opens_screen {
-            // SCREEN: open
-            bail!("expected a query");
+        let (examples, options) = (inputs.examples(), &arguments.screen);
+        if picture.is_some() {
+            let image = screen::picture(database, &examples, &screen_queries, options)?;
+            console.write_image(&image, picture_file.as_ref())?;
+        } else if opens_screen {
+            screen::show(database, &examples, options)?;
         }
         Ok(())
     };
