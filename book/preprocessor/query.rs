@@ -34,7 +34,11 @@ pub(crate) fn expand<'a>(
     }
     let mut page = console("query", &command, &output.text);
     if query.has_chart {
-        page += &html(&output.svg.ok_or("only a comparison has a chart")?);
+        page += &html(
+            &output
+                .svg
+                .ok_or("only `--compare` and `--picture` draw a chart")?,
+        );
     }
     Ok(page)
 }
