@@ -15,7 +15,8 @@
 //!
 //! Both work on the integer coordinates of `window.rs`. Numbers that are less than about 10⁻⁹ apart
 //! may share a coordinate. That costs time but changes no answer, because the executor tests each
-//! row again. Both work best if the two columns have similar units.
+//! row again. It also means that neither index covers a query: rows are always fetched. Both work
+//! best if the two columns have similar units.
 
 mod node;
 mod rtree;
