@@ -17,7 +17,7 @@ fn the_query_screen_works_in_a_real_terminal() {
 
 fn walk(script: &str) {
     if Command::new("tmux").arg("-V").output().is_err() {
-        writeln!(io::stderr(), "skipped: {script} needs tmux").unwrap();
+        let _ = writeln!(io::stderr(), "skipped: {script} needs tmux");
         return;
     }
     let script = format!("{}/../tests/{script}", env!("CARGO_MANIFEST_DIR"));

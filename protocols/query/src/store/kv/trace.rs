@@ -52,8 +52,11 @@ impl Kv<'_> {
             let (entries, resume) =
                 (self.engines).scan(engine, &range, ScanDirection::Forward, SURVEY_ENTRIES)?;
             for entry in &entries {
+                // A read of keys that have since been deleted counts for the next entry.
+                let mut is_read = reached >= &entry.key[..];
                 while let Some((_, last)) = reads.next_if(|(first, _)| first.1[..] <= entry.key) {
                     reached = reached.max(last);
+                    is_read = true;
                 }
                 let bytes = entry.key.len() + entry.value.len();
                 total_bytes += bytes as u64;
@@ -65,12 +68,16 @@ impl Kv<'_> {
                     unit_bytes = 0;
                 }
                 unit_bytes += bytes;
-                *units.last_mut().expect("a unit was started") |= reached >= &entry.key[..];
+                *units.last_mut().expect("a unit was started") |= is_read;
             }
             match resume {
                 Some(key) => range.start = key.into(),
-                None => return Ok((total_bytes, units)),
+                None => break,
             }
         }
+        if let (Some(unit), Some((first, _))) = (units.last_mut(), reads.next()) {
+            *unit |= first.1[..] < range.end[..];
+        }
+        Ok((total_bytes, units))
     }
 }

@@ -20,7 +20,7 @@ pub(super) enum Input {
     Help,
     Escape,
     Interrupt,
-    EndOfInput,
+    DeleteOrLeave,
     Leave,
 }
 
@@ -104,7 +104,7 @@ impl Input {
             KeyCode::Char(letter) if key.modifiers == KeyModifiers::CONTROL => match letter {
                 'a' => Self::Move(LineStart),
                 'c' => Self::Interrupt,
-                'd' => Self::EndOfInput,
+                'd' => Self::DeleteOrLeave,
                 'e' => Self::Move(LineEnd),
                 'f' => Self::Enlarge,
                 'h' => Self::Delete(Left),

@@ -63,7 +63,7 @@ pub(super) fn page(model: &Model, panel: Panel, area: Rect) -> Page<'_> {
         (Panel::Plan, Some(outcome)) => page.plan(&outcome.report),
         (Panel::Map, Some(outcome)) => match &outcome.map {
             Ok(map) if map.is_empty() => {
-                page.paragraph("The statement scanned no table.", Tint::Dim)
+                page.paragraph("The statement scanned no table.", Tint::Dim);
             }
             Ok(map) => page.map(map, area.height.into()),
             Err(reason) => page.paragraph(reason, Tint::Dim),
@@ -165,7 +165,7 @@ impl<'a> Page<'a> {
             ]);
         }
         let total = bytes(report.cost.written_bytes);
-        let note = format!("With its log and whole pages, the engine wrote {total} to the disk.");
+        let note = format!("In all, the engine wrote {total} to the disk.");
         self.paragraph(&note, Tint::Dim);
     }
 
@@ -206,17 +206,23 @@ impl<'a> Page<'a> {
         self.end_heading();
         let tables = footprints.chunk_by(|a, b| a.region.table == b.region.table);
         let spare_lines = height.saturating_sub(self.heading.len() + tables.clone().count());
-        let bar_lines = (spare_lines / footprints.len()).clamp(1, BAR_LINES_MAX);
+        let bar_lines = (spare_lines / footprints.len())
+            .saturating_sub(1)
+            .min(BAR_LINES_MAX);
         tables.for_each(|regions| self.table_map(regions, bar_lines));
     }
 
+    /// Adds the regions of a table. If their pages do not fit beside the labels, each region may use
+    /// `bar_lines` lines below its label.
     fn table_map(&mut self, regions: &[Footprint], bar_lines: usize) {
         self.line(&[(&regions[0].region.table, Tint::Strong)]);
         let names: Vec<String> = regions.iter().map(region_name).collect();
         let counts: Vec<String> = regions.iter().map(pages_read).collect();
         let (name_width, count_width) = (widest(&names).min(self.width * 2 / 5), widest(&counts));
-        let label_width = name_width + count_width + 3;
-        let room = self.width.saturating_sub(label_width).max(1);
+        let room = self.width.saturating_sub(name_width + count_width + 3);
+        let is_below = bar_lines > 0 && regions.iter().any(|it| it.touched.len() > room);
+        let (beside, below) = if is_below { (0, bar_lines) } else { (room, 0) };
+        let line_cells = self.width.saturating_sub(1).max(1);
         for ((region, name), count) in regions.iter().zip(&names).zip(&counts) {
             let tint = if region.touched.contains(&true) {
                 Tint::Plain
@@ -227,15 +233,10 @@ impl<'a> Page<'a> {
                 text::left(name, name_width),
                 text::right(count, count_width),
             );
-            let mut label = format!(" {name} {count} ");
-            let cells: Vec<_> = bar(&region.touched, room * bar_lines).collect();
-            // An empty region still has a line.
-            for cells in cells
-                .chunks(room)
-                .chain(cells.is_empty().then_some(&[][..]))
-            {
-                self.line(&[&[(label.as_str(), tint)], cells].concat());
-                label = " ".repeat(label_width);
+            let label = format!(" {name} {count} ");
+            self.line(&[vec![(label.as_str(), tint)], bar(&region.touched, beside)].concat());
+            for cells in bar(&region.touched, below * line_cells).chunks(line_cells) {
+                self.line(&[&[(" ", tint)], cells].concat());
             }
         }
     }
@@ -253,7 +254,7 @@ impl<'a> Page<'a> {
                 ""
             };
             let (rows, layout, engine) = (counted(*rows, "row"), table.layout, table.engine);
-            let facts = format!("  {kind}{rows}, {layout} layout, {engine}");
+            let facts = format!("  {kind}{rows} ({layout}, {engine})");
             self.line(&[(&table.name, Tint::Accent), (&facts, Tint::Dim)]);
             let columns = table
                 .columns
@@ -352,16 +353,17 @@ fn pages_read(footprint: &Footprint) -> String {
 }
 
 /// Returns a cell for each page or, if they do not fit in `width`, for each of equal groups of pages.
-fn bar(touched: &[bool], width: usize) -> impl Iterator<Item = (&'static str, Tint)> {
+fn bar(touched: &[bool], width: usize) -> Vec<(&'static str, Tint)> {
     let cells = touched.len().min(width);
-    (0..cells).map(move |cell| {
+    let mark = |cell| {
         let pages = &touched[cell * touched.len() / cells..(cell + 1) * touched.len() / cells];
         match (pages.contains(&true), pages.contains(&false)) {
             (true, false) => ("■", Tint::Accent),
             (true, true) => ("◢", Tint::Accent),
             (false, _) => ("·", Tint::Dim),
         }
-    })
+    };
+    (0..cells).map(mark).collect()
 }
 
 /// Returns whether an index only enforces a primary key of one column, which is marked as a key.

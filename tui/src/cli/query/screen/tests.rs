@@ -146,6 +146,22 @@ fn a_stopped_write_changes_nothing() {
 }
 
 #[test]
+fn the_map_shows_the_index_page_of_deleted_rows() {
+    drive(SMALL, None, |driver| {
+        let rows = format!("{COUNTING} SELECT a.i * 200 + b.i FROM n a, n b WHERE b.i <= 40");
+        driver.press(&format!(
+            "CREATE TABLE t (i INTEGER); INSERT INTO t {rows}; CREATE INDEX by_i ON t (i)⏎⇥⇥⇥"
+        ));
+        // These are a key in the middle and the last key.
+        for key in [10_001, 22_040] {
+            let screen = driver.press(&format!("DELETE FROM t WHERE i = {key}⏎"));
+            let line = screen.lines().find(|line| line.contains("index by_i"));
+            assert!(line.is_some_and(|it| it.contains(" 1 of ")), "{screen}");
+        }
+    });
+}
+
+#[test]
 fn an_oversized_paste_is_refused_whole() {
     drive(SMALL, None, |driver| {
         driver.press("SELECT");

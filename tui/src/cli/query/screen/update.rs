@@ -27,7 +27,7 @@ pub(super) fn update(model: &mut Model, input: Input) -> Option<Effect> {
     let is_typing = is_in_editor && !model.editor.is_untouched();
     match input {
         Input::Leave => return Some(Effect::Leave),
-        Input::EndOfInput if !is_typing => return Some(Effect::Leave),
+        Input::DeleteOrLeave if !is_typing => return Some(Effect::Leave),
         Input::Interrupt if model.editor.text().is_empty() => return Some(Effect::Leave),
         Input::Help => model.shows_help ^= true,
         Input::Insert(text) if text == "?" && !is_typing => model.shows_help ^= true,
@@ -60,7 +60,7 @@ fn edit(model: &mut Model, input: Input) {
         Input::Insert(text) => editor.insert(&text),
         Input::Move(motion) => editor.go(motion, width),
         Input::Delete(motion) => editor.delete(motion, width),
-        Input::EndOfInput => editor.delete(Motion::Right, width),
+        Input::DeleteOrLeave => editor.delete(Motion::Right, width),
         Input::Interrupt => editor.clear(),
         _ => {}
     }
