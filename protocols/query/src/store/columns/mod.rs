@@ -75,6 +75,14 @@ impl RowLayout for ColumnLayout {
         locator.into()
     }
 
+    fn describe(&self, table: &Table, request: &Request<Option<Value>>) -> String {
+        let is_visible =
+            |&column: &usize| table.columns.get(column).is_some_and(|it| !it.is_hidden);
+        let read = request.columns.iter().copied().filter(is_visible).count();
+        let all = (0..table.columns.len()).filter(is_visible).count();
+        format!("{read} of {all} columns")
+    }
+
     fn writer(&self, kv: &mut Kv<'_>, table: &Arc<Table>) -> Result<Box<dyn RowWriter>> {
         Ok(Box::new(Writer::new(kv, Shape::of_table(table))?))
     }
