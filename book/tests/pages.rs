@@ -217,7 +217,7 @@ fn a_query_shows_its_output_and_fails_its_page_if_a_claim_is_wrong() {
     for (options, command, message) in [
         ("shows=43", command, "expects `43`"),
         ("claim='42 < product[a]'", command, "claims"),
-        ("chart=true", command, "only a comparison"),
+        ("chart=true", command, "draw a chart"),
         ("", "seedbed query 'SELECT nothing'", "nothing"),
         ("", "seedbed run ddia/5-3", "must begin"),
     ] {
