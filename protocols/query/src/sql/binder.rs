@@ -8,6 +8,7 @@ use sqlparser::ast::{self, Ident};
 use super::errors::unsupported;
 use super::grouping::Grouping;
 use super::limits::{self, EXPANSION, PLAN_DEPTH};
+use super::pieces::Pieces;
 use super::query::CommonTable;
 use super::source::{Located, Source};
 use super::syntax::{self, Syntax};
@@ -18,6 +19,7 @@ use crate::{Error, Result, Type};
 /// Translates one text: a statement, or the query of a view that the statement reads.
 pub(super) struct Binder<'a> {
     pub(super) source: &'a Source,
+    pub(super) pieces: &'a Pieces,
     pub(super) catalog: &'a Catalog,
     pub(super) state: State,
     /// The view whose query this is.
@@ -82,9 +84,10 @@ pub(super) struct ScopeColumn {
 }
 
 impl<'a> Binder<'a> {
-    pub(super) fn new(source: &'a Source, catalog: &'a Catalog) -> Self {
+    pub(super) fn new(source: &'a Source, pieces: &'a Pieces, catalog: &'a Catalog) -> Self {
         Self {
             source,
+            pieces,
             catalog,
             state: State {
                 budget: EXPANSION + source.tokens.len(),
@@ -116,7 +119,7 @@ impl<'a> Binder<'a> {
         let Syntax::Query(query) = &parsed.syntax else {
             return Err(Error::corrupt("the query of a view"));
         };
-        let mut binder = Binder::new(&parsed.source, self.catalog);
+        let mut binder = Binder::new(&parsed.source, &parsed.pieces, self.catalog);
         binder.view = Some(definition);
         std::mem::swap(&mut binder.state, &mut self.state);
         let plan = binder.query(query).map_err(without_position)?.plan;

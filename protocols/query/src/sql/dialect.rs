@@ -1,13 +1,21 @@
 //! The choices that `sqlparser` leaves to a dialect: reserved words, precedence and optional syntax.
 
-use sqlparser::ast::{Expr, UnaryOperator};
+use std::cell::RefCell;
+use std::ops::Range;
+
+use sqlparser::ast::{Expr, UnaryOperator, Value, ValueWithSpan};
 use sqlparser::dialect::{Dialect, GenericDialect, Precedence};
 use sqlparser::keywords::{Keyword, RESERVED_FOR_COLUMN_ALIAS, RESERVED_FOR_TABLE_ALIAS};
 use sqlparser::parser::{Parser, ParserError};
 use sqlparser::tokenizer::Token;
 
-#[derive(Debug)]
-pub(super) struct Seedbed;
+use super::source::{Located, keyword};
+
+#[derive(Debug, Default)]
+pub(super) struct Seedbed {
+    /// The operands that have been replaced by placeholders, as `pieces.rs` explains.
+    pub(super) skipped: RefCell<Vec<Range<usize>>>,
+}
 
 // Operators that bind tighter than `=`, on the scale of `Dialect::prec_value`.
 pub(super) const INEQUALITY: u8 = 21;
@@ -27,6 +35,36 @@ pub(super) fn is_reserved(keyword: Keyword) -> bool {
     RESERVED.contains(&keyword)
 }
 
+impl Seedbed {
+    pub(super) fn is_placeholder(value: &ValueWithSpan) -> bool {
+        matches!(&value.value, Value::Placeholder(name) if name.is_empty())
+    }
+
+    /// Skips a call, a `CASE` or an expression in parentheses, unless it is the piece being parsed.
+    fn skip(&self, parser: &mut Parser) -> Option<Result<Expr, ParserError>> {
+        if parser.index() == 0 {
+            return None;
+        }
+        let mut span = parser.peek_token_ref().span;
+        let is_case = parser.peek_keyword(Keyword::CASE);
+        let mut depth = 0;
+        while parser.peek_token_ref().token != Token::EOF {
+            parser.advance_token();
+            let token = parser.get_current_token();
+            span.end = token.span.end;
+            match (is_case, &token.token, keyword(token)) {
+                (false, Token::LParen, _) | (true, _, Keyword::CASE) => depth += 1,
+                (false, Token::RParen, _) | (true, _, Keyword::END) if depth == 1 => break,
+                (false, Token::RParen, _) | (true, _, Keyword::END) => depth -= 1,
+                _ => {}
+            }
+        }
+        self.skipped.borrow_mut().push(span.range());
+        let placeholder = Value::Placeholder(String::new()).with_span(span);
+        Some(Ok(Expr::Value(placeholder)))
+    }
+}
+
 impl Dialect for Seedbed {
     fn is_identifier_start(&self, c: char) -> bool {
         c.is_alphabetic() || c == '_'
@@ -43,14 +81,17 @@ impl Dialect for Seedbed {
         match (&first.token, &second.token) {
             (Token::Number(..) | Token::SingleQuotedString(_), _) => Some(literal(parser)),
             (Token::Minus | Token::Plus, _) => Some(signed(parser)),
+            (Token::LParen, _) => self.skip(parser),
             (Token::Word(word), next) => match (word.keyword, next) {
                 (Keyword::NULL | Keyword::TRUE | Keyword::FALSE, _) => Some(literal(parser)),
-                (Keyword::CASE | Keyword::EXISTS | Keyword::NOT, _) => None,
+                (Keyword::CASE, _) => self.skip(parser),
+                (Keyword::EXISTS | Keyword::NOT, _) => None,
                 (keyword, _) if is_reserved(keyword) => {
                     Some(parser.expected_ref("an expression", first))
                 }
+                (_, Token::LParen) => self.skip(parser),
                 (Keyword::CURRENT_DATE | Keyword::CURRENT_TIME | Keyword::CURRENT_TIMESTAMP, _)
-                | (_, Token::LParen | Token::SingleQuotedString(_) | Token::Number(..)) => None,
+                | (_, Token::SingleQuotedString(_) | Token::Number(..)) => None,
                 _ => Some(parser.parse_identifier().map(Expr::Identifier)),
             },
             _ => None,
@@ -83,10 +124,11 @@ impl Dialect for Seedbed {
     }
 
     fn is_column_alias(&self, keyword: &Keyword, parser: &mut Parser) -> bool {
-        // SQLite's operator `ISNULL` must not be taken for an alias.
+        // Words that continue an expression in other dialects must not be taken for aliases.
         let word = parser.get_current_token().to_string();
         !is_reserved(*keyword)
             && !RESERVED_FOR_COLUMN_ALIAS.contains(keyword)
+            && !matches!(keyword, Keyword::OVER | Keyword::FILTER | Keyword::WITHIN)
             && !word.eq_ignore_ascii_case("isnull")
     }
 
@@ -97,10 +139,6 @@ impl Dialect for Seedbed {
     }
 
     fn supports_comma_separated_trim(&self) -> bool {
-        true
-    }
-
-    fn supports_filter_during_aggregation(&self) -> bool {
         true
     }
 

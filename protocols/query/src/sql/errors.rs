@@ -3,10 +3,10 @@
 use std::ops::Range;
 
 use sqlparser::keywords::Keyword;
-use sqlparser::parser::{Parser, ParserError};
+use sqlparser::parser::ParserError;
 use sqlparser::tokenizer::Token;
 
-use super::dialect::{Seedbed, is_reserved};
+use super::dialect::is_reserved;
 use super::limits::{PARSER_DEPTH, too_deep};
 use super::source::{Source, keyword};
 use crate::{Error, Result};
@@ -44,7 +44,7 @@ const FOREIGN: &[(&[&str], &str)] = &[
     (&["WITHOUT ROWID"], "Use WITH (layout = 'clustered')."),
     (&["CREATE OR REPLACE"], "Use DROP … IF EXISTS first."),
     (&["RETURNING", "ON CONFLICT", "ON DUPLICATE KEY", "OR REPLACE", "OR IGNORE", "CHECK",
-       "DEFAULT VALUES", "DEFERRABLE", "STRICT", "INDEXED BY", "NOT INDEXED", "CONCURRENTLY",
+       "WITHIN GROUP", "DEFAULT VALUES", "DEFERRABLE", "STRICT", "INDEXED BY", "NOT INDEXED",
        "RENAME", "DROP COLUMN", "ALTER COLUMN", "ADD CONSTRAINT", "ADD PRIMARY KEY", "ADD UNIQUE",
        "ADD FOREIGN KEY", "ADD CHECK"],
      SEE_REFERENCE),
@@ -88,33 +88,15 @@ impl Source {
     }
 
     /// Converts an error of the parser, which stopped at the token `stop`.
-    pub(super) fn syntax_error(&self, mut error: ParserError, mut stop: usize) -> Error {
-        // The parser retries a subquery that has an error as a join or a list, and then complains
-        // about its first word. The real error appears when the subquery is parsed alone.
-        loop {
-            let (message, index) = match &error {
-                ParserError::RecursionLimitExceeded => {
-                    return too_deep(PARSER_DEPTH).at(self.range_of(stop));
-                }
-                ParserError::ParserError(text) | ParserError::TokenizerError(text) => {
-                    self.locate(text, stop)
-                }
-            };
-            let starts_subquery = index > 0
-                && ["( SELECT", "( WITH", "( VALUES"]
-                    .iter()
-                    .any(|start| self.phrase_at(index - 1, start).is_some());
-            if starts_subquery {
-                let mut parser = parser().with_tokens_with_locations(self.tokens[index..].to_vec());
-                let query = parser.parse_query();
-                if let Err(inner) = query.and_then(|_| parser.expect_token(&Token::RParen))
-                    && inner != error
-                {
-                    (error, stop) = (inner, index + parser.index());
-                    continue;
-                }
+    pub(super) fn syntax_error(&self, error: &ParserError, stop: usize) -> Error {
+        match error {
+            ParserError::RecursionLimitExceeded => too_deep(PARSER_DEPTH)
+                .help("Put a part of the expression in parentheses.")
+                .at(self.range_of(stop)),
+            ParserError::ParserError(text) | ParserError::TokenizerError(text) => {
+                let (message, index) = self.locate(text, stop);
+                self.describe(message, index)
             }
-            return self.describe(message, index);
         }
     }
 
@@ -172,8 +154,4 @@ fn with_expected(error: Error, message: &str) -> Error {
         Some((expected, _)) => error.expected(expected),
         None => error.help(SEE_REFERENCE),
     }
-}
-
-pub(super) fn parser() -> Parser<'static> {
-    Parser::new(&Seedbed).with_recursion_limit(PARSER_DEPTH)
 }

@@ -23,10 +23,8 @@ const OTHER_EXPRESSIONS: &[&str] = &[
 ];
 
 impl<'a> Binder<'a> {
-    pub(super) fn expr(&mut self, mut expr: &'a ast::Expr) -> Result<Expr> {
-        while let ast::Expr::Nested(inner) = expr {
-            expr = inner;
-        }
+    pub(super) fn expr(&mut self, expr: &'a ast::Expr) -> Result<Expr> {
+        let expr = self.pieces.expr(expr);
         self.below(1, |binder| match expr {
             ast::Expr::Identifier(name) => binder.column(std::slice::from_ref(name)),
             ast::Expr::CompoundIdentifier(path) => binder.column(path),
@@ -57,7 +55,7 @@ impl<'a> Binder<'a> {
         })
     }
 
-    /// Returns the position of the first name or literal in an expression, or of a token nearby.
+    /// Returns the position of the first operand of an expression, or of a token nearby.
     pub(super) fn locate(&self, mut expr: &ast::Expr) -> Range<usize> {
         loop {
             expr = match expr {
@@ -66,14 +64,9 @@ impl<'a> Binder<'a> {
                     return path[0].range().start..path[path.len() - 1].range().end;
                 }
                 ast::Expr::Value(value) => return value.span.range(),
-                ast::Expr::Function(call) => {
-                    let name = call.name.0[0].as_ident();
-                    return name.map_or(self.position.clone(), Located::range);
-                }
                 ast::Expr::BinaryOp { left: expr, .. }
                 | ast::Expr::UnaryOp { expr, .. }
-                | ast::Expr::Cast { expr, .. }
-                | ast::Expr::Nested(expr) => expr,
+                | ast::Expr::Cast { expr, .. } => expr,
                 ast::Expr::Tuple(list) if !list.is_empty() => &list[0],
                 _ => return self.position.clone(),
             }
@@ -141,8 +134,7 @@ impl<'a> Binder<'a> {
     ) -> Result<Vec<Expr>> {
         let (mut pending, mut operands) = (vec![right, left], Vec::new());
         while let Some(expr) = pending.pop() {
-            match expr {
-                ast::Expr::Nested(inner) => pending.push(inner),
+            match self.pieces.expr(expr) {
                 ast::Expr::BinaryOp { left, op, right } if op == operator => {
                     pending.extend([&**right, &**left]);
                 }

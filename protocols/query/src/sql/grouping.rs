@@ -122,12 +122,12 @@ impl<'a> Binder<'a> {
     }
 
     fn grouping_element(&mut self, element: &'a ast::Expr, items: &mut [Item<'a>]) -> Result<Sets> {
-        let lists: Vec<&[ast::Expr]> = match element {
+        let lists: Vec<&[ast::Expr]> = match self.pieces.expr(element) {
             ast::Expr::Rollup(lists) | ast::Expr::Cube(lists) | ast::Expr::GroupingSets(lists) => {
                 lists.iter().map(Vec::as_slice).collect()
             }
             ast::Expr::Tuple(list) => vec![list],
-            key => vec![std::slice::from_ref(key)],
+            _ => vec![std::slice::from_ref(element)],
         };
         self.check_groupings(lists.len())?;
         let mut units = Vec::new();
@@ -167,7 +167,7 @@ impl<'a> Binder<'a> {
     /// Adds a key unless the grouping has it, and returns its position.
     fn grouping_key(&mut self, key: &'a ast::Expr, items: &mut [Item<'a>]) -> Result<usize> {
         // Unlike in ORDER BY, a column of the input takes precedence over an alias.
-        let is_column = match key {
+        let is_column = match self.pieces.expr(key) {
             ast::Expr::Identifier(name) => {
                 find_column(&self.scope().columns, None, name)?.is_some()
             }

@@ -6,10 +6,12 @@ use sqlparser::tokenizer::{Token, TokenWithSpan};
 use super::source::{Located, keyword};
 use crate::{Error, Result};
 
-/// The depth of the parser's recursion, in which each operand, parenthesis and query is a level.
-pub(super) const PARSER_DEPTH: usize = 80;
-/// The number of queries inside one another in one text.
-const QUERY_DEPTH: usize = 10;
+/// The depth of the parser's recursion within one piece, in which each operand is a level.
+pub(super) const PARSER_DEPTH: usize = 14;
+/// The number of brackets and `CASE` expressions inside one another.
+const BRACKET_DEPTH: usize = 100;
+/// The number of parenthesised joins inside one another. These need the most stack to parse.
+const JOIN_DEPTH: usize = 4;
 /// The number of tokens in an expression, in which only the longest item of a list counts.
 const EXPRESSION_TOKENS: usize = 5_000;
 /// The depth of a plan with its expressions, after views are expanded.
@@ -27,7 +29,8 @@ pub(super) const GROUPINGS: usize = 256;
 #[derive(Default)]
 struct Level {
     is_case: bool,
-    is_query: bool,
+    /// Whether the level follows `JOIN` and is not a subquery.
+    is_join: bool,
     /// The number of this level's own tokens in the current item.
     tokens: usize,
     /// The size of the largest level inside the current item.
@@ -41,7 +44,7 @@ struct Level {
 pub(super) fn check_tokens(tokens: &[TokenWithSpan]) -> Result<()> {
     let mut outer: Vec<Level> = Vec::new();
     let mut level = Level::default();
-    let mut set_operations = 0;
+    let (mut set_operations, mut previous) = (0, Keyword::NoKeyword);
     for token in tokens {
         let at = |error: Error| error.at(token.range());
         let keyword = keyword(token);
@@ -63,14 +66,16 @@ pub(super) fn check_tokens(tokens: &[TokenWithSpan]) -> Result<()> {
             (Token::LParen | Token::LBracket | Token::LBrace, _) | (_, Keyword::CASE) => {
                 outer.push(std::mem::take(&mut level));
                 level.is_case = keyword == Keyword::CASE;
-                if outer.len() > PARSER_DEPTH {
-                    return Err(at(too_deep(PARSER_DEPTH)));
-                }
+                level.is_join = matches!(
+                    previous,
+                    Keyword::JOIN | Keyword::APPLY | Keyword::STRAIGHT_JOIN
+                );
+                check(outer.len(), BRACKET_DEPTH, "parentheses inside one another").map_err(at)?;
             }
-            (_, Keyword::SELECT | Keyword::WITH | Keyword::VALUES) => {
-                level.is_query = true;
-                let depth = 1 + outer.iter().filter(|level| level.is_query).count();
-                check(depth, QUERY_DEPTH, "queries inside one another").map_err(at)?;
+            (_, Keyword::SELECT) => level.is_join = false,
+            (_, Keyword::JOIN | Keyword::APPLY | Keyword::STRAIGHT_JOIN) if level.is_join => {
+                let depth = 1 + outer.iter().filter(|level| level.is_join).count();
+                check(depth, JOIN_DEPTH, "joins in parentheses inside one another").map_err(at)?;
             }
             (_, Keyword::UNION | Keyword::INTERSECT | Keyword::EXCEPT | Keyword::MINUS) => {
                 set_operations += 1;
@@ -78,6 +83,7 @@ pub(super) fn check_tokens(tokens: &[TokenWithSpan]) -> Result<()> {
             }
             _ => {}
         }
+        previous = keyword;
     }
     Ok(())
 }

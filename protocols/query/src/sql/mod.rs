@@ -14,7 +14,8 @@
 //! which SQL defines them. It makes no choice that affects cost; that is the planner's job.
 //!
 //! Every later stage recurses over trees, so this module bounds their depth. `limits.rs` checks the
-//! tokens before a syntax tree exists, and the binder counts levels as it descends.
+//! tokens before a syntax tree exists, `pieces.rs` keeps the parser's own recursion shallow, and the
+//! binder counts levels as it descends.
 
 mod binder;
 mod change;
@@ -26,6 +27,7 @@ mod from;
 mod functions;
 mod grouping;
 mod limits;
+mod pieces;
 mod query;
 mod select;
 mod source;
@@ -94,7 +96,7 @@ impl Statement {
             Some(parsed) => parsed.clone(),
             None => Arc::new(syntax::parse(&self.text, self.offset)?),
         };
-        let mut binder = Binder::new(&parsed.source, catalog);
+        let mut binder = Binder::new(&parsed.source, &parsed.pieces, catalog);
         match &parsed.syntax {
             Syntax::Query(query) => {
                 let rows = binder.query(query)?;
@@ -122,8 +124,8 @@ impl fmt::Debug for Statement {
 
 /// Translates the query of a view into a plan.
 pub(crate) fn bind_definition(definition: &Definition, catalog: &Catalog) -> Result<Query> {
-    let source = source::Source::default();
-    let mut binder = Binder::new(&source, catalog);
+    let (source, pieces) = Default::default();
+    let mut binder = Binder::new(&source, &pieces, catalog);
     let rows = binder.definition(definition)?;
     Ok(binder.finish(rows))
 }

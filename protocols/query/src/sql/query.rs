@@ -45,7 +45,7 @@ impl<'a> Binder<'a> {
             settings,
             format_clause,
             pipe_operators,
-        } = query;
+        } = self.pieces.query(query);
         let others = [
             (fetch.is_some(), "FETCH"),
             (!locks.is_empty() || for_clause.is_some(), "FOR"),
@@ -104,6 +104,7 @@ impl<'a> Binder<'a> {
             materialized,
             closing_paren_token: _,
         } = table;
+        let query = self.pieces.query(query);
         self.position = alias.name.range();
         let (name, at) = (alias.name.value.clone(), alias.name.range());
         let others = [

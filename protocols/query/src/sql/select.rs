@@ -212,11 +212,8 @@ impl<'a> Binder<'a> {
     }
 
     /// Returns the name of a column as it was declared, or else the text of the expression.
-    fn heading(&mut self, mut expr: &ast::Expr, range: &Range<usize>) -> String {
-        while let ast::Expr::Nested(inner) = expr {
-            expr = inner;
-        }
-        let name = match expr {
+    fn heading(&mut self, expr: &ast::Expr, range: &Range<usize>) -> String {
+        let name = match self.pieces.expr(expr) {
             ast::Expr::Identifier(name) => name,
             ast::Expr::CompoundIdentifier(path) => &path[path.len() - 1],
             _ => return self.source.text(range),
@@ -268,8 +265,10 @@ impl<'a> Binder<'a> {
         values: &mut Vec<Expr>,
     ) -> Result<usize> {
         // A qualified name refers to the input, even if an output has the same name.
-        if !matches!(key.expr, ast::Expr::CompoundIdentifier(_))
-            && let Some(column) = self.output_position(&key.expr, names)?
+        if !matches!(
+            self.pieces.expr(&key.expr),
+            ast::Expr::CompoundIdentifier(_)
+        ) && let Some(column) = self.output_position(&key.expr, names)?
         {
             return Ok(column);
         }
@@ -287,8 +286,7 @@ impl<'a> Binder<'a> {
         expr: &ast::Expr,
         names: &[impl AsRef<str>],
     ) -> Result<Option<usize>> {
-        let name = match expr {
-            ast::Expr::Nested(inner) => return self.output_position(inner, names),
+        let name = match self.pieces.expr(expr) {
             ast::Expr::Identifier(name) => name,
             ast::Expr::CompoundIdentifier(path) => &path[path.len() - 1],
             ast::Expr::Value(ast::ValueWithSpan {

@@ -82,7 +82,7 @@ impl Source {
             }
             offset + text.len() - chars.as_str().len()
         };
-        let mut tokens = match Tokenizer::new(&Seedbed, text).tokenize_with_location() {
+        let mut tokens = match Tokenizer::new(&Seedbed::default(), text).tokenize_with_location() {
             Ok(tokens) => tokens,
             Err(error) => {
                 let start = offset_of(error.location);

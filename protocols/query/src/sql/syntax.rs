@@ -9,12 +9,14 @@ use sqlparser::parser::{Parser, ParserError};
 use sqlparser::tokenizer::Token;
 
 use super::dialect::{INEQUALITY, is_reserved};
+use super::limits;
+use super::pieces::Pieces;
 use super::source::{Located, Source, keyword};
-use super::{errors, limits};
 
 /// A statement's syntax tree, and the tokens that it refers to.
 pub(super) struct Parsed {
     pub(super) source: Source,
+    pub(super) pieces: Pieces,
     pub(super) syntax: Syntax,
 }
 
@@ -122,20 +124,20 @@ type Result<T> = std::result::Result<T, ParserError>;
 
 /// Parses one statement, which has no comments and starts at `offset` in its script.
 pub(super) fn parse(text: &Arc<str>, offset: usize) -> crate::Result<Parsed> {
-    let mut source = Source::new(text, offset)?;
+    let source = Source::new(text, offset)?;
     limits::check_tokens(&source.tokens)?;
-    let tokens = std::mem::take(&mut source.tokens);
-    let mut parser = errors::parser().with_tokens_with_locations(tokens);
-    let mut result = statement(&mut parser);
-    if result.is_ok() && parser.peek_token_ref().token != Token::EOF {
-        result = expected(&parser, "the end of the statement");
-    }
-    let stop = parser.index();
-    source.tokens = parser.into_tokens();
-    match result {
-        Ok(syntax) => Ok(Parsed { source, syntax }),
-        Err(error) => Err(source.syntax_error(error, stop)),
-    }
+    let (syntax, pieces) = Pieces::parse(&source, |parser| {
+        let syntax = statement(parser)?;
+        match parser.peek_token_ref().token {
+            Token::EOF => Ok(syntax),
+            _ => expected(parser, "the end of the statement"),
+        }
+    })?;
+    Ok(Parsed {
+        source,
+        pieces,
+        syntax,
+    })
 }
 
 fn statement(parser: &mut Parser) -> Result<Syntax> {

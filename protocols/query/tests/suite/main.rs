@@ -2,5 +2,6 @@
 
 mod columns;
 mod properties;
+mod sql;
 mod store;
 mod views;

@@ -1,0 +1,192 @@
+//! The SQL front end, tested with golden scripts.
+//!
+//! In a script, each line of SQL is followed by a line that starts with `-->` and gives its result.
+//! The rows of a query are sorted unless it has `ORDER BY`. Every script must give the same results
+//! in every layout.
+//!
+//! To regenerate the results, run `UPDATE_GOLDEN=1 cargo test -p seedbed-query --test suite sql::`,
+//! then review the diff.
+
+mod limits;
+
+use std::path::Path;
+
+use seedbed_query::{Database, Error, Layout, Options, Rows, Value, sql};
+use seedbed_sim::{DiskConfig, SimDisk};
+
+fn with_database<T>(layout: Layout, test: impl FnOnce(&mut Database<'_>) -> T) -> T {
+    let mut options = Options::default();
+    options.layout = layout;
+    options.limits.block_rows = 3;
+    let mut disk = SimDisk::new(DiskConfig::default());
+    test(&mut Database::open(&mut disk, options).unwrap())
+}
+
+/// Runs SQL, and describes the result of its last statement or its first error.
+fn answer(database: &mut Database<'_>, text: &str) -> String {
+    let mut run = || {
+        let mut answer = String::new();
+        for statement in sql::parse(text)? {
+            let mut rows = Rows::default();
+            let report = database.run(&statement, &mut rows)?;
+            assert_eq!(statement.is_query(), report.change.is_none(), "{text}");
+            let is_ordered = text[statement.span()].contains("ORDER BY");
+            answer = report.change.unwrap_or_else(|| show(rows, is_ordered));
+        }
+        Ok(answer)
+    };
+    run().unwrap_or_else(|error: Error| {
+        let place = &text[error.span.clone().expect("every error has a position")];
+        let help = error.help.as_ref().map(|help| format!(". {help}"));
+        format!("error at «{place}»: {error}{}", help.unwrap_or_default())
+    })
+}
+
+fn show(Rows { columns, rows, .. }: Rows, is_ordered: bool) -> String {
+    let mut rows = rows;
+    if !is_ordered {
+        rows.sort();
+    }
+    let row = |row: &Vec<Value>| {
+        let values: Vec<String> = row.iter().map(Value::literal).collect();
+        format!(" ({})", values.join(", "))
+    };
+    let rows: String = rows.iter().map(row).collect();
+    format!("[{}]{rows}", columns.join(" | "))
+}
+
+#[allow(
+    clippy::disallowed_methods,
+    reason = "the environment asks the test to rewrite its file"
+)]
+fn check_script(name: &str) {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/suite/sql/{name}.sql"));
+    for (index, &layout) in Layout::ALL.iter().enumerate() {
+        let script = std::fs::read_to_string(&path).unwrap();
+        let mut lines = Vec::new();
+        with_database(layout, |database| {
+            for line in script.lines().filter(|line| !line.starts_with("-->")) {
+                lines.push(line.to_owned());
+                if !line.is_empty() && !line.starts_with("--") {
+                    lines.push(format!("--> {}", answer(database, line)));
+                }
+            }
+            database.verify().unwrap();
+        });
+        if index == 0 && std::env::var_os("UPDATE_GOLDEN").is_some() {
+            std::fs::write(&path, lines.join("\n") + "\n").unwrap();
+            continue;
+        }
+        let mut expected = script.lines();
+        for (number, line) in (1..).zip(&lines) {
+            assert_eq!(
+                Some(&**line),
+                expected.next(),
+                "{name}.sql:{number}, {layout}"
+            );
+        }
+    }
+}
+
+#[test]
+fn expressions_follow_their_script() {
+    check_script("expressions");
+}
+
+#[test]
+fn queries_follow_their_script() {
+    check_script("queries");
+}
+
+#[test]
+fn statements_follow_their_script() {
+    check_script("statements");
+}
+
+#[test]
+fn other_sql_is_refused_by_name() {
+    check_script("refusals");
+}
+
+#[test]
+fn syntax_errors_say_what_was_expected() {
+    check_script("syntax");
+}
+
+#[test]
+fn a_script_may_have_a_byte_order_mark_comments_and_any_line_ending() {
+    for newline in ["\n", "\r\n", "\r"] {
+        let text = "\u{feff}-- it's; é\nSELECT 'é;\n--' /* ; */\n;;\n\tSELECT 1 +\n\t2 -- end";
+        let text = text.replace('\n', newline);
+        let statements = sql::parse(&text).unwrap();
+        let texts: Vec<&str> = statements.iter().map(|it| &text[it.span()]).collect();
+        let expected = ["SELECT 'é;\n--'", "SELECT 1 +\n\t2"].map(|it| it.replace('\n', newline));
+        assert_eq!(texts, expected);
+        with_database(Layout::Heap, |database| {
+            assert_eq!(answer(database, &text), "[1 + 2] (3)");
+            let faulty = format!("{text}{newline}, 'é', näme");
+            let expected = "error at «näme»: there is no column `näme`";
+            assert_eq!(answer(database, &faulty), expected);
+        });
+    }
+}
+
+#[test]
+fn an_unknown_name_comes_with_the_names_that_exist() {
+    let cases = [
+        ("SELECT prize FROM sales", "price"),
+        ("SELECT price AS cost FROM sales ORDER BY cots", "cost"),
+        ("SELECT sales.price FROM sales s", "s"),
+        ("WITH cheap AS (SELECT 1) SELECT * FROM cheep", "cheap"),
+        ("SELECT lenght('a')", "length"),
+        ("SELEC 1", "SELECT"),
+        ("CREATE TABLE t (a INTEGR)", "INTEGER"),
+        ("CREATE TABLE t (a) WITH (layout = 'column')", "columns"),
+        ("DROP INDEX by_prize", "by_price"),
+    ];
+    with_database(Layout::Heap, |database| {
+        let schema = "CREATE TABLE sales (price INTEGER); CREATE INDEX by_price ON sales (price)";
+        database.execute(schema).unwrap();
+        for (text, name) in cases {
+            let error = database.execute(text).unwrap_err();
+            let (_, known) = error.unknown.as_ref().expect(text);
+            assert!(known.iter().any(|it| it == name), "{text}: {known:?}");
+        }
+    });
+}
+
+#[test]
+fn definitions_reach_the_catalog() {
+    with_database(Layout::Heap, |database| {
+        let script = "
+            CREATE TABLE t (a INT, b DECIMAL(5, 2), c VARCHAR(9) UNIQUE, d BOOL, e JSONB, f DATE, g)
+                WITH (layout = 'columns', engine = 'lsm', sort = 'c, a');
+            CREATE INDEX ON t (e -> 'x' ->> 0 DESC, a) INCLUDE (b);
+            CREATE TABLE u AS SELECT a + 1, a * b, c || a, a < 1, e -> 'x', e ->> 'x', NULL,
+                count(*), avg(a), coalesce(a, 0), coalesce(a, c) FROM t GROUP BY a, b, c, e;
+            CREATE TABLE n AS WITH RECURSIVE n (i) AS (SELECT 1 UNION SELECT i % 3 + 1 FROM n),
+                h (x) AS (SELECT 1 UNION SELECT 0.5 FROM h) SELECT i, x FROM n, h;
+            CREATE MATERIALIZED VIEW v WITH (refresh = 'write') AS SELECT count(*) FROM t";
+        database.execute(script).unwrap();
+        let table = |name| database.catalog().table(name).unwrap();
+        let types = |name| {
+            let names = table(name).columns.iter().map(|column| column.kind.name());
+            names.collect::<Vec<_>>().join(" ")
+        };
+        assert_eq!(types("t"), "INTEGER REAL TEXT BOOLEAN JSON TEXT ANY");
+        let inferred = "INTEGER REAL TEXT BOOLEAN JSON ANY ANY INTEGER REAL INTEGER ANY";
+        assert_eq!(types("u"), inferred);
+        assert_eq!(types("n"), "INTEGER ANY");
+        let t = table("t");
+        assert_eq!((t.layout, t.engine.name()), (Layout::Columns, "lsm"));
+        assert_eq!(t.sort_key, [2, 0]);
+        assert_eq!(table("v").engine, t.engine);
+        let [unique, path] = &t.indexes[..] else {
+            panic!("{:?}", t.indexes);
+        };
+        assert_eq!((&*unique.name, unique.is_unique), ("t_c", true));
+        assert_eq!((&*path.name, &path.included[..]), ("t_e_x_0_a", &[1][..]));
+        assert_eq!(path.parts[0].field.path, ["x".into(), Value::Integer(0)]);
+        assert!(path.parts[0].is_descending && !path.parts[1].is_descending);
+    });
+}
