@@ -6,18 +6,25 @@
 
 mod edit_graphs;
 mod histories;
+mod sql;
 mod text_operations;
 mod version_vectors;
+
+use std::path::PathBuf;
 
 use seedbed_tests::sources::root;
 use serde_json::Value;
 
-/// Reads a file of the published data. A relative `SEEDBED_DATA` path is resolved against the
+/// Locates a file of the published data. A relative `SEEDBED_DATA` path is resolved against the
 /// repository's root.
-fn read(file: &str) -> String {
+fn path(file: &str) -> PathBuf {
     let folder = std::env::var_os("SEEDBED_DATA")
         .expect("SEEDBED_DATA must name the folder of published data");
-    let path = root().join(folder).join(file);
+    root().join(folder).join(file)
+}
+
+fn read(file: &str) -> String {
+    let path = path(file);
     std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 

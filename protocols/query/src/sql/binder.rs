@@ -39,7 +39,7 @@ pub(super) struct Binder<'a> {
 /// The part of a translation that a statement shares with its views.
 #[derive(Default)]
 pub(super) struct State {
-    variables: Variables,
+    pub(super) variables: Variables,
     /// The type of each variable, or `None` if it is always NULL.
     pub(super) types: Vec<Option<Type>>,
     /// The number of tables that `WITH` clauses have defined.
@@ -122,8 +122,9 @@ impl<'a> Binder<'a> {
         let mut binder = Binder::new(&parsed.source, &parsed.pieces, self.catalog);
         binder.view = Some(definition);
         std::mem::swap(&mut binder.state, &mut self.state);
-        let plan = binder.query(query).map_err(without_position)?.plan;
+        let rows = binder.query(query);
         self.state = binder.state;
+        let plan = rows.map_err(without_position)?.plan;
         let names = definition.columns.clone();
         Ok(Rows { plan, names })
     }

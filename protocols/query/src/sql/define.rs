@@ -402,7 +402,7 @@ fn apply_settings(table: &mut Table, settings: &[Setting]) -> Result<()> {
             }
             ("refresh", Some(view)) => {
                 let modes = [("manual", false), ("write", true)];
-                view.is_kept_on_write = choose("way to refresh", value, modes)?;
+                view.is_kept_on_write = choose("refresh mode", value, modes)?;
             }
             _ => {
                 let names = value.value.split(',');

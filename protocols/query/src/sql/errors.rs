@@ -119,6 +119,19 @@ impl Source {
                 return refusal(phrase, range);
             }
         }
+        let names = ["an expression", "a name", "table name"];
+        let wants_name = names.iter().any(|it| message.contains(it));
+        // The parser reads these keywords only together with the next word.
+        for (first, second) in [("GROUP", "BY"), ("ORDER", "BY"), ("LEFT", "JOIN")] {
+            if self.phrase_at(index, first).is_some()
+                && self.phrase_at(index + 1, second).is_none()
+                && !wants_name
+            {
+                let error = Error::new(format!("`{first}` is incomplete"));
+                let error = error.expected(format!("{first} {second}"));
+                return error.at(self.range_of(index));
+            }
+        }
         let range = self.range_of(index);
         let Some(token) = self.tokens.get(index) else {
             return with_expected(Error::new("the statement ends too early"), message).at(range);
@@ -136,8 +149,7 @@ impl Source {
             error = Error::unknown("statement", &text, STATEMENTS.iter().copied());
         }
         let error = with_expected(error, message).at(range);
-        let wants_name = ["an expression", "a name", "table name"];
-        if is_reserved(keyword(token)) && wants_name.iter().any(|it| message.contains(it)) {
+        if is_reserved(keyword(token)) && wants_name {
             return error.help(format!("If `{text}` is a name, put it in double quotes."));
         }
         error

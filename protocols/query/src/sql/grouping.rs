@@ -190,7 +190,7 @@ impl<'a> Binder<'a> {
         if position == count {
             self.check_width(count + 1, "grouping keys")?;
             let name = item.as_ref().map(|item| item.name.clone());
-            let name = name.unwrap_or_else(|| format!("key {}", count + 1));
+            let name = name.unwrap_or_else(|| self.state.variables.show(&value));
             let variable = self.variable_for(&value, &name);
             self.scope().grouping.keys.push((variable, value));
         }

@@ -133,6 +133,13 @@ impl Piece {
                     end,
                     is_subquery: true,
                 });
+                if end == source.tokens.len() {
+                    // The subquery's own piece reports the missing parenthesis.
+                    tokens.push(TokenWithSpan::new(
+                        Token::RParen,
+                        source.tokens[end - 1].span,
+                    ));
+                }
                 index = end;
             } else {
                 tokens.push(token.clone());

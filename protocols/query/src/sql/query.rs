@@ -296,7 +296,10 @@ impl<'a> Binder<'a> {
             _ => {
                 let error = unsupported("a statement other than a query after WITH");
                 let help = "Put WITH at the start of the query, as in INSERT INTO t WITH … SELECT.";
-                return Err(error.help(help).at(self.position.clone()));
+                let verbs = ["INSERT", "UPDATE", "DELETE", "MERGE"];
+                let verb = self.source.find(self.position.start, &verbs);
+                let range = verb.map_or(self.position.clone(), |(_, range)| range);
+                return Err(error.help(help).at(range));
             }
         };
         Err(self.source.refuse(&self.position, phrase))

@@ -148,7 +148,11 @@ impl<'a> Binder<'a> {
         if let Some(condition) = having {
             plan = plan.filter(condition);
         }
-        names.extend((width..values.len()).map(|n| format!("sort key {}", n - width + 1)));
+        names.extend(
+            values[width..]
+                .iter()
+                .map(|it| self.state.variables.show(it)),
+        );
         plan = if is_distinct {
             let key = |(value, name): (Expr, &String)| (self.variable_for(&value, name), value);
             plan.group(

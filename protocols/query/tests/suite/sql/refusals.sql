@@ -59,7 +59,7 @@ INSERT INTO t VALUES (1, 'a') FETCH FIRST 1 ROW ONLY
 INSERT INTO t DEFAULT VALUES
 --> error at «DEFAULT VALUES»: `DEFAULT VALUES` is not supported. The book's SQL reference lists what is supported.
 WITH w AS (SELECT 1) DELETE FROM t
---> error at «1»: a statement other than a query after WITH is not supported. Put WITH at the start of the query, as in INSERT INTO t WITH … SELECT.
+--> error at «DELETE»: a statement other than a query after WITH is not supported. Put WITH at the start of the query, as in INSERT INTO t WITH … SELECT.
 UPDATE t SET a = 1 FROM t u
 --> error at «FROM»: unexpected `FROM`; expected the end of the statement
 DELETE FROM t LIMIT 1

@@ -59,7 +59,7 @@ UPDATE users SET age = age + 1, boss = NULL WHERE boss = 1 AND age > 0
 --> updated 1 row in users
 UPDATE users AS u SET age = (SELECT count(*) FROM jobs WHERE who = u.id), boss = boss
 --> updated 3 rows in users
-UPDATE jobs SET who = year, year = who WHERE year = 1
+UPDATE jobs SET year = year + 1, title = year WHERE who = 2
 --> updated 1 row in jobs
 SELECT * FROM users
 --> [id | name | age | boss] (1, 'Ann', 2, NULL) (2, 'Bo', 1, NULL) (3, 'Cy', 0, 1)
@@ -124,7 +124,7 @@ SELECT * FROM total
 SELECT "(totals)" FROM total
 --> error at «"(totals)"»: there is no column `(totals)`. Double quotes enclose a name. Put text in single quotes.
 SELECT * FROM copy
---> [who | year | title] (1, 2001, 'na') (2, 2002, 'na')
+--> [who | year | title] (1, 2001, 'na') (2, 2003, '2002')
 REFRESH MATERIALIZED VIEW copy; SELECT * FROM copy
 --> [who | year | title] (1, 2001, 'na')
 ALTER TABLE jobs ADD COLUMN note TEXT
@@ -140,7 +140,7 @@ CREATE VIEW v (a, b) AS SELECT 1
 CREATE VIEW v WITH (layout = 'heap') AS SELECT 1
 --> error at «layout»: a view that is not materialised has no settings. Use CREATE MATERIALIZED VIEW to store its rows.
 CREATE MATERIALIZED VIEW v WITH (refresh = 'daily') AS SELECT 1
---> error at «'daily'»: there is no way to refresh `daily`; expected one of manual, write
+--> error at «'daily'»: there is no refresh mode `daily`; expected one of manual, write
 INSERT INTO held VALUES (1)
 --> error at «held»: `held` is a view; expected a table
 UPDATE total SET n = 0

@@ -11,9 +11,9 @@ SELECT a FROM t WHERE
 SELECT a FROM t WHERE ORDER BY a
 --> error at «ORDER»: unexpected `ORDER`; expected an expression. If `ORDER` is a name, put it in double quotes.
 SELECT a FROM t ORDER a
---> error at «ORDER»: unexpected `ORDER`; expected the end of the statement
+--> error at «ORDER»: `ORDER` is incomplete; expected ORDER BY
 SELECT a FROM t LEFT u
---> error at «LEFT»: unexpected `LEFT`. The book's SQL reference lists what is supported.
+--> error at «LEFT»: `LEFT` is incomplete; expected LEFT JOIN
 SELECT a FORM t
 --> error at «t»: unexpected `t`; expected the end of the statement
 SELECT group FROM t
@@ -47,7 +47,7 @@ SELECT 1 WHERE 1 IN (SELECT a FROM t WHERE)
 SELECT (SELECT (1 +) FROM), FROM
 --> error at «)»: unexpected `)`; expected an expression
 SELECT * FROM (SELECT 1
---> error at «SELECT»: unexpected `SELECT`; expected the name of a table. If `SELECT` is a name, put it in double quotes.
+--> error at «»: the statement ends too early; expected `)`
 CREATE TABEL t (a)
 --> error at «TABEL»: unexpected `TABEL`; expected TABLE, INDEX, VIEW or MATERIALIZED VIEW
 CREATE TABLE t
