@@ -293,6 +293,29 @@ fn compare_takes_lists_and_does_not_swallow_the_query() {
 }
 
 #[test]
+fn a_comparison_is_drawn_but_replaces_no_file_unasked() {
+    let bench = bench();
+    let command = [
+        "--load",
+        "sales.csv",
+        "--compare",
+        COUNT,
+        "--svg",
+        "out.svg",
+    ];
+    bench.put("out.svg", "mine");
+    says(&bench.refuses(&command), &["--force"]);
+    bench.prints(&[&command[..], &["--force"]].concat());
+    let svg = bench.get("out.svg");
+    let picture = roxmltree::Document::parse(&svg).unwrap();
+    assert!(
+        picture
+            .descendants()
+            .any(|it| it.text() == Some("clustered"))
+    );
+}
+
+#[test]
 fn compare_tries_indexes_on_a_directory_without_changing_it() {
     let bench = bench();
     bench.prints("--dir d --load sales.csv");

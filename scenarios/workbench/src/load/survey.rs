@@ -75,7 +75,7 @@ impl Survey {
                 match (&cell.text, survey.syntax) {
                     (None, _) => {}
                     (Some(text), Syntax::JsonLines) => {
-                        profiles[cell.column].add_json(text, &excerpt)
+                        profiles[cell.column].add_json(text, &excerpt);
                     }
                     (Some(text), _) => profiles[cell.column].add_field(text, &excerpt),
                 }

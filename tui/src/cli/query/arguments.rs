@@ -141,6 +141,8 @@ pub(in crate::cli) fn command() -> clap::Command {
     Arguments::augment_args(clap::Command::new(NAME))
         .about("Load tables, run SQL on them, and see what each query costs")
         .after_help(EXAMPLES)
+        // This is beside `store`.
+        .display_order(13)
 }
 
 impl Arguments {

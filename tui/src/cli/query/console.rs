@@ -1,7 +1,7 @@
 //! Where the command's text goes: to the standard streams, or into a transcript for the book.
 
 use std::cell::RefCell;
-use std::io;
+use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
 
 use indicatif::ProgressBar;
@@ -10,6 +10,9 @@ use seedbed_workbench::render;
 
 use crate::cli::output::{self, DataOutput, OutputFile};
 use crate::cli::progress;
+
+/// The width of plans and notes in a pipe or a file.
+const PIPE_WIDTH: usize = 80;
 
 /// What a command printed and drew.
 #[derive(Clone, Debug, Default)]
@@ -31,7 +34,11 @@ pub(super) struct Console {
 impl Console {
     pub(super) fn standard() -> Self {
         Self {
-            width: output::width(),
+            width: if io::stdout().is_terminal() {
+                output::width()
+            } else {
+                PIPE_WIDTH
+            },
             folder: PathBuf::new(),
             transcript: None,
         }

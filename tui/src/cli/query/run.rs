@@ -187,7 +187,7 @@ impl Runner<'_> {
             let plan = render::plan(&report, self.console.width);
             match format {
                 Format::Text if report.change.is_none() => {
-                    self.console.print(&format!("\n{plan}"))?
+                    self.console.print(&format!("\n{plan}"))?;
                 }
                 Format::Text => self.console.print(&plan)?,
                 Format::Json => {}
