@@ -1,4 +1,5 @@
-//! The choices that `sqlparser` leaves to a dialect: reserved words, precedence and optional syntax.
+//! The choices that `sqlparser` leaves to a dialect: reserved words, precedence and optional
+//! syntax.
 
 use std::cell::RefCell;
 use std::ops::Range;

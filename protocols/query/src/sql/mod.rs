@@ -10,12 +10,12 @@
 //! refuses the rest by name. The statements around queries have a short grammar, which `syntax.rs`
 //! builds from the same parser's pieces.
 //!
-//! The binder resolves names and builds the plain form of a plan, with its operators in the order in
-//! which SQL defines them. It makes no choice that affects cost; that is the planner's job.
+//! The binder resolves names and builds the plain form of a plan, with its operators in the order
+//! in which SQL defines them. It makes no choice that affects cost; that is the planner's job.
 //!
 //! Every later stage recurses over trees, so this module bounds their depth. `limits.rs` checks the
-//! tokens before a syntax tree exists, `pieces.rs` keeps the parser's own recursion shallow, and the
-//! binder counts levels as it descends.
+//! tokens before a syntax tree exists, `pieces.rs` keeps the parser's own recursion shallow, and
+//! the binder counts levels as it descends.
 
 mod binder;
 mod change;

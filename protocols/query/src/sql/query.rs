@@ -170,8 +170,8 @@ impl<'a> Binder<'a> {
         rows.names.iter().cloned().zip(types).collect()
     }
 
-    /// Reads the table at a position in [`Binder::common_tables`]. Also returns whether the table is
-    /// reading itself.
+    /// Reads the table at a position in [`Binder::common_tables`]. Also returns whether the table
+    /// is reading itself.
     pub(super) fn read(&mut self, index: usize, prefix: &str) -> Result<(Rows, bool)> {
         let table = &mut self.common_tables[index];
         if let Some(own) = &mut table.unfinished {
@@ -305,7 +305,8 @@ impl<'a> Binder<'a> {
         Err(self.source.refuse(&self.position, phrase))
     }
 
-    /// Translates the rows of `VALUES`, which have `width` values each or else as many as the first.
+    /// Translates the rows of `VALUES`, which have `width` values each or else as many as the
+    /// first.
     pub(super) fn values(
         &mut self,
         values: &'a ast::Values,

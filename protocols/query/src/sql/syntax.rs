@@ -218,7 +218,7 @@ fn target(parser: &mut Parser) -> Result<Box<Target>> {
 }
 
 fn filter(parser: &mut Parser) -> Result<Option<Expr>> {
-    after(parser, WHERE, |parser| parser.parse_expr())
+    after(parser, WHERE, Parser::parse_expr)
 }
 
 fn create(parser: &mut Parser) -> Result<Syntax> {
@@ -398,10 +398,10 @@ fn starts_query(parser: &Parser, ahead: usize) -> bool {
 }
 
 /// Parses a keyword and an item, if the keyword is next.
-fn after<T>(
-    parser: &mut Parser,
+fn after<'p, T>(
+    parser: &mut Parser<'p>,
     keyword: Keyword,
-    item: impl FnOnce(&mut Parser) -> Result<T>,
+    item: impl FnOnce(&mut Parser<'p>) -> Result<T>,
 ) -> Result<Option<T>> {
     let is_present = parser.parse_keyword(keyword);
     is_present.then(|| item(parser)).transpose()

@@ -1,5 +1,5 @@
-//! Very large and very deep statements. Tests run on threads with 2 MiB of stack, so a missing limit
-//! aborts them.
+//! Very large and very deep statements. Tests run on threads with 2 MiB of stack, so a missing
+//! limit aborts them.
 
 use seedbed_query::{Database, Layout, Value};
 
@@ -91,11 +91,11 @@ fn a_chain_of_a_hundred_thousand_terms_is_refused() {
 
 #[test]
 fn views_cannot_be_nested_or_multiplied_without_limit() {
-    for (query, supported) in [("SELECT a FROM @", 20), ("SELECT x.a FROM @ x, @ y", 8)] {
+    for (query, supported) in [("SELECT a FROM @", 20), ("SELECT x.a FROM @ x, @ y", 5)] {
         with_table(|database| {
-            database
-                .execute("CREATE VIEW v0 AS SELECT a FROM t")
-                .unwrap();
+            let list = "0, ".repeat(500);
+            let first = format!("CREATE VIEW v0 AS SELECT a FROM t WHERE a IN ({list}1)");
+            database.execute(&first).unwrap();
             let mut create = |n: &usize| {
                 let query = query.replace('@', &format!("v{}", n - 1));
                 is_accepted(database, &format!("CREATE VIEW v{n} AS {query}"))

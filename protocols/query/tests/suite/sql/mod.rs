@@ -18,6 +18,7 @@ fn with_database<T>(layout: Layout, test: impl FnOnce(&mut Database<'_>) -> T) -
     let mut options = Options::default();
     options.layout = layout;
     options.limits.block_rows = 3;
+    options.limits.recursion_rounds = 10;
     let mut disk = SimDisk::new(DiskConfig::default());
     test(&mut Database::open(&mut disk, options).unwrap())
 }
@@ -111,6 +112,30 @@ fn other_sql_is_refused_by_name() {
 #[test]
 fn syntax_errors_say_what_was_expected() {
     check_script("syntax");
+}
+
+#[test]
+fn a_statement_with_missing_words_gives_an_answer_or_an_error_with_a_position() {
+    let scripts = [
+        include_str!("expressions.sql"),
+        include_str!("queries.sql"),
+        include_str!("statements.sql"),
+        include_str!("refusals.sql"),
+    ];
+    for script in scripts {
+        with_database(Layout::Heap, |database| {
+            for line in script.lines().filter(|line| !line.starts_with("--")) {
+                answer(database, line);
+                let words: Vec<&str> = line.split_inclusive([' ', '(', ')']).collect();
+                for missing in 0..words.len() {
+                    let (before, after) =
+                        (words[..missing].concat(), words[missing + 1..].concat());
+                    answer(database, &before);
+                    answer(database, &(before + &after));
+                }
+            }
+        });
+    }
 }
 
 #[test]
