@@ -8,9 +8,9 @@ use super::functions::number;
 use super::keys::{KeyTable, first_rows};
 use super::sum::Sums;
 use super::{ENOUGH, Executor, Flow, MORE, Output};
+use crate::Value;
 use crate::batch::{Batch, Numbers, Vector, gather};
 use crate::plan::{Aggregate, AggregateKind, Group};
-use crate::{Result, Value};
 
 /// The groups of one grouping set.
 struct Grouping<'p> {
@@ -57,7 +57,7 @@ impl<'p, 'd> Executor<'p, 'd> {
         let mut flow = MORE;
         for grouping in groupings {
             if self
-                .emit(&grouping.finish(group.keys.len())?, 0, output)?
+                .emit(&grouping.finish(group.keys.len()), 0, output)?
                 .is_break()
             {
                 flow = ENOUGH;
@@ -105,7 +105,7 @@ impl<'p> Grouping<'p> {
         }
     }
 
-    fn finish(self, key_count: usize) -> Result<Batch> {
+    fn finish(self, key_count: usize) -> Batch {
         let len = if self.set.is_empty() {
             1
         } else {
@@ -119,9 +119,9 @@ impl<'p> Grouping<'p> {
         for mut accumulator in self.accumulators {
             accumulator.resize(len);
             let values = (0..len).map(|group| accumulator.result(group, self.set));
-            columns.push(Arc::new(values.collect::<Result<_>>()?));
+            columns.push(Arc::new(values.collect()));
         }
-        Ok(Batch { columns, len })
+        Batch { columns, len }
     }
 
     fn size_bytes(&self) -> usize {
@@ -204,13 +204,13 @@ impl Accumulator {
         }
     }
 
-    fn result(&self, group: usize, set: &[usize]) -> Result<Value> {
-        Ok(match self.kind {
+    fn result(&self, group: usize, set: &[usize]) -> Value {
+        match self.kind {
             AggregateKind::Count => Value::Integer(self.counts[group]),
-            AggregateKind::Sum => self.sums.sum(group)?,
+            AggregateKind::Sum => self.sums.sum(group),
             AggregateKind::Average => self.sums.average(group),
             AggregateKind::Min | AggregateKind::Max => self.extremes[group].clone(),
             AggregateKind::Grouping(key) => Value::Integer(i64::from(!set.contains(&key))),
-        })
+        }
     }
 }

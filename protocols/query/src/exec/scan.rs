@@ -33,8 +33,8 @@ impl<'p, 'd> Executor<'p, 'd> {
         MORE
     }
 
-    /// Computes the operands of a condition. One that turns out to be NULL matches nothing. Only the
-    /// constant NULL stands for `IS NULL`.
+    /// Computes the operands of a condition. A comparison with one that turns out to be NULL matches
+    /// nothing. Only the constant NULL stands for `IS NULL`.
     fn condition(&mut self, condition: &'p Condition<Expr>) -> Result<Condition<Value>> {
         let mut has_null = false;
         let mut operand = |expr| {
@@ -55,10 +55,7 @@ impl<'p, 'd> Executor<'p, 'd> {
             Test::Matches(query) => Test::Matches(operand(query)?),
         };
         let test = match test {
-            Test::OneOf(mut values) if has_null && values.len() == 1 => {
-                values.clear();
-                Test::OneOf(values)
-            }
+            Test::OneOf(values) if has_null && values.len() == 1 => Test::OneOf(Vec::new()),
             Test::Between(..) if has_null => Test::OneOf(Vec::new()),
             test => test,
         };

@@ -8,7 +8,7 @@
 use std::fmt;
 
 use super::functions::number;
-use crate::{Error, Result, Value};
+use crate::Value;
 
 /// 2⁶⁴. Huge numbers are divided by this while they are added, so that no partial sum overflows.
 const SCALE: f64 = 18_446_744_073_709_551_616.0;
@@ -73,15 +73,14 @@ impl Sums {
         self.totals[group].1 += 1;
     }
 
-    pub(super) fn sum(&self, group: usize) -> Result<Value> {
+    /// Returns a real number if any of the values was one, or if the sum is too large for an integer.
+    pub(super) fn sum(&self, group: usize) -> Value {
         let has_reals = |reals: &[Expansion; 2]| reals.iter().any(|it| !it.0.is_empty());
-        match self.totals[group] {
-            (_, 0) => Ok(Value::Null),
-            _ if self.reals.get(group).is_some_and(has_reals) => Ok(Value::real(self.real(group))),
-            (total, _) => i64::try_from(total).map(Value::Integer).map_err(|_| {
-                Error::new(format!("the sum {total} does not fit in a 64-bit integer"))
-                    .help("convert the values with CAST(… AS REAL)")
-            }),
+        let (total, count) = self.totals[group];
+        match i64::try_from(total) {
+            _ if count == 0 => Value::Null,
+            Ok(total) if !self.reals.get(group).is_some_and(has_reals) => Value::Integer(total),
+            _ => Value::real(self.real(group)),
         }
     }
 
@@ -131,7 +130,7 @@ impl RunningSum {
         self.count
     }
 
-    pub(crate) fn sum(&self) -> Result<Value> {
+    pub(crate) fn sum(&self) -> Value {
         self.as_group().sum(0)
     }
 

@@ -214,7 +214,7 @@ pub(super) fn split_keys(
     for predicate in predicates {
         match predicate {
             Expr::Compare(Comparison::Equal, pair) if is_key(&pair[0], &pair[1]) => {
-                keys.push((*pair).into())
+                keys.push((*pair).into());
             }
             Expr::Compare(Comparison::Equal, pair) if is_key(&pair[1], &pair[0]) => {
                 let [right, left] = *pair;

@@ -19,7 +19,7 @@ pub(super) fn prune(plan: &mut Plan, needed: &BTreeSet<Variable>) {
         }
         // The columns of these inputs are matched by position.
         Plan::Combine { left, right, .. } => {
-            used.extend([left.outputs(), right.outputs()].concat())
+            used.extend([left.outputs(), right.outputs()].concat());
         }
         Plan::With { relation, .. } => {
             used.extend(needed.iter().copied().chain(relation.start.outputs()));

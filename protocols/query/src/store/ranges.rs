@@ -1,7 +1,8 @@
 //! Turns conditions into ranges of a concatenated key.
 //!
 //! Lists of values on the first parts give a set of prefixes. Bounds on the next part narrow each
-//! prefix to a range. Conditions on later parts are of no use, because their matches are scattered.
+//! prefix to a range. Conditions on later parts narrow nothing, because their matches are scattered.
+//! They can only be tested on each key that is read.
 
 use std::ops::Bound;
 
@@ -97,6 +98,20 @@ impl KeyMatch<'_, Value> {
             }
         };
         prefixes.into_iter().map(range).collect()
+    }
+
+    /// Returns the conditions that the ranges do not enforce, as the position of a part and the
+    /// ranges of that part alone.
+    pub(crate) fn later_parts(
+        &self,
+        conditions: &[Condition<Value>],
+    ) -> Vec<(usize, Vec<KeyRange>)> {
+        let parts = self.parts.chunks(1).enumerate().skip(self.lists.len());
+        let matches = parts.map(|(position, part)| (position, KeyMatch::new(part, conditions)));
+        matches
+            .filter(|(_, it)| !it.conditions.iter().all(|it| self.conditions.contains(it)))
+            .map(|(position, it)| (position, it.ranges(false)))
+            .collect()
     }
 
     /// Returns the keys with a prefix whose next part lies within all bounds.

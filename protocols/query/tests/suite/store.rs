@@ -3,11 +3,11 @@
 use seedbed_query::{Database, Layout, Options, Report, Rows, Step, TableEngine, Value, sql};
 use seedbed_sim::{DiskConfig, SimDisk};
 
-fn disk() -> SimDisk {
+pub(crate) fn disk() -> SimDisk {
     SimDisk::new(DiskConfig::default())
 }
 
-fn open(disk: &mut SimDisk, layout: Layout) -> Database<'_> {
+pub(crate) fn open(disk: &mut SimDisk, layout: Layout) -> Database<'_> {
     let mut options = Options::default();
     options.layout = layout;
     options.limits.batch_bytes = 50_000;
@@ -15,7 +15,7 @@ fn open(disk: &mut SimDisk, layout: Layout) -> Database<'_> {
 }
 
 /// Runs statements, and returns the rows of the last query or the error as text.
-fn answer(database: &mut Database<'_>, text: &str) -> String {
+pub(crate) fn answer(database: &mut Database<'_>, text: &str) -> String {
     let line = |row: &Vec<Value>| Vec::from_iter(row.iter().map(Value::to_string)).join(" ");
     match database.execute(text) {
         Ok(result) => Vec::from_iter(result.rows.iter().map(line)).join(", "),
@@ -23,7 +23,7 @@ fn answer(database: &mut Database<'_>, text: &str) -> String {
     }
 }
 
-fn run_cold(database: &mut Database<'_>, text: &str) -> Report {
+pub(crate) fn run_cold(database: &mut Database<'_>, text: &str) -> Report {
     database.start_cold().unwrap();
     database
         .run(&sql::parse(text).unwrap()[0], &mut Rows::default())
@@ -31,7 +31,7 @@ fn run_cold(database: &mut Database<'_>, text: &str) -> Report {
 }
 
 /// Returns the details of the steps of a query's plan.
-fn plan(database: &mut Database<'_>, text: &str) -> String {
+pub(crate) fn plan(database: &mut Database<'_>, text: &str) -> String {
     fn details(step: &Step) -> String {
         let inputs = step.inputs.iter().map(details);
         step.details.join("; ") + "; " + &String::from_iter(inputs)
@@ -53,7 +53,7 @@ fn touched(database: &mut Database<'_>) -> Vec<(usize, usize)> {
 }
 
 /// Creates the table `t`. `a` is a permutation of `id`, and `b` has ten values.
-fn fill(database: &mut Database<'_>, rows: i64) {
+pub(crate) fn fill(database: &mut Database<'_>, rows: i64) {
     let create = "CREATE TABLE t (id INTEGER PRIMARY KEY, a INTEGER, b INTEGER, note TEXT)";
     database.execute(create).unwrap();
     let table = database.catalog().table("t").unwrap().clone();

@@ -9,6 +9,7 @@
 //! In the second form, checking uniqueness and finding a row are lookups of one key, which every
 //! engine can do quickly. A search is *covering* if the entries hold all requested columns, in
 //! their parts, their included columns or a locator that is a primary key. It then fetches no row.
+//! Otherwise it tests the conditions on all parts of an entry before it fetches the row.
 
 use std::sync::Arc;
 
@@ -24,7 +25,7 @@ use crate::store::estimate::{Access, Estimator};
 use crate::store::kv::{KeyRange, Kv, RangeReader, Space};
 use crate::store::layout::{self, Locator};
 use crate::store::ranges::{KeyMatch, key_of};
-use crate::store::{Cursor, ROW_COST, ROW_NUMBER, Request, Store, constraints, key, row};
+use crate::store::{Cursor, ROW_COST, ROW_NUMBER, Request, Store, Test, constraints, key, row};
 use crate::{Layout, Result, Value};
 
 /// The approximate size of a locator, and of a value inside a JSON column.
@@ -44,6 +45,8 @@ struct Entries {
     reader: RangeReader,
     /// Whether each part descends.
     directions: Vec<bool>,
+    /// The positions of parts that the reader does not restrict, and the ranges that they must be in.
+    tests: Vec<(usize, Vec<KeyRange>)>,
 }
 
 /// The pieces of an entry.
@@ -105,7 +108,13 @@ impl IndexMethod for Sorted {
             estimator.read_cost(ranges, rows, all, entry_bytes)
         };
         if !is_covering {
-            cost += fetch_cost(estimator, &index.parts[0], request, ranges, rows);
+            let is_on_key = |field| index.parts.iter().any(|part| part.field == *field);
+            let tested = request
+                .conditions
+                .iter()
+                .filter(|it| is_on_key(&it.field) && !matches!(it.test, Test::Matches(_)));
+            let fetched = rows.min(all * estimator.selectivity(tested));
+            cost += fetch_cost(estimator, &index.parts[0], request, ranges, fetched);
         }
         Some(Access { cost, order })
     }
@@ -126,10 +135,13 @@ impl IndexMethod for Sorted {
         index: &Index,
         request: Request<Value>,
     ) -> Result<Box<dyn Cursor>> {
-        let ranges = KeyMatch::new(&index.parts, &request.conditions).ranges(index.is_unique);
+        let matched = KeyMatch::new(&index.parts, &request.conditions);
+        let ranges = matched.ranges(index.is_unique);
+        let tests = matched.later_parts(&request.conditions);
         let entries = |sizes| Entries {
             reader: RangeReader::new(Space::of_index(table, index), ranges, sizes),
             directions: index.parts.iter().map(|part| part.is_descending).collect(),
+            tests,
         };
         if !covers(table, index, &request.columns) {
             return Ok(fetch::rows_in_order(
@@ -274,6 +286,23 @@ impl<'a> Pieces<'a> {
             included,
         })
     }
+
+    /// Returns whether each tested part lies in one of its ranges.
+    fn passes(&self, tests: &[(usize, Vec<KeyRange>)], directions: &[bool]) -> Result<bool> {
+        for (position, ranges) in tests {
+            let mut rest = self.parts;
+            for &is_descending in &directions[..*position] {
+                key::take(&mut rest, is_descending)?;
+            }
+            // The parts that follow do not change the order, as in a range of the index itself.
+            let started = &ranges[..ranges.partition_point(|range| *range.from <= *rest)];
+            let range = started.last();
+            if !range.is_some_and(|range| range.to.as_deref().is_none_or(|to| rest < to)) {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
 }
 
 impl Locators for Entries {
@@ -282,12 +311,17 @@ impl Locators for Entries {
             return Ok(None);
         };
         kv.rows_examined += entries.len() as u64;
-        let locator = |entry: &Row| {
+        let mut locators = Vec::with_capacity(entries.len());
+        for entry in entries {
             let pieces = Pieces::new(entry, &self.directions)?;
-            let is_in_key = pieces.parts.len() < entry.key.len();
-            Ok(if is_in_key { &entry.key } else { &entry.value }.slice_ref(pieces.locator))
-        };
-        entries.iter().map(locator).collect::<Result<_>>().map(Some)
+            if pieces.passes(&self.tests, &self.directions)? {
+                let is_in_key = pieces.parts.len() < entry.key.len();
+                locators.push(
+                    if is_in_key { &entry.key } else { &entry.value }.slice_ref(pieces.locator),
+                );
+            }
+        }
+        Ok(Some(locators))
     }
 }
 

@@ -1,0 +1,193 @@
+//! The planner and the executor, seen through SQL: how much work a query takes, and where it stops.
+
+use seedbed_query::{Database, Layout, Options};
+
+use crate::store::{answer, disk, fill, open, plan, run_cold};
+
+fn examined(database: &mut Database<'_>, text: &str) -> u64 {
+    run_cold(database, text).cost.rows_examined
+}
+
+#[test]
+fn a_correlated_subquery_without_an_index_reads_its_table_once() {
+    let mut disk = disk();
+    let mut database = open(&mut disk, Layout::Heap);
+    fill(&mut database, 2000);
+    let query = "SELECT count(*) FROM t WHERE EXISTS (SELECT 1 FROM t u WHERE u.a = t.id + 500)";
+    assert_eq!(answer(&mut database, query), "1500");
+    assert_eq!(examined(&mut database, query), 4000);
+}
+
+#[test]
+fn a_recursion_reads_its_table_once_and_not_in_every_round() {
+    let mut disk = disk();
+    let mut database = open(&mut disk, Layout::Heap);
+    fill(&mut database, 2000);
+    let query = "WITH RECURSIVE up(n) AS (SELECT 0 UNION SELECT a FROM t JOIN up ON a = n + 1) \
+                 SELECT count(*) FROM up";
+    assert_eq!(answer(&mut database, query), "2000");
+    assert_eq!(examined(&mut database, query), 2000);
+}
+
+#[test]
+fn a_limit_ends_an_endless_recursion() {
+    let mut disk = disk();
+    let mut database = open(&mut disk, Layout::Heap);
+    let query = "WITH RECURSIVE up(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM up) \
+                 SELECT n FROM up LIMIT 3 OFFSET 4";
+    assert_eq!(answer(&mut database, query), "5, 6, 7");
+}
+
+#[test]
+fn a_join_uses_an_index_for_few_rows_and_a_hash_table_for_many() {
+    let mut disk = disk();
+    let mut database = open(&mut disk, Layout::Clustered);
+    fill(&mut database, 5000);
+    let join = "SELECT count(u.note) FROM t u JOIN t ON u.id = t.a";
+    assert_eq!(
+        examined(&mut database, &format!("{join} WHERE t.id < 3")),
+        6
+    );
+    assert!(plan(&mut database, join).contains("on "));
+}
+
+#[test]
+fn the_first_rows_in_the_order_of_an_index_are_found_without_reading_the_rest() {
+    let mut disk = disk();
+    let mut database = open(&mut disk, Layout::Heap);
+    fill(&mut database, 5000);
+    database.execute("CREATE INDEX by_a ON t (a DESC)").unwrap();
+    let query = "SELECT a, length(note) FROM t ORDER BY a DESC LIMIT 2";
+    assert_eq!(answer(&mut database, query), "4999 90, 4998 90");
+    assert!(examined(&mut database, query) < 200);
+}
+
+#[test]
+fn a_concatenated_index_tests_its_later_parts_before_it_fetches_a_row() {
+    let mut disk = disk();
+    let mut database = open(&mut disk, Layout::Heap);
+    fill(&mut database, 5000);
+    database
+        .execute("CREATE INDEX by_a_b ON t (a, b DESC, id)")
+        .unwrap();
+    for (test, matches) in [
+        ("b = 3", 10),
+        ("b > 7", 20),
+        ("b IN (0, 9) AND id >= 0", 20),
+    ] {
+        let query = format!("SELECT count(note) FROM t WHERE a < 100 AND {test}");
+        assert_eq!(answer(&mut database, &query), matches.to_string());
+        assert_eq!(examined(&mut database, &query), 100 + matches);
+    }
+}
+
+#[test]
+fn sums_and_ties_do_not_depend_on_the_order_of_the_rows() {
+    let mut rows = [
+        "(1, 1e308, 9223372036854775807)",
+        "(2, 1e308, 5)",
+        "(3, 0.1, -7)",
+        "(4, -1e308, 1)",
+        "(5, -1e308, 1)",
+    ];
+    for _ in 0..rows.len() {
+        rows.rotate_left(1);
+        let mut disk = disk();
+        let mut database = open(&mut disk, Layout::Heap);
+        let set_up = format!(
+            "CREATE TABLE t (id INTEGER, x REAL, n INTEGER); INSERT INTO t VALUES {}",
+            rows.join(", ")
+        );
+        database.execute(&set_up).unwrap();
+        for (query, expected) in [
+            ("SELECT sum(x), sum(n) FROM t", "0.1 9223372036854775807"),
+            ("SELECT sum(n) FROM t WHERE n > 0", "9.223372036854776e18"),
+            ("SELECT id FROM t ORDER BY x LIMIT 1", "4"),
+        ] {
+            assert_eq!(answer(&mut database, query), expected);
+        }
+    }
+}
+
+#[test]
+fn every_operator_that_holds_rows_stops_at_the_memory_limit() {
+    let mut disk = disk();
+    let mut options = Options::default();
+    options.limits.memory_bytes = 300_000;
+    let mut database = Database::open(&mut disk, options).unwrap();
+    fill(&mut database, 5000);
+    for (query, what) in [
+        ("SELECT note FROM t ORDER BY a", "a sort"),
+        (
+            "SELECT t.note, u.note FROM t JOIN t u ON t.a = u.a",
+            "a join",
+        ),
+        ("SELECT note || a FROM t GROUP BY 1", "a grouping"),
+        (
+            "SELECT note || a FROM t UNION SELECT 'x'",
+            "a set operation",
+        ),
+        ("SELECT 'x' IN (SELECT note || a FROM t)", "a subquery"),
+        (
+            "WITH RECURSIVE r(s) AS (SELECT 'x' UNION ALL SELECT s || s FROM r) SELECT count(*) FROM r",
+            "the intermediate result `r`",
+        ),
+        ("DELETE FROM t", "the list of changed rows"),
+    ] {
+        let expected = format!("{what} exceeds the memory limit of 300000 bytes");
+        assert_eq!(answer(&mut database, query), expected);
+    }
+    assert_eq!(
+        answer(&mut database, "SELECT a FROM t ORDER BY a LIMIT 1"),
+        "0"
+    );
+}
+
+#[test]
+fn functions_agree_with_sqlite_in_their_corner_cases() {
+    let mut disk = disk();
+    let mut database = open(&mut disk, Layout::Heap);
+    for (expression, expected) in [
+        ("substr('abcdef', 0, 3)", "ab"),
+        ("substr('abcdef', 4, -2)", "bc"),
+        ("substr('abcdef', -9, 5)", "ab"),
+        ("substr('żółw', -2)", "łw"),
+        ("instr('żółw', 'w')", "4"),
+        ("replace('aaa', 'aa', 'b')", "ba"),
+        ("'12.5e1x' + 1", "126.0"),
+        ("'x' + 1", "1"),
+        ("-7 / 2", "-3"),
+        ("-7 % 2", "-1"),
+        ("7.5 % 2", "1.0"),
+        ("1 / 0", "NULL"),
+        ("9223372036854775807 + 1 > 9e18", "true"),
+        ("CAST('-3.9z' AS INTEGER)", "-3"),
+        ("round(-2.5)", "-3.0"),
+        ("round(1234.5678, 2)", "1234.57"),
+        ("'abcbd' LIKE '%b_'", "true"),
+        ("'abc' LIKE '%b'", "false"),
+        ("'' LIKE '%'", "true"),
+        (
+            "strftime('%j %w %W %s', '2024-12-31T23:59:58')",
+            "366 2 53 1735689598",
+        ),
+        (
+            "strftime('%j %w %W %s', '1900-03-01')",
+            "060 4 09 -2203891200",
+        ),
+        (
+            "strftime('%H:%M:%f', '2000-02-29 07:05:09.25')",
+            "07:05:09.250",
+        ),
+        ("strftime('%Y', 'soon')", "NULL"),
+        (
+            r#"'{"a": {"b]": [1, "x,\"", 3]}}' -> 'a' ->> 'b]' ->> 1"#,
+            r#"x,""#,
+        ),
+        ("1 IN (2, NULL)", "NULL"),
+        ("1 NOT IN (SELECT NULL WHERE 0)", "true"),
+    ] {
+        let query = format!("SELECT {expression}");
+        assert_eq!(answer(&mut database, &query), expected, "{expression}");
+    }
+}
