@@ -275,6 +275,10 @@ impl Disk for FileDisk {
             ..self.counters
         }
     }
+
+    fn activity(&self) -> DiskCounters {
+        self.counters
+    }
 }
 
 /// Wrappers for the operations that differ between operating systems.

@@ -222,6 +222,16 @@ pub trait Disk: Send + Sync {
     /// Returns statistics on the disk's activity since it was created.
     fn counters(&self) -> DiskCounters;
 
+    /// Returns the [`counters`](Self::counters) with zero for the size of the files. This is cheap
+    /// enough to call after every operation, whereas a real disk must list its directory to find the
+    /// size.
+    fn activity(&self) -> DiskCounters {
+        DiskCounters {
+            stored_bytes: 0,
+            ..self.counters()
+        }
+    }
+
     /// Returns a number that changes whenever bytes of an open file are overwritten, corrupted or
     /// truncated. Appending does not change it.
     ///

@@ -233,7 +233,7 @@ impl<'d> Store<'d> {
 
     /// Returns the total cost so far. This is cheap.
     pub(crate) fn cost(&self) -> Cost {
-        Cost::new(&self.kv.engines.counters(), self.kv.rows_examined)
+        Cost::new(&self.kv.engines.disk().activity(), self.kv.rows_examined)
     }
 
     /// Writes everything that the engines have deferred, such as dirty pages and memtables.
@@ -250,7 +250,7 @@ impl<'d> Store<'d> {
 
     /// Returns the total size of the files on the disk.
     pub(crate) fn stored_bytes(&self) -> u64 {
-        self.kv.engines.counters().stored_bytes
+        self.kv.engines.disk().counters().stored_bytes
     }
 
     fn statistics(&self, table: &Table) -> &Statistics {

@@ -5,7 +5,7 @@ use std::collections::btree_map::Entry;
 use std::ops::Range;
 
 use bytes::Bytes;
-use seedbed_sim::{Disk, DiskCounters};
+use seedbed_sim::Disk;
 use seedbed_storage::{
     Bounds, Change, Engine, EngineKind, EngineOptions, Row, ScanDirection, open_engine,
 };
@@ -51,8 +51,8 @@ impl<'d> Engines<'d> {
         self.instances.keys().copied().collect()
     }
 
-    pub(crate) fn counters(&self) -> DiskCounters {
-        self.disk.counters()
+    pub(crate) fn disk(&self) -> &dyn Disk {
+        self.disk
     }
 
     fn instance(&mut self, engine: TableEngine) -> Result<(&mut Instance, &mut dyn Disk)> {
