@@ -7,11 +7,11 @@
 //! therefore takes a folder here and one line in the list below. No code outside this folder names
 //! a protocol.
 //!
-//! A family that only tests need has a `cfg` condition at the end of its line. Every family must
-//! pass the common tests in `tui/tests/program/families.rs`.
+//! A family that only tests need has a `cfg` attribute in its line. Every family must pass the
+//! common tests in `tui/tests/program/families.rs`.
 //!
 //! ```text
-//!   families! { single_leader, chain, tables, leaderless, multi_leader }
+//!   #[family("chain", Chain)] mod chain;
 //!        ├─► Protocol         its settings, as a scenario holds them
 //!        ├─► Family           what files, shrinking and warnings ask of it
 //!        ├─► OnNodes          code that is generic over its nodes: other hosts
@@ -30,15 +30,6 @@
 //!   too.
 //! - **External protocols** ([`ExternalProtocol`]) are defined in other crates, and need no line in
 //!   the list.
-
-// The families are declared here and not by `families!`, because rustfmt does not look into macros.
-mod chain;
-#[cfg(feature = "echo")]
-mod echo;
-mod leaderless;
-mod multi_leader;
-mod single_leader;
-mod tables;
 
 mod ability;
 pub(crate) mod bugs;
@@ -86,12 +77,18 @@ pub use tables::Settings as Tables;
 /// The protocols that a file may name, each with its default settings.
 pub(crate) type Catalog = [(&'static str, fn() -> Protocol)];
 
+/// Declares each family's module, its variant of [`Protocol`] and its entry in [`CATALOG`].
 macro_rules! families {
-    ($($(#[$about:meta])* $name:literal $variant:ident $module:ident $(if $cfg:meta)?,)+) => {
+    (if #[cfg(true)] {$(
+        $(#[doc = $about:literal])*
+        #[family($name:literal, $variant:ident)] $(#[cfg($cfg:meta)])? mod $module:ident;
+    )+}) => {
+        $($(#[cfg($cfg)])? mod $module;)+
+
         /// A replication protocol and its settings.
         #[derive(Clone, Debug, PartialEq)]
         pub enum Protocol {
-            $($(#[$about])* $(#[cfg($cfg)])? $variant($module::Settings),)+
+            $($(#[doc = $about])* $(#[cfg($cfg)])? $variant($module::Settings),)+
             /// A protocol defined in another crate, or a built-in protocol with extra settings that
             /// do not fit in its usual variant.
             External(External),
@@ -155,20 +152,24 @@ macro_rules! families {
     };
 }
 
-families! {
+// rustfmt follows `mod` items inside a macro call only if it looks like `cfg_if! { if #[…] { … } }`.
+// The list has that name and shape so that `cargo fmt` finds the families' files.
+use families as cfg_if;
+
+cfg_if! { if #[cfg(true)] {
     /// `single-leader`: one replica accepts writes, and the others follow it.
-    "single-leader" SingleLeader single_leader,
+    #[family("single-leader", SingleLeader)] mod single_leader;
     /// `chain`: writes pass from each replica to the next.
-    "chain" Chain chain,
+    #[family("chain", Chain)] mod chain;
     /// `tables`: a single leader ships rows or statements, depending on its log format.
-    "tables" Tables tables,
+    #[family("tables", Tables)] mod tables;
     /// `leaderless`: every replica accepts writes, and requests are answered by quorums.
-    "leaderless" Leaderless leaderless,
+    #[family("leaderless", Leaderless)] mod leaderless;
     /// `multi-leader`: several replicas accept writes, and exchange them afterwards.
-    "multi-leader" MultiLeader multi_leader,
+    #[family("multi-leader", MultiLeader)] mod multi_leader;
     /// `echo`: a minimal protocol for tests.
-    "echo" Echo echo if feature = "echo",
-}
+    #[family("echo", Echo)] #[cfg(feature = "echo")] mod echo;
+}}
 
 /// An operation that is generic over a protocol's node type.
 pub(crate) trait OnNodes {
