@@ -86,13 +86,13 @@ pub enum Operation {
     Append {
         /// The key of the list.
         key: Bytes,
-        /// The element that the operation applies to.
+        /// The element to append.
         element: Bytes,
     },
     /// Sets the key's value if the current value is the expected one. Leaderless protocols cannot
     /// do this safely, and multi-leader protocols can do so only if the leaders coordinate.
     CompareAndSet {
-        /// The key that the operation accesses.
+        /// The key to compare and set.
         key: Bytes,
         /// The expected value, or `None` if the key is expected to be absent.
         expected: Option<Bytes>,

@@ -85,7 +85,7 @@ notes!(
         /// The master appended a replica after the tail.
         #[kind = "added"]
         Added {
-            /// The removed replica.
+            /// The added replica.
             replica: NodeId,
             /// The epoch of the first chain that includes the replica.
             epoch: Epoch,

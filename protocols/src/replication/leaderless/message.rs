@@ -46,7 +46,7 @@ pub enum Message {
     },
     /// Reports to the client that a call did not succeed. The call may still have had an effect.
     Failed {
-        /// The call that succeeded.
+        /// The call that did not succeed.
         call: Call,
         /// The reason for the failure.
         reason: Reason,
@@ -73,7 +73,7 @@ pub enum Message {
         request: u64,
         /// See [`Message::Fetch`].
         epoch: RingEpoch,
-        /// The key to read.
+        /// The key of the record.
         key: Bytes,
         /// The record to merge.
         record: Record,
@@ -171,7 +171,7 @@ pub enum Message {
         call: Call,
         /// The key to write.
         key: Bytes,
-        /// The requested record.
+        /// The record to write.
         record: Record,
     },
 }

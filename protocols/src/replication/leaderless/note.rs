@@ -94,7 +94,7 @@ notes!(
         /// A node has refused or discarded a hint.
         #[kind = "refused-hint"]
         RefusedHint {
-            /// The replica that was repaired.
+            /// The replica that the hint was meant for.
             replica: NodeId,
             /// The key of the hint.
             key: Bytes,
@@ -114,7 +114,7 @@ notes!(
         /// A coordinator has refused a request.
         #[kind = "refused"]
         Refused {
-            /// The key whose tombstone was removed.
+            /// The key of the refused request.
             key: Bytes,
             /// The reason for the refusal.
             why: &'static str,

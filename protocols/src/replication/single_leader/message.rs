@@ -53,7 +53,7 @@ pub enum Message {
     },
     /// The next consecutive entries, sent by the leader to a follower.
     Append {
-        /// The epoch that the message refers to.
+        /// The leader's epoch.
         epoch: Epoch,
         /// The entries to append.
         entries: Entries,
@@ -64,7 +64,7 @@ pub enum Message {
     /// A heartbeat that the leader sends to a follower when it has had nothing else to send for a
     /// while.
     Heartbeat {
-        /// The epoch that the message refers to.
+        /// The leader's epoch.
         epoch: Epoch,
         /// The last entry that the leader believes it has sent to the follower.
         shipped: LogIndex,
@@ -84,7 +84,7 @@ pub enum Message {
     /// A follower's report that entries have reached the level that the leader waits for.
     /// `AppendOk` reports durability.
     Reached {
-        /// The epoch that the message refers to.
+        /// The leader's epoch.
         epoch: Epoch,
         /// The level that the entries have reached.
         level: Level,
@@ -93,7 +93,7 @@ pub enum Message {
     },
     /// A follower's request to an elected leader for the entries after the end of its log.
     Join {
-        /// The epoch that the message refers to.
+        /// The leader's epoch.
         epoch: Epoch,
         /// The last entry written to the follower's log.
         have: LogIndex,
@@ -103,7 +103,7 @@ pub enum Message {
     /// An elected leader's response to a joining follower whose log has diverged. The follower must
     /// truncate its log after the last entry of an epoch that both logs share, and join again.
     Rewind {
-        /// The epoch that the message refers to.
+        /// The leader's epoch.
         epoch: Epoch,
         /// The end of the follower's log, as reported in its join request. If the end has changed
         /// since, this message is stale.
@@ -168,7 +168,7 @@ pub enum Message {
     },
     /// A leader's heartbeat to the arbiter.
     Alive {
-        /// The epoch that the message refers to.
+        /// The leader's epoch.
         epoch: Epoch,
     },
     /// The arbiter's announcement of a new epoch. It deposes any earlier leader and asks each
@@ -266,14 +266,14 @@ pub enum Message {
     },
     /// An elected leader's request that the members confirm its leadership.
     StillLeader {
-        /// The epoch that the message refers to.
+        /// The leader's epoch.
         epoch: Epoch,
         /// The number of this confirmation round within the epoch.
         round: u64,
     },
     /// A member's confirmation that it still follows the leader.
     StillFollower {
-        /// The epoch that the message refers to.
+        /// The leader's epoch.
         epoch: Epoch,
         /// The round being answered.
         round: u64,
@@ -300,7 +300,7 @@ pub enum Message {
     /// A leader's heartbeat with its acknowledged position, sent to an arbiter that tracks how far
     /// replicas lag.
     AliveAt {
-        /// The epoch that the message refers to.
+        /// The leader's epoch.
         epoch: Epoch,
         /// The last acknowledged entry, or zero until the first entry of this epoch is
         /// acknowledged.

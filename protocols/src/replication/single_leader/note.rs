@@ -62,7 +62,7 @@ notes!(
         /// A follower rejected a write.
         #[kind = "refused-write"]
         RefusedWrite {
-            /// The client that retried the write.
+            /// The client that sent the write.
             client: NodeId,
         },
         Retried,
@@ -79,7 +79,7 @@ notes!(
         /// them, because enough followers have caught up.
         #[kind = "waits-again"]
         WaitsAgain {
-            /// The log position from which the note applies.
+            /// The entry after which writes wait for confirmations again.
             from: LogIndex,
         },
         RefusedWriteInWait,
@@ -124,7 +124,7 @@ notes!(
         /// A replica delayed a read until it has applied everything that the reader has seen.
         #[kind = "let-read-wait"]
         LetReadWait {
-            /// The client that sent the write.
+            /// The client that sent the read.
             client: NodeId,
             /// The position that the read is waiting for.
             position: LogIndex,
@@ -133,7 +133,7 @@ notes!(
         /// seen.
         #[kind = "too-far-behind"]
         TooFarBehind {
-            /// The client that sent the write.
+            /// The client that sent the read.
             client: NodeId,
             /// The position that the reader has seen.
             position: LogIndex,
@@ -266,7 +266,7 @@ notes!(
         /// has stopped.
         #[kind = "shoots"]
         Shoots {
-            /// The leader that the note refers to.
+            /// The leader that was powered off.
             leader: NodeId,
         },
         /// A member requested pre-votes because its leader has been silent for too long.

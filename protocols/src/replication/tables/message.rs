@@ -38,7 +38,7 @@ pub enum Message {
     },
     /// Reports to the client that a call was not executed and never will be.
     Refused {
-        /// The call that succeeded.
+        /// The call being refused.
         call: Call,
         /// The reason for the refusal.
         reason: Reason,

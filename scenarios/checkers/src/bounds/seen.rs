@@ -106,7 +106,7 @@ pub struct ReplicaSeen {
 pub struct LagSeen {
     /// The number of log entries that the follower was missing.
     pub entries: u64,
-    /// The total size, in bytes.
+    /// The total size of the missing entries, in bytes.
     pub bytes: u64,
     /// The time for which the oldest missing entry had been in the log.
     pub time: Span,
