@@ -51,19 +51,18 @@ pub trait Hosted: Process<Request = kv::Request, Reply = kv::Reply> + Inspect {
         Self::acknowledges(scenario, names)
     }
 
-    /// Returns the replicas that must hold `key` at time `at`, measured from the start of the run,
-    /// if each key has its own replicas. [`Span::MAX`] means the end of the run. The default,
-    /// `None`, means that all replicas of the key's partition hold the key.
-    ///
-    /// `config` is the first replica's current configuration. `node` looks up a running node. It
-    /// returns `None` if the node is down or the host is not a `World`.
-    fn replicas_of<'a>(
-        _config: &Self::Config,
-        _node: &dyn Fn(NodeId) -> Option<&'a Self>,
-        _key: &str,
-        _at: Span,
-    ) -> Option<Vec<NodeId>> {
-        None
+    /// Returns whether each key has its own replicas, which [`replicas_of`](Self::replicas_of)
+    /// lists. By default, all replicas of a key's partition hold the key. `config` is the first
+    /// replica's current configuration.
+    fn places_keys(_config: &Self::Config) -> bool {
+        false
+    }
+
+    /// Returns the replicas that must hold `key` at time `at`, measured from the start of the run.
+    /// [`Span::MAX`] means the end of the run. It is called only if
+    /// [`places_keys`](Self::places_keys) returns `true` for `config`.
+    fn replicas_of(_config: &Self::Config, _key: &str, _at: Span) -> Vec<NodeId> {
+        unreachable!("a protocol that places keys must implement `replicas_of`")
     }
 
     /// Returns the write that the `liveness` check uses to test that the cluster has become

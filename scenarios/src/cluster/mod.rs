@@ -46,6 +46,8 @@ use crate::view::ProtocolSection;
 pub(crate) trait Cluster: Send + Sync {
     /// Returns an independent copy.
     fn fork(&self) -> Box<dyn Cluster>;
+    /// Returns an independent copy that records no sections.
+    fn fork_without_recorder(&self) -> Box<dyn Cluster>;
 
     // Stepping.
 
@@ -106,20 +108,22 @@ pub(crate) trait Cluster: Send + Sync {
     fn copy_node(&self, node: NodeId) -> Option<(Box<dyn Inspect>, SimDisk)>;
     /// Describes a replica's log. The log of a replica that is down is read from its disk.
     fn log_status(&self, node: NodeId) -> Option<LogStatus>;
+    /// See [`Hosted::places_keys`].
+    fn places_keys(&self) -> bool;
     /// See [`Hosted::replicas_of`].
-    fn replicas_of(&self, key: &str, at: Span) -> Option<Vec<NodeId>>;
+    fn replicas_of(&self, key: &str, at: Span) -> Vec<NodeId>;
     /// Describes when the replica `node` acknowledges a write. If `node` is `None`, describes the
     /// general rule.
     fn acknowledges(&self, scenario: &Scenario, node: Option<NodeId>, names: &[String]) -> String;
 
     // Recording sections.
 
-    /// Returns whether the protocol has a [recorder] that is not running.
+    /// Returns whether the protocol's [recorder] is running.
+    fn is_recording(&self) -> bool;
+    /// Returns whether the protocol has a recorder that is not running.
     fn can_start_recorder(&self) -> bool;
     /// Starts the protocol's recorder, if it has one. Call this before the first step.
     fn start_recorder(&mut self);
-    /// Discards the recorder.
-    fn stop_recorder(&mut self);
     /// Passes the last step, which involved `nodes`, to the recorder. Returns the step's
     /// highlights.
     fn record(&mut self, run: RunContext<'_>, nodes: &[NodeId]) -> Vec<(&'static str, String)>;
@@ -128,11 +132,6 @@ pub(crate) trait Cluster: Send + Sync {
 }
 
 impl dyn Cluster + '_ {
-    /// Returns whether each key has its own set of replicas.
-    pub(crate) fn places_keys(&self) -> bool {
-        self.replicas_of("", Span::ZERO).is_some()
-    }
-
     /// Reads keys from a copy of a replica. Returns `None` if the replica is down or its disk
     /// fails.
     pub(crate) fn read_values(&self, node: NodeId, keys: &[Bytes]) -> Option<Vec<StoredValue>> {

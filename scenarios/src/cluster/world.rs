@@ -78,6 +78,10 @@ impl<P: Hosted> WorldCluster<P> {
         (&mut self.world, observer)
     }
 
+    fn first_config(&self) -> &P::Config {
+        &self.world.node_spec(NodeId(0)).config
+    }
+
     fn run_state<'a>(&'a self, run: RunContext<'a>) -> RunState<'a, P> {
         RunState::new(run, self, &self.world)
     }
@@ -113,6 +117,15 @@ impl<P: Hosted> Cluster for WorldCluster<P> {
 
     fn fork(&self) -> Box<dyn Cluster> {
         Box::new(self.clone())
+    }
+
+    fn fork_without_recorder(&self) -> Box<dyn Cluster> {
+        Box::new(Self {
+            world: self.world.clone(),
+            planted: self.planted,
+            requests: self.requests.clone(),
+            recording: None,
+        })
     }
 
     fn step(&mut self, until: Instant, log: &mut StepLog) -> bool {
@@ -238,9 +251,12 @@ impl<P: Hosted> Cluster for WorldCluster<P> {
         }
     }
 
-    fn replicas_of(&self, key: &str, at: Span) -> Option<Vec<NodeId>> {
-        let config = &self.world.node_spec(NodeId(0)).config;
-        P::replicas_of(config, &|id| self.world.process(id), key, at)
+    fn places_keys(&self) -> bool {
+        P::places_keys(self.first_config())
+    }
+
+    fn replicas_of(&self, key: &str, at: Span) -> Vec<NodeId> {
+        P::replicas_of(self.first_config(), key, at)
     }
 
     fn acknowledges(&self, scenario: &Scenario, node: Option<NodeId>, names: &[String]) -> String {
@@ -248,6 +264,10 @@ impl<P: Hosted> Cluster for WorldCluster<P> {
             Some(node) => P::acknowledges_under(scenario, node, names),
             None => P::acknowledges(scenario, names),
         }
+    }
+
+    fn is_recording(&self) -> bool {
+        self.recording.is_some()
     }
 
     fn can_start_recorder(&self) -> bool {
@@ -259,10 +279,6 @@ impl<P: Hosted> Cluster for WorldCluster<P> {
             recorder,
             events: Vec::new(),
         });
-    }
-
-    fn stop_recorder(&mut self) {
-        self.recording = None;
     }
 
     fn record(&mut self, run: RunContext<'_>, nodes: &[NodeId]) -> Vec<(&'static str, String)> {

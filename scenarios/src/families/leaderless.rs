@@ -428,17 +428,16 @@ impl Hosted for Node {
         a == b
     }
 
-    fn replicas_of<'a>(
-        config: &Config,
-        _: &dyn Fn(NodeId) -> Option<&'a Self>,
-        key: &str,
-        at: Span,
-    ) -> Option<Vec<NodeId>> {
+    fn places_keys(_: &Config) -> bool {
+        true
+    }
+
+    fn replicas_of(config: &Config, key: &str, at: Span) -> Vec<NodeId> {
         let clusters = match config {
             Config::Replica(replica) => &replica.clusters,
             Config::Client(client) => &client.clusters,
         };
-        Some(clusters.replicas_at(key.as_bytes(), at))
+        clusters.replicas_at(key.as_bytes(), at)
     }
 
     fn milestone(note: &Note, name: &dyn Fn(NodeId) -> String) -> Option<String> {

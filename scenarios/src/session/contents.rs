@@ -13,12 +13,12 @@ use crate::file::model::{Partition, Scenario};
 use crate::history::{Function, Operation};
 
 /// Collects the contents of all replicas, using `contents` to read each one. The result is
-/// meaningful only if the run has settled.
+/// meaningful only if the run has settled. If each key has its own replicas, `placement` lists them.
 pub(super) fn final_state(
     plan: &Plan,
     lifecycle: &Lifecycle,
     mut contents: impl FnMut(NodeId) -> Option<Vec<(Bytes, Bytes)>>,
-    replicas_of: &dyn Fn(&str) -> Option<Vec<NodeId>>,
+    placement: Option<impl Fn(&str) -> Vec<NodeId>>,
 ) -> FinalState {
     let scenario = &plan.scenario;
     let mut state = FinalState {
@@ -41,25 +41,24 @@ pub(super) fn final_state(
         };
         state.add(name, keys_of(scenario, id), &rows, value);
     }
-    if replicas_of("").is_some() {
+    if let Some(replicas_of) = placement {
         let name = |id: &NodeId| &*plan.names[id.index()];
         let operations = lifecycle.history.operations();
         let used = operations.flat_map(|it| accessed_keys(scenario, it));
-        state.place(used, |key| {
-            replicas_of(key).iter().flatten().map(name).collect()
-        });
+        state.place(used, |key| replicas_of(key).iter().map(name).collect());
     }
     state
 }
 
 /// Returns the key of an operation, or all keys of a transaction.
-fn accessed_keys(scenario: &Scenario, operation: &Operation) -> Vec<Arc<str>> {
-    let Function::Execute(text) = &operation.function else {
-        return vec![Arc::clone(&operation.key)];
-    };
+fn accessed_keys(scenario: &Scenario, operation: &Operation) -> impl Iterator<Item = Arc<str>> {
     let family = scenario.cluster.protocol.family();
-    let keys = family.transaction_keys(&text.to_string());
-    keys.into_iter().flatten().map(Arc::from).collect()
+    let (key, of_transaction) = match &operation.function {
+        Function::Execute(text) => (None, family.transaction_keys(&text.to_string()).ok()),
+        _ => (Some(Arc::clone(&operation.key)), None),
+    };
+    let of_transaction = of_transaction.into_iter().flatten().map(Arc::from);
+    key.into_iter().chain(of_transaction)
 }
 
 /// Returns the range of keys for which a replica is responsible, according to the scenario's

@@ -59,8 +59,6 @@ pub(super) struct Core {
     /// The latest stale reads. They are tracked only if the run is being viewed interactively and
     /// has a section that shows them.
     pub(super) stale_reads: Option<StaleReads>,
-    /// Whether the protocol's recorder is running.
-    pub(super) is_recording: bool,
     /// The highlights that the recorder has found, in runs that keep the whole trace.
     pub(super) highlights: imbl::Vector<Arc<HighlightView>>,
     /// The number of acknowledged updates that are missing at the end, if it can be measured.
@@ -98,7 +96,7 @@ pub(super) struct Core {
 impl Core {
     pub(super) fn new(plan: &Plan, planted: &dyn Any) -> Self {
         let scenario = &plan.scenario;
-        let cluster = (plan.node_type.start)(&ClusterSpec {
+        let mut cluster = (plan.node_type.start)(&ClusterSpec {
             scenario,
             seed: plan.seed,
             trace: plan.trace,
@@ -106,7 +104,10 @@ impl Core {
             planted,
         });
         let is_watched = plan.trace == TraceLevel::Full;
-        let mut core = Self {
+        if is_watched {
+            cluster.start_recorder();
+        }
+        Self {
             lifecycle: Lifecycle::new(scenario, plan.seed),
             changes: ChangeLog::default(),
             step: 0,
@@ -118,7 +119,6 @@ impl Core {
             final_findings: None,
             stale_reads: (is_watched && cluster.places_keys()).then(StaleReads::default),
             cluster,
-            is_recording: false,
             highlights: imbl::Vector::new(),
             loss: None,
             typing: None,
@@ -136,17 +136,7 @@ impl Core {
             took: ChunkedVec::default(),
             arrived: ChunkedVec::default(),
             waiting: BTreeMap::new(),
-        };
-        if is_watched {
-            core.start_recorder();
         }
-        core
-    }
-
-    /// Starts the protocol's recorder, if it has one. Call this before the first step.
-    pub(super) fn start_recorder(&mut self) {
-        self.is_recording |= self.cluster.can_start_recorder();
-        self.cluster.start_recorder();
     }
 
     pub(super) fn is_over(&self) -> bool {
@@ -288,7 +278,7 @@ impl Core {
                 self.leadership.observe_service(plan, node, process, now);
             }
         }
-        if self.is_recording {
+        if self.cluster.is_recording() {
             sections::record(plan, self, &log.touched);
         }
         log.touched.clear();
@@ -469,10 +459,11 @@ impl Core {
     /// Returns the replicas' contents, which are read from a fork of the world.
     pub(super) fn final_state(&self, plan: &Plan) -> FinalState {
         let is_settled = self.lifecycle.ending() == Some(&Ending::Settled);
-        let mut fork = is_settled.then(|| self.cluster.fork());
+        let mut fork = is_settled.then(|| self.cluster.fork_without_recorder());
         let contents = |id| fork.as_mut()?.read_contents(id);
         let replicas_of = |key: &str| self.cluster.replicas_of(key, Span::MAX);
-        final_state(plan, &self.lifecycle, contents, &replicas_of)
+        let placement = self.cluster.places_keys().then_some(replicas_of);
+        final_state(plan, &self.lifecycle, contents, placement)
     }
 
     pub(super) fn end(&mut self, plan: &Plan, ending: Ending) {

@@ -117,7 +117,9 @@ impl<H: Host> OnNodes for Staging<'_, H> {
 fn staged<P: Hosted>(name: &str, scenario: Scenario, seed: Seed) -> Staged<P> {
     let nodes = node_specs::<P>(&scenario, P::Planted::default());
     let config = AssertUnwindSafe(nodes[0].config.clone());
-    let replicas_of = move |key: &str| P::replicas_of(&config, &|_| None, key, Span::MAX);
+    let placement = P::places_keys(&config).then(|| -> Box<FinalPlacement> {
+        Box::new(move |key| P::replicas_of(&config, key, Span::MAX))
+    });
     Staged {
         nodes,
         replica_count: scenario.replicas.len(),
@@ -125,7 +127,7 @@ fn staged<P: Hosted>(name: &str, scenario: Scenario, seed: Seed) -> Staged<P> {
         seed,
         play: Play::new(
             Plan::new(Nodes::ALL, name.to_owned(), scenario, seed, TraceLevel::Off),
-            Box::new(replicas_of),
+            placement,
         ),
     }
 }
@@ -153,7 +155,8 @@ pub struct Play {
     plan: Plan,
     lifecycle: Lifecycle,
     requests: Requests,
-    replicas_of: Box<FinalPlacement>,
+    /// The replicas of each key, if the protocol places keys.
+    placement: Option<Box<FinalPlacement>>,
     /// A counter that numbers invocations and responses, in place of trace events.
     events: u64,
     /// Whether all nodes were idle when the host last checked.
@@ -161,8 +164,7 @@ pub struct Play {
 }
 
 /// Returns the replicas that must hold a key at the end; see [`Hosted::replicas_of`].
-type FinalPlacement =
-    dyn Fn(&str) -> Option<Vec<NodeId>> + Send + Sync + UnwindSafe + RefUnwindSafe;
+type FinalPlacement = dyn Fn(&str) -> Vec<NodeId> + Send + Sync + UnwindSafe + RefUnwindSafe;
 
 /// The results that a host collects at the end of a run.
 pub struct Found {
@@ -217,10 +219,10 @@ impl<S: Stage> HostControl for OnStage<'_, S> {
 }
 
 impl Play {
-    fn new(plan: Plan, replicas_of: Box<FinalPlacement>) -> Self {
+    fn new(plan: Plan, placement: Option<Box<FinalPlacement>>) -> Self {
         Self {
             requests: Requests::default(),
-            replicas_of,
+            placement,
             lifecycle: Lifecycle::new(&plan.scenario, plan.seed),
             events: 0,
             is_idle: false,
@@ -348,7 +350,7 @@ impl Play {
         } = &self;
         let mut contents = found.contents;
         let contents = |id: NodeId| contents.get_mut(id.index())?.take();
-        let state = final_state(plan, lifecycle, contents, &self.replicas_of);
+        let state = final_state(plan, lifecycle, contents, self.placement.as_ref());
         let judged = judge(plan, lifecycle, &state, (found.at, true));
         let run = RunSeen {
             history: &lifecycle.history,

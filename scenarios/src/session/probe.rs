@@ -13,8 +13,7 @@ use crate::cluster::{Cluster, ProbeAccess, ProbeCall, StepLog};
 /// repeated until it succeeds or the scenario's settling time ends, because links may lose
 /// messages.
 pub(super) fn probe(plan: &Plan, cluster: &dyn Cluster) -> Vec<Probe> {
-    let mut fork = cluster.fork();
-    fork.stop_recorder();
+    let mut fork = cluster.fork_without_recorder();
     let mut probes = probe_all(plan, &mut *fork, ProbeAccess::Write);
     probes.extend(probe_all(plan, &mut *fork, ProbeAccess::Read));
     probes

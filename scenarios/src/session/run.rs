@@ -140,7 +140,7 @@ impl Run {
             return None;
         }
         let mut core = Core::clone(self.checkpoints.last(|_, _| false).1);
-        core.start_recorder();
+        core.cluster.start_recorder();
         let mut fork = Self {
             checkpoints: Checkpoints::only(core.clone()),
             core: Arc::new(core),

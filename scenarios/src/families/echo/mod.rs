@@ -346,14 +346,12 @@ impl Hosted for Node {
         vec![config; scenario.node_count()]
     }
 
-    fn replicas_of<'a>(
-        config: &Config,
-        _: &dyn Fn(NodeId) -> Option<&'a Self>,
-        _: &str,
-        _: Span,
-    ) -> Option<Vec<NodeId>> {
-        let Settings { copies, partial } = config.settings;
-        partial.then(|| (0..=copies as u32).map(NodeId).collect())
+    fn places_keys(config: &Config) -> bool {
+        config.settings.partial
+    }
+
+    fn replicas_of(config: &Config, _: &str, _: Span) -> Vec<NodeId> {
+        (0..=config.settings.copies as u32).map(NodeId).collect()
     }
 
     fn tell((): &(), _: &[String]) -> String {

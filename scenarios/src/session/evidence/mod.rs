@@ -23,8 +23,8 @@ pub(crate) use key_history::{KeyHistory, ValueChange};
 pub(crate) use updates::{includes, missed_update, shows};
 
 use super::core::Core;
+use super::leadership::LeaderTerms;
 pub(crate) use super::leadership::Succession;
-use super::leadership::Terms;
 use super::{Session, contents, events};
 use crate::cluster::RepairNote;
 use crate::file::model::Scenario;
@@ -52,12 +52,14 @@ pub trait Evidence {
     /// Returns a replica's data, read from a copy, or `None` if the replica is down or its disk
     /// fails.
     fn rows(&self, node: NodeId) -> Option<Vec<(Bytes, Bytes)>>;
+    /// See [`Hosted::places_keys`](crate::cluster::Hosted::places_keys).
+    fn places_keys(&self) -> bool;
     /// See [`Hosted::replicas_of`](crate::cluster::Hosted::replicas_of).
-    fn replicas_of(&self, key: &str, at: Span) -> Option<Vec<NodeId>>;
+    fn replicas_of(&self, key: &str, at: Span) -> Vec<NodeId>;
     /// Returns the meaning of an event, if it is a note about a hint or a tombstone.
     fn repair_note(&self, event: EventId) -> Option<&RepairNote>;
     /// Returns the leadership terms so far.
-    fn terms(&self) -> Terms<'_>;
+    fn terms(&self) -> LeaderTerms<'_>;
     /// Returns the differences between the replicas at the end of the run.
     fn divergence(&self) -> Option<&Divergence>;
     /// Returns a warning for each scheduled change so far that had nothing to act on.
@@ -99,7 +101,11 @@ impl Evidence for Core {
         process.contents(&mut disk)
     }
 
-    fn replicas_of(&self, key: &str, at: Span) -> Option<Vec<NodeId>> {
+    fn places_keys(&self) -> bool {
+        self.cluster.places_keys()
+    }
+
+    fn replicas_of(&self, key: &str, at: Span) -> Vec<NodeId> {
         self.cluster.replicas_of(key, at)
     }
 
@@ -109,8 +115,8 @@ impl Evidence for Core {
         (*noted == event).then_some(note)
     }
 
-    fn terms(&self) -> Terms<'_> {
-        Terms::new(&self.leadership)
+    fn terms(&self) -> LeaderTerms<'_> {
+        LeaderTerms::new(&self.leadership)
     }
 
     fn divergence(&self) -> Option<&Divergence> {
@@ -131,7 +137,7 @@ pub(crate) struct Recording<'a> {
     /// The faults that began during the run.
     pub(crate) faults: Vec<FaultView>,
     pub(crate) last: TraceEvent,
-    pub(super) terms: Terms<'a>,
+    pub(super) terms: LeaderTerms<'a>,
     /// The remaining budget for all replays, in rows read, or `None` once it has been exceeded.
     rows_left: Cell<Option<usize>>,
 }
@@ -265,15 +271,17 @@ impl<'a> Recording<'a> {
     /// Returns the replicas that should hold a key at the given time, assuming that all changes due
     /// by then have completed.
     pub(crate) fn replicas_at(&self, key: &str, at: Instant) -> Vec<NodeId> {
-        self.evidence
-            .replicas_of(key, at.since(Instant::ZERO))
-            .unwrap_or_else(|| self.replicas_of(key))
+        if self.evidence.places_keys() {
+            self.evidence.replicas_of(key, at.since(Instant::ZERO))
+        } else {
+            self.replicas_of(key)
+        }
     }
 
     /// Returns the replicas that should hold a key at the end of the run.
     pub(crate) fn replicas_of(&self, key: &str) -> Vec<NodeId> {
-        if let Some(replicas) = self.evidence.replicas_of(key, Span::MAX) {
-            return replicas;
+        if self.evidence.places_keys() {
+            return self.evidence.replicas_of(key, Span::MAX);
         }
         let covers = |id: &NodeId| {
             let range = contents::keys_of(self.scenario, *id);
@@ -347,7 +355,7 @@ impl<'a> Recording<'a> {
         };
         // If the protocol does not place keys on subsets of the replicas, a replica responds from
         // its own data.
-        let has_quorums = self.evidence.replicas_of("", Span::ZERO).is_some();
+        let has_quorums = self.evidence.places_keys();
         let Some(coordinator) = self.coordination(operation).filter(|_| has_quorums) else {
             return vec![answer];
         };

@@ -30,7 +30,7 @@ use self::commit_waits::CommitWaits;
 pub(super) use self::lags::Lags;
 pub(super) use self::logs::section as log_section;
 use self::reigns::{Reigns, ReplicaObservation};
-pub(crate) use self::successions::{Succession, Terms};
+pub(crate) use self::successions::{LeaderTerms, Succession};
 use self::vacancies::Vacancies;
 use super::core::Core;
 use super::plan::Plan;

@@ -9,12 +9,12 @@ use crate::session::evidence::Recording;
 use crate::trace::{TraceEvent, What};
 
 /// The leadership terms of each partition.
-pub struct Terms<'a> {
+pub struct LeaderTerms<'a> {
     by_start: Vec<&'a [Reign]>,
     by_epoch: Vec<Vec<&'a Reign>>,
 }
 
-impl<'a> Terms<'a> {
+impl<'a> LeaderTerms<'a> {
     pub(in crate::session) fn new(leadership: &'a Leadership) -> Self {
         Self {
             by_start: leadership.reigns().collect(),

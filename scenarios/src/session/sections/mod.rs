@@ -102,7 +102,7 @@ fn chart(section: ProtocolSection) -> SectionView {
 }
 
 fn recorded(plan: &Plan, core: &Core, key: Option<&str>) -> Vec<ProtocolSection> {
-    if !core.is_recording {
+    if !core.cluster.is_recording() {
         return Vec::new();
     }
     let latest = || {
