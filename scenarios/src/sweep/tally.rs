@@ -388,6 +388,21 @@ pub struct SpreadRow {
 }
 
 impl Summary {
+    /// Returns whether any run had a successful read.
+    pub(super) fn has_reads(&self) -> bool {
+        self.has_spread(&Quantity::Latency("read".to_owned(), Percentile::Half))
+    }
+
+    /// Returns whether lost updates could be counted in any run.
+    pub(super) fn has_counted_losses(&self) -> bool {
+        self.has_spread(&Quantity::Lost)
+    }
+
+    fn has_spread(&self, quantity: &Quantity) -> bool {
+        let (measure, _) = quantity.words();
+        self.spreads.iter().any(|row| row.measure == measure)
+    }
+
     /// Returns the summary as one line of JSON, without a trailing newline.
     pub fn to_json(&self) -> String {
         serde_json::to_string(self).expect("a summary holds only numbers, strings and lists")

@@ -52,14 +52,8 @@ fn head(out: &mut String, summary: &Summary) {
             Span::from_nanos(totals.virtual_ns).to_string(),
         ),
         ("operations", count(totals.ok, totals.fail, totals.info)),
-        (
-            "stale reads",
-            part(totals.stale_reads, totals.reads, "reads"),
-        ),
-        (
-            "lost",
-            part(totals.lost, totals.acknowledged, "acknowledged updates"),
-        ),
+        ("stale reads", stale_reads(summary)),
+        ("lost", lost_updates(summary)),
     ];
     line(out, "");
     for (name, value) in &rows {
@@ -144,10 +138,26 @@ fn outages(out: &mut String, summary: &Summary) {
     }
 }
 
-fn part(count: u64, of: u64, what: &str) -> String {
-    if of == 0 {
-        return format!("not measured: there were no {what}");
+fn stale_reads(summary: &Summary) -> String {
+    match summary.totals.reads {
+        0 if summary.has_reads() => {
+            "not measured: reads do not say which write they saw".to_owned()
+        }
+        0 => "not measured: there was no successful read".to_owned(),
+        reads => part(summary.totals.stale_reads, reads, "reads"),
     }
+}
+
+fn lost_updates(summary: &Summary) -> String {
+    let reason = match summary.totals.acknowledged {
+        0 if summary.has_counted_losses() => "there were no acknowledged updates",
+        0 => "no run settled, or operations do not say what keys should hold",
+        updates => return part(summary.totals.lost, updates, "acknowledged updates"),
+    };
+    format!("not measured: {reason}")
+}
+
+fn part(count: u64, of: u64, what: &str) -> String {
     let share = percent(count as f64 / of as f64);
     format!("{} of {} {what} ({share})", grouped(count), grouped(of))
 }
