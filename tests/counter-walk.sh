@@ -29,4 +29,9 @@ press u '1 change: sync = true'
 press 'c' '2 changes'
 press $'\003' 'exit status 0' 'To return to this branch: cargo run -q -- explore'
 
+echo "So does leaving a scenario of the catalog"
+start '"$SEEDBED" explore ddia/5-4' '■ paused' "$last_hint"
+press 'c' '1 change'
+press $'\003' 'exit status 0' 'To return to this branch: cargo run -q -- explore'
+
 echo "The walk is complete"

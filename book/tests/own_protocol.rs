@@ -145,6 +145,70 @@ fn the_program_also_has_the_built_in_protocols() {
 }
 
 #[test]
+fn the_examples_in_the_help_start_this_program() {
+    let folder = Folder::new();
+    let overview = folder.prints("--help", 0);
+    let column_of = |text: &str| overview.lines().find_map(|line| line.find(text));
+    let column = column_of("run one and print a report").expect("a described example");
+    assert_eq!(column_of("compare designs"), Some(column), "{overview}");
+
+    let listed = overview.lines().skip_while(|line| *line != "Commands:");
+    let listed = listed.skip(1).take_while(|line| !line.is_empty());
+    let names = listed.filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
+    let names: Vec<&str> = names.filter(|it| !["", "help"].contains(it)).collect();
+    assert!(names.contains(&"sweep"), "{overview}");
+    for name in names {
+        for flag in ["-h", "--help"] {
+            let help = folder.prints(&format!("{name} {flag}"), 0);
+            assert!(help.contains(&format!("  {CARGO_RUN}{name}")), "{help}");
+            assert!(!help.contains("seedbed "), "{help}");
+        }
+    }
+}
+
+#[test]
+fn commands_for_built_in_scenarios_start_this_program() {
+    let folder = Folder::new();
+    for (arguments, command) in [
+        ("shrink ddia/5-3", "shrink ddia/5-3"),
+        ("course list", "course start 1"),
+        ("course start 1", "course check 1"),
+    ] {
+        let printed = folder.prints(arguments, 0);
+        assert!(
+            printed.contains(&format!("{CARGO_RUN}{command}")),
+            "{printed}"
+        );
+    }
+}
+
+#[test]
+fn a_report_from_the_library_has_a_command_for_this_program() {
+    let mut session = session::open(NAME, parse(UNSYNCED), Seed(16), Keep::Digest);
+    session.run_to_end();
+    let text = session.narrated_report().to_short_text(100);
+    assert!(
+        text.contains(&format!("{CARGO_RUN}explore {NAME}")),
+        "{text}"
+    );
+}
+
+#[test]
+fn a_sweep_says_why_staleness_and_loss_were_not_measured() {
+    let folder = Folder::new();
+    let text = folder.prints("sweep counter.toml --seeds 16..17", 1);
+    assert!(
+        text.contains("reads do not say which write they saw"),
+        "{text}"
+    );
+    assert!(text.contains("do not say what keys should hold"), "{text}");
+
+    let only_writes = UNSYNCED.replace("clients = 2", "clients = 2\nreads_percent = 0");
+    let text = sweep(&only_writes).to_text();
+    assert!(text.contains("there was no successful read"), "{text}");
+}
+
+#[test]
 fn a_shrunk_file_has_one_operation_and_two_crashes_and_replays() {
     let folder = Folder::new();
     folder.prints("shrink counter.toml --seed 16 --out small.toml", 0);

@@ -151,6 +151,12 @@ impl Variant {
         })
     }
 
+    /// Returns the same variant, with replay commands that begin with `program`.
+    pub fn with_program(self, program: &'static str) -> Self {
+        let protocols = self.protocols.with_program(program);
+        Self { protocols, ..self }
+    }
+
     /// Returns the name of the scenario from which this variant derives.
     pub fn name(&self) -> &str {
         &self.name

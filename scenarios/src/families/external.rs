@@ -30,7 +30,7 @@ pub trait ExternalProtocol: Hosted {
 
     /// The value of `protocol` in `[cluster]`.
     const NAME: &'static str;
-    /// The shell command that starts your program. Printed replay commands begin with it.
+    /// The shell command that starts your program. Printed commands begin with it.
     const PROGRAM: &'static str = "cargo run -q --";
     /// The range of replica counts that a file may specify.
     const REPLICAS: RangeInclusive<usize> = 1..=REPLICAS_MAX;

@@ -50,6 +50,11 @@ impl Protocols {
         scenario.cluster.protocol.protocols()
     }
 
+    /// Returns the same protocols, for a program that the shell command `program` starts.
+    pub fn with_program(self, program: &'static str) -> Self {
+        Self { program, ..self }
+    }
+
     /// Returns the shell command that starts the program with these protocols.
     pub fn program(self) -> &'static str {
         self.program

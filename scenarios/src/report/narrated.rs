@@ -31,8 +31,8 @@ pub struct NarratedReport {
     pub(crate) generated_values: GeneratedValues,
     /// The sections shown in the text. [`Report::sections`] holds the same sections as charts.
     pub protocol_sections: Vec<ProtocolSection>,
-    /// The program name that starts the replay command. It is `seedbed` unless the caller changes
-    /// it.
+    /// The first part of the replay command. By default, it starts the program that defines the
+    /// scenario's protocol.
     pub program: &'static str,
 }
 

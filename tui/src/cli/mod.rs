@@ -8,6 +8,7 @@ pub mod course;
 mod draw;
 pub mod exit;
 pub mod explore;
+mod help;
 pub mod output;
 pub mod predict;
 mod progress;
@@ -24,7 +25,7 @@ use std::process::ExitCode;
 use std::sync::OnceLock;
 
 use anyhow::bail;
-use clap::{CommandFactory, Parser};
+use clap::CommandFactory;
 use seedbed_scenarios::catalog::CATALOG;
 use seedbed_scenarios::families::ExternalProtocol;
 use seedbed_scenarios::file::{self, Diagnostic, Protocols, ScenarioErrors};
@@ -71,7 +72,7 @@ pub(crate) fn protocols() -> Protocols {
 }
 
 fn parse_and_perform() -> ExitCode {
-    let arguments = match Arguments::try_parse() {
+    let arguments = match help::parse_arguments() {
         Ok(arguments) => arguments,
         Err(error) => {
             // Requests for help or the version are not errors. Nor is it an error if the output

@@ -64,7 +64,7 @@ pub(super) fn shrink(scenario: &str, seed: u64, options: &Options) -> anyhow::Re
     }
     let shrunk = shrink::shrink(&name, &scenario, Seed(seed), options.keep.as_deref(), &lab);
     onlooker.bar.finish_and_clear();
-    let shrunk = match shrunk {
+    let mut shrunk = match shrunk {
         Ok(shrunk) => shrunk,
         Err(error @ (ShrinkError::Holds(_) | ShrinkError::Ended)) => {
             let why = match error {
@@ -83,6 +83,7 @@ pub(super) fn shrink(scenario: &str, seed: u64, options: &Options) -> anyhow::Re
         }
         Err(error) => return Err(error.into()),
     };
+    shrunk.program = super::protocols().program();
     if let Some(file) = &out {
         file.write(|out| out.write_all(shrunk.to_toml().as_bytes()))?;
     }

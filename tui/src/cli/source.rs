@@ -64,7 +64,7 @@ impl Source {
     /// built-in protocols, never an external replacement.
     pub(super) fn protocols(&self) -> Protocols {
         match self {
-            Self::Catalog(_) => Protocols::BUILT_IN,
+            Self::Catalog(_) => Protocols::BUILT_IN.with_program(super::protocols().program()),
             Self::File(_) => super::protocols(),
         }
     }

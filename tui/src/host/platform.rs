@@ -4,6 +4,7 @@
 use ratatui::buffer::Buffer;
 use seedbed_scenarios::experiment::Variant;
 use seedbed_scenarios::families::Nodes;
+use seedbed_scenarios::report::PROGRAM;
 use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::Session;
 use seedbed_scenarios::view::{ExplanationView, IncidentView};
@@ -46,6 +47,11 @@ pub trait Platform {
     /// The nodes with which scenarios of the catalog are opened. A web page has only some.
     fn nodes(&self) -> &'static [Nodes] {
         Nodes::ALL
+    }
+
+    /// The shell command that starts the program, for the replay commands of catalog scenarios.
+    fn program(&self) -> &'static str {
+        PROGRAM
     }
 
     /// Writes a new file.

@@ -70,6 +70,7 @@ mod times;
 use seedbed_sim::Seed;
 
 use crate::checkers::{self, Terms};
+use crate::file::Protocols;
 use crate::file::model::{Expectation, ExpectedVerdict, Scenario};
 use crate::report::{Report, VerdictReport};
 use crate::session::Keep;
@@ -129,6 +130,9 @@ pub struct Shrunk {
     /// Whether the scenario is minimal. This is false if the search was [stopped](Watch::is_enough)
     /// early. In that case the violation may occur only with this seed, and few reasons are known.
     pub is_least: bool,
+    /// The first part of the command in the file's header. By default, it starts the program that
+    /// defines the scenario's protocol.
+    pub program: &'static str,
     /// The kind of incident in the original run, if the shrunk run has no incident of that kind.
     lost_kind: Option<IncidentKind>,
     name: String,
@@ -268,6 +272,7 @@ pub fn shrink(
     let reasons = explain::explain(&smallest, &goal, &verdict);
     Ok(Shrunk {
         after: size(&smallest),
+        program: Protocols::of(&smallest).program(),
         scenario: smallest,
         check: asked.check,
         terms: asked.terms,

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use serde::Serialize;
 
 use super::{Reason, Shrunk, Size};
-use crate::file::{Comments, Protocols, write_with};
+use crate::file::{Comments, write_with};
 
 /// The notice added to a result if the search was stopped early.
 const NOT_LEAST: &str =
@@ -56,7 +56,7 @@ impl Shrunk {
         head.push(String::new());
         head.push(format!(
             "Shrunk by `{} shrink {} --seed {} --keep {}`: {}.",
-            Protocols::of(&self.scenario).program(),
+            self.program,
             self.name,
             self.seed.0,
             self.check,

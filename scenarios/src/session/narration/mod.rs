@@ -18,6 +18,7 @@ use super::plan::Plan;
 use super::reports::{ProofDetail, report};
 use super::sections::sections;
 use super::view_cache::ViewCache;
+use crate::file::Protocols;
 use crate::file::model::{ChangeAction, Client, Load, Scenario};
 use crate::history::{Operation, without_padding};
 use crate::measures::grouped;
@@ -55,6 +56,7 @@ pub(super) fn narrated_report(plan: &Plan, core: &Core) -> NarratedReport {
     sections.retain(|it| it.is_reported);
     NarratedReport {
         protocol_sections: sections,
+        program: Protocols::of(&plan.scenario).program(),
         generated_values: generated_values(&plan.scenario),
         ..NarratedReport::new(report, history, story, &|it| {
             is_generated(&plan.scenario, it)

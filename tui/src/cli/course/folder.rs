@@ -120,7 +120,8 @@ impl Folder {
 
     /// Returns a command for an exercise in this folder, ready to paste into a shell.
     pub(super) fn command(&self, verb: &str, exercise: &Exercise) -> String {
-        let command = format!("seedbed course {verb} {}", exercise.number());
+        let program = crate::cli::protocols().program();
+        let command = format!("{program} course {verb} {}", exercise.number());
         if !self.is_explicit {
             return command;
         }

@@ -44,7 +44,8 @@ pub(super) fn list(format: Format) -> anyhow::Result<()> {
             );
         }
     }
-    print(&format!("{text}\nBegin with `seedbed course start 1`.\n"))
+    let program = crate::cli::protocols().program();
+    print(&format!("{text}\nBegin with `{program} course start 1`.\n"))
 }
 
 pub(super) fn start(folder: &Folder, exercise: &Exercise) -> anyhow::Result<()> {

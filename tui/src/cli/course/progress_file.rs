@@ -41,7 +41,7 @@ impl Progress {
             });
         }
         let progress: Self = serde_json::from_str(&read_text(&path)?).map_err(|error| {
-            anyhow!("{}: {error}\nRepair or delete this file. Your answers are not in it, and `seedbed course check` records their results again.", path.display())
+            anyhow!("{}: {error}\nRepair or delete this file. Your answers are not in it, and `{} course check` records their results again.", path.display(), crate::cli::protocols().program())
         })?;
         ensure!(
             progress.schema == SCHEMA,

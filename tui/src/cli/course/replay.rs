@@ -85,7 +85,8 @@ pub(super) fn lab(folder: &Folder, run: &Run, at: Option<Span>) -> anyhow::Resul
     let simulation = simulation(folder, run)?;
     ensure!(
         io::stdin().is_terminal() && io::stdout().is_terminal(),
-        "the lab needs a terminal; `seedbed course replay` works without one"
+        "the lab needs a terminal; `{} course replay` works without one",
+        crate::cli::protocols().program()
     );
     explore::explore_exercise(run.exercise, simulation, run.seed.seed, at)
 }
