@@ -8,6 +8,7 @@ pub mod course;
 mod draw;
 pub mod exit;
 pub mod explore;
+mod help;
 mod input;
 pub mod output;
 pub mod predict;
@@ -73,7 +74,7 @@ pub(crate) fn protocols() -> Protocols {
 }
 
 fn parse_and_perform() -> ExitCode {
-    let matches = match Arguments::command().try_get_matches() {
+    let matches = match help::parse_arguments() {
         Ok(matches) => matches,
         Err(error) => {
             // Requests for help or the version are not errors. Nor is it an error if the output
