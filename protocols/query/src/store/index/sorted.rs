@@ -19,7 +19,7 @@ use super::fetch::{self, Locators};
 use super::sorter::Sorter;
 use super::{Checksum, IndexMethod, IndexWriter, IndexedRow};
 use crate::batch::{BATCH_ROWS, Batch};
-use crate::catalog::{Index, KeyPart, Table};
+use crate::catalog::{Field, Index, KeyPart, Table};
 use crate::store::decode::{Decoder, is_exact_in_key};
 use crate::store::estimate::{Access, Estimator};
 use crate::store::kv::{KeyRange, Kv, RangeReader, Space};
@@ -108,7 +108,7 @@ impl IndexMethod for Sorted {
             estimator.read_cost(ranges, rows, all, entry_bytes)
         };
         if !is_covering {
-            let is_on_key = |field| index.parts.iter().any(|part| part.field == *field);
+            let is_on_key = |field: &Field| index.parts.iter().any(|part| part.field == *field);
             let tested = request
                 .conditions
                 .iter()
