@@ -19,6 +19,7 @@ const STATEMENTS: &[&str] = &[
 /// Phrases of other dialects, with advice. A syntax error at one of them is reported as a refusal.
 #[rustfmt::skip]
 const FOREIGN: &[(&[&str], &str)] = &[
+    (&["SHOW", "DESCRIBE"], "Run `seedbed query` without a query to see the tables and their columns."),
     (&["EXPLAIN"], "Use `seedbed query --explain` to see the plan and the cost of each step."),
     (&["BEGIN", "START", "COMMIT", "END TRANSACTION", "ROLLBACK", "SAVEPOINT", "RELEASE"],
      "There are no transactions. Each statement is atomic by itself."),

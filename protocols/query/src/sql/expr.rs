@@ -83,7 +83,7 @@ impl<'a> Binder<'a> {
             }
             (UnaryOperator::Minus, _) => {
                 let zero = Expr::Constant(Value::Integer(0));
-                Ok(zero.arithmetic(Arithmetic::Subtract, self.expr(operand)?))
+                Ok(zero.arithmetic(Arithmetic::Subtract, self.number(operand)?))
             }
             (UnaryOperator::Plus, _) => self.expr(operand),
             (UnaryOperator::Not, _) => Ok(not_if(true, self.expr(operand)?)),
@@ -122,7 +122,15 @@ impl<'a> Binder<'a> {
                     .refuse(&self.locate(left), &operator.to_string()));
             }
         };
-        Ok(self.expr(left)?.arithmetic(arithmetic, self.expr(right)?))
+        Ok(self
+            .number(left)?
+            .arithmetic(arithmetic, self.number(right)?))
+    }
+
+    fn number(&mut self, operand: &'a ast::Expr) -> Result<Expr> {
+        let number = self.expr(operand)?;
+        self.check_is_number(&number, self.position.clone())?;
+        Ok(number)
     }
 
     /// Translates the operands of a chain of `AND` or `OR`, without recursing along the chain.
@@ -153,6 +161,7 @@ impl<'a> Binder<'a> {
         let (mut left, mut right) = (self.expr(left)?, self.expr(right)?);
         self.adapt_literal(&mut left, &right);
         self.adapt_literal(&mut right, &left);
+        self.check_are_comparable([&left, &right], self.position.clone())?;
         Ok(left.compare(comparison, right))
     }
 
@@ -344,7 +353,9 @@ impl<'a> Binder<'a> {
             return Err(error.at(start.unwrap_or(self.position.clone())));
         }
         if let SubqueryKind::In(operand) = &mut kind {
-            self.adapt_literal(operand, &Expr::Variable(rows.plan.outputs()[0]));
+            let column = Expr::Variable(rows.plan.outputs()[0]);
+            self.adapt_literal(operand, &column);
+            self.check_are_comparable([operand, &column], self.position.clone())?;
         }
         let plan = rows.plan;
         Ok(Expr::Subquery(Box::new(Subquery { kind, plan })))

@@ -117,7 +117,9 @@ impl<'a> Binder<'a> {
                     for column in &mut right.columns {
                         column.is_merged |= column.variable == b;
                     }
-                    tests.push(Expr::Variable(a).compare(Comparison::Equal, Expr::Variable(b)));
+                    let (a, b) = (Expr::Variable(a), Expr::Variable(b));
+                    self.check_are_comparable([&a, &b], name.range())?;
+                    tests.push(a.compare(Comparison::Equal, b));
                 }
                 Expr::all(tests)
             }

@@ -210,6 +210,9 @@ impl<'a> Binder<'a> {
         if let Some(argument) = argument {
             aggregate.argument = self.aggregate_argument(argument, call)?;
         }
+        if matches!(aggregate.kind, AggregateKind::Sum | AggregateKind::Average) {
+            self.check_is_number(&aggregate.argument, call.clone())?;
+        }
         let kind = match (aggregate.kind, self.type_of(&aggregate.argument)) {
             (AggregateKind::Count | AggregateKind::Grouping(_), _)
             | (AggregateKind::Sum, Some(Type::Integer | Type::Boolean)) => Some(Type::Integer),

@@ -1,7 +1,10 @@
 //! Literals, the names of types, and the types of expressions.
 //!
-//! Values carry their own types, so a query runs without inference. The inferred types only decide
-//! how a literal is compared with a column, and which columns `CREATE … AS SELECT` declares.
+//! Values carry their own types, so a query runs without inference. The inferred types decide how a
+//! literal is compared, where text is refused as a number, and which columns `CREATE … AS SELECT`
+//! declares.
+
+use std::ops::Range;
 
 use sqlparser::ast;
 
@@ -100,11 +103,9 @@ impl Binder<'_> {
         Ok(value)
     }
 
-    /// Converts a literal to the type of the column that it is compared with, if nothing is lost.
+    /// Converts a literal to the type of what it is compared with, if nothing is lost.
     pub(super) fn adapt_literal(&self, literal: &mut Expr, other: &Expr) {
-        let (Expr::Constant(value), Expr::Variable(_) | Expr::Call(Function::Cast(_), _)) =
-            (literal, other)
-        else {
+        let (Expr::Constant(value), None) = (literal, other.as_constant()) else {
             return;
         };
         let Some(kind) = self.type_of(other) else {
@@ -121,6 +122,37 @@ impl Binder<'_> {
         {
             *value = converted;
         }
+    }
+
+    /// Rejects text where a number is needed. SQLite would use the digits that the text begins with,
+    /// and so add up `1.209,50 €` as 1.209.
+    pub(super) fn check_is_number(&self, expr: &Expr, range: Range<usize>) -> Result<()> {
+        let text = expr.as_constant().and_then(Value::as_text);
+        if self.type_of(expr) != Some(Type::Text) || text.and_then(Value::parse_number).is_some() {
+            return Ok(());
+        }
+        let message = format!("`{}` is text", self.state.variables.show(expr));
+        let help =
+            "Convert it with CAST(… AS REAL), or a date with CAST(strftime('%s', …) AS INTEGER).";
+        Err(Error::new(message)
+            .expected("a number")
+            .help(help)
+            .at(range))
+    }
+
+    /// Rejects a comparison of computed text with a computed number, which would never match.
+    pub(super) fn check_are_comparable(&self, pair: [&Expr; 2], range: Range<usize>) -> Result<()> {
+        let kind = |expr: &Expr| self.type_of(expr).filter(|_| expr.as_constant().is_none());
+        let (text, number) = match pair.map(kind) {
+            [Some(Type::Text), Some(Type::Integer | Type::Real)] => (pair[0], pair[1]),
+            [Some(Type::Integer | Type::Real), Some(Type::Text)] => (pair[1], pair[0]),
+            _ => return Ok(()),
+        };
+        let [text, number] = [text, number].map(|it| self.state.variables.show(it));
+        let message = format!("the text `{text}` can't be compared with the number `{number}`");
+        Err(Error::new(message)
+            .help("Convert one of them with CAST.")
+            .at(range))
     }
 
     pub(super) fn output_types(&self, plan: &Plan) -> Vec<Option<Type>> {

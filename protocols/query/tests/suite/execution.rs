@@ -144,6 +144,37 @@ fn every_operator_that_holds_rows_stops_at_the_memory_limit() {
 }
 
 #[test]
+fn text_is_not_silently_used_as_a_number() {
+    let mut disk = disk();
+    let mut database = open(&mut disk, Layout::Heap);
+    let set_up = "CREATE TABLE t (n INTEGER, price TEXT, day DATE); \
+                  INSERT INTO t VALUES (1, '1.209,50 €', '2024-03-31')";
+    database.execute(set_up).unwrap();
+    let mixed = "the text `price` can't be compared with the number `n`";
+    for (query, expected) in [
+        (
+            "SELECT sum(price) FROM t",
+            "`price` is text; expected a number",
+        ),
+        (
+            "SELECT day - '2024-03-01' FROM t",
+            "`day` is text; expected a number",
+        ),
+        ("SELECT 1 FROM t WHERE n = price", mixed),
+        (
+            "SELECT 1 FROM t WHERE n IN (SELECT price FROM t)",
+            &mixed.replace("price", "t.price"),
+        ),
+        (
+            "SELECT n + '2' FROM t WHERE strftime('%Y', day) = 2024",
+            "3",
+        ),
+    ] {
+        assert_eq!(answer(&mut database, query), expected);
+    }
+}
+
+#[test]
 fn functions_agree_with_sqlite_in_their_corner_cases() {
     let mut disk = disk();
     let mut database = open(&mut disk, Layout::Heap);
@@ -154,8 +185,8 @@ fn functions_agree_with_sqlite_in_their_corner_cases() {
         ("substr('żółw', -2)", "łw"),
         ("instr('żółw', 'w')", "4"),
         ("replace('aaa', 'aa', 'b')", "ba"),
-        ("'12.5e1x' + 1", "126.0"),
-        ("'x' + 1", "1"),
+        ("CAST('12.5e1x' AS REAL)", "125.0"),
+        ("CAST('x' AS INTEGER)", "0"),
         ("-7 / 2", "-3"),
         ("-7 % 2", "-1"),
         ("7.5 % 2", "1.0"),

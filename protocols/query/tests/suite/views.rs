@@ -19,7 +19,7 @@ const QUERIES: [&str; 7] = [
      WHERE day <> 1 GROUP BY 1, 2",
     "SELECT day, sum(total) AS total, sum(coalesce(total, 1)) AS mixed FROM cheap GROUP BY day",
     "SELECT DISTINCT category FROM products",
-    "SELECT count(category) AS n, sum(category) AS s FROM products",
+    "SELECT count(category) AS n, sum(CASE category WHEN 'b' THEN 0.5 ELSE 1 END) AS s FROM products",
 ];
 
 fn with_tables<T>(options: Options, test: impl FnOnce(&mut Database<'_>) -> T) -> T {

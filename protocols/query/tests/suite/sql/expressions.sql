@@ -5,8 +5,10 @@ SELECT -9223372036854775808 AS least, 9223372036854775808 AS beyond, 92233720368
 --> [least | beyond | sum] (-9223372036854775808, 9.223372036854776e18, 9.223372036854776e18)
 SELECT 7 / 2, -7 / 2, 7 / 2.0, 7 % 3, 1 / 0, 1 + NULL, - (1 + 2), +3, 2 - -1
 --> [7 / 2 | -7 / 2 | 7 / 2.0 | 7 % 3 | 1 / 0 | 1 + NULL | - (1 + 2) | +3 | 2 - -1] (3, -3, 3.5, 1, NULL, NULL, -3, 3, 3)
-SELECT 1 + 2 * 3, (1 + 2) * 3, 8 - 2 - 1, 2 * 3 || 4, -1 || 2, 1 = 2 < 1, NOT 1 = 2, 1 OR 0 AND 0
---> [1 + 2 * 3 | (1 + 2) * 3 | 8 - 2 - 1 | 2 * 3 || 4 | -1 || 2 | 1 = 2 < 1 | NOT 1 = 2 | 1 OR 0 AND 0] (7, 9, 5, 68, '-12', false, true, true)
+SELECT 1 + 2 * 3, (1 + 2) * 3, 8 - 2 - 1, -1 || 2, 1 = 2 < 1, NOT 1 = 2, 1 OR 0 AND 0
+--> [1 + 2 * 3 | (1 + 2) * 3 | 8 - 2 - 1 | -1 || 2 | 1 = 2 < 1 | NOT 1 = 2 | 1 OR 0 AND 0] (7, 9, 5, '-12', false, true, true)
+SELECT 2 * 3 || 4
+--> error at «4»: `3 || 4` is text; expected a number. Convert it with CAST(… AS REAL), or a date with CAST(strftime('%s', …) AS INTEGER).
 SELECT 1 == 1, 1 != 1, 1 <> 2, 1 <= 1, 2 >= 3, 'a' > 'B', 9 < 'a', 1 = 1.0, NULL = NULL
 --> [1 == 1 | 1 != 1 | 1 <> 2 | 1 <= 1 | 2 >= 3 | 'a' > 'B' | 9 < 'a' | 1 = 1.0 | NULL = NULL] (true, false, true, true, false, true, true, true, NULL)
 SELECT NULL AND 0, NULL AND 1, NULL OR 1, NULL OR 0, NOT NULL
@@ -76,7 +78,7 @@ SELECT i = '5', '5.5' > i, i = '5x', s = 5, s IN (4, 5), i BETWEEN '1' AND '9', 
 SELECT r = 9007199254740993, r = 9007199254740992, '5' IN (SELECT i FROM t) FROM t
 --> [r = 9007199254740993 | r = 9007199254740992 | '5' IN (SELECT i FROM t)] (false, true, true)
 SELECT b = 'true', j -> 'n' = 2, j ->> 'n' = '2' FROM t
---> [b = 'true' | j -> 'n' = 2 | j ->> 'n' = '2'] (true, false, false)
+--> [b = 'true' | j -> 'n' = 2 | j ->> 'n' = '2'] (true, true, false)
 
 -- JSON.
 SELECT j -> 'a' -> 'b', j -> 'a' -> 'b' ->> 1, j ->> '$.a.b[0]', j -> '$.a."c d"', j ->> 'z' FROM t
