@@ -17,7 +17,8 @@ use crate::{FileHandle, Span, SyncTicket};
 
 const PAGE_BYTES: u64 = 4096;
 
-/// A disk backed by a read-only directory. Writes are kept in memory.
+/// A disk backed by a read-only directory. Writes are kept in memory, and are counted as on
+/// any other disk.
 pub struct ReadOnlyDisk {
     directory: PathBuf,
     /// The lock file, if there is one, which is kept open to hold the lock.
@@ -171,14 +172,16 @@ impl Disk for ReadOnlyDisk {
     }
 
     fn append(&mut self, file: FileHandle, bytes: &[u8]) -> Result<u64, DiskError> {
-        let file = self.file(file)?;
-        let offset = file.len;
-        file.write(offset, bytes)?;
+        let offset = self.len(file)?;
+        self.write_at(file, offset, bytes)?;
         Ok(offset)
     }
 
     fn write_at(&mut self, file: FileHandle, offset: u64, bytes: &[u8]) -> Result<(), DiskError> {
-        self.file(file)?.write(offset, bytes)
+        self.file(file)?.write(offset, bytes)?;
+        self.counters.writes += 1;
+        self.counters.written_bytes += bytes.len() as u64;
+        Ok(())
     }
 
     fn read_at(
@@ -216,7 +219,9 @@ impl Disk for ReadOnlyDisk {
     }
 
     fn sync(&mut self, file: FileHandle) -> Result<(), DiskError> {
-        self.file(file).map(drop)
+        self.file(file)?;
+        self.counters.syncs += 1;
+        Ok(())
     }
 
     fn sync_later(&mut self, file: FileHandle) -> Result<SyncTicket, DiskError> {
@@ -244,6 +249,7 @@ impl Disk for ReadOnlyDisk {
     }
 
     fn sync_dir(&mut self) -> Result<(), DiskError> {
+        self.counters.dir_syncs += 1;
         Ok(())
     }
 
@@ -307,7 +313,9 @@ mod tests {
             disk.remove("b").expect("it is gone");
             // A removed file is still readable through an open handle.
             look(disk);
-            seen.push((told, disk.list()));
+            disk.sync(made).expect("a sync");
+            disk.sync_dir().expect("a sync");
+            seen.push((told, disk.list(), disk.counters()));
         }
         assert!(seen[0] == seen[1], "they differ");
         assert_eq!(
