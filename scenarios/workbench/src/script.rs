@@ -7,6 +7,8 @@ use seedbed_storage::EngineError;
 use seedbed_text::diagnostic::{Diagnostic, Origin, Problem};
 use seedbed_text::near::{alternatives, nearest};
 
+use crate::load::in_sql;
+
 /// A word in the message about each limit, and the option that raises that limit.
 const LIMIT_OPTIONS: [(&str, &str); 3] = [
     (" rounds", "--rounds"),
@@ -117,7 +119,9 @@ pub(crate) fn problem(error: &Error, span: std::ops::Range<usize>) -> Problem {
         if suggestion.is_none() && error.expected.is_none() && known.len() > 0 {
             problem = problem.expected(alternatives(known));
         }
-        problem = problem.did_you_mean(suggestion);
+        // An error that lists what it expected is about keywords, such as `DOUBLE PRECISION`.
+        let quoted = suggestion.filter(|_| error.expected.is_none()).map(in_sql);
+        problem = problem.did_you_mean(quoted.as_deref().or(suggestion));
     }
     problem.or_help(|| advice(error))
 }

@@ -293,6 +293,68 @@ fn compare_takes_lists_and_does_not_swallow_the_query() {
 }
 
 #[test]
+fn a_comparison_on_a_directory_counts_its_writes() {
+    let bench = bench();
+    bench.prints("--dir d --load sales.csv");
+    let index = "CREATE INDEX by_city ON sales (city)";
+    let (answer, _) = bench.answer(&[
+        "--dir",
+        "d",
+        "--compare",
+        "--indexes",
+        index,
+        "DELETE FROM sales",
+    ]);
+    let written = |design: usize| {
+        answer["designs"][design]["statements"][0]["cost"]["written_bytes"]
+            .as_u64()
+            .unwrap()
+    };
+    assert!(0 < written(0) && written(0) < written(1), "{answer}");
+}
+
+#[test]
+fn a_note_explains_each_surprise_and_is_otherwise_absent() {
+    let bench = bench();
+    bench.put("all.sql", "SELECT * FROM sales");
+    for (phrase, without, with) in [
+        (
+            "now has 4 rows",
+            "--dir d --load sales.csv",
+            "--dir d --load sales.csv",
+        ),
+        (
+            "before 2 values",
+            "--dir d --file all.sql --format csv --raw",
+            "--dir d --file all.sql --format csv",
+        ),
+        (
+            "only to new tables",
+            "--dir d --engine lsm --load t=sales.csv",
+            "--dir d --engine lsm --file all.sql",
+        ),
+        (
+            "`sales` has no primary key",
+            "--compare --file schema.sql --load sales.csv",
+            "--compare --load sales.csv",
+        ),
+    ] {
+        for (arguments, count) in [(without, 0), (with, 1)] {
+            let notes = text(&bench.ends(arguments, 0).stderr);
+            assert_eq!(notes.matches(phrase).count(), count, "{arguments}\n{notes}");
+        }
+    }
+}
+
+#[test]
+fn a_suggested_name_has_the_quotes_that_it_needs() {
+    let bench = bench();
+    bench.put("t.csv", "Unit price\n1\n");
+    let error = bench.refuses(&["--load", "t.csv", "SELECT unit_price FROM t"]);
+    says(&error, &["did you mean `\"Unit price\"`?"]);
+}
+
+#[test]
 fn a_comparison_is_drawn_but_replaces_no_file_unasked() {
     let bench = bench();
     let command = [

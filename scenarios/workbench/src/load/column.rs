@@ -7,7 +7,7 @@ use seedbed_query::{Type, Value};
 use seedbed_text::diagnostic::Problem;
 use seedbed_text::near::quoted;
 
-use super::number::{Decimal, Number, is_code};
+use super::number::{Decimal, Number, has_unit, is_code};
 use super::reader::{Excerpt, json_string};
 
 /// The largest integer below which every integer is also a real number.
@@ -21,6 +21,8 @@ pub(super) struct Profile {
     /// The number of values that are `""`, which is NULL in a column of numbers or booleans.
     blanks: u64,
     booleans: u64,
+    /// The number of values such as `12%`, which would be numbers without their unit.
+    quantities: u64,
     has_nested_json: bool,
     has_large_integers: bool,
     /// The values as numbers with a decimal point, and with a decimal comma.
@@ -61,6 +63,7 @@ impl Profile {
                     .iter()
                     .any(|it| it.eq_ignore_ascii_case(text)),
             );
+            self.quantities += u64::from(has_unit(text));
             if self.values == 1 && is_local_date(text) {
                 self.local_date = Some(excerpt());
             }
@@ -138,7 +141,8 @@ impl Profile {
                 "dates in {name} such as {example} stay text, and sort only if written as YYYY-MM-DD"
             ));
         }
-        let is_mostly_numbers = reading.numbers * 2 >= self.values - self.blanks;
+        let is_mostly_numbers =
+            (reading.numbers + self.quantities) * 2 >= self.values - self.blanks;
         let other = reading.first_other.as_ref().filter(|_| is_mostly_numbers)?;
         let (line, text) = (other.origin.line, quoted(other.text()));
         Some(format!(

@@ -4,7 +4,7 @@ use seedbed_text::csv::{Dialect, Separator};
 use seedbed_text::diagnostic::Diagnostic;
 use seedbed_text::records::Records;
 
-use super::number::Decimal;
+use super::number::is_number;
 use super::reader::{Chunks, File, text_of};
 
 /// The number of rows, and roughly the number of bytes, that are examined.
@@ -117,13 +117,10 @@ fn shapes(mut records: Records<Chunks<'_>>, separator: Separator, skips_first: b
     shapes
 }
 
-pub(super) fn is_number(text: &str) -> bool {
-    Decimal::Point.parse(text).is_some() || Decimal::Comma.parse(text).is_some()
-}
-
 /// Rates a separator by the number of rows that it splits into the same number of fields, and then
-/// by whether it splits the first row. Returns `None` if the table seems to have one column.
-fn score(shapes: &[Shape]) -> Option<(usize, bool)> {
+/// by whether it splits the second row, which may be a header below a title, and the first. Returns
+/// `None` if the table seems to have one column.
+fn score(shapes: &[Shape]) -> Option<(usize, bool, bool)> {
     let split: Vec<&Shape> = shapes.iter().filter(|shape| shape.fields > 1).collect();
     let like = |shape: &&Shape| split.iter().filter(|it| it.fields == shape.fields).count();
     let agreeing = split.iter().map(like).max()?;
@@ -137,7 +134,9 @@ fn score(shapes: &[Shape]) -> Option<(usize, bool)> {
     } else {
         0
     };
-    (splits_first || is_regular && has_header).then_some((agreeing + bonus, splits_first))
+    let splits_second = shapes.get(1).is_some_and(|shape| shape.fields > 1);
+    let score = (agreeing + bonus, splits_second, splits_first);
+    (splits_first || is_regular && has_header).then_some(score)
 }
 
 /// Returns the number of rows above the header, such as a title or the date of an export.

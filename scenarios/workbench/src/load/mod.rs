@@ -28,6 +28,7 @@ use seedbed_storage::EngineError;
 use seedbed_text::diagnostic::{Diagnostic, Problem};
 use seedbed_text::near::quoted;
 
+pub(crate) use names::in_sql;
 pub use names::table_name;
 pub use number::Decimal;
 pub use survey::Survey;
@@ -120,11 +121,14 @@ impl Survey {
             other => other?,
         };
         let rows = counted(report.rows, "row");
-        let mut summary = format!("loaded {rows} into {}", names::in_sql(&table.name));
+        let mut summary = format!("loaded {rows} into {}", in_sql(&table.name));
         if existing.is_none() {
-            let define = |it: &Column| format!("{} {}", names::in_sql(&it.name), it.kind.name());
+            let define = |it: &Column| format!("{} {}", in_sql(&it.name), it.kind.name());
             let columns: Vec<String> = table.columns.iter().map(define).collect();
             summary += &format!(" ({})", columns.join(", "));
+        } else if database.row_count(&table) > report.rows {
+            let all = counted(database.row_count(&table), "row");
+            summary += &format!(", which now has {all}");
         }
         Ok(Loaded {
             report,

@@ -20,7 +20,7 @@ pub(super) fn identifier(name: &str) -> String {
 }
 
 /// Returns a name as it is written in SQL.
-pub(super) fn in_sql(name: &str) -> String {
+pub(crate) fn in_sql(name: &str) -> String {
     if identifier(name) == name && !name.starts_with(char::is_numeric) {
         name.to_owned()
     } else {

@@ -79,6 +79,21 @@ pub(super) fn is_code(text: &str) -> bool {
         || is_telephone && digits.iter().all(u8::is_ascii_digit)
 }
 
+/// Returns whether text is a number with a unit, as in `$5`, `12%` or `1,5 kg`.
+pub(super) fn has_unit(text: &str) -> bool {
+    let is_word = |unit: &str| unit.len() <= 3 && unit.chars().all(char::is_alphabetic);
+    let number = match text.rsplit_once(char::is_whitespace) {
+        Some((number, unit)) if is_word(unit) => number,
+        _ => without_sign(text).trim_matches(['%', '€', '$', '£', '¥', '₹', '°']),
+    };
+    is_number(number.trim())
+}
+
+/// Returns whether text is a number with either decimal mark.
+pub(super) fn is_number(text: &str) -> bool {
+    Decimal::Point.parse(text).is_some() || Decimal::Comma.parse(text).is_some()
+}
+
 fn without_sign(text: &str) -> &str {
     text.strip_prefix(['+', '-', '−']).unwrap_or(text)
 }

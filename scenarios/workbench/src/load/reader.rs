@@ -13,6 +13,7 @@ use serde::de::IgnoredAny;
 
 use super::Source;
 use super::header::{self, Header};
+use super::number::is_number;
 use crate::render::counted;
 
 const OBJECT: &str = "a JSON object";
@@ -198,7 +199,7 @@ impl<'a> Reader<'a> {
         if names.clone().next().is_none() {
             return Err(Problem::new(0..0, "the file is empty").expected(expected));
         }
-        if !fields[0].text.is_empty() && names.all(|name| header::is_number(name)) {
+        if !fields[0].text.is_empty() && names.all(|name| is_number(name)) {
             return Err(Problem::new(self.span(), "the first row has only numbers")
                 .expected(expected)
                 .help("add a line with the names above it"));
@@ -321,6 +322,8 @@ fn table_cells<'t>(
                 "a value that contains {} needs double quotes",
                 separator.name()
             )),
+            None if fields.len() == 1 && text.contains(';') => Problem::new(end..end, message)
+                .help("if semicolons separate the values, add the first line `sep=;`"),
             None => Problem::new(end..end, message),
         }
         .expected(expected));

@@ -6,7 +6,7 @@ use seedbed_text::diagnostic::{Diagnostic, Problem};
 use seedbed_text::near::quoted;
 
 use super::column::Profile;
-use super::header::is_number;
+use super::number::is_number;
 use super::reader::{Excerpt, File, Reader, Syntax};
 use super::{Decimal, Source, names};
 use crate::render::counted;

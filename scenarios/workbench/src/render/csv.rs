@@ -21,8 +21,17 @@ pub(crate) fn push_row(row: &[Value], format: Format, out: &mut String) {
     out.push('\n');
 }
 
+/// Returns the number of values in a row that get an apostrophe.
+pub(super) fn count_protected(row: &[Value], format: Format) -> u64 {
+    let texts = row.iter().filter_map(Value::as_text);
+    texts.filter(|text| is_protected(text, format)).count() as u64
+}
+
+fn is_protected(text: &str, format: Format) -> bool {
+    format != Format::RawCsv && is_formula(text)
+}
+
 fn push_text(text: &str, format: Format, out: &mut String) {
-    let is_protected = format != Format::RawCsv && is_formula(text);
     // Some spreadsheets split at semicolons or tabs, which would start a new cell within the text.
     let is_quoted = text.is_empty()
         || text.contains([',', ';', '\t', '"', '\n', '\r'])
@@ -30,7 +39,7 @@ fn push_text(text: &str, format: Format, out: &mut String) {
     if is_quoted {
         out.push('"');
     }
-    if is_protected {
+    if is_protected(text, format) {
         out.push('\'');
     }
     if is_quoted {

@@ -22,6 +22,7 @@ pub struct ResultWriter<'a> {
     buffer: String,
     has_columns: bool,
     row_count: u64,
+    protected_count: u64,
     /// The headings of a text table, until they are written.
     headings: Option<Vec<String>>,
     /// The rows of a text table that are not written yet, and the size of their text.
@@ -39,11 +40,17 @@ impl<'a> ResultWriter<'a> {
             buffer: String::new(),
             has_columns: false,
             row_count: 0,
+            protected_count: 0,
             headings: None,
             page: Vec::new(),
             page_bytes: 0,
             grid: Grid::default(),
         }
+    }
+
+    /// Returns the number of CSV values that got an apostrophe because they look like formulas.
+    pub fn protected_count(&self) -> u64 {
+        self.protected_count
     }
 
     /// Ends the result. A statement that is not a query has no output.
@@ -80,6 +87,11 @@ impl<'a> ResultWriter<'a> {
             self.buffer += &format!("({})\n", counted(self.row_count, "row"));
         }
         let _ = (self.emit)(&self.buffer);
+    }
+
+    fn push_csv(&mut self, row: &[Value]) {
+        self.protected_count += csv::count_protected(row, self.format);
+        csv::push_row(row, self.format, &mut self.buffer);
     }
 
     fn add_to_page(&mut self, row: &[Value]) {
@@ -119,7 +131,7 @@ impl Sink for ResultWriter<'_> {
                 self.headings = Some(headings.iter().map(|it| visible::line(it).into()).collect());
                 self.grid.is_right_aligned = vec![false; headings.len()];
             }
-            Format::Csv | Format::RawCsv => csv::push_row(&values, self.format, &mut self.buffer),
+            Format::Csv | Format::RawCsv => self.push_csv(&values),
             Format::Json => {
                 self.buffer += &format!("{{\"schema\":{},\"columns\":", json::SCHEMA);
                 json::push_row(&values, &mut self.buffer);
@@ -131,7 +143,7 @@ impl Sink for ResultWriter<'_> {
     fn row(&mut self, row: Vec<Value>) -> ControlFlow<()> {
         match self.format {
             Format::Text => self.add_to_page(&row),
-            Format::Csv | Format::RawCsv => csv::push_row(&row, self.format, &mut self.buffer),
+            Format::Csv | Format::RawCsv => self.push_csv(&row),
             Format::Json => {
                 if self.row_count > 0 {
                     self.buffer.push(',');

@@ -162,10 +162,24 @@ fn guesses_are_reported() {
         ("a,b\nx,1\nTotal,1\n", "line 3 looks like a total"),
         ("1,x\n2,y\n", "line 1 looks like data"),
         ("a\n1/2/2024\n", "YYYY-MM-DD"),
+        (
+            "a,b\n1,1\n2,1\nTotal,2\n",
+            "TEXT because line 4 has `Total`",
+        ),
+        (
+            "a;b\nx;1.209,50 €\n",
+            "TEXT because line 2 has `1.209,50 €`",
+        ),
+        (
+            "a\n0\n12%\n-$5\n3 kg\nn/a\n",
+            "TEXT because line 3 has `12%`",
+        ),
+        ("Sales, May\na;b\nx;2,5\ny;3,5\n", "the header is line 2"),
     ] {
         let notes = load("", text).notes;
         assert!(notes.contains(note), "{text}\n{notes}");
     }
+    assert_eq!(load("", "a\n12 Main Street\n3rd\n").notes, "");
 }
 
 #[test]
@@ -265,6 +279,7 @@ fn a_malformed_file_is_refused_at_its_line_and_column() {
             "a,b\nv,w,x,y,z\nv,w,x,y,z\n",
             ["2:5:", "this row has 5 values"],
         ),
+        ("a,b\n1,2\n3;4\n", ["3:4:", "`sep=;`"]),
         ("price\n1,5\n2,5\n", ["2:3:", "this row has 2 values"]),
         ("a,b\n1,\"x\n2,y\n", ["2:3:", "never closed"]),
         ("a,b\n1,\"x\"y\n", ["2:6:", "after a closing quote"]),

@@ -1,5 +1,7 @@
 //! `seedbed query --compare`.
 
+use std::collections::BTreeSet;
+
 use anyhow::bail;
 use seedbed_workbench::compare::{Comparison, Design, Workload};
 use seedbed_workbench::query::{Database, Error, Layout};
@@ -10,7 +12,7 @@ use super::arguments::Arguments;
 use super::console::Console;
 use super::inputs::{Inputs, parse_all};
 use super::run::{Detail, Runner};
-use super::{advised, directory};
+use super::{advised, directory, note_unused_design};
 use crate::cli::draw;
 use crate::cli::exit::Exit;
 
@@ -26,6 +28,8 @@ pub(super) fn compare(arguments: &Arguments, console: &Console) -> anyhow::Resul
         console,
         detail: Detail::Notes,
     };
+    note_unused_design(arguments, console);
+    let mut keyless = BTreeSet::new();
     let mut workload = Workload {
         options: &arguments.options(),
         disk: &mut || match &arguments.dir {
@@ -35,6 +39,10 @@ pub(super) fn compare(arguments: &Arguments, console: &Console) -> anyhow::Resul
         setup: &mut |database: &mut Database<'_>| {
             runner.set_up(database, &inputs.setup)?;
             runner.detail = Detail::Nothing;
+            let tables = database.catalog().tables();
+            let tables =
+                tables.filter(|it| it.layout == Layout::Clustered && it.primary_key.is_empty());
+            keyless.extend(tables.map(|it| it.name.clone()));
             Ok(())
         },
         scripts: &inputs.queries,
@@ -42,6 +50,11 @@ pub(super) fn compare(arguments: &Arguments, console: &Console) -> anyhow::Resul
     let comparison = Comparison::run(&designs, &mut workload);
     let comparison =
         comparison.map_err(|error| error.downcast::<Error>().map_or_else(|it| it, advised))?;
+    for name in keyless {
+        console.note(&format!(
+            "note: `{name}` has no primary key, so it is clustered by order of arrival"
+        ));
+    }
     if svg.is_some() || console.transcript.is_some() {
         let (path, theme) = (arguments.svg.as_deref(), arguments.screen.page_theme());
         let image = draw::encode(&comparison.picture(), theme, draw::by_name(path))?;

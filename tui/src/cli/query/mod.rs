@@ -23,7 +23,7 @@ use std::path::Path;
 
 use anyhow::{anyhow, bail};
 use clap::ArgMatches;
-use seedbed_workbench::query::{Database, Error};
+use seedbed_workbench::query::{Database, Error, Layout, TableEngine};
 use seedbed_workbench::{advice, simulated_disk};
 
 pub(super) use arguments::{NAME, command};
@@ -78,7 +78,12 @@ fn perform(arguments: &Arguments, console: &Console) -> anyhow::Result<Exit> {
         bail!("expected a query, --load, --file or --sample; the screen needs a terminal");
     }
     let work = |database: &mut Database<'_>| {
+        let before = designs_of_tables(database);
         run(database, &inputs, arguments, console)?;
+        let after = designs_of_tables(database);
+        if !opens_screen && after.iter().all(|table| before.contains(table)) {
+            note_unused_design(arguments, console);
+        }
         let (examples, options) = (inputs.examples(), &arguments.screen);
         if picture.is_some() {
             let image = screen::picture(database, &examples, &screen_queries, options)?;
@@ -133,6 +138,20 @@ fn run(
         }
     }
     Ok(())
+}
+
+fn designs_of_tables(database: &Database<'_>) -> Vec<(String, Layout, TableEngine)> {
+    let tables = database.catalog().tables();
+    tables
+        .map(|it| (it.name.clone(), it.layout, it.engine))
+        .collect()
+}
+
+/// Notes that `--layout` and `--engine`, if either is given, do not change a directory's tables.
+fn note_unused_design(arguments: &Arguments, console: &Console) {
+    if arguments.dir.is_some() && !(arguments.layout.is_empty() && arguments.engine.is_empty()) {
+        console.note("note: --layout and --engine apply only to new tables, not to existing ones");
+    }
 }
 
 /// Converts an error that has no position in any text, keeping its advice.

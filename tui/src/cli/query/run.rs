@@ -74,6 +74,10 @@ impl Runner<'_> {
         Ok(())
     }
 
+    fn prints_results(self) -> bool {
+        matches!(self.detail, Detail::Results | Detail::Plans)
+    }
+
     fn note(self, message: &str) {
         if self.detail != Detail::Nothing {
             self.console.note(message);
@@ -162,7 +166,7 @@ impl Runner<'_> {
         let format = self.arguments.format();
         let (mut printed, mut is_mid_line) = (Ok(()), false);
         let mut emit = |text: &str| {
-            if printed.is_ok() && matches!(self.detail, Detail::Results | Detail::Plans) {
+            if printed.is_ok() && self.prints_results() {
                 printed = self.console.print(text);
                 is_mid_line = !text.ends_with('\n');
             }
@@ -173,6 +177,7 @@ impl Runner<'_> {
         };
         let mut writer = ResultWriter::new(format, &mut emit);
         let result = run(&mut writer);
+        let protected_count = writer.protected_count();
         match (&result, self.detail) {
             (Ok(report), Detail::Plans) => writer.finish_explained(report),
             (Ok(report), _) => writer.finish(report),
@@ -183,6 +188,13 @@ impl Runner<'_> {
             self.console.print("\n")?;
         }
         let report = result?;
+        if protected_count > 0 && self.prints_results() {
+            self.note(&format!(
+                "note: put an apostrophe before {} that a spreadsheet could run as a formula; \
+                 --raw leaves it out",
+                counted(protected_count, "value")
+            ));
+        }
         if self.detail == Detail::Plans {
             let plan = render::plan(&report, self.console.width);
             match format {
