@@ -2,17 +2,19 @@
 
 use std::fmt;
 
+use seedbed_storage::pages::PAGE_BYTES;
 use seedbed_storage::{CATALOG, EngineKind, EngineOptions};
 
 /// The options of a database.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Options {
     /// The layout of new tables that do not name one.
     pub layout: Layout,
     /// The engine of new tables that do not name one.
     pub engine: TableEngine,
-    /// The settings of the engines. The file prefix is ignored.
+    /// The settings of the engines. The file prefix is ignored. By default, a cache may grow to
+    /// 128 MiB, as the buffer pools of PostgreSQL and InnoDB do.
     pub tuning: EngineOptions,
     /// Sizes and limits.
     pub limits: Limits,
@@ -21,6 +23,24 @@ pub struct Options {
     pub prefers_indexes: bool,
     /// A planted bug, used to check that the tests detect it.
     pub planted: Option<Planted>,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        const CACHE_BYTES: usize = 128 << 20;
+        let mut tuning = EngineOptions::default();
+        tuning.btree.pool_pages = CACHE_BYTES / PAGE_BYTES;
+        tuning.cow.pool_pages = CACHE_BYTES / PAGE_BYTES;
+        tuning.lsm.cache_bytes = CACHE_BYTES;
+        Self {
+            layout: Layout::default(),
+            engine: TableEngine::default(),
+            tuning,
+            limits: Limits::default(),
+            prefers_indexes: false,
+            planted: None,
+        }
+    }
 }
 
 /// The way in which a table's rows are arranged.

@@ -116,11 +116,12 @@ fn run(plan: &Plan) -> anyhow::Result<bool> {
     let temporary = tempfile::tempdir()?;
     let directory = plan.directory.as_deref().unwrap_or(temporary.path());
     let (mut full, mut tenth) = (Vec::new(), Vec::new());
+    let mut sizes = vec![plan.facts];
+    sizes.extend(plan.measures_growth.then_some(plan.facts / 10));
     for &layout in &plan.layouts {
-        full.push(ours::measure(plan, layout, plan.facts, directory)?);
-        if plan.measures_growth {
-            tenth.push(ours::measure(plan, layout, plan.facts / 10, directory)?);
-        }
+        let mut figures = ours::measure(plan, layout, &sizes, directory)?.into_iter();
+        full.extend(figures.next());
+        tenth.extend(figures);
     }
     if !plan.peers.is_empty() {
         let peers = Peers::prepare(plan)?;

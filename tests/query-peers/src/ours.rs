@@ -10,43 +10,71 @@ use seedbed_sim::FileDisk;
 use crate::figures::{Figures, Timing};
 use crate::{Plan, star};
 
-/// Loads the tables into a directory under `parent`, unless they are there, and runs the queries.
-pub fn measure(plan: &Plan, layout: Layout, facts: i64, parent: &Path) -> anyhow::Result<Figures> {
-    eprintln!("{layout}, {facts} facts");
-    let directory = parent.join(format!("{layout}-{facts}"));
-    fs::create_dir_all(&directory)?;
-    let mut disk = FileDisk::open(directory)?;
-    let mut options = Options::default();
-    options.layout = layout;
-    let mut database = Database::open(&mut disk, options)?;
-
-    let start = ProcessTime::now();
-    let is_loaded_now = load(&mut database, facts)?;
-    let load_seconds = is_loaded_now.then(|| start.elapsed().as_secs_f64());
-
-    let mut queries = Vec::new();
+/// Loads the tables at each size into a directory under `parent`, unless they are there, and runs the
+/// queries. The sizes take turns, so that a change in the machine's speed affects them alike.
+pub fn measure(
+    plan: &Plan,
+    layout: Layout,
+    sizes: &[i64],
+    parent: &Path,
+) -> anyhow::Result<Vec<Figures>> {
+    eprintln!("{layout}");
+    let mut disks = Vec::new();
+    for facts in sizes {
+        let directory = parent.join(format!("{layout}-{facts}"));
+        fs::create_dir_all(&directory)?;
+        disks.push(FileDisk::open(directory)?);
+    }
+    let (mut databases, mut figures) = (Vec::new(), Vec::new());
+    for (disk, &facts) in disks.iter_mut().zip(sizes) {
+        let mut options = Options::default();
+        options.layout = layout;
+        let mut database = Database::open(disk, options)?;
+        let start = ProcessTime::now();
+        let is_loaded_now = load(&mut database, facts)?;
+        figures.push(Figures {
+            name: layout.to_string(),
+            load_seconds: is_loaded_now.then(|| start.elapsed().as_secs_f64()),
+            stored_bytes: database.stored_bytes(),
+            queries: Vec::new(),
+        });
+        databases.push(database);
+    }
     for query in &plan.queries {
+        let timings = time(plan, query.text, &mut databases)?;
+        for (figures, timing) in figures.iter_mut().zip(timings) {
+            figures.queries.push(timing);
+        }
+    }
+    Ok(figures)
+}
+
+/// Times one query on each database.
+fn time(plan: &Plan, text: &str, databases: &mut [Database<'_>]) -> Result<Vec<Timing>, Error> {
+    let mut results = Vec::new();
+    for database in &mut *databases {
         // The first run warms the caches.
         let mut answer = Rows::default();
-        let report = database.run(&sql::parse(query.text)?[0], &mut answer)?;
+        let report = database.run(&sql::parse(text)?[0], &mut answer)?;
         if let Some(step) = report.plan.filter(|_| plan.shows_steps) {
             print_steps(&step, 1);
         }
-        let mut seconds = Vec::new();
-        for _ in 0..plan.runs {
+        results.push((
+            Vec::new(),
+            answer.rows.iter().map(|row| star::line(row)).collect(),
+        ));
+    }
+    for _ in 0..plan.runs {
+        for (database, (seconds, _)) in databases.iter_mut().zip(&mut results) {
             let start = ProcessTime::now();
-            database.execute(query.text)?;
+            database.execute(text)?;
             seconds.push(start.elapsed().as_secs_f64());
         }
-        let answer = answer.rows.iter().map(|row| star::line(row)).collect();
-        queries.push(Timing::new(seconds, answer));
     }
-    Ok(Figures {
-        name: layout.to_string(),
-        load_seconds,
-        stored_bytes: database.stored_bytes(),
-        queries,
-    })
+    Ok(results
+        .into_iter()
+        .map(|(seconds, answer)| Timing::new(seconds, answer))
+        .collect())
 }
 
 /// Creates and fills the tables that are missing or empty, and returns whether there were any.

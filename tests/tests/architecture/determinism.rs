@@ -83,7 +83,13 @@ fn nothing_outside_the_seed_reaches_a_world() {
             assert!(found.is_empty(), "{} uses {found:?} of std", source.path);
         }
         name_only(&sources, "std::sync", &["Arc"]);
-        let ordered = ["BTreeMap", "BTreeSet", "BinaryHeap", "VecDeque"];
+        let ordered = [
+            "BTreeMap",
+            "btree_map",
+            "BTreeSet",
+            "BinaryHeap",
+            "VecDeque",
+        ];
         name_only(&sources, "std::collections", &ordered);
         let uses_files = |source: &Source| source.has_word("std::fs") || source.has_word("fs");
         assert_eq!(

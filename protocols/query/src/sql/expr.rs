@@ -122,9 +122,10 @@ impl<'a> Binder<'a> {
                     .refuse(&self.locate(left), &operator.to_string()));
             }
         };
-        Ok(self
-            .number(left)?
-            .arithmetic(arithmetic, self.number(right)?))
+        let (left, position) = (self.expr(left)?, self.position.clone());
+        let right = self.number(right)?;
+        self.check_is_number(&left, position)?;
+        Ok(left.arithmetic(arithmetic, right))
     }
 
     fn number(&mut self, operand: &'a ast::Expr) -> Result<Expr> {

@@ -131,8 +131,8 @@ impl Store<'_> {
         };
         let mut changed = self.metadata.catalog.tables.clone();
         changed.retain(|table| {
-            let old = committed.statistics.get(&table.id);
-            old.is_none_or(|old| !Arc::ptr_eq(old, &self.metadata.statistics[&table.id]))
+            let (old, new) = (committed.statistics.get(&table.id), self.statistics(table));
+            old.is_none_or(|old| (old.rows, old.unsaved_rows) != (new.rows, new.unsaved_rows))
         });
         for table in changed {
             let statistics = self.statistics(&table);

@@ -297,7 +297,7 @@ impl<'a> Pieces<'a> {
             // The parts that follow do not change the order, as in a range of the index itself.
             let started = &ranges[..ranges.partition_point(|range| *range.from <= *rest)];
             let range = started.last();
-            if !range.is_some_and(|range| range.to.as_deref().is_none_or(|to| rest < to)) {
+            if range.is_none_or(|range| range.to.as_deref().is_some_and(|to| rest >= to)) {
                 return Ok(false);
             }
         }

@@ -139,7 +139,7 @@ SELECT floor(a) FROM t
 SELECT trim(LEADING 'x' FROM b) FROM t
 --> error at «LEADING»: `LEADING` is not supported. The book's SQL reference lists what is supported.
 SELECT b + INTERVAL '1' DAY FROM t
---> error at «b»: `b` is text; expected a number. Convert it with CAST(… AS REAL), or a date with CAST(strftime('%s', …) AS INTEGER).
+--> error at «INTERVAL»: `INTERVAL` is not supported. The book's SQL reference lists what is supported.
 SELECT b AT TIME ZONE 'UTC' FROM t
 --> error at «AT TIME ZONE»: `AT TIME ZONE` is not supported. The book's SQL reference lists what is supported.
 SELECT strftime('%Y', 'now')
