@@ -156,10 +156,7 @@ fn text_is_not_silently_used_as_a_number() {
             "SELECT sum(price) FROM t",
             "`price` is text; expected a number",
         ),
-        (
-            "SELECT day - '2024-03-01' FROM t",
-            "`day` is text; expected a number",
-        ),
+        ("SELECT day - 30 FROM t", "`day` is text; expected a number"),
         ("SELECT 1 FROM t WHERE n = price", mixed),
         (
             "SELECT 1 FROM t WHERE n IN (SELECT price FROM t)",

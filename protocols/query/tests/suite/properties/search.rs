@@ -282,7 +282,11 @@ fn spatial_indexes_find_a_box_on_the_meridian_of_greenwich_cheaply() {
 #[test]
 fn spatial_indexes_find_a_box_of_small_integers_cheaply() {
     let point = |random: &mut Random| [(); 2].map(|()| (random.below(200) as i64).into()).into();
-    assert_spatial_indexes_win("INTEGER", point, "x BETWEEN 70 AND 130 AND y IN (0, 1)");
+    assert_spatial_indexes_win(
+        "INTEGER",
+        point,
+        "x BETWEEN 70 AND 130 AND y BETWEEN 0 AND 1",
+    );
 }
 
 #[test]
