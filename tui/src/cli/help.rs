@@ -2,7 +2,7 @@
 //! program that calls [`main_with`](super::main_with) is started by another command.
 
 use clap::builder::StyledStr;
-use clap::{Command, CommandFactory, FromArgMatches};
+use clap::{ArgMatches, Command, CommandFactory};
 use seedbed_scenarios::report::PROGRAM;
 
 use super::arguments::Arguments;
@@ -14,13 +14,12 @@ const BEFORE_COMMAND: [&str; 4] = ["\n  ", "&& ", "| ", "`"];
 const DESCRIPTION_COLUMN: usize = 33;
 
 /// Parses the command line. A request for help is returned as an error, as clap does.
-pub(super) fn parse_arguments() -> Result<Arguments, clap::Error> {
-    let mut command = match super::protocols().program() {
+pub(super) fn parse_arguments() -> Result<ArgMatches, clap::Error> {
+    let command = match super::protocols().program() {
         PROGRAM => Arguments::command(),
         program => for_program(Arguments::command(), program),
     };
-    let matches = command.try_get_matches_from_mut(std::env::args_os())?;
-    Arguments::from_arg_matches(&matches).map_err(|error| error.format(&mut command))
+    command.try_get_matches()
 }
 
 /// Makes the commands in the help of `command` and its subcommands begin with `program`.

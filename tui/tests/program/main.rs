@@ -11,6 +11,8 @@ mod families;
 mod lab;
 mod pictures;
 mod predict;
+mod query;
+mod query_pictures;
 mod reports;
 mod store;
 mod store_kills;

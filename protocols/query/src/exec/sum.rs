@@ -1,0 +1,220 @@
+//! Exact sums.
+//!
+//! Floating-point addition rounds, so a plain running total depends on the order of the rows, which
+//! depends on the layout. These sums are exact until the end and are rounded once. Integers are
+//! added in 128 bits. Real numbers are kept as an expansion: a short list of numbers whose bits do
+//! not overlap (Shewchuk, *Adaptive Precision Floating-Point Arithmetic*, 1997, section 2.4).
+
+use std::fmt;
+
+use super::functions::number;
+use crate::Value;
+
+/// 2⁶⁴. Huge numbers are divided by this while they are added, so that no partial sum overflows.
+const SCALE: f64 = 18_446_744_073_709_551_616.0;
+const HUGE: f64 = f64::MAX / SCALE;
+
+/// A sum for each group.
+#[derive(Default)]
+pub(super) struct Sums {
+    /// The total of each group's integers, and the count of all its numbers.
+    totals: Vec<(i128, u64)>,
+    /// The totals of each group's ordinary and scaled real numbers. This stays empty until one occurs.
+    reals: Vec<[Expansion; 2]>,
+}
+
+/// One sum from which values can be subtracted again, and which can be stored as text. It has the
+/// same results as [`Sums`].
+#[derive(Clone, Default)]
+pub(crate) struct RunningSum {
+    count: i64,
+    integers: i128,
+    /// How many of the numbers are real. The sum is an integer if none is.
+    real_count: i64,
+    reals: [Expansion; 2],
+}
+
+/// An exact sum, as parts in increasing order of magnitude. It has a part once a number is added.
+#[derive(Clone, Default)]
+struct Expansion(Vec<f64>);
+
+impl Sums {
+    pub(super) fn resize(&mut self, groups: usize) {
+        self.totals.resize(groups, (0, 0));
+    }
+
+    pub(super) fn size_bytes(&self) -> usize {
+        32 * self.totals.len() + 80 * self.reals.len()
+    }
+
+    pub(super) fn add_integers(&mut self, groups: &[u32], integers: &[i64]) {
+        if let [(total, count)] = &mut self.totals[..] {
+            *total += integers.iter().map(|&it| i128::from(it)).sum::<i128>();
+            *count += integers.len() as u64;
+            return;
+        }
+        for (&group, &integer) in groups.iter().zip(integers) {
+            let (total, count) = &mut self.totals[group as usize];
+            *total += i128::from(integer);
+            *count += 1;
+        }
+    }
+
+    /// Adds an integer or a real number, and ignores NULL.
+    pub(super) fn add(&mut self, group: usize, number: &Value) {
+        match *number {
+            Value::Integer(integer) => self.totals[group].0 += i128::from(integer),
+            Value::Real(real) => {
+                self.reals.resize_with(self.totals.len(), Default::default);
+                add_real(&mut self.reals[group], real);
+            }
+            _ => return,
+        }
+        self.totals[group].1 += 1;
+    }
+
+    /// Returns a real number if any of the values was one, or if the sum is too large for an integer.
+    pub(super) fn sum(&self, group: usize) -> Value {
+        let has_reals = |reals: &[Expansion; 2]| reals.iter().any(|it| !it.0.is_empty());
+        let (total, count) = self.totals[group];
+        match i64::try_from(total) {
+            _ if count == 0 => Value::Null,
+            Ok(total) if !self.reals.get(group).is_some_and(has_reals) => Value::Integer(total),
+            _ => Value::real(self.real(group)),
+        }
+    }
+
+    pub(super) fn average(&self, group: usize) -> Value {
+        Value::real(self.real(group) / self.totals[group].1 as f64)
+    }
+
+    fn real(&self, group: usize) -> f64 {
+        let [mut total, scaled] = self.reals.get(group).cloned().unwrap_or_default();
+        for part in scaled.0 {
+            total.add(part * SCALE);
+        }
+        let mut rest = self.totals[group].0;
+        while rest != 0 {
+            total.add(rest as f64);
+            rest -= rest as f64 as i128;
+        }
+        total.rounded()
+    }
+}
+
+impl RunningSum {
+    /// Adds a value, or subtracts it if `sign` is -1.
+    pub(crate) fn add(&mut self, value: &Value, sign: i64) {
+        match number(value) {
+            Value::Integer(integer) => self.integers += i128::from(integer) * i128::from(sign),
+            Value::Real(real) => {
+                add_real(&mut self.reals, real * sign as f64);
+                self.real_count += sign;
+            }
+            _ => return,
+        }
+        self.count += sign;
+    }
+
+    pub(crate) fn merge(&mut self, other: &Self) {
+        // Only a corrupt stored sum can wrap around.
+        self.count = self.count.wrapping_add(other.count);
+        self.integers = self.integers.wrapping_add(other.integers);
+        self.real_count = self.real_count.wrapping_add(other.real_count);
+        for (total, other) in self.reals.iter_mut().zip(&other.reals) {
+            other.0.iter().for_each(|&part| total.add(part));
+        }
+    }
+
+    pub(crate) fn count(&self) -> i64 {
+        self.count
+    }
+
+    pub(crate) fn sum(&self) -> Value {
+        self.as_group().sum(0)
+    }
+
+    pub(crate) fn average(&self) -> Value {
+        self.as_group().average(0)
+    }
+
+    fn as_group(&self) -> Sums {
+        Sums {
+            totals: vec![(self.integers, self.count as u64)],
+            reals: Vec::from_iter((self.real_count != 0).then(|| self.reals.clone())),
+        }
+    }
+
+    /// Reads the text that `Display` writes.
+    pub(crate) fn parse(text: &str) -> Option<Self> {
+        let mut words = text.split(' ');
+        let mut sum = Self {
+            count: words.next()?.parse().ok()?,
+            integers: words.next()?.parse().ok()?,
+            real_count: words.next().unwrap_or("0").parse().ok()?,
+            reals: Default::default(),
+        };
+        for word in words {
+            let part = word.trim_start_matches('*').parse().ok()?;
+            sum.reals[usize::from(word.starts_with('*'))].0.push(part);
+        }
+        Some(sum)
+    }
+}
+
+/// Writes the count and the total of the integers. If there are real numbers, their count and their
+/// parts follow, with `*` before a scaled part.
+impl fmt::Display for RunningSum {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}", self.count, self.integers)?;
+        if self.real_count != 0 {
+            write!(f, " {}", self.real_count)?;
+            for (mark, parts) in ["", "*"].iter().zip(&self.reals) {
+                (parts.0.iter()).try_for_each(|part| write!(f, " {mark}{part:?}"))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+fn add_real([ordinary, scaled]: &mut [Expansion; 2], real: f64) {
+    if real.abs() < HUGE {
+        ordinary.add(real);
+    } else {
+        scaled.add(real / SCALE);
+    }
+}
+
+impl Expansion {
+    fn add(&mut self, mut number: f64) {
+        self.0.retain_mut(|part| {
+            (number, *part) = sum_and_error(number, *part);
+            *part != 0.0
+        });
+        self.0.push(number);
+    }
+
+    /// Returns the nearest floating-point number.
+    fn rounded(mut self) -> f64 {
+        let mut total = 0.0;
+        while let Some(part) = self.0.pop() {
+            let error;
+            (total, error) = sum_and_error(total, part);
+            if error != 0.0 {
+                // If the addition was a tie, the smaller parts decide which way to round.
+                let other = total + 2.0 * error;
+                let is_tie = other - total == 2.0 * error;
+                let is_beyond = self.0.last().is_some_and(|it| (*it < 0.0) == (error < 0.0));
+                return if is_tie && is_beyond { other } else { total };
+            }
+        }
+        total
+    }
+}
+
+/// Returns the rounded sum of two numbers, and the exact amount by which it is too small.
+fn sum_and_error(a: f64, b: f64) -> (f64, f64) {
+    let sum = a + b;
+    let from_b = sum - a;
+    (sum, (a - (sum - from_b)) + (b - from_b))
+}

@@ -1,0 +1,8 @@
+//! Tests that use only the public interface.
+
+mod columns;
+mod execution;
+mod properties;
+mod sql;
+mod store;
+mod views;

@@ -1,0 +1,16 @@
+#![doc = include_str!("../README.md")]
+
+pub mod compare;
+pub mod directory;
+mod disk;
+pub mod exercises;
+pub mod load;
+pub mod render;
+pub mod sample;
+mod script;
+
+pub use disk::{DISK_BYTES_DEFAULT, simulated_disk};
+pub use script::{Script, advice, diagnose};
+pub use seedbed_query as query;
+pub use seedbed_sim::Disk;
+pub use seedbed_text::near;
