@@ -9,7 +9,7 @@ use seedbed_text::near::{alternatives, nearest};
 
 use crate::load::in_sql;
 
-/// A word in the message about each limit, and the option that raises that limit.
+/// For each limit, a phrase that identifies its error message, and the option that raises it.
 const LIMIT_OPTIONS: [(&str, &str); 3] = [
     (" rounds", "--rounds"),
     (" pairs", "--pairs"),

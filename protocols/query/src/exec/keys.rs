@@ -72,7 +72,7 @@ impl KeyTable {
         rows.take(&first_rows(&self.insert(rows), known))
     }
 
-    /// Returns the rows of a batch whose presence in the table is `is_present`.
+    /// Returns the rows that are in the table if `is_present` is true, and the others if not.
     pub(super) fn keep_if(&mut self, rows: &Batch, is_present: bool) -> Batch {
         rows.take(&positions(&self.find(rows), |&it| {
             (it != ABSENT) == is_present

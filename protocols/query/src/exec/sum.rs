@@ -34,7 +34,7 @@ pub(crate) struct RunningSum {
     reals: [Expansion; 2],
 }
 
-/// An exact sum, as parts in increasing order of magnitude. It has a part once a number is added.
+/// An exact sum, as parts in increasing order of magnitude. It is empty until a number is added.
 #[derive(Clone, Default)]
 struct Expansion(Vec<f64>);
 

@@ -22,7 +22,7 @@ const SHOWN_CHARACTERS: usize = 60;
 /// A space that has one entry for each value of some columns, with nothing else in its key.
 pub(super) struct UniqueKey {
     space: Space,
-    /// The parts of the key. Each gives a position in the list of columns that was asked for.
+    /// The parts of the key. Each refers to a position in the requested list of columns.
     parts: Vec<KeyPart>,
 }
 

@@ -161,7 +161,7 @@ pub(super) fn partner(random: &mut Random, columns: &[Expr], other: &Expr) -> Ex
     found.unwrap_or_else(|| operand(random, other))
 }
 
-/// Returns a constant to compare `other` with. Some have another type than it has.
+/// Returns a constant to compare with `other`. Its type sometimes differs from that of `other`.
 fn operand(random: &mut Random, other: &Expr) -> Expr {
     let kind = match other.kind {
         Type::Integer | Type::Real if random.one_in(5) => Type::Any,
