@@ -9,17 +9,19 @@ use seedbed_tests::sources::{Source, production, read};
 
 /// Each crate's folder, and the crates that it imports, without their `seedbed-` prefix. `book` and
 /// `tests` may import any crate.
-const IMPORTS: [(&str, &[&str]); 14] = [
+const IMPORTS: [(&str, &[&str]); 16] = [
     ("sim", &[]),
     ("protocols/codec", &[]),
     ("protocols/storage", &["codec", "sim"]),
     ("protocols/crdt", &["codec", "sim"]),
+    ("protocols/encoding", &["codec"]),
     ("protocols/query", &["codec", "sim", "storage"]),
     ("protocols", &["codec", "crdt", "sim", "storage"]),
     ("scenarios/checkers", &["sim"]),
     ("scenarios/text", &[]),
     ("scenarios/import", &["checkers", "sim", "text"]),
     ("scenarios/view", &["checkers", "sim", "text"]),
+    ("scenarios/inspector", &["encoding", "text", "view"]),
     ("scenarios/store", &["sim", "storage", "text", "view"]),
     (
         "scenarios/workbench",

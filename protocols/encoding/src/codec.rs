@@ -1,0 +1,186 @@
+//! The list of formats, and one interface to their encoders and decoders.
+
+use crate::error::{Error, Result};
+use crate::input::{Annotations, Input};
+use crate::schema::{Language, Typed};
+use crate::text::{csv, json, xml};
+use crate::value::Value;
+use crate::{avro, bson, json_schema, msgpack, protobuf, thrift};
+
+/// A way to write a value as bytes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Format {
+    /// JSON without white space.
+    Json,
+    /// XML with one element for each field or list item.
+    Xml,
+    /// CSV as in RFC 4180.
+    Csv,
+    /// MessagePack.
+    MessagePack,
+    /// BSON.
+    Bson,
+    /// A bare struct in Thrift's binary protocol.
+    ThriftBinary,
+    /// A bare struct in Thrift's compact protocol.
+    ThriftCompact,
+    /// Protocol Buffers.
+    Protobuf,
+    /// One Avro datum, without a schema or a header.
+    Avro,
+}
+
+/// An encoder and decoder for one format.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Codec<'a> {
+    /// The format of the bytes.
+    pub format: Format,
+    /// The type of the values that are encoded and decoded.
+    pub schema: Option<Typed<'a>>,
+    /// The type that the bytes were written with, if it differs. Only Avro's decoder uses it.
+    pub writer: Option<Typed<'a>>,
+}
+
+impl Format {
+    /// All formats, in the order of their introduction in DDIA.
+    pub const ALL: [Self; 9] = [
+        Self::Json,
+        Self::Xml,
+        Self::Csv,
+        Self::MessagePack,
+        Self::Bson,
+        Self::ThriftBinary,
+        Self::ThriftCompact,
+        Self::Protobuf,
+        Self::Avro,
+    ];
+
+    /// Returns the name that options take, such as `thrift-compact`.
+    pub fn name(self) -> &'static str {
+        self.names().0
+    }
+
+    /// Returns the name for sentences, such as `Thrift compact`.
+    pub fn title(self) -> &'static str {
+        self.names().1
+    }
+
+    /// Returns the language of the schema that the encoder needs, if it needs one.
+    pub fn language(self) -> Option<Language> {
+        match self {
+            Self::ThriftBinary | Self::ThriftCompact => Some(Language::Thrift),
+            Self::Protobuf => Some(Language::Protobuf),
+            Self::Avro => Some(Language::Avro),
+            _ => None,
+        }
+    }
+
+    fn names(self) -> (&'static str, &'static str) {
+        match self {
+            Self::Json => ("json", "JSON"),
+            Self::Xml => ("xml", "XML"),
+            Self::Csv => ("csv", "CSV"),
+            Self::MessagePack => ("msgpack", "MessagePack"),
+            Self::Bson => ("bson", "BSON"),
+            Self::ThriftBinary => ("thrift-binary", "Thrift binary"),
+            Self::ThriftCompact => ("thrift-compact", "Thrift compact"),
+            Self::Protobuf => ("protobuf", "Protobuf"),
+            Self::Avro => ("avro", "Avro"),
+        }
+    }
+}
+
+impl<'a> Codec<'a> {
+    /// Creates a codec. A format that describes itself needs no schema; JSON validates its values
+    /// if it is given a JSON Schema. Without a schema, the decoders of Protobuf and Thrift return
+    /// the wire structure, with field numbers as names.
+    pub fn new(format: Format, schema: Option<Typed<'a>>) -> Self {
+        Self {
+            format,
+            schema,
+            writer: None,
+        }
+    }
+
+    /// Sets the type that the bytes were written with.
+    #[must_use]
+    pub fn written_with(mut self, writer: Typed<'a>) -> Self {
+        self.writer = Some(writer);
+        self
+    }
+
+    /// Encodes a value. If there is a schema, the value must be in [canonical form](Value).
+    pub fn encode(&self, value: &Value) -> Result<Vec<u8>> {
+        match self.format {
+            Format::Json => {
+                self.validate(value)?;
+                json::encode(value)
+            }
+            Format::Xml => xml::encode(value),
+            Format::Csv => csv::encode(value),
+            Format::MessagePack => msgpack::encode(value),
+            Format::Bson => bson::encode(value),
+            Format::ThriftBinary | Format::ThriftCompact => {
+                thrift::encode(self.format, self.required_schema()?, value)
+            }
+            Format::Protobuf => protobuf::encode(self.required_schema()?, value),
+            Format::Avro => avro::encode(self.required_schema()?, value),
+        }
+    }
+
+    /// Decodes one value that takes all of `bytes`.
+    pub fn decode(&self, bytes: &[u8]) -> Result<Value> {
+        self.read(&mut Input::new(bytes, None))
+    }
+
+    /// Decodes like [`Self::decode`], and says what each byte means. After an error, the
+    /// annotations cover the bytes before it.
+    pub fn explain(&self, bytes: &[u8]) -> (Result<Value>, Annotations) {
+        let mut annotations = Vec::new();
+        let result = self.read(&mut Input::new(bytes, Some(&mut annotations)));
+        (result, annotations)
+    }
+
+    fn read(&self, input: &mut Input<'_, '_>) -> Result<Value> {
+        let schema = self.schema.map(|_| self.required_schema());
+        match self.format {
+            Format::Json => {
+                let value = json::decode(input)?;
+                self.validate(&value)?;
+                Ok(value)
+            }
+            Format::Xml => xml::decode(input),
+            Format::Csv => csv::decode(input),
+            Format::MessagePack => msgpack::decode(input),
+            Format::Bson => bson::decode(input),
+            Format::ThriftBinary | Format::ThriftCompact => {
+                thrift::decode(self.format, schema.transpose()?, input)
+            }
+            Format::Protobuf => protobuf::decode(schema.transpose()?, input),
+            Format::Avro => {
+                let reader = self.required_schema()?;
+                avro::decode(self.writer.unwrap_or(reader), reader, input)
+            }
+        }
+    }
+
+    fn validate(&self, value: &Value) -> Result<()> {
+        match self.schema {
+            Some(typed) if typed.schema.language == Language::JsonSchema => {
+                json_schema::validate(typed, value)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn required_schema(&self) -> Result<Typed<'a>> {
+        let language = self.format.language();
+        let schema = (self.schema).filter(|it| Some(it.schema.language) == language);
+        schema.ok_or_else(|| {
+            let title = self.format.title();
+            Error::new(format!("{title} needs a schema in its own language"))
+        })
+    }
+}

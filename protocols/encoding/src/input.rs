@@ -1,0 +1,212 @@
+//! The cursor of every decoder. It checks lengths and nesting before anything is allocated, and
+//! records what each byte means.
+
+use std::ops::Range;
+
+use crate::error::{Error, Result};
+use crate::value::{Path, Step};
+
+/// The deepest nesting of values and types. Protobuf's libraries have the same limit.
+pub const DEPTH_MAX: usize = 100;
+
+/// The meaning of a range of encoded bytes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Annotation {
+    /// The bytes. The ranges of a decoded input cover it in order, without gaps or overlaps.
+    pub range: Range<usize>,
+    /// The purpose of the bytes.
+    pub role: Role,
+    /// The value that the bytes belong to.
+    pub path: Path,
+    /// A short description, such as `field 2, varint` or `length 6`. It may contain the user's text.
+    pub meaning: String,
+}
+
+/// The annotations of one input.
+pub type Annotations = Vec<Annotation>;
+
+/// The purpose of encoded bytes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Role {
+    /// A field's name or number, a type, or a union's branch.
+    Tag,
+    /// A length or a count.
+    Length,
+    /// The value itself.
+    Data,
+    /// Punctuation, white space, a terminator or a file's header.
+    Framing,
+    /// Data that the reader's schema does not describe.
+    Skipped,
+}
+
+/// A position in encoded bytes.
+pub(crate) struct Input<'a, 'n> {
+    /// The input, up to the end of the innermost part that has a length.
+    bytes: &'a [u8],
+    offset: usize,
+    /// The end of the last annotation.
+    annotated: usize,
+    depth: usize,
+    /// The current path. It is only maintained if there are annotations.
+    path: Path,
+    annotations: Option<&'n mut Annotations>,
+}
+
+impl<'a, 'n> Input<'a, 'n> {
+    pub(crate) fn new(bytes: &'a [u8], annotations: Option<&'n mut Annotations>) -> Self {
+        Self {
+            bytes,
+            offset: 0,
+            annotated: 0,
+            depth: 0,
+            path: Path::default(),
+            annotations,
+        }
+    }
+
+    pub(crate) fn offset(&self) -> usize {
+        self.offset
+    }
+
+    /// Returns the bytes that have not been read.
+    pub(crate) fn rest(&self) -> &'a [u8] {
+        &self.bytes[self.offset..]
+    }
+
+    /// Returns the bytes that were read since the offset `start`.
+    pub(crate) fn since(&self, start: usize) -> &'a [u8] {
+        &self.bytes[start..self.offset]
+    }
+
+    /// Annotates the bytes that were read since the last annotation, if there are any.
+    pub(crate) fn note(&mut self, role: Role, meaning: impl FnOnce() -> String) {
+        let range = self.annotated..self.offset;
+        self.annotated = self.offset;
+        if let Some(annotations) = &mut self.annotations
+            && !range.is_empty()
+        {
+            annotations.push(Annotation {
+                range,
+                role,
+                path: self.path.clone(),
+                meaning: meaning(),
+            });
+        }
+    }
+
+    /// Creates an error about the bytes that were read since the last annotation.
+    pub(crate) fn error(&self, message: impl Into<String>) -> Error {
+        Error::new(message).at(self.annotated..self.offset)
+    }
+
+    /// Reads `length` bytes. `what` is a noun phrase, such as `a string`.
+    pub(crate) fn take(&mut self, length: u64, what: &str) -> Result<&'a [u8]> {
+        let length = self.require(length, what)?;
+        self.offset += length;
+        Ok(self.since(self.offset - length))
+    }
+
+    pub(crate) fn array<const N: usize>(&mut self, what: &str) -> Result<[u8; N]> {
+        let bytes = self.take(N as u64, what)?;
+        Ok(bytes.try_into().expect("the length is N"))
+    }
+
+    pub(crate) fn byte(&mut self, what: &str) -> Result<u8> {
+        Ok(self.take(1, what)?[0])
+    }
+
+    /// Reads `length` bytes of UTF-8.
+    pub(crate) fn text(&mut self, length: u64) -> Result<&'a str> {
+        let start = self.offset;
+        str::from_utf8(self.take(length, "a string")?).map_err(|error| {
+            let offset = start + error.valid_up_to();
+            (Error::new("a string is not valid UTF-8").at(offset..offset + 1))
+                .expected("UTF-8 text")
+        })
+    }
+
+    /// Reads an unsigned variable-length integer of at most ten bytes. Padding is allowed.
+    pub(crate) fn varint(&mut self, what: &str) -> Result<u64> {
+        let mut number = 0;
+        for shift in (0..64).step_by(7) {
+            let byte = self.byte(what)?;
+            number |= u64::from(byte & 0x7f) << shift;
+            if byte < 0x80 {
+                return Ok(number);
+            }
+        }
+        let error = self.error("a variable-length integer has more than ten bytes");
+        Err(error.expected(what))
+    }
+
+    /// Checks that `length` bytes remain. Call it with a collection's count before allocating.
+    pub(crate) fn require(&self, length: u64, what: &str) -> Result<usize> {
+        let left = self.rest().len();
+        let fitting = usize::try_from(length).ok().filter(|&it| it <= left);
+        fitting.ok_or_else(|| {
+            let unit = if length == 1 { "byte" } else { "bytes" };
+            (Error::new("the data ends too early").at(self.offset..self.bytes.len()))
+                .expected(format!("{length} {unit} for {what}, but found {left}"))
+        })
+    }
+
+    /// Reads a nested value, with `step` added to the path of annotations and errors.
+    pub(crate) fn inside<T>(
+        &mut self,
+        step: impl Into<Step> + Copy,
+        read: impl FnOnce(&mut Self) -> Result<T>,
+    ) -> Result<T> {
+        if self.depth == DEPTH_MAX {
+            return Err(too_deep().at(self.offset..self.offset));
+        }
+        self.depth += 1;
+        if self.annotations.is_some() {
+            self.path.0.push(step.into());
+        }
+        let result = read(self);
+        self.path.0.pop();
+        self.depth -= 1;
+        result.map_err(|error| error.inside(step))
+    }
+
+    /// Reads a part that takes exactly `length` bytes. Offsets stay those of the whole input.
+    pub(crate) fn delimited<T>(
+        &mut self,
+        length: u64,
+        what: &str,
+        read: impl FnOnce(&mut Self) -> Result<T>,
+    ) -> Result<T> {
+        let whole = self.bytes;
+        self.bytes = &whole[..self.offset + self.require(length, what)?];
+        let result = read(self).and_then(|value| self.finish(what).map(|()| value));
+        self.bytes = whole;
+        result
+    }
+
+    /// Checks that no bytes remain after `what`.
+    pub(crate) fn finish(&self, what: &str) -> Result<()> {
+        if self.rest().is_empty() {
+            return Ok(());
+        }
+        let error = Error::new(format!("there is more data after the end of {what}"));
+        Err((error.at(self.offset..self.bytes.len())).expected("no more bytes"))
+    }
+}
+
+/// Creates the error for nesting beyond [`DEPTH_MAX`].
+pub(crate) fn too_deep() -> Error {
+    Error::new("the nesting is too deep").expected(format!("at most {DEPTH_MAX} levels"))
+}
+
+/// Maps 0, -1, 1, -2 to 0, 1, 2, 3, so that small negative numbers have short varints.
+pub(crate) fn zigzag(number: i64) -> u64 {
+    ((number << 1) ^ (number >> 63)).cast_unsigned()
+}
+
+/// Reverses [`zigzag`].
+pub(crate) fn unzigzag(number: u64) -> i64 {
+    (number >> 1).cast_signed() ^ -(number & 1).cast_signed()
+}

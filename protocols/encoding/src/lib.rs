@@ -1,0 +1,23 @@
+#![doc = include_str!("../README.md")]
+
+pub mod avro;
+mod bson;
+mod codec;
+mod error;
+pub mod evolve;
+mod input;
+mod json_schema;
+mod msgpack;
+pub mod protobuf;
+pub mod schema;
+pub mod text;
+mod thrift;
+mod traps;
+mod value;
+
+pub use codec::{Codec, Format};
+pub use error::{Details, Error, Place, Result};
+pub use input::{Annotation, Annotations, DEPTH_MAX, Role};
+pub use schema::Schema;
+pub use traps::{Trap, traps};
+pub use value::{Path, Record, Step, Value};

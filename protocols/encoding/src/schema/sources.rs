@@ -1,0 +1,155 @@
+//! Access to the files of a schema. The caller decides whether they come from a disk, a git commit
+//! or memory.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use super::Language;
+use crate::error::{Error, Result};
+
+/// A store of text files. Paths use `/` as their separator.
+pub trait Files {
+    /// Returns a file's text without a byte-order mark, or `None` if the file does not exist.
+    fn read(&self, path: &str) -> Result<Option<String>>;
+}
+
+/// The files of a project, and the folders in which to look for imports.
+#[derive(Clone)]
+#[non_exhaustive]
+pub struct Sources {
+    /// The files.
+    pub files: Rc<dyn Files>,
+    /// The folders that imports are relative to, in order of priority.
+    pub include_paths: Vec<String>,
+}
+
+/// The path and text of a schema's file. Cloning it is cheap.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct SourceFile {
+    /// The path that [`Files::read`] was given.
+    pub path: String,
+    /// The text.
+    pub text: Arc<str>,
+}
+
+impl Sources {
+    /// Creates sources from a store of files.
+    pub fn new(files: Rc<dyn Files>, include_paths: Vec<String>) -> Self {
+        Self {
+            files,
+            include_paths,
+        }
+    }
+
+    /// Creates sources from paths and their texts.
+    pub fn in_memory<'a>(files: impl IntoIterator<Item = (&'a str, &'a str)>) -> Self {
+        let files = files.into_iter();
+        let files: BTreeMap<String, String> =
+            (files.map(|(path, text)| (path.into(), text.into()))).collect();
+        Self::new(Rc::new(files), Vec::new())
+    }
+
+    /// Reads a file that must exist.
+    pub(crate) fn open(&self, path: &str) -> Result<SourceFile> {
+        let text = self.files.read(path)?;
+        let text = text.ok_or_else(|| Error::new(format!("there is no file `{path}`")))?;
+        Ok(SourceFile::new(path, &text))
+    }
+
+    /// Reads the file that `importer` imports as `name`. It is beside the importer or under one of
+    /// the include paths.
+    pub(crate) fn import(&self, importer: &str, name: &str) -> Result<SourceFile> {
+        let beside = importer.rsplit_once('/').map_or("", |(folder, _)| folder);
+        let folders = std::iter::once(beside).chain(self.include_paths.iter().map(String::as_str));
+        for folder in folders {
+            let path = join(folder, name);
+            if let Some(text) = self.files.read(&path)? {
+                return Ok(SourceFile::new(&path, &text));
+            }
+        }
+        let error = Error::new(format!("cannot find the imported file `{name}`"));
+        Err(error.expected("a path relative to this file or to an include path"))
+    }
+}
+
+impl Files for BTreeMap<String, String> {
+    fn read(&self, path: &str) -> Result<Option<String>> {
+        Ok(self.get(path).cloned())
+    }
+}
+
+impl SourceFile {
+    /// Creates a file from its path and text.
+    pub fn new(path: &str, text: &str) -> Self {
+        Self {
+            path: path.to_owned(),
+            text: text.into(),
+        }
+    }
+
+    /// Returns the line that contains a byte offset, counted from 1.
+    pub fn line(&self, offset: usize) -> usize {
+        let before = &self.text.as_bytes()[..offset.min(self.text.len())];
+        1 + before.iter().filter(|&&byte| byte == b'\n').count()
+    }
+}
+
+impl Language {
+    /// Returns the language that a file's extension stands for.
+    pub fn of_path(path: &str) -> Option<Self> {
+        match path.rsplit_once('.')?.1.to_ascii_lowercase().as_str() {
+            "proto" => Some(Self::Protobuf),
+            "thrift" => Some(Self::Thrift),
+            "avsc" | "avdl" => Some(Self::Avro),
+            "json" => Some(Self::JsonSchema),
+            _ => None,
+        }
+    }
+
+    /// Returns the name for sentences.
+    pub fn title(self) -> &'static str {
+        match self {
+            Self::Protobuf => "Protobuf",
+            Self::Thrift => "Thrift",
+            Self::Avro => "Avro",
+            Self::JsonSchema => "JSON Schema",
+        }
+    }
+}
+
+/// Joins two paths and resolves `.` and `..`, so that one file has one path.
+pub(crate) fn join(folder: &str, name: &str) -> String {
+    let whole = if folder.is_empty() || name.starts_with('/') {
+        name.to_owned()
+    } else {
+        format!("{folder}/{name}")
+    };
+    let mut parts: Vec<&str> = Vec::new();
+    for part in whole.split('/') {
+        match part {
+            "" | "." => {}
+            ".." if parts.last().is_some_and(|last| *last != "..") => drop(parts.pop()),
+            _ => parts.push(part),
+        }
+    }
+    let root = if whole.starts_with('/') { "/" } else { "" };
+    format!("{root}{}", parts.join("/"))
+}
+
+pub(super) fn common_language(paths: &[String]) -> Result<Language> {
+    const EXTENSIONS: &str = "a .proto, .thrift, .avsc, .avdl or .json file";
+    let mut common = None;
+    for path in paths {
+        let language = Language::of_path(path).ok_or_else(|| {
+            Error::new(format!("cannot tell the schema language of `{path}`")).expected(EXTENSIONS)
+        })?;
+        let first = *common.get_or_insert(language);
+        if first != language {
+            let error = Error::new(format!("`{path}` is in {}", language.title()));
+            return Err(error.expected(format!("{}, like the other files", first.title())));
+        }
+    }
+    common.ok_or_else(|| Error::new("there is no schema file").expected(EXTENSIONS))
+}
