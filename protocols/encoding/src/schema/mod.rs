@@ -11,6 +11,7 @@
 
 mod conform;
 mod infer;
+pub(crate) mod lexer;
 mod sources;
 
 use std::ops::Range;
