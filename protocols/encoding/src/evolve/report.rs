@@ -1,0 +1,220 @@
+//! The result of a comparison, and the advice on deployment that follows from it.
+
+use super::{Replay, UnknownFields};
+use crate::codec::Format;
+use crate::schema::{Location, Type};
+
+/// The effects of a schema change.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Report {
+    /// The verdict for new code that reads old data.
+    pub backward: Verdict,
+    /// The verdict for old code that reads new data.
+    pub forward: Verdict,
+    /// The verdict for new data that old code reads and writes back.
+    pub rewrite: Verdict,
+    /// One finding for each cause and direction, sorted by direction and then with the worst first.
+    pub findings: Vec<Finding>,
+    /// The format of the witnesses' bytes.
+    pub format: Format,
+    /// The treatment of unknown fields that the verdict on rewriting assumes.
+    pub unknown_fields: UnknownFields,
+    /// The number of pairs of roots that were compared.
+    pub roots_compared: usize,
+    /// The old roots that have no counterpart. They do not affect the verdicts.
+    pub removed: Vec<Root>,
+    /// The new roots that have no counterpart. They do not affect the verdicts.
+    pub added: Vec<Root>,
+}
+
+/// A way in which data crosses between two versions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Direction {
+    /// New code reads old data.
+    Backward,
+    /// Old code reads new data.
+    Forward,
+    /// New code writes, old code reads and writes back unchanged, and new code reads.
+    Rewrite,
+}
+
+/// The worst that happens to any valid value. Worse verdicts compare as greater.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Verdict {
+    /// Every value arrives intact.
+    Ok,
+    /// Decoding never fails, but some value changes.
+    Lossy,
+    /// The rules cannot exclude a harm, and no value was found that shows it.
+    Unknown,
+    /// Decoding fails for some value.
+    Error,
+}
+
+/// One cause of harm in one direction.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Finding {
+    /// A stable name for the kind of cause, such as `type-changed`.
+    pub kind: &'static str,
+    /// The direction in which it does harm.
+    pub direction: Direction,
+    /// The harm. It is never `Ok`, and it is `Unknown` exactly if there is no witness.
+    pub verdict: Verdict,
+    /// The way from the top type to the cause, such as `shop.Order.items[].price`.
+    pub path: String,
+    /// The declaration in the old schema, or the record that lacks it.
+    pub old: Location,
+    /// The declaration in the new schema, or the record that lacks it.
+    pub new: Location,
+    /// The change and its effect, in full sentences.
+    pub explanation: String,
+    /// The smallest change that removes the harm, in full sentences.
+    pub fix: String,
+    /// The library whose behaviour is assumed, if real ones differ, in full sentences.
+    pub assumes: Option<&'static str>,
+    /// A value that shows the harm.
+    pub witness: Option<Witness>,
+}
+
+/// A value that was harmed when it was really encoded and decoded.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Witness {
+    /// The value's type in the old schema.
+    pub old_type: Type,
+    /// The value's type in the new schema.
+    pub new_type: Type,
+    /// The only fields that both types kept for this replay. Types are reduced only if another
+    /// finding makes the whole record fail first.
+    pub reduced_to: Option<Vec<String>>,
+    /// The value, its bytes and the harm.
+    pub replay: Replay,
+}
+
+/// A top type that only one version has.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Root {
+    /// The full name.
+    pub name: String,
+    /// The declaration.
+    pub location: Location,
+}
+
+/// The order in which programs can be upgraded without harm to what they read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Rollout {
+    /// Both versions read each other's data.
+    AnyOrder,
+    /// All readers must be upgraded before any writer.
+    ReadersFirst,
+    /// All writers must be upgraded, and old data must be gone, before any reader is upgraded.
+    WritersFirst,
+    /// Both directions do harm.
+    NoSafeOrder,
+    /// No direction is proved harmless, and at least one is undecided.
+    Unknown,
+}
+
+impl Report {
+    /// Returns the verdict for one direction.
+    pub fn verdict(&self, direction: Direction) -> Verdict {
+        match direction {
+            Direction::Backward => self.backward,
+            Direction::Forward => self.forward,
+            Direction::Rewrite => self.rewrite,
+        }
+    }
+
+    /// Says whether all of `directions` are harmless, or returns `None` if that is undecided. A
+    /// witness decides it even if the verdict is `unknown` because a worse harm is possible.
+    pub fn holds(&self, directions: &[Direction]) -> Option<bool> {
+        let refutes = |it: &Finding| directions.contains(&it.direction) && it.witness.is_some();
+        if self.findings.iter().any(refutes) {
+            return Some(false);
+        }
+        (directions.iter().all(|&it| self.verdict(it) == Verdict::Ok)).then_some(true)
+    }
+
+    /// Returns the safe order of upgrades.
+    pub fn rollout(&self) -> Rollout {
+        match [Direction::Backward, Direction::Forward].map(|it| self.holds(&[it])) {
+            [Some(true), Some(true)] => Rollout::AnyOrder,
+            [Some(true), _] => Rollout::ReadersFirst,
+            [_, Some(true)] => Rollout::WritersFirst,
+            [Some(false), Some(false)] => Rollout::NoSafeOrder,
+            _ => Rollout::Unknown,
+        }
+    }
+
+    /// Says whether old code can return after new code has written, or `None` if that is undecided.
+    pub fn rollback_is_safe(&self) -> Option<bool> {
+        self.holds(&[Direction::Forward])
+    }
+
+    /// Returns advice on the rollout, on a rollback and on records that both versions update.
+    pub fn advice(&self) -> [&'static str; 3] {
+        let rollout = match self.rollout() {
+            Rollout::AnyOrder => "Upgrade readers and writers in any order.",
+            Rollout::ReadersFirst => "Upgrade all readers first, then the writers.",
+            Rollout::WritersFirst => {
+                "Upgrade all writers first, then the readers once no old data is left."
+            }
+            Rollout::NoSafeOrder => "No order of upgrades is safe.",
+            Rollout::Unknown => "No order of upgrades is known to be safe.",
+        };
+        let rollback = match self.rollback_is_safe() {
+            Some(true) => "A rollback is safe: old code can read what new code wrote.",
+            Some(false) => "A rollback is not safe once new code has written data.",
+            None => "A rollback is not known to be safe once new code has written data.",
+        };
+        let sharing = match self.holds(&Direction::ALL) {
+            Some(true) => "Old and new code can update the same records.",
+            Some(false) => "Do not let old and new code update the same records.",
+            None => "It is not known whether old and new code can update the same records.",
+        };
+        [rollout, rollback, sharing]
+    }
+}
+
+impl Direction {
+    /// All directions, in the order of a report.
+    pub const ALL: [Self; 3] = [Self::Backward, Self::Forward, Self::Rewrite];
+
+    /// Returns the name in lower case.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Backward => "backward",
+            Self::Forward => "forward",
+            Self::Rewrite => "rewrite",
+        }
+    }
+}
+
+impl Verdict {
+    /// Returns the name in lower case.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Ok => "ok",
+            Self::Lossy => "lossy",
+            Self::Unknown => "unknown",
+            Self::Error => "error",
+        }
+    }
+}
+
+impl Rollout {
+    /// Returns a stable name, such as `readers-first`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::AnyOrder => "any-order",
+            Self::ReadersFirst => "readers-first",
+            Self::WritersFirst => "writers-first",
+            Self::NoSafeOrder => "no-safe-order",
+            Self::Unknown => "unknown",
+        }
+    }
+}
