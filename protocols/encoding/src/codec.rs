@@ -1,6 +1,6 @@
 //! The list of formats, and one interface to their encoders and decoders.
 
-use crate::error::{Error, Result};
+use crate::error::{Error, Place, Result};
 use crate::input::{Annotations, Input};
 use crate::schema::{Language, Typed};
 use crate::text::{csv, json, xml};
@@ -140,6 +140,9 @@ impl<'a> Codec<'a> {
     pub fn explain(&self, bytes: &[u8]) -> (Result<Value>, Annotations) {
         let mut annotations = Vec::new();
         let result = self.read(&mut Input::new(bytes, Some(&mut annotations)));
+        if let Err(Place::Input(range)) = result.as_ref().map_err(|error| &error.place) {
+            annotations.retain(|it| it.range.end <= range.start);
+        }
         (result, annotations)
     }
 

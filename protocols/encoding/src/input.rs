@@ -118,6 +118,27 @@ impl<'a, 'n> Input<'a, 'n> {
         Ok(self.take(1, what)?[0])
     }
 
+    /// Reads `prefix` if it comes next.
+    pub(crate) fn accept(&mut self, prefix: &str) -> bool {
+        let found = self.rest().starts_with(prefix.as_bytes());
+        self.offset += if found { prefix.len() } else { 0 };
+        found
+    }
+
+    pub(crate) fn take_while(&mut self, wanted: fn(u8) -> bool) -> &'a [u8] {
+        let start = self.offset;
+        self.offset += self.rest().iter().take_while(|&&it| wanted(it)).count();
+        self.since(start)
+    }
+
+    /// Reads up to and including `end`, which closes `what`.
+    pub(crate) fn take_through(&mut self, end: &str, what: &str) -> Result<()> {
+        let found = (self.rest().windows(end.len())).position(|it| it == end.as_bytes());
+        let error = || (self.error(format!("{what} does not end"))).expected(format!("{end:?}"));
+        self.offset += found.ok_or_else(error)? + end.len();
+        Ok(())
+    }
+
     /// Reads `length` bytes of UTF-8.
     pub(crate) fn text(&mut self, length: u64) -> Result<&'a str> {
         let start = self.offset;

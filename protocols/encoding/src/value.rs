@@ -1,6 +1,9 @@
 //! The values that every format encodes.
 
+use std::collections::BTreeMap;
 use std::fmt;
+
+use crate::error::Error;
 
 /// A value, with or without a schema.
 ///
@@ -97,6 +100,11 @@ impl Value {
             Self::Record(_) => "a record",
         }
     }
+
+    /// Creates the error for a value of the wrong kind.
+    pub(crate) fn mismatch(&self, expected: impl Into<String>) -> Error {
+        Error::new(format!("this is {}", self.kind())).expected(expected)
+    }
 }
 
 /// Structural equality. Floats compare by their bits, except that all NaNs are equal.
@@ -163,4 +171,18 @@ impl From<usize> for Step {
     fn from(index: usize) -> Self {
         Self::Index(index)
     }
+}
+
+/// Groups values by their names. The groups are in the order in which the names first appear.
+pub(crate) fn grouped<N: Ord + Clone, V>(pairs: impl Iterator<Item = (N, V)>) -> Vec<(N, Vec<V>)> {
+    let mut positions = BTreeMap::new();
+    let mut groups: Vec<(N, Vec<V>)> = Vec::new();
+    for (name, value) in pairs {
+        let position = *positions.entry(name.clone()).or_insert(groups.len());
+        match groups.get_mut(position) {
+            Some((_, values)) => values.push(value),
+            None => groups.push((name, vec![value])),
+        }
+    }
+    groups
 }
