@@ -9,11 +9,15 @@ use crate::value::{Path, Step};
 /// The deepest nesting of values and types. Protobuf's libraries have the same limit.
 pub const DEPTH_MAX: usize = 100;
 
+/// The most memory that the annotations of one input may take. Later bytes get none.
+const ANNOTATION_BYTES_MAX: usize = 256 << 20;
+
 /// The meaning of a range of encoded bytes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Annotation {
-    /// The bytes. The ranges of a decoded input cover it in order, without gaps or overlaps.
+    /// The bytes. The ranges of a decoded input cover it in order, without gaps or overlaps,
+    /// unless its annotations would take more than 256 MiB. Then they cover a prefix.
     pub range: Range<usize>,
     /// The purpose of the bytes.
     pub role: Role,
@@ -53,6 +57,8 @@ pub(crate) struct Input<'a, 'n> {
     /// The current path. It is only maintained if there are annotations.
     path: Path,
     annotations: Option<&'n mut Annotations>,
+    /// The approximate size of the annotations in memory.
+    annotation_bytes: usize,
 }
 
 impl<'a, 'n> Input<'a, 'n> {
@@ -64,6 +70,7 @@ impl<'a, 'n> Input<'a, 'n> {
             depth: 0,
             path: Path::default(),
             annotations,
+            annotation_bytes: 0,
         }
     }
 
@@ -88,12 +95,21 @@ impl<'a, 'n> Input<'a, 'n> {
         if let Some(annotations) = &mut self.annotations
             && !range.is_empty()
         {
+            let (path, meaning) = (self.path.clone(), meaning());
+            let steps = path.0.iter().map(|step| match step {
+                Step::Field(name) => size_of::<Step>() + name.len(),
+                Step::Index(_) => size_of::<Step>(),
+            });
+            self.annotation_bytes += size_of::<Annotation>() + meaning.len() + steps.sum::<usize>();
             annotations.push(Annotation {
                 range,
                 role,
-                path: self.path.clone(),
-                meaning: meaning(),
+                path,
+                meaning,
             });
+            if self.annotation_bytes > ANNOTATION_BYTES_MAX {
+                self.annotations = None;
+            }
         }
     }
 

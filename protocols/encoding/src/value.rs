@@ -86,6 +86,22 @@ impl Value {
         }
     }
 
+    /// Removes the unknown Protobuf fields of every record, as some libraries do.
+    #[must_use]
+    pub fn without_unknown_fields(self) -> Self {
+        let clean = Self::without_unknown_fields;
+        match self {
+            Self::List(items) => Self::List(items.into_iter().map(clean).collect()),
+            Self::Map(entries) => {
+                Self::Map(entries.into_iter().map(|it| (it.0, clean(it.1))).collect())
+            }
+            Self::Record(record) => {
+                Self::record(record.fields.into_iter().map(|it| (it.0, clean(it.1))))
+            }
+            scalar => scalar,
+        }
+    }
+
     /// Names the kind of value for a message, such as `an integer`.
     pub fn kind(&self) -> &'static str {
         match self {

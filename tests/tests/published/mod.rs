@@ -5,6 +5,7 @@
 //! by default, and fails if it is run without its data.
 
 mod edit_graphs;
+mod encodings;
 mod histories;
 mod sql;
 mod text_operations;

@@ -1,1 +1,2 @@
 //! Tests of the public interface.
+mod self_describing;
