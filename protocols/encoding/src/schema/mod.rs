@@ -10,6 +10,7 @@
 //! ```
 
 mod conform;
+mod index;
 mod infer;
 pub(crate) mod lexer;
 mod sources;
@@ -17,6 +18,7 @@ mod sources;
 use std::ops::Range;
 
 pub use infer::infer;
+pub(crate) use sources::join;
 pub use sources::{Files, SourceFile, Sources};
 
 use crate::error::{Error, Result};
@@ -166,6 +168,9 @@ pub struct RecordType {
     pub oneofs: Vec<String>,
     /// Protobuf's reserved field numbers.
     pub reserved: Vec<Range<i32>>,
+    /// Whether a string can hold any bytes, as in proto2. If they are not UTF-8, it is `Bytes`.
+    pub lenient_utf8: bool,
+    pub(crate) index: index::Index,
 }
 
 /// A field of a record.
@@ -225,6 +230,7 @@ pub struct EnumType {
     pub open: bool,
     /// The position of the symbol that an Avro reader uses for an unknown one.
     pub default: Option<usize>,
+    pub(crate) index: index::Index,
 }
 
 /// A symbol of an enum.
