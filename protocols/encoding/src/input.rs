@@ -78,6 +78,11 @@ impl<'a, 'n> Input<'a, 'n> {
         self.offset
     }
 
+    /// Continues at an offset, and leaves the bytes before it without annotations.
+    pub(crate) fn seek(&mut self, offset: usize) {
+        (self.offset, self.annotated) = (offset, offset);
+    }
+
     /// Returns the bytes that have not been read.
     pub(crate) fn rest(&self) -> &'a [u8] {
         &self.bytes[self.offset..]

@@ -1,22 +1,37 @@
-//! Avro.
+//! Avro, as in version 1.12 of its specification.
+//!
+//! An Avro value has no tags, so only the schema that wrote it can find the end of each field. A
+//! reader uses that schema beside its own, and pairs their fields by name:
+//!
+//! ```text
+//! .avdl ─ idl ─► JSON ─ load ─► Schema ─ canonical ─► fingerprint
+//!       value ─ encode ─► bytes ─ decode ─► value
+//!                                   ▲
+//!          writer's schema ─── resolution ─── reader's schema
+//! ```
+//!
+//! The writer's schema reaches the reader in one of three ways, which [`Header`] tells apart. A
+//! [`Container`] file holds the whole schema, a single object begins with its [`fingerprint`], and
+//! a message for Confluent's registry begins with its id.
+//!
+//! Logical types are kept in the schema, but their values stay raw numbers and bytes. Avro's JSON
+//! encoding, its sort order and its RPC protocol are not implemented.
 
-use crate::error::Result;
-use crate::input::Input;
-use crate::schema::{Schema, Sources, Typed};
-use crate::value::Value;
+mod allowance;
+mod canonical;
+mod container;
+mod decode;
+mod defaults;
+mod encode;
+mod header;
+mod idl;
+mod load;
+pub(crate) mod resolution;
+mod snappy;
 
-pub(crate) fn load(_sources: &Sources, _paths: &[String]) -> Result<Schema> {
-    todo!()
-}
-
-pub(crate) fn encode(_typed: Typed<'_>, _value: &Value) -> Result<Vec<u8>> {
-    todo!()
-}
-
-pub(crate) fn decode(
-    _writer: Typed<'_>,
-    _reader: Typed<'_>,
-    _input: &mut Input<'_, '_>,
-) -> Result<Value> {
-    todo!()
-}
+pub use canonical::{canonical_form, fingerprint};
+pub use container::{BLOCK_BYTES_MAX, Compression, Container, Records, write_container};
+pub(crate) use decode::decode;
+pub(crate) use encode::encode;
+pub use header::Header;
+pub(crate) use load::load;

@@ -1,2 +1,4 @@
 //! Tests of the public interface.
 mod self_describing;
+
+mod avro;
