@@ -10,6 +10,7 @@ mod json_schema;
 mod msgpack;
 pub mod protobuf;
 pub mod schema;
+mod tagged;
 pub mod text;
 mod thrift;
 mod traps;

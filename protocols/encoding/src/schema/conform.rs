@@ -113,7 +113,7 @@ impl Schema {
     pub(crate) fn is_zero(&self, ty: &Type, value: &Value) -> bool {
         match (value, self.kind(ty)) {
             (Value::String(name), Some(Kind::Enum(it))) => {
-                (it.symbols.iter()).any(|it| it.number == 0 && it.name == *name)
+                it.named(name).is_some_and(|it| it.number == 0)
             }
             (Value::Bool(flag), _) => !flag,
             (Value::Int(number), _) => *number == 0,
@@ -204,10 +204,10 @@ fn conform_enum(enum_type: &EnumType, value: &Value) -> Result<Value> {
     let symbols = &enum_type.symbols;
     let number = match value {
         Value::Int(number) => i32::try_from(*number).ok(),
-        _ => (symbols.iter().find(|it| value.as_str() == Some(&it.name))).map(|it| it.number),
+        _ => (value.as_str().and_then(|name| enum_type.named(name))).map(|it| it.number),
     };
     // Symbols may share a number, and then a decoder returns the first.
-    match symbols.iter().find(|it| Some(it.number) == number) {
+    match number.and_then(|number| enum_type.numbered(number)) {
         Some(symbol) => Ok(symbol.name.as_str().into()),
         None if enum_type.open && number.is_some() => Ok(value.clone()),
         None => {

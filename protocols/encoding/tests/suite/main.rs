@@ -2,3 +2,6 @@
 mod self_describing;
 
 mod avro;
+
+mod protobuf;
+mod thrift;

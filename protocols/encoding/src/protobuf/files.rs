@@ -1,0 +1,176 @@
+//! Finds and parses `.proto` files and those that they import.
+//!
+//! Only the parser of `protox` is used. Its linker interprets custom options, which takes time
+//! that is quadratic in a file's size, and recurses without a limit.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use miette::Diagnostic;
+use protox::file::{File, FileResolver, GoogleFileResolver};
+use protox::prost_reflect::prost_types::FileDescriptorProto;
+
+use crate::error::{Error, Result};
+use crate::schema::lexer::{Lexer, TokenKind};
+use crate::schema::{Language, Location, SourceFile, Sources};
+use crate::tagged::{FileSet, import_not_found, locate};
+
+/// The number of the field `dependency` in `FileDescriptorProto`.
+const IMPORT: i32 = 3;
+
+/// The longest string that is passed to `protox` if it is not all ASCII.
+const STRING_BYTES_MAX: usize = 1_000;
+
+/// A file whose names are not resolved yet.
+pub(super) struct Parsed {
+    pub(super) descriptor: FileDescriptorProto,
+    /// The position of the file among all files.
+    position: usize,
+    /// The positions of the files that it imports.
+    imports: Vec<usize>,
+    /// The offset at which each line starts.
+    lines: Vec<usize>,
+}
+
+/// Parses every file of the set, and adds the files that they import.
+pub(super) fn parse_all(sources: &Sources, set: &mut FileSet<'_>) -> Result<Vec<Parsed>> {
+    let mut parsed = Vec::new();
+    let mut built_in_positions = BTreeMap::new();
+    let mut built_in_descriptors = BTreeMap::new();
+    while let Some(file) = set.files.get(parsed.len()).cloned() {
+        let descriptor = match built_in_descriptors.remove(&parsed.len()) {
+            Some(descriptor) => descriptor,
+            None => parse(&file.text).map_err(|error| error.in_file(&file))?,
+        };
+        let mut current = Parsed::new(descriptor, parsed.len(), &file.text);
+        // Files are usually in the folder that their package names, below the root of imports.
+        let beside = file.path.rsplit_once('/').map_or("", |(folder, _)| folder);
+        let root = beside.strip_suffix(&current.descriptor.package().replace('.', "/"));
+        let mut folders: Vec<_> = sources.include_paths.iter().map(String::as_str).collect();
+        folders.extend(root.filter(|root| root.is_empty() || root.ends_with('/')));
+        folders.push(beside);
+        for (index, name) in current.descriptor.dependency.iter().enumerate() {
+            let position = if let Some(position) = set.find(&folders, name)? {
+                position
+            } else if let Some(&position) = built_in_positions.get(name) {
+                position
+            } else if let Ok(built_in) = GoogleFileResolver::new().open_file(name) {
+                built_in_positions.insert(name.clone(), set.files.len());
+                built_in_descriptors.insert(set.files.len(), built_in.into());
+                set.files.push(SourceFile::new(name, ""));
+                set.files.len() - 1
+            } else {
+                let location = current.location(&[IMPORT, index as i32]);
+                return Err(locate(import_not_found(name), &set.files, &location));
+            };
+            current.imports.push(position);
+        }
+        parsed.push(current);
+    }
+    Ok(parsed)
+}
+
+impl Parsed {
+    fn new(mut descriptor: FileDescriptorProto, position: usize, text: &str) -> Self {
+        let locations = &mut descriptor.source_code_info.get_or_insert_default().location;
+        if text.is_empty() {
+            locations.clear();
+        }
+        locations.sort_by(|a, b| a.path.cmp(&b.path));
+        let line_ends = text.match_indices('\n').map(|(offset, _)| offset + 1);
+        Self {
+            descriptor,
+            position,
+            imports: Vec::new(),
+            lines: std::iter::once(0).chain(line_ends).collect(),
+        }
+    }
+
+    /// Returns the location of a declaration. `path` leads to it through the descriptor's fields.
+    pub(super) fn location(&self, path: &[i32]) -> Location {
+        Location {
+            file: self.position,
+            span: self.span(path).unwrap_or_default(),
+        }
+    }
+
+    /// Returns the files whose definitions this one can use: itself, its imports, and whatever
+    /// those pass on with `import public`.
+    pub(super) fn visible(&self, all: &[Self]) -> BTreeSet<usize> {
+        let mut visible = BTreeSet::from([self.position]);
+        let mut pending = self.imports.clone();
+        while let Some(position) = pending.pop() {
+            if visible.insert(position) {
+                let public = all[position].descriptor.public_dependency.iter();
+                pending.extend(public.map(|&index| all[position].imports[index as usize]));
+            }
+        }
+        visible
+    }
+
+    fn span(&self, path: &[i32]) -> Option<Range<usize>> {
+        let locations = &self.descriptor.source_code_info.as_ref()?.location;
+        let found = locations
+            .binary_search_by(|it| it.path[..].cmp(path))
+            .ok()?;
+        let offset = |line: i32, column: i32| self.lines[line as usize] + column as usize;
+        match locations[found].span[..] {
+            [line, start, end] => Some(offset(line, start)..offset(line, end)),
+            [line, start, last_line, end] => Some(offset(line, start)..offset(last_line, end)),
+            _ => None,
+        }
+    }
+}
+
+fn parse(text: &str) -> Result<FileDescriptorProto> {
+    let file = File::from_source("", &prepare(text)?).map_err(|error| {
+        // Of two conflicting declarations, the second is the mistake.
+        let labels = error.labels().into_iter().flatten();
+        let spans = labels.map(|label| label.offset()..label.offset() + label.len());
+        let span = spans
+            .max_by_key(|span| span.start)
+            .unwrap_or(text.len()..text.len());
+        let boundary = |offset: usize| (0..=offset).rfind(|&it| text.is_char_boundary(it));
+        let span = boundary(span.start).unwrap_or(0)..boundary(span.end).unwrap_or(0);
+        let located = Error::new(error.to_string()).at(span);
+        match error.help() {
+            Some(help) => located.help(help.to_string()),
+            None => located,
+        }
+    })?;
+    Ok(file.into())
+}
+
+/// Refuses editions, and replaces comments and the long strings of options with spaces. Without
+/// optimisation, the lexer of `protox` recurses for each character that is not ASCII.
+fn prepare(text: &str) -> Result<String> {
+    let mut lexer = Lexer::new(text, Language::Protobuf);
+    if lexer.peek().text == "edition" {
+        let error = Error::new("Protobuf editions are not supported");
+        let expected = r#"`syntax = "proto2";` or `syntax = "proto3";`"#;
+        return Err(error.at(lexer.peek().span.clone()).expected(expected));
+    }
+    let mut prepared = String::with_capacity(text.len());
+    let mut is_default = false;
+    loop {
+        if lexer.peek().kind == TokenKind::Unclosed {
+            return Err(lexer.unexpected(""));
+        }
+        let token = lexer.advance();
+        let gap = text[prepared.len()..token.span.start].bytes();
+        prepared.extend(gap.map(|byte| if byte == b'\n' { '\n' } else { ' ' }));
+        is_default = token.text == "default" || (is_default && ![",", ";"].contains(&token.text));
+        if token.text.len() <= STRING_BYTES_MAX || token.text.is_ascii() {
+            prepared.push_str(token.text);
+        } else if is_default {
+            let expected =
+                format!("at most {STRING_BYTES_MAX} bytes, or escapes for non-ASCII text");
+            return Err((Error::new("the default is too long").at(token.span)).expected(expected));
+        } else {
+            prepared += &format!("\"{}\"", " ".repeat(token.text.len() - 2));
+        }
+        if token.kind == TokenKind::End {
+            return Ok(prepared);
+        }
+    }
+}
