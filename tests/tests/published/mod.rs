@@ -6,6 +6,7 @@
 
 mod edit_graphs;
 mod encodings;
+mod evolution;
 mod histories;
 mod sql;
 mod text_operations;

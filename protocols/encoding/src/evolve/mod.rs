@@ -13,18 +13,39 @@
 //! give a lower bound. The verdict is `unknown` unless the two are equal. Each pair of records is
 //! visited once, so recursive types are harmless unless some field in the cycle is not.
 //!
-//! [`replay`] defines harm. A valid value of an enum is one of its symbols, even if the enum is
-//! open. Old code that rewrites a record is assumed to change nothing in it.
+//! - `roots.rs` pairs the top types, and `walk.rs` visits the pairs below them.
+//! - `tagged.rs`, `protobuf.rs`, `thrift.rs`, `avro.rs` and `json.rs` hold the rules.
+//! - `samples.rs` builds candidates, and `confirm.rs` turns doubts into findings.
+//! - `replay.rs` sends a value through the codecs, and `difference.rs` decides whether it changed.
+//! - `advice.rs` lists the kinds of findings, with their explanations and fixes.
+//!
+//! A valid value of an enum is one of its symbols, even if the enum is open. Old code that rewrites
+//! a record is assumed to change nothing in it. The rules ignore the limit on nesting.
 
+mod advice;
+mod avro;
+mod confirm;
+mod difference;
 mod json;
+mod keep;
+mod protobuf;
 mod replay;
 mod report;
+mod roots;
+mod samples;
+mod tagged;
+mod thrift;
+mod walk;
+
+use std::collections::BTreeSet;
 
 pub use replay::{Harm, Replay, replay};
 pub use report::{Direction, Finding, Report, Rollout, Root, Verdict, Witness};
 
-use crate::error::Result;
-use crate::schema::Schema;
+use crate::codec::Format;
+use crate::error::{Error, Result};
+use crate::schema::{Language, Schema};
+use walk::Walk;
 
 /// The choices that a schema does not make.
 #[derive(Clone, Debug, Default)]
@@ -59,10 +80,74 @@ pub enum UnknownFields {
     Drop,
 }
 
+/// Two schemas, and the behaviour of the code that uses them.
+#[derive(Clone, Copy)]
+struct Versions<'a> {
+    old: &'a Schema,
+    new: &'a Schema,
+    format: Format,
+    unknown_fields: UnknownFields,
+}
+
 /// Predicts the effects of replacing `old` with `new`.
 ///
 /// It fails if the languages differ, if [`Options::root`] names no type, or if the versions have no
 /// root in common.
-pub fn compare(_old: &Schema, _new: &Schema, _options: &Options) -> Result<Report> {
-    todo!()
+pub fn compare(old: &Schema, new: &Schema, options: &Options) -> Result<Report> {
+    let versions = Versions::new(old, new, options)?;
+    let roots = roots::pair(old, new, options.root.as_deref())?;
+    let keeping = keep::extend_old(versions, &roots);
+    let mut findings = Vec::new();
+    let mut assumptions = BTreeSet::new();
+    let mut paired = Vec::new();
+    let [backward, forward, rewrite] = Direction::ALL.map(|direction| {
+        let old = (keeping.as_ref()).filter(|_| direction == Direction::Rewrite);
+        let old = old.unwrap_or(versions.old);
+        let mut walk = Walk::run(Versions { old, ..versions }, direction, &roots);
+        assumptions.append(&mut walk.assumptions);
+        if direction == Direction::Backward {
+            paired = walk.records().collect();
+        }
+        confirm::settle(walk, &mut findings)
+    });
+    let [removed, added] = match options.root {
+        Some(_) => Default::default(),
+        None => roots::unpaired([old, new], &roots, &paired),
+    };
+    Ok(Report {
+        backward,
+        forward,
+        rewrite,
+        findings,
+        assumptions: assumptions.into_iter().collect(),
+        format: versions.format,
+        unknown_fields: versions.unknown_fields,
+        roots_compared: roots.len(),
+        removed,
+        added,
+    })
+}
+
+impl<'a> Versions<'a> {
+    fn new(old: &'a Schema, new: &'a Schema, options: &Options) -> Result<Self> {
+        if old.language != new.language {
+            let error = Error::new(format!("the new schema is in {}", new.language.title()));
+            return Err(error.expected(format!("{}, like the old one", old.language.title())));
+        }
+        let (format, usual) = match (old.language, options.protocol) {
+            (Language::Protobuf, _) => (Format::Protobuf, UnknownFields::Keep),
+            (Language::Thrift, ThriftProtocol::Binary) => {
+                (Format::ThriftBinary, UnknownFields::Drop)
+            }
+            (Language::Thrift, _) => (Format::ThriftCompact, UnknownFields::Drop),
+            (Language::Avro, _) => (Format::Avro, UnknownFields::Drop),
+            (Language::JsonSchema, _) => (Format::Json, UnknownFields::Drop),
+        };
+        Ok(Self {
+            old,
+            new,
+            format,
+            unknown_fields: options.unknown_fields.unwrap_or(usual),
+        })
+    }
 }

@@ -16,6 +16,9 @@ pub struct Report {
     pub rewrite: Verdict,
     /// One finding for each cause and direction, sorted by direction and then with the worst first.
     pub findings: Vec<Finding>,
+    /// The libraries whose behaviour the verdicts assume where real ones differ, in full sentences.
+    /// It includes the assumptions of the findings and those behind an `ok`.
+    pub assumptions: Vec<&'static str>,
     /// The format of the witnesses' bytes.
     pub format: Format,
     /// The treatment of unknown fields that the verdict on rewriting assumes.
@@ -87,7 +90,7 @@ pub struct Witness {
     /// The value's type in the new schema.
     pub new_type: Type,
     /// The only fields that both types kept for this replay. Types are reduced only if another
-    /// finding makes the whole record fail first.
+    /// finding makes the whole record fail first, or if the whole record is too large to build.
     pub reduced_to: Option<Vec<String>>,
     /// The value, its bytes and the harm.
     pub replay: Replay,
@@ -190,6 +193,14 @@ impl Direction {
             Self::Backward => "backward",
             Self::Forward => "forward",
             Self::Rewrite => "rewrite",
+        }
+    }
+
+    /// Converts between the orders `[old, new]` and `[writer, reader]`.
+    pub(super) fn orient<T>(self, [first, second]: [T; 2]) -> [T; 2] {
+        match self {
+            Self::Backward => [first, second],
+            Self::Forward | Self::Rewrite => [second, first],
         }
     }
 }

@@ -85,7 +85,7 @@ fn is_unset(schema: &Schema, field: &Field, value: &Value) -> bool {
     field.presence == Presence::Implicit && schema.is_zero(&field.ty, value)
 }
 
-fn item_type(field: &Field) -> &Type {
+pub(crate) fn item_type(field: &Field) -> &Type {
     match &field.ty {
         Type::List(item) => item,
         other => other,
@@ -93,7 +93,7 @@ fn item_type(field: &Field) -> &Type {
 }
 
 /// Returns the message that stands for one entry of a map in the message `owner`.
-fn entry_type(owner: &RecordType, key: &Type, value: &Type) -> RecordType {
+pub(crate) fn entry_type(owner: &RecordType, key: &Type, value: &Type) -> RecordType {
     let field = |number, name, ty: &Type| Field {
         number: Some(number),
         ..Field::new(name, ty.clone(), Presence::Optional, Default::default())

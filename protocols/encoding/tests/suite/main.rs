@@ -2,6 +2,8 @@
 mod self_describing;
 
 mod avro;
+mod evolution;
+mod random;
 
 mod protobuf;
 mod thrift;

@@ -1,0 +1,137 @@
+//! The rules that Protobuf and Thrift share. A field's bytes go to the reader's field with the same
+//! number, which may not be the field that has the same meaning.
+
+use super::advice::{Cause, SKIPPED};
+use super::difference::{self, enum_type, partners, same_symbol};
+use super::walk::{Mode, Risk, Site, Walk};
+use super::{UnknownFields, protobuf, samples, thrift};
+use crate::schema::{Field, Language, Presence, RecordType, Type};
+
+pub(super) fn records<'s>(walk: &mut Walk<'_>, site: &Site<'s>, records: [&'s RecordType; 2]) {
+    let [writer, reader] = records;
+    let is_protobuf = walk.writer.language == Language::Protobuf;
+    let accepts = if is_protobuf {
+        protobuf::accepts
+    } else {
+        thrift::accepts
+    };
+    let keeps_unknown = is_protobuf && walk.versions.unknown_fields == UnknownFields::Keep;
+    // For each of the reader's fields, the writer's field with the same meaning, and its source.
+    let mut meanings = vec![None; reader.fields.len()];
+    let mut sources = vec![None; reader.fields.len()];
+    for (field, partner) in writer.fields.iter().zip(partners(writer, reader)) {
+        let receiver = field.number.and_then(|number| reader.numbered(number));
+        let receiver = receiver.filter(|&it| accepts(walk, [field, &reader.fields[it]]));
+        partner.inspect(|&it| meanings[it] = Some(field));
+        receiver.inspect(|&it| sources[it] = Some(field));
+        let is_lost = match site.mode {
+            Mode::Rewrite => receiver.is_none() && !keeps_unknown,
+            Mode::ReadKey if receiver.is_none() => true,
+            _ => partner.is_some() && partner != receiver,
+        };
+        if is_lost {
+            let partner = partner.map(|it| &reader.fields[it]);
+            let cause = match partner {
+                Some(partner) => unreceived(site, [field, partner]),
+                None if site.mode == Mode::ReadKey => Cause::KeyChanged,
+                None => Cause::FieldDropped,
+            };
+            let site = site.about(Some(field), partner).in_field(&field.name);
+            walk.doubt(&site, cause, Risk::Loss, walk.samples(&field.ty));
+        }
+        if let Some(position) = receiver {
+            let fields = [field, &reader.fields[position]];
+            let is_meant = site.mode == Mode::Rewrite || partner == receiver;
+            let site = site
+                .about(Some(field), Some(fields[1]))
+                .in_field(&field.name);
+            let mode = if is_meant { site.mode } else { Mode::Decode };
+            if is_protobuf {
+                protobuf::fields(walk, &site.in_mode(mode), fields, reader);
+            } else {
+                thrift::types(walk, &site.in_mode(mode), fields.map(|it| &it.ty));
+            }
+        }
+    }
+    for ((field, meaning), &source) in reader.fields.iter().zip(meanings).zip(&sources) {
+        unset(walk, site, field, meaning, source);
+    }
+    if is_protobuf {
+        protobuf::oneofs(walk, site, records, &sources);
+    } else {
+        thrift::unions(walk, site, records);
+    }
+}
+
+/// Checks that the numbers of the writer's symbols mean the same to the reader.
+pub(super) fn symbols(walk: &mut Walk<'_>, site: &Site<'_>, types: [&Type; 2]) {
+    let ([Some(writer), Some(reader)], Type::Named(position)) =
+        (walk.typed(types).map(enum_type), types[1])
+    else {
+        return;
+    };
+    let mut counterparts = reader.symbols.iter();
+    let mut changed = writer.symbols.iter().skip_while(|symbol| {
+        (counterparts.next()).is_some_and(|it| it.number == symbol.number && it.name == symbol.name)
+    });
+    if let Some(symbol) = changed.find(|it| !same_symbol([writer, reader], &it.name, it.number)) {
+        let counterpart = reader
+            .named(&symbol.name)
+            .or(reader.numbered(symbol.number));
+        let location = counterpart.map_or(&walk.reader.definitions[*position].location, |it| {
+            &it.location
+        });
+        let cause = Cause::SymbolRenumbered(symbol, location);
+        walk.doubt(site, cause, Risk::Loss, vec![symbol.name.as_str().into()]);
+    }
+}
+
+/// Checks one of the reader's fields for the case that no bytes arrive for it.
+fn unset<'s>(
+    walk: &mut Walk<'_>,
+    site: &Site<'s>,
+    field: &'s Field,
+    meaning: Option<&'s Field>,
+    source: Option<&'s Field>,
+) {
+    let is_required = |it: &Field| it.presence == Presence::Required;
+    let cause = match (source, meaning) {
+        (Some(source), _) if is_required(source) => return,
+        (None, None) if is_required(field) => Cause::FieldMissing,
+        (None, Some(meaning)) if is_required(field) => unreceived(site, [meaning, field]),
+        (Some(_), _) if is_required(field) => Cause::RequiredChanged,
+        (Some(source), _) if may_change_default(walk, site.mode, [source, field]) => {
+            Cause::DefaultChanged
+        }
+        _ => return,
+    };
+    // Keys that differ only in whether the field is set can become equal.
+    let risk = if site.mode == Mode::ReadKey {
+        Risk::Loss
+    } else {
+        Risk::None
+    };
+    let site = site.about(source.or(meaning), Some(field));
+    walk.doubt(&site, cause, risk, vec![samples::unset()]);
+}
+
+fn may_change_default(walk: &Walk<'_>, mode: Mode, [writer, reader]: [&Field; 2]) -> bool {
+    let mut is_same = writer.default == reader.default;
+    if mode != Mode::Rewrite {
+        let sides = [(walk.writer, writer, None), (walk.reader, reader, None)];
+        return (mode == Mode::ReadKey && !is_same) || difference::in_field(sides).is_some();
+    }
+    // Old Thrift code writes its default back, and a named type may have changed its encoding.
+    reader.ty.visit_names(&mut |_| is_same = false);
+    let is_written = walk.reader.language == Language::Thrift && reader.default.is_some();
+    is_written && !(is_same && writer.ty == reader.ty)
+}
+
+/// Returns the reason why a field's bytes do not reach the field with the same meaning.
+fn unreceived(site: &Site<'_>, [writer, reader]: [&Field; 2]) -> Cause<'static> {
+    if writer.number == reader.number || !site.hops.is_empty() {
+        SKIPPED
+    } else {
+        Cause::FieldRenumbered
+    }
+}

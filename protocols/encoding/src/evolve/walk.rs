@@ -1,0 +1,328 @@
+//! Visits each pair of records that meet, breadth first from all roots, and collects the doubts.
+
+use std::collections::BTreeSet;
+
+use super::advice::{Cause, Context};
+use super::roots::{Pair, location};
+use super::{Direction, Finding, Verdict, Versions, avro, json, samples, tagged};
+use crate::input::DEPTH_MAX;
+use crate::schema::{Field, Language, Schema, Type, Typed};
+use crate::value::Value;
+
+/// The walk for one direction. In a rewrite, the writer is the new version.
+pub(super) struct Walk<'a> {
+    pub(super) versions: Versions<'a>,
+    pub(super) direction: Direction,
+    pub(super) writer: &'a Schema,
+    pub(super) reader: &'a Schema,
+    pub(super) nodes: Vec<Node>,
+    pub(super) doubts: Vec<Doubt>,
+    pub(super) assumptions: BTreeSet<&'static str>,
+    seen: BTreeSet<([usize; 2], Mode)>,
+}
+
+/// A pair of roots, or a pair of records that is reached from one.
+pub(super) struct Node {
+    /// The writer's type and the reader's.
+    pub(super) types: [Type; 2],
+    mode: Mode,
+    /// The node that is one step nearer to a root, and the way from there. A root has none.
+    pub(super) parent: Option<(usize, Vec<Hop>)>,
+    /// The number of hops from the root.
+    depth: usize,
+}
+
+/// The property that the rules must prove for a pair of types.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Mode {
+    /// The reader sees what the writer wrote.
+    Read,
+    /// The same, and different values stay different. The keys of maps and sets need this.
+    ReadKey,
+    /// The reader does not fail. Its field stands for something else, so the value is irrelevant.
+    Decode,
+    /// The value returns to the writer unchanged.
+    Rewrite,
+}
+
+/// A step into the writer's value.
+#[derive(Clone)]
+pub(super) enum Hop {
+    Field(String),
+    /// An item of a list, or an entry of a map.
+    Item,
+    Branch(String),
+}
+
+/// The position of the rules inside a node.
+#[derive(Clone)]
+pub(super) struct Site<'s> {
+    node: usize,
+    pub(super) mode: Mode,
+    pub(super) hops: Vec<Hop>,
+    /// The writer's and the reader's field of the node's records.
+    fields: [Option<&'s Field>; 2],
+    pub(super) assumes: Option<&'static str>,
+}
+
+/// The harm that the rules cannot exclude for values other than a doubt's candidates.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Risk {
+    /// Every other value is harmless or behaves like a candidate.
+    None,
+    /// Other values may change, but none fails unless a candidate does.
+    Loss,
+    /// Other values may fail.
+    Failure,
+}
+
+/// A place that the rules cannot prove harmless.
+pub(super) struct Doubt {
+    /// The finding, without its witness. Its verdict is the risk.
+    pub(super) finding: Finding,
+    pub(super) node: usize,
+    /// Partial values of the node's writer.
+    pub(super) candidates: Vec<Value>,
+    /// The names of the fields that are involved in either version.
+    pub(super) fields: Vec<String>,
+    /// The least harm that counts.
+    pub(super) threshold: Verdict,
+}
+
+impl<'a> Walk<'a> {
+    pub(super) fn run(versions: Versions<'a>, direction: Direction, roots: &[Pair<'_>]) -> Self {
+        let [writer, reader] = direction.orient([versions.old, versions.new]);
+        let root = |&pair: &Pair<'_>| Node {
+            types: direction.orient(pair).map(Type::clone),
+            mode: if direction == Direction::Rewrite {
+                Mode::Rewrite
+            } else {
+                Mode::Read
+            },
+            parent: None,
+            depth: 0,
+        };
+        let mut walk = Self {
+            versions,
+            direction,
+            writer,
+            reader,
+            nodes: roots.iter().map(root).collect(),
+            doubts: Vec::new(),
+            assumptions: BTreeSet::new(),
+            seen: BTreeSet::new(),
+        };
+        let mut node = 0;
+        while node < walk.nodes.len() {
+            walk.visit(node);
+            node += 1;
+        }
+        walk
+    }
+
+    /// Lists the writer's and the reader's definition of each pair of records.
+    pub(super) fn records(&self) -> impl Iterator<Item = [usize; 2]> {
+        self.seen.iter().map(|it| it.0)
+    }
+
+    pub(super) fn typed<'t>(&self, [writer, reader]: [&'t Type; 2]) -> [Typed<'t>; 2]
+    where
+        'a: 't,
+    {
+        [(self.writer, writer), (self.reader, reader)].map(|(schema, ty)| Typed { schema, ty })
+    }
+
+    /// Returns everyday and extreme values of one of the writer's types.
+    pub(super) fn samples(&self, ty: &Type) -> Vec<Value> {
+        let schema = self.writer;
+        samples::of(Typed { schema, ty })
+    }
+
+    /// Schedules two types for a visit if they are records, unless they have had one.
+    pub(super) fn reach(&mut self, site: &Site<'_>, types: [&Type; 2]) {
+        if let [Type::Named(writer), Type::Named(reader)] = types
+            && self.writer.record(types[0]).is_some()
+            && self.seen.insert(([*writer, *reader], site.mode))
+        {
+            self.nodes.push(Node {
+                types: types.map(Type::clone),
+                mode: site.mode,
+                parent: Some((site.node, site.hops.clone())),
+                depth: self.nodes[site.node].depth + site.hops.len(),
+            });
+        }
+    }
+
+    /// Notes that real libraries differ at a site, and returns the site for doubts that depend on it.
+    pub(super) fn assume<'s>(&mut self, site: &Site<'s>, behaviour: &'static str) -> Site<'s> {
+        self.assumptions.insert(behaviour);
+        let assumes = Some(behaviour);
+        Site {
+            assumes,
+            ..site.clone()
+        }
+    }
+
+    /// Raises a doubt. Its candidates are partial values of the type at the end of the site's hops.
+    pub(super) fn doubt(
+        &mut self,
+        site: &Site<'_>,
+        cause: Cause<'_>,
+        risk: Risk,
+        candidates: Vec<Value>,
+    ) {
+        let types = self.typed(self.nodes[site.node].types.each_ref());
+        let context = Context {
+            direction: self.direction,
+            types: self.direction.orient(types),
+            fields: self.direction.orient(site.fields),
+        };
+        let declarations = [0, 1].map(|side| match context.fields[side] {
+            Some(field) => field.location.clone(),
+            None => location(context.types[side].schema, context.types[side].ty),
+        });
+        let [old, new] = cause
+            .locations()
+            .map_or(declarations, |it| self.direction.orient(it));
+        let (kind, explanation, fix) = context.describe(cause);
+        let is_decode = site.mode == Mode::Decode;
+        let finding = Finding {
+            kind,
+            direction: self.direction,
+            verdict: match risk {
+                Risk::Failure => Verdict::Error,
+                Risk::Loss if !is_decode => Verdict::Lossy,
+                _ => Verdict::Ok,
+            },
+            path: self.path(site),
+            old,
+            new,
+            explanation,
+            fix,
+            assumes: site.assumes,
+            witness: None,
+        };
+        self.doubts.push(Doubt {
+            finding,
+            node: site.node,
+            candidates: enclose(&site.hops, candidates),
+            fields: site
+                .fields
+                .iter()
+                .flatten()
+                .map(|it| it.name.clone())
+                .collect(),
+            threshold: if is_decode {
+                Verdict::Error
+            } else {
+                Verdict::Lossy
+            },
+        });
+    }
+
+    /// Returns the node at which a witness starts, and the hops from there. That is the nearest
+    /// root, unless it is so far away that the witness would approach the limit on nesting.
+    pub(super) fn route(&self, mut node: usize) -> (usize, Vec<Hop>) {
+        let mut hops = Vec::new();
+        while let Some((parent, way)) = &self.nodes[node].parent
+            && self.nodes[node].depth < DEPTH_MAX / 2
+        {
+            hops.extend(way.iter().rev().cloned());
+            node = *parent;
+        }
+        hops.reverse();
+        (node, hops)
+    }
+
+    fn visit(&mut self, node: usize) {
+        let site = Site {
+            node,
+            mode: self.nodes[node].mode,
+            hops: Vec::new(),
+            fields: [None, None],
+            assumes: None,
+        };
+        let types = self.nodes[node].types.clone();
+        let records = (self.writer.record(&types[0])).zip(self.reader.record(&types[1]));
+        let records = records.filter(|_| self.nodes[node].parent.is_some());
+        match (self.writer.language, records.map(<[_; 2]>::from)) {
+            (Language::JsonSchema, _) => {
+                let [old, new] = self.direction.orient(self.typed(types.each_ref()));
+                let doubts = json::doubts(old, new, self.direction, self.versions.unknown_fields);
+                self.doubts
+                    .extend(doubts.into_iter().map(|(finding, candidates)| Doubt {
+                        finding,
+                        node,
+                        candidates,
+                        fields: Vec::new(),
+                        threshold: Verdict::Lossy,
+                    }));
+            }
+            (Language::Avro, Some(records)) => avro::records(self, &site, records),
+            (Language::Avro, None) => avro::types(self, &site, types.each_ref()),
+            (_, Some(records)) => tagged::records(self, &site, records),
+            (_, None) => self.reach(&site, types.each_ref()),
+        }
+    }
+
+    fn path(&self, site: &Site<'_>) -> String {
+        let (top, hops) = self.route(site.node);
+        let [_, new] = (self.direction).orient(self.typed(self.nodes[top].types.each_ref()));
+        let mut path = new.schema.type_name(new.ty);
+        let field = site
+            .fields
+            .iter()
+            .flatten()
+            .map(|it| Hop::Field(it.name.clone()));
+        let field = field.take(site.hops.is_empty().into());
+        for hop in hops
+            .into_iter()
+            .chain(site.hops.iter().cloned())
+            .chain(field)
+        {
+            match hop {
+                Hop::Field(name) => path.extend([".", &name]),
+                Hop::Item => path += "[]",
+                Hop::Branch(_) => {}
+            }
+        }
+        path
+    }
+}
+
+impl<'s> Site<'s> {
+    /// Names the fields that doubts are about. Inside a map's entry, they remain about the map.
+    pub(super) fn about(&self, writer: Option<&'s Field>, reader: Option<&'s Field>) -> Self {
+        let fields = if self.hops.is_empty() {
+            [writer, reader]
+        } else {
+            self.fields
+        };
+        Self {
+            fields,
+            ..self.clone()
+        }
+    }
+
+    pub(super) fn inside(&self, hop: Hop) -> Self {
+        let mut site = self.clone();
+        site.hops.push(hop);
+        site
+    }
+
+    pub(super) fn in_field(&self, name: &str) -> Self {
+        self.inside(Hop::Field(name.to_owned()))
+    }
+
+    pub(super) fn in_mode(self, mode: Mode) -> Self {
+        Self { mode, ..self }
+    }
+}
+
+/// Turns values at the end of `hops` into partial values at their start.
+pub(super) fn enclose(hops: &[Hop], values: Vec<Value>) -> Vec<Value> {
+    hops.iter().rev().fold(values, |values, hop| match hop {
+        Hop::Field(name) | Hop::Branch(name) => samples::in_field(name, values),
+        Hop::Item => samples::lists(values),
+    })
+}

@@ -1,0 +1,3 @@
+//! Tests of the verdicts, findings and advice on schema changes.
+
+mod properties;
