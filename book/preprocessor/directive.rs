@@ -37,6 +37,15 @@ pub enum Directive {
     Reference(String),
     /// The output of the `seedbed query` command in the following code block.
     Query(Query),
+    /// The output of the `seedbed encode`, `decode` or `evolve` command in the following code block.
+    Encoding {
+        /// The options that `query` also has.
+        options: Query,
+        /// The expected exit status.
+        status: u8,
+        /// Whether to show the text of the output, and not only its chart.
+        has_text: bool,
+    },
     /// A figure of the sample warehouse.
     Warehouse {
         /// The figure's name.
@@ -212,7 +221,7 @@ pub struct Lines {
 }
 
 /// The prefixes of this preprocessor's directives.
-pub(crate) const DIRECTIVES: [&str; 14] = [
+pub(crate) const DIRECTIVES: [&str; 15] = [
     "{{#run",
     "{{#show",
     "{{#screen",
@@ -226,6 +235,7 @@ pub(crate) const DIRECTIVES: [&str; 14] = [
     "{{#exercises",
     "{{#reference",
     "{{#query",
+    "{{#encoding",
     "{{#warehouse",
 ];
 
@@ -264,6 +274,7 @@ fn parse_inner(inner: &str) -> Result<Directive, String> {
             return Ok(Directive::Warehouse { name, shows });
         }
         "query" => return parse_query(words).map(Directive::Query),
+        "encoding" => return parse_encoding(words),
         _ => {}
     }
     let scenario = words
@@ -377,6 +388,31 @@ fn parse_query(words: impl Iterator<Item = String>) -> Result<Query, String> {
         }
     }
     Ok(query)
+}
+
+/// `{{#encoding [shows='TEXT']… [claim='A < B']… [status=N] [chart=true|only]}}`
+fn parse_encoding(words: impl Iterator<Item = String>) -> Result<Directive, String> {
+    let (mut options, mut status, mut has_text) = (Query::default(), 0, true);
+    for word in words {
+        match word.split_once('=') {
+            Some(("shows", value)) => options.shows.push(value.into()),
+            Some(("claim", value)) => options.claims.push(value.into()),
+            Some(("status", value @ ("1" | "2" | "3"))) => status = value.as_bytes()[0] - b'0',
+            Some(("chart", value @ ("true" | "only"))) => {
+                (options.has_chart, has_text) = (true, value == "true");
+            }
+            _ => {
+                return Err(format!(
+                    "`encoding` does not take `{word}`: it takes shows, claim, status=1|2|3 and chart=true|only"
+                ));
+            }
+        }
+    }
+    Ok(Directive::Encoding {
+        options,
+        status,
+        has_text,
+    })
 }
 
 #[derive(Default)]
@@ -629,7 +665,7 @@ mod tests {
             ),
             (
                 "{{#running ddia/5-3}}",
-                "unknown directive `running`: expected one of run, show, screen, lab, draw, compare, verdicts, lattice, guarantees, logs, exercises, reference, query, warehouse",
+                "unknown directive `running`: expected one of run, show, screen, lab, draw, compare, verdicts, lattice, guarantees, logs, exercises, reference, query, encoding, warehouse",
             ),
             ("{{#run ddia/5-3 seed=x}}", "`x` is not a whole number"),
             (

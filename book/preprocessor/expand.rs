@@ -130,6 +130,11 @@ fn block<'a>(
         Directive::Reference(name) => reference::markdown(name)
             .ok_or_else(|| format!("no reference table is called `{name}`")),
         Directive::Query(query) => query::expand(query, following),
+        Directive::Encoding {
+            options,
+            status,
+            has_text,
+        } => query::expand_encoding(options, *status, *has_text, following),
         Directive::Warehouse { name, shows } => {
             let figure = warehouse::figure(name).map_err(|error| error.to_string())?;
             require_phrases(&figure, shows)?;

@@ -1,9 +1,10 @@
-//! Runs the `seedbed query` command in the code block below a `query` directive, and checks what the
+//! Runs the command in the code block below a `query` or `encoding` directive, and checks what the
 //! page says about its output.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
-use seedbed::cli::query::transcript;
+use seedbed::cli::encoding;
+use seedbed::cli::query::{Transcript, transcript};
 
 use crate::claim;
 use crate::directive::Query;
@@ -18,29 +19,60 @@ pub(crate) fn expand<'a>(
     query: &Query,
     lines: &mut impl Iterator<Item = &'a str>,
 ) -> Result<String, String> {
-    if lines.next() != Some("```sh") {
-        return Err("`query` needs an `sh` code block on the next line".into());
-    }
-    let command: Vec<&str> = lines.take_while(|line| *line != "```").collect();
-    let command = command.join("\n");
+    let command = command(lines)?;
     let arguments = command.strip_prefix("seedbed query ");
     let arguments = arguments.ok_or("the command must begin with `seedbed query`")?;
-    let files = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/data");
-    let output = transcript(&shell_words(arguments)?, &files, COLUMNS);
+    let output = transcript(&shell_words(arguments)?, &files(), COLUMNS);
     let output = output.map_err(|error| format!("{error:#}"))?;
+    Ok(console("query", &command, &output.text) + &check_and_draw(query, &output)?)
+}
+
+/// Does the same as [`expand`] for `seedbed encode`, `decode` and `evolve`.
+pub(crate) fn expand_encoding<'a>(
+    options: &Query,
+    status: u8,
+    has_text: bool,
+    lines: &mut impl Iterator<Item = &'a str>,
+) -> Result<String, String> {
+    let command = command(lines)?;
+    let arguments = command.strip_prefix("seedbed ");
+    let arguments = arguments.ok_or("the command must begin with `seedbed`")?;
+    let output = encoding::transcript(&shell_words(arguments)?, &files(), COLUMNS);
+    let (actual, output) = output.map_err(|error| format!("{error:#}"))?;
+    if actual != status {
+        return Err(format!(
+            "the exit status is {actual}, not {status}:\n{}",
+            output.text
+        ));
+    }
+    let text = if has_text { &output.text } else { "" };
+    Ok(console("query", &command, text) + &check_and_draw(options, &output)?)
+}
+
+fn command<'a>(lines: &mut impl Iterator<Item = &'a str>) -> Result<String, String> {
+    if lines.next() != Some("```sh") {
+        return Err("the directive needs an `sh` code block on the next line".into());
+    }
+    let command: Vec<&str> = lines.take_while(|line| *line != "```").collect();
+    Ok(command.join("\n"))
+}
+
+/// Returns the folder in which the commands' paths start.
+fn files() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("src/data")
+}
+
+/// Checks the page's phrases and claims, and returns the chart if the page asks for it.
+fn check_and_draw(query: &Query, output: &Transcript) -> Result<String, String> {
     require_phrases(&output.text, &query.shows)?;
     for it in &query.claims {
         claim::check(it, &output.text)?;
     }
-    let mut page = console("query", &command, &output.text);
-    if query.has_chart {
-        page += &html(
-            &output
-                .svg
-                .ok_or("only `--compare` and `--picture` draw a chart")?,
-        );
+    match &output.svg {
+        _ if !query.has_chart => Ok(String::new()),
+        Some(svg) => Ok(html(svg)),
+        None => Err("only `--compare`, `--picture` and `--svg` draw a chart".into()),
     }
-    Ok(page)
 }
 
 /// Splits a command as a POSIX shell does. Characters that a shell would expand are rejected, so

@@ -151,7 +151,10 @@ fn read(input: &mut Input<'_, '_>, role: Role) -> Result<Value> {
 fn read_map(count: u64, input: &mut Input<'_, '_>) -> Result<Value> {
     let mut entries = Vec::new();
     for index in 0..input.require(count, "a map's entries")? {
-        let key = input.inside(index, |input| read(input, Role::Tag))?;
+        let key = match short_string(input.rest()) {
+            Some(name) => input.inside(name, |input| read(input, Role::Tag))?,
+            None => input.inside(index, |input| read(input, Role::Tag))?,
+        };
         let value = match key.as_str() {
             Some(name) => input.inside(name, |input| read(input, Role::Data)),
             None => input.inside(index, |input| read(input, Role::Data)),
@@ -163,6 +166,14 @@ fn read_map(count: u64, input: &mut Input<'_, '_>) -> Result<Value> {
     }
     let named = |(key, value): (Value, _)| Some((key.as_str()?.to_owned(), value));
     Ok(Value::record(entries.into_iter().filter_map(named)))
+}
+
+/// Returns the string that `bytes` begin with, if its marker holds its length.
+fn short_string(bytes: &[u8]) -> Option<&str> {
+    let [marker @ 0xa0..0xc0, rest @ ..] = bytes else {
+        return None;
+    };
+    str::from_utf8(rest.get(..usize::from(marker - 0xa0))?).ok()
 }
 
 fn read_scalar(marker: u8, input: &mut Input<'_, '_>) -> Result<Value> {

@@ -1,1 +1,21 @@
 #![doc = include_str!("../README.md")]
+
+mod decode;
+mod dump;
+mod encode;
+mod json;
+mod mistake;
+mod page;
+mod report;
+pub mod sample;
+mod sizes;
+
+pub use decode::Decoder;
+pub use dump::Dump;
+pub use encode::Encoder;
+pub use mistake::Mistake;
+pub use page::Layout;
+pub use report::{Evolution, Version};
+pub use seedbed_encoding as encoding;
+pub use seedbed_text::encoding::decode as decode_text;
+pub use sizes::Sizes;

@@ -8,3 +8,4 @@ pub mod near;
 pub mod records;
 pub mod synonyms;
 pub mod visible;
+pub mod wrap;

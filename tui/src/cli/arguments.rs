@@ -17,7 +17,7 @@ use seedbed_scenarios::report::WIDTH_MIN;
 use seedbed_scenarios::sweep::{Seeds, Shard};
 use seedbed_sim::Span;
 
-use super::{compare, course, exit, explore, predict, query, shrink, store, workers};
+use super::{compare, course, encoding, exit, explore, predict, query, shrink, store, workers};
 use crate::layout::{SMALLEST, Size};
 use crate::text::parse_span;
 
@@ -79,6 +79,7 @@ const CHECK_EXAMPLES: &str = "Examples:
     after_help = EXAMPLES,
     after_long_help = format!("{EXAMPLES}\n\n{}", exit::TABLE),
     subcommands = [query::command()],
+    subcommands = encoding::commands(),
     mut_subcommands = exit::document,
 )]
 pub struct Arguments {
@@ -87,8 +88,8 @@ pub struct Arguments {
     pub command: Option<Command>,
 }
 
-/// A `seedbed` subcommand other than `query`, which reads its own arguments because their order
-/// matters.
+/// A `seedbed` subcommand other than `query`, `encode`, `decode` and `evolve`, which read their own
+/// arguments.
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// List the scenarios in the catalog

@@ -7,12 +7,13 @@ use clap::Command;
 /// | status | meaning |
 /// |--:|---|
 /// | 0 | Success. If a scenario was run, its expectations hold (at every seed of a sweep). If a history was checked, the requested guarantee holds. |
-/// | 1 | A negative result. A scenario's expectations do not hold, one seed gave two different runs, or a compared run was aborted. For `shrink`, no check is violated or nothing smaller was found in time. For `check`, the history violates the requested guarantee. For a store, the key does not exist, `verify` found damage, or the engine failed `crash`. For `query --compare`, the designs gave different rows. |
+/// | 1 | A negative result. A scenario's expectations do not hold, one seed gave two different runs, or a compared run was aborted. For `shrink`, no check is violated or nothing smaller was found in time. For `check`, the history violates the requested guarantee. For a store, the key does not exist, `verify` found damage, or the engine failed `crash`. For `query --compare`, the designs gave different rows. For `evolve`, the requirement does not hold. |
 /// | 2 | Bad input. The arguments or a file with a scenario, history or rows are invalid, a directory is not a store or is damaged, or an output file already exists or cannot be written. |
-/// | 3 | Undecided. A history could not be decided within the budget or from the information that it contains. |
+/// | 3 | Undecided. A history could not be decided within the budget or from the information that it contains, or the effect of a schema change is unknown. |
 /// | 101 | A bug in Seedbed. The message explains how to replay it. |
 ///
-/// If the reader closes the output pipe, the program exits silently with status 0.
+/// If the reader closes the output pipe, the program exits silently with status 0. Only `evolve`
+/// keeps its status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exit {
     /// The command succeeded, and any expectations hold.
@@ -101,6 +102,17 @@ fn meanings(command: &str) -> &'static [&'static str] {
             "--compare found that the designs gave different rows",
             "an argument, file, statement or directory is invalid, or a limit was exceeded",
         ],
+        "encode" | "decode" => &[
+            "success",
+            "",
+            "an argument, a schema or the data is invalid, or an output file exists or can't be written",
+        ],
+        "evolve" => &[
+            "the requirement holds",
+            "the requirement does not hold",
+            "an argument or a schema is invalid, or git lacks the commit or the path",
+            "it is unknown whether the requirement holds",
+        ],
         "course" => &[
             "success",
             "check found a wrong answer, or replay an expectation that is not met",
@@ -148,14 +160,20 @@ fn document_below(parent: &str, command: Command) -> Command {
         .mut_subcommands(|it| document_below(&format!("{path} "), it))
 }
 
+impl Exit {
+    pub(super) fn status(self) -> u8 {
+        match self {
+            Self::Done => 0,
+            Self::NotAsExpected => 1,
+            Self::BadInput => 2,
+            Self::Undecided => 3,
+        }
+    }
+}
+
 impl From<Exit> for ExitCode {
     fn from(exit: Exit) -> Self {
-        Self::from(match exit {
-            Exit::Done => 0,
-            Exit::NotAsExpected => 1,
-            Exit::BadInput => 2,
-            Exit::Undecided => 3,
-        })
+        Self::from(exit.status())
     }
 }
 

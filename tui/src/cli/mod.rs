@@ -4,8 +4,10 @@
 pub mod arguments;
 mod check;
 pub mod compare;
+mod console;
 pub mod course;
 mod draw;
+pub mod encoding;
 pub mod exit;
 pub mod explore;
 mod help;
@@ -92,7 +94,8 @@ fn parse_and_perform() -> ExitCode {
         Ok(exit) => exit.into(),
         Err(error) if is_closed_pipe(&error) => Exit::Done.into(),
         Err(error) => {
-            let _ = writeln!(io::stderr(), "{}", in_words(&error));
+            let coloured = io::stderr().is_terminal() && colours_are_wanted();
+            let _ = writeln!(io::stderr(), "{}", describe(&error, coloured));
             Exit::BadInput.into()
         }
     }
@@ -100,8 +103,7 @@ fn parse_and_perform() -> ExitCode {
 
 /// Formats an error for the user. Errors in a file include their own positions and use Seedbed's
 /// colours.
-fn in_words(error: &anyhow::Error) -> String {
-    let coloured = io::stderr().is_terminal() && colours_are_wanted();
+fn describe(error: &anyhow::Error, coloured: bool) -> String {
     let mistakes = match error.downcast_ref() {
         Some(file::edit::EditError::Invalid(mistakes)) => Some(mistakes),
         _ => error.downcast_ref::<ScenarioErrors>(),
@@ -131,6 +133,9 @@ fn colours_are_wanted() -> bool {
 fn perform(matches: &ArgMatches) -> anyhow::Result<Exit> {
     if let Some((query::NAME, matches)) = matches.subcommand() {
         return query::query(matches);
+    }
+    if let Some(result) = encoding::run(matches) {
+        return result;
     }
     match Arguments::from_arg_matches(matches)?.command {
         None => explore::browse().map(|()| Exit::Done),

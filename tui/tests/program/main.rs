@@ -7,6 +7,8 @@ mod cli;
 mod compare;
 mod contrast;
 mod course;
+mod encodings;
+mod evolve;
 mod families;
 mod lab;
 mod pictures;

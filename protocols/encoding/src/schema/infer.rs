@@ -9,8 +9,17 @@ use crate::value::Value;
 /// Fields are numbered in order, and all numbers have 64 bits. In Avro, a field is a union with
 /// null only if a record lacks it or has null there.
 pub fn infer(language: Language, value: &Value) -> Result<SourceFile> {
-    if !matches!(value, Value::Record(_)) {
-        return Err(value.mismatch("a record, from which a schema can be inferred"));
+    infer_common(language, std::slice::from_ref(value))
+}
+
+/// Writes one schema for all of `records`, as [`infer`] does for one.
+pub fn infer_common(language: Language, records: &[Value]) -> Result<SourceFile> {
+    const EXPECTED: &str = "a record, from which a schema can be inferred";
+    if let Some(other) = records.iter().find(|it| !matches!(it, Value::Record(_))) {
+        return Err(other.mismatch(EXPECTED));
+    }
+    if records.is_empty() {
+        return Err(Error::new("the list is empty").expected(EXPECTED));
     }
     let (path, header) = match language {
         Language::Protobuf => ("inferred.proto", "syntax = \"proto2\";\n"),
@@ -23,7 +32,7 @@ pub fn infer(language: Language, value: &Value) -> Result<SourceFile> {
         definitions: header.into(),
         record_count: 0,
     };
-    let top = writer.type_of(&[value])?;
+    let top = writer.type_of(&records.iter().collect::<Vec<_>>())?;
     let text = if language == Language::Avro {
         top
     } else {

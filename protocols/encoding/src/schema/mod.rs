@@ -17,7 +17,7 @@ mod sources;
 
 use std::ops::Range;
 
-pub use infer::infer;
+pub use infer::{infer, infer_common};
 pub(crate) use sources::join;
 pub use sources::{Files, SourceFile, Sources};
 

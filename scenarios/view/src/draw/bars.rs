@@ -170,7 +170,7 @@ impl Chart {
 }
 
 /// Returns the start of a text that fits in a width, with `…` if anything is cut off.
-fn shortened(text: &str, width_max: f64) -> String {
+pub(super) fn shortened(text: &str, width_max: f64) -> String {
     let mut taken = width("…", TEXT_SIZE);
     let cut = text.char_indices().find(|&(_, c)| {
         taken += width(c.encode_utf8(&mut [0; 4]), TEXT_SIZE);

@@ -11,9 +11,11 @@
 //! | [`charts`] | line charts |
 //! | [`bars`] | bar charts |
 //! | [`boxes`] | rows of boxes, such as the files of a storage engine |
+//! | [`bytes`] | encoded bytes and their meanings |
 
 pub mod bars;
 pub mod boxes;
+pub mod bytes;
 pub mod canvas;
 mod caption;
 pub mod charts;

@@ -72,12 +72,13 @@ use Declaration::{
 type Rule = (&'static str, &'static [Declaration]);
 
 /// The rules for all pictures.
-const RULES: [Rule; 39] = [
+const RULES: [Rule; 41] = [
     (".halo", &[Halo(3.5)]),
     (".paper", &[Fill("ground")]),
     (".h1", &[Size(17.0), Bold]),
     (".quiet", &[Fill("muted")]),
     (".small", &[Size(11.0)]),
+    (".large", &[Size(17.0)]),
     (".strong", &[Bold]),
     (".red", &[Fill("witness")]),
     (".orange", &[Fill("fault")]),
@@ -115,6 +116,15 @@ const RULES: [Rule; 39] = [
             Stroke("fail-edge"),
             Width(1.2),
             Dashes(2.0, 2.0),
+        ],
+    ),
+    (
+        ".length",
+        &[
+            Fill("set-off"),
+            FillOpacity(0.14),
+            Stroke("set-off"),
+            Width(1.2),
         ],
     ),
     (".proof", &[NoFill, Stroke("witness"), Width(2.4), Solid]),

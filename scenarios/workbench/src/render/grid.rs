@@ -1,6 +1,7 @@
 //! Aligns text in columns.
 
-use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
+pub use seedbed_text::wrap::wrap;
+use unicode_width::UnicodeWidthStr;
 
 /// The space between two columns.
 pub(crate) const GAP: &str = "  ";
@@ -53,25 +54,5 @@ impl Grid {
     pub(crate) fn push_rule(&self, out: &mut String) {
         let rules: Vec<String> = self.widths.iter().map(|&it| "─".repeat(it)).collect();
         self.push_row(&rules, out);
-    }
-}
-
-/// Breaks text into lines of at most `width` columns, at spaces where possible.
-pub fn wrap(mut text: &str, width: usize) -> Vec<&str> {
-    let mut lines = Vec::new();
-    loop {
-        let mut used = 0;
-        let overflow = text.char_indices().find(|&(at, c)| {
-            used += c.width().unwrap_or(0);
-            used > width && at > 0
-        });
-        let Some((end, next)) = overflow else {
-            lines.push(text);
-            return lines;
-        };
-        let space = text[..end + next.len_utf8()].rfind(' ');
-        let (line, rest) = text.split_at(space.filter(|&at| at > 0).unwrap_or(end));
-        lines.push(line);
-        text = rest.strip_prefix(' ').unwrap_or(rest);
     }
 }

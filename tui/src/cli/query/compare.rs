@@ -9,10 +9,10 @@ use seedbed_workbench::render::Format;
 use seedbed_workbench::{Disk, Script, simulated_disk};
 
 use super::arguments::Arguments;
-use super::console::Console;
 use super::inputs::{Inputs, parse_all};
 use super::run::{Detail, Runner};
 use super::{advised, directory, note_unused_design};
+use crate::cli::console::Console;
 use crate::cli::draw;
 use crate::cli::exit::Exit;
 

@@ -11,7 +11,7 @@ use seedbed_workbench::load::{Survey, table_name};
 use seedbed_workbench::query::sql::Statement;
 
 use super::arguments::{Arguments, Request, SampleRequest, split_name};
-use super::console::Console;
+use crate::cli::console::Console;
 use crate::cli::input::{self, STDIN};
 
 /// The size limit of a file of statements, which is parsed as a whole.

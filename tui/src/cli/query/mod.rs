@@ -12,7 +12,6 @@
 
 mod arguments;
 mod compare;
-mod console;
 mod directory;
 mod inputs;
 mod run;
@@ -26,12 +25,12 @@ use clap::ArgMatches;
 use seedbed_workbench::query::{Database, Error, Layout, TableEngine};
 use seedbed_workbench::{advice, simulated_disk};
 
+pub use super::console::Transcript;
 pub(super) use arguments::{NAME, command};
-pub use console::Transcript;
 
+use super::console::Console;
 use super::exit::Exit;
 use arguments::{Arguments, is_volatile};
-use console::Console;
 use directory::Access;
 use inputs::Inputs;
 use run::{Detail, Runner};

@@ -12,8 +12,8 @@ use seedbed_workbench::render::{self, Format, ResultWriter, counted};
 
 use super::advised;
 use super::arguments::{Arguments, SampleRequest};
-use super::console::Console;
 use super::inputs::{Load, Setup, read_at};
+use crate::cli::console::Console;
 
 /// How much a part of the command prints.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,4 +1,4 @@
-//! Where the command's text goes: to the standard streams, or into a transcript for the book.
+//! Where a command's text goes: to the standard streams, or into a transcript for the book.
 
 use std::cell::RefCell;
 use std::io::{self, IsTerminal};
@@ -8,8 +8,8 @@ use indicatif::ProgressBar;
 use seedbed_scenarios::visible;
 use seedbed_workbench::render;
 
-use crate::cli::output::{self, DataOutput, OutputFile};
-use crate::cli::progress;
+use super::output::{self, DataOutput, OutputFile};
+use super::progress;
 
 /// The width of plans and notes in a pipe or a file.
 const PIPE_WIDTH: usize = 80;
@@ -79,7 +79,7 @@ impl Console {
         self.tell(&render::wrap(&message, self.width.saturating_sub(2)).join("\n  "));
     }
 
-    /// Checks that an image may be written to `path`. A transcript needs no file.
+    /// Checks that an image or other bytes may be written to `path`. A transcript needs no file.
     pub(super) fn image_file(
         &self,
         path: Option<&Path>,

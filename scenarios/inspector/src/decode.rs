@@ -1,0 +1,230 @@
+//! Finds the format of some bytes, and decodes them.
+
+use seedbed_encoding::avro::{Container, Header};
+use seedbed_encoding::schema::{Language, Typed};
+use seedbed_encoding::{Codec, Error, Format, Place, Result, Value};
+
+use crate::encode::uses;
+use crate::page::{count, shorten};
+use crate::{Dump, Mistake};
+
+/// What is known about the bytes to decode.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct Decoder<'a> {
+    /// The format, unless it is to be detected.
+    pub format: Option<Format>,
+    /// The schema that the bytes were written with.
+    pub writer: Option<Typed<'a>>,
+    /// The schema to read them with.
+    pub reader: Option<Typed<'a>>,
+}
+
+/// The number of a container's records that a dump explains.
+const RECORDS_MAX: usize = 10;
+
+const TEXT_FORMATS: [Format; 3] = [Format::Json, Format::Xml, Format::Csv];
+
+impl Decoder<'_> {
+    /// Decodes the file `name`. `each` gets every value, and returns whether to continue.
+    ///
+    /// It fails if the format is unclear. An error in the bytes is part of the dump.
+    pub fn dump(
+        &self,
+        name: &str,
+        bytes: Vec<u8>,
+        each: &mut dyn FnMut(&Value) -> bool,
+    ) -> Result<Dump, Mistake> {
+        let mut formats = self.possible_formats()?;
+        if formats.contains(&Format::Avro)
+            && matches!(Header::recognise(&bytes), Some(Header::Container))
+        {
+            return Ok(self.container(bytes, each));
+        }
+        if let Some(format) = by_extension(name).filter(|it| formats.contains(it)) {
+            formats = vec![format];
+        }
+        let bytes = without_byte_order_mark(name, bytes, &formats)?;
+        let format = match formats[..] {
+            [format] => format,
+            _ => self.detect(name, &bytes, &formats)?,
+        };
+        if format == Format::Avro && self.schema().is_none() {
+            return Err(Mistake::Plain(
+                "Avro data outside a container file needs the writer's schema; give it with --schema".into(),
+            ));
+        }
+        let mut dump = Dump::new(format, bytes);
+        let result = self.explain(&mut dump);
+        match result {
+            Ok(value) => {
+                each(&value);
+                dump.values.push(value);
+            }
+            Err(error) => dump.error = Some(error),
+        }
+        if format.language().is_some() && self.schema().is_none() {
+            dump.notes.push(
+                "Without a schema, fields have numbers for names, and their types are guesses."
+                    .into(),
+            );
+        }
+        Ok(dump)
+    }
+
+    pub(crate) fn container(&self, bytes: Vec<u8>, each: &mut dyn FnMut(&Value) -> bool) -> Dump {
+        let mut dump = Dump::new(Format::Avro, Vec::new());
+        dump.record_count = Some(0);
+        dump.error = self.read_container(&bytes, &mut dump, each).err();
+        Dump { bytes, ..dump }
+    }
+
+    fn read_container(
+        &self,
+        bytes: &[u8],
+        dump: &mut Dump,
+        each: &mut dyn FnMut(&Value) -> bool,
+    ) -> Result<()> {
+        let container = Container::open(bytes, Some(&mut dump.annotations))?;
+        dump.schema_name = Some("from the header".into());
+        dump.schema_text = container.schema.files.first().map(|it| it.text.to_string());
+        let mut records = container.records(self.schema());
+        for number in 1.. {
+            let record = if number <= RECORDS_MAX {
+                records.next_annotated(&mut dump.annotations)
+            } else {
+                records.next()
+            };
+            let Some(record) = record.transpose()?.filter(|it| each(it)) else {
+                break;
+            };
+            dump.record_count = Some(number);
+            dump.values
+                .extend((number <= RECORDS_MAX).then_some(record));
+        }
+        if dump.record_count > Some(RECORDS_MAX) {
+            dump.notes.push(format!(
+                "Only the first {RECORDS_MAX} records are explained. `decode --format value` prints them all."
+            ));
+        }
+        Ok(())
+    }
+
+    fn schema(&self) -> Option<Typed<'_>> {
+        self.reader.or(self.writer)
+    }
+
+    fn codec(&self, format: Format) -> Codec<'_> {
+        let codec = Codec::new(format, self.schema());
+        self.writer
+            .map_or(codec, |writer| codec.written_with(writer))
+    }
+
+    /// Returns the formats that agree with the requested format and with the schemas.
+    fn possible_formats(&self) -> Result<Vec<Format>, Mistake> {
+        let languages = [self.writer, self.reader].into_iter().flatten();
+        let languages: Vec<Language> = languages.map(|it| it.schema.language).collect();
+        let mut formats = self.format.map_or(Format::ALL.to_vec(), |it| vec![it]);
+        formats.retain(|&format| languages.iter().all(|&it| uses(format, it)));
+        if formats.is_empty() {
+            let titles: Vec<_> = languages.iter().map(|it| it.title()).collect();
+            let subject = self.format.map_or("one value", Format::title);
+            let titles = titles.join(" and ");
+            return Err(Mistake::Plain(format!(
+                "{subject} can't be read with schemas in {titles}"
+            )));
+        }
+        Ok(formats)
+    }
+
+    /// Returns the only format in which the bytes are valid.
+    fn detect(&self, name: &str, bytes: &[u8], formats: &[Format]) -> Result<Format, Mistake> {
+        let tried = formats.iter().filter(|&&format| match format {
+            Format::Csv => looks_like_csv(bytes),
+            Format::Avro => self.schema().is_some(),
+            _ => true,
+        });
+        let outcome = |format| match self.codec(format).decode(bytes) {
+            Ok(value) => Ok((format, shorten(&value.to_string(), 56))),
+            Err(error) => Err((format, shorten(&failure(&error), 56))),
+        };
+        let outcomes: Vec<_> = tried.copied().map(outcome).collect();
+        let (fitting, failing): (Vec<_>, Vec<_>) = outcomes.into_iter().partition(Result::is_ok);
+        let size = count(bytes.len(), "byte");
+        let (mut message, listed, help) = match &fitting[..] {
+            [Ok((format, _))] => return Ok(*format),
+            [] => (
+                format!("no format fits {name} ({size})"),
+                failing,
+                "--as FORMAT shows the bytes up to the error; Avro also needs --schema",
+            ),
+            _ => (
+                format!("several formats fit {name} ({size})"),
+                fitting,
+                "choose one with --as",
+            ),
+        };
+        for Ok((format, detail)) | Err((format, detail)) in listed {
+            message += &format!("\n  {:16}{detail}", format.name());
+        }
+        Err(Mistake::Plain(format!("{message}\n  = help: {help}")))
+    }
+
+    /// Decodes one value. An Avro datum that fails alone is tried again as one that has a header.
+    fn explain(&self, dump: &mut Dump) -> Result<Value> {
+        let codec = self.codec(dump.format);
+        let mut explained = codec.explain(&dump.bytes);
+        if dump.format == Format::Avro
+            && explained.0.is_err()
+            && let Some(header) = Header::recognise(&dump.bytes)
+        {
+            let framed = header.explain(&codec, &dump.bytes);
+            if framed.0.is_ok() || matches!(header, Header::SingleObject { .. }) {
+                explained = framed;
+            }
+        }
+        dump.annotations = explained.1;
+        explained.0
+    }
+}
+
+fn by_extension(name: &str) -> Option<Format> {
+    let extension = name.rsplit_once('.')?.1;
+    (Format::ALL.into_iter()).find(|it| extension.eq_ignore_ascii_case(it.name()))
+}
+
+/// Converts text that begins with a byte-order mark to plain UTF-8.
+fn without_byte_order_mark(
+    name: &str,
+    bytes: Vec<u8>,
+    formats: &[Format],
+) -> Result<Vec<u8>, Mistake> {
+    let has_mark = matches!(
+        bytes[..],
+        [0xef, 0xbb, 0xbf, ..] | [0xff, 0xfe, ..] | [0xfe, 0xff, ..]
+    );
+    // A BSON document begins with its length, which can look like a mark.
+    let is_bson = bytes.starts_with(&(bytes.len() as u32).to_le_bytes());
+    if has_mark && !is_bson && formats.iter().any(|it| TEXT_FORMATS.contains(it)) {
+        let text = crate::decode_text(name, &bytes).map_err(Mistake::Located)?;
+        return Ok(text.into_bytes());
+    }
+    Ok(bytes)
+}
+
+/// Almost any text is valid CSV, so CSV is only detected in text with commas and line breaks that
+/// does not begin like JSON or XML.
+fn looks_like_csv(bytes: &[u8]) -> bool {
+    let is_binary = |byte: &u8| byte.is_ascii_control() && !byte.is_ascii_whitespace();
+    !matches!(bytes.trim_ascii_start(), [b'{' | b'[' | b'<', ..])
+        && bytes.contains(&b',')
+        && bytes.contains(&b'\n')
+        && !bytes.iter().any(is_binary)
+}
+
+fn failure(error: &Error) -> String {
+    match &error.place {
+        Place::Input(range) => format!("offset {}: {}", range.start, error.message),
+        _ => error.message.clone(),
+    }
+}

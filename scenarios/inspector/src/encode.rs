@@ -1,0 +1,143 @@
+//! Encodes a user's record, with a schema that was given, built in or inferred.
+
+use seedbed_encoding::avro::{self, Compression};
+use seedbed_encoding::schema::{self, Language, SourceFile, Typed};
+use seedbed_encoding::text::notation;
+use seedbed_encoding::{Annotations, Codec, Error, Format, Result, Schema, Value, traps};
+
+use crate::sizes::{Row, Sizes};
+use crate::{Decoder, Dump, Mistake, sample};
+
+/// A record and the schemas that the user gave for it.
+#[derive(Debug)]
+pub struct Encoder<'a> {
+    name: &'a str,
+    text: &'a str,
+    value: Value,
+    /// The file name and top type of each schema.
+    schemas: &'a [(&'a str, Typed<'a>)],
+}
+
+impl<'a> Encoder<'a> {
+    /// Parses a record. `name` is for messages, and `schemas` has at most one for each language.
+    pub fn new(
+        name: &'a str,
+        text: &'a str,
+        schemas: &'a [(&'a str, Typed<'a>)],
+    ) -> Result<Self, Mistake> {
+        let value = notation::parse(text).map_err(|error| Mistake::in_text(&error, name, text))?;
+        Ok(Self {
+            name,
+            text,
+            value,
+            schemas,
+        })
+    }
+
+    /// Encodes the record in one format.
+    pub fn dump(&self, format: Format) -> Result<Dump, Mistake> {
+        self.encode(format, |codec, bytes| codec.explain(bytes).1)
+    }
+
+    fn encode(
+        &self,
+        format: Format,
+        annotate: fn(&Codec<'_>, &[u8]) -> Annotations,
+    ) -> Result<Dump, Mistake> {
+        let dump = self.with_schema(format, std::slice::from_ref(&self.value), &|typed| {
+            let value = match typed {
+                Some(typed) if format != Format::Json => {
+                    typed.schema.conform(typed.ty, &self.value)?
+                }
+                _ => self.value.clone(),
+            };
+            let codec = Codec::new(format, typed);
+            let mut dump = Dump::new(format, codec.encode(&value)?);
+            dump.annotations = annotate(&codec, &dump.bytes);
+            dump.traps = traps(format, &value);
+            Ok(dump)
+        });
+        dump.map_err(|error| Mistake::in_text(&error, self.name, self.text))
+    }
+
+    /// Writes an Avro container file. A list becomes its records, unless the schema is an array.
+    pub fn container(&self, compression: Compression) -> Result<Dump, Mistake> {
+        let is_array = |it: &(_, Typed<'_>)| matches!(it.1.ty, schema::Type::List(_));
+        let (records, is_list) = match &self.value {
+            Value::List(items) if !self.given(Format::Avro).is_some_and(is_array) => {
+                (&items[..], true)
+            }
+            other => (std::slice::from_ref(other), false),
+        };
+        let dump = self.with_schema(Format::Avro, records, &|typed| {
+            let typed = typed.expect("Avro has a schema");
+            let conform = |(index, record): (usize, _)| {
+                let result = typed.schema.conform(typed.ty, record);
+                result.map_err(|error| if is_list { error.inside(index) } else { error })
+            };
+            let records: Result<Vec<_>> = records.iter().enumerate().map(conform).collect();
+            let bytes = avro::write_container(typed, &records?, compression)?;
+            let mut dump = Decoder::default().container(bytes, &mut |_| true);
+            dump.values.clear();
+            Ok(dump)
+        });
+        dump.map_err(|error| Mistake::in_text(&error, self.name, self.text))
+    }
+
+    /// Encodes the record in every format. It fails only if a given schema rejects the record.
+    pub fn sizes(&self) -> Result<Sizes, Mistake> {
+        let row = |format| match self.encode(format, |_, _| Vec::new()) {
+            Err(mistake) if self.given(format).is_some() => Err(mistake),
+            result => Ok(Row::new(format, result)),
+        };
+        let rows: Result<_, _> = Format::ALL.into_iter().map(row).collect();
+        Ok(Sizes {
+            name: self.name.to_owned(),
+            rows: rows?,
+        })
+    }
+
+    /// Returns whether `format` would use one of the given schemas.
+    pub fn has_schema_for(&self, format: Format) -> bool {
+        self.given(format).is_some()
+    }
+
+    fn given(&self, format: Format) -> Option<&(&'a str, Typed<'a>)> {
+        (self.schemas.iter()).find(|(_, typed)| uses(format, typed.schema.language))
+    }
+
+    /// Calls `encode` with the format's schema, which is inferred from `examples` if necessary.
+    fn with_schema(
+        &self,
+        format: Format,
+        examples: &[Value],
+        encode: &dyn Fn(Option<Typed<'_>>) -> Result<Dump, Error>,
+    ) -> Result<Dump> {
+        if let Some((name, typed)) = self.given(format) {
+            let schema_name = Some((*name).to_owned());
+            return Ok(Dump {
+                schema_name,
+                ..encode(Some(*typed))?
+            });
+        }
+        let Some(language) = format.language() else {
+            return encode(None);
+        };
+        let (name, file) = match sample::schema(language).filter(|_| self.text == sample::RECORD) {
+            Some((name, text)) => (name, SourceFile::new(name, text)),
+            None => ("inferred", schema::infer_common(language, examples)?),
+        };
+        let schema = Schema::parse(&file.path, &file.text)?;
+        Ok(Dump {
+            schema_name: Some(name.to_owned()),
+            schema_text: Some(file.text.to_string()),
+            ..encode(Some(schema.root(None)?))?
+        })
+    }
+}
+
+/// Returns whether a format's codec takes schemas in a language.
+pub(crate) fn uses(format: Format, language: Language) -> bool {
+    format.language() == Some(language)
+        || (format, language) == (Format::Json, Language::JsonSchema)
+}

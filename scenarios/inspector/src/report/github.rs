@@ -1,0 +1,67 @@
+//! The report as workflow commands, which GitHub Actions shows beside the lines of a pull request.
+//!
+//! Every line of the output is a command, so no text from a schema can begin one.
+
+use seedbed_text::visible;
+
+use super::{Evolution, steps};
+use crate::page::shorten;
+
+impl Evolution {
+    /// Writes the answer and an annotation for each cause. `in_repository` converts a file's path to
+    /// one that starts at the repository's root.
+    pub fn github(&self, in_repository: &dyn Fn(&str) -> String) -> String {
+        let level = if self.holds() == Some(true) {
+            "notice"
+        } else {
+            "error"
+        };
+        let advice = self.overall.advice().join(" ");
+        let mut out = format!(
+            "::{level} title=Schema change::{} {advice}\n",
+            self.answer()
+        );
+        for cause in self.causes() {
+            let first = cause.findings[0];
+            let (old, new) = (
+                cause.old.source(&first.old),
+                self.new_version().source(&first.new),
+            );
+            let mut lines = vec![
+                first.explanation.clone(),
+                format!("was {}: {}", cause.old.place(&old), old.excerpt),
+            ];
+            let steps = first
+                .witness
+                .iter()
+                .flat_map(|it| steps(first.direction, it));
+            lines.extend(steps.map(|(step, value)| format!("{step}: {}", shorten(&value, 240))));
+            lines.extend(first.assumes.map(|it| format!("assumes: {it}")));
+            lines.push(format!("fix: {}", first.fix));
+            let lines: Vec<_> = lines.iter().map(|it| data(it)).collect();
+            let level = if self.required.contains(&first.direction) {
+                "error"
+            } else {
+                "warning"
+            };
+            out += &format!(
+                "::{level} file={},line={},col={},title={}::{}\n",
+                property(&in_repository(new.path)),
+                new.line,
+                new.column,
+                property(&format!("{}: {}", first.path, cause.harms())),
+                lines.join("%0A"),
+            );
+        }
+        out
+    }
+}
+
+/// Escapes one line of a message.
+fn data(text: &str) -> String {
+    visible::line(text).replace('%', "%25")
+}
+
+fn property(text: &str) -> String {
+    data(text).replace(':', "%3A").replace(',', "%2C")
+}

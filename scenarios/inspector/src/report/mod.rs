@@ -1,0 +1,310 @@
+//! The report on a schema change, for one or several old versions.
+//!
+//! ```text
+//! versions ─ compare ─► a report for each old version ─► causes ─► text.rs, github.rs
+//!                                                     └► findings ─► json.rs
+//! ```
+//!
+//! A *cause* is one change in the source, with its finding in each direction. All verdicts and
+//! advice come from `seedbed-encoding`; this module only orders and presents them.
+
+mod github;
+mod json;
+mod text;
+
+use std::cell::OnceCell;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use seedbed_encoding::evolve::{self, Direction, Finding, Harm, Options, Report, Verdict, Witness};
+use seedbed_encoding::schema::Location;
+use seedbed_encoding::{Schema, Value};
+
+use crate::Mistake;
+use crate::dump::spaced_hex;
+
+/// One version of a project's schemas.
+#[derive(Debug)]
+pub struct Version {
+    name: String,
+    /// The git revision that the files come from.
+    revision: Option<String>,
+    schema: Schema,
+    /// The offsets at which the lines of each file begin, computed on first use.
+    line_starts: Vec<OnceCell<Vec<usize>>>,
+}
+
+/// The comparison of a new version with the old ones.
+#[derive(Debug)]
+pub struct Evolution {
+    /// The old versions, and then the new one.
+    versions: Vec<Version>,
+    /// The report for each old version.
+    reports: Vec<Report>,
+    /// The worst verdicts and all findings of the reports.
+    overall: Report,
+    /// The verdicts by the positions of a reader and a writer in `versions`.
+    matrix: BTreeMap<(usize, usize), Verdict>,
+    required: Vec<Direction>,
+}
+
+/// One change in the source, and the harm that it does in each direction.
+struct Cause<'a> {
+    old: &'a Version,
+    /// The findings. Those in required directions come first, and then the worst.
+    findings: Vec<&'a Finding>,
+}
+
+/// A position in a version's source.
+struct Source<'a> {
+    path: &'a str,
+    line: usize,
+    column: usize,
+    /// The declaration, on one line.
+    excerpt: String,
+}
+
+/// The number of versions up to which old versions are also compared with each other.
+const MATRIX_MAX: usize = 8;
+
+impl Version {
+    /// Creates a version. `revision` is the git revision that its files were read from, if any.
+    pub fn new(name: &str, revision: Option<&str>, schema: Schema) -> Self {
+        Self {
+            name: name.to_owned(),
+            revision: revision.map(str::to_owned),
+            line_starts: vec![OnceCell::new(); schema.files.len()],
+            schema,
+        }
+    }
+
+    fn source(&self, location: &Location) -> Source<'_> {
+        let file = &self.schema.files[location.file];
+        let starts = self.line_starts[location.file].get_or_init(|| {
+            let later = file.text.match_indices('\n').map(|(at, _)| at + 1);
+            std::iter::once(0).chain(later).collect()
+        });
+        let span = &location.span;
+        let line = starts.partition_point(|&it| it <= span.start);
+        let before = file
+            .text
+            .get(starts[line - 1]..span.start)
+            .unwrap_or_default();
+        // A declaration that begins far into its line is shown without the text before it.
+        let from = if before.trim_start().len() < 30 {
+            starts[line - 1]
+        } else {
+            span.start
+        };
+        let to = span
+            .end
+            .max(starts.get(line).copied().unwrap_or(file.text.len()));
+        let words = file
+            .text
+            .get(from..to)
+            .unwrap_or_default()
+            .chars()
+            .take(1_000);
+        let words: String = words.collect();
+        let excerpt = words.split_whitespace().collect::<Vec<_>>().join(" ");
+        Source {
+            path: &file.path,
+            line,
+            column: before.chars().count() + 1,
+            excerpt: crate::page::shorten(&excerpt, 120),
+        }
+    }
+
+    /// Writes a position as `path:line`, after the revision if there is one.
+    fn place(&self, source: &Source<'_>) -> String {
+        let revision = self.revision.as_ref().map(|it| format!("{it}:"));
+        format!(
+            "{}{}:{}",
+            revision.unwrap_or_default(),
+            source.path,
+            source.line
+        )
+    }
+}
+
+impl Evolution {
+    /// Compares `new` with each old version. `required` lists the directions that must be harmless.
+    ///
+    /// # Panics
+    /// Panics if there is no old version.
+    pub fn new(
+        old: Vec<Version>,
+        new: Version,
+        options: &Options,
+        required: &[Direction],
+    ) -> Result<Self, Mistake> {
+        let mut versions = old;
+        let (mut reports, mut matrix) = (Vec::new(), BTreeMap::new());
+        let last = versions.len();
+        versions.push(new);
+        let first_reader = if versions.len() <= MATRIX_MAX {
+            1
+        } else {
+            last
+        };
+        for (later, earlier) in
+            (first_reader..=last).flat_map(|later| (0..later).map(move |it| (later, it)))
+        {
+            let (old, new) = (&versions[earlier], &versions[later]);
+            let report = match evolve::compare(&old.schema, &new.schema, options) {
+                Ok(report) => report,
+                // Two old versions that cannot be compared only leave a gap in the matrix.
+                Err(_) if later < last => continue,
+                Err(error) => {
+                    return Err(Mistake::new(&error)
+                        .about(&format!("can't compare {} with {}", old.name, new.name)));
+                }
+            };
+            matrix.insert((later, earlier), report.backward);
+            matrix.insert((earlier, later), report.forward);
+            reports.extend((later == last).then_some(report));
+        }
+        let mut overall = reports[0].clone();
+        for report in &reports[1..] {
+            overall.backward = overall.backward.max(report.backward);
+            overall.forward = overall.forward.max(report.forward);
+            overall.rewrite = overall.rewrite.max(report.rewrite);
+            overall.findings.extend_from_slice(&report.findings);
+        }
+        let required = Direction::ALL
+            .into_iter()
+            .filter(|it| required.contains(it))
+            .collect();
+        Ok(Self {
+            versions,
+            reports,
+            overall,
+            matrix,
+            required,
+        })
+    }
+
+    /// Says whether the requirement holds for all old versions, or `None` if that is undecided.
+    pub fn holds(&self) -> Option<bool> {
+        self.overall.holds(&self.required)
+    }
+
+    fn new_version(&self) -> &Version {
+        &self.versions[self.reports.len()]
+    }
+
+    /// Returns each old version with its report.
+    fn comparisons(&self) -> impl Iterator<Item = (&Version, &Report)> {
+        self.versions.iter().zip(&self.reports)
+    }
+
+    /// Returns one sentence that says whether the requirement holds.
+    fn answer(&self) -> String {
+        let subject = match self.holds() {
+            Some(true) => "The change is",
+            Some(false) => "The change is not",
+            None => "It is not known whether the change is",
+        };
+        let is_relevant = |it: &&Direction| self.overall.holds(&[**it]) == self.holds();
+        let properties = self.required.iter().filter(is_relevant).map(|it| match it {
+            Direction::Backward => "backward compatible",
+            Direction::Forward => "forward compatible",
+            Direction::Rewrite => "safe for rewrites",
+        });
+        let conjunction = if self.holds() == Some(false) {
+            " or "
+        } else {
+            " and "
+        };
+        format!(
+            "{subject} {}.",
+            properties.collect::<Vec<_>>().join(conjunction)
+        )
+    }
+
+    /// Groups the findings, with those that decide the answer first.
+    fn causes(&self) -> Vec<Cause<'_>> {
+        let rank = |it: &Finding| {
+            (
+                !self.required.contains(&it.direction),
+                it.witness.is_none(),
+                Reverse(it.verdict),
+            )
+        };
+        let mut groups: BTreeMap<_, Vec<&Finding>> = BTreeMap::new();
+        for (version, report) in self.reports.iter().enumerate() {
+            for finding in &report.findings {
+                let places = [&finding.new, &finding.old].map(|it| (it.file, it.span.start));
+                groups
+                    .entry((version, places, finding.kind))
+                    .or_default()
+                    .push(finding);
+            }
+        }
+        let cause = |((version, ..), mut findings): ((usize, _, _), Vec<_>)| {
+            findings.sort_by_key(|it: &&Finding| rank(it));
+            Cause {
+                old: &self.versions[version],
+                findings,
+            }
+        };
+        let mut causes: Vec<_> = groups.into_iter().map(cause).collect();
+        causes.sort_by_key(|it| rank(it.findings[0]));
+        causes
+    }
+}
+
+impl Cause<'_> {
+    /// Lists the harms, as in `backward error, forward lossy`.
+    fn harms(&self) -> String {
+        let harm = |it: &&Finding| format!("{} {}", it.direction.name(), it.verdict.name());
+        self.findings
+            .iter()
+            .map(harm)
+            .collect::<Vec<_>>()
+            .join(", ")
+    }
+}
+
+/// Describes the steps of a witness, each as a label and a value.
+fn steps(direction: Direction, witness: &Witness) -> Vec<(String, String)> {
+    let (writer, reader) = match direction {
+        Direction::Backward => ("old", "new"),
+        _ => ("new", "old"),
+    };
+    let replay = &witness.replay;
+    let hex = |bytes: &[u8]| {
+        if bytes.is_empty() {
+            "(none)".to_owned()
+        } else {
+            spaced_hex(bytes)
+        }
+    };
+    let value = |value: &Option<Value>| value.as_ref().map(Value::to_string);
+    let all = [
+        (writer, "writes", Some(replay.value.to_string())),
+        ("as", "bytes", Some(hex(&replay.bytes))),
+        (reader, "reads", value(&replay.read)),
+        (reader, "writes", replay.rewritten.as_deref().map(hex)),
+        (writer, "reads", value(&replay.reread)),
+    ];
+    let mut steps = Vec::new();
+    for (subject, verb, result) in all {
+        match (result, &replay.harm) {
+            (Some(result), _) => steps.push((format!("{subject} {verb}"), result)),
+            (None, Some(Harm::Error(error))) => {
+                steps.push((format!("{subject} fails"), error.to_string()));
+                break;
+            }
+            (None, _) => break,
+        }
+    }
+    if let Some(fields) = &witness.reduced_to {
+        let fields = fields.join(", ");
+        steps.push((
+            "note".into(),
+            format!("Another finding makes the whole record fail, so it was reduced to: {fields}."),
+        ));
+    }
+    steps
+}

@@ -1,0 +1,235 @@
+//! The report for people: the answer, what to do, the verdicts, and then each cause.
+
+use std::collections::BTreeMap;
+
+use seedbed_encoding::evolve::{Direction, Root, UnknownFields, Verdict};
+
+use super::{Cause, Evolution, MATRIX_MAX, Version, steps};
+use crate::page::{Ink, Layout, Page, count, shorten, shorten_start, widest};
+
+/// The numbers of causes that are shown in detail, and then on one line each, by default.
+const DETAILED_MAX: usize = 10;
+const LISTED_MAX: usize = 30;
+/// The number of columns after which a witness's value is shortened by default.
+const VALUE_WIDTH_MAX: usize = 240;
+const VERDICT_WIDTH: usize = "unknown".len();
+
+impl Evolution {
+    /// Writes the report as text.
+    pub fn text(&self, layout: Layout) -> String {
+        let mut page = Page::new(layout);
+        let answer_ink = if self.holds() == Some(true) {
+            Ink::Green
+        } else {
+            Ink::Magenta
+        };
+        page.paragraph(answer_ink, "", &self.answer());
+        for sentence in self.overall.advice() {
+            page.paragraph(Ink::Plain, "  ", sentence);
+        }
+        self.write_verdicts(page.end());
+        if self.reports.len() > 1 {
+            self.write_versions(page.end());
+        }
+        self.write_scope(page.end());
+        let causes = self.causes();
+        let (detailed, rest) = causes.split_at(causes.len().min(layout.limit(DETAILED_MAX)));
+        if causes.len() > DETAILED_MAX {
+            write_kinds(page.end(), &causes);
+        }
+        for (index, cause) in detailed.iter().enumerate() {
+            self.write_cause(page.end(), index + 1, cause);
+        }
+        if !rest.is_empty() {
+            page.end();
+        }
+        for (number, cause) in (DETAILED_MAX + 1..).zip(rest.iter().take(LISTED_MAX)) {
+            let (first, new) = (cause.findings[0], self.new_version());
+            let line = format!(
+                "{}: {} {} ({})",
+                first.path,
+                first.direction.name(),
+                first.verdict.name(),
+                new.place(&new.source(&first.new))
+            );
+            page.paragraph(Ink::Bold, &format!("{number}. "), &line);
+        }
+        page.omitted(rest.len().saturating_sub(LISTED_MAX), "cause");
+        page.text
+    }
+
+    fn write_verdicts(&self, page: &mut Page) {
+        for direction in Direction::ALL {
+            let meaning = match (direction, self.overall.unknown_fields) {
+                (Direction::Backward, _) => "new code reads old data",
+                (Direction::Forward, _) => "old code reads new data",
+                (_, UnknownFields::Keep) => "old code rewrites new data, keeping unknown fields",
+                _ => "old code rewrites new data, dropping unknown fields",
+            };
+            let verdict = self.overall.verdict(direction);
+            let required = if self.required.contains(&direction) {
+                " (required)"
+            } else {
+                ""
+            };
+            let label = format!("{:10}{:9}", direction.name(), verdict.name());
+            page.paragraph(ink(verdict), &label, &format!("{meaning}{required}"));
+        }
+    }
+
+    /// Writes the verdicts for each old version, and the matrix of readers and writers.
+    fn write_versions(&self, page: &mut Page) {
+        let label = |(index, it): (usize, &Version)| {
+            format!("{} {}", index + 1, shorten_start(&it.name, 24))
+        };
+        let labels: Vec<_> = self.versions.iter().enumerate().map(label).collect();
+        let width = widest(labels.iter().map(String::as_str)).max("old version".len());
+        page.cell(Ink::Grey, "old version", width)
+            .put(Ink::Grey, "backward  forward   rewrite")
+            .end();
+        for (label, report) in labels.iter().zip(&self.reports) {
+            page.cell(Ink::Plain, label, width);
+            for verdict in Direction::ALL.map(|it| report.verdict(it)) {
+                page.cell(ink(verdict), verdict.name(), VERDICT_WIDTH + 1);
+            }
+            page.end();
+        }
+        if labels.len() > MATRIX_MAX {
+            return;
+        }
+        let width = width
+            .min(
+                page.layout
+                    .width
+                    .saturating_sub(labels.len() * (VERDICT_WIDTH + 2)),
+            )
+            .max(6);
+        page.end()
+            .cell(Ink::Plain, "", width)
+            .put(Ink::Grey, "writer")
+            .end();
+        page.cell(Ink::Grey, "reader", width);
+        for number in 1..=labels.len() {
+            page.cell(Ink::Grey, &number.to_string(), VERDICT_WIDTH);
+        }
+        for (reader, label) in labels.iter().enumerate() {
+            page.end().cell(Ink::Plain, label, width);
+            for writer in 0..labels.len() {
+                match self.matrix.get(&(reader, writer)) {
+                    Some(&verdict) => page.cell(ink(verdict), verdict.name(), VERDICT_WIDTH),
+                    None => page.cell(Ink::Grey, "-", VERDICT_WIDTH),
+                };
+            }
+        }
+        page.end();
+    }
+
+    /// Says which types were compared, and which have no counterpart.
+    fn write_scope(&self, page: &mut Page) {
+        let new = &self.new_version().name;
+        for (old, report) in self.comparisons() {
+            let (types, format) = (count(report.roots_compared, "type"), report.format.title());
+            let mut text = format!("Compared {types} of {} with {new}, as {format}.", old.name);
+            for (roots, verb) in [(&report.removed, "Removed"), (&report.added, "Added")] {
+                if !roots.is_empty() {
+                    text += &format!(" {verb}, and not compared: {}.", names(roots, page.layout));
+                }
+            }
+            page.paragraph(Ink::Plain, "", &text);
+        }
+    }
+
+    fn write_cause(&self, page: &mut Page, number: usize, cause: &Cause<'_>) {
+        let first = cause.findings[0];
+        let heading = format!("{number}. {}: {}", first.path, cause.harms());
+        page.paragraph(Ink::Bold, "", &heading);
+        for (label, version, location) in [
+            ("   old  ", cause.old, &first.old),
+            ("   new  ", self.new_version(), &first.new),
+        ] {
+            let source = version.source(location);
+            let place = version.place(&source);
+            let room = page.layout.width - label.len();
+            page.put(Ink::Grey, label).put(Ink::Blue, &place);
+            if widest([&*place]) + 2 + widest([&*source.excerpt]) > room {
+                page.end().put(Ink::Plain, "      ");
+            }
+            page.put(Ink::Plain, "  ")
+                .put(Ink::Plain, &shorten(&source.excerpt, room))
+                .end();
+        }
+        let reads_forward = cause
+            .findings
+            .iter()
+            .any(|it| it.direction == Direction::Forward);
+        let mut said = Vec::new();
+        let mut say = |page: &mut Page, label, text: &str| {
+            if !said.iter().any(|it| it == text) {
+                page.paragraph(Ink::Bold, label, text);
+                said.push(text.to_owned());
+            }
+        };
+        for (index, finding) in cause.findings.iter().enumerate() {
+            // A rewrite begins with a forward read, so its witness would mostly repeat that one.
+            if finding.direction == Direction::Rewrite
+                && reads_forward
+                && index > 0
+                && !page.layout.is_full
+            {
+                continue;
+            }
+            say(page, "   ", &finding.explanation);
+            let witness = finding.witness.iter();
+            let mut direction = finding.direction.name();
+            for (step, value) in witness.flat_map(|it| steps(finding.direction, it)) {
+                let label = format!("     {:10}{step:12}", std::mem::take(&mut direction));
+                page.paragraph(
+                    Ink::Grey,
+                    &label,
+                    &shorten(&value, page.layout.limit(VALUE_WIDTH_MAX)),
+                );
+            }
+        }
+        for assumption in cause.findings.iter().filter_map(|it| it.assumes) {
+            say(page, "   assumes: ", assumption);
+        }
+        say(page, "   fix: ", &first.fix);
+    }
+}
+
+/// Counts the causes of each kind, with the most frequent first.
+fn write_kinds(page: &mut Page, causes: &[Cause<'_>]) {
+    let mut counts = BTreeMap::new();
+    for cause in causes {
+        *counts.entry(cause.findings[0].kind).or_insert(0_usize) += 1;
+    }
+    let mut counts: Vec<_> = counts.into_iter().collect();
+    counts.sort_by_key(|&(_, count)| std::cmp::Reverse(count));
+    let counts: Vec<_> = counts
+        .iter()
+        .map(|(kind, count)| format!("{count} {kind}"))
+        .collect();
+    let label = format!("{}: ", count(causes.len(), "cause"));
+    page.paragraph(Ink::Bold, &label, &counts.join(", "));
+}
+
+fn names(roots: &[Root], layout: Layout) -> String {
+    let names: Vec<_> = roots
+        .iter()
+        .take(layout.limit(5))
+        .map(|it| &*it.name)
+        .collect();
+    match roots.len() - names.len() {
+        0 => names.join(", "),
+        rest => format!("{} and {}", names.join(", "), count(rest, "other")),
+    }
+}
+
+fn ink(verdict: Verdict) -> Ink {
+    match verdict {
+        Verdict::Ok => Ink::Green,
+        Verdict::Lossy => Ink::Orange,
+        Verdict::Unknown => Ink::Blue,
+        Verdict::Error => Ink::Magenta,
+    }
+}

@@ -1,0 +1,207 @@
+//! The arguments of `seedbed encode`, `seedbed decode` and `seedbed evolve`.
+
+use std::path::PathBuf;
+
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use clap::{Args, Subcommand, ValueEnum};
+use seedbed_inspector::encoding::Format;
+
+const ENCODE_EXAMPLES: &str = r#"Examples:
+  seedbed encode ddia
+  seedbed encode ddia --as protobuf --svg bytes.svg
+  seedbed encode '{"id": 9007199254740993}' --as json
+  seedbed encode order.json --schema order.proto --as protobuf --out order.bin
+  seedbed encode orders.json --schema order.avsc --container --out orders.avro"#;
+
+const DECODE_EXAMPLES: &str = "Examples:
+  seedbed decode '08 96 01' --as protobuf
+  seedbed decode order.bin --schema order.proto --type Order
+  seedbed decode order.bin --schema old.avsc --reader-schema new.avsc
+  seedbed decode orders.avro --format value";
+
+const EVOLVE_EXAMPLES: &str = "Examples:
+  seedbed evolve old.proto new.proto
+  seedbed evolve v1.avsc v2.avsc v3.avsc --require backward
+  seedbed evolve schemas --against origin/main --format github";
+
+#[derive(Subcommand)]
+pub(super) enum Command {
+    /// Encode a record, and see each byte's meaning or the size in each format
+    #[command(after_help = ENCODE_EXAMPLES)]
+    Encode(Encode),
+    /// Decode bytes, and see each byte's meaning
+    #[command(after_help = DECODE_EXAMPLES)]
+    Decode(Decode),
+    /// Check what a schema change will do to old and new code, with examples
+    #[command(after_help = EVOLVE_EXAMPLES)]
+    Evolve(Evolve),
+}
+
+#[derive(Args)]
+pub(super) struct Encode {
+    /// A JSON file, JSON text, `-` for standard input, or `ddia` for the book's example
+    pub(super) record: String,
+    /// The format to encode in. Without it, the sizes of all formats are compared
+    #[arg(long = "as", value_name = "FORMAT", value_parser = formats())]
+    pub(super) wire_format: Option<Format>,
+    /// A .proto, .thrift, .avsc, .avdl or JSON Schema file; repeat it for other languages
+    /// [default: inferred from the record]
+    #[arg(long, value_name = "FILE")]
+    pub(super) schema: Vec<String>,
+    #[command(flatten)]
+    pub(super) lookup: Lookup,
+    /// Write an Avro container file. The items of a list become its records
+    #[arg(long)]
+    pub(super) container: bool,
+    /// Compress the container's blocks
+    #[arg(long, requires = "container")]
+    pub(super) deflate: bool,
+    /// What to print
+    #[arg(long, value_enum, default_value = "text")]
+    pub(super) format: EncodeOutput,
+    /// Also write the encoded bytes to this file
+    #[arg(long, value_name = "FILE")]
+    pub(super) out: Option<PathBuf>,
+    #[command(flatten)]
+    pub(super) display: Display,
+}
+
+#[derive(Args)]
+pub(super) struct Decode {
+    /// A file, `-` for standard input, or hexadecimal digits
+    pub(super) input: String,
+    /// Read the input as hexadecimal digits, even if it is a file
+    #[arg(long)]
+    pub(super) hex: bool,
+    /// The format of the bytes [default: detected]
+    #[arg(long = "as", value_name = "FORMAT", value_parser = formats())]
+    pub(super) wire_format: Option<Format>,
+    /// The schema that the bytes were written with
+    #[arg(long, value_name = "FILE")]
+    pub(super) schema: Option<String>,
+    /// The schema to read them with [default: the writer's]
+    #[arg(long, value_name = "FILE")]
+    pub(super) reader_schema: Option<String>,
+    #[command(flatten)]
+    pub(super) lookup: Lookup,
+    /// What to print
+    #[arg(long, value_enum, default_value = "text")]
+    pub(super) format: DecodeOutput,
+    #[command(flatten)]
+    pub(super) display: Display,
+}
+
+#[derive(Args)]
+pub(super) struct Evolve {
+    /// The old versions and then the new one, each a file or a folder. With --against, the files
+    /// and folders of one project [default: .]
+    #[arg(value_name = "PATH", required_unless_present = "against")]
+    pub(super) paths: Vec<String>,
+    /// Compare the working tree with this git commit, branch or tag; repeat it for several
+    #[arg(long, value_name = "GIT-REF")]
+    pub(super) against: Vec<String>,
+    #[command(flatten)]
+    pub(super) lookup: Lookup,
+    /// Thrift's protocol
+    #[arg(long, value_enum, default_value = "binary")]
+    pub(super) protocol: Protocol,
+    /// What old code does with fields that it does not know [default: keep in Protobuf, otherwise
+    /// drop]
+    #[arg(long, value_enum, value_name = "ACTION")]
+    pub(super) unknown_fields: Option<UnknownFields>,
+    /// The verdicts that must be ok; takes a list, such as full,rewrite
+    #[arg(long, value_enum, value_delimiter = ',', default_value = "full")]
+    pub(super) require: Vec<Requirement>,
+    /// The format of the report
+    #[arg(long, value_enum, default_value = "text")]
+    pub(super) format: EvolveOutput,
+    /// Show every finding in detail
+    #[arg(long)]
+    pub(super) full: bool,
+}
+
+#[derive(Args)]
+pub(super) struct Lookup {
+    /// The message, struct or record at the top of the data
+    #[arg(long = "type", value_name = "NAME")]
+    pub(super) root: Option<String>,
+    /// A folder in which to look for imported schemas; can be repeated
+    #[arg(short = 'I', long, value_name = "DIR")]
+    pub(super) include: Vec<String>,
+}
+
+#[derive(Args)]
+pub(super) struct Display {
+    /// Do not shorten long values and long dumps
+    #[arg(long)]
+    pub(super) full: bool,
+    /// Also draw the result in this file, as PNG if its name ends in .png
+    #[arg(long, value_name = "FILE")]
+    pub(super) svg: Option<PathBuf>,
+    /// Replace output files that exist
+    #[arg(long)]
+    pub(super) force: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(super) enum EncodeOutput {
+    /// The annotated bytes, or the table of sizes
+    Text,
+    /// The same for programs
+    Json,
+    /// Only the bytes, in hexadecimal
+    Hex,
+    /// Only the bytes, for a pipe
+    Raw,
+    /// The inferred or built-in schema
+    Schema,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(super) enum DecodeOutput {
+    /// The annotated bytes and the value
+    Text,
+    /// The same for programs
+    Json,
+    /// Only the value as JSON, or one line for each record of a container
+    Value,
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+pub(super) enum EvolveOutput {
+    Text,
+    Json,
+    /// Annotations for GitHub Actions
+    Github,
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+pub(super) enum Protocol {
+    Binary,
+    Compact,
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+pub(super) enum UnknownFields {
+    Keep,
+    Drop,
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+pub(super) enum Requirement {
+    /// New code reads old data
+    Backward,
+    /// Old code reads new data
+    Forward,
+    /// Both backward and forward
+    Full,
+    /// New data survives when old code reads it and writes it back
+    Rewrite,
+}
+
+fn formats() -> impl TypedValueParser<Value = Format> {
+    PossibleValuesParser::new(Format::ALL.map(Format::name)).map(|name| {
+        let format = Format::ALL.into_iter().find(|it| it.name() == name);
+        format.expect("the name is a possible value")
+    })
+}

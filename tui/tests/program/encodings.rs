@@ -1,0 +1,281 @@
+//! End-to-end tests of `seedbed encode` and `seedbed decode`.
+
+use std::fs::{self, File};
+
+use serde_json::{Value, json};
+
+use crate::bench::{Bench, text};
+use crate::wording::says;
+
+const PROTOBUF: &str = "0a064d617274696e10b90a1a0b646179647265616d696e671a076861636b696e67";
+
+fn record() -> Value {
+    json!({"userName": "Martin", "favoriteNumber": 1337, "interests": ["daydreaming", "hacking"]})
+}
+
+/// Returns a text with Windows line ends, as UTF-8 with a byte-order mark and as UTF-16.
+pub(crate) fn as_saved_on_windows(text: &str) -> [Vec<u8>; 2] {
+    let marked = format!("\u{feff}{}", text.replace('\n', "\r\n"));
+    let wide = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    [marked.into_bytes(), wide]
+}
+
+#[track_caller]
+pub(crate) fn fits(output: &str) {
+    for line in output.lines() {
+        assert!(
+            line.chars().count() <= 80 && !line.ends_with(' '),
+            "{line:?}"
+        );
+    }
+}
+
+#[test]
+fn the_sample_needs_no_file() {
+    let bench = Bench::of(&["encode", "ddia"]);
+    insta::assert_snapshot!("sizes", bench.prints(""));
+    insta::assert_snapshot!("dump", bench.prints("--as thrift-compact"));
+    assert_eq!(bench.prints("--as protobuf --format hex").trim(), PROTOBUF);
+    let sizes = bench.answer(&[]).0["sizes"].clone();
+    let sizes = [0, 3, 5, 6, 7, 8].map(|it| sizes[it]["size"].as_u64().unwrap());
+    assert_eq!(sizes, [81, 66, 59, 34, 33, 32]);
+}
+
+#[test]
+fn every_format_explains_all_bytes_and_is_detected_from_its_schema() {
+    let bench = Bench::new();
+    for (format, schema) in [
+        ("json", ""),
+        ("xml", ""),
+        ("csv", ""),
+        ("msgpack", ""),
+        ("bson", ""),
+        ("thrift-binary", "--schema ddia.thrift"),
+        ("thrift-compact", "--schema ddia.thrift"),
+        ("protobuf", "--schema ddia.proto"),
+        ("avro", "--schema ddia.avsc"),
+    ] {
+        fits(&bench.prints(&format!(
+            "encode ddia --as {format} --out bytes --svg bytes.svg --force"
+        )));
+        roxmltree::Document::parse(&bench.get("bytes.svg")).unwrap();
+        let raw = bench
+            .ends(&format!("encode ddia --as {format} --format raw"), 0)
+            .stdout;
+        assert_eq!(raw, fs::read(bench.path("bytes")).unwrap());
+        let dump = bench.prints(&format!("decode bytes {schema} --format json"));
+        let dump: Value = serde_json::from_str(&dump).unwrap();
+        assert_eq!(dump["format"], format);
+        let parts = dump["parts"].as_array().unwrap().iter();
+        assert_eq!(
+            parts.map(|it| it["size"].as_u64().unwrap()).sum::<u64>(),
+            raw.len() as u64
+        );
+        if !["xml", "csv", "avro"].contains(&format) {
+            assert_eq!(dump["values"], json!([record()]));
+        }
+    }
+}
+
+#[test]
+fn a_record_can_be_a_file_as_people_save_it_or_standard_input_or_an_argument() {
+    let bench = Bench::new();
+    let options = ["--as", "protobuf", "--format", "hex"];
+    let encode = |record: &str| bench.prints(&[&["encode", record], &options[..]].concat());
+    let written = "{\n\"b\": \"é\",\n\"a\": 1\n}\n";
+    assert_eq!(encode(written), "0a02c3a91001\n");
+    for bytes in as_saved_on_windows(written) {
+        fs::write(bench.path("record.json"), bytes).unwrap();
+        assert_eq!(encode("record.json"), "0a02c3a91001\n");
+        assert_eq!(
+            bench.prints("decode record.json --format value"),
+            "{\"b\": \"é\", \"a\": 1}\n"
+        );
+    }
+    let mut command = bench.command(&[&["encode", "-"], &options[..]].concat());
+    let piped = command
+        .stdin(File::open(bench.path("record.json")).unwrap())
+        .output()
+        .unwrap();
+    assert_eq!(text(&piped.stdout), "0a02c3a91001\n");
+}
+
+#[test]
+fn an_inferred_schema_can_be_saved_and_decodes_the_bytes() {
+    let bench = Bench::new();
+    bench.put("r.json", r#"{"id": 7, "lines": [{"name": "a"}]}"#);
+    bench.put(
+        "r.avsc",
+        &bench.prints("encode r.json --as avro --format schema"),
+    );
+    bench.put(
+        "r.txt",
+        &bench.prints("encode r.json --as avro --format hex"),
+    );
+    let value = bench.prints("decode r.txt --hex --schema r.avsc --format value");
+    assert_eq!(value, "{\"id\": 7, \"lines\": [{\"name\": \"a\"}]}\n");
+}
+
+#[test]
+fn traps_are_shown_but_stay_out_of_piped_bytes() {
+    let bench = Bench::of(&["encode", r#"{"id":9007199254740993}"#]);
+    for options in ["", "--as json"] {
+        says(
+            &bench.prints(options),
+            &["warning: JSON, `id`", "9007199254740992"],
+        );
+    }
+    let output = bench.ends("--as json --format raw", 0);
+    assert_eq!(text(&output.stdout), r#"{"id":9007199254740993}"#);
+    says(&text(&output.stderr), &["2^53"]);
+    assert_eq!(
+        bench.answer(&["--as", "json"]).0["traps"][0]["name"],
+        "integer-precision"
+    );
+}
+
+#[test]
+fn long_and_hostile_text_is_shortened_and_escaped() {
+    let bench = Bench::of(&["encode", "r.json", "--as", "msgpack"]);
+    let name = format!("\u{1b}[2J<&\n{}", "n".repeat(200));
+    bench.put(
+        "r.json",
+        &json!({name: "v".repeat(500), "z": vec![1; 300]}).to_string(),
+    );
+    let dump = bench.prints("--svg r.svg");
+    fits(&dump);
+    says(&dump, &["… 484 more", "more parts; --full shows all"]);
+    roxmltree::Document::parse(&bench.get("r.svg")).unwrap();
+    says(&bench.prints("--full"), &["z[299]"]);
+}
+
+#[test]
+fn json_output_keeps_the_spaces_in_strings() {
+    let value = json!({"a b": "c\\", " ": "\" d"});
+    let bench = Bench::of(&["decode", "r.json"]);
+    bench.put("r.json", &value.to_string());
+    assert_eq!(bench.answer(&[]).0["values"][0], value);
+}
+
+#[test]
+fn a_container_is_read_with_its_own_schema_or_a_later_one() {
+    let bench = Bench::new();
+    let records: Vec<_> = (0..25).map(|id| json!({"id": id})).collect();
+    bench.put("r.json", &json!(records).to_string());
+    let fields =
+        json!([{"name": "id", "type": "long"}, {"name": "n", "type": "int", "default": 5}]);
+    bench.put(
+        "new.avsc",
+        &json!({"type": "record", "name": "Root", "fields": fields}).to_string(),
+    );
+    for compression in ["", "--deflate"] {
+        bench.prints(&format!(
+            "encode r.json --container {compression} --out r.avro --force"
+        ));
+        let dump = bench.prints("decode r.avro");
+        fits(&dump);
+        says(
+            &dump,
+            &["Avro container", "25 records", "Only the first 10"],
+        );
+        let values = bench.prints("decode r.avro --reader-schema new.avsc --format value");
+        assert_eq!(values.lines().nth(24), Some(r#"{"id": 24, "n": 5}"#));
+    }
+    let bytes = fs::read(bench.path("r.avro")).unwrap();
+    fs::write(bench.path("r.avro"), &bytes[..bytes.len() - 3]).unwrap();
+    says(
+        &text(&bench.ends("decode r.avro", 2).stderr),
+        &["r.avro, offset"],
+    );
+}
+
+#[test]
+fn an_older_reader_skips_a_field_from_an_imported_file() {
+    let bench = Bench::new();
+    fs::create_dir(bench.path("lib")).unwrap();
+    bench.put(
+        "lib/b.proto",
+        "syntax = \"proto3\"; message B { int32 n = 1; }",
+    );
+    bench.put("new.proto", "syntax = \"proto3\"; import \"b.proto\"; message A { int32 id = 1; B b = 2; } message C {}");
+    bench.put(
+        "old.proto",
+        "syntax = \"proto3\"; message A { int32 id = 1; }",
+    );
+    let decode = "decode 080112020802 --schema new.proto -I lib";
+    says(
+        &bench.refuses(decode),
+        &["2 types could be meant", "--type"],
+    );
+    says(
+        &bench.prints(&format!("{decode} --type A")),
+        &[r#""b": {"n": 2}"#],
+    );
+    says(
+        &bench.prints(&format!("{decode} --type A --reader-schema old.proto")),
+        &["skipped 4", "$unknown"],
+    );
+}
+
+#[test]
+fn damaged_bytes_are_explained_up_to_the_error() {
+    let bench = Bench::of(&["decode", "--schema", "ddia.proto"]);
+    let output = bench.ends(&[&PROTOBUF[..34], "--svg", "never.svg"], 2);
+    insta::assert_snapshot!("damaged", text(&output.stdout) + &text(&output.stderr));
+    let (dump, status) = bench.answer(&[&PROTOBUF[..34]]);
+    assert_eq!((&dump["error"]["offset"], status), (&json!(13), 2));
+    assert!(bench.files().is_empty());
+}
+
+#[test]
+fn bad_input_is_refused_and_nothing_is_written() {
+    let bench = Bench::new();
+    bench.put("typo.json", "{\n  \"userNme\": \"x\"\n}");
+    bench.put("cut.json", "{\"a\": [1,");
+    bench.put("bad.thrift", "struct A {\n  1: strng name\n}");
+    fs::write(bench.path("latin.proto"), b"// caf\xe9\n").unwrap();
+    File::create(bench.path("large"))
+        .unwrap()
+        .set_len((16 << 20) + 1)
+        .unwrap();
+    let files = bench.files();
+    let commands = [
+        "encode typo.json --schema ddia.proto --as protobuf --out new",
+        "encode typo.json --schema ddia.avsc --svg new",
+        "encode cut.json",
+        "encode missing.json",
+        "encode ddia --schema bad.thrift",
+        "encode ddia --schema latin.proto",
+        "encode ddia --schema ddia.proto --type Persn",
+        "encode ddia --schema ddia.proto --as avro",
+        "encode ddia --schema ddia.proto --schema ddia.proto",
+        "encode ddia --out new",
+        "encode ddia --as json --out cut.json",
+        "encode ddia --as json --container",
+        "encode [1] --as protobuf",
+        "decode large",
+        "decode missing.bin",
+        "decode 0a0g",
+        "decode 00",
+        "decode c1c1",
+        "decode 00 --as avro",
+        "decode 00 --schema ddia.avsc --reader-schema ddia.proto",
+        "decode cut.json --format value",
+    ];
+    let errors = commands.map(|it| format!("$ seedbed {it}\n{}", bench.refuses(it)));
+    // The operating system words its own errors, and output files are named by absolute paths.
+    let folder = fs::canonicalize(bench.path(""))
+        .unwrap()
+        .join("")
+        .display()
+        .to_string();
+    let missing = File::open(bench.path("missing")).unwrap_err().to_string();
+    insta::assert_snapshot!(
+        "errors",
+        errors
+            .join("\n")
+            .replace(&folder, "")
+            .replace(&missing, "not found")
+    );
+    assert_eq!(bench.files(), files);
+}

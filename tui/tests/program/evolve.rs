@@ -1,0 +1,409 @@
+//! End-to-end tests of `seedbed evolve`, on files, folders and git repositories.
+
+use std::fs;
+use std::path::Path;
+use std::process::{Command, Output};
+
+use serde_json::{Value, json};
+
+use crate::bench::{Bench, text};
+use crate::encodings::{as_saved_on_windows, fits};
+use crate::wording::says;
+
+const MANUAL: &str = include_str!("../../../book/src/evolve.md");
+
+fn message(name: &str, fields: &str) -> String {
+    format!("syntax = \"proto3\";\nmessage {name} {{\n  {fields}\n}}\n")
+}
+
+/// Creates three versions. The second adds a field, and the third widens one.
+fn versions() -> Bench {
+    let bench = Bench::of(&["evolve"]);
+    bench.put("v1.proto", &message("Order", "int32 cents = 1;"));
+    bench.put(
+        "v2.proto",
+        &message("Order", "int32 cents = 1;\n  string coupon = 2;"),
+    );
+    bench.put(
+        "v3.proto",
+        &message("Order", "int64 cents = 1;\n  string coupon = 2;"),
+    );
+    bench
+}
+
+/// Writes a project whose order imports its amount, which has the type `cents`.
+fn put_project(bench: &Bench, folder: &str, cents: &str) {
+    fs::create_dir_all(bench.path(&format!("{folder}/common"))).unwrap();
+    let order = message("Order", "Money total = 1;") + "import \"common/money.proto\";\n";
+    bench.put(&format!("{folder}/order.proto"), &order);
+    bench.put(
+        &format!("{folder}/common/money.proto"),
+        &message("Money", &format!("{cents} cents = 1;")),
+    );
+}
+
+/// Runs a shell script in the bench's folder, with `seedbed` on the path and without the user's git
+/// settings.
+fn shell(bench: &Bench, script: &str) -> Output {
+    let program = Path::new(env!("CARGO_BIN_EXE_seedbed")).parent().unwrap();
+    let mut command = Command::new("sh");
+    command
+        .args(["-c", script])
+        .current_dir(bench.path(""))
+        .env_clear();
+    command.env(
+        "PATH",
+        format!("{}:{}", program.display(), std::env::var("PATH").unwrap()),
+    );
+    command
+        .env("GIT_CONFIG_NOSYSTEM", "1")
+        .env("GIT_CEILING_DIRECTORIES", bench.path("").parent().unwrap());
+    for role in ["AUTHOR", "COMMITTER"] {
+        command
+            .env(format!("GIT_{role}_NAME"), "test")
+            .env(format!("GIT_{role}_EMAIL"), "test@example.com");
+    }
+    command.output().unwrap()
+}
+
+/// Runs a script, asserts its exit status, and returns all that it printed.
+#[track_caller]
+fn script(bench: &Bench, script: &str, status: i32) -> String {
+    let output = shell(bench, script);
+    let printed = text(&output.stdout) + &text(&output.stderr);
+    assert_eq!(output.status.code(), Some(status), "{script}\n{printed}");
+    printed
+}
+
+#[test]
+fn the_report_leads_with_the_answer_and_proves_each_finding() {
+    let bench = versions();
+    insta::assert_snapshot!("harmless", bench.prints("v1.proto v2.proto"));
+    let report = text(&bench.ends("v1.proto v2.proto v3.proto", 1).stdout);
+    fits(&report);
+    insta::assert_snapshot!("three_versions", report);
+}
+
+#[test]
+fn the_exit_status_follows_the_requirement() {
+    let bench = versions();
+    for (arguments, status) in [
+        ("v2.proto v3.proto", 1),
+        ("v2.proto v3.proto --require backward", 0),
+        ("v2.proto v3.proto --require forward", 1),
+        ("v3.proto v2.proto --require forward", 0),
+        ("v3.proto v2.proto v2.proto --require backward", 1),
+        ("v1.proto v2.proto --require full,rewrite", 0),
+        ("v1.proto v2.proto --unknown-fields drop", 0),
+        (
+            "v1.proto v2.proto --unknown-fields drop --require rewrite",
+            1,
+        ),
+    ] {
+        for format in ["text", "json", "github"] {
+            bench.ends(&format!("{arguments} --format {format}"), status);
+        }
+    }
+    bench.put("old.json", r#"{"type": "string", "pattern": "^(a|b)*$"}"#);
+    bench.put("new.json", r#"{"type": "string", "pattern": "^[ab]*$"}"#);
+    says(
+        &text(&bench.ends("old.json new.json", 3).stdout),
+        &["It is not known whether"],
+    );
+    bench.put("a.thrift", "struct A { 1: i32 n }");
+    assert_eq!(
+        bench
+            .answer(&["a.thrift", "a.thrift", "--protocol", "compact"])
+            .0["format"],
+        "thrift-compact"
+    );
+}
+
+#[test]
+fn a_closed_pipe_does_not_make_the_check_pass() {
+    let (reader, writer) = std::io::pipe().unwrap();
+    drop(reader);
+    let bench = versions();
+    let status = bench
+        .command("v2.proto v3.proto")
+        .stdout(writer)
+        .status()
+        .unwrap();
+    assert_eq!(status.code(), Some(1));
+}
+
+#[test]
+fn the_json_report_has_the_documented_members_and_its_witness_replays() {
+    fn check_names(value: &Value) {
+        for (name, member) in value.as_object().into_iter().flatten() {
+            assert!(MANUAL.contains(&format!("`{name}`")), "{name}");
+            if !["value", "read", "reread"].contains(&name.as_str()) {
+                check_names(member.get(0).unwrap_or(member));
+            }
+        }
+    }
+    let bench = versions();
+    let (report, _) = bench.answer(&["v2.proto", "v3.proto"]);
+    check_names(&report);
+    let head = ["schema", "backward", "forward", "rewrite", "holds"].map(|it| &report[it]);
+    assert_eq!(json!(head), json!([1, "ok", "lossy", "lossy", false]));
+    let finding = &report["findings"][0];
+    assert_eq!(
+        finding["old"],
+        json!({"file": "v2.proto", "line": 3, "column": 3, "text": "int32 cents = 1;"})
+    );
+    let (witness, old) = (&finding["witness"], bench.path("v2.proto"));
+    let decode = [
+        "decode",
+        witness["written_hex"].as_str().unwrap(),
+        "--schema",
+        old.to_str().unwrap(),
+    ];
+    assert_eq!(Bench::new().answer(&decode).0["values"][0], witness["read"]);
+    assert_ne!(witness["read"], witness["value"]);
+}
+
+#[cfg(unix)]
+#[test]
+fn text_from_a_schema_cannot_begin_a_github_command() {
+    let bench = versions();
+    let name = "a,b:c%\n::stop-commands::x.proto";
+    bench.put(name, &message("Order", "int64 cents = 1;"));
+    let output = text(
+        &bench
+            .ends(&["v1.proto", name, "--format", "github"], 1)
+            .stdout,
+    );
+    insta::assert_snapshot!("github", output);
+    assert!(
+        output.lines().all(|it| it.starts_with("::error ")),
+        "{output}"
+    );
+}
+
+#[test]
+fn hundreds_of_findings_stay_readable() {
+    let bench = Bench::of(&["evolve", "old.proto", "new.proto"]);
+    for (file, ty) in [("old.proto", "int32"), ("new.proto", "int64")] {
+        let messages = (0..300).map(|it| format!("message M{it} {{ {ty} n = 1; }}\n"));
+        bench.put(
+            file,
+            &format!("syntax = \"proto3\";\n{}", messages.collect::<String>()),
+        );
+    }
+    let report = text(&bench.ends("", 1).stdout);
+    fits(&report);
+    says(
+        &report,
+        &[
+            "300 causes",
+            "40. M39.n: forward lossy (new.proto:41)",
+            "260 more causes",
+        ],
+    );
+    assert!(report.lines().count() < 200, "{report}");
+    says(&text(&bench.ends("--full", 1).stdout), &["300. M299.n"]);
+}
+
+#[test]
+fn files_saved_on_windows_give_the_same_report() {
+    let bench = Bench::of(&["evolve"]);
+    for (extension, schema) in [
+        (
+            "proto",
+            "syntax = \"proto3\";\nmessage A {\n  TYPE n = 1; // é\n}\n",
+        ),
+        ("thrift", "struct A {\n  1: TYPE n // é\n}\n"),
+        (
+            "avdl",
+            "protocol P {\n  record A {\n    TYPE n; // é\n  }\n}\n",
+        ),
+    ] {
+        let command = format!("old.{extension} new.{extension}");
+        let new = schema.replace("TYPE", "string");
+        bench.put(
+            &format!("old.{extension}"),
+            &schema.replace("TYPE", "double"),
+        );
+        bench.put(&format!("new.{extension}"), &new);
+        let clean = text(&bench.ends(&command, 1).stdout);
+        for bytes in as_saved_on_windows(&new) {
+            fs::write(bench.path(&format!("new.{extension}")), bytes).unwrap();
+            assert_eq!(text(&bench.ends(&command, 1).stdout), clean);
+        }
+    }
+}
+
+#[test]
+fn each_version_imports_its_own_files() {
+    let bench = Bench::of(&["evolve"]);
+    put_project(&bench, "old", "int32");
+    put_project(&bench, "new", "int64");
+    bench.put("new/package.json", "[]");
+    for arguments in [
+        "old ./new/",
+        "old/order.proto new/order.proto",
+        "old/order.proto new/order.proto -I old -I new",
+    ] {
+        let report = text(&bench.ends(arguments, 1).stdout);
+        says(
+            &report,
+            &["old/common/money.proto:3", "new/common/money.proto:3"],
+        );
+    }
+}
+
+#[test]
+fn bad_input_is_refused() {
+    let bench = versions();
+    bench.put("a.thrift", "struct Order {}");
+    bench.put("typo.proto", &message("Order", "Ordr next = 1;"));
+    bench.put("notes.txt", "");
+    fs::create_dir(bench.path("empty")).unwrap();
+    for (arguments, phrase) in [
+        ("v1.proto", "expected an old version"),
+        ("v1.proto missing.proto", "can't read missing.proto"),
+        ("v1.proto empty", "no .proto"),
+        ("v1.proto notes.txt", "schema language"),
+        ("v1.proto a.thrift", "can't compare v1.proto with a.thrift"),
+        ("v1.proto typo.proto", "typo.proto:3:3: error"),
+        ("v1.proto v2.proto --type Ordr", "did you mean `Order`?"),
+    ] {
+        says(&bench.refuses(arguments), &[phrase]);
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn a_commit_supplies_the_old_files_and_their_imports() {
+    let bench = Bench::new();
+    put_project(&bench, "repo/api", "int32");
+    script(
+        &bench,
+        "cd repo && ln -s api link && git init -qb main && git add . && git commit -qm one && git tag v1",
+        0,
+    );
+    put_project(&bench, "repo/api", "int64");
+    for (folder, paths, place) in [
+        ("repo", "api", "main:api/common/money.proto:3"),
+        ("repo", "link/order.proto", "main:link/common/money.proto:3"),
+        ("repo/api", "", "main:common/money.proto:3"),
+        (
+            "repo/api/common",
+            "../order.proto",
+            "main:../common/money.proto:3",
+        ),
+        (".", "repo/api", "main:repo/api/common/money.proto:3"),
+    ] {
+        says(
+            &script(
+                &bench,
+                &format!("cd {folder} && seedbed evolve {paths} --against main"),
+                1,
+            ),
+            &[place],
+        );
+    }
+    let annotations = script(
+        &bench,
+        "cd repo/api && seedbed evolve --against main --format github",
+        1,
+    );
+    says(
+        &annotations,
+        &["::error file=api/common/money.proto,line=3,"],
+    );
+    script(
+        &bench,
+        "cd repo && git commit -qam two && seedbed evolve api --against HEAD",
+        0,
+    );
+    says(
+        &script(
+            &bench,
+            "cd repo && seedbed evolve api --against v1 --against HEAD",
+            1,
+        ),
+        &["1 v1 ok lossy", "2 HEAD ok ok"],
+    );
+
+    bench.put("repo/api/new.proto", &message("New", ""));
+    says(
+        &script(&bench, "cd repo && seedbed evolve api --against HEAD", 0),
+        &["Added, and not compared: New."],
+    );
+    script(
+        &bench,
+        "git clone -q --depth 1 \"file://$PWD/repo\" shallow && mkdir plain && cp repo/api/new.proto plain",
+        0,
+    );
+    for (command, phrase) in [
+        (
+            "cd repo && seedbed evolve api/new.proto --against main",
+            "api/new.proto does not exist in main",
+        ),
+        (
+            "cd repo && seedbed evolve api --against mian",
+            "git has no commit `mian`",
+        ),
+        (
+            "cd repo && seedbed evolve api --against=--help",
+            "git has no commit `--help`",
+        ),
+        (
+            "cd repo && seedbed evolve api --against 'main\nmain'",
+            "git has no commit",
+        ),
+        (
+            "cd shallow && seedbed evolve api --against HEAD~1",
+            "this clone is shallow",
+        ),
+        (
+            "cd plain && seedbed evolve --against main",
+            "needs a git repository",
+        ),
+    ] {
+        says(&script(&bench, command, 2), &[phrase]);
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn the_manual_s_steps_for_ci_work() {
+    let section = MANUAL
+        .split("\n## ")
+        .find(|it| it.starts_with("Use it as a check in CI"))
+        .unwrap();
+    let blocks = section
+        .split("```sh\n")
+        .skip(1)
+        .map(|it| it.split("```").next().unwrap());
+    // Each comment about an exit status becomes an assertion.
+    let steps = blocks
+        .collect::<String>()
+        .replace("# exit status", "&& s=0 || s=$?; test $s =");
+    assert_eq!(steps.matches("test $s").count(), 3, "{steps}");
+    let bench = Bench::new();
+    script(&bench, &format!("set -e\n{steps}"), 0);
+
+    // The workflow's command runs in a full clone of a branch.
+    let step = section
+        .lines()
+        .find_map(|it| it.strip_prefix("- run: "))
+        .unwrap();
+    script(
+        &bench,
+        "cd shop && git commit -qam Add && git clone -q . ../runner",
+        0,
+    );
+    says(
+        &script(&bench, &format!("cd runner && {step}"), 0),
+        &["::notice"],
+    );
+    let schema = "runner/schemas/order.proto";
+    bench.put(schema, &bench.get(schema).replace("int32", "string"));
+    says(
+        &script(&bench, &format!("cd runner && {step}"), 1),
+        &["::error file=schemas/order.proto,line=3,"],
+    );
+}
