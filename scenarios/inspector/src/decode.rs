@@ -47,6 +47,7 @@ impl Decoder<'_> {
         let bytes = without_byte_order_mark(name, bytes, &formats)?;
         let format = match formats[..] {
             [format] => format,
+            _ if bytes.is_empty() => return Err(Mistake::Plain(format!("{name} is empty"))),
             _ => self.detect(name, &bytes, &formats)?,
         };
         if format == Format::Avro && self.schema().is_none() {

@@ -40,8 +40,10 @@ pub struct Dump {
     pub(crate) notes: Vec<String>,
 }
 
-/// The widths of the table's columns.
-struct Columns {
+/// The table of bytes, and the widths of its columns.
+struct Table<'a> {
+    page: &'a mut Page,
+    bytes: &'a [u8],
     offset: usize,
     field: usize,
     meaning: usize,
@@ -201,42 +203,19 @@ impl Dump {
 
     /// Writes the first parts, or the last ones before an error.
     fn write_table(&self, page: &mut Page) {
-        let hidden = self
-            .annotations
-            .len()
-            .saturating_sub(page.layout.limit(PARTS_MAX));
-        let hidden_before = if self.error.is_some() { hidden } else { 0 };
-        let parts = &self.annotations[hidden_before..][..self.annotations.len() - hidden];
+        let total = self.annotations.len();
+        let shown = total.min(page.layout.limit(PARTS_MAX));
+        let first = self.error.as_ref().map_or(0, |_| total - shown);
+        let parts = &self.annotations[first..first + shown];
         let paths: Vec<_> = parts.iter().map(label).collect();
-        let offset = self.bytes.len().to_string().len().max("offset".len());
-        let room = page.layout.width - offset - HEX_WIDTH - 6;
-        let field_max = FIELD_WIDTH_MAX.max(room / 3).min(room / 2);
-        let field = widest(paths.iter().map(String::as_str)).clamp("field".len(), field_max);
-        let columns = Columns {
-            offset,
-            field,
-            meaning: room - field,
-        };
-        (page
-            .cell(Ink::Grey, "offset", offset)
-            .cell(Ink::Grey, "bytes", HEX_WIDTH))
-        .cell(Ink::Grey, "field", field)
-        .put(Ink::Grey, "meaning")
-        .end();
-        page.omitted(hidden_before, "part");
+        let mut table = Table::new(page, &self.bytes, &paths);
+        table.page.omitted(first, "part");
         for (index, (part, path)) in parts.iter().zip(&paths).enumerate() {
             let is_repeated = index > 0 && paths[index - 1] == *path;
             let path = if is_repeated { "" } else { path };
-            self.write_part(
-                page,
-                &columns,
-                &part.range,
-                role(part.role).2,
-                path,
-                &part.meaning,
-            );
+            table.add(&part.range, role(part.role).2, path, &part.meaning);
         }
-        page.omitted(hidden - hidden_before, "part");
+        table.page.omitted(total - shown - first, "part");
         let end = self.bytes.len();
         let damage = self.error.as_ref().map(|error| match &error.place {
             Place::Input(range) => (error, range.start.min(end)..range.end.min(end)),
@@ -245,56 +224,11 @@ impl Dump {
         let gap = self.explained()..damage.as_ref().map_or(end, |it| it.1.start);
         if !gap.is_empty() {
             let meaning = format!("{} not explained", count(gap.len(), "byte"));
-            self.write_part(page, &columns, &gap, Ink::Grey, "", &meaning);
+            table.add(&gap, Ink::Grey, "", &meaning);
         }
         if let Some((error, range)) = damage {
             let meaning = format!("error: {}", error.message);
-            self.write_part(
-                page,
-                &columns,
-                &range,
-                Ink::Magenta,
-                &error.path.to_string(),
-                &meaning,
-            );
-        }
-    }
-
-    fn write_part(
-        &self,
-        page: &mut Page,
-        columns: &Columns,
-        range: &Range<usize>,
-        ink: Ink,
-        path: &str,
-        meaning: &str,
-    ) {
-        let lines_max = page.layout.limit(LINES_MAX);
-        let chunks = self.bytes[range.clone()].chunks(BYTES_PER_LINE);
-        let mut hex: Vec<_> = chunks.clone().take(lines_max).map(spaced_hex).collect();
-        if chunks.len() > lines_max {
-            hex[lines_max - 1] =
-                format!("… {} more", range.len() - (lines_max - 1) * BYTES_PER_LINE);
-        }
-        let meaning = visible::line(meaning);
-        let mut meanings: Vec<_> = wrap(&meaning, columns.meaning)
-            .into_iter()
-            .map(str::to_owned)
-            .collect();
-        if meanings.len() > lines_max {
-            meanings.truncate(lines_max);
-            meanings[lines_max - 1] =
-                shorten(&format!("{}…", meanings[lines_max - 1]), columns.meaning);
-        }
-        let offset = format!("{:1$}", range.start, columns.offset);
-        let mut first = Some((offset, shorten_start(path, columns.field)));
-        for line in 0..hex.len().max(meanings.len()) {
-            let (offset, path) = first.take().unwrap_or_default();
-            page.cell(Ink::Grey, &offset, columns.offset)
-                .cell(ink, hex.get(line).map_or("", String::as_str), HEX_WIDTH)
-                .cell(Ink::Bold, &path, columns.field)
-                .put(ink, meanings.get(line).map_or("", String::as_str))
-                .end();
+            table.add(&range, Ink::Magenta, &error.path.to_string(), &meaning);
         }
     }
 
@@ -311,6 +245,55 @@ impl Dump {
             }
         }
         page.end();
+    }
+}
+
+impl<'a> Table<'a> {
+    /// Chooses the widths, and writes the headings.
+    fn new(page: &'a mut Page, bytes: &'a [u8], paths: &[String]) -> Self {
+        let offset = bytes.len().to_string().len().max("offset".len());
+        let room = page.layout.width - offset - HEX_WIDTH - 6;
+        let field_max = FIELD_WIDTH_MAX.max(room / 3).min(room / 2);
+        let field = widest(paths.iter().map(String::as_str)).clamp("field".len(), field_max);
+        for (heading, width) in [("offset", offset), ("bytes", HEX_WIDTH), ("field", field)] {
+            page.cell(Ink::Grey, heading, width);
+        }
+        page.put(Ink::Grey, "meaning").end();
+        Self {
+            page,
+            bytes,
+            offset,
+            field,
+            meaning: room - field,
+        }
+    }
+
+    fn add(&mut self, range: &Range<usize>, ink: Ink, path: &str, meaning: &str) {
+        let lines_max = self.page.layout.limit(LINES_MAX);
+        let last = lines_max - 1;
+        let chunks = self.bytes[range.clone()].chunks(BYTES_PER_LINE);
+        let mut hex: Vec<_> = chunks.clone().take(lines_max).map(spaced_hex).collect();
+        if chunks.len() > lines_max {
+            hex[last] = format!("… {} more", range.len() - last * BYTES_PER_LINE);
+        }
+        let meaning = visible::line(meaning);
+        let lines = wrap(&meaning, self.meaning).into_iter();
+        let mut meanings: Vec<_> = lines.map(str::to_owned).collect();
+        if meanings.len() > lines_max {
+            meanings.truncate(lines_max);
+            meanings[last] = shorten(&format!("{}…", meanings[last]), self.meaning);
+        }
+        let offset = format!("{:1$}", range.start, self.offset);
+        let mut first = Some((offset, shorten_start(path, self.field)));
+        for line in 0..hex.len().max(meanings.len()) {
+            let (offset, path) = first.take().unwrap_or_default();
+            self.page
+                .cell(Ink::Grey, &offset, self.offset)
+                .cell(ink, hex.get(line).map_or("", String::as_str), HEX_WIDTH)
+                .cell(Ink::Bold, &path, self.field)
+                .put(ink, meanings.get(line).map_or("", String::as_str))
+                .end();
+        }
     }
 }
 

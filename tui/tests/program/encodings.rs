@@ -254,6 +254,7 @@ fn bad_input_is_refused_and_nothing_is_written() {
         "encode ddia --as json --container",
         "encode [1] --as protobuf",
         "decode large",
+        "decode -",
         "decode missing.bin",
         "decode 0a0g",
         "decode 00",

@@ -347,7 +347,7 @@ fn a_commit_supplies_the_old_files_and_their_imports() {
             "git has no commit `mian`",
         ),
         (
-            "cd repo && seedbed evolve api --against=--help",
+            "cd repo && seedbed evolve api --against --help",
             "git has no commit `--help`",
         ),
         (
@@ -369,7 +369,7 @@ fn a_commit_supplies_the_old_files_and_their_imports() {
 
 #[cfg(unix)]
 #[test]
-fn the_manual_s_steps_for_ci_work() {
+fn the_steps_for_ci_in_the_manual_work() {
     let section = MANUAL
         .split("\n## ")
         .find(|it| it.starts_with("Use it as a check in CI"))

@@ -15,6 +15,7 @@ mod text;
 use std::cell::OnceCell;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use seedbed_encoding::evolve::{self, Direction, Finding, Harm, Options, Report, Verdict, Witness};
 use seedbed_encoding::schema::Location;
@@ -86,26 +87,12 @@ impl Version {
         });
         let span = &location.span;
         let line = starts.partition_point(|&it| it <= span.start);
-        let before = file
-            .text
-            .get(starts[line - 1]..span.start)
-            .unwrap_or_default();
-        // A declaration that begins far into its line is shown without the text before it.
-        let from = if before.trim_start().len() < 30 {
-            starts[line - 1]
-        } else {
-            span.start
-        };
-        let to = span
-            .end
-            .max(starts.get(line).copied().unwrap_or(file.text.len()));
-        let words = file
-            .text
-            .get(from..to)
-            .unwrap_or_default()
-            .chars()
-            .take(1_000);
-        let words: String = words.collect();
+        let text = |range: Range<usize>| file.text.get(range).unwrap_or_default();
+        let before = text(starts[line - 1]..span.start);
+        // Other declarations may precede this one on its line.
+        let from = starts[line - 1] + before.rfind(['{', '}', ';']).map_or(0, |it| it + 1);
+        let to = starts.get(line).map_or(file.text.len(), |&it| it);
+        let words: String = text(from..to.max(span.end)).chars().take(1_000).collect();
         let excerpt = words.split_whitespace().collect::<Vec<_>>().join(" ");
         Source {
             path: &file.path,
@@ -212,7 +199,7 @@ impl Evolution {
             Direction::Rewrite => "safe for rewrites",
         });
         let conjunction = if self.holds() == Some(false) {
-            " or "
+            ", and not "
         } else {
             " and "
         };

@@ -12,6 +12,8 @@ const DETAILED_MAX: usize = 10;
 const LISTED_MAX: usize = 30;
 /// The number of columns after which a witness's value is shortened by default.
 const VALUE_WIDTH_MAX: usize = 240;
+/// The room that a declaration needs to stay on the line of its file name.
+const EXCERPT_WIDTH_MIN: usize = 40;
 const VERDICT_WIDTH: usize = "unknown".len();
 
 impl Evolution {
@@ -150,18 +152,21 @@ impl Evolution {
             let source = version.source(location);
             let place = version.place(&source);
             let room = page.layout.width - label.len();
+            let mut left = room.saturating_sub(widest([&*place]) + 2);
             page.put(Ink::Grey, label).put(Ink::Blue, &place);
-            if widest([&*place]) + 2 + widest([&*source.excerpt]) > room {
+            if left < source.excerpt.len().min(EXCERPT_WIDTH_MIN) {
                 page.end().put(Ink::Plain, "      ");
+                left = room;
             }
-            page.put(Ink::Plain, "  ")
-                .put(Ink::Plain, &shorten(&source.excerpt, room))
-                .end();
+            let excerpt = format!("  {}", shorten(&source.excerpt, left));
+            page.put(Ink::Plain, &excerpt).end();
         }
-        let reads_forward = cause
-            .findings
-            .iter()
-            .any(|it| it.direction == Direction::Forward);
+        // A rewrite begins with a forward read, so its witness would mostly repeat that one.
+        let mut findings = cause.findings.clone();
+        let reads_forward = findings.iter().any(|it| it.direction == Direction::Forward);
+        if reads_forward && first.direction != Direction::Rewrite && !page.layout.is_full {
+            findings.retain(|it| it.direction != Direction::Rewrite);
+        }
         let mut said = Vec::new();
         let mut say = |page: &mut Page, label, text: &str| {
             if !said.iter().any(|it| it == text) {
@@ -169,31 +174,22 @@ impl Evolution {
                 said.push(text.to_owned());
             }
         };
-        for (index, finding) in cause.findings.iter().enumerate() {
-            // A rewrite begins with a forward read, so its witness would mostly repeat that one.
-            if finding.direction == Direction::Rewrite
-                && reads_forward
-                && index > 0
-                && !page.layout.is_full
-            {
-                continue;
-            }
+        for finding in &findings {
             say(page, "   ", &finding.explanation);
             let witness = finding.witness.iter();
             let mut direction = finding.direction.name();
             for (step, value) in witness.flat_map(|it| steps(finding.direction, it)) {
                 let label = format!("     {:10}{step:12}", std::mem::take(&mut direction));
-                page.paragraph(
-                    Ink::Grey,
-                    &label,
-                    &shorten(&value, page.layout.limit(VALUE_WIDTH_MAX)),
-                );
+                let value = shorten(&value, page.layout.limit(VALUE_WIDTH_MAX));
+                page.paragraph(Ink::Grey, &label, &value);
             }
         }
-        for assumption in cause.findings.iter().filter_map(|it| it.assumes) {
+        for assumption in findings.iter().filter_map(|it| it.assumes) {
             say(page, "   assumes: ", assumption);
         }
-        say(page, "   fix: ", &first.fix);
+        for finding in &findings {
+            say(page, "   fix: ", &finding.fix);
+        }
     }
 }
 

@@ -98,7 +98,7 @@ pub(super) struct Evolve {
     #[arg(value_name = "PATH", required_unless_present = "against")]
     pub(super) paths: Vec<String>,
     /// Compare the working tree with this git commit, branch or tag; repeat it for several
-    #[arg(long, value_name = "GIT-REF")]
+    #[arg(long, value_name = "GIT-REF", allow_hyphen_values = true)]
     pub(super) against: Vec<String>,
     #[command(flatten)]
     pub(super) lookup: Lookup,

@@ -2,7 +2,7 @@
 
 use std::cell::RefCell;
 use std::fs::{self, File};
-use std::io::{self, ErrorKind, IsTerminal, Read};
+use std::io::{self, IsTerminal, Read};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
@@ -152,18 +152,8 @@ impl Store {
         let (whole, name) = (self.folder.join(path), self.name(path));
         let bytes = match self.in_commit(&whole) {
             Some((commit, inside)) => commit.read(&inside)?,
-            None => match File::open(&whole) {
-                Err(error)
-                    if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) =>
-                {
-                    None
-                }
-                _ if whole.is_dir() => None,
-                file => Some(read_limited(
-                    &mut file.with_context(|| format!("can't read {name}"))?,
-                    &name,
-                )?),
-            },
+            None if whole.is_file() => Some(read_file(&whole, &name)?),
+            None => None,
         };
         let text = bytes.map(|bytes| decode_text(&name, &bytes)).transpose();
         Ok(text.map_err(Mistake::Located)?)
@@ -209,9 +199,13 @@ pub(super) fn read_input(path: &str, console: &Console) -> anyhow::Result<(Strin
             read_limited(&mut io::stdin().lock(), name)?,
         ));
     }
-    let file = File::open(console.resolve(Path::new(path)));
-    let mut file = file.with_context(|| format!("can't read {path}"))?;
-    Ok((path.to_owned(), read_limited(&mut file, path)?))
+    let bytes = read_file(&console.resolve(Path::new(path)), path)?;
+    Ok((path.to_owned(), bytes))
+}
+
+fn read_file(path: &Path, name: &str) -> anyhow::Result<Vec<u8>> {
+    let mut file = File::open(path).with_context(|| format!("can't read {name}"))?;
+    read_limited(&mut file, name)
 }
 
 fn read_limited(source: &mut dyn Read, name: &str) -> anyhow::Result<Vec<u8>> {
