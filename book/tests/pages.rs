@@ -145,7 +145,7 @@ fn every_directive_of_the_book_can_be_expanded() {
 }
 
 #[test]
-fn every_page_of_the_course_has_a_lab_or_runs_queries() {
+fn every_page_of_the_course_has_a_lab_or_runs_commands() {
     let summary = fs::read_to_string(source().join("SUMMARY.md")).expect("a summary");
     let course = summary
         .split("\n# ")
@@ -156,9 +156,11 @@ fn every_page_of_the_course_has_a_lab_or_runs_queries() {
         .filter(|page| *page != "exercises.md")
     {
         let text = fs::read_to_string(source().join(page)).expect("a page");
-        // The database is not part of the browser's lab.
+        // The database and the codecs are not part of the browser's lab.
         let directive = if page.starts_with("tables/") {
             "query"
+        } else if page.starts_with("encodings/") {
+            "encoding"
         } else {
             "lab"
         };

@@ -3,6 +3,7 @@
 mod decode;
 mod dump;
 mod encode;
+pub mod exercises;
 mod json;
 mod mistake;
 mod page;

@@ -230,6 +230,32 @@ fn a_folder_with_earlier_work_gains_an_sql_exercise() {
     assert!(csv.contains(",51,covering-index,sql,missing,"), "{csv}");
 }
 
+#[test]
+fn the_exercises_about_encodings_follow_those_about_sql() {
+    let bench = bench();
+    let list = bench.prints("list");
+    let list = list.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(list.contains("59 encode write-csv") && list.contains("66 schema two-steps"));
+    assert!(bench.prints("start 66").contains("v3.avsc"));
+    assert!(bench.prints("hint 66").contains("Hint 1 of 2"));
+    assert!(bench.refuses("lab 66").contains("course check 66"));
+    let output = text(&bench.ends("check 66", 1).stdout);
+    assert!(
+        output.contains("not fully compatible with v3.avsc"),
+        "{output}"
+    );
+
+    let path = bench.path("seedbed-course/66-two-steps/answer.avsc");
+    fs::write(&path, "{\n  \"type\": }").expect("a file");
+    let told = bench.refuses("check 66");
+    assert!(told.contains("answer.avsc:2:11"), "{told}");
+    let solution = bench.prints("solution 66");
+    fs::write(&path, solution.split("\n\n").nth(1).expect("a schema")).expect("a file");
+    bench.prints("check 66");
+    let csv = bench.prints("grade seedbed-course --exercises 66");
+    assert!(csv.contains(",66,two-steps,schema,passed,"), "{csv}");
+}
+
 fn rows(gradebook: &str) -> Vec<Value> {
     let gradebook: Value = serde_json::from_str(gradebook).expect("JSON");
     let learners = gradebook["learners"].as_array().expect("learners");

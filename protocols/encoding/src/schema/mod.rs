@@ -162,7 +162,7 @@ pub enum Kind {
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct RecordType {
-    /// The fields, in the order of their declaration.
+    /// The fields, in the order of their declaration, or in Thrift in the order of their ids.
     pub fields: Vec<Field>,
     /// The names of the groups in which at most one field is set. A Thrift union has one.
     pub oneofs: Vec<String>,

@@ -1,8 +1,9 @@
-//! One numbered list of the exercises about scenarios and those about SQL. They are in separate
-//! crates so that the browser's lab does not link the database.
+//! One numbered list of the exercises about scenarios, SQL and encodings. They are in separate
+//! crates so that the browser's lab links neither the database nor the codecs.
 
 use std::sync::LazyLock;
 
+use seedbed_inspector::exercises as encoding;
 use seedbed_scenarios::course::{self, Answer, Grade, Kind, RunCount, Status};
 use seedbed_workbench::exercises::{self as sql, wrapped};
 use seedbed_workbench::near::{nearest, quoted};
@@ -15,11 +16,12 @@ pub(super) static EXERCISES: LazyLock<Vec<Exercise>> = LazyLock::new(|| {
     let (earlier, later) = course::EXERCISES.split_at(SQL_POSITION);
     let sources = (earlier.iter().map(Source::Scenario))
         .chain(sql::CATALOG.iter().map(Source::Sql))
+        .chain(encoding::CATALOG.iter().map(Source::Encoding))
         .chain(later.iter().map(Source::Scenario));
     (1..).zip(sources).map(Exercise::new).collect()
 });
 
-/// An exercise of either crate.
+/// An exercise of any of the crates.
 #[derive(Debug)]
 pub(super) struct Exercise {
     pub(super) number: usize,
@@ -37,6 +39,7 @@ pub(super) struct Exercise {
 pub(super) enum Source {
     Scenario(&'static course::Exercise),
     Sql(&'static sql::Exercise),
+    Encoding(&'static encoding::Exercise),
 }
 
 /// Finds an exercise by its number, its slug or the name of its folder.
@@ -66,6 +69,7 @@ pub fn markdown(topic: &str) -> Option<String> {
         let summary = match it.source {
             Source::Scenario(source) => source.summary(),
             Source::Sql(source) => source.summary.to_owned(),
+            Source::Encoding(source) => source.summary.to_owned(),
         };
         text += &format!(
             "- **Exercise {}: {}** (*{}*). {summary}\n",
@@ -98,6 +102,15 @@ impl Exercise {
                 answer_file: sql::ANSWER_FILE,
                 source,
             },
+            Source::Encoding(it) => Self {
+                number,
+                slug: it.slug,
+                topic: it.topic,
+                title: it.title,
+                kind: it.kind(),
+                answer_file: it.answer_file,
+                source,
+            },
         }
     }
 
@@ -110,6 +123,7 @@ impl Exercise {
         match self.source {
             Source::Scenario(it) => it.instructions(),
             Source::Sql(it) => it.instructions(),
+            Source::Encoding(it) => it.instructions(),
         }
     }
 
@@ -118,6 +132,7 @@ impl Exercise {
         match self.source {
             Source::Scenario(it) => it.files(),
             Source::Sql(it) => it.files(),
+            Source::Encoding(it) => it.files(),
         }
     }
 
@@ -125,6 +140,7 @@ impl Exercise {
         match self.source {
             Source::Scenario(it) => it.hints(),
             Source::Sql(it) => it.hints.iter().copied().map(wrapped).collect(),
+            Source::Encoding(it) => it.hints.iter().copied().map(wrapped).collect(),
         }
     }
 
@@ -143,6 +159,7 @@ impl Exercise {
                 (action, it.solution, it.explanation.to_owned())
             }
             Source::Sql(it) => (write, it.solution, wrapped(it.explanation) + "\n"),
+            Source::Encoding(it) => (write, it.solution, wrapped(it.explanation) + "\n"),
         };
         format!(
             "{action} {}:\n\n{solution}\n{explanation}",
@@ -163,19 +180,38 @@ impl Exercise {
     /// # Panics
     /// Panics if this is a build exercise.
     pub(super) fn grade(&self, answer: Answer<'_>, progress: &dyn Fn(RunCount)) -> Grade {
-        let grade = match self.source {
-            Source::Scenario(it) => return it.grade(answer, progress).expect("no Rust code"),
-            Source::Sql(it) => it.grade(answer.file, answer.text),
-        };
-        let status = match grade.status {
-            sql::Status::Passed => Status::Passed,
-            sql::Status::Invalid => Status::Invalid,
-            sql::Status::OverLimit => Status::OverLimit,
-            _ => Status::Failed,
-        };
-        Grade {
-            story: grade.details,
-            ..Grade::new(status, grade.reason)
+        match self.source {
+            Source::Scenario(it) => it.grade(answer, progress).expect("no Rust code"),
+            Source::Sql(it) => from_sql(it.grade(answer.file, answer.text)),
+            Source::Encoding(it) => (it.grade(answer.file, answer.text)).map_or_else(
+                |mistake| Grade::invalid(&mistake.to_string()),
+                from_encoding,
+            ),
         }
+    }
+}
+
+fn from_sql(grade: sql::Grade) -> Grade {
+    let status = match grade.status {
+        sql::Status::Passed => Status::Passed,
+        sql::Status::Invalid => Status::Invalid,
+        sql::Status::OverLimit => Status::OverLimit,
+        _ => Status::Failed,
+    };
+    Grade {
+        story: grade.details,
+        ..Grade::new(status, grade.reason)
+    }
+}
+
+fn from_encoding(grade: encoding::Grade) -> Grade {
+    let status = if grade.passed {
+        Status::Passed
+    } else {
+        Status::Failed
+    };
+    Grade {
+        story: grade.details,
+        ..Grade::new(status, grade.reason)
     }
 }

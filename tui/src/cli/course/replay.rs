@@ -123,6 +123,10 @@ fn scenario_exercise(folder: &Folder, run: &Run) -> anyhow::Result<&'static cour
             "an SQL exercise has no scenario; to see its plans, run `{}`",
             explain_command(folder, run.exercise, source)
         ),
+        Source::Encoding(_) => bail!(
+            "an exercise about encodings has no scenario; run `{}`",
+            folder.command("check", run.exercise)
+        ),
     }
 }
 
