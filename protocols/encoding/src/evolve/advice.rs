@@ -3,7 +3,7 @@
 use super::Direction;
 use crate::schema::{Definition, Field, Language, Location, Symbol, Typed};
 
-/// The change behind a doubt. [`Context::describe`] gives each its stable name.
+/// The change behind a doubt. [`Context::templates`] gives each its stable name.
 #[derive(Clone, Copy)]
 pub(super) enum Cause<'a> {
     /// The reader needs a field that the writer does not have.
@@ -24,8 +24,8 @@ pub(super) enum Cause<'a> {
     OneofChanged(&'a str),
     /// A record that is a key lost a field, or a field's default changed.
     KeyChanged,
-    /// The reader's union has no branch for one of the writer's.
-    BranchMissing(Typed<'a>),
+    /// The reader's union has no branch for the writer's type with this name.
+    BranchMissing(&'a str),
     /// The writer's definition and the reader's have different names in Avro.
     TypeRenamed([&'a Definition; 2]),
     /// The reader's enum lacks one of the writer's symbols.
@@ -70,7 +70,20 @@ impl Cause<'_> {
 impl Context<'_> {
     /// Returns the kind, the explanation and the fix.
     pub(super) fn describe(&self, cause: Cause<'_>) -> (&'static str, String, String) {
-        let (kind, explanation, fix) = self.templates(cause);
+        let [kind, explanation, fix] = self.templates(cause);
+        let number;
+        let details = match cause {
+            Cause::TypeChanged(text) | Cause::OneofChanged(text) | Cause::BranchMissing(text) => {
+                [text, ""]
+            }
+            Cause::TypeRenamed(pair) => self.direction.orient(pair).map(|it| &*it.name),
+            Cause::SymbolMissing(symbol, owner) => [&*symbol.name, &owner.name],
+            Cause::SymbolRenumbered(symbol, _) => {
+                number = symbol.number.to_string();
+                [&*symbol.name, &number]
+            }
+            _ => ["", ""],
+        };
         let [writer, reader] = self.direction.orient(["old code", "new code"]);
         let [old_name, new_name] =
             [0, 1].map(|side| match self.fields[side].or(self.fields[1 - side]) {
@@ -88,6 +101,8 @@ impl Context<'_> {
             _ => "a new name and a new number",
         };
         let words = [
+            ("{0}", details[0]),
+            ("{1}", details[1]),
             ("{writer}", writer),
             ("{reader}", reader),
             ("{old}", &old_name),
@@ -100,155 +115,143 @@ impl Context<'_> {
         ];
         let fill =
             |text| (words.iter()).fold(text, |text: String, (hole, word)| text.replace(hole, word));
-        (kind, fill(explanation), fill(fix))
+        (kind, fill(explanation.into()), fill(fix.into()))
     }
 
-    /// Returns the kind, and two texts with holes for the names, types and numbers of the fields.
-    fn templates(&self, cause: Cause<'_>) -> (&'static str, String, String) {
+    /// Returns the kind, and the explanation and the fix with holes for [`Self::describe`] to fill.
+    fn templates(&self, cause: Cause<'_>) -> [&'static str; 3] {
         const ADD_FIELD: &str =
             "Keep {old} as {old type}, and add a field with {replacement} for {new type}.";
-        let language = self.types[0].schema.language;
+        let is_avro = self.types[0].schema.language == Language::Avro;
         let is_backward = self.direction == Direction::Backward;
-        let is_reused = matches!(self.fields, [Some(old), Some(new)] if old.name != new.name && old.number.is_some());
-        let (kind, explanation, fix): (_, &str, &str) = match cause {
-            Cause::TypeChanged(effect) if is_reused => (
+        let is_renamed = matches!(self.fields, [Some(old), Some(new)] if old.name != new.name);
+        let is_reused = is_renamed && !is_avro;
+        let by_direction = |backward, other| if is_backward { backward } else { other };
+        match cause {
+            Cause::TypeChanged(_) if is_reused => [
                 "number-reused",
-                &format!(
-                    "The number {{old number}} passed from {{old}} ({{old type}}) to {{new}} ({{new type}}). {effect}"
-                ),
+                "The number {old number} passed from {old} ({old type}) to {new} ({new type}). {0}",
                 "Give {new} a number that was never used, and leave {old number} unused.",
-            ),
-            Cause::TypeChanged(effect) => (
+            ],
+            Cause::TypeChanged(_) => [
                 "type-changed",
-                &format!("The type of {{new}} changed from {{old type}} to {{new type}}. {effect}"),
+                "The type of {new} changed from {old type} to {new type}. {0}",
                 ADD_FIELD,
-            ),
-            Cause::FieldMissing => match (language, is_backward) {
-                (Language::Avro, true) => (
-                    "field-missing",
-                    "{new} was added without a default, so new code cannot read old data.",
-                    "Give {new} a default. If the field was renamed, give it its old name as an alias.",
-                ),
-                (Language::Avro, false) => (
-                    "field-missing",
-                    "{old} was removed, but old code has no default for it.",
-                    "Keep {old} and give it a default. Remove it once all code has that default.",
-                ),
-                (_, true) => (
-                    "field-missing",
-                    "{new} was added as a required field, which old data does not have.",
-                    "Make {new} optional.",
-                ),
-                (_, false) => (
-                    "field-missing",
-                    "{old} was removed, but old code requires it.",
-                    "Keep {old} as a required field until no old code is left.",
-                ),
-            },
-            Cause::RequiredChanged if is_backward => (
+            ],
+            Cause::FieldMissing if is_avro && is_backward => [
+                "field-missing",
+                "{new} was added without a default, so new code cannot read old data.",
+                "Give {new} a default. If it was renamed, give it its old name as an alias.",
+            ],
+            Cause::FieldMissing if is_avro => [
+                "field-missing",
+                "{old} was removed, but old code has no default for it.",
+                "Keep {old} and give it a default. Remove it once all code has that default.",
+            ],
+            Cause::FieldMissing if is_backward => [
+                "field-missing",
+                "{new} was added as a required field, which old data does not have.",
+                "Make {new} optional.",
+            ],
+            Cause::FieldMissing => [
+                "field-missing",
+                "{old} was removed, but old code requires it.",
+                "Keep {old} as a required field until no old code is left.",
+            ],
+            Cause::RequiredChanged if is_backward => [
                 "required-changed",
                 "{new} became required, but old code can leave it unset.",
                 "Keep {new} optional, and check it in the application.",
-            ),
-            Cause::RequiredChanged => (
+            ],
+            Cause::RequiredChanged => [
                 "required-changed",
                 "{new} can be unset, but old code still requires it.",
                 "Keep {new} required until no old code is left.",
-            ),
-            Cause::FieldDropped => (
+            ],
+            Cause::FieldDropped => [
                 "field-dropped",
-                "Old code does not know {new}, so it drops the field when it writes the record back.",
-                match language {
-                    Language::Protobuf => {
-                        "Make old code keep unknown fields, or upgrade it before any code sets {new}."
-                    }
-                    _ => "Upgrade all code that writes records back before any code sets {new}.",
-                },
-            ),
-            Cause::FieldRenamed => (
+                "Old code does not know {new}, so it drops the field when it writes a record back.",
+                "Upgrade all code that writes records back before any code sets {new}, or make \
+                 old code keep unknown fields.",
+            ],
+            Cause::FieldRenamed => [
                 "field-renamed",
-                "{old} was renamed to {new}. Only a reader's aliases count, so {reader} does not find the field.",
-                "Keep the name {old}, and give it the alias {new}. Swap the two once all code has both.",
-            ),
-            Cause::FieldRenumbered => (
+                "{old} was renamed to {new}. Only a reader's aliases count, so {reader} does not \
+                 find the field.",
+                by_direction(
+                    "Give {new} the alias {old}.",
+                    "Keep the name {old}, and give it the alias {new}. Swap the two once all code \
+                     has both.",
+                ),
+            ],
+            Cause::FieldRenumbered => [
                 "field-renumbered",
-                "The number of {new} changed from {old number} to {new number}. The bytes hold numbers and not names, so {reader} does not find the value.",
+                "The number of {new} changed from {old number} to {new number}. The bytes hold \
+                 numbers and not names, so {reader} does not find the value.",
                 "Keep the number {old number} for {new}.",
-            ),
-            Cause::RepeatedChanged => (
+            ],
+            Cause::RepeatedChanged => [
                 "repeated-changed",
-                "{new} changed from {old type} to {new type}. A single field keeps only the last of several values, merges several messages, and skips packed numbers.",
+                "The type of {new} changed from {old type} to {new type}. A field that is not \
+                 repeated keeps the last of several values, merges several messages, and skips \
+                 packed numbers.",
                 ADD_FIELD,
-            ),
-            Cause::PresenceChanged => (
+            ],
+            Cause::PresenceChanged => [
                 "presence-changed",
-                "Old code cannot tell an empty or zero {new} from an unset one, so it does not write that value back.",
-                "Keep {new} as it was, or let new code treat an unset {new} like an empty or zero one.",
-            ),
-            Cause::DefaultChanged => (
+                "Old code cannot tell an empty or zero {new} from an unset one, so it does not \
+                 write that value back.",
+                "Keep {new} as it was, or let new code treat it as empty or zero if it is unset.",
+            ],
+            Cause::DefaultChanged => [
                 "default-changed",
-                "The default of {new} changed, so the versions see different values if the field is unset.",
+                "The default of {new} changed, so the versions disagree when the field is unset.",
                 "Keep the old default of {new}, and set the new value in the application.",
-            ),
-            Cause::OneofChanged(name) => (
+            ],
+            Cause::OneofChanged(_) => [
                 "oneof-changed",
-                &format!(
-                    "{{new}} is in the oneof `{name}` only for {{reader}}, which keeps just the last of the members that {{writer}} sets."
-                ),
+                "{new} is in the oneof `{0}` only for {reader}, which keeps just the last of the \
+                 members that {writer} sets.",
                 "Keep {new} where it was. A oneof can safely gain only fields with new numbers.",
-            ),
-            Cause::KeyChanged => (
+            ],
+            Cause::KeyChanged => [
                 "key-changed",
-                "{new} changed in a record that is a key, so keys that differ for {writer} may be equal for {reader}.",
-                "Keep the fields of a record that is the key of a map or the item of a set.",
-            ),
-            Cause::BranchMissing(branch) => (
+                "{new} is part of a key, so keys that differ for {writer} may be equal for \
+                 {reader}.",
+                "Do not change a record that is the key of a map or the item of a set.",
+            ],
+            Cause::BranchMissing(_) => [
                 "branch-missing",
-                &format!(
-                    "The type of {{new}} changed from {{old type}} to {{new type}}, so {{reader}} has no branch for `{}`.",
-                    branch.schema.type_name(branch.ty)
+                "The type of {new} changed from {old type} to {new type}, so {reader} has no \
+                 branch for `{0}`.",
+                by_direction(
+                    "Keep the branch `{0}` in {new}.",
+                    "Upgrade all readers before any code writes `{0}` in {new}.",
                 ),
-                if is_backward {
-                    "Keep every branch of {old type} in {new}."
-                } else {
-                    "Upgrade all readers before any code writes the new branch."
-                },
-            ),
-            Cause::TypeRenamed(definitions) => {
-                let [old, new] = self.direction.orient(definitions).map(|it| &it.name);
-                (
-                    "type-renamed",
-                    &format!(
-                        "`{old}` was replaced by `{new}`. Avro matches types by name, and {{reader}} has no alias for the other one."
-                    ),
-                    &if is_backward {
-                        format!("Give `{new}` the alias `{old}`, or keep the old name.")
-                    } else {
-                        format!(
-                            "Keep the name `{old}`, and give it the alias `{new}`. Swap the two once all code has both."
-                        )
-                    },
-                )
-            }
-            Cause::SymbolMissing(Symbol { name, .. }, Definition { name: owner, .. }) => (
+            ],
+            Cause::TypeRenamed(_) => [
+                "type-renamed",
+                "`{0}` was replaced by `{1}`. Avro matches types by name, and {reader} has no \
+                 alias for the other one.",
+                by_direction(
+                    "Give `{1}` the alias `{0}`, or keep the old name.",
+                    "Keep the name `{0}`, and give it the alias `{1}`. Swap the two once all code \
+                     has both.",
+                ),
+            ],
+            Cause::SymbolMissing(..) => [
                 "symbol-missing",
-                &format!(
-                    "The enum `{owner}` of {{reader}} has no symbol `{name}`, which {{writer}} can write."
+                "The enum `{1}` of {reader} has no symbol `{0}`, which {writer} can write.",
+                by_direction(
+                    "Keep the symbol `{0}`.",
+                    "Upgrade all readers before any code writes `{0}`.",
                 ),
-                &if is_backward {
-                    format!("Keep the symbol `{name}`.")
-                } else {
-                    format!("Upgrade all readers before any code writes `{name}`.")
-                },
-            ),
-            Cause::SymbolRenumbered(Symbol { name, number, .. }, _) => (
+            ],
+            Cause::SymbolRenumbered(..) => [
                 "symbol-renumbered",
-                &format!(
-                    "The number {number} stands for `{name}` in {{writer}}, but not in {{reader}}."
-                ),
+                "The number {1} stands for `{0}` in {writer}, but not in {reader}.",
                 "Keep the number of every existing symbol, and give new symbols unused numbers.",
-            ),
-        };
-        (kind, explanation.to_owned(), fix.to_owned())
+            ],
+        }
     }
 }

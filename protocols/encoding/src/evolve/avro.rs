@@ -128,6 +128,7 @@ fn resolve<'t>(
 /// Raises the doubt for a branch that the reader has no type for.
 fn unresolved(walk: &mut Walk<'_>, site: &Site<'_>, branch: &Type, pair: [&Type; 2]) {
     let mut site = site.clone();
+    let name = walk.writer.type_name(branch);
     let cause = match renamed(walk, pair) {
         Some(definitions) if *branch != Type::Null => {
             if matches!(definitions[0].kind, Kind::Record(_)) {
@@ -135,7 +136,7 @@ fn unresolved(walk: &mut Walk<'_>, site: &Site<'_>, branch: &Type, pair: [&Type;
             }
             Cause::TypeRenamed(definitions)
         }
-        _ if branches(pair[0]).len() > 1 => Cause::BranchMissing(walk.typed([branch; 2])[0]),
+        _ if branches(pair[0]).len() > 1 => Cause::BranchMissing(&name),
         _ => Cause::TypeChanged("Avro has no rule that converts the value for {reader}."),
     };
     walk.doubt(&site, cause, Risk::Failure, walk.samples(branch));
@@ -182,7 +183,7 @@ fn matched(walk: &mut Walk<'_>, site: &Site<'_>, pair: [&Type; 2]) {
     }
 }
 
-/// Returns the named types inside two types, if each has one and only their names differ in kind.
+/// Returns the named types inside two types, if each has one and they differ in name only.
 fn renamed<'a>(walk: &Walk<'a>, pair: [&Type; 2]) -> Option<[&'a Definition; 2]> {
     let [from, to] = [(walk.writer, pair[0]), (walk.reader, pair[1])].map(|(schema, ty)| {
         let mut definitions = Vec::new();

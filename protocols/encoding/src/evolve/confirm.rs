@@ -31,12 +31,12 @@ pub(super) fn settle(mut walk: Walk<'_>, findings: &mut Vec<Finding>) -> Verdict
             ..doubt.finding
         };
         match causes.get_mut(position) {
-            Some(cause)
-                if finding.witness.is_some() || (known, cause.1) < (Verdict::Ok, possible) =>
-            {
-                *cause = (finding, cause.1.max(possible));
+            Some((best, bound)) => {
+                if finding.witness.is_some() || (known == Verdict::Ok && possible > *bound) {
+                    *best = finding;
+                }
+                *bound = possible.max(*bound);
             }
-            Some(cause) => cause.1 = cause.1.max(possible),
             None => causes.push((finding, possible)),
         }
     }
@@ -78,7 +78,7 @@ struct Prover<'a> {
 }
 
 impl Prover<'_> {
-    /// Looks for a witness of harm that is worse than `known`. Also returns the worst possible harm.
+    /// Looks for a witness of harm worse than `known`. Also returns the worst possible harm.
     fn search(&mut self, doubt: &Doubt, mut known: Verdict) -> (Option<Witness>, Verdict) {
         let mut possible = doubt.finding.verdict;
         let mut best = None;

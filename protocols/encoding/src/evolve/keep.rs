@@ -8,6 +8,9 @@ use super::{Direction, UnknownFields, Versions, samples};
 use crate::avro::resolution::field_sources;
 use crate::schema::{Field, Kind, Language, Presence, Schema, Type, Typed};
 
+pub(super) const ASSUMPTION: &str = "Old code keeps unknown fields, which Apache's libraries for \
+    Thrift and Avro do not do by themselves.";
+
 /// Returns the old schema with the new version's fields, if a rewrite needs that.
 pub(super) fn extend_old(versions: Versions<'_>, roots: &[Pair<'_>]) -> Option<Schema> {
     let Versions { old, new, .. } = versions;

@@ -1,12 +1,12 @@
 //! The effects of a schema change, with proof.
 //!
-//! [`compare`] gives a [`Verdict`] for each [`Direction`] in which data can cross between an old and
-//! a new version. It walks over the pairs of types that meet when one version reads the other's
-//! bytes. The rules of the language either prove a pair harmless or raise a *doubt*, which names the
-//! worst harm that they cannot exclude and proposes values that might show it.
+//! [`compare`] gives a [`Verdict`] for each [`Direction`] in which data can cross between an old
+//! and a new version. It walks over the pairs of types that meet when one version reads the other's
+//! bytes. The rules of the language either prove a pair harmless or raise a *doubt*, which names
+//! the worst harm that they cannot exclude and proposes values that might show it.
 //!
 //! ```text
-//! pairs of types ─ rules ─► doubts ─ candidates in a minimal record ─ real codecs ─► findings
+//! pairs of types ─ rules ─► doubts with candidates ─ real codecs ─► findings
 //! ```
 //!
 //! The rules give an upper bound on the harm, and the values that were really encoded and decoded
@@ -17,6 +17,7 @@
 //! - `tagged.rs`, `protobuf.rs`, `thrift.rs`, `avro.rs` and `json.rs` hold the rules.
 //! - `samples.rs` builds candidates, and `confirm.rs` turns doubts into findings.
 //! - `replay.rs` sends a value through the codecs, and `difference.rs` decides whether it changed.
+//! - `keep.rs` models Thrift and Avro code that keeps unknown fields.
 //! - `advice.rs` lists the kinds of findings, with their explanations and fixes.
 //!
 //! A valid value of an enum is one of its symbols, even if the enum is open. Old code that rewrites
@@ -98,7 +99,7 @@ pub fn compare(old: &Schema, new: &Schema, options: &Options) -> Result<Report> 
     let roots = roots::pair(old, new, options.root.as_deref())?;
     let keeping = keep::extend_old(versions, &roots);
     let mut findings = Vec::new();
-    let mut assumptions = BTreeSet::new();
+    let mut assumptions = BTreeSet::from_iter(keeping.as_ref().map(|_| keep::ASSUMPTION));
     let mut paired = Vec::new();
     let [backward, forward, rewrite] = Direction::ALL.map(|direction| {
         let old = (keeping.as_ref()).filter(|_| direction == Direction::Rewrite);

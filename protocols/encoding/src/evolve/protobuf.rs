@@ -81,9 +81,11 @@ pub(super) fn fields(
     let is_packed_back = is_rewrite && reader.framing == Framing::Packed && wires[0] == wires[1];
     if is_several && !is_repeated(reader) {
         let mut lists = walk.samples(&writer.ty);
-        if let Some(Value::List(first)) = lists.first() {
-            lists.insert(0, Value::List([&first[..], first].concat()));
-        }
+        let items = lists.iter().cycle().flat_map(|list| match list {
+            Value::List(items) => &items[..],
+            _ => &[],
+        });
+        lists.insert(0, Value::List(items.take(2).cloned().collect()));
         walk.doubt(site, Cause::RepeatedChanged, Risk::Loss, lists);
     } else if is_packed_back && !is_repeated(writer) {
         walk.doubt(

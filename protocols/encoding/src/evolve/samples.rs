@@ -24,9 +24,17 @@ pub(super) fn unset() -> Value {
     Value::Record(Record::default())
 }
 
-/// Returns a list of each item alone, and lists of all of them in both orders.
-pub(super) fn lists(items: Vec<Value>) -> Vec<Value> {
+/// Returns a list of each item alone, and lists of all items in both orders. Those two leave out
+/// the items that contain lists, whose size would otherwise grow exponentially with their depth.
+pub(super) fn lists(mut items: Vec<Value>) -> Vec<Value> {
+    fn is_flat(value: &Value) -> bool {
+        match value {
+            Value::Record(record) => record.fields.iter().all(|it| is_flat(&it.1)),
+            other => !matches!(other, Value::List(_)),
+        }
+    }
     let mut lists: Vec<_> = items.iter().map(|it| vec![it.clone()]).collect();
+    items.retain(is_flat);
     if items.len() > 1 {
         let reversed = items.iter().rev().cloned().collect();
         lists.extend([items, reversed]);

@@ -153,7 +153,7 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// Notes that real libraries differ at a site, and returns the site for doubts that depend on it.
+    /// Notes that real libraries differ, and returns the site for the doubts that depend on that.
     pub(super) fn assume<'s>(&mut self, site: &Site<'s>, behaviour: &'static str) -> Site<'s> {
         self.assumptions.insert(behaviour);
         let assumes = Some(behaviour);

@@ -1,3 +1,45 @@
 //! Tests of the verdicts, findings and advice on schema changes.
 
+mod changes;
+mod projects;
 mod properties;
+
+use seedbed_encoding::Schema;
+use seedbed_encoding::evolve::{Direction, Options, Report, compare};
+
+/// Reads a schema. A text that begins with a field is the body of a record called `Root`.
+fn schema(language: &str, text: &str) -> Schema {
+    let is_whole = ["message", "struct", "enum", "package", "record"]
+        .iter()
+        .any(|it| text.starts_with(it));
+    let (extension, keyword) = match language {
+        "thrift" => ("thrift", "struct"),
+        "avro" => ("avdl", "record"),
+        _ => ("proto", "message"),
+    };
+    let body = if is_whole {
+        text.to_owned()
+    } else {
+        format!("{keyword} Root {{ {text} }}")
+    };
+    let text = match language {
+        "thrift" => body,
+        "avro" => format!("protocol P {{ {body} }}"),
+        _ => format!("syntax = \"{language}\";\n{body}"),
+    };
+    Schema::parse(&format!("test.{extension}"), &text)
+        .unwrap_or_else(|error| panic!("{error}\n{text}"))
+}
+
+fn report(language: &str, old: &str, new: &str) -> Report {
+    compare(
+        &schema(language, old),
+        &schema(language, new),
+        &Options::default(),
+    )
+    .unwrap()
+}
+
+fn verdicts(report: &Report) -> String {
+    Direction::ALL.map(|it| report.verdict(it).name()).join(" ")
+}

@@ -68,6 +68,17 @@ pub(super) enum Shape {
 
 const RECORDS: usize = 3;
 const ENUMS: usize = 2;
+/// Types that can often read each other's bytes.
+const RELATIVES: [&[&str]; 6] = [
+    &["bool", "int32", "uint32", "int64", "uint64", "sint32"],
+    &[
+        "fixed32", "sfixed32", "float", "fixed64", "sfixed64", "double",
+    ],
+    &["bool", "i8", "i16", "i32", "i64", "double"],
+    &["int", "long", "float", "double", "date", "timestamp-millis"],
+    &["string", "bytes", "binary"],
+    &["bytes", "decimal-2", "decimal-4"],
+];
 const SYMBOLS: [&str; 6] = ["A", "B", "C", "D", "E", "F"];
 
 impl Draft {
@@ -143,7 +154,7 @@ impl Draft {
         let (at, second) = (random.below(record.fields.len()), random.below(2));
         let count = record.fields.len();
         let field = &mut record.fields[at];
-        match random.below(26) {
+        match random.below(29) {
             0 | 1 => record.fields.insert(at + second, other),
             2 | 3 if count > 1 => drop(record.fields.remove(at)),
             4 => field.name.change(other.name.text, random),
@@ -172,7 +183,16 @@ impl Draft {
             23 if second == 0 => enumeration.symbols.swap(symbol, 0),
             23 => enumeration.has_default ^= true,
             24 => enumeration.name.change("Kind".into(), random),
-            _ => self.proto2 ^= true,
+            25 => self.proto2 ^= true,
+            _ => {
+                let leaf = field.shape.leaf(random);
+                let mut related = RELATIVES
+                    .iter()
+                    .filter(|it| it.iter().any(|it| *leaf == Shape::Scalar(it)));
+                if let Some(names) = related.nth(second) {
+                    *leaf = Shape::Scalar(random.pick(names));
+                }
+            }
         }
     }
 
@@ -184,7 +204,7 @@ impl Draft {
             number: random.pick(&[0, 0, 0, 12, 2040]) + 1 + random.below(12) as i32,
             shape: self.shape(record, 2, random),
             label: random.pick(&labels),
-            default: random.one_in(2).then(|| random.below(3)),
+            default: (!random.one_in(3)).then(|| random.below(3)),
             repacked: random.one_in(4),
         }
     }
