@@ -67,46 +67,39 @@ pub(super) fn fields(
     } else if is_structured == [true; 2] && site.hops.len() < DEPTH_MAX / 10 {
         entries(walk, site, &item, fields, owner);
     } else if types != [&Type::String; 2] {
-        doubt(
-            if *types[1] == Type::String {
-                NOT_TEXT
-            } else {
-                UNPARSED
-            },
-            Risk::Failure,
-        );
+        let is_text = *types[1] == Type::String;
+        doubt(if is_text { NOT_TEXT } else { UNPARSED }, Risk::Failure);
     }
+    occurrences(walk, site, fields);
+}
 
-    let is_several = is_repeated(writer) && writer.framing != Framing::Packed;
-    let is_packed_back = is_rewrite && reader.framing == Framing::Packed && wires[0] == wires[1];
-    if is_several && !is_repeated(reader) {
-        let mut lists = walk.samples(&writer.ty);
-        let items = lists.iter().cycle().flat_map(|list| match list {
-            Value::List(items) => &items[..],
-            _ => &[],
-        });
-        lists.insert(0, Value::List(items.take(2).cloned().collect()));
-        walk.doubt(site, Cause::RepeatedChanged, Risk::Loss, lists);
-    } else if is_packed_back && !is_repeated(writer) {
-        walk.doubt(
-            site,
-            Cause::RepeatedChanged,
-            Risk::Loss,
-            walk.samples(&writer.ty),
-        );
-    } else if is_rewrite
-        && writer.presence != Presence::Implicit
-        && reader.presence == Presence::Implicit
-        && !is_repeated(reader)
-    {
+/// Checks that a field keeps its number of values: none, one or several.
+fn occurrences(walk: &mut Walk<'_>, site: &Site<'_>, [writer, reader]: [&Field; 2]) {
+    let is_same_wire = Wire::of(walk.writer, writer) == Wire::of(walk.reader, reader);
+    let is_rewrite = site.mode == Mode::Rewrite;
+    let drops_zero = reader.presence == Presence::Implicit && writer.presence != reader.presence;
+    let (cause, risk) = match (is_repeated(writer), is_repeated(reader)) {
+        (true, false) if writer.framing != Framing::Packed => (Cause::RepeatedChanged, Risk::Loss),
+        // Old code packs the single number, and new code then skips it.
+        (false, true) if is_rewrite && is_same_wire && reader.framing == Framing::Packed => {
+            (Cause::RepeatedChanged, Risk::Loss)
+        }
         // The samples include the one value whose encoding is zero or empty.
-        walk.doubt(
-            site,
-            Cause::PresenceChanged,
-            Risk::None,
-            walk.samples(&writer.ty),
-        );
+        (false, false) if is_rewrite && drops_zero => (Cause::PresenceChanged, Risk::None),
+        _ => return,
+    };
+    let mut candidates = walk.samples(&writer.ty);
+    if is_repeated(writer) {
+        let items = candidates
+            .iter()
+            .chain(&candidates)
+            .flat_map(|list| match list {
+                Value::List(items) => &items[..],
+                _ => &[],
+            });
+        candidates.insert(0, Value::List(items.take(2).cloned().collect()));
     }
+    walk.doubt(site, cause, risk, candidates);
 }
 
 /// Checks that the writer cannot set two members of one of the reader's oneofs. `sources` holds the
@@ -147,16 +140,11 @@ pub(super) fn oneofs<'s>(
                 .iter()
                 .take(2)
                 .flat_map(|a| others.iter().take(2).map(move |b| (a, b)));
-            walk.doubt(
-                &site,
-                Cause::OneofChanged(name),
-                Risk::Loss,
-                pairs.map(both).collect(),
-            );
+            let candidates = pairs.map(both).collect();
+            walk.doubt(&site, Cause::OneofChanged(name), Risk::Loss, candidates);
             let doubt = walk.doubts.last_mut().expect("a doubt was just raised");
-            doubt
-                .fields
-                .extend([member, other_member].map(|it| it.name.clone()));
+            let names = [member, other_member].map(|it| it.name.clone());
+            doubt.fields.extend(names);
         }
     }
 }
@@ -182,12 +170,8 @@ fn entries(
         let twice = Value::List(vec![samples::unset(); 2]);
         let twice = is_repeated(fields[0]).then_some(twice).into_iter();
         let cause = Cause::TypeChanged("A map keeps only one entry for each key.");
-        walk.doubt(
-            site,
-            cause,
-            Risk::Loss,
-            twice.chain(walk.samples(&fields[0].ty)).collect(),
-        );
+        let candidates = twice.chain(walk.samples(&fields[0].ty)).collect();
+        walk.doubt(site, cause, Risk::Loss, candidates);
     }
     if let Cow::Owned(entry) = &reader {
         let closed =

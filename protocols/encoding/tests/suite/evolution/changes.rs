@@ -8,8 +8,8 @@ use seedbed_encoding::text::notation::{hex, parse};
 
 use super::{report, schema, verdicts};
 
-/// Each case has a language, a kind, the verdicts and a part of the fix. Then follow the old schema,
-/// the new one, and the new one after that fix.
+/// Each case has a language, a kind, the verdicts and a part of the fix. Its other lines are the
+/// old schema, the new one, and the new one after that fix.
 const CASES: &str = r#"
 proto3 | type-changed | ok lossy lossy | Keep `id` as `int32`, and add a field
     int32 id = 1;
@@ -115,7 +115,8 @@ fn the_second_steps_of_the_avro_fixes_are_ok_too() {
 fn a_finding_has_its_place_in_both_schemas_and_a_small_witness() {
     let text = |ty| {
         format!(
-            "message Item {{\n{ty} price = 2; string note = 3; }}\nmessage Root {{ repeated Item items = 1; }}"
+            "message Item {{\n{ty} price = 2; string note = 3; }}\n\
+             message Root {{ repeated Item items = 1; }}"
         )
     };
     let [old, new] = ["int32", "int64"].map(|ty| schema("proto3", &text(ty)));
