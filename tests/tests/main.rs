@@ -11,6 +11,7 @@ mod driving;
 mod editing;
 mod experiment;
 mod figures;
+mod json_schemas;
 mod judged;
 mod multi_leader;
 mod nondeterminism;

@@ -111,6 +111,7 @@ fn expand<'a>(typed: Typed<'a>, form: Form, defined: &mut [bool]) -> Vec<Piece<'
                         r#""type":"fixed","size":{size}{logical}}}"#
                     )));
                 }
+                Kind::Json(_) => pieces.clear(),
             }
             pieces
         }

@@ -152,7 +152,7 @@ fn scalar(schema: &Schema, ty: &Type, value: &Value) -> Option<Value> {
         _ => match schema.kind(ty)? {
             Kind::Fixed(size) => return bytes().filter(|it| it.len() == *size).map(Value::Bytes),
             Kind::Enum(ty) => ty.named(value.as_str()?).is_some(),
-            Kind::Record(_) => false,
+            _ => false,
         },
     };
     fits.then(|| value.clone())

@@ -28,6 +28,7 @@ mod avro;
 mod confirm;
 mod difference;
 mod json;
+mod json_advice;
 mod keep;
 mod protobuf;
 mod replay;

@@ -96,6 +96,14 @@ impl Versions<'_> {
             let reread = replay
                 .reread
                 .insert(from.written_with(reader).decode(rewritten)?);
+            if (self.unknown_fields, self.format) == (UnknownFields::Drop, Format::Json) {
+                // New code does not miss a property that it does not declare itself.
+                let mut values = [meant.clone(), reread.clone()];
+                values
+                    .iter_mut()
+                    .for_each(|it| json::drop_unknown(writer, it));
+                return Ok(difference::in_content(&values[0], &values[1]));
+            }
             Ok(difference::in_content(&meant, reread))
         };
         replay.harm = match travel() {

@@ -22,6 +22,7 @@ pub(crate) use sources::join;
 pub use sources::{Files, SourceFile, Sources};
 
 use crate::error::{Error, Result};
+pub use crate::json_schema::JsonType;
 use crate::value::Value;
 
 /// The definitions of one version of a project.
@@ -156,6 +157,8 @@ pub enum Kind {
     Enum(EnumType),
     /// A binary string of this many bytes.
     Fixed(usize),
+    /// A subschema of a JSON Schema. That language has no other kind of type.
+    Json(Box<JsonType>),
 }
 
 /// The fields of a record.

@@ -5,5 +5,6 @@ mod avro;
 mod evolution;
 mod random;
 
+mod json_schema;
 mod protobuf;
 mod thrift;
