@@ -6,5 +6,6 @@ mod evolution;
 mod random;
 
 mod json_schema;
+mod peers;
 mod protobuf;
 mod thrift;

@@ -79,7 +79,7 @@ const RELATIVES: [&[&str]; 6] = [
     &["string", "bytes", "binary"],
     &["bytes", "decimal-2", "decimal-4"],
 ];
-const SYMBOLS: [&str; 6] = ["A", "B", "C", "D", "E", "F"];
+const SYMBOLS: [&str; 6] = ["A", "B", "C", "D", "F", "G"];
 
 impl Draft {
     /// Creates a valid schema. Its types can be recursive.
