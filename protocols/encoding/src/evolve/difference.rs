@@ -84,7 +84,8 @@ pub(super) fn partners(writer: &RecordType, reader: &RecordType) -> Vec<Option<u
     let aliases = (reader.fields.iter().enumerate())
         .flat_map(|(position, field)| field.aliases.iter().map(move |it| (it, position)));
     let aliases: BTreeMap<_, _> = aliases.rev().collect();
-    let rules: [&dyn Fn(&Field) -> Option<usize>; 4] = [
+    type Rule<'r> = &'r dyn Fn(&Field) -> Option<usize>;
+    let rules: [Rule<'_>; 4] = [
         &|field| reader.named(&field.name),
         &|field| aliases.get(&field.name).copied(),
         &|field| field.aliases.iter().find_map(|alias| reader.named(alias)),
