@@ -230,6 +230,22 @@ fn a_query_shows_its_output_and_fails_its_page_if_a_claim_is_wrong() {
 }
 
 #[test]
+fn an_encoding_command_fails_its_page_if_its_status_is_unexpected() {
+    let expand = |options: &str, arguments: &str| {
+        let page = format!("{{{{#encoding {options}}}}}\n```sh\nseedbed {arguments}\n```\n");
+        seedbed_book::expand(&page, &seedbed_book::Catalog).map_err(|it| it[0].message.clone())
+    };
+    let figure = expand("chart=only", "encode ddia --as avro --svg a.svg").expect("a page");
+    assert!(
+        figure.contains("<svg") && !figure.contains("offset"),
+        "{figure}"
+    );
+    let damaged = "decode 0a06 --as protobuf";
+    assert!(expand("status=2 shows='offset 2'", damaged).is_ok());
+    assert!(expand("", damaged).is_err_and(|it| it.contains("status is 2")));
+}
+
+#[test]
 fn links_and_headings_are_found_where_they_are() {
     let text =
         "# A *b* c-d: e\n\nSee [x](y.md#z), ![p](q.svg).\n```toml\nno = \"[a](b)\"\n```\n## Two\n";

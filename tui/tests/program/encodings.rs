@@ -158,6 +158,17 @@ fn json_output_keeps_the_spaces_in_strings() {
 }
 
 #[test]
+fn a_json_schema_validates_the_record_and_names_what_it_does_not_check() {
+    let bench = Bench::of(&["encode", "--schema", "s.json", "--as", "json"]);
+    bench.put("s.json", r#"{"type": "string", "pattern": "^a"}"#);
+    says(
+        &text(&bench.ends("\"b\"", 0).stderr),
+        &["not checked: pattern"],
+    );
+    says(&bench.refuses("7"), &["the record:1:1: error"]);
+}
+
+#[test]
 fn a_container_is_read_with_its_own_schema_or_a_later_one() {
     let bench = Bench::new();
     let records: Vec<_> = (0..25).map(|id| json!({"id": id})).collect();

@@ -104,7 +104,7 @@ pub(super) struct Evolve {
     pub(super) lookup: Lookup,
     /// Thrift's protocol
     #[arg(long, value_enum, default_value = "binary")]
-    pub(super) protocol: Protocol,
+    pub(super) protocol: ThriftVariant,
     /// What old code does with fields that it does not know [default: keep in Protobuf, otherwise
     /// drop]
     #[arg(long, value_enum, value_name = "ACTION")]
@@ -176,7 +176,7 @@ pub(super) enum EvolveOutput {
 }
 
 #[derive(Clone, Copy, ValueEnum)]
-pub(super) enum Protocol {
+pub(super) enum ThriftVariant {
     Binary,
     Compact,
 }

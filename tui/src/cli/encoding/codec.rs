@@ -1,5 +1,6 @@
 //! The commands `seedbed encode` and `seedbed decode`.
 
+use std::collections::BTreeSet;
 use std::io::{self, IsTerminal};
 
 use anyhow::{bail, ensure};
@@ -156,10 +157,18 @@ fn wire_format(arguments: &Encode) -> anyhow::Result<Option<Format>> {
 
 /// Loads a schema from a file or a folder, or one of the built-in schemas.
 fn load(path: &str, lookup: &Lookup, console: &Console) -> anyhow::Result<Schema> {
-    match sample::SCHEMAS.iter().find(|(name, _)| *name == path) {
-        Some((_, text)) if !files::exists(path, console) => Ok(Schema::parse(path, text)?),
-        _ => Store::new(console, None).load(&[path], &lookup.include),
+    let schema = match sample::SCHEMAS.iter().find(|(name, _)| *name == path) {
+        Some((_, text)) if !files::exists(path, console) => Schema::parse(path, text)?,
+        _ => Store::new(console, None).load(&[path], &lookup.include)?,
+    };
+    let unchecked = schema.unchecked_keywords().into_iter().map(|it| it.0);
+    let unchecked = Vec::from_iter(BTreeSet::from_iter(unchecked)).join(", ");
+    if !unchecked.is_empty() {
+        console.note(&format!(
+            "warning: these keywords of {path} are not checked: {unchecked}"
+        ));
     }
+    Ok(schema)
 }
 
 fn root<'a>(path: &str, schema: &'a Schema, lookup: &Lookup) -> Result<Typed<'a>, Mistake> {

@@ -7,7 +7,7 @@ use anyhow::bail;
 use seedbed_inspector::encoding::evolve::{self, Direction, Options, ThriftProtocol};
 use seedbed_inspector::{Evolution, Version};
 
-use super::arguments::{Evolve, EvolveOutput, Protocol, Requirement, UnknownFields};
+use super::arguments::{Evolve, EvolveOutput, Requirement, ThriftVariant, UnknownFields};
 use super::files::Store;
 use super::git::{self, Repository};
 use super::{layout, print_page};
@@ -108,8 +108,8 @@ fn options(arguments: &Evolve) -> Options {
     let mut options = Options::default();
     options.root.clone_from(&arguments.lookup.root);
     options.protocol = match arguments.protocol {
-        Protocol::Binary => ThriftProtocol::Binary,
-        Protocol::Compact => ThriftProtocol::Compact,
+        ThriftVariant::Binary => ThriftProtocol::Binary,
+        ThriftVariant::Compact => ThriftProtocol::Compact,
     };
     options.unknown_fields = arguments.unknown_fields.map(|it| match it {
         UnknownFields::Keep => evolve::UnknownFields::Keep,
