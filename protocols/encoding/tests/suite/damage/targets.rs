@@ -1,0 +1,180 @@
+//! Every decoder and schema parser, with valid inputs for it and the rules that it must keep on any
+//! input. `cargo fuzz` compiles this file too, from `tests/fuzz`.
+
+use seedbed_encoding::avro::{Compression, Container, write_container};
+use seedbed_encoding::evolve::{Options, compare};
+use seedbed_encoding::schema::{Sources, Typed};
+use seedbed_encoding::text::notation;
+use seedbed_encoding::{Codec, Error, Format, Place, Schema, Value};
+
+/// The schemas, which use most features of their languages. The last two are imported.
+const FILES: [(&str, &str); 7] = [
+    ("sample.proto", include_str!("sample.proto")),
+    ("sample.thrift", include_str!("sample.thrift")),
+    ("sample.avsc", include_str!("sample.avsc")),
+    ("sample.avdl", include_str!("sample.avdl")),
+    ("sample.json", include_str!("sample.json")),
+    ("other.thrift", "struct Other { 1: bool on }"),
+    ("other.avsc", r#"{"type": "fixed", "name": "shop.Other", "size": 1}"#),
+];
+
+const RECORD: &str = r#"{"name": "Zoë <&\"", "count": 1337, "prices": [0.5, -1e300],
+    "tags": {"a": "GREEN"}, "next": {"name": "b", "prices": []}, "photo": {"$hex": "00ff"}}"#;
+
+/// A decoder or a schema parser.
+pub(crate) struct Target {
+    /// Valid inputs.
+    pub(crate) seeds: Vec<Vec<u8>>,
+    subject: Subject,
+}
+
+enum Subject {
+    /// A format, and the schemas that read it. The first one also wrote the seeds.
+    Decoder(Format, Vec<Schema>),
+    /// Avro's container files, and a reader's schema.
+    Container(Schema),
+    /// The path of a sample, and its schema.
+    Parser(&'static str, Schema),
+}
+
+/// Returns the name of every target.
+pub(crate) fn names() -> Vec<&'static str> {
+    let parsers = FILES[..5].iter().map(|(path, _)| &path["sample.".len()..]);
+    let parsers = parsers.map(|it| if it == "json" { "json-schema" } else { it });
+    let decoders = Format::ALL.map(Format::name).into_iter();
+    decoders.chain(["container"]).chain(parsers).collect()
+}
+
+impl Target {
+    pub(crate) fn new(name: &str) -> Self {
+        let position = names().iter().position(|it| *it == name);
+        let position = position.unwrap_or_else(|| panic!("the targets are {:?}", names()));
+        let record = notation::parse(RECORD).unwrap();
+        let conformed = |schema: &Schema| schema.conform(root(schema).ty, &record).unwrap();
+        let (seeds, subject) = if let Some(&format) = Format::ALL.get(position) {
+            let paths: &[_] = match format {
+                Format::Protobuf => &["sample.proto"],
+                Format::ThriftBinary | Format::ThriftCompact => &["sample.thrift"],
+                Format::Avro => &["sample.avsc", "sample.avdl"],
+                _ => &[],
+            };
+            let schemas: Vec<_> = paths.iter().map(|path| sample(path)).collect();
+            let value = schemas.first().map_or(record.clone(), conformed);
+            let bytes = Codec::new(format, schemas.first().map(root)).encode(&value);
+            (vec![bytes.unwrap()], Subject::Decoder(format, schemas))
+        } else if name == "container" {
+            let writer = sample("sample.avsc");
+            let records = [conformed(&writer), conformed(&writer)];
+            let write = |it| write_container(root(&writer), &records, it).unwrap();
+            let seeds = [Compression::Null, Compression::Deflate].map(write);
+            // Snappy cannot be written. This file holds the number 1, as a literal with its CRC.
+            let snappy = b"Obj\x01\x04\x16avro.schema\x0a\"int\"\x14avro.codec\x0csnappy\0\
+                0123456789abcdef\x02\x0e\x01\x00\x02\x3c\x0c\x8e\xa10123456789abcdef";
+            let seeds = [&seeds[..], &[snappy.to_vec()]].concat();
+            (seeds, Subject::Container(sample("sample.avdl")))
+        } else {
+            let (path, text) = FILES[position - Format::ALL.len() - 1];
+            (vec![text.into()], Subject::Parser(path, sample(path)))
+        };
+        Self { seeds, subject }
+    }
+
+    /// Panics if the target breaks a rule on this input. Returns whether it accepted the input.
+    pub(crate) fn check(&self, input: &[u8]) -> bool {
+        match &self.subject {
+            Subject::Decoder(format, schemas) => {
+                let writer = schemas.first().map(root);
+                for reader in schemas.iter().skip(1).map(root) {
+                    let codec = Codec::new(*format, Some(reader));
+                    check_decoder(codec.written_with(writer.unwrap()), input);
+                }
+                if writer.is_some() {
+                    check_decoder(Codec::new(*format, None), input);
+                }
+                check_decoder(Codec::new(*format, writer), input)
+            }
+            Subject::Container(reader) => Container::open(input, Some(&mut Vec::new()))
+                .inspect_err(|error| check_error(error, input))
+                .is_ok_and(|container| {
+                    container.records(Some(root(reader))).for_each(drop);
+                    container.records(None).all(|record| record.is_ok())
+                }),
+            Subject::Parser(path, sample) => load(path, &String::from_utf8_lossy(input))
+                .inspect_err(|error| check_error(error, input))
+                .inspect(|schema| check_schema(schema, sample))
+                .is_ok(),
+        }
+    }
+}
+
+/// Checks that the annotations cover the bytes, and that the value can be written and read again.
+fn check_decoder(codec: Codec<'_>, input: &[u8]) -> bool {
+    let (result, annotations) = codec.explain(input);
+    assert_eq!(result, codec.decode(input));
+    let covered = annotations.iter().fold(0, |end, it| {
+        assert!(it.range.start == end && it.range.end > end, "{it:?} after {end}");
+        it.range.end
+    });
+    let value = match result {
+        Ok(value) => value,
+        Err(error) => {
+            assert!(covered <= input.len());
+            check_error(&error, input);
+            return false;
+        }
+    };
+    assert_eq!(covered, input.len());
+    let codec = Codec::new(codec.format, codec.schema);
+    let is_typed = codec.schema.is_some();
+    if is_typed || matches!(codec.format, Format::Json | Format::Csv | Format::MessagePack) {
+        let again = codec.decode(&codec.encode(&value).unwrap());
+        // A MessagePack extension becomes a record, which is one level deeper.
+        if is_typed || !value.to_string().contains("$ext") {
+            assert_eq!(again, Ok(value));
+        }
+    }
+    true
+}
+
+/// Checks that an accepted schema can be used.
+fn check_schema(schema: &Schema, sample: &Schema) {
+    for (old, new) in [(sample, schema), (schema, sample), (schema, schema)] {
+        if let Err(error) = compare(old, new, &Options::default()) {
+            check_error(&error, &[]);
+        }
+    }
+    for (_, ty) in &schema.roots {
+        let formats = Format::ALL.into_iter();
+        for format in formats.filter(|it| it.language() == Some(schema.language)) {
+            let codec = Codec::new(format, Some(Typed { schema, ty }));
+            check_decoder(codec, &[0]);
+            if let Ok(value) = schema.conform(ty, &Value::record::<&str>([])) {
+                drop(codec.encode(&value));
+            }
+        }
+    }
+}
+
+/// Checks that an error points into its input.
+fn check_error(error: &Error, input: &[u8]) {
+    let is_inside = match &error.place {
+        Place::Input(range) => input.get(range.clone()).is_some(),
+        Place::Source(file, range) => file.text.get(range.clone()).is_some(),
+        _ => true,
+    };
+    assert!(is_inside, "{error:?}");
+}
+
+fn sample(path: &str) -> Schema {
+    let (_, text) = FILES.iter().find(|it| it.0 == path).unwrap();
+    load(path, text).unwrap()
+}
+
+fn load(path: &str, text: &str) -> Result<Schema, Error> {
+    let sources = Sources::in_memory(FILES.into_iter().chain([(path, text)]));
+    Schema::load(&sources, &[path.to_owned()])
+}
+
+fn root(schema: &Schema) -> Typed<'_> {
+    schema.root(Some("Root")).unwrap()
+}
