@@ -1,11 +1,11 @@
 //! Tests of the public interface.
-mod self_describing;
 
 mod avro;
+mod damage;
 mod evolution;
-mod random;
-
 mod json_schema;
 mod peers;
 mod protobuf;
+mod random;
+mod self_describing;
 mod thrift;

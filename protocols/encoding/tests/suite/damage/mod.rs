@@ -24,7 +24,12 @@ fn valid_inputs_are_accepted_and_their_prefixes_do_no_harm() {
 /// Each edit replaces a short range with a random byte, or with a copy of another range.
 #[test]
 fn random_edits_do_no_harm() {
-    let edit = (any::<[Index; 2]>(), 0..3usize, 0..12usize, any::<Option<u8>>());
+    let edit = (
+        any::<[Index; 2]>(),
+        0..3usize,
+        0..12usize,
+        any::<Option<u8>>(),
+    );
     let edits = (any::<Index>(), vec(edit, 1..4));
     for name in names() {
         let target = Target::new(name);

@@ -15,7 +15,10 @@ const FILES: [(&str, &str); 7] = [
     ("sample.avdl", include_str!("sample.avdl")),
     ("sample.json", include_str!("sample.json")),
     ("other.thrift", "struct Other { 1: bool on }"),
-    ("other.avsc", r#"{"type": "fixed", "name": "shop.Other", "size": 1}"#),
+    (
+        "other.avsc",
+        r#"{"type": "fixed", "name": "shop.Other", "size": 1}"#,
+    ),
 ];
 
 const RECORD: &str = r#"{"name": "Zoë <&\"", "count": 1337, "prices": [0.5, -1e300],
@@ -112,7 +115,10 @@ fn check_decoder(codec: Codec<'_>, input: &[u8]) -> bool {
     let (result, annotations) = codec.explain(input);
     assert_eq!(result, codec.decode(input));
     let covered = annotations.iter().fold(0, |end, it| {
-        assert!(it.range.start == end && it.range.end > end, "{it:?} after {end}");
+        assert!(
+            it.range.start == end && it.range.end > end,
+            "{it:?} after {end}"
+        );
         it.range.end
     });
     let value = match result {
@@ -126,7 +132,12 @@ fn check_decoder(codec: Codec<'_>, input: &[u8]) -> bool {
     assert_eq!(covered, input.len());
     let codec = Codec::new(codec.format, codec.schema);
     let is_typed = codec.schema.is_some();
-    if is_typed || matches!(codec.format, Format::Json | Format::Csv | Format::MessagePack) {
+    if is_typed
+        || matches!(
+            codec.format,
+            Format::Json | Format::Csv | Format::MessagePack
+        )
+    {
         let again = codec.decode(&codec.encode(&value).unwrap());
         // A MessagePack extension becomes a record, which is one level deeper.
         if is_typed || !value.to_string().contains("$ext") {
