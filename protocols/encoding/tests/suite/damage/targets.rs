@@ -131,18 +131,16 @@ fn check_decoder(codec: Codec<'_>, input: &[u8]) -> bool {
     };
     assert_eq!(covered, input.len());
     let codec = Codec::new(codec.format, codec.schema);
-    let is_typed = codec.schema.is_some();
-    if is_typed
-        || matches!(
-            codec.format,
-            Format::Json | Format::Csv | Format::MessagePack
-        )
-    {
-        let again = codec.decode(&codec.encode(&value).unwrap());
-        // A MessagePack extension becomes a record, which is one level deeper.
-        if is_typed || !value.to_string().contains("$ext") {
-            assert_eq!(again, Ok(value));
+    let again = || codec.decode(&codec.encode(&value)?);
+    match (codec.format, codec.schema) {
+        // Like Apache's library for Python, this decoder accepts integers that are out of range.
+        (Format::ThriftCompact, Some(_)) if codec.encode(&value).is_err() => {}
+        // An extension becomes a record, which is one level deeper.
+        (Format::MessagePack, _) if value.to_string().contains("$ext") => {}
+        (Format::Json | Format::Csv | Format::MessagePack, _) | (_, Some(_)) => {
+            assert_eq!(again().as_ref(), Ok(&value));
         }
+        _ => drop(again()),
     }
     true
 }
