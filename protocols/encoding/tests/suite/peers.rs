@@ -1,6 +1,6 @@
 //! Exchanges random values with real Python libraries, through `tests/encoding-peers/exchange.py`.
 //!
-//! Both sides encode each value, and both decode both encodings. All four results must agree.
+//! Both sides encode each value, and both decode both encodings. Their results must agree.
 
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Child, Command, Stdio};
