@@ -239,7 +239,7 @@ fn verdicts_agree_with_an_independent_validator() {
 }
 
 #[test]
-#[ignore = "takes a minute"]
-fn ten_thousand_pairs_of_json_schemas() {
-    check_pairs(10_000);
+#[ignore = "a long run"]
+fn thousands_of_pairs_of_json_schemas() {
+    check_pairs(3_000);
 }

@@ -26,7 +26,7 @@ pub(super) fn read(sources: &Sources, paths: &[String]) -> Result<Vec<Document>>
         let root = Node::parse(&file.text).map_err(|error| error.in_file(&file))?;
         let mut names = BTreeSet::new();
         visit(&root, &mut |node| {
-            names.extend(attribute(node, "$ref").map(|it| split(it).0))
+            names.extend(attribute(node, "$ref").map(|it| split(it).0));
         });
         let mut imports = BTreeMap::new();
         for name in names

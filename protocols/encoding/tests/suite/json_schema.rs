@@ -1,6 +1,6 @@
 //! JSON Schema: loading, validation and evolution.
 
-use seedbed_encoding::evolve::{Options, Report, UnknownFields, compare};
+use seedbed_encoding::evolve::{Options, Report, UnknownFields, Verdict, compare};
 use seedbed_encoding::schema::Sources;
 use seedbed_encoding::text::notation;
 use seedbed_encoding::{Place, Schema};
@@ -25,7 +25,7 @@ fn evolve(old: &str, new: &str) -> Report {
 #[track_caller]
 fn check(old: &str, new: &str, expected: &str) {
     let report = evolve(old, new);
-    let verdicts = [report.backward, report.forward, report.rewrite].map(|it| it.name());
+    let verdicts = [report.backward, report.forward, report.rewrite].map(Verdict::name);
     let kind = report.findings.first().map_or("", |it| it.kind);
     assert_eq!(
         format!("{} {kind}", verdicts.join(" ")).trim(),

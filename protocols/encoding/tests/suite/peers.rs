@@ -67,7 +67,7 @@ impl Peer {
     ) {
         let theirs = notation::parse_hex(&self.ask(setting, ("value", value.clone()))).unwrap();
         let reads = [ours, theirs].map(|bytes| {
-            let read = decode(&bytes).map_or(Value::Null, |it| it.without_unknown_fields());
+            let read = decode(&bytes).map_or(Value::Null, Value::without_unknown_fields);
             assert!(
                 read != Value::Null || setting[1] != setting[2],
                 "{setting:?} {value}"
