@@ -91,7 +91,7 @@ fn push_item(
                 IntEncoding::Varint => varint::push(number.cast_unsigned(), out),
                 IntEncoding::Zigzag => varint::push(zigzag(number), out),
                 IntEncoding::Fixed => {
-                    out.extend(&number.to_le_bytes()[..usize::from(int.bits / 8)])
+                    out.extend(&number.to_le_bytes()[..usize::from(int.bits / 8)]);
                 }
             }
         }

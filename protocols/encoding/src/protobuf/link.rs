@@ -462,7 +462,10 @@ fn qualify(scope: &str, name: &str) -> String {
 }
 
 fn is_map_entry(message: &DescriptorProto) -> bool {
-    message.options.as_ref().is_some_and(|it| it.map_entry())
+    message
+        .options
+        .as_ref()
+        .is_some_and(|it| it.map_entry == Some(true))
 }
 
 /// Returns the value of a built-in boolean option.

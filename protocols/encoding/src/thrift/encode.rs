@@ -32,7 +32,7 @@ impl Encoder<'_> {
             (Type::Bool, Value::Bool(flag)) if self.compact => self.out.push(compact_bool(*flag)),
             (Type::Bool, Value::Bool(flag)) => self.out.push(u8::from(*flag)),
             (Type::Int(int), Value::Int(number)) => {
-                self.integer(int.bits, in_range(*int, *number)?)
+                self.integer(int.bits, in_range(*int, *number)?);
             }
             (Type::Float64, Value::Float(it)) if self.compact => self.out.extend(it.to_le_bytes()),
             (Type::Float64, Value::Float(it)) => self.out.extend(it.to_be_bytes()),
