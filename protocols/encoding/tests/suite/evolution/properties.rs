@@ -36,6 +36,7 @@ fn verdicts_hold_for_many_random_pairs() {
 
 /// Checks the seeds below `count`, or the one in the variable `SEED`.
 #[expect(clippy::print_stdout, reason = "the long run reports its figures")]
+#[expect(clippy::disallowed_methods, reason = "`SEED` replays one pair")]
 fn check_pairs(language: Language, count: u64) {
     if let Ok(seed) = std::env::var("SEED") {
         check_pair(language, seed.parse().expect("a number"));
