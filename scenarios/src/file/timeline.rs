@@ -179,7 +179,7 @@ fn read_check(value: &Value<'_>) -> Option<&'static CatalogEntry> {
     let name = value.name()?;
     let found = checkers::find(name);
     if found.is_none() {
-        let names = || checkers::CATALOG.iter().map(|entry| entry.name);
+        let names = || checkers::all().map(|entry| entry.name);
         let message = format!("is {}, which is unknown", quoted(name));
         value.wrong(&message, |problem| match meant(name, names()) {
             Some(near) => problem

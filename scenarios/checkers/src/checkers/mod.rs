@@ -75,7 +75,8 @@
 //!   more expensive or irrelevant to most runs. They run only if a scenario has an expectation for
 //!   them, using its [`Terms`].
 //!
-//! The [`CATALOG`] lists all checkers.
+//! The [`CATALOG`] lists the checkers of single operations, and [`isolation::CATALOG`] lists those of
+//! transactions.
 
 mod acts;
 mod availability;
@@ -90,6 +91,7 @@ mod final_state;
 mod fingerprint;
 pub mod guarantee;
 mod holding;
+pub mod isolation;
 mod ladder;
 pub mod linearizable;
 mod liveness;
@@ -202,7 +204,7 @@ pub enum JudgeKind {
     Contents(Check),
 }
 
-/// All checkers, in the order in which reports show them. The checkers of the `Ladder` come first,
+/// The checkers of single operations, in the order in which reports show them. The checkers of the `Ladder` come first,
 /// with weaker guarantees before stronger ones.
 pub static CATALOG: &[CatalogEntry] = &[
     CatalogEntry {
@@ -450,6 +452,7 @@ impl CatalogEntry {
             "no-reused-number",
         ]
         .contains(&self.restriction().map_or(self.name, |(name, _)| name))
+            || isolation::IsolationLevel::find(self.name).is_some()
     }
 
     /// Returns whether the checker depends on real-time order, and so gives no verdict if only
@@ -514,11 +517,15 @@ impl CatalogEntry {
     }
 }
 
-/// Returns the checker with the given name, either from the [`CATALOG`] or
+/// Iterates over the checkers of the [`CATALOG`], and then those of isolation levels.
+pub fn all() -> impl Iterator<Item = &'static CatalogEntry> + Clone {
+    CATALOG.iter().chain(isolation::CATALOG)
+}
+
+/// Returns the checker with the given name, either one of [`all`] or one that is
 /// [restricted](CatalogEntry::restricted_to) to reads or writes.
 pub fn find(name: &str) -> Option<&'static CatalogEntry> {
-    CATALOG
-        .iter()
+    all()
         .chain(availability::RESTRICTED)
         .find(|entry| entry.name == name)
 }

@@ -34,6 +34,9 @@ pub(super) struct Line<'a> {
     /// The reason for a `fail` or `info`.
     #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<&'a str>,
+    /// The planned or the actual accesses of a transaction.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    accesses: Option<&'a Value>,
 }
 
 /// The header line that precedes all events.
@@ -64,8 +67,17 @@ pub(super) fn lines(history: &History) -> impl Iterator<Item = String> + '_ {
     history.events.iter().enumerate().map(|(index, &event)| {
         let place = Place(super::number(index));
         let line = match event {
-            HistoryEvent::Invoke(id) => invocation(history.operation(id), place),
-            HistoryEvent::Complete(id) => completion(history.operation(id), place),
+            HistoryEvent::Invoke(id) => Line {
+                accesses: history
+                    .accesses
+                    .get(id.index())
+                    .and_then(|it| it[0].as_ref()),
+                ..invocation(history.operation(id), place)
+            },
+            HistoryEvent::Complete(id) => Line {
+                accesses: history.accesses(id),
+                ..completion(history.operation(id), place)
+            },
         };
         serde_json::to_string(&line).expect("a line holds only numbers and strings")
     })
@@ -84,6 +96,7 @@ fn invocation(operation: &Operation, place: Place) -> Line<'_> {
         session: operation.session.0,
         user: &operation.user,
         error: None,
+        accesses: None,
     }
 }
 

@@ -148,6 +148,8 @@ pub struct History {
     /// The compare-and-sets that failed because the key held a different value.
     mismatches: BTreeSet<OperationId>,
     set_merge: Option<SetMerge>,
+    /// The planned and the actual accesses of each operation that is a transaction.
+    accesses: Pages<[Option<Value>; 2]>,
 }
 
 impl History {
@@ -260,6 +262,20 @@ impl History {
     /// expected value.
     pub fn has_mismatches(&self) -> bool {
         !self.mismatches.is_empty()
+    }
+
+    /// Records the [accesses](crate::checkers::isolation::Access) of a transaction whose function
+    /// does not list them. The first call gives the planned accesses, and belongs to the invocation.
+    /// A later call gives the actual ones, and belongs to the completion.
+    pub fn set_accesses(&mut self, id: OperationId, accesses: Value) {
+        self.accesses.grow_to(id.index() + 1, &[None, None]);
+        let slots = self.accesses.get_mut(id.index()).expect("it has grown");
+        slots[usize::from(slots[0].is_some())] = Some(accesses);
+    }
+
+    /// Returns the accesses that were last recorded for an operation.
+    pub fn accesses(&self, id: OperationId) -> Option<&Value> {
+        self.accesses.get(id.index())?.iter().flatten().last()
     }
 
     /// Completes all open operations with an unknown outcome (*info*) at the end of the run, in
@@ -460,7 +476,7 @@ impl History {
     /// - `time` is in virtual nanoseconds.
     /// - `index` is the event's position.
     /// - `node` (the replica) and `error` (the reason for a fail or info) appear only if they
-    ///   apply.
+    ///   apply. So does `accesses`, which lists the [accesses](Self::accesses) of a transaction.
     pub fn json_lines(&self) -> impl Iterator<Item = String> + '_ {
         json::lines(self)
     }
@@ -527,6 +543,9 @@ impl History {
             self.unexplained.pop();
         }
         self.mismatches.remove(&id);
+        if let Some([_, actual]) = self.accesses.get_mut(id.index()) {
+            *actual = None;
+        }
         let standing = self.standing_mut(id);
         standing.completed = None;
         standing.source = None;
@@ -540,6 +559,9 @@ impl History {
     }
 
     fn undo_invoke(&mut self, id: OperationId) {
+        if self.accesses.len() > id.index() {
+            self.accesses.pop();
+        }
         if self.first_beyond_keys == Some(id) {
             self.first_beyond_keys = None;
         }

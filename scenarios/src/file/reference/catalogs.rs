@@ -20,7 +20,7 @@ pub(super) fn markdown(name: &str) -> Option<String> {
 }
 
 fn checks() -> String {
-    let rows = checkers::CATALOG.iter().map(|check| {
+    let rows = checkers::all().map(|check| {
         let when = match check.kind {
             JudgeKind::Online(..) => "always, live",
             JudgeKind::Final(_) => "always",

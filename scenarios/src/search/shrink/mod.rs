@@ -171,12 +171,12 @@ pub enum ShrinkError {
 }
 
 fn names() -> String {
-    let names: Vec<&str> = checkers::CATALOG.iter().map(|entry| entry.name).collect();
+    let names: Vec<&str> = checkers::all().map(|entry| entry.name).collect();
     names.join(", ")
 }
 
 fn did_you_mean(given: &str) -> String {
-    let names = checkers::CATALOG.iter().map(|entry| entry.name);
+    let names = checkers::all().map(|entry| entry.name);
     let nearest = crate::file::nearest(given, names);
     nearest.map_or_else(String::new, |name| format!("; did you mean {name}?"))
 }

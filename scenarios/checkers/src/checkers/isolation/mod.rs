@@ -1,0 +1,120 @@
+//! The checker of transactions, which determines the isolation levels that a history satisfies.
+//!
+//! The definitions are Adya's (*Weak Consistency*, MIT, 1999). Each committed transaction is a node
+//! of a graph, and each dependency between two transactions is an edge:
+//!
+//! ```text
+//!   T1 ──ww──► T2    T2 replaced a version that T1 wrote
+//!   T1 ──wr──► T2    T2 read a version that T1 wrote
+//!   T1 ──rw──► T2    T2 replaced a version that T1 read
+//! ```
+//!
+//! An [`IsolationLevel`] forbids certain cycles, and certain reads, such as those of aborted writes.
+//! The edges depend on each key's *version order*, which clients see only in part. A level **holds**
+//! if the checker has found a complete version order without a forbidden cycle. It is **violated**
+//! if every order has one, and **undecided** if the budget ends before either is known.
+//!
+//! ```text
+//!   accesses ─► Transactions ─► Observed ─► Graph ─► topological order ─► search ─► IsolationReport
+//!                                                    └─► shortest cycle ─────────────┘
+//! ```
+//!
+//! - `access.rs` defines how a history represents a transaction.
+//! - `transactions.rs` stores the transactions compactly, with numbers for keys and values.
+//! - `observed.rs` finds the version that each read returned, and the anomalies that need no cycle.
+//! - `graph.rs` derives the edges that hold in every version order. A read of a list reveals the
+//!   order of its appends (Kingsbury and Alvaro, *Elle*, VLDB 2020).
+//! - `view.rs` presents the graph so that its cycles are exactly those that one level forbids.
+//! - `search.rs` orders the remaining versions, which is NP-complete in general.
+//! - `cycles.rs` finds a short cycle, and `anomaly.rs` names and explains it.
+//! - `report.rs` combines the results for all levels, and `bank.rs` checks the balances of accounts.
+//!
+//! A transaction with an unknown outcome counts as committed if a committed transaction saw one of
+//! its writes, and otherwise as aborted. Its reads are ignored, and it has no end time.
+//!
+//! All levels are views of one edge array. The folder does not use petgraph, whose algorithms would
+//! need a copy of the graph for each level.
+
+mod access;
+mod anomaly;
+mod bank;
+mod cycles;
+mod graph;
+mod level;
+mod observed;
+mod report;
+mod search;
+mod transactions;
+mod view;
+
+pub use access::{Access, tagged, untagged};
+pub use anomaly::{AnomalyKind, Dependency, DependencyKind, IsolationAnomaly, Names};
+pub use level::{CATALOG, IsolationLevel};
+pub use report::{IsolationReport, LevelVerdict};
+pub use transactions::{Outcome, Transactions};
+
+use crate::history::{History, OperationId};
+
+use super::{
+    Budget, Finding, InitialState, NullRead, Order, Question, Ruling, Unsupported, Witness, story,
+};
+
+/// The absence of a transaction, version or other index.
+const NONE: u32 = u32::MAX;
+
+/// Checks a history at all levels. Operations that are still open have an unknown outcome.
+///
+/// # Errors
+/// Returns the reason, as a clause, if an operation is not a transaction.
+pub fn check_history(history: &History, budget: Budget) -> Result<IsolationReport, String> {
+    Ok(Transactions::of(history)?.check(IsolationLevel::ALL, Order::RealTime, budget))
+}
+
+/// Checks one level on behalf of its entry in the [`CATALOG`].
+fn check(question: &Question<'_>, level: IsolationLevel) -> Result<Ruling, Unsupported> {
+    let Question {
+        history, setting, ..
+    } = *question;
+    let starts_empty = setting.initial.is_none() && setting.initial_state == InitialState::Given;
+    if !starts_empty || setting.null_read == NullRead::Any {
+        return Ok(Ruling::undecided(
+            "this checker requires keys that start absent, and nil reads that mean absent",
+        ));
+    }
+    let report = match Transactions::of(history) {
+        Ok(transactions) => transactions.check(&[level], setting.order, setting.budget),
+        Err(reason) => return Ok(Ruling::undecided(reason)),
+    };
+    let finding = match report.verdict(level) {
+        LevelVerdict::Holds => Finding::Holds,
+        LevelVerdict::Undecided(reason) => Finding::Undecided(reason.clone()),
+        &LevelVerdict::Violated(index) => Finding::Violated {
+            first: Box::new(witness(history, &report.anomalies[index])),
+            count: report.anomalies[index].count,
+        },
+    };
+    Ok(Ruling {
+        finding,
+        states: report.states(level),
+    })
+}
+
+fn witness(history: &History, anomaly: &IsolationAnomaly) -> Witness {
+    let name = |id: OperationId| format!("T{} ({})", id.0, story::user(history.operation(id)));
+    let end = |id: &OperationId| {
+        let operation = history.operation(*id);
+        let completed = operation.completed.as_ref();
+        completed.map_or(operation.invoked_at, |completed| completed.at)
+    };
+    let mut operations = anomaly.transactions.clone();
+    operations.sort_by_key(end);
+    let at = end(operations.last().expect("an anomaly has a transaction"));
+    let names: Vec<String> = operations.iter().map(|&id| name(id)).collect();
+    let summary = format!("{} in {}", anomaly.title(), names.join(", "));
+    Witness::new(history, operations, at, summary, anomaly.explain(&name))
+}
+
+/// Converts a count to 32 bits, which keeps large histories small.
+fn number(count: usize) -> u32 {
+    u32::try_from(count).expect("a history has fewer than 2^32 accesses")
+}

@@ -1,0 +1,198 @@
+//! The verdicts on all levels, and the order in which they are reached.
+
+use crate::checkers::{Budget, Order};
+
+use super::graph::{Edge, Graph};
+use super::observed::Observed;
+use super::search::{STEPS_PER_STATE, Search, SearchResult};
+use super::view::View;
+use super::{AnomalyKind, DependencyKind, IsolationAnomaly, IsolationLevel, Transactions, cycles};
+
+/// The result of checking a history of transactions.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct IsolationReport {
+    /// One example of each kind of anomaly that was found. The history may contain other kinds.
+    pub anomalies: Vec<IsolationAnomaly>,
+    /// The verdict on each level, and the number of states that its search explored.
+    levels: Vec<(LevelVerdict, u64)>,
+}
+
+/// The verdict on one level.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum LevelVerdict {
+    /// A version order exists under which the history satisfies the level.
+    Holds,
+    /// The level is violated by the anomaly with this index in [`IsolationReport::anomalies`].
+    Violated(usize),
+    /// Neither could be proved, for the reason given as a clause.
+    Undecided(String),
+}
+
+/// The result of examining one level's view of the graph.
+enum Examined {
+    Acyclic,
+    Cyclic,
+    /// Every version order gives a cycle, such as this one.
+    Refuted(Vec<Edge>),
+    Unknown(String),
+}
+
+impl IsolationReport {
+    /// Returns the verdict on a level.
+    pub fn verdict(&self, level: IsolationLevel) -> &LevelVerdict {
+        &self.levels[level as usize].0
+    }
+
+    /// Returns the anomaly that violates a level, if there is one.
+    pub fn anomaly(&self, level: IsolationLevel) -> Option<&IsolationAnomaly> {
+        self.anomalies.iter().find(|it| it.violates(level))
+    }
+
+    /// Returns the number of states that the search for a level's version order explored.
+    pub fn states(&self, level: IsolationLevel) -> u64 {
+        self.levels[level as usize].1
+    }
+
+    /// Returns the levels that hold and that no other level that holds implies.
+    pub fn strongest(&self) -> Vec<IsolationLevel> {
+        let levels = IsolationLevel::ALL.iter().copied();
+        let holding = levels.filter(|&level| *self.verdict(level) == LevelVerdict::Holds);
+        let is_implied = |level| holding.clone().any(|it| it != level && it.implies(level));
+        holding.clone().filter(|&it| !is_implied(it)).collect()
+    }
+}
+
+impl Transactions {
+    /// Checks the given levels. The others are undecided, unless their verdicts follow from these.
+    /// The budget applies to each level's search for a version order.
+    pub fn check(
+        &self,
+        levels: &[IsolationLevel],
+        order: Order,
+        budget: Budget,
+    ) -> IsolationReport {
+        let observed = Observed::new(self);
+        let graph = Graph::new(&observed, true);
+        let without_phantoms = (self.has_scans()
+            && levels.contains(&IsolationLevel::RepeatableRead))
+        .then(|| Graph::new(&observed, false));
+        let view = |level| match &without_phantoms {
+            Some(graph) if level == IsolationLevel::RepeatableRead => View::new(graph, level),
+            _ => View::new(&graph, level),
+        };
+        let direct = [&observed.anomalies, &graph.anomalies, &self.bank.anomalies];
+        let mut anomalies: Vec<_> = direct.iter().flat_map(|it| it.0.clone()).collect();
+
+        // Strong levels come first, because one that holds settles all those below it.
+        let mut results: Vec<(IsolationLevel, Examined, u64)> = Vec::new();
+        for &level in IsolationLevel::ALL.iter().rev() {
+            let holds = |it: &(IsolationLevel, Examined, u64)| {
+                matches!(it.1, Examined::Acyclic) && it.0.implies(level)
+            };
+            let (examined, states) = if results.iter().any(holds) {
+                (Examined::Acyclic, 0)
+            } else if !levels.contains(&level) {
+                (Examined::Unknown("it was not checked".to_owned()), 0)
+            } else if order == Order::Session && level.considers(DependencyKind::RealTime) {
+                (
+                    Examined::Unknown("the history has no real-time order".to_owned()),
+                    0,
+                )
+            } else {
+                let is_violated = anomalies.iter().any(|it| it.violates(level));
+                examine(view(level), (!is_violated).then_some(budget))
+            };
+            results.push((level, examined, states));
+        }
+
+        // Weak levels come first, because their cycles also explain the levels above them.
+        results.reverse();
+        let direct_count = anomalies.len();
+        for (level, examined, _) in &results {
+            let is_explained =
+                |anomalies: &[IsolationAnomaly]| anomalies.iter().any(|it| it.violates(*level));
+            match examined {
+                Examined::Cyclic if !is_explained(&anomalies[direct_count..]) => {
+                    let anomaly = find_cycle(view(*level), *level);
+                    if anomaly.kind != AnomalyKind::NoVersionOrder || !is_explained(&anomalies) {
+                        anomalies.push(anomaly);
+                    }
+                }
+                Examined::Refuted(cycle) if !is_explained(&anomalies) => {
+                    let cycle = view(*level).graph.dependencies(cycle.clone());
+                    anomalies.push(IsolationAnomaly::of_cycle(cycle, *level, 1));
+                }
+                _ => {}
+            }
+        }
+        // Anomalies that need no session or real-time order come first.
+        let order_needed = |it: &IsolationAnomaly| {
+            let kinds = it.cycle.iter().map(|edge| edge.kind);
+            kinds.filter(|&kind| kind >= DependencyKind::Session).max()
+        };
+        anomalies.sort_by_key(|it| (order_needed(it), it.kind));
+
+        let doubt = self.doubt(&observed);
+        let levels = results.into_iter().map(|(level, examined, states)| {
+            let violation = anomalies.iter().position(|it| it.violates(level));
+            let verdict = match (violation, examined, &doubt) {
+                (Some(index), ..) => LevelVerdict::Violated(index),
+                (None, Examined::Unknown(reason), _) => LevelVerdict::Undecided(reason),
+                (None, _, Some(doubt)) => LevelVerdict::Undecided(doubt.clone()),
+                (None, Examined::Acyclic, None) => LevelVerdict::Holds,
+                (None, ..) => unreachable!("a cycle at {level:?} has an anomaly"),
+            };
+            (verdict, states)
+        });
+        IsolationReport {
+            levels: levels.collect(),
+            anomalies,
+        }
+    }
+
+    /// Returns the reason why the absence of cycles proves nothing about this history.
+    fn doubt(&self, observed: &Observed<'_>) -> Option<String> {
+        let mut kinds = observed.anomalies.0.iter().map(|it| it.kind);
+        if self.bank_total().is_some() {
+            Some("balances do not show which transfers a read saw".to_owned())
+        } else if kinds.any(|kind| kind == AnomalyKind::IncompatibleOrder) {
+            Some("reads disagree on the order of a list".to_owned())
+        } else {
+            observed.doubt.clone()
+        }
+    }
+}
+
+/// Examines a view, and returns the result with the number of states explored. Without a budget,
+/// the level is already known to be violated, and only the known edges are of interest.
+fn examine(view: View<'_>, budget: Option<Budget>) -> (Examined, u64) {
+    let Some(order) = view.topological_order() else {
+        return (Examined::Cyclic, 0);
+    };
+    let Some(budget) = budget else {
+        return (Examined::Unknown(String::new()), 0);
+    };
+    // Without rw edges, the topological order itself is a suitable order for the versions.
+    if !view.has_assumed_edges || view.graph.choices.is_empty() {
+        return (Examined::Acyclic, 0);
+    }
+    let mut search = Search::new(view, order);
+    let examined = match search.run(budget.states.saturating_mul(STEPS_PER_STATE)) {
+        SearchResult::Found => Examined::Acyclic,
+        SearchResult::Refuted(cycle) => Examined::Refuted(cycle),
+        SearchResult::OutOfBudget => Examined::Unknown(format!(
+            "the search for an order of the writes used its budget of {} states",
+            budget.states
+        )),
+    };
+    (examined, search.steps.div_ceil(STEPS_PER_STATE))
+}
+
+/// Returns the anomaly in a view that has a cycle. It prefers a cycle without assumed edges.
+fn find_cycle(view: View<'_>, level: IsolationLevel) -> IsolationAnomaly {
+    let mut certain = view;
+    certain.has_assumed_edges = false;
+    let found = cycles::shortest(certain).or_else(|| cycles::shortest(view));
+    let (cycle, count) = found.expect("a view without a topological order has a cycle");
+    IsolationAnomaly::of_cycle(view.graph.dependencies(cycle), level, count)
+}
