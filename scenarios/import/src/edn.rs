@@ -7,12 +7,17 @@
 //! (`#_`). It also accepts tags, but skips them. Numbers that cannot be represented as values, such
 //! as fractions, `##NaN` and integers of more than 64 bits, are marked as such. See
 //! <https://github.com/edn-format/edn>.
+//!
+//! The parser also reads JSON, for formats that exist in both notations and need positions.
 
 use std::borrow::Cow;
 use std::ops::Range;
 
 use seedbed_checkers::history::Value;
 use seedbed_text::diagnostic::Problem;
+
+use super::forms::Dialect;
+use super::json::Json;
 
 /// An EDN element with its position in the text.
 #[derive(Clone, Debug, PartialEq)]
@@ -43,7 +48,11 @@ const DEPTH_MAX: usize = 128;
 
 /// Parses up to `count` elements, and returns them with the offset of the remaining text.
 pub(super) fn parse_some(text: &str, count: usize) -> Result<(Vec<Node<'_>>, usize), Problem> {
-    let mut parser = Parser { text, at: 0 };
+    let mut parser = Parser {
+        text,
+        at: 0,
+        is_json: false,
+    };
     let mut nodes = Vec::with_capacity(count);
     while nodes.len() < count {
         parser.skip_blank(0)?;
@@ -57,10 +66,28 @@ pub(super) fn parse_some(text: &str, count: usize) -> Result<(Vec<Node<'_>>, usi
 
 /// Parses a text that contains exactly one element.
 pub(super) fn parse(text: &str) -> Result<Node<'_>, Problem> {
-    let mut parser = Parser { text, at: 0 };
+    parse_as(text, Dialect::Edn)
+}
+
+/// Parses a text that contains exactly one element, in EDN or in JSON.
+pub(super) fn parse_as(text: &str, dialect: Dialect) -> Result<Node<'_>, Problem> {
+    let is_json = dialect == Dialect::Json;
+    // A JSON parser describes a mistake in JSON's own terms.
+    parse_whole(Parser {
+        text,
+        at: 0,
+        is_json,
+    })
+    .map_err(|problem| match Json::parse(text) {
+        Err(better) if is_json => better,
+        _ => problem,
+    })
+}
+
+fn parse_whole(mut parser: Parser<'_>) -> Result<Node<'_>, Problem> {
     let node = parser.node(0)?;
     parser.skip_blank(0)?;
-    if parser.at < text.len() {
+    if parser.at < parser.text.len() {
         return Err(Problem::new(
             parser.at..parser.at + 1,
             "there is unexpected text after the end",
@@ -116,6 +143,7 @@ impl Data<'_> {
 struct Parser<'a> {
     text: &'a str,
     at: usize,
+    is_json: bool,
 }
 
 impl<'a> Parser<'a> {
@@ -126,7 +154,9 @@ impl<'a> Parser<'a> {
     fn skip_blank(&mut self, depth: usize) -> Result<(), Problem> {
         while let Some(byte) = self.peek() {
             match byte {
-                b',' | b' ' | b'\t' | b'\r' | b'\n' => self.at += 1,
+                b' ' | b'\t' | b'\r' | b'\n' => self.at += 1,
+                _ if self.is_json => break,
+                b',' => self.at += 1,
                 b';' => {
                     let rest = &self.text[self.at..];
                     self.at += rest.find('\n').unwrap_or(rest.len());
@@ -156,8 +186,14 @@ impl<'a> Parser<'a> {
         let data = match first {
             b'{' => self.map(depth)?,
             b'[' => Data::List(self.list(b']', depth)?),
-            b'(' => Data::List(self.list(b')', depth)?),
             b'"' => Data::Text(self.quoted()?),
+            _ if self.is_json => match self.token() {
+                "null" => Data::Nil,
+                token => atom(token)
+                    .filter(|it| matches!(it, Data::Bool(_) | Data::Int(_) | Data::Number))
+                    .ok_or_else(|| Problem::new(start..self.at, "this is not JSON"))?,
+            },
+            b'(' => Data::List(self.list(b')', depth)?),
             b'\\' => self.character()?,
             b'#' if self.text[start..].starts_with("#{") => {
                 self.at += 1;
@@ -203,6 +239,15 @@ impl<'a> Parser<'a> {
         let mut nodes = Vec::new();
         loop {
             self.skip_blank(depth)?;
+            let needs_value = end == b'}' && nodes.len() % 2 == 1;
+            if self.is_json && !nodes.is_empty() && (needs_value || self.peek() != Some(end)) {
+                if self.peek() != Some(if needs_value { b':' } else { b',' }) {
+                    return Err(Problem::new(self.at..self.at, "a separator is missing"));
+                }
+                self.at += 1;
+                nodes.push(self.node(depth + 1)?);
+                continue;
+            }
             match self.peek() {
                 None => return Err(self.cut_off()),
                 Some(byte) if byte == end => {

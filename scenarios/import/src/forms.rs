@@ -75,10 +75,13 @@ impl Forms {
     /// Consumes bytes, and passes each completed operation to `take`.
     pub(super) fn feed(
         &mut self,
-        bytes: &[u8],
+        mut bytes: &[u8],
         mut take: impl FnMut(&str, Origin) -> Result<(), Box<LocatedProblem>>,
     ) -> Result<(), Box<LocatedProblem>> {
-        for &byte in bytes {
+        while !bytes.is_empty() {
+            let skipped = self.skip_plain(&bytes[..bytes.len() - 1]);
+            let byte = bytes[skipped];
+            bytes = &bytes[skipped + 1..];
             if self.depth > 0 {
                 self.within(byte, &mut take)?;
             } else {
@@ -120,6 +123,41 @@ impl Forms {
             ));
         }
         Ok(self.at)
+    }
+
+    /// Consumes the leading bytes that change only the depth within an operation, and returns their
+    /// number. Most of a file consists of such bytes.
+    fn skip_plain(&mut self, bytes: &[u8]) -> usize {
+        /// The change in depth for each byte. Bytes that need more attention end the loop.
+        const CHANGES: [i32; 256] = {
+            let (mut changes, mut byte) = ([0; 256], 0);
+            while byte < changes.len() {
+                changes[byte] = match byte as u8 {
+                    b'{' | b'[' | b'(' => 1,
+                    b'}' | b']' | b')' => -1,
+                    b'"' | b'\\' | b';' | b'\n' | 0x80.. => i32::MIN,
+                    _ => 0,
+                };
+                byte += 1;
+            }
+            changes
+        };
+        if self.depth == 0 || self.inside != Inside::Plain || self.discards > 0 {
+            return 0;
+        }
+        let (mut depth, mut count) = (self.depth, 0);
+        for &byte in bytes {
+            let next = depth as i64 + i64::from(CHANGES[usize::from(byte)]);
+            if next <= 0 {
+                break;
+            }
+            (depth, count) = (next as usize, count + 1);
+        }
+        self.depth = depth;
+        self.partial.extend_from_slice(&bytes[..count]);
+        self.at.offset += count;
+        self.at.column += count;
+        count
     }
 
     fn step(&mut self, byte: u8) {

@@ -85,8 +85,8 @@ pub(super) fn is_transaction(value: &Value) -> bool {
         .is_some_and(|parts| !parts.is_empty() && parts.iter().all(is_micro_operation))
 }
 
-/// Rejects Jepsen's transactions explicitly. If they were treated as the values of one register,
-/// correct histories would appear to have violations.
+/// Rejects a transaction in a history of single operations. If it were treated as the value of one
+/// register, a correct history would appear to have violations.
 pub(super) fn refuse_transaction(event: &Event<'_>) -> Result<(), EventError> {
     let name = event.function.as_deref().unwrap_or_default();
     let part = if TRANSACTIONS.contains(&name) {
@@ -99,14 +99,14 @@ pub(super) fn refuse_transaction(event: &Event<'_>) -> Result<(), EventError> {
     Err(transaction(part))
 }
 
-/// Returns the error for a transaction.
+/// Returns the error for a transaction in a history of single operations.
 pub(super) fn transaction(part: EventPart) -> EventError {
     EventError::new(
         part,
-        "this is a transaction, but no model supports transactions",
+        "this is a transaction, but the file is read as single operations",
     )
     .expected("operations on one key each, such as a read or a write")
-    .help("Elle checks histories of transactions: https://github.com/jepsen-io/elle")
+    .help("`seedbed check` supports transactions as EDN or JSON events, outside `[key value]` pairs, if the first operation is a transaction")
 }
 
 /// Returns whether `name` refers to `function`.

@@ -295,7 +295,7 @@ fn fields_of<'n, 'a>(pairs: &'n [(Node<'a>, Node<'a>)]) -> Result<Fields<'n, 'a>
 
 /// Returns whether a line that follows an error starts the next operation. A malformed row counts
 /// as an operation, so that it is reported rather than skipped.
-fn resembles_operation(text: &str) -> bool {
+pub(super) fn resembles_operation(text: &str) -> bool {
     let is_operation = |node: Node<'_>| match &node.data {
         Data::Map(pairs) => fields_of(pairs).is_ok_and(|it| it[..2].iter().all(Option::is_some)),
         _ => false,
@@ -307,7 +307,7 @@ fn resembles_operation(text: &str) -> bool {
 
 /// Returns whether a line is a row with an error. If the error begins with a line break, the row
 /// ends with a tab.
-fn has_error(text: &str) -> bool {
+pub(super) fn has_error(text: &str) -> bool {
     detect::resembles_row(text)
         && matches!(
             text.split_ascii_whitespace().nth(1),
@@ -317,7 +317,7 @@ fn has_error(text: &str) -> bool {
 }
 
 /// Parses a row into its fields and its error, which may be arbitrary text.
-fn row(text: &str) -> Result<(Vec<Node<'_>>, Option<Node<'_>>), Problem> {
+pub(super) fn row(text: &str) -> Result<(Vec<Node<'_>>, Option<Node<'_>>), Problem> {
     let (nodes, rest) = edn::parse_some(text, ROW)?;
     let is_row = nodes.len() >= 3 && matches!(nodes[1].data, Data::Keyword(_));
     if !is_row {

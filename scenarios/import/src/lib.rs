@@ -30,8 +30,8 @@
 //!   file itself. Apart from the history, it holds only one line or operation at a time, of at most
 //!   [`PIECE_BYTES_MAX`] bytes.
 //!
-//! Unlike other tools, this importer rejects Jepsen's transactions and does not read Knossos's
-//! tagged logs.
+//! A history of [transactions] has a reader and a result of its own. Knossos's tagged logs are not
+//! supported.
 
 mod builder;
 mod detect;
@@ -49,6 +49,7 @@ mod porcupine;
 #[cfg(test)]
 mod tests;
 mod timeline;
+mod transactions;
 mod tuples;
 
 use std::sync::Arc;
@@ -63,6 +64,7 @@ pub use finals::read_finals;
 #[doc(hidden)]
 pub use ignored::IgnoredField;
 pub use json::read_value;
+pub use transactions::ImportedTransactions;
 
 use detect::{Cut, End, Shape};
 use forms::{Dialect, Forms};
@@ -96,6 +98,13 @@ impl Format {
             Self::Native => "native",
             Self::Jepsen => "jepsen",
             Self::Porcupine => "porcupine",
+        }
+    }
+
+    const fn dialect(self) -> Dialect {
+        match self {
+            Self::Jepsen => Dialect::Edn,
+            Self::Native | Self::Porcupine => Dialect::Json,
         }
     }
 }
@@ -147,6 +156,15 @@ pub struct Imported {
     lines: Vec<u64>,
     conventions: Conventions,
     ignored: IgnoredFields,
+}
+
+/// The contents of a file.
+#[derive(Debug)]
+pub enum Contents {
+    /// Operations on one key each.
+    Operations(Box<Imported>),
+    /// Transactions.
+    Transactions(Box<ImportedTransactions>),
 }
 
 /// The conventions for interpreting results, which depend on the tool that wrote the file.
@@ -228,6 +246,10 @@ enum Pieces {
 /// The format-specific reader that interprets the pieces of a file.
 #[derive(Debug)]
 enum Events {
+    /// The pieces so far could belong to transactions or to single operations.
+    Undecided(Format, Hints, Vec<(String, Origin)>),
+    /// A reader of transactions, with the error for a caller that expects single operations.
+    Transactions(Box<transactions::Reader>, Box<LocatedProblem>),
     Native(Box<native::Reader>),
     Jepsen(Box<jepsen::Reader>),
     Porcupine(Box<porcupine::Reader>),
@@ -237,7 +259,7 @@ enum Events {
 /// extension helps to detect the format.
 ///
 /// # Errors
-/// Returns the first error in the file.
+/// Returns the first error in the file, or an error if the file holds transactions.
 pub fn read(file: &str, hints: Hints, bytes: &[u8]) -> Result<Imported, ImportError> {
     let mut reader = Reader::new(file, hints);
     reader.feed(bytes)?;
@@ -288,18 +310,45 @@ impl Reader {
 
     /// Starts reading once the format is known, beginning with the bytes buffered so far.
     fn begin(&mut self, (format, cut): Shape) -> Result<(), Box<LocatedProblem>> {
-        let reading = Stage::Reading(Pieces::new(format, cut), Events::new(format, self.hints));
+        let reading = Stage::Reading(
+            Pieces::new(format, cut),
+            Events::Undecided(format, self.hints, Vec::new()),
+        );
         match std::mem::replace(&mut self.stage, reading) {
             Stage::Detecting(seen) => self.feed_text(&seen),
             Stage::Reading(..) => unreachable!("the format is found once"),
         }
     }
 
-    /// Signals the end of the file, and returns the history.
+    /// Signals the end of the file, and returns the history of single operations.
+    ///
+    /// # Errors
+    /// Returns an error if the file is truncated or empty, if its operations are inconsistent, or if
+    /// it holds transactions.
+    pub fn finish(self) -> Result<Imported, ImportError> {
+        let file = self.file.clone();
+        let (events, end) = self.finish_pieces()?;
+        events.finish(end).map_err(|mistake| mistake.told(&file))
+    }
+
+    /// Signals the end of the file, and returns its operations or its transactions.
     ///
     /// # Errors
     /// Returns an error if the file is truncated or empty, or if its operations are inconsistent.
-    pub fn finish(mut self) -> Result<Imported, ImportError> {
+    pub fn finish_any(self) -> Result<Contents, ImportError> {
+        let file = self.file.clone();
+        let contents = match self.finish_pieces()? {
+            (Events::Transactions(reader, _), end) => reader
+                .finish(end)
+                .map(|it| Contents::Transactions(Box::new(it))),
+            (events, end) => events
+                .finish(end)
+                .map(|it| Contents::Operations(Box::new(it))),
+        };
+        contents.map_err(|mistake| mistake.told(&file))
+    }
+
+    fn finish_pieces(mut self) -> Result<(Events, Origin), ImportError> {
         let rest = std::mem::take(&mut self.decoder).finish();
         let rest = rest.map_err(|error| Box::new(error.in_file(&self.file)))?;
         let file = self.file.clone();
@@ -307,7 +356,7 @@ impl Reader {
             .map_err(|mistake| mistake.told(&file))
     }
 
-    fn finish_text(mut self, rest: &[u8]) -> Result<Imported, Box<LocatedProblem>> {
+    fn finish_text(mut self, rest: &[u8]) -> Result<(Events, Origin), Box<LocatedProblem>> {
         self.feed_text(rest)?;
         if let Stage::Detecting(seen) = &self.stage {
             let shape = detect::shape(seen, self.hints.format, End::Here)?;
@@ -319,16 +368,15 @@ impl Reader {
         let end = pieces
             .finish(|piece, origin| events.take(piece, origin))
             .map_err(|mistake| events.first_mistake(mistake))?;
-        events.finish(end)
+        Ok((events, end))
     }
 }
 
 impl Pieces {
     fn new(format: Format, cut: Cut) -> Self {
-        match (cut, format) {
-            (Cut::Lines, _) => Self::Lines(Lines::default()),
-            (Cut::Forms, Format::Jepsen) => Self::Forms(Forms::new(Dialect::Edn)),
-            (Cut::Forms, _) => Self::Forms(Forms::new(Dialect::Json)),
+        match cut {
+            Cut::Lines => Self::Lines(Lines::default()),
+            Cut::Forms => Self::Forms(Forms::new(format.dialect())),
         }
     }
 
@@ -364,8 +412,36 @@ impl Events {
         }
     }
 
+    /// Chooses the reader if that has not happened yet, and gives it the pieces that were held back.
+    /// `transaction` is the piece that showed that the file holds transactions.
+    fn decide(&mut self, transaction: Option<(&str, Origin)>) -> Result<(), Box<LocatedProblem>> {
+        let Self::Undecided(format, hints, held) = self else {
+            return Ok(());
+        };
+        let held = std::mem::take(held);
+        *self = match transaction {
+            Some((piece, origin)) => {
+                let refusal = functions::transaction(event::EventPart::Whole).at(0..piece.len());
+                let reader = Box::new(transactions::Reader::new(format.dialect()));
+                Self::Transactions(reader, LocatedProblem::new(refusal, piece, origin))
+            }
+            None => Self::new(*format, *hints),
+        };
+        held.iter()
+            .try_for_each(|(piece, origin)| self.take(piece, *origin))
+    }
+
     fn take(&mut self, piece: &str, origin: Origin) -> Result<(), Box<LocatedProblem>> {
         match self {
+            Self::Undecided(format, _, held) => {
+                held.push((piece.to_owned(), origin));
+                match transactions::detect(piece, format.dialect()) {
+                    _ if *format == Format::Porcupine => self.decide(None),
+                    Some(is_transaction) => self.decide(is_transaction.then_some((piece, origin))),
+                    None => Ok(()),
+                }
+            }
+            Self::Transactions(reader, _) => reader.take(piece, origin),
             Self::Native(reader) => reader.take(piece, origin),
             Self::Jepsen(reader) => reader.take(piece, origin),
             Self::Porcupine(reader) => reader
@@ -377,15 +453,20 @@ impl Events {
     /// Returns the error to report. This may be an earlier error that was deferred while the reader
     /// waited for lines that never arrived.
     fn first_mistake(&mut self, next: Box<LocatedProblem>) -> Box<LocatedProblem> {
+        let next = self.decide(None).err().unwrap_or(next);
         match self {
             Self::Native(reader) => reader.first_mistake(next),
             Self::Jepsen(reader) => reader.first_mistake(next),
-            Self::Porcupine(_) => next,
+            Self::Porcupine(_) | Self::Transactions(..) | Self::Undecided(..) => next,
         }
     }
 
-    fn finish(self, end: Origin) -> Result<Imported, Box<LocatedProblem>> {
+    fn finish(mut self, end: Origin) -> Result<Imported, Box<LocatedProblem>> {
+        self.decide(None)
+            .map_err(|mistake| self.first_mistake(mistake))?;
         match self {
+            Self::Undecided(..) => unreachable!("the reader was just chosen"),
+            Self::Transactions(_, refusal) => Err(refusal),
             Self::Native(reader) => reader.finish(end),
             Self::Jepsen(reader) => reader.finish(end),
             Self::Porcupine(reader) => reader.finish(end),

@@ -14,10 +14,10 @@ use super::{Case, Rung, Verdict};
 /// The number of operations in a history with each outcome.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub(super) struct Outcomes {
-    ok: usize,
-    failed: usize,
+    pub(super) ok: usize,
+    pub(super) failed: usize,
     /// The number of operations with an unknown outcome, including those that never completed.
-    unknown: usize,
+    pub(super) unknown: usize,
 }
 
 impl Outcomes {

@@ -1,7 +1,7 @@
 //! The checkers that can be requested, and the implications between those on the ladder.
 
 use crate::checkers::guarantee::{self, LATTICE, Standing};
-use crate::checkers::{CATALOG, CatalogEntry, JudgeKind, Question, Unsupported};
+use crate::checkers::{self, CatalogEntry, JudgeKind, Question, Unsupported};
 use crate::file::{alternatives, meant, quoted};
 
 use super::Rung;
@@ -12,7 +12,7 @@ pub type Judge = &'static CatalogEntry;
 /// Iterates over all checkers that can be requested, weakest first.
 pub fn all() -> impl Iterator<Item = Judge> {
     // Liveness needs a running system to probe, so it cannot be checked from a history.
-    CATALOG.iter().filter(|entry| entry.name != "liveness")
+    checkers::all().filter(|entry| entry.name != "liveness")
 }
 
 /// Returns the checker with the given name.

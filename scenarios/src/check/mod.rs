@@ -10,7 +10,7 @@
 //! results into an answer for a person or a program. It converts history positions to line numbers,
 //! and reduces a violation to its witness. The overall verdict is "violated" if any guarantee is
 //! violated, and otherwise "undecided" if any guarantee is undecided. If a file has no times, [time
-//! bounds are not checked](timeless).
+//! bounds are not checked](timeless). A history of [transactions] has an answer of its own.
 
 mod answer;
 mod coverage;
@@ -20,6 +20,7 @@ mod judges;
 mod picture;
 mod text;
 mod timeless;
+mod transactions;
 
 use seedbed_sim::Instant;
 
@@ -32,6 +33,7 @@ use crate::import::Imported;
 pub use answer::{Answer, Rung, Verdict};
 pub use judges::{Judge, all as judges};
 pub use picture::picture;
+pub use transactions::TransactionAnswer;
 
 /// The version of the answer's JSON format.
 pub const SCHEMA: u32 = 1;

@@ -46,13 +46,13 @@ impl Answer {
     }
 }
 
-fn counted(count: usize, what: &str) -> String {
+pub(super) fn counted(count: usize, what: &str) -> String {
     let plural = if count == 1 { "" } else { "s" };
     format!("{count} {what}{plural}")
 }
 
 /// Describes a verdict, as in `holds`, `violated at line 12` or `undecided: …`.
-fn in_words(rung: &Rung) -> String {
+pub(super) fn in_words(rung: &Rung) -> String {
     let reason = rung.reason.as_deref();
     match rung.verdict {
         Verdict::Holds => {
@@ -98,7 +98,7 @@ fn ladder(text: &mut String, rungs: &[Rung]) {
     }
 }
 
-fn tell(text: &mut String, rung: &Rung) {
+pub(super) fn tell(text: &mut String, rung: &Rung) {
     if rung.story.is_empty() {
         return;
     }

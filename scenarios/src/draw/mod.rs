@@ -55,6 +55,7 @@ use seedbed_sim::Instant;
 
 pub use seedbed_view::draw::canvas::{Anchor, Area, Point, Shape};
 pub(crate) use seedbed_view::draw::charts;
+pub(crate) use seedbed_view::draw::cycle;
 use seedbed_view::draw::scale::Scale;
 pub use seedbed_view::draw::{Look, Paint, Pen, Picture, Theme};
 use seedbed_view::draw::{canvas, page, picture, sections};

@@ -196,7 +196,7 @@ fn tuples_that_may_be_values_are_refused_with_both_forms() {
 }
 
 #[test]
-fn transactions_are_refused_by_name_in_every_format() {
+fn transactions_are_never_read_as_single_operations() {
     for text in [
         edn(&[(":write :value [[:w 7 1]]", ":write :value [[:w 7 1]]")]),
         edn(&[(":read :value [[:r 6 nil] [:r 7 nil]]", ":read :value [[:r 6 nil] [:r 7 1]]")]),
@@ -205,7 +205,7 @@ fn transactions_are_refused_by_name_in_every_format() {
         edn(&[(":read :value [5 [[:r 6 nil]]]", ":read :value nil")]),
         "0\t:invoke\t:txn\t[[:w 7 1]]\n".to_owned(),
         json(&[(r#""read","value":[["r",6,null]]"#, r#""read","value":[["r",6,1]]"#)]),
-        json(&[(r#""write","value":[[":w",6,1],[":r",7,null]]"#, r#""write""#)]),
+        json(&[(r#""write","value":[[":w",6,1],[":r",7,null]]"#, r#""write","value":[[":w",6,1],[":r",7,null]]"#)]),
         json(&[(r#""txn","value":[]"#, r#""txn","value":[]"#)]),
         r#"[{"client":0,"input":{"op":"txn","value":[["r",6,null]]},"output":1,"call":1,"return":2}]"#.to_owned(),
         r#"[{"client":0,"input":[["w",6,1]],"output":null,"call":1,"return":2}]"#.to_owned(),

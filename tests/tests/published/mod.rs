@@ -8,6 +8,7 @@ mod edit_graphs;
 mod histories;
 mod sql;
 mod text_operations;
+mod transactions;
 mod version_vectors;
 
 use std::path::PathBuf;

@@ -46,7 +46,7 @@ fn run(databases: &mut [Database<'_>], text: &str, check: impl Fn(Vec<Vec<Value>
 }
 
 /// Reads a gzip file whose only optional field is a name (RFC 1952).
-fn read_gzip(file: &str) -> String {
+pub(super) fn read_gzip(file: &str) -> String {
     const HAS_NAME: u8 = 8;
     let bytes = std::fs::read(path(file)).unwrap_or_else(|error| panic!("{file}: {error}"));
     let (header, mut body) = bytes.split_at(10);

@@ -371,7 +371,7 @@ pub struct CheckOptions {
     #[arg(long, value_name = "ORDER", value_parser = order_parser(), default_value = "real-time")]
     pub order: Order,
     /// The guarantee to check, or ladder for all (default: linearizable, or sequential with --order
-    /// session)
+    /// session; all isolation levels for transactions)
     #[arg(long, value_name = "GUARANTEE")]
     pub guarantee: Option<String>,
     /// A limit for the guarantee, such as versions=2, time=50ms or outage=1s, as in a scenario's

@@ -6,7 +6,8 @@ use std::path::Path;
 use std::time::Instant;
 
 use anyhow::{Context, bail};
-use seedbed_scenarios::check::{self, Asked, Case, Verdict};
+use seedbed_scenarios::check::{self, Asked, Case, TransactionAnswer, Verdict};
+use seedbed_scenarios::checkers::isolation::IsolationLevel;
 use seedbed_scenarios::checkers::{
     Budget, FinalState, InitialState, Model, NullRead, Setting, Terms,
 };
@@ -14,7 +15,9 @@ use seedbed_scenarios::draw::Theme;
 use seedbed_scenarios::encoding::Decoder;
 use seedbed_scenarios::file;
 use seedbed_scenarios::history::{Completion, Operation};
-use seedbed_scenarios::import::{self, Add, Hints, Imported, Reader};
+use seedbed_scenarios::import::{
+    self, Add, Contents, Hints, Imported, ImportedTransactions, Reader,
+};
 
 use super::arguments::{CheckOptions, Format, Initial};
 use super::exit::Exit;
@@ -42,7 +45,12 @@ pub(super) fn check(options: &CheckOptions) -> anyhow::Result<Exit> {
         .map(|path| OutputFile::new(path, options.force))
         .transpose()?;
     let began = Instant::now();
-    let imported = read(options)?;
+    let imported = match read(options)? {
+        Contents::Operations(imported) => imported,
+        Contents::Transactions(imported) => {
+            return check_transactions(options, *imported, terms, picture, began);
+        }
+    };
     let finals = options.finals.as_deref().map(read_finals).transpose()?;
     let setting = setting(options, &imported).on(terms);
     let called = name(&options.file);
@@ -78,11 +86,70 @@ pub(super) fn check(options: &CheckOptions) -> anyhow::Result<Exit> {
         Format::Json => answer.to_json() + "\n",
     };
     print_as(options.format, &text)?;
-    Ok(match answer.verdict() {
+    Ok(exit(answer.verdict()))
+}
+
+fn check_transactions(
+    options: &CheckOptions,
+    mut imported: ImportedTransactions,
+    terms: Terms,
+    picture: Option<OutputFile>,
+    began: Instant,
+) -> anyhow::Result<Exit> {
+    let file = name(&options.file);
+    let level = match options.guarantee.as_deref().filter(|&it| it != check::LADDER) {
+        Some(guarantee) => Some(IsolationLevel::find(guarantee).with_context(|| {
+            let levels: Vec<&str> = IsolationLevel::ALL.iter().map(|it| it.name()).collect();
+            format!("{file} holds transactions, but {guarantee} applies to single operations: expected one of {}", levels.join(", "))
+        })?),
+        None => None,
+    };
+    let unsuitable = [
+        ("--model", options.model.is_some()),
+        ("--final", options.finals.is_some()),
+        ("--initial any", options.initial == Initial::Any),
+        (
+            "--null-read any",
+            options.null_read.map(Into::into) == Some(NullRead::Any),
+        ),
+    ];
+    if let Some((flag, _)) = unsuitable.iter().find(|(_, is_given)| *is_given) {
+        bail!("{file} holds transactions, but `{flag}` applies to single operations");
+    }
+    if let Initial::Value(Some(initial)) = &options.initial {
+        imported.transactions.set_initial(initial.clone());
+    }
+    let mut budget = Budget::default();
+    budget.states = terms
+        .budget
+        .or(options.budget_states)
+        .unwrap_or(budget.states);
+    let read_in = began.elapsed();
+    let answer = TransactionAnswer::new(&file, &imported, level, options.order, budget);
+    if let Some(file) = picture {
+        let svg = answer.picture(Theme::Auto);
+        file.write(|w| w.write_all(svg.as_bytes()))?;
+    }
+    tell(&format!(
+        "read {} transactions in {:.3} s, checked them in {:.3} s",
+        imported.lines.len(),
+        read_in.as_secs_f64(),
+        (began.elapsed() - read_in).as_secs_f64()
+    ));
+    let text = match options.format {
+        Format::Text => answer.to_text(),
+        Format::Json => answer.to_json() + "\n",
+    };
+    print_as(options.format, &text)?;
+    Ok(exit(answer.verdict()))
+}
+
+fn exit(verdict: Verdict) -> Exit {
+    match verdict {
         Verdict::Holds => Exit::Done,
         Verdict::Violated => Exit::NotAsExpected,
         Verdict::Undecided => Exit::Undecided,
-    })
+    }
 }
 
 /// Warns if null reads were ignored because of the input format's default. Such reads do not affect
@@ -111,7 +178,7 @@ fn name(path: &Path) -> String {
     }
 }
 
-fn read(options: &CheckOptions) -> anyhow::Result<Imported> {
+fn read(options: &CheckOptions) -> anyhow::Result<Contents> {
     let hints = Hints {
         format: options.input_format.map(Into::into),
         add: match options.model {
@@ -131,7 +198,7 @@ fn read(options: &CheckOptions) -> anyhow::Result<Imported> {
         let file = File::open(&options.file).with_context(told)?;
         feed(&mut reader, file).with_context(told)??;
     }
-    Ok(reader.finish()?)
+    Ok(reader.finish_any()?)
 }
 
 fn feed(reader: &mut Reader, mut from: impl Read) -> io::Result<Result<(), import::ImportError>> {

@@ -3,6 +3,7 @@
 
 mod bench;
 mod check;
+mod check_transactions;
 mod cli;
 mod compare;
 mod contrast;

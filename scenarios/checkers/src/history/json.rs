@@ -48,6 +48,9 @@ struct Header {
     /// rule then makes no difference.
     #[serde(skip_serializing_if = "Option::is_none")]
     sets: Option<&'static str>,
+    /// Whether any operation lists its accesses.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    transactions: bool,
 }
 
 pub(super) fn header(history: &History) -> String {
@@ -59,6 +62,7 @@ pub(super) fn header(history: &History) -> String {
             .set_merge()
             .filter(|_| history.operations().any(is_removal))
             .map(SetMerge::name),
+        transactions: history.accesses.len() > 0,
     };
     serde_json::to_string(&header).expect("it holds only numbers and strings")
 }

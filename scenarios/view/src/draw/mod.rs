@@ -9,6 +9,7 @@
 //! | [`timeline`] | the operations of a history |
 //! | [`sections`] | the tables, graphs and charts of a protocol |
 //! | [`charts`] | line charts |
+//! | [`cycle`] | a cycle of dependencies between transactions |
 //! | [`bars`] | bar charts |
 //! | [`boxes`] | rows of boxes, such as the files of a storage engine |
 
@@ -17,6 +18,7 @@ pub mod boxes;
 pub mod canvas;
 mod caption;
 pub mod charts;
+pub mod cycle;
 pub mod page;
 pub mod picture;
 mod places;

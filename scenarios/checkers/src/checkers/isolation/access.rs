@@ -90,20 +90,34 @@ impl Access {
     }
 
     /// Returns the access that a value represents, or `None` if it is not an access.
-    pub fn parse(access: &Value) -> Option<Self> {
+    fn parse(access: &Value) -> Option<Self> {
         let [function, key, value, rest @ ..] = access.as_list()? else {
             return None;
         };
-        let (key, value) = (key.clone(), value.clone());
-        Some(match (function.as_text()?, rest) {
-            ("r" | "read", []) => Self::Read { key, value },
-            ("w" | "write", [] | [Value::Int(_)]) => Self::Write {
+        let position = match rest {
+            [] => None,
+            [Value::Int(position)] => Some(*position),
+            _ => return None,
+        };
+        Self::new(function.as_text()?, key.clone(), value.clone(), position)
+    }
+
+    /// Creates an access from its parts in a history, or returns `None` if they are not an access.
+    pub fn new(function: &str, key: Value, value: Value, position: Option<i64>) -> Option<Self> {
+        Some(match (function, position) {
+            ("r" | "read" | "get", None) => Self::Read { key, value },
+            ("w" | "write" | "put", _) => Self::Write {
                 key,
                 value,
-                position: rest.first().and_then(Value::as_int),
+                position,
             },
-            ("append", []) if value != Value::Null => Self::Append { key, value },
-            ("scan", []) => {
+            ("delete", _) => Self::Write {
+                key,
+                value: Value::Null,
+                position,
+            },
+            ("append", None) if value != Value::Null => Self::Append { key, value },
+            ("scan", None) => {
                 let (from, to) = pair(&key)?;
                 let rows = match &value {
                     Value::Null => Vec::new(),

@@ -23,8 +23,8 @@ pub struct IsolationAnomaly {
     /// The description of what the last transaction read. If there is a second part, the name of
     /// the first transaction belongs between the two.
     pub(super) observation: (String, String),
-    /// The level under which the cycle's assumed edges hold.
-    pub(super) assuming: Option<IsolationLevel>,
+    /// The levels under which the cycle's assumed edges hold.
+    pub(super) assuming: Vec<IsolationLevel>,
 }
 
 /// Declares each kind of anomaly with its name, its common name and its definition.
@@ -57,9 +57,10 @@ kinds! {
     G1c "G1c" "circular information flow" "Each transaction depends on the one before it, so none can be first.";
     FutureRead "future-read" "" "A transaction read a value that it wrote only later.";
     IncompatibleOrder "incompatible-order" "" "No single order of a list's appends explains all of its reads.";
+    VanishedAppend "incompatible-order" "vanished append" "An append with an unknown outcome is in one read but not in the other, so it was read and then lost.";
     LostUpdate "lost-update" "" "Both transactions read the same version and wrote the key, so one missed the other's update.";
     GSingle "G-single" "read skew" "A transaction missed a write of a transaction that must come before it.";
-    LongFork "long-fork" "" "Two readers saw two writes in opposite orders.";
+    LongFork "long-fork" "a G-nonadjacent cycle" "Two readers saw two writes in opposite orders.";
     GNonadjacent "G-nonadjacent" "" "Several transactions each missed a write, and no snapshots explain them all.";
     G2Item "G2-item" "write skew" "Each transaction must come before the next, so no serial order exists.";
     G2 "G2" "phantom" "Each transaction must come before the next, so no serial order exists.";
@@ -154,7 +155,7 @@ impl IsolationAnomaly {
             cycle: Vec::new(),
             count: 1,
             observation: Default::default(),
-            assuming: None,
+            assuming: Vec::new(),
         }
     }
 
@@ -163,7 +164,7 @@ impl IsolationAnomaly {
         let kind = AnomalyKind::of(&cycle);
         let mut anomaly = Self {
             count,
-            assuming: (kind == AnomalyKind::NoVersionOrder).then_some(level),
+            assuming: vec![level],
             ..Self::new(kind)
         };
         anomaly.set_cycle(cycle);
@@ -175,17 +176,27 @@ impl IsolationAnomaly {
         self.cycle = cycle;
     }
 
+    /// Returns whether this is a cycle in which two transactions compete to update one key.
+    pub(super) fn restates_lost_update(&self) -> bool {
+        let [one, other] = &self.cycle[..] else {
+            return false;
+        };
+        matches!(self.kind, AnomalyKind::GSingle | AnomalyKind::G2Item)
+            && one.key == other.key
+            && ![one.kind, other.kind].contains(&DependencyKind::WriteRead)
+    }
+
     /// Returns whether the anomaly proves that a level is violated.
     pub fn violates(&self, level: IsolationLevel) -> bool {
         use AnomalyKind as Kind;
         match self.kind {
-            Kind::Unwritten | Kind::Duplicate => true,
-            Kind::G1a | Kind::G1b | Kind::FutureRead | Kind::IncompatibleOrder => {
+            Kind::Unwritten | Kind::Duplicate | Kind::IncompatibleOrder => true,
+            Kind::G1a | Kind::G1b | Kind::FutureRead | Kind::VanishedAppend => {
                 level >= IsolationLevel::ReadCommitted
             }
             Kind::Internal | Kind::WrongTotal => level > IsolationLevel::ReadCommitted,
             Kind::NegativeBalance => false,
-            Kind::NoVersionOrder => self.assuming.is_some_and(|it| level.implies(it)),
+            Kind::NoVersionOrder => self.assuming.iter().any(|&it| level.implies(it)),
             _ => {
                 self.cycle.iter().all(|edge| level.considers(edge.kind))
                     && !(level.is_snapshot() && has_adjacent_rw_edges(&self.cycle))
@@ -262,8 +273,7 @@ impl Dependency {
     /// Returns a short label for a picture, such as `rw x`.
     pub fn label(&self) -> String {
         match &self.key {
-            Some(key @ Value::Text(_)) => format!("{} {}", self.kind.name(), key_name(key)),
-            Some(key) => format!("{} {}", self.kind.name(), abbreviate(key)),
+            Some(key) => format!("{} {}", self.kind.name(), short_key_name(key)),
             None => self.kind.name().to_owned(),
         }
     }
@@ -315,9 +325,19 @@ impl Dependency {
 
 /// Formats a key for a sentence, such as `x` or `key 7`.
 pub(super) fn key_name(key: &Value) -> String {
+    let name = short_key_name(key);
+    if name.starts_with(char::is_alphabetic) {
+        name
+    } else {
+        format!("key {name}")
+    }
+}
+
+/// Formats a key without quotes, such as `x` or `7`.
+pub(super) fn short_key_name(key: &Value) -> String {
     match key {
         Value::Text(text) if !text.is_empty() => shorten(text).escape_debug().to_string(),
-        _ => format!("key {}", abbreviate(key)),
+        _ => abbreviate(key),
     }
 }
 

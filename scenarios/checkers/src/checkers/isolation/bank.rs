@@ -11,14 +11,22 @@ use super::{AnomalyKind, Transactions};
 #[derive(Debug, Default)]
 pub(super) struct Bank {
     /// The first read of all accounts, and its total.
-    pub(super) first_read: Option<(OperationId, i128)>,
+    first_read: Option<(OperationId, i128)>,
+    /// Whether the history contains a transfer or a read of all accounts.
+    pub(super) is_used: bool,
     pub(super) anomalies: Anomalies,
 }
 
 impl Transactions {
+    /// Records that the history contains a transfer, whose effect on the balances is not checked.
+    pub fn note_transfer(&mut self) {
+        self.bank.is_used = true;
+    }
+
     /// Records the balances that a committed transaction read from all accounts.
     pub fn read_balances(&mut self, id: OperationId, balances: &[(Value, i64)]) {
         let bank = &mut self.bank;
+        bank.is_used = true;
         let total = balances.iter().map(|it| i128::from(it.1)).sum();
         let (first, expected) = *bank.first_read.get_or_insert((id, total));
         if total != expected

@@ -332,7 +332,8 @@ impl<'a> Graph<'a> {
                 if order.find(|version| pair.contains(version)) == Some(pair[1]) {
                     pair.reverse();
                 }
-                let overwrite = self.overwrite(pair[0], pair[1]);
+                let mut overwrite = self.overwrite(pair[0], pair[1]);
+                overwrite.is_assumed = !links[pair[1] as usize].has_predecessor;
                 let missed = Edge {
                     from: overwrite.to,
                     to: overwrite.from,

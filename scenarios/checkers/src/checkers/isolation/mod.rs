@@ -75,16 +75,19 @@ fn check(question: &Question<'_>, level: IsolationLevel) -> Result<Ruling, Unsup
     let Question {
         history, setting, ..
     } = *question;
-    let starts_empty = setting.initial.is_none() && setting.initial_state == InitialState::Given;
-    if !starts_empty || setting.null_read == NullRead::Any {
+    if setting.initial_state == InitialState::Any || setting.null_read == NullRead::Any {
         return Ok(Ruling::undecided(
-            "this checker requires keys that start absent, and nil reads that mean absent",
+            "this checker requires known initial values, and nil reads that mean an absent key",
         ));
     }
-    let report = match Transactions::of(history) {
-        Ok(transactions) => transactions.check(&[level], setting.order, setting.budget),
+    let mut transactions = match Transactions::of(history) {
+        Ok(transactions) => transactions,
         Err(reason) => return Ok(Ruling::undecided(reason)),
     };
+    if let Some(initial) = &setting.initial {
+        transactions.set_initial(initial.clone());
+    }
+    let report = transactions.check(&[level], setting.order, setting.budget);
     let finding = match report.verdict(level) {
         LevelVerdict::Holds => Finding::Holds,
         LevelVerdict::Undecided(reason) => Finding::Undecided(reason.clone()),

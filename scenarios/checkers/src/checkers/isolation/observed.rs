@@ -113,6 +113,13 @@ impl<'a> Observed<'a> {
             });
             self.is_ambiguous[key as usize] = about.is_list && about.is_register;
         }
+        for (write, value) in self.writes.iter_mut().zip(&history.values) {
+            if history.initial.as_ref() == Some(&value.shown)
+                && !history.keys[value.key as usize].is_list
+            {
+                write.version = value.key;
+            }
+        }
         let mut latest: Vec<u32> = (0..number(history.keys.len())).collect();
         let mut first_versions = Vec::with_capacity(history.all.len() + 1);
         for (writer, transaction) in (0..).zip(&history.all) {
@@ -291,7 +298,7 @@ impl<'a> Observed<'a> {
             return;
         }
         let installed = self.versions[write.version as usize].value;
-        if installed != value {
+        if installed != value && write.writer != NONE {
             self.report(
                 AnomalyKind::G1b,
                 &[write.writer, reader],
@@ -324,8 +331,18 @@ impl<'a> Observed<'a> {
             match list.get(index) {
                 Some(&other) if other != value => {
                     let readers = [self.list_readers[key], reader];
+                    // Read uncommitted may show an append that is later rolled back.
+                    let is_unknown = |&value: &u32| {
+                        let writer = self.writes[value as usize].writer;
+                        self.history.all[writer as usize].outcome == Outcome::Unknown
+                    };
+                    let kind = if [value, other].iter().any(is_unknown) {
+                        AnomalyKind::VanishedAppend
+                    } else {
+                        AnomalyKind::IncompatibleOrder
+                    };
                     self.report(
-                        AnomalyKind::IncompatibleOrder,
+                        kind,
                         &readers,
                         [value, other],
                         " at the place where {} read ",

@@ -1,5 +1,7 @@
 //! The verdicts on all levels, and the order in which they are reached.
 
+use std::cmp::Reverse;
+
 use crate::checkers::{Budget, Order};
 
 use super::graph::{Edge, Graph};
@@ -32,6 +34,8 @@ pub enum LevelVerdict {
 enum Examined {
     Acyclic,
     Cyclic,
+    /// An anomaly that needs no graph violates the level, so the view was not examined.
+    Violated,
     /// Every version order gives a cycle, such as this one.
     Refuted(Vec<Edge>),
     Unknown(String),
@@ -83,12 +87,28 @@ impl Transactions {
         let direct = [&observed.anomalies, &graph.anomalies, &self.bank.anomalies];
         let mut anomalies: Vec<_> = direct.iter().flat_map(|it| it.0.clone()).collect();
 
-        // Strong levels come first, because one that holds settles all those below it.
+        // Without scans, repeatable read and serializability are the same.
+        let implies = |one: IsolationLevel, other| match one {
+            IsolationLevel::RepeatableRead if !self.has_scans() => {
+                IsolationLevel::Serializable.implies(other)
+            }
+            _ => one.implies(other),
+        };
+        // A level that holds settles those below it, and a cycle settles those above it. This order
+        // needs the fewest passes for common histories.
+        let mut sequence = IsolationLevel::ALL.to_vec();
+        sequence.sort_by_key(|&it| {
+            (
+                it < IsolationLevel::StrictSerializable,
+                it != IsolationLevel::Serializable,
+                Reverse(it),
+            )
+        });
         let mut results: Vec<(IsolationLevel, Examined, u64)> = Vec::new();
-        for &level in IsolationLevel::ALL.iter().rev() {
-            let holds = |it: &(IsolationLevel, Examined, u64)| {
-                matches!(it.1, Examined::Acyclic) && it.0.implies(level)
-            };
+        for level in sequence {
+            let holds = |it: &(_, _, _)| matches!(it.1, Examined::Acyclic) && implies(it.0, level);
+            let has_cycle =
+                |it: &(_, _, _)| matches!(it.1, Examined::Cyclic) && implies(level, it.0);
             let (examined, states) = if results.iter().any(holds) {
                 (Examined::Acyclic, 0)
             } else if !levels.contains(&level) {
@@ -98,32 +118,52 @@ impl Transactions {
                     Examined::Unknown("the history has no real-time order".to_owned()),
                     0,
                 )
+            } else if anomalies.iter().any(|it| it.violates(level)) {
+                (Examined::Violated, 0)
+            } else if results.iter().any(has_cycle) {
+                (Examined::Cyclic, 0)
             } else {
-                let is_violated = anomalies.iter().any(|it| it.violates(level));
-                examine(view(level), (!is_violated).then_some(budget))
+                examine(view(level), budget)
             };
             results.push((level, examined, states));
         }
 
         // Weak levels come first, because their cycles also explain the levels above them.
-        results.reverse();
+        results.sort_by_key(|it| it.0);
         let direct_count = anomalies.len();
         for (level, examined, _) in &results {
             let is_explained =
                 |anomalies: &[IsolationAnomaly]| anomalies.iter().any(|it| it.violates(*level));
             match examined {
-                Examined::Cyclic if !is_explained(&anomalies[direct_count..]) => {
-                    let anomaly = find_cycle(view(*level), *level);
-                    if anomaly.kind != AnomalyKind::NoVersionOrder || !is_explained(&anomalies) {
-                        anomalies.push(anomaly);
-                    }
+                Examined::Cyclic | Examined::Violated
+                    if !is_explained(&anomalies[direct_count..]) =>
+                {
+                    // A cycle with assumed edges is shown only if there is nothing better.
+                    let mut certain = view(*level);
+                    certain.has_assumed_edges = false;
+                    let found = find_cycle(certain, *level);
+                    let fallback =
+                        || (!is_explained(&anomalies)).then(|| find_cycle(view(*level), *level));
+                    let found = found.or_else(|| fallback().flatten());
+                    anomalies.extend(found);
                 }
                 Examined::Refuted(cycle) if !is_explained(&anomalies) => {
                     let cycle = view(*level).graph.dependencies(cycle.clone());
-                    anomalies.push(IsolationAnomaly::of_cycle(cycle, *level, 1));
+                    match anomalies.iter_mut().find(|it| it.cycle == cycle) {
+                        Some(same) if same.kind == AnomalyKind::NoVersionOrder => {
+                            same.assuming.push(*level)
+                        }
+                        _ => anomalies.push(IsolationAnomaly::of_cycle(cycle, *level, 1)),
+                    }
                 }
                 _ => {}
             }
+        }
+        if anomalies
+            .iter()
+            .any(|it| it.kind == AnomalyKind::LostUpdate)
+        {
+            anomalies.retain(|it| !it.restates_lost_update());
         }
         // Anomalies that need no session or real-time order come first.
         let order_needed = |it: &IsolationAnomaly| {
@@ -153,9 +193,9 @@ impl Transactions {
     /// Returns the reason why the absence of cycles proves nothing about this history.
     fn doubt(&self, observed: &Observed<'_>) -> Option<String> {
         let mut kinds = observed.anomalies.0.iter().map(|it| it.kind);
-        if self.bank_total().is_some() {
+        if self.bank.is_used {
             Some("balances do not show which transfers a read saw".to_owned())
-        } else if kinds.any(|kind| kind == AnomalyKind::IncompatibleOrder) {
+        } else if kinds.any(|kind| kind == AnomalyKind::VanishedAppend) {
             Some("reads disagree on the order of a list".to_owned())
         } else {
             observed.doubt.clone()
@@ -163,14 +203,10 @@ impl Transactions {
     }
 }
 
-/// Examines a view, and returns the result with the number of states explored. Without a budget,
-/// the level is already known to be violated, and only the known edges are of interest.
-fn examine(view: View<'_>, budget: Option<Budget>) -> (Examined, u64) {
+/// Examines a view, and returns the result with the number of states explored.
+fn examine(view: View<'_>, budget: Budget) -> (Examined, u64) {
     let Some(order) = view.topological_order() else {
         return (Examined::Cyclic, 0);
-    };
-    let Some(budget) = budget else {
-        return (Examined::Unknown(String::new()), 0);
     };
     // Without rw edges, the topological order itself is a suitable order for the versions.
     if !view.has_assumed_edges || view.graph.choices.is_empty() {
@@ -188,11 +224,11 @@ fn examine(view: View<'_>, budget: Option<Budget>) -> (Examined, u64) {
     (examined, search.steps.div_ceil(STEPS_PER_STATE))
 }
 
-/// Returns the anomaly in a view that has a cycle. It prefers a cycle without assumed edges.
-fn find_cycle(view: View<'_>, level: IsolationLevel) -> IsolationAnomaly {
-    let mut certain = view;
-    certain.has_assumed_edges = false;
-    let found = cycles::shortest(certain).or_else(|| cycles::shortest(view));
-    let (cycle, count) = found.expect("a view without a topological order has a cycle");
-    IsolationAnomaly::of_cycle(view.graph.dependencies(cycle), level, count)
+fn find_cycle(view: View<'_>, level: IsolationLevel) -> Option<IsolationAnomaly> {
+    let (cycle, count) = cycles::shortest(view)?;
+    Some(IsolationAnomaly::of_cycle(
+        view.graph.dependencies(cycle),
+        level,
+        count,
+    ))
 }

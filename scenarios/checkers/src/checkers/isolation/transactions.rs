@@ -6,6 +6,7 @@ use std::ops::Range;
 use crate::checkers::story;
 use crate::history::{Completion, History, HistoryEvent, OperationId, Place, SessionId, Value};
 
+use super::anomaly::short_key_name;
 use super::bank::Bank;
 use super::{Access, NONE, number, tagged, untagged};
 
@@ -33,6 +34,8 @@ pub struct Transactions {
     pub(super) bank: Bank,
     /// Whether any transaction was made up by [`assume_writers`](Self::assume_writers).
     pub(super) has_assumed_writers: bool,
+    /// The value that every register holds before its first write.
+    pub(super) initial: Option<Value>,
     steps: Vec<Step>,
     /// The values of all steps. Reads of a list share their elements where possible.
     elements: Vec<u32>,
@@ -201,6 +204,57 @@ impl Transactions {
                 self.has_assumed_writers = true;
             }
         }
+    }
+
+    /// Declares the value that every register holds before its first write. Call this after the last
+    /// transaction has ended.
+    pub fn set_initial(&mut self, initial: Value) {
+        for key in self.keys.iter().filter(|key| !key.is_list) {
+            self.values[key.initial as usize].shown = initial.clone();
+        }
+        self.initial = Some(initial);
+    }
+
+    /// Returns whether any committed transaction read a key.
+    pub fn has_reads(&self) -> bool {
+        self.steps.iter().any(|step| step.kind != StepKind::Write)
+    }
+
+    /// Lists the first accesses of a transaction, as in `r x [1 2], append y 3`.
+    pub fn describe(&self, id: OperationId) -> String {
+        const SHOWN_MAX: usize = 8;
+        let describe = |step: &Step| {
+            if let StepKind::Scan(_) = step.kind {
+                return "end of scan".to_owned();
+            }
+            let (key, elements) = (&self.keys[step.key as usize], self.elements(step));
+            let name = short_key_name(&key.name);
+            let last = self.show(*elements.last().unwrap_or(&key.initial));
+            match (step.kind, key.is_list) {
+                (StepKind::Write, true) => format!("append {name} {last}"),
+                (StepKind::Write, false) => format!("w {name} {last}"),
+                (_, true) => {
+                    let hidden = elements.len().saturating_sub(SHOWN_MAX / 2);
+                    let shown = elements[hidden..].iter().map(|&value| self.show(value));
+                    let parts: Vec<String> = (hidden > 0)
+                        .then(|| "…".to_owned())
+                        .into_iter()
+                        .chain(shown)
+                        .collect();
+                    format!("r {name} [{}]", parts.join(" "))
+                }
+                (_, false) => format!("r {name} {last}"),
+            }
+        };
+        let steps = self.steps(id.0);
+        let mut parts: Vec<String> = steps.iter().take(SHOWN_MAX).map(describe).collect();
+        if steps.len() > SHOWN_MAX {
+            parts.push(format!("{} more", steps.len() - SHOWN_MAX));
+        }
+        if self.all[id.index()].outcome == Outcome::Aborted {
+            parts.push("abort".to_owned());
+        }
+        parts.join(", ")
     }
 
     /// Returns the number of transactions with the given outcome, without assumed writers.
