@@ -10,6 +10,7 @@ mod evolution;
 mod histories;
 mod sql;
 mod text_operations;
+mod transactions;
 mod version_vectors;
 
 use std::path::PathBuf;
