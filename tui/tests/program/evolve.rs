@@ -120,6 +120,73 @@ fn the_exit_status_follows_the_requirement() {
 }
 
 #[test]
+fn every_format_shows_the_caveats_of_a_harmless_change() {
+    let bench = versions();
+    let record = |namespace, field| {
+        let field = json!({"name": field, "type": ["null", "string"], "default": null});
+        json!({"type": "record", "name": "R", "namespace": namespace, "fields": [field]})
+    };
+    bench.put("a.avsc", &record("shop", "mail").to_string());
+    bench.put("b.avsc", &record("store", "email").to_string());
+    bench.put("a.thrift", "enum E { A } struct R { 1: required E e }");
+    bench.put("b.thrift", "enum E { A, B } struct R { 1: required E e }");
+    bench.put(
+        "a.proto",
+        &(message("Order", "int32 user = 1;") + "message Gone {}"),
+    );
+    for (versions, caveats) in [
+        ("a.avsc b.avsc", ["the alias `mail`", "namespaces differ"]),
+        ("a.thrift b.thrift", ["reads null", "is required"]),
+        ("a.proto v1.proto", ["counts as a rename", "Gone"]),
+    ] {
+        for format in ["text", "json", "github"] {
+            says(
+                &bench.prints(&format!("{versions} --format {format}")),
+                &caveats,
+            );
+        }
+    }
+}
+
+#[test]
+fn a_search_skips_excluded_and_ignored_files() {
+    let bench = Bench::of(&["evolve"]);
+    put_project(&bench, "repo/api", "int32");
+    let run = |commands: &str, status| script(&bench, &format!("cd repo && {commands}"), status);
+    run(
+        "git init -q && echo '*build*' > .gitignore && git add . && git commit -qm first",
+        0,
+    );
+    run(
+        "cp -r api/common api/build && seedbed evolve api --against HEAD",
+        0,
+    );
+    // A new folder is searched even though it has an ignored file.
+    run(
+        "cp -r api/common api/vendor && touch api/vendor/build.log",
+        0,
+    );
+    says(
+        &run("seedbed evolve api --against HEAD", 2),
+        &["defined twice"],
+    );
+    run("seedbed evolve api --against HEAD --exclude vendor", 0);
+    run(
+        "seedbed evolve api api --exclude 'vendor/*.proto' --exclude build/",
+        0,
+    );
+    run(
+        "rm -r api/vendor && echo {} > api/package.json && seedbed evolve api --against HEAD",
+        0,
+    );
+    let mixed = run(
+        "echo {} > api/e.schema.json && seedbed evolve api --against HEAD",
+        2,
+    );
+    says(&mixed, &["one language at a time"]);
+}
+
+#[test]
 fn a_closed_pipe_does_not_make_the_check_pass() {
     let (reader, writer) = std::io::pipe().unwrap();
     drop(reader);

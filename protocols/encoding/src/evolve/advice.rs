@@ -96,6 +96,11 @@ impl Context<'_> {
         });
         let numbers = self.fields.map(|field| field.and_then(|it| it.number));
         let [old_number, new_number] = numbers.map(|it| it.unwrap_or_default().to_string());
+        let [old_default, new_default] =
+            self.fields.map(|field| match field.map(|it| &it.default) {
+                Some(Some(default)) => default.to_string(),
+                _ => "none".to_owned(),
+            });
         let replacement = match self.types[0].schema.language {
             Language::Avro => "a new name and a default",
             _ => "a new name and a new number",
@@ -112,6 +117,8 @@ impl Context<'_> {
             ("{old number}", &old_number),
             ("{new number}", &new_number),
             ("{replacement}", replacement),
+            ("{old default}", &old_default),
+            ("{new default}", &new_default),
         ];
         let fill =
             |text| (words.iter()).fold(text, |text: String, (hole, word)| text.replace(hole, word));
@@ -205,7 +212,8 @@ impl Context<'_> {
             ],
             Cause::DefaultChanged => [
                 "default-changed",
-                "The default of {new} changed, so the versions disagree when the field is unset.",
+                "The default of {new} changed from {old default} to {new default}, so the versions \
+                 disagree when the field is unset.",
                 "Keep the old default of {new}, and set the new value in the application.",
             ],
             Cause::OneofChanged(_) => [

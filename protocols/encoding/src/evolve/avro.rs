@@ -1,5 +1,6 @@
 //! The rules of Avro. The decoder's own functions say which types and fields meet.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::ptr;
 
 use super::advice::{Cause, NARROWED, NOT_TEXT};
@@ -15,6 +16,8 @@ const EXACT_BRANCH: &str = "A branch of a union is read as the branch with the e
     Java's library. fastavro takes the first branch that it can be promoted to.";
 const NAMES_CHECKED: &str = "Records with different names do not match, as in the specification \
     and fastavro. Java's reader ignores the names outside unions, but its checker does not.";
+const NAMESPACES_IGNORED: &str = "Types match even if their namespaces differ, as in the \
+    specification and fastavro. Apache's library for Python rejects them.";
 const RAW_VALUES: &str = "The reader applies its own logical type to the raw value, as in Java's \
     library. The libraries for Python apply the writer's.";
 const STRICT_STRINGS: &str = "Bytes that are not UTF-8 cannot be read as a string, as in fastavro. \
@@ -32,6 +35,7 @@ pub(super) fn records<'s>(
         Mode::Rewrite => field_sources(reader, writer),
         _ => partners.clone(),
     };
+    warn_of_renames(walk, site, [writer, reader], &partners);
     let mut is_renamed = vec![false; reader.fields.len()];
     for (position, field) in writer.fields.iter().enumerate() {
         let source = carriers[position].and_then(|it| sources[it]);
@@ -72,6 +76,37 @@ pub(super) fn records<'s>(
                 Risk::Failure,
                 vec![samples::unset()],
             );
+        }
+    }
+}
+
+/// Warns if a field was removed and one of the same type was added with a default. A rename without
+/// an alias looks like that, and silently replaces the old values with the default.
+fn warn_of_renames(
+    walk: &mut Walk<'_>,
+    site: &Site<'_>,
+    [writer, reader]: [&RecordType; 2],
+    partners: &[Option<usize>],
+) {
+    let removed = writer
+        .fields
+        .iter()
+        .zip(partners)
+        .filter(|it| it.1.is_none());
+    let removed = removed.map(|(field, _)| (walk.writer.type_name(&field.ty), &field.name));
+    let mut removed: BTreeMap<_, _> = removed.collect();
+    let kept: BTreeSet<_> = partners.iter().flatten().collect();
+    for (position, field) in reader.fields.iter().enumerate() {
+        if !kept.contains(&position)
+            && field.default.is_some()
+            && let Some(old) = removed.remove(&walk.reader.type_name(&field.ty))
+        {
+            let new = &field.name;
+            let message = format!(
+                "`{old}` was removed and `{new}` was added. If that is a rename, new code reads \
+                 the default in place of every old value. Then give `{new}` the alias `{old}`."
+            );
+            walk.warn(site, field, message);
         }
     }
 }
@@ -164,7 +199,17 @@ fn matched(walk: &mut Walk<'_>, site: &Site<'_>, pair: [&Type; 2]) {
         {
             walk.doubt(site, NARROWED, Risk::Loss, walk.samples(pair[0]));
         }
-        _ => walk.reach(site, underlying),
+        [Type::Named(from), Type::Named(to)] => {
+            let (from, to) = (
+                &walk.writer.definitions[*from],
+                &walk.reader.definitions[*to],
+            );
+            if from.name != to.name && !to.aliases.contains(&from.name) {
+                walk.assumptions.insert(NAMESPACES_IGNORED);
+            }
+            walk.reach(site, underlying);
+        }
+        _ => {}
     }
     if let ([Some(writer), Some(reader)], Type::Named(position)) =
         (walk.typed(pair).map(enum_type), pair[1])

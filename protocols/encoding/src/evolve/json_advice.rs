@@ -73,8 +73,8 @@ impl Cause {
                 ),
                 format!(
                     "If no old writer has used the name `{name}`, no such data exists. To state \
-                     that, set `\"additionalProperties\": false` in the old schema; an optional \
-                     property can then be added. Otherwise declare `{name}` without constraints."
+                     that, set `\"additionalProperties\": false` in the old schema, and upgrade \
+                     all readers first. Otherwise declare `{name}` without constraints."
                 ),
             ),
             Self::Open(name) => (

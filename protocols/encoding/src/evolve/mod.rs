@@ -42,7 +42,7 @@ mod walk;
 use std::collections::BTreeSet;
 
 pub use replay::{Harm, Replay, replay};
-pub use report::{Direction, Finding, Report, Rollout, Root, Verdict, Witness};
+pub use report::{Direction, Finding, Report, Rollout, Root, Verdict, Warning, Witness};
 
 use crate::codec::Format;
 use crate::error::{Error, Result};
@@ -101,7 +101,7 @@ pub fn compare(old: &Schema, new: &Schema, options: &Options) -> Result<Report> 
     let keeping = keep::extend_old(versions, &roots);
     let mut findings = Vec::new();
     let mut assumptions = BTreeSet::from_iter(keeping.as_ref().map(|_| keep::ASSUMPTION));
-    let mut paired = Vec::new();
+    let (mut paired, mut warnings) = (Vec::new(), Vec::new());
     let [backward, forward, rewrite] = Direction::ALL.map(|direction| {
         let old = (keeping.as_ref()).filter(|_| direction == Direction::Rewrite);
         let old = old.unwrap_or(versions.old);
@@ -109,6 +109,7 @@ pub fn compare(old: &Schema, new: &Schema, options: &Options) -> Result<Report> 
         assumptions.append(&mut walk.assumptions);
         if direction == Direction::Backward {
             paired = walk.records().collect();
+            warnings.append(&mut walk.warnings);
         }
         confirm::settle(walk, &mut findings)
     });
@@ -122,6 +123,7 @@ pub fn compare(old: &Schema, new: &Schema, options: &Options) -> Result<Report> 
         rewrite,
         findings,
         assumptions: assumptions.into_iter().collect(),
+        warnings,
         format: versions.format,
         unknown_fields: versions.unknown_fields,
         roots_compared: roots.len(),

@@ -19,6 +19,8 @@ pub struct Report {
     /// The libraries whose behaviour the verdicts assume where real ones differ, in full sentences.
     /// It includes the assumptions of the findings and those behind an `ok`.
     pub assumptions: Vec<&'static str>,
+    /// The changes that may be mistakes, although they affect no verdict.
+    pub warnings: Vec<Warning>,
     /// The format of the witnesses' bytes.
     pub format: Format,
     /// The treatment of unknown fields that the verdict on rewriting assumes.
@@ -94,6 +96,16 @@ pub struct Witness {
     pub reduced_to: Option<Vec<String>>,
     /// The value, its bytes and the harm.
     pub replay: Replay,
+}
+
+/// A change that is harmless only if it means what it appears to mean.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Warning {
+    /// The declaration in the new schema.
+    pub new: Location,
+    /// The doubt and its remedy, in full sentences.
+    pub message: String,
 }
 
 /// A top type that only one version has.
@@ -176,6 +188,10 @@ impl Report {
         };
         let sharing = match self.holds(&Direction::ALL) {
             Some(true) => "Old and new code can update the same records.",
+            Some(false) if self.rewrite == Verdict::Ok => {
+                "A rewrite loses nothing, but old and new code should not share records, because \
+                 they cannot both read the other's values."
+            }
             Some(false) => "Do not let old and new code update the same records.",
             None => "It is not known whether old and new code can update the same records.",
         };

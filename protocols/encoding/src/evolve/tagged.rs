@@ -41,6 +41,14 @@ pub(super) fn records<'s>(walk: &mut Walk<'_>, site: &Site<'s>, records: [&'s Re
         }
         if let Some(position) = receiver {
             let fields = [field, &reader.fields[position]];
+            if partner == receiver && field.name != fields[1].name {
+                let [old, new] = fields.map(|it| &it.name);
+                let message = format!(
+                    "`{new}` has the number of `{old}`, so it counts as a rename. If it means \
+                     something else, give it a number that was never used."
+                );
+                walk.warn(site, fields[1], message);
+            }
             let is_meant = site.mode == Mode::Rewrite || partner == receiver;
             let site = site
                 .about(Some(field), Some(fields[1]))

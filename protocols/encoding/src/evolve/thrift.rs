@@ -13,6 +13,8 @@ const STRICT_STRINGS: &str = "A string that is not UTF-8 is an error, as in Apac
 const ITEM_TYPES_IGNORED: &str = "The items of a container are read as the reader's type, whatever \
     type the bytes declare and without a check of their range, as in Apache's library for Python. \
     thriftpy2 may return an empty container.";
+const OPEN_ENUMS: &str = "A reader keeps a number that its enum lacks, as in Apache's library for \
+    Python. Java's reads null, and then fails if the field is required.";
 const UNIONS_UNCHECKED: &str = "A union with several fields is read like a struct, as in Apache's \
     library for Python. Other libraries may reject it.";
 
@@ -62,6 +64,11 @@ pub(super) fn types(walk: &mut Walk<'_>, site: &Site<'_>, pair: [&Type; 2]) {
             return walk.doubt(&site, NOT_TEXT, Risk::Failure, walk.samples(pair[0]));
         }
         _ if is_same_wire => {
+            if let [Some(writer), Some(reader)] = typed.map(enum_type)
+                && (writer.symbols.iter()).any(|it| reader.numbered(it.number).is_none())
+            {
+                walk.assumptions.insert(OPEN_ENUMS);
+            }
             if !is_rewrite {
                 tagged::symbols(walk, site, pair);
             }

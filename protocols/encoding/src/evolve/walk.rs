@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::advice::{Cause, Context};
 use super::roots::{Pair, location};
-use super::{Direction, Finding, Verdict, Versions, avro, json, samples, tagged};
+use super::{Direction, Finding, Verdict, Versions, Warning, avro, json, samples, tagged};
 use crate::input::DEPTH_MAX;
 use crate::schema::{Field, Language, Schema, Type, Typed};
 use crate::value::Value;
@@ -18,6 +18,7 @@ pub(super) struct Walk<'a> {
     pub(super) nodes: Vec<Node>,
     pub(super) doubts: Vec<Doubt>,
     pub(super) assumptions: BTreeSet<&'static str>,
+    pub(super) warnings: Vec<Warning>,
     seen: BTreeSet<([usize; 2], Mode)>,
 }
 
@@ -110,6 +111,7 @@ impl<'a> Walk<'a> {
             nodes: roots.iter().map(root).collect(),
             doubts: Vec::new(),
             assumptions: BTreeSet::new(),
+            warnings: Vec::new(),
             seen: BTreeSet::new(),
         };
         let mut node = 0;
@@ -160,6 +162,14 @@ impl<'a> Walk<'a> {
         Site {
             assumes,
             ..site.clone()
+        }
+    }
+
+    /// Warns about one of the reader's fields.
+    pub(super) fn warn(&mut self, site: &Site<'_>, field: &Field, message: String) {
+        if site.mode == Mode::Read && site.hops.is_empty() {
+            let new = field.location.clone();
+            self.warnings.push(Warning { new, message });
         }
     }
 

@@ -141,8 +141,11 @@ fn parse(text: &str) -> Result<FileDescriptorProto> {
     Ok(file.into())
 }
 
-/// Refuses editions, and replaces comments and the long strings of options with spaces. Without
-/// optimisation, the lexer of `protox` recurses for each character that is not ASCII.
+/// Refuses editions, and replaces some parts that do not affect the bytes with spaces:
+///
+/// - Comments and the long strings of options. Without optimisation, the lexer of `protox` recurses
+///   for each character that is not ASCII.
+/// - The options of an extension range. `protox` rejects them after a single number.
 fn prepare(text: &str) -> Result<String> {
     let mut lexer = Lexer::new(text, Language::Protobuf);
     if lexer.peek().text == "edition" {
@@ -151,12 +154,19 @@ fn prepare(text: &str) -> Result<String> {
         return Err(error.at(lexer.peek().span.clone()).expected(expected));
     }
     let mut prepared = String::with_capacity(text.len());
-    let mut is_default = false;
+    let (mut is_default, mut is_range) = (false, false);
     loop {
         if lexer.peek().kind == TokenKind::Unclosed {
             return Err(lexer.unexpected(""));
         }
         let token = lexer.advance();
+        if token.text == "extensions" {
+            is_range = lexer.peek().kind == TokenKind::Number;
+        } else if is_range && token.text == "[" {
+            skip_to_closing_bracket(&mut lexer)?;
+            continue;
+        }
+        is_range &= token.text != ";";
         let gap = text[prepared.len()..token.span.start].bytes();
         prepared.extend(gap.map(|byte| if byte == b'\n' { '\n' } else { ' ' }));
         is_default = token.text == "default" || (is_default && ![",", ";"].contains(&token.text));
@@ -173,4 +183,19 @@ fn prepare(text: &str) -> Result<String> {
             return Ok(prepared);
         }
     }
+}
+
+fn skip_to_closing_bracket(lexer: &mut Lexer<'_>) -> Result<()> {
+    let mut depth = 1;
+    while depth > 0 {
+        if matches!(lexer.peek().kind, TokenKind::End | TokenKind::Unclosed) {
+            return Err(lexer.unexpected("`]`"));
+        }
+        match lexer.advance().text {
+            "[" => depth += 1,
+            "]" => depth -= 1,
+            _ => {}
+        }
+    }
+    Ok(())
 }

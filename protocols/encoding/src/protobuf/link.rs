@@ -23,6 +23,9 @@ use crate::value::Value;
 /// The field numbers that Protobuf keeps for its own use.
 const INTERNAL_NUMBERS: Range<i32> = 19_000..20_000;
 
+const SCALARS: &str = "int32 int64 uint32 uint64 sint32 sint64 fixed32 fixed64 sfixed32 sfixed64 \
+    bool float double string bytes";
+
 // The numbers of fields in `descriptor.proto`, which make up the path to a declaration.
 const FILE_PARTS: [i32; 3] = [4, 5, 7];
 const MESSAGE_PARTS: [i32; 3] = [3, 4, 6];
@@ -403,7 +406,9 @@ impl<'a> Linker<'a> {
                 let inside = |scope| full.strip_prefix(scope)?.strip_prefix('.');
                 scopes(&field.scope).find_map(inside).unwrap_or(full)
             });
-            let error = Error::unknown("type", name, known.filter(|it| *it != name));
+            let known = known.filter(|it| *it != name).chain(SCALARS.split(' '));
+            let error =
+                Error::unknown("type", name, known).expected("a scalar type, a message or an enum");
             match scopes(&field.scope).find_map(|scope| self.names.get(&qualify(scope, name))) {
                 Some(&hidden) if !visible.contains(&file_of(hidden)) => {
                     let path = &self.schema.files[file_of(hidden)].path;

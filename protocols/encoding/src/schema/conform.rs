@@ -9,8 +9,8 @@ use crate::value::{Record, Value};
 impl Schema {
     /// Checks a value against a type, and returns it in [canonical form](Value).
     ///
-    /// Besides that form, it accepts a record or a list of pairs for a map, a string for bytes or
-    /// for a number, a number for an enum, and a union's value without the name of its branch. A
+    /// Besides that form, it accepts a record or a list of pairs for a map, a string for a
+    /// number, a number for an enum, and a union's value without the name of its branch. A
     /// missing required field takes its default, and a null field is unset.
     pub fn conform(&self, ty: &Type, value: &Value) -> Result<Value> {
         if self.language == Language::JsonSchema {
@@ -256,7 +256,10 @@ fn conform_scalar(ty: &Type, value: &Value) -> Option<Result<Value>> {
             return conform_scalar(ty, &Value::Int(text.parse().ok()?));
         }
         (Type::Bool, Value::String(text)) => Value::Bool(text.parse().ok()?),
-        (Type::Bytes, Value::String(text)) => Value::Bytes(text.clone().into_bytes()),
+        (Type::Bytes, Value::String(_)) => {
+            // A string could mean its own UTF-8 or the Base64 of other bytes.
+            return Some(Err(value.mismatch(r#"bytes, written as {"$hex": "00ff"}"#)));
+        }
         _ => return None,
     }))
 }

@@ -148,7 +148,8 @@ pub(super) fn common_language(paths: &[String]) -> Result<Language> {
         let first = *common.get_or_insert(language);
         if first != language {
             let error = Error::new(format!("`{path}` is in {}", language.title()));
-            return Err(error.expected(format!("{}, like the other files", first.title())));
+            let error = error.expected(format!("{}, like the other files", first.title()));
+            return Err(error.help("check one language at a time"));
         }
     }
     common.ok_or_else(|| Error::new("there is no schema file").expected(EXTENSIONS))

@@ -363,3 +363,17 @@ fn deep_or_long_text_does_not_overflow_the_stack() {
             .contains("too long")
     );
 }
+
+#[test]
+fn an_extension_range_can_have_options() {
+    let text = "message M { extensions 5 [declaration = { a: [1] }]; optional M extensions = 1 [lazy = true]; }";
+    let schema = Schema::parse("m.proto", text).unwrap();
+    assert_eq!(schema.record(&schema.roots[0].1).unwrap().fields.len(), 1);
+}
+
+#[test]
+fn a_string_is_not_taken_for_bytes() {
+    let schema = Schema::parse("m.proto", "message M { optional bytes b = 1; }").unwrap();
+    let error = schema.conform(&schema.roots[0].1, &parse(r#"{"b": "AQI="}"#).unwrap());
+    assert!(error.unwrap_err().to_string().contains("$hex"));
+}

@@ -4,11 +4,11 @@
 
 use seedbed_text::visible;
 
-use super::{Evolution, steps};
+use super::{Evolution, Source, steps};
 use crate::page::shorten;
 
 impl Evolution {
-    /// Writes the answer and an annotation for each cause. `in_repository` converts a file's path to
+    /// Writes the answer and an annotation for each caveat and cause. `in_repository` converts a file's path to
     /// one that starts at the repository's root.
     pub fn github(&self, in_repository: &dyn Fn(&str) -> String) -> String {
         let level = if self.holds() == Some(true) {
@@ -21,6 +21,29 @@ impl Evolution {
             "::{level} title=Schema change::{} {advice}\n",
             self.answer()
         );
+        let position = |source: Source<'_>| {
+            let file = property(&in_repository(source.path));
+            format!("file={file},line={},col={}", source.line, source.column)
+        };
+        for assumption in self.other_assumptions() {
+            out += &format!("::notice title=Assumption::{assumption}\n");
+        }
+        for (old, report) in self.comparisons().filter(|it| !it.1.removed.is_empty()) {
+            let names: Vec<_> = report.removed.iter().map(|it| &*it.name).collect();
+            let message = format!(
+                "Only in {}, and not compared: {}.",
+                old.name,
+                names.join(", ")
+            );
+            out += &format!("::warning title=Removed types::{}\n", data(&message));
+        }
+        for warning in &self.overall.warnings {
+            let position = position(self.new_version().source(&warning.new));
+            out += &format!(
+                "::warning {position},title=Schema change::{}\n",
+                data(&warning.message)
+            );
+        }
         for cause in self.causes() {
             let first = cause.findings[0];
             let (old, new) = (
@@ -45,10 +68,8 @@ impl Evolution {
                 "warning"
             };
             out += &format!(
-                "::{level} file={},line={},col={},title={}::{}\n",
-                property(&in_repository(new.path)),
-                new.line,
-                new.column,
+                "::{level} {},title={}::{}\n",
+                position(new),
                 property(&format!("{}: {}", first.path, cause.harms())),
                 lines.join("%0A"),
             );

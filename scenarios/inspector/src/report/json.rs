@@ -21,9 +21,18 @@ impl Evolution {
                 ("verdict", verdict.name().into()),
             ])
         });
+        let warnings = overall.warnings.iter().map(|it| {
+            object(vec![
+                ("new", source(self.new_version(), &it.new)),
+                ("message", text(&it.message)),
+            ])
+        });
+        let assumptions = overall.assumptions.iter().map(|&it| it.into());
         let mut members = verdicts(overall);
         members.extend([
             ("findings", Value::List(findings.collect())),
+            ("warnings", Value::List(warnings.collect())),
+            ("assumptions", Value::List(assumptions.collect())),
             (
                 "required",
                 Value::List(self.required.iter().map(|it| it.name().into()).collect()),

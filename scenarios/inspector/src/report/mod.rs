@@ -17,7 +17,9 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use seedbed_encoding::evolve::{self, Direction, Finding, Harm, Options, Report, Verdict, Witness};
+use seedbed_encoding::evolve::{
+    self, Direction, Finding, Harm, Options, Report, Verdict, Warning, Witness,
+};
 use seedbed_encoding::schema::Location;
 use seedbed_encoding::{Schema, Value};
 
@@ -157,7 +159,17 @@ impl Evolution {
             overall.forward = overall.forward.max(report.forward);
             overall.rewrite = overall.rewrite.max(report.rewrite);
             overall.findings.extend_from_slice(&report.findings);
+            overall.warnings.extend_from_slice(&report.warnings);
+            overall.assumptions.extend(&report.assumptions);
         }
+        overall
+            .warnings
+            .sort_by(|a, b| warning_key(a).cmp(&warning_key(b)));
+        overall
+            .warnings
+            .dedup_by(|a, b| warning_key(a) == warning_key(b));
+        overall.assumptions.sort_unstable();
+        overall.assumptions.dedup();
         let required = Direction::ALL
             .into_iter()
             .filter(|it| required.contains(it))
@@ -209,6 +221,13 @@ impl Evolution {
         )
     }
 
+    /// Returns the assumptions that no finding states, such as those behind an `ok`.
+    fn other_assumptions(&self) -> impl Iterator<Item = &'static str> {
+        let findings = &self.overall.findings;
+        let assumptions = self.overall.assumptions.iter().copied();
+        assumptions.filter(|&it| findings.iter().all(|finding| finding.assumes != Some(it)))
+    }
+
     /// Groups the findings, with those that decide the answer first.
     fn causes(&self) -> Vec<Cause<'_>> {
         let rank = |it: &Finding| {
@@ -251,6 +270,10 @@ impl Cause<'_> {
             .collect::<Vec<_>>()
             .join(", ")
     }
+}
+
+fn warning_key(warning: &Warning) -> (usize, usize, &str) {
+    (warning.new.file, warning.new.span.start, &warning.message)
 }
 
 /// Describes the steps of a witness, each as a label and a value.

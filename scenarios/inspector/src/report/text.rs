@@ -34,6 +34,7 @@ impl Evolution {
             self.write_versions(page.end());
         }
         self.write_scope(page.end());
+        self.write_caveats(&mut page);
         let causes = self.causes();
         let (detailed, rest) = causes.split_at(causes.len().min(layout.limit(DETAILED_MAX)));
         if causes.len() > DETAILED_MAX {
@@ -139,6 +140,23 @@ impl Evolution {
             }
             page.paragraph(Ink::Plain, "", &text);
         }
+    }
+
+    fn write_caveats(&self, page: &mut Page) {
+        for assumption in self.other_assumptions() {
+            page.end().paragraph(Ink::Bold, "assumes: ", assumption);
+        }
+        let (new, warnings) = (self.new_version(), &self.overall.warnings);
+        let shown = page.layout.limit(DETAILED_MAX);
+        for warning in warnings.iter().take(shown) {
+            let text = format!(
+                "{}: {}",
+                new.place(&new.source(&warning.new)),
+                warning.message
+            );
+            page.end().paragraph(Ink::Orange, "warning: ", &text);
+        }
+        page.omitted(warnings.len().saturating_sub(shown), "warning");
     }
 
     fn write_cause(&self, page: &mut Page, number: usize, cause: &Cause<'_>) {

@@ -57,7 +57,8 @@ fn entries_matching(folder: &Path, pattern: &str) -> Vec<PathBuf> {
         .collect()
 }
 
-fn is_match(pattern: &str, name: &str) -> bool {
+/// Returns whether `pattern` matches all of `name`.
+pub(in crate::cli) fn is_match(pattern: &str, name: &str) -> bool {
     let name: Vec<char> = name.chars().collect();
     // `matched[i]` is true if the pattern so far matches the first `i` characters.
     let mut matched = vec![false; name.len() + 1];

@@ -102,6 +102,9 @@ pub(super) struct Evolve {
     pub(super) against: Vec<String>,
     #[command(flatten)]
     pub(super) lookup: Lookup,
+    /// In folders, skip the files and folders with this name or relative path; * and ? are wildcards
+    #[arg(long, value_name = "PATTERN")]
+    pub(super) exclude: Vec<String>,
     /// Thrift's protocol
     #[arg(long, value_enum, default_value = "binary")]
     pub(super) protocol: ThriftVariant,

@@ -26,11 +26,13 @@ pub(super) fn evolve(arguments: &Evolve, console: &Console) -> anyhow::Result<Ex
         versions_on_disk(&paths, arguments, console)?
     } else {
         paths.extend(paths.is_empty().then_some("."));
-        let new = Store::new(console, None).load(&paths, &arguments.lookup.include)?;
         let repository = Rc::new(Repository::open(&console.resolve(Path::new(paths[0])))?);
+        let store = |commit| Store::new(console, commit).excluding(&arguments.exclude);
+        let new = store(None).without_ignored_files(&repository)?;
+        let new = new.load(&paths, &arguments.lookup.include)?;
         top = Some(repository.top.clone());
         let old = arguments.against.iter().map(|name| {
-            let store = Store::new(console, Some(git::Commit::find(&repository, name)?));
+            let store = store(Some(git::Commit::find(&repository, name)?));
             Ok(Version::new(
                 name,
                 Some(name),
@@ -94,11 +96,8 @@ fn versions_on_disk(
         };
         let mut include = arguments.lookup.include.clone();
         include.retain(|folder| !is_foreign(folder));
-        versions.push(Version::new(
-            path,
-            None,
-            Store::new(console, None).load(&[path], &include)?,
-        ));
+        let store = Store::new(console, None).excluding(&arguments.exclude);
+        versions.push(Version::new(path, None, store.load(&[path], &include)?));
     }
     let new = versions.pop().expect("there are two paths");
     Ok((versions, new))

@@ -1,6 +1,7 @@
 //! Reads records, encoded bytes and schemas, from the disk or from a git commit.
 
 use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, IsTerminal, Read};
 use std::path::{Path, PathBuf};
@@ -12,7 +13,8 @@ use seedbed_inspector::encoding::schema::{Files, Language, Sources};
 use seedbed_inspector::encoding::{self, Schema};
 use seedbed_inspector::{Mistake, decode_text};
 
-use super::git::Commit;
+use super::git::{Commit, Repository, path_under};
+use crate::cli::arguments::wildcards::is_match;
 use crate::cli::console::Console;
 use crate::cli::input::STDIN;
 
@@ -27,6 +29,10 @@ pub(super) struct Store {
     folder: PathBuf,
     /// The commit that supplies the files inside its repository.
     commit: Option<Commit>,
+    /// The patterns of the files and folders that a search skips. They can still be imported.
+    excluded: Vec<String>,
+    /// The repository whose ignored files a search also skips, and their paths in it.
+    ignored: Option<(PathBuf, BTreeSet<String>)>,
     /// The reason why a file could not be read, which [`Files::read`] cannot return in full.
     failure: RefCell<Option<anyhow::Error>>,
 }
@@ -42,8 +48,20 @@ impl Store {
         Self {
             folder: console.resolve(Path::new(".")),
             commit,
+            excluded: Vec::new(),
+            ignored: None,
             failure: RefCell::default(),
         }
+    }
+
+    pub(super) fn excluding(mut self, patterns: &[String]) -> Self {
+        self.excluded = patterns.iter().map(|it| tidy(it)).collect();
+        self
+    }
+
+    pub(super) fn without_ignored_files(mut self, repository: &Repository) -> anyhow::Result<Self> {
+        self.ignored = Some((repository.top.clone(), repository.ignored_paths()?));
+        Ok(self)
     }
 
     /// Loads the files at `paths`, and the schema files in the folders among them. Imports are
@@ -101,29 +119,47 @@ impl Store {
         Ok(())
     }
 
-    /// Finds the schema files in a folder and below it. Hidden files and `node_modules` are skipped,
-    /// and `.json` files count only if there are no others.
+    /// Finds the schema files in a folder and below it. Beside schemas in another language, a
+    /// `.json` file counts only if its name ends in `.schema.json`.
     fn schemas_under(&self, top: &str) -> anyhow::Result<Vec<String>> {
         let (mut files, mut folders) = (Vec::new(), vec![top.to_owned()]);
         while let Some(folder) = folders.pop() {
             for Entry { name, is_folder } in self.list(&folder)?.unwrap_or_default() {
                 let path = tidy(&format!("{folder}/{name}"));
                 match (is_folder, Language::of_path(&name)) {
-                    _ if name.starts_with('.') || name == "node_modules" => {}
+                    _ if self.is_skipped(top, &path, &name) => {}
                     (true, _) => folders.push(path),
-                    (false, Some(language)) => files.push((path, language == Language::JsonSchema)),
+                    (false, Some(language)) => {
+                        let may_be_data =
+                            language == Language::JsonSchema && !name.ends_with(".schema.json");
+                        files.push((path, may_be_data));
+                    }
                     (false, None) => {}
                 }
             }
         }
-        let only_json = files.iter().all(|(_, is_json)| *is_json);
-        files.retain(|(_, is_json)| *is_json == only_json);
+        let only_json =
+            (files.iter()).all(|(path, _)| Language::of_path(path) == Some(Language::JsonSchema));
+        files.retain(|(_, may_be_data)| only_json || !may_be_data);
         ensure!(
             !files.is_empty(),
             "there is no .proto, .thrift, .avsc, .avdl or .json file in {}",
             self.name(top)
         );
         Ok(files.into_iter().map(|(path, _)| path).collect())
+    }
+
+    /// Returns whether a search of the folder `top` skips the file or folder `name` at `path`.
+    fn is_skipped(&self, top: &str, path: &str, name: &str) -> bool {
+        let relative = path.strip_prefix(top).and_then(|it| it.strip_prefix('/'));
+        let names = [name, path, relative.unwrap_or(path)];
+        let is_ignored = |(root, ignored): &(PathBuf, BTreeSet<String>)| {
+            path_under(root, &self.folder.join(path)).is_some_and(|it| ignored.contains(&it))
+        };
+        name.starts_with('.')
+            || name == "node_modules"
+            || (self.excluded.iter()).any(|pattern| names.iter().any(|it| is_match(pattern, it)))
+            || self.ignored.as_ref().is_some_and(is_ignored)
     }
 
     /// Returns the items of a folder, or `None` if the path is not a folder.

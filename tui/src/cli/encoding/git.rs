@@ -4,7 +4,7 @@
 //! none can be taken for an option.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::{Component, Path, PathBuf};
 use std::process::{Child, ChildStdout, Command, Stdio};
@@ -72,6 +72,32 @@ impl Repository {
             is_shallow: is_shallow == "true",
             process: RefCell::new((child, answers)),
         })
+    }
+
+    /// Lists the untracked files and folders that git ignores, as paths from the top.
+    pub(super) fn ignored_paths(&self) -> anyhow::Result<BTreeSet<String>> {
+        let options = [
+            "-z",
+            "--others",
+            "--ignored",
+            "--exclude-standard",
+            "--directory",
+        ];
+        let mut git = Command::new("git");
+        let output = git
+            .arg("ls-files")
+            .args(options)
+            .current_dir(&self.top)
+            .output()?;
+        ensure!(
+            output.status.success(),
+            "git failed to list the ignored files"
+        );
+        let paths = String::from_utf8_lossy(&output.stdout);
+        Ok((paths
+            .split('\0')
+            .map(|it| it.trim_end_matches('/').to_owned()))
+        .collect())
     }
 
     /// Returns the object with a name in git's syntax, or `None` if there is none.
