@@ -247,14 +247,15 @@ impl History {
         })
     }
 
-    /// Returns whether every list that was read, without aborted appends, starts the final list.
+    /// Returns whether every list that was read, without the appends that may have aborted, starts
+    /// the final list.
     fn lists_agree(&self, last: &State) -> bool {
         let with = |outcome| {
             self.transactions
                 .iter()
                 .filter(move |it| it.outcome == outcome)
         };
-        let is_aborted = |value| with("fail").any(|it| it.writes().any(|write| write.1 == value));
+        let is_aborted = |value| !with("ok").any(|it| it.writes().any(|write| write.1 == value));
         with("ok").flat_map(|it| &it.steps).all(|step| match step {
             Step::Read(key, list) if self.has_lists => {
                 let list: Vec<i64> = list.iter().copied().filter(|&it| !is_aborted(it)).collect();

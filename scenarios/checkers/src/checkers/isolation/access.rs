@@ -8,7 +8,8 @@
 //! ```
 //!
 //! The invocation lists the accesses with null results. A successful completion lists them again,
-//! with their results, and replaces the invocation's list.
+//! with their results, and replaces the invocation's list. If the accesses are known only once the
+//! transaction has run, [`set_accesses`](crate::history::History::set_accesses) records them.
 
 use crate::history::{Function, Operation, Value};
 

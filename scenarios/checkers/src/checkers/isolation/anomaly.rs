@@ -25,6 +25,8 @@ pub struct IsolationAnomaly {
     pub(super) observation: (String, String),
     /// The levels under which the cycle's assumed edges hold.
     pub(super) assuming: Vec<IsolationLevel>,
+    /// Whether dirty reads of transactions with unknown outcomes could explain the anomaly.
+    pub(super) may_be_dirty_read: bool,
 }
 
 /// Declares each kind of anomaly with its name, its common name and its definition.
@@ -156,6 +158,7 @@ impl IsolationAnomaly {
             count: 1,
             observation: Default::default(),
             assuming: Vec::new(),
+            may_be_dirty_read: false,
         }
     }
 
@@ -190,6 +193,7 @@ impl IsolationAnomaly {
     pub fn violates(&self, level: IsolationLevel) -> bool {
         use AnomalyKind as Kind;
         match self.kind {
+            _ if self.may_be_dirty_read && level == IsolationLevel::ReadUncommitted => false,
             Kind::Unwritten | Kind::Duplicate | Kind::IncompatibleOrder => true,
             Kind::G1a | Kind::G1b | Kind::FutureRead | Kind::VanishedAppend => {
                 level >= IsolationLevel::ReadCommitted

@@ -30,7 +30,8 @@
 //! - `report.rs` combines the results for all levels, and `bank.rs` checks the balances of accounts.
 //!
 //! A transaction with an unknown outcome counts as committed if a committed transaction saw one of
-//! its writes, and otherwise as aborted. Its reads are ignored, and it has no end time.
+//! its writes, and otherwise as aborted. Its reads are ignored, and it has no end time. For read
+//! uncommitted it always counts as aborted, because that level may show aborted writes.
 //!
 //! All levels are views of one edge array. The folder does not use petgraph, whose algorithms would
 //! need a copy of the graph for each level.

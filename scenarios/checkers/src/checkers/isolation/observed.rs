@@ -72,7 +72,9 @@ struct Accessed {
 }
 
 impl<'a> Observed<'a> {
-    pub(super) fn new(history: &'a Transactions) -> Self {
+    /// Examines a history. `unknown` is the outcome of transactions that have no known outcome.
+    /// If it is [`Outcome::Unknown`], they count as committed once they are seen.
+    pub(super) fn new(history: &'a Transactions, unknown: Outcome) -> Self {
         let (key_count, outcomes) = (history.keys.len(), history.all.iter().map(|it| it.outcome));
         let unwritten = Write {
             version: NONE,
@@ -96,13 +98,13 @@ impl<'a> Observed<'a> {
         if history.has_assumed_writers {
             observed.doubt = Some("the history contains no writes".to_owned());
         }
-        let first_versions = observed.find_writers();
+        let first_versions = observed.find_writers(unknown);
         observed.find_sources(&first_versions);
         observed
     }
 
     /// Creates the versions, and returns the index of each transaction's first version.
-    fn find_writers(&mut self) -> Vec<u32> {
+    fn find_writers(&mut self, unknown: Outcome) -> Vec<u32> {
         let history = self.history;
         for (key, about) in (0..).zip(&history.keys) {
             self.writes[about.initial as usize].version = key;
@@ -137,7 +139,10 @@ impl<'a> Observed<'a> {
                     self.versions.push(Version { key, writer, value });
                 }
                 // A retry may repeat the values of an aborted attempt.
-                let is_aborted = transaction.outcome == Outcome::Aborted;
+                let is_aborted = match transaction.outcome {
+                    Outcome::Unknown => unknown == Outcome::Aborted,
+                    outcome => outcome == Outcome::Aborted,
+                };
                 let write = &mut self.writes[value as usize];
                 if write.version == NONE || write.is_aborted {
                     *write = Write {

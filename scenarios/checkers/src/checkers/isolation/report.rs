@@ -8,7 +8,9 @@ use super::graph::{Edge, Graph};
 use super::observed::Observed;
 use super::search::{STEPS_PER_STATE, Search, SearchResult};
 use super::view::View;
-use super::{AnomalyKind, DependencyKind, IsolationAnomaly, IsolationLevel, Transactions, cycles};
+use super::{
+    AnomalyKind, DependencyKind, IsolationAnomaly, IsolationLevel, Outcome, Transactions, cycles,
+};
 
 /// The result of checking a history of transactions.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -75,7 +77,41 @@ impl Transactions {
         order: Order,
         budget: Budget,
     ) -> IsolationReport {
-        let observed = Observed::new(self);
+        let mut report = self.check_assuming(Outcome::Unknown, levels, order, budget);
+        // Read uncommitted may show the writes of a transaction that later aborts, so being seen
+        // does not prove a commit. It holds if it does so without the unknown transactions.
+        let weakest = IsolationLevel::ReadUncommitted;
+        if *report.verdict(weakest) == LevelVerdict::Holds
+            || !levels.contains(&weakest)
+            || self.count(Outcome::Unknown) == 0
+        {
+            return report;
+        }
+        let certain = self.check_assuming(Outcome::Aborted, &[weakest], order, budget);
+        let proof = certain.anomaly(weakest);
+        let anomalies = &mut report.anomalies;
+        anomalies.retain(|it| proof.is_none_or(|proof| proof.kind != it.kind));
+        for anomaly in anomalies.iter_mut() {
+            anomaly.may_be_dirty_read = true;
+        }
+        anomalies.splice(0..0, proof.cloned());
+        report.levels[weakest as usize] = certain.levels[weakest as usize].clone();
+        // A proof is the first anomaly and violates every level. Without one, no index has changed.
+        if proof.is_some() {
+            report.levels.fill((LevelVerdict::Violated(0), 0));
+        }
+        report
+    }
+
+    /// Checks the levels, given the outcome of the transactions that have no known outcome.
+    fn check_assuming(
+        &self,
+        unknown: Outcome,
+        levels: &[IsolationLevel],
+        order: Order,
+        budget: Budget,
+    ) -> IsolationReport {
+        let observed = Observed::new(self, unknown);
         let graph = Graph::new(&observed, true);
         let without_phantoms = (self.has_scans()
             && levels.contains(&IsolationLevel::RepeatableRead))
@@ -192,10 +228,14 @@ impl Transactions {
 
     /// Returns the reason why the absence of cycles proves nothing about this history.
     fn doubt(&self, observed: &Observed<'_>) -> Option<String> {
-        let mut kinds = observed.anomalies.0.iter().map(|it| it.kind);
         if self.bank.is_used {
             Some("balances do not show which transfers a read saw".to_owned())
-        } else if kinds.any(|kind| kind == AnomalyKind::VanishedAppend) {
+        } else if observed
+            .anomalies
+            .0
+            .iter()
+            .any(|it| it.kind == AnomalyKind::VanishedAppend)
+        {
             Some("reads disagree on the order of a list".to_owned())
         } else {
             observed.doubt.clone()
