@@ -135,7 +135,7 @@ fn random_state(random: &mut Stream, transactions: &[Transaction], reader: usize
         0 | 1 => {
             visible = (0..transactions.len())
                 .filter(|&it| it != reader && random.below(2) == 0)
-                .collect()
+                .collect();
         }
         2..5 => visible.retain(|_| random.below(2) == 0),
         5 => random.shuffle(&mut visible),

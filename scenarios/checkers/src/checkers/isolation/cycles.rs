@@ -82,7 +82,7 @@ fn components(view: View<'_>) -> (Vec<u32>, u64) {
                         tasks.push(Task::Enter {
                             point: next,
                             parent: point,
-                        })
+                        });
                     });
                     continue;
                 }

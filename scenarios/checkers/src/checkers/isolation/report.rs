@@ -187,7 +187,7 @@ impl Transactions {
                     let cycle = view(*level).graph.dependencies(cycle.clone());
                     match anomalies.iter_mut().find(|it| it.cycle == cycle) {
                         Some(same) if same.kind == AnomalyKind::NoVersionOrder => {
-                            same.assuming.push(*level)
+                            same.assuming.push(*level);
                         }
                         _ => anomalies.push(IsolationAnomaly::of_cycle(cycle, *level, 1)),
                     }
