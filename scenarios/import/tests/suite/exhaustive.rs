@@ -135,7 +135,7 @@ fn random_state(random: &mut Stream, transactions: &[Transaction], reader: usize
         0 | 1 => {
             visible = (0..transactions.len())
                 .filter(|&it| it != reader && random.below(2) == 0)
-                .collect()
+                .collect();
         }
         2..5 => visible.retain(|_| random.below(2) == 0),
         5 => random.shuffle(&mut visible),
@@ -247,14 +247,15 @@ impl History {
         })
     }
 
-    /// Returns whether every list that was read, without aborted appends, starts the final list.
+    /// Returns whether every list that was read, without the appends that may have aborted, starts
+    /// the final list.
     fn lists_agree(&self, last: &State) -> bool {
         let with = |outcome| {
             self.transactions
                 .iter()
                 .filter(move |it| it.outcome == outcome)
         };
-        let is_aborted = |value| with("fail").any(|it| it.writes().any(|write| write.1 == value));
+        let is_aborted = |value| !with("ok").any(|it| it.writes().any(|write| write.1 == value));
         with("ok").flat_map(|it| &it.steps).all(|step| match step {
             Step::Read(key, list) if self.has_lists => {
                 let list: Vec<i64> = list.iter().copied().filter(|&it| !is_aborted(it)).collect();
