@@ -184,10 +184,12 @@ fn in_fields(
     let partners = partners(&written_type, &read_type);
     (written_type.fields.iter().zip(partners)).find_map(|(field, partner)| {
         let partner = &read_type.fields[partner?];
-        let path = in_field([
-            (writer, field, written.get(&field.name)),
-            (reader, partner, read.get(&partner.name)),
-        ])?;
+        let (written, read) = (written.get(&field.name), read.get(&partner.name));
+        // The other members of a Thrift union take no default, which could contain the union again.
+        if writer.language == Language::Thrift && field.oneof.is_some() {
+            written.or(read)?;
+        }
+        let path = in_field([(writer, field, written), (reader, partner, read)])?;
         Some(inside(field.name.as_str(), path))
     })
 }

@@ -243,3 +243,11 @@ fn an_ok_that_depends_on_a_library_says_so() {
     );
     assert!(report("avro", "long a;", "long a;").assumptions.is_empty());
 }
+
+#[test]
+fn a_default_can_contain_its_own_union() {
+    let text = r#"union U { 1: bool flag; 2: U inner = {"flag": true} }"#;
+    let schema = seedbed_encoding::Schema::parse("u.thrift", text).unwrap();
+    let report = seedbed_encoding::evolve::compare(&schema, &schema, &Default::default()).unwrap();
+    assert_eq!([report.backward, report.forward], [Verdict::Ok; 2]);
+}
