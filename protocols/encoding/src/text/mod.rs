@@ -2,7 +2,7 @@
 //!
 //! People can read them, but they say little about types. XML and CSV have only strings, JSON does
 //! not separate integers from floats, and none has binary strings. The encoders make the usual
-//! choices, such as Base64 for bytes, and [`traps`](crate::traps) reports what a reader loses.
+//! choices, such as Base64 for bytes, and [`traps`](crate::traps()) reports what a reader loses.
 //!
 //! `tree` is the one JSON parser. It serves the codec in `json`, the [`notation`] in which users
 //! write values, and the schema languages that are based on JSON.

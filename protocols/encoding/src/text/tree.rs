@@ -300,7 +300,7 @@ fn escape(input: &mut Input<'_, '_>) -> Result<char> {
     if (0xd800..0xdc00).contains(&units[0]) && input.accept("\\u") {
         units.push(code_unit(input)?);
     }
-    let character = char::decode_utf16(units).next().and_then(|it| it.ok());
+    let character = char::decode_utf16(units).next().and_then(Result::ok);
     character.ok_or_else(|| {
         (Error::new("half of a UTF-16 surrogate pair is missing").at(start..input.offset()))
             .expected("a pair such as `\\ud83c\\udf31`")

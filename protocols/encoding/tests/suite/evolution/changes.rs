@@ -248,6 +248,6 @@ fn an_ok_that_depends_on_a_library_says_so() {
 fn a_default_can_contain_its_own_union() {
     let text = r#"union U { 1: bool flag; 2: U inner = {"flag": true} }"#;
     let schema = seedbed_encoding::Schema::parse("u.thrift", text).unwrap();
-    let report = seedbed_encoding::evolve::compare(&schema, &schema, &Default::default()).unwrap();
+    let report = compare(&schema, &schema, &Options::default()).unwrap();
     assert_eq!([report.backward, report.forward], [Verdict::Ok; 2]);
 }
