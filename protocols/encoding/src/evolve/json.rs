@@ -173,7 +173,7 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// Checks values that stand for all of the writer's.
+    /// Checks a list of values that represents everything that the writer can produce.
     fn values(&mut self, at: usize, written: &View<'a>, read: &View<'a>, values: Vec<Value>) {
         let (cause, keywords): (_, &[&str]) = match read.values() {
             Some(_) => (Cause::Enum, &["enum", "const"]),

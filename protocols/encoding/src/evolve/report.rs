@@ -83,7 +83,7 @@ pub struct Finding {
     pub witness: Option<Witness>,
 }
 
-/// A value that was harmed when it was really encoded and decoded.
+/// A value that changed, or failed to decode, in a real run of the codecs.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Witness {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{EnumType, Field, Kind, Language, Presence, RecordType, Schema, Type, Typed};
 use crate::error::{Error, Result};
+use crate::tagged;
 use crate::value::{Record, Value};
 
 impl Schema {
@@ -17,7 +18,7 @@ impl Schema {
             crate::json_schema::validate(Typed { schema: self, ty }, value)?;
             return Ok(value.clone());
         }
-        let mismatch = || value.mismatch(format!("a value of the type `{}`", self.type_name(ty)));
+        let mismatch = || tagged::mismatch(self, ty, value);
         match (ty.underlying(), self.kind(ty.underlying()), value) {
             (Type::Union(branches), ..) => self.conform_union(branches, value),
             (Type::List(item) | Type::Set(item), _, Value::List(items)) => {
@@ -225,24 +226,20 @@ fn conform_enum(enum_type: &EnumType, value: &Value) -> Result<Value> {
 
 /// Returns `None` if the value is of the wrong kind, and an error if it is out of range.
 fn conform_scalar(ty: &Type, value: &Value) -> Option<Result<Value>> {
-    let out_of_range = |range| Error::new(format!("{value} is out of range")).expected(range);
     Some(Ok(match (ty, value) {
         (Type::Null, Value::Null)
         | (Type::Bool, Value::Bool(_))
         | (Type::Float64, Value::Float(_))
         | (Type::String, Value::String(_))
         | (Type::Bytes, Value::Bytes(_)) => value.clone(),
-        (Type::Int(int), Value::Int(number)) if int.range().contains(number) => value.clone(),
-        (Type::Int(int), Value::Int(_)) => {
-            let (least, most) = int.range().into_inner();
-            return Some(Err(out_of_range(format!(
-                "an integer from {least} to {most}"
-            ))));
+        (Type::Int(int), Value::Int(number)) => {
+            return Some(tagged::in_range(*int, *number).map(|_| value.clone()));
         }
         (Type::Float32, Value::Float(number)) => {
             let rounded = *number as f32;
             if rounded.is_infinite() && number.is_finite() {
-                return Some(Err(out_of_range("a 32-bit float, at most 3.4e38".into())));
+                let error = Error::new(format!("{value} is out of range"));
+                return Some(Err(error.expected("a 32-bit float, at most 3.4e38")));
             }
             Value::Float(rounded.into())
         }

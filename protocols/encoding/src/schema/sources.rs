@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use super::Language;
 use crate::error::{Error, Result};
+use crate::tagged::import_not_found;
 
 /// A store of text files. Paths use `/` as their separator.
 pub trait Files {
@@ -69,8 +70,7 @@ impl Sources {
                 return Ok(SourceFile::new(&path, &text));
             }
         }
-        let error = Error::new(format!("cannot find the imported file `{name}`"));
-        Err(error.expected("a path relative to this file or to an include path"))
+        Err(import_not_found(name))
     }
 }
 

@@ -40,7 +40,7 @@ pub(super) struct Field {
     pub(super) number: i32,
     pub(super) shape: Shape,
     pub(super) label: Label,
-    /// The choice among the defaults that suit the type.
+    /// The index of the field's default among those that are valid for its type.
     pub(super) default: Option<usize>,
     /// Whether a repeated number has the opposite of its usual packing.
     pub(super) repacked: bool,

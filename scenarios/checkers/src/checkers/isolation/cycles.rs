@@ -35,7 +35,8 @@ pub(super) fn shortest(view: View<'_>) -> Option<(Vec<Edge>, u64)> {
         }
         search.improve(start, view.node(start));
     }
-    // A cycle may pass a transaction's commit and later its snapshot. The part between is a cycle.
+    // If the cycle visits one transaction twice, at its commit and then at its snapshot, the edges
+    // between those visits form a shorter cycle.
     let mut cycle = search.best;
     let mut departures = vec![None; view.graph.ranks.len()];
     for index in 0..cycle.len() {
