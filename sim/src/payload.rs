@@ -29,6 +29,13 @@ pub trait Payload: Datum {
     fn corrupt(&mut self, _draw: u64) -> bool {
         false
     }
+
+    /// Returns the address of immutable contents that determine the whole message and that its
+    /// clones share, such as those of an `Arc`. The digest then hashes the message only once,
+    /// however often it is sent. This pays off only for long messages, and never changes a run.
+    fn shared_address(&self) -> Option<usize> {
+        None
+    }
 }
 
 /// The unit type is used by processes that have no timers, requests, replies or notes.

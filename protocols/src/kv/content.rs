@@ -42,24 +42,27 @@ impl Content {
     /// Decodes content from bytes. Bytes that are not a composite encoding are treated as a single
     /// value.
     pub fn from_bytes(bytes: &Bytes) -> Self {
-        Self::read(bytes).unwrap_or_else(|| Self::Value(bytes.clone()))
+        Self::composite(bytes).unwrap_or_else(|| Self::Value(bytes.clone()))
     }
 
-    fn read(bytes: &Bytes) -> Option<Self> {
-        let (&[mark, kind], mut rest) = bytes.split_first_chunk()?;
+    /// Decodes siblings, a number or elements. Returns `None` for a single value.
+    pub fn composite(bytes: &Bytes) -> Option<Self> {
+        let (&[MARK, kind], mut rest) = bytes.split_first_chunk()? else {
+            return None;
+        };
         let mut parts = Vec::new();
         while let Some((length, behind)) = rest.split_first_chunk() {
             let (part, behind) = behind.split_at_checked(u32::from_le_bytes(*length) as usize)?;
             parts.push(bytes.slice_ref(part));
             rest = behind;
         }
-        match (mark, kind, rest.is_empty()) {
-            (MARK, 0, true) => Some(Self::Siblings(parts)),
-            (MARK, 1, true) => {
+        match (kind, rest.is_empty()) {
+            (0, true) => Some(Self::Siblings(parts)),
+            (1, true) => {
                 let number = parts.first()?.as_ref().try_into().ok()?;
                 Some(Self::Number(i64::from_le_bytes(number)))
             }
-            (MARK, 2, true) => Some(Self::Elements(parts)),
+            (2, true) => Some(Self::Elements(parts)),
             _ => None,
         }
     }

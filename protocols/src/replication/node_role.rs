@@ -97,6 +97,25 @@ macro_rules! nodes {
         }
 
         impl $crate::inspect::Inspect for Node {
+            // A session calls the first three after every event, so they avoid dynamic dispatch.
+            fn held(&self) -> Option<u64> {
+                match self {
+                    $(Self::$part(part) => $crate::inspect::Inspect::held(&**part),)+
+                }
+            }
+
+            fn positions(&self) -> Option<$crate::inspect::Positions> {
+                match self {
+                    $(Self::$part(part) => $crate::inspect::Inspect::positions(&**part),)+
+                }
+            }
+
+            fn progress(&self) -> $crate::inspect::Progress {
+                match self {
+                    $(Self::$part(part) => $crate::inspect::Inspect::progress(&**part),)+
+                }
+            }
+
             fn delegate(&self) -> Option<&dyn $crate::inspect::Inspect> {
                 Some(match self {
                     $(Self::$part(part) => &**part,)+

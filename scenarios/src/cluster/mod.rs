@@ -24,7 +24,7 @@ mod world;
 use std::any::Any;
 
 use bytes::Bytes;
-use seedbed_protocols::inspect::{Inspect, LogStatus, StoredValue};
+use seedbed_protocols::inspect::{Inspect, LogStatus, Positions, Progress, StoredValue};
 use seedbed_protocols::services::Codecs;
 use seedbed_sim::{
     ActiveFault, ChunkedVec, Clocks, EventId, Fault, FaultError, FaultId, Incarnation, Instant,
@@ -41,6 +41,14 @@ pub(crate) use self::requests::{Answer, Call, Invoked, Response};
 pub(crate) use self::step_log::{Details, StepLog};
 use crate::file::model::Scenario;
 use crate::view::ProtocolSection;
+
+/// The facts about a replica that a session reads after each of the replica's events.
+#[derive(Default)]
+pub(crate) struct ReplicaState {
+    pub(crate) held: Option<u64>,
+    pub(crate) positions: Option<Positions>,
+    pub(crate) progress: Progress,
+}
 
 /// The nodes, network and disks of one run. Methods that cause events report them in a [`StepLog`].
 ///
@@ -104,6 +112,8 @@ pub(crate) trait Cluster: Send + Sync {
     fn sent(&self, node: NodeId) -> Sent;
     fn disk(&self, node: NodeId) -> &SimDisk;
     fn process(&self, node: NodeId) -> Option<&dyn Inspect>;
+    /// Returns the default state if the replica is down.
+    fn replica_state(&self, node: NodeId) -> ReplicaState;
     /// Copies a running node and its disk, so that reading them does not affect the run.
     fn copy_node(&self, node: NodeId) -> Option<(Box<dyn Inspect>, SimDisk)>;
     /// Describes a replica's log. The log of a replica that is down is read from its disk.

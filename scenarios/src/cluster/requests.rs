@@ -186,7 +186,7 @@ impl Requests {
             ResultSource::Position => i64::try_from(reply.position).ok().map(Value::Int),
         };
         // A protocol that lists accesses may use the context to carry them.
-        if reply.context != CausalContext::default() && open.transaction.is_none() {
+        if !reply.context.0.is_empty() && open.transaction.is_none() {
             self.contexts.insert((open.client, open.key), reply.context);
         }
         value
@@ -194,11 +194,12 @@ impl Requests {
 }
 
 fn operation(key: &Arc<str>, function: &Function, takes: Span) -> kv::Operation {
+    let shared = |text: &Arc<str>| Bytes::from_owner(Arc::<[u8]>::from(Arc::clone(text)));
     let bytes = |value: &Value| match value {
-        Value::Text(text) => Bytes::copy_from_slice(text.as_bytes()),
+        Value::Text(text) => shared(text),
         other => other.to_string().into(),
     };
-    let key = Bytes::copy_from_slice(key.as_bytes());
+    let key = shared(key);
     match function {
         Function::Read if takes > Span::ZERO => kv::Operation::LongGet { key, takes },
         Function::Read => kv::Operation::Get { key },

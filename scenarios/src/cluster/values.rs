@@ -23,7 +23,7 @@ pub(super) struct ReadValues {
 impl ReadValues {
     /// Decodes the result of a read of `key` in the same way as [`value`].
     pub(super) fn decode(&mut self, key: &Arc<str>, bytes: &Bytes) -> Value {
-        let Content::Elements(elements) = Content::from_bytes(bytes) else {
+        let Some(Content::Elements(elements)) = Content::composite(bytes) else {
             return value(bytes);
         };
         let mut previous = self.lists.get(key).map_or(&[][..], |it| it);
@@ -43,15 +43,19 @@ impl ReadValues {
 }
 
 fn text(bytes: &Bytes) -> Value {
-    Value::from(&*String::from_utf8_lossy(bytes))
+    // Validation is much faster than the lossy conversion.
+    match str::from_utf8(bytes) {
+        Ok(text) => text.into(),
+        Err(_) => Value::from(&*String::from_utf8_lossy(bytes)),
+    }
 }
 
 /// Decodes the bytes that a replica stores. Siblings and the elements of a set become a list.
 pub(crate) fn value(bytes: &Bytes) -> Value {
-    match Content::from_bytes(bytes) {
-        Content::Value(value) => text(&value),
-        Content::Number(number) => Value::Int(number),
-        Content::Siblings(all) | Content::Elements(all) => {
+    match Content::composite(bytes) {
+        None | Some(Content::Value(_)) => text(bytes),
+        Some(Content::Number(number)) => Value::Int(number),
+        Some(Content::Siblings(all) | Content::Elements(all)) => {
             Value::List(all.iter().map(text).collect())
         }
     }

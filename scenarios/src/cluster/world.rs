@@ -17,6 +17,7 @@ use super::requests::Requests;
 use super::step_log::{NoteText, StepLog};
 use super::{
     Call, Cluster, ClusterSpec, InFlightMessage, Invoked, ProbeAccess, ProbeCall, RepairNote,
+    ReplicaState,
 };
 use crate::file::model::Scenario;
 use crate::view::ProtocolSection;
@@ -235,6 +236,17 @@ impl<P: Hosted> Cluster for WorldCluster<P> {
 
     fn process(&self, node: NodeId) -> Option<&dyn Inspect> {
         Some(self.world.process(node)?)
+    }
+
+    fn replica_state(&self, node: NodeId) -> ReplicaState {
+        let Some(process) = self.world.process(node) else {
+            return ReplicaState::default();
+        };
+        ReplicaState {
+            held: process.held(),
+            positions: process.positions(),
+            progress: process.progress(),
+        }
     }
 
     fn copy_node(&self, node: NodeId) -> Option<(Box<dyn Inspect>, SimDisk)> {

@@ -31,18 +31,29 @@ pub struct Latency {
 /// Returns the latencies for each function. If there are several workloads, these are followed by
 /// an entry for each combination of workload and function.
 pub(super) fn measure(history: &History) -> Vec<Latency> {
-    let acknowledged = history.operations().filter(|o| o.is_ok());
-    let first = acknowledged.clone().next().map(|o| &o.load);
-    let has_several_loads = acknowledged.clone().any(|o| Some(&o.load) != first);
-    let mut groups: BTreeMap<(Option<&str>, &'static str), Vec<u64>> = BTreeMap::new();
-    for operation in acknowledged {
+    let mut by_load: Vec<(&str, &'static str, Vec<u64>)> = Vec::new();
+    // Operations share their names, so equal addresses spare most comparisons of text.
+    let is_same = |one: &str, other: &str| std::ptr::eq(one, other) || one == other;
+    for operation in history.operations().filter(|it| it.is_ok()) {
+        let (load, f) = (&*operation.load, operation.function.name());
+        let index = by_load
+            .iter()
+            .position(|it| is_same(it.1, f) && is_same(it.0, load));
+        let index = index.unwrap_or_else(|| {
+            by_load.push((load, f, Vec::new()));
+            by_load.len() - 1
+        });
         let latency = operation
             .latency()
             .expect("an acknowledged operation has ended");
-        let loads = [None, Some(&*operation.load)];
-        for load in &loads[..1 + usize::from(has_several_loads)] {
-            let group = groups.entry((*load, operation.function.name()));
-            group.or_default().push(micros(latency));
+        by_load[index].2.push(micros(latency));
+    }
+    let has_several_loads = by_load.iter().any(|it| it.0 != by_load[0].0);
+    let mut groups: BTreeMap<(Option<&str>, &'static str), Vec<u64>> = BTreeMap::new();
+    for (load, f, latencies_us) in by_load {
+        groups.entry((None, f)).or_default().extend(&latencies_us);
+        if has_several_loads {
+            groups.insert((Some(load), f), latencies_us);
         }
     }
     groups

@@ -5,7 +5,8 @@
 //! has its own position. Only the events planned during the run, a few for each client, are copied
 //! into a checkpoint.
 
-use std::collections::BTreeMap;
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
 use std::sync::Arc;
 
 use seedbed_sim::Instant;
@@ -14,22 +15,25 @@ use seedbed_sim::Instant;
 #[derive(Clone, Debug)]
 pub(super) struct Agenda<T> {
     /// The events planned before the run started.
-    first: Arc<[((Instant, u64), T)]>,
+    first: Arc<[Entry<T>]>,
     /// The number of events in `first` that have been consumed.
     past: usize,
     /// The events planned during the run.
-    later: BTreeMap<(Instant, u64), T>,
+    later: BinaryHeap<Reverse<Entry<T>>>,
     sequence: u64,
     /// The time of the next event, which a session looks up before every step.
     next_at: Option<Instant>,
 }
 
-impl<T: Copy> Agenda<T> {
+/// An event with its time and its sequence number.
+type Entry<T> = (Instant, u64, T);
+
+impl<T: Copy + Ord> Agenda<T> {
     pub(super) fn new() -> Self {
         Self {
             first: Arc::default(),
             past: 0,
-            later: BTreeMap::new(),
+            later: BinaryHeap::new(),
             sequence: 0,
             next_at: None,
         }
@@ -37,7 +41,7 @@ impl<T: Copy> Agenda<T> {
 
     pub(super) fn plan(&mut self, at: Instant, planned: T) {
         self.sequence += 1;
-        self.later.insert((at, self.sequence), planned);
+        self.later.push(Reverse((at, self.sequence, planned)));
         self.next_at = Some(self.next_at.map_or(at, |next_at| next_at.min(at)));
     }
 
@@ -45,15 +49,17 @@ impl<T: Copy> Agenda<T> {
     /// run.
     pub(super) fn share(&mut self) {
         let rest = self.first[self.past..].iter().copied();
-        let mut all: Vec<_> = rest.chain(std::mem::take(&mut self.later)).collect();
-        all.sort_by_key(|(key, _)| *key);
+        let later = std::mem::take(&mut self.later).into_iter();
+        let mut all: Vec<_> = rest.chain(later.map(|it| it.0)).collect();
+        all.sort_unstable();
         (self.first, self.past) = (all.into(), 0);
     }
 
-    fn next(&self) -> Option<(Instant, u64)> {
-        let first = self.first.get(self.past).map(|(key, _)| *key);
-        let later = self.later.first_key_value().map(|(key, _)| *key);
-        [first, later].into_iter().flatten().min()
+    fn next(&self) -> Option<&Entry<T>> {
+        match (self.first.get(self.past), self.later.peek()) {
+            (Some(first), Some(Reverse(later))) => Some(first.min(later)),
+            (first, later) => first.or(later.map(|it| &it.0)),
+        }
     }
 
     /// Returns the time of the next planned event.
@@ -62,13 +68,14 @@ impl<T: Copy> Agenda<T> {
     }
 
     pub(super) fn pop(&mut self) -> Option<(Instant, T)> {
-        let next = self.next()?;
-        let planned = self.later.remove(&next).unwrap_or_else(|| {
+        let (at, sequence, planned) = *self.next()?;
+        if self.first.get(self.past).is_some_and(|it| it.1 == sequence) {
             self.past += 1;
-            self.first[self.past - 1].1
-        });
-        self.next_at = self.next().map(|(at, _)| at);
-        Some((next.0, planned))
+        } else {
+            self.later.pop();
+        }
+        self.next_at = self.next().map(|it| it.0);
+        Some((at, planned))
     }
 
     /// Removes all planned events.

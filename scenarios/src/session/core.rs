@@ -300,12 +300,8 @@ impl Core {
             sections::record(plan, self, &log.touched);
         }
         log.touched.clear();
-        for (name, node, amount) in log.samples.drain(..) {
-            self.samples.add(name, node.0, amount);
-        }
-        for (node, mut damage) in log.damage.drain(..) {
-            damage.node.clone_from(&plan.names[node.index()]);
-            self.samples.add_damage(damage);
+        if !log.samples.is_empty() || !log.damage.is_empty() {
+            self.record_samples(plan, log);
         }
         if !log.milestones.is_empty() || !log.halted.is_empty() {
             self.record_milestones(plan, log);
@@ -313,8 +309,10 @@ impl Core {
         if let Some(details) = &mut log.details {
             self.keep_details(plan, details);
         }
-        for answer in log.answers.drain(..) {
-            self.lifecycle.answered(plan, answer);
+        if !log.answers.is_empty() {
+            for answer in log.answers.drain(..) {
+                self.lifecycle.answered(plan, answer);
+            }
         }
         let Lifecycle {
             ladder, history, ..
@@ -334,8 +332,22 @@ impl Core {
         }
     }
 
+    fn record_samples(&mut self, plan: &Plan, log: &mut StepLog) {
+        for (name, node, amount) in log.samples.drain(..) {
+            self.samples.add(name, node.0, amount);
+        }
+        for (node, mut damage) in log.damage.drain(..) {
+            damage.node.clone_from(&plan.names[node.index()]);
+            self.samples.add_damage(damage);
+        }
+    }
+
     #[cold]
     fn record_milestones(&mut self, plan: &Plan, log: &mut StepLog) {
+        if self.lifecycle.omits_details {
+            log.milestones.clear();
+            log.halted.clear();
+        }
         for (at, node, note) in log.milestones.drain(..) {
             let name = |id: NodeId| match plan.scenario.client(id) {
                 Some(client) => user_name(client),
@@ -362,16 +374,15 @@ impl Core {
     /// Records a replica's progress after an event.
     fn observe_replica(&mut self, plan: &Plan, node: NodeId, at: Instant) {
         let (index, process) = (node.index(), self.cluster.process(node));
-        self.apart
-            .observe(index, at, process.and_then(Inspect::held));
-        let progress = process.map(Inspect::progress).unwrap_or_default();
+        let state = self.cluster.replica_state(node);
+        self.apart.observe(index, at, state.held);
         if let Some(process) = process {
             self.labels
-                .observe(node, at, progress.leads, &|| process.status().role);
+                .observe(node, at, state.progress.leads, &|| process.status().role);
         }
         let is_paused = || self.cluster.node_state(node) == NodeState::Paused;
         self.leadership
-            .observe_replica(plan, (node, process), progress, at, is_paused);
+            .observe_replica(plan, (node, process), &state, at, is_paused);
         if plan.trace == TraceLevel::Full {
             let milestones = process.and_then(Inspect::milestones);
             self.engine_events.observe(index, at, milestones);

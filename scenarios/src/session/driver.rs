@@ -7,6 +7,7 @@
 
 mod finals;
 mod free;
+mod names;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -15,13 +16,12 @@ use seedbed_sim::{Distribution, FaultId, Instant, NodeId, Seed, Span, Stream};
 
 use self::finals::Finals;
 use self::free::FreeClients;
+use self::names::Speller;
 use super::agenda::Agenda;
 use crate::families::statements::{self, Placeholders};
-use crate::file::model::{
-    Arrivals, Load, Protocol, RequestLevel, Scenario, Spacing, Spelling, When, Writes,
-};
+use crate::file::model::{Arrivals, Load, Protocol, RequestLevel, Scenario, Spacing, When, Writes};
 use crate::history::{Function, ProcessId, Value};
-use crate::workload::{Chooser, MISSING, Names, Popularity};
+use crate::workload::{Chooser, Popularity};
 
 /// The maximum number of operations that may wait for a free client, per workload or per client. If
 /// the queue is full, a new operation is rejected and counted.
@@ -34,7 +34,7 @@ const REFUSED_PAUSE: Span = Span::from_millis(1);
 const KEY_DRAWS_MAX: usize = 32;
 
 /// An action that the scenario has scheduled.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Planned {
     /// A scripted step is due to start.
     Step(usize),
@@ -118,6 +118,7 @@ struct LoadState {
     places: Stream,
     clients: Stream,
     chooser: Chooser,
+    speller: Speller,
     /// The number of keys that have been written in sequence.
     written: u64,
     /// The element that was last inserted into each set, by key.
@@ -550,26 +551,28 @@ impl Driver {
             u64::from(load.reads_percent),
             u64::from(load.deletes_percent),
         );
-        let value = || unique_value(&load.name, number, load.value_bytes).into();
+        let mut padded = |length| state.speller.unique_value(load, number, length).into();
         let function = match (chance, load.writes) {
             (chance, _) if chance < reads => Function::Read,
             (chance, Writes::Put) if chance < reads + deletes => Function::Delete,
-            (_, Writes::Put) => Function::Write(value()),
+            (_, Writes::Put) => Function::Write(padded(load.value_bytes)),
             (_, Writes::Increment) => Function::Add(1),
-            (chance, Writes::Add) if chance < reads + deletes => Function::Remove(value()),
-            (_, Writes::Add) => Function::Insert(value()),
-            (_, Writes::Append) => Function::Append(value()),
+            (chance, Writes::Add) if chance < reads + deletes => {
+                Function::Remove(padded(load.value_bytes))
+            }
+            (_, Writes::Add) => Function::Insert(padded(load.value_bytes)),
+            (_, Writes::Append) => Function::Append(padded(load.value_bytes)),
             // The client inserts the word into its text when the operation starts.
-            (_, Writes::Type) => Function::Write((&*unique_value(&load.name, number, 0)).into()),
+            (_, Writes::Type) => Function::Write(padded(0)),
         };
         let key = state.pick(load, &function);
         let function = state.adjust_set_operation(key, function);
         let is_missing = load.missing_percent > 0
-            && function == Function::Read
+            && matches!(function, Function::Read)
             && state.mix.below(100) < u64::from(load.missing_percent);
         Intent {
             intended_at: now,
-            key: key_text(load, key, is_missing).into(),
+            key: state.speller.key(load, key, is_missing),
             function,
             replica: None,
             level: load.level,
@@ -593,7 +596,7 @@ impl LoadState {
             keys: &self.distinct_keys(load, statements::key_count(statement)),
             number: number + 1,
             amount: 1 + self.mix.below(statements::AMOUNT_MAX),
-            value: &unique_value(&load.name, number, load.value_bytes),
+            value: &self.speller.unique_value(load, number, load.value_bytes),
         };
         let text = statements::filled_in(statement, &placeholders);
         Intent {
@@ -657,26 +660,7 @@ fn typing(scenario: &Scenario, client: usize) -> Option<usize> {
 
 /// Returns a workload's first key.
 pub(crate) fn first_key(load: &Load) -> String {
-    key_text(load, 0, false)
-}
-
-/// Returns the text of the key with the given number.
-fn key_text(load: &Load, key: u64, is_missing: bool) -> String {
-    let behind = if is_missing { MISSING } else { "" };
-    let name = match load.keys.spelling {
-        Spelling::Plain => key.to_string(),
-        Spelling::Ordered => Names::Ordered.spell(key),
-        Spelling::Hashed => Names::Hashed.spell(key),
-    };
-    [&load.keys.prefix, &name, behind].concat()
-}
-
-/// Returns a value that no other operation writes, padded to `length` bytes.
-fn unique_value(load: &str, number: u64, length: u32) -> Arc<str> {
-    let number = number.to_string();
-    let taken = load.chars().count() + "-".len() + number.len();
-    let dots = ".".repeat((length as usize).saturating_sub(taken));
-    [load, "-", &number, &dots].concat().into()
+    Speller::default().key(load, 0, false).to_string()
 }
 
 fn new_load(load: &Load, seed: Seed) -> LoadState {
@@ -690,6 +674,7 @@ fn new_load(load: &Load, seed: Seed) -> LoadState {
         places: stream("places"),
         clients: stream("clients"),
         chooser: chooser.expect("scenario files check exponents"),
+        speller: Speller::default(),
         written: 0,
         elements: BTreeMap::new(),
         count: 0,

@@ -203,10 +203,14 @@ pub(super) fn judge(
     }
     let loads = plan.scenario.loads.iter();
     let typing = loads.filter(|it| it.writes == Writes::Type);
-    let typing: Vec<&str> = typing.map(|it| &*it.name).collect();
+    let loads: Vec<&str> = typing.map(|it| &*it.name).collect();
+    let typing = measures::typing(&lifecycle.history, state, &loads);
     // A write replaces the whole text, so comparing individual words is the only way to find the
     // concurrent updates that it overwrote.
-    let lost_words = measures::lost_words(&lifecycle.history, state, &typing).unwrap_or(0);
+    let lost_words = typing
+        .filter(|it| it.kept < it.words)
+        .and_then(|_| measures::lost_words(&lifecycle.history, state, &loads))
+        .unwrap_or(0);
     let loss = measures::loss(&lifecycle.history, state).map(|loss| Loss {
         lost: loss.lost.max(lost_words).min(loss.acknowledged),
         ..loss
@@ -214,7 +218,7 @@ pub(super) fn judge(
     FinalJudgement {
         verdicts,
         loss,
-        typing: measures::typing(&lifecycle.history, state, &typing),
+        typing,
         divergence: (family
             .replicates_keys()
             .then(|| measures::divergence(state)))

@@ -95,6 +95,8 @@ pub(super) struct Lifecycle {
     /// The [write tags](seedbed_protocols::inspect::Inspect::write_tags) of each replica, which the
     /// host supplies when the run has ended.
     pub(super) write_tags: Vec<Vec<(Bytes, u64)>>,
+    /// See [`Session::omit_details`](super::Session::omit_details).
+    pub(super) omits_details: bool,
 }
 
 impl Lifecycle {
@@ -115,6 +117,7 @@ impl Lifecycle {
             faults: FaultEntry::all(scenario),
             open: Operations::default(),
             write_tags: Vec::new(),
+            omits_details: false,
         }
     }
 

@@ -190,9 +190,10 @@ pub trait Session: Send {
     /// for them may have to replay the run.
     fn record_sections(&mut self) {}
 
-    /// Stops looking for further anomalies of a default check after its first. The verdicts stay the
-    /// same, but their counts of violations are lower. Call this at the start of a run.
-    fn stop_at_first_violations(&mut self) {}
+    /// Omits the parts of the report that a sweep does not read: a default check's violations after
+    /// its first, the faults, the milestones and the waits for commits. The run, its verdicts and
+    /// its measures stay the same. Call this at the start of a run.
+    fn omit_details(&mut self) {}
 
     /// Returns the noteworthy moments so far that are not anomalies. The list is empty unless the
     /// session was opened with [`Keep::Everything`].

@@ -4,10 +4,9 @@
 //! This module depends on the driver and the history but not on any host, so a run produces the
 //! same history on every host.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use seedbed_sim::{Instant, Outcome, PathKey, RequestId, Span};
+use seedbed_sim::{Instant, NodeId, Outcome, PathKey, RequestId, Span};
 
 use super::driver::{Driver, Intent, Planned};
 use super::plan::Plan;
@@ -19,6 +18,7 @@ use crate::history::{
 /// A pending operation and the client that is waiting for it.
 #[derive(Clone, Copy, Debug)]
 struct Open {
+    request: RequestId,
     operation: OperationId,
     client: usize,
 }
@@ -26,7 +26,9 @@ struct Open {
 /// The set of pending operations.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Operations {
-    open: BTreeMap<RequestId, Open>,
+    open: Vec<Open>,
+    /// The number of reads that each node has answered.
+    reads: Vec<u64>,
 }
 
 /// Returns the client and the operation that start when `planned` is due. Returns `None` if no
@@ -117,7 +119,11 @@ impl Operations {
         if let Some(planned) = begun.accesses {
             history.set_accesses(operation, planned);
         }
-        self.open.insert(begun.request, Open { operation, client });
+        self.open.push(Open {
+            request: begun.request,
+            operation,
+            client,
+        });
     }
 
     /// Completes an operation with its response. `goes_on` indicates whether new operations may
@@ -138,8 +144,11 @@ impl Operations {
             at,
             by,
         } = answer;
-        let open = self.open.remove(&request);
-        let Open { operation, client } = open.expect("a host answers what was asked");
+        let index = self.open.iter().position(|it| it.request == request);
+        let index = index.expect("a host answers what was asked");
+        let Open {
+            operation, client, ..
+        } = self.open.swap_remove(index);
         let outcome_known = !matches!(outcome, Outcome::Info(_));
         let mut completed = Completed {
             completion: Completion::Ok(None),
@@ -164,7 +173,10 @@ impl Operations {
                 }
                 let seen = match &asked.function {
                     Function::Write(text) => Some(text),
-                    Function::Read => value.as_ref(),
+                    Function::Read => {
+                        self.count_read(replica);
+                        value.as_ref()
+                    }
                     _ => None,
                 };
                 driver.has_seen(&plan.scenario, client, (&asked.key, seen));
@@ -180,5 +192,17 @@ impl Operations {
             let script = (&plan.scenario, plan.successors.as_slice());
             driver.ended(script, client, outcome_known, at);
         }
+    }
+
+    /// Returns the number of reads that `node` has answered.
+    pub(super) fn reads_by(&self, node: NodeId) -> u64 {
+        self.reads.get(node.index()).copied().unwrap_or(0)
+    }
+
+    fn count_read(&mut self, node: NodeId) {
+        if self.reads.len() <= node.index() {
+            self.reads.resize(node.index() + 1, 0);
+        }
+        self.reads[node.index()] += 1;
     }
 }

@@ -25,11 +25,12 @@ fn probe_all(plan: &Plan, cluster: &mut dyn Cluster, access: ProbeAccess) -> Vec
         ProbeAccess::Read => "a read",
     };
     let clients = plan.scenario.clients.iter().take(PROBES_MAX);
+    let silence = format!("no answer in {}", plan.scenario.settle);
     let mut probes: Vec<Probe> = clients
         .map(|client| Probe {
             client: client.name.as_str().into(),
             asked: asked.to_owned(),
-            failure: Some(format!("no answer in {}", plan.scenario.settle)),
+            failure: Some(silence.clone()),
         })
         .collect();
     let until = cluster.now() + plan.scenario.settle;
@@ -48,9 +49,9 @@ fn probe_all(plan: &Plan, cluster: &mut dyn Cluster, access: ProbeAccess) -> Vec
         {
             let call = ProbeCall {
                 client: plan.scenario.client_id(index),
-                key: format!("liveness/{}", probe.client).into(),
+                key: ["liveness/", &probe.client].concat().into(),
                 access,
-                path: PathKey::of_name(&format!("liveness/{asked}/{}", probe.client), round),
+                path: PathKey::of_name(&["liveness", asked, &probe.client].join("/"), round),
             };
             waiting.insert(cluster.probe(call, &mut log), index);
         }

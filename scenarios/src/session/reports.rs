@@ -44,7 +44,10 @@ pub(super) fn facts(
     bounds: &[BoundFact],
     end: &End,
 ) -> RunFacts {
-    let begun = lifecycle.faults.iter().filter(|entry| entry.id.is_some());
+    let begun = lifecycle
+        .faults
+        .iter()
+        .filter(|entry| entry.id.is_some() && !lifecycle.omits_details);
     let fault = begun.map(|entry| FaultFact {
         what: entry.what(&plan.names),
         from: entry.from,

@@ -362,9 +362,11 @@ impl Session for Run {
         }
     }
 
-    fn stop_at_first_violations(&mut self) {
+    fn omit_details(&mut self) {
         let core = Arc::make_mut(&mut self.core);
         core.lifecycle.ladder.stop_at_first_violations();
+        core.lifecycle.omits_details = true;
+        core.leadership.omit_commit_waits();
     }
 
     fn highlights(&self) -> Vec<Arc<HighlightView>> {

@@ -1,7 +1,5 @@
 //! Collects the facts about a run's replicas that [`crate::bounds`] needs.
 
-use std::collections::BTreeMap;
-
 use seedbed_protocols::inspect::{Inspect, StorageStatus};
 use seedbed_protocols::storage::Structure;
 use seedbed_protocols::storage::lsm::LsmShape;
@@ -16,7 +14,6 @@ use crate::bounds::{
     DiskSeen, LagSeen, LogSeen, LsmSeen, ReplicaSeen, RunSeen, StartSeen, StorageSeen, Traffic,
     TreeSeen,
 };
-use crate::history::{Function, History};
 
 /// Evaluates each of the scenario's bounds for a finished run.
 pub(super) fn judge_bounds(plan: &Plan, core: &Core) -> Vec<BoundFact> {
@@ -59,7 +56,6 @@ fn sent(plan: &Plan, core: &Core) -> Traffic {
 /// Returns the facts about each replica, ordered by ID.
 pub(super) fn replicas_seen(plan: &Plan, core: &Core) -> Vec<ReplicaSeen> {
     let cluster = &core.cluster;
-    let reads = reads(&core.lifecycle.history);
     let following: Vec<_> = followers(plan, core).collect();
     let replicas = plan.scenario.node_ids().take(plan.scenario.replicas.len());
     let seen = replicas.map(|id| {
@@ -80,7 +76,7 @@ pub(super) fn replicas_seen(plan: &Plan, core: &Core) -> Vec<ReplicaSeen> {
         ReplicaSeen {
             restarts: u64::from(cluster.incarnation(id).0),
             sent_bytes: cluster.sent(id).bytes,
-            reads: reads.get(name.as_str()).copied().unwrap_or(0),
+            reads: core.lifecycle.open.reads_by(id),
             lag: lag.map(|lag| LagSeen {
                 entries: lag.entries,
                 bytes: lag.bytes,
@@ -107,21 +103,6 @@ pub(super) fn replicas_seen(plan: &Plan, core: &Core) -> Vec<ReplicaSeen> {
         }
     });
     seen.collect()
-}
-
-/// Returns the number of reads that each replica served, by replica name.
-fn reads(history: &History) -> BTreeMap<&str, u64> {
-    let mut reads = BTreeMap::new();
-    for operation in history.operations() {
-        let completed = operation.completed.as_ref();
-        let replica = completed.and_then(|completed| completed.replica.as_deref());
-        if let Some(replica) = replica.filter(|_| operation.is_ok())
-            && operation.function == Function::Read
-        {
-            *reads.entry(replica).or_insert(0) += 1;
-        }
-    }
-    reads
 }
 
 fn storage_seen(status: &StorageStatus) -> StorageSeen {

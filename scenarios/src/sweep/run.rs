@@ -53,8 +53,7 @@ pub fn run(seed: u64, open: &impl Opener, repeat: Repeat) -> Ran {
 fn run_unguarded(seed: u64, open: &impl Opener, repeat: Repeat) -> Ran {
     let report = || -> Report {
         let mut session = open(seed);
-        // A line has verdicts, but no counts of violations.
-        session.stop_at_first_violations();
+        session.omit_details();
         session.run_to_end();
         session.outcome()
     };

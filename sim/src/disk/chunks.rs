@@ -4,7 +4,7 @@
 //! with short logs use little memory. Later chunks are allocated at full size. Holes share a single
 //! chunk of zeros.
 
-use std::sync::Arc;
+use triomphe::Arc;
 
 /// The size of a full chunk, in bytes.
 pub(crate) const CHUNK_BYTES: usize = 4096;

@@ -78,8 +78,8 @@ impl Zipf {
             let x = integral_inverse(self.exponent, area);
             let rank = (x + 0.5).clamp(1.0, self.count as f64) as u64;
             let k = rank as f64;
-            let bound = integral(self.exponent, k + 0.5) - weight(self.exponent, k);
-            if k - x <= self.shortcut || area >= bound {
+            let bound = || integral(self.exponent, k + 0.5) - weight(self.exponent, k);
+            if k - x <= self.shortcut || area >= bound() {
                 return rank - 1;
             }
         }

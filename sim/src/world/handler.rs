@@ -171,7 +171,9 @@ impl<P: Process> World<P> {
             return;
         }
         let local = node.clock.at(at).local;
-        for handle in node.timers.queue_due(local) {
+        let mut due = std::mem::take(&mut self.due);
+        node.timers.queue_due(local, &mut due);
+        for handle in due.drain(..) {
             // The handler of an earlier timer may just have cancelled this timer.
             let Some((cause, path)) = self.timer_origin(id, handle) else {
                 continue;
@@ -186,6 +188,7 @@ impl<P: Process> World<P> {
                 observer,
             );
         }
+        self.due = due;
         self.schedule_wake(id);
     }
 

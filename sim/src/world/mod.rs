@@ -41,6 +41,7 @@ mod node;
 mod power;
 mod queue;
 mod repeats;
+mod resent;
 mod timers;
 mod transmit;
 
@@ -57,7 +58,7 @@ use crate::trace::{DropReason, Record, RecordKind, Trace, TraceLevel, stable_has
 use crate::{
     ChunkedVec, Clocks, Datum, DiskTimes, EventId, Fault, FaultId, Incarnation, Instant, Kind,
     NodeId, Observer, Order, Outcome, Process, RequestId, Seed, SimDisk, Stream, Switched,
-    SyncTicket,
+    SyncTicket, TimerHandle,
 };
 use handler::HandlerCounts;
 use node::{Item, Node, Work};
@@ -245,6 +246,7 @@ pub struct World<P: Process> {
     // These buffers are emptied after each handler and reused to avoid allocations.
     orders: Vec<Order<P>>,
     syncs: Vec<(SyncTicket, Instant)>,
+    due: Vec<TimerHandle>,
     counts: HandlerCounts,
 }
 
@@ -288,6 +290,7 @@ impl<P: Process> World<P> {
             request_count: 0,
             orders: Vec::new(),
             syncs: Vec::new(),
+            due: Vec::new(),
             counts: HandlerCounts::new(node_count),
         }
     }
@@ -469,7 +472,9 @@ impl<P: Process> World<P> {
     }
 
     /// Adds a record to the trace.
-    #[inline]
+    // A call would pass the record through memory, and reading it back stalls the processor.
+    #[cfg_attr(not(any(debug_assertions, target_family = "wasm")), inline(always))]
+    #[cfg_attr(any(debug_assertions, target_family = "wasm"), inline)]
     fn record_as(
         &mut self,
         record: Record,
@@ -661,6 +666,7 @@ fn new_node<P: Process>(seed: Seed, spec: NodeSpec<P>) -> Node<P> {
         disk: SimDisk::named(spec.disk, seed, &spec.name),
         open_requests: Vec::new(),
         sent: Sent::default(),
+        resent: resent::Resent::new(),
         spec: Arc::new(spec),
     }
 }

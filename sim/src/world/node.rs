@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use super::resent::Resent;
 use super::timers::Timers;
 use crate::clock::{ClockConfig, NodeClock};
 use crate::disk::DiskConfig;
@@ -109,6 +110,7 @@ pub(super) struct Node<P: Process> {
     pub(super) disk: SimDisk,
     pub(super) open_requests: Vec<RequestId>,
     pub(super) sent: Sent,
+    pub(super) resent: Resent<P::Message>,
 }
 
 impl<P: Process> Node<P> {

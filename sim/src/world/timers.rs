@@ -74,19 +74,18 @@ impl<T> Timers<T> {
         listed.chain(first.map(|(handle, _)| handle.due)).min()
     }
 
-    /// Marks the timers that are due at `now` as queued, and returns them in firing order.
-    pub(super) fn queue_due(&mut self, now: LocalInstant) -> Vec<TimerHandle> {
+    /// Marks the timers that are due at `now` as queued, and fills the empty list `due` with them in
+    /// firing order.
+    pub(super) fn queue_due(&mut self, now: LocalInstant, due: &mut Vec<TimerHandle>) {
         let listed = self.listed.iter_mut().map(|(it, timer)| (&*it, timer));
         let overflow = self.overflow.iter_mut();
-        let mut due = Vec::new();
         for (handle, timer) in listed.chain(overflow.take_while(|(it, _)| it.due <= now)) {
             if handle.due <= now && !timer.queued {
                 timer.queued = true;
                 due.push(*handle);
             }
         }
-        sort(&mut due);
-        due
+        sort(due);
     }
 }
 
@@ -124,9 +123,11 @@ mod tests {
         }
         let mut expected: Vec<_> = numbers.filter(|it| it % 3 > 0).map(handle).collect();
         expected.sort();
-        let mut fired = timers.queue_due(at(4));
+        let (mut fired, mut later) = (Vec::new(), Vec::new());
+        timers.queue_due(at(4), &mut fired);
         assert_eq!(timers.next_due(), Some(at(5)));
-        fired.extend(timers.queue_due(at(9)));
+        timers.queue_due(at(9), &mut later);
+        fired.extend(later);
         assert_eq!(fired, expected);
         assert_eq!(timers.next_due(), None);
     }

@@ -87,9 +87,14 @@ impl<P: Process> World<P> {
         let fate = self
             .fates
             .draw(handler.path, to.0, ordinal, Purpose::Message);
-        let sent = &mut self.nodes[from.index()].sent;
-        sent.messages += 1;
-        sent.bytes += u64::from(message.size_bytes());
+        let sender = &mut self.nodes[from.index()];
+        sender.sent.messages += 1;
+        sender.sent.bytes += u64::from(message.size_bytes());
+        let hash = if self.trace.wants_hashes() {
+            sender.resent.hash(to, &message)
+        } else {
+            0
+        };
         let left_at = self.now + after;
         let now = self.now;
         let record = || {
@@ -103,14 +108,13 @@ impl<P: Process> World<P> {
         let connection = is_connection.then(|| self.nodes[to.index()].incarnation);
         let Some(travels) = travels else {
             return self.transmit_impaired(
-                record(),
+                (record(), hash),
                 message,
                 (left_at, fate),
                 connection,
                 observer,
             );
         };
-        let hash = self.hash_of(&message);
         let cause = self.record_as(record(), message.kind(), hash, observer);
         observer.on_send(cause, from, to, &message);
         let arrives_at = self.in_order((from, to), connection, left_at + travels);
@@ -134,7 +138,7 @@ impl<P: Process> World<P> {
     #[inline(never)]
     fn transmit_impaired(
         &mut self,
-        record: Record,
+        (record, hash): (Record, u64),
         mut message: P::Message,
         (left_at, fate): (Instant, Fate),
         connection: Option<Incarnation>,
@@ -142,7 +146,7 @@ impl<P: Process> World<P> {
     ) {
         let (from, to, kind) = (record.node, record.peer, message.kind());
         // The digest covers the message as it was before any damage.
-        let cause = self.record(record, &message, observer);
+        let cause = self.record_as(record, kind, hash, observer);
         let (mut passage, cut) = self.pass((from, to), &mut message, (left_at, &fate), 0);
         observer.on_send(cause, from, to, &message);
         if passage.damaged {

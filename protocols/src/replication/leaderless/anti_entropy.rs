@@ -26,7 +26,25 @@ use super::note::Note;
 use super::record::Record;
 use super::replica::Replica;
 use super::ring::Segment;
+use super::rings::RingEpoch;
 use super::store::Receipt;
+
+/// The segments that a replica shares with each peer, and their roots as last computed. A list is
+/// sent again until one of its roots changes.
+#[derive(Clone, Default)]
+pub(super) struct SharedRoots {
+    /// The epoch whose rings assigned the segments.
+    epoch: Option<RingEpoch>,
+    by_peer: Vec<PeerRoots>,
+}
+
+#[derive(Clone)]
+struct PeerRoots {
+    peer: NodeId,
+    /// The revision of the hash tree that the roots come from.
+    revision: u64,
+    roots: Arc<[(Segment, u64)]>,
+}
 
 impl Replica {
     /// Runs one period of anti-entropy and schedules the next.
@@ -37,37 +55,60 @@ impl Replica {
         if self.next_peer == self.id.0 {
             self.next_peer = (self.next_peer + 1) % count;
         }
-        self.send_roots(
-            |peer| !settings.repairs_in_turn() || peer.0 == self.next_peer,
-            cx,
-        );
-        if let Some(every) = settings.anti_entropy_every {
+        let only = settings.repairs_in_turn().then_some(NodeId(self.next_peer));
+        let every = settings.anti_entropy_every;
+        self.send_roots(only, cx);
+        if let Some(every) = every {
             cx.set_timer(every, Timer::AntiEntropy);
         }
     }
 
-    /// Sends each chosen peer the hash tree roots of the segments that the peer shares with this
-    /// replica.
-    pub(super) fn send_roots(&self, is_chosen: impl Fn(NodeId) -> bool, cx: &mut Cx<'_>) {
+    /// Sends every peer, or `only` one, the hash tree roots of the segments that the peer shares
+    /// with this replica.
+    pub(super) fn send_roots(&mut self, only: Option<NodeId>, cx: &mut Cx<'_>) {
+        if self.shared_roots.epoch != Some(self.coordinator.epoch) {
+            self.shared_roots = self.roots_by_peer();
+        }
+        let tree = &self.store.tree;
+        let peers = self.shared_roots.by_peer.iter_mut();
+        for list in peers.filter(|it| only.is_none_or(|only| only == it.peer)) {
+            if std::mem::replace(&mut list.revision, tree.revision) != tree.revision {
+                let segments = list.roots.iter().map(|(segment, _)| *segment);
+                let current = segments.map(|it| (it, tree.root(it)));
+                if !current.clone().eq(list.roots.iter().copied()) {
+                    list.roots = current.collect();
+                }
+            }
+            cx.send(list.peer, Message::Roots(Arc::clone(&list.roots)));
+        }
+    }
+
+    fn roots_by_peer(&self) -> SharedRoots {
         let (rings, epoch) = (&self.rings, self.coordinator.epoch);
-        // A replica in another cluster receives all roots, and selects those of its own segments.
-        let all = (0..self.config.settings.sites.len() as u32).map(NodeId);
-        let remote: Vec<NodeId> = all
-            .filter(|it| rings.nodes.binary_search(it).is_err())
-            .collect();
+        let with_root = |segment| (segment, self.store.tree.root(segment));
+        let own: Arc<[_]> = rings.segments_of(epoch, self.id).map(with_root).collect();
         let mut by_peer = vec![Vec::new(); self.config.settings.sites.len()];
-        for segment in rings.segments_of(epoch, self.id) {
-            let root = self.store.tree.root(segment);
-            for peer in rings.replicas(epoch, segment).iter().chain(&remote) {
-                if *peer != self.id && is_chosen(*peer) {
+        for &(segment, root) in own.iter() {
+            for peer in rings.replicas(epoch, segment).iter() {
+                if *peer != self.id {
                     by_peer[peer.index()].push((segment, root));
                 }
             }
         }
-        for (peer, roots) in (0..).map(NodeId).zip(by_peer) {
-            if !roots.is_empty() {
-                cx.send(peer, Message::Roots(roots.into()));
-            }
+        let list = |(peer, shared): (NodeId, Vec<_>)| PeerRoots {
+            peer,
+            revision: self.store.tree.revision,
+            // A replica in another cluster receives all roots, and selects those of its own segments.
+            roots: match rings.nodes.binary_search(&peer) {
+                Ok(_) => shared.into(),
+                Err(_) => Arc::clone(&own),
+            },
+        };
+        let lists = (0..).map(NodeId).zip(by_peer).map(list);
+        let lists = lists.filter(|it| it.peer != self.id && !it.roots.is_empty());
+        SharedRoots {
+            epoch: Some(epoch),
+            by_peer: lists.collect(),
         }
     }
 
@@ -79,13 +120,13 @@ impl Replica {
     ) -> Handled {
         let (tree, rings) = (&self.store.tree, &self.rings);
         let is_near = rings.nodes.contains(&from);
-        let own: Vec<Segment> = if is_near {
-            Vec::new()
-        } else {
-            rings.segments_of(self.coordinator.epoch, self.id).collect()
+        let mut own: Option<Vec<Segment>> = None;
+        let mut is_own = |segment| {
+            let all = || rings.segments_of(self.coordinator.epoch, self.id).collect();
+            own.get_or_insert_with(all).binary_search(&segment).is_ok()
         };
         let differs = |(segment, root): &&(Segment, u64)| {
-            tree.root(*segment) != *root && (is_near || own.binary_search(segment).is_ok())
+            tree.root(*segment) != *root && (is_near || is_own(*segment))
         };
         for (segment, _) in roots.iter().filter(differs) {
             let hashes = Arc::new(tree.buckets(*segment));

@@ -26,8 +26,16 @@ pub(super) const BUCKETS: u8 = 16;
 /// a segment's data until one of them writes to it.
 #[derive(Clone, Debug, Default)]
 pub(super) struct HashTree {
-    segments: Vec<Option<Arc<[Bucket; BUCKETS as usize]>>>,
+    segments: Vec<Option<Arc<SegmentTree>>>,
     key_count: u64,
+    /// The number of updates so far. The roots stay the same while it does.
+    pub(super) revision: u64,
+}
+
+#[derive(Clone, Debug, Default)]
+struct SegmentTree {
+    root: u64,
+    buckets: [Bucket; BUCKETS as usize],
 }
 
 #[derive(Clone, Debug, Default)]
@@ -55,8 +63,9 @@ impl HashTree {
         if self.segments.len() <= segment {
             self.segments.resize(segment + 1, None);
         }
-        let buckets = Arc::make_mut(self.segments[segment].get_or_insert_default());
-        let bucket = &mut buckets[usize::from(bucket_of(key_hash))];
+        let tree = Arc::make_mut(self.segments[segment].get_or_insert_default());
+        let number = bucket_of(key_hash);
+        let bucket = &mut tree.buckets[usize::from(number)];
         let records = &mut bucket.records;
         let found = records.binary_search_by(|it| (it.0, &it.1).cmp(&(key_hash, key)));
         let before = match (found, hash) {
@@ -69,34 +78,35 @@ impl HashTree {
             (Err(_), None) => None,
         };
         let share = |hash: Option<u64>| hash.map_or(0, |hash| xxh3_64_with_seed(key, hash));
-        bucket.hash ^= share(before) ^ share(hash);
+        let change = share(before) ^ share(hash);
+        bucket.hash ^= change;
+        self.revision += 1;
+        // Each bucket's hash is rotated by a different amount, so that equal changes in two buckets
+        // do not cancel out.
+        tree.root ^= change.rotate_left(number.into());
         self.key_count = self.key_count + u64::from(hash.is_some()) - u64::from(before.is_some());
     }
 
-    fn segment(&self, segment: Segment) -> Option<&[Bucket; BUCKETS as usize]> {
+    fn segment(&self, segment: Segment) -> Option<&SegmentTree> {
         self.segments.get(segment.0 as usize)?.as_deref()
     }
 
     pub(super) fn root(&self, segment: Segment) -> u64 {
-        let Some(buckets) = self.segment(segment) else {
-            return 0;
-        };
-        // Each bucket's hash is rotated by a different amount, so that equal changes in two buckets
-        // do not cancel out.
-        let hashes = (0..).zip(buckets.iter().map(|it| it.hash));
-        hashes.fold(0, |root, (bucket, hash)| root ^ hash.rotate_left(bucket))
+        self.segment(segment).map_or(0, |it| it.root)
     }
 
     pub(super) fn buckets(&self, segment: Segment) -> [u64; BUCKETS as usize] {
         let hashes = self
             .segment(segment)
-            .map(|it| it.each_ref().map(|it| it.hash));
+            .map(|it| it.buckets.each_ref().map(|it| it.hash));
         hashes.unwrap_or_default()
     }
 
     /// Returns the keys in a bucket, sorted, with the hashes of their records.
     pub(super) fn keys(&self, segment: Segment, bucket: u8) -> Vec<(Bytes, u64)> {
-        let bucket = self.segment(segment).map(|it| &it[usize::from(bucket)]);
+        let bucket = self
+            .segment(segment)
+            .map(|it| &it.buckets[usize::from(bucket)]);
         let records = bucket.map_or(&[][..], |it| &it.records).iter();
         let mut keys: Vec<_> = records.map(|(_, key, hash)| (key.clone(), *hash)).collect();
         keys.sort_unstable();
@@ -105,9 +115,9 @@ impl HashTree {
 
     /// Returns all keys, ordered by segment and then by key hash.
     pub(super) fn all_keys(&self) -> impl Iterator<Item = &Bytes> {
-        self.segments.iter().flatten().flat_map(|buckets| {
+        self.segments.iter().flatten().flat_map(|tree| {
             let mut records = BTreeSet::new();
-            records.extend(buckets.iter().flat_map(|it| &it.records));
+            records.extend(tree.buckets.iter().flat_map(|it| &it.records));
             records.into_iter().map(|(_, key, _)| key)
         })
     }

@@ -69,7 +69,7 @@ impl Replica {
             Some(Command::Repair) => cx.note(Note::Steps(note::REPAIR)),
             Some(Command::SecondRepairPass) => {}
         }
-        self.send_roots(|_| true, cx);
+        self.send_roots(None, cx);
         Ok(())
     }
 

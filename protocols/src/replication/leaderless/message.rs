@@ -208,6 +208,14 @@ kinds! {
 }
 
 impl Payload for Message {
+    fn shared_address(&self) -> Option<usize> {
+        match self {
+            // Shorter lists are hashed faster than they are looked up.
+            Self::Roots(roots) if roots.len() >= 16 => Some(roots.as_ptr().addr()),
+            _ => None,
+        }
+    }
+
     /// Returns the size of the message in a simple binary encoding. The ring epoch is counted as
     /// part of the envelope.
     fn size_bytes(&self) -> u32 {

@@ -226,7 +226,9 @@ impl Record {
     /// Returns whether this record includes everything in `other`, so that merging `other` would
     /// have no effect.
     pub(super) fn covers(&self, other: &Self) -> bool {
-        self.covers_versions(other) && self.count_cells().1 == other.count_cells().1
+        // The times are usually empty, and `==` is slow on empty slices.
+        let times = |record| Self::count_cells(record).1.iter();
+        self.covers_versions(other) && times(self).eq(times(other))
     }
 
     /// Returns whether this record contains or supersedes every version in `other`.

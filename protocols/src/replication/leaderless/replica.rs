@@ -7,6 +7,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use seedbed_sim::{Halt, LocalInstant, NodeId, Reason, SyncTicket};
 
+use super::anti_entropy::SharedRoots;
 use super::clusters::Forwards;
 use super::config::{Conflicts, Hints, Planted, ReadRepair, ReplicaConfig};
 use super::coordinator::{Answer, Caller, Coordinator, Finished, Response, Task};
@@ -36,6 +37,7 @@ pub struct Replica {
     pub(super) actor: ActorId,
     /// The cursor that selects the next replica to compare hash trees with.
     pub(super) next_peer: u32,
+    pub(super) shared_roots: SharedRoots,
     /// Whether a hinted handoff timer is set.
     pub(super) hands_over: bool,
     /// The last key whose hint was sent. It is used when the number of hints per round is limited.
@@ -74,6 +76,7 @@ impl NodeRole<Node> for Replica {
             id: cx.node(),
             actor: ActorId(0),
             next_peer: cx.node().0,
+            shared_roots: SharedRoots::default(),
             hands_over: false,
             handed_over: Bytes::new(),
             hints_sent: BTreeSet::new(),

@@ -187,7 +187,8 @@ impl Group {
 impl ClientConfig {
     /// Returns the index of the group that stores `key`.
     pub(super) fn group_of(&self, key: &[u8]) -> usize {
-        self.groups.partition_point(|group| *group.from <= *key) - 1
+        // The first group begins at the empty key, and comparing with an empty slice is slow.
+        self.groups[1..].partition_point(|group| *group.from <= *key)
     }
 
     /// Returns whether the user owns `key`.

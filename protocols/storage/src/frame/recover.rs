@@ -73,12 +73,11 @@ impl Finder {
         file: FileHandle,
         planted: Planted,
     ) -> Result<Self, DiskError> {
-        let mut window = Window::default();
-        window.reset();
+        let len = disk.len(file)?;
         Ok(Self {
             file,
-            len: disk.len(file)?,
-            window,
+            len,
+            window: Window::for_file_of(len),
             planted,
         })
     }

@@ -18,6 +18,8 @@ pub(super) struct Window {
     start: u64,
     filled: usize,
     chunk_bytes: usize,
+    /// The length of the file, if it is known. Reading ahead stops there.
+    file_len: Option<u64>,
     /// The number of bytes read from the disk since the log was opened.
     pub(super) read_bytes: u64,
 }
@@ -33,6 +35,15 @@ impl Clone for Window {
 }
 
 impl Window {
+    /// Creates a window for reading a file of `len` bytes.
+    pub(super) fn for_file_of(len: u64) -> Self {
+        Self {
+            chunk_bytes: CHUNK_BYTES_MIN,
+            file_len: Some(len),
+            ..Self::default()
+        }
+    }
+
     /// Discards the buffered bytes, because the file may have changed.
     pub(super) fn reset(&mut self) {
         self.filled = 0;
@@ -55,7 +66,10 @@ impl Window {
         len: usize,
     ) -> Result<&[u8], DiskError> {
         if !self.holds(offset, len) {
-            let want = len.max(self.next_chunk());
+            let left = self
+                .file_len
+                .map_or(u64::MAX, |end| end.saturating_sub(offset));
+            let want = len.max(left.min(self.next_chunk() as u64) as usize);
             self.load(disk, file, offset, want)?;
         }
         Ok(self.slice(offset, len))

@@ -39,6 +39,8 @@ pub(super) struct Shortcut {
     newest: Tree<Location>,
     /// The range deletes, oldest first.
     deleted_ranges: Vector<DeletedRange>,
+    /// Space for the frame that is being indexed. It is empty between calls.
+    buffer: Vec<u8>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -141,7 +143,7 @@ impl Shortcut {
             };
         }
         let mut offset = self.frame_start(self.frame_ends.len());
-        let mut buffer = Vec::new();
+        let mut buffer = std::mem::take(&mut self.buffer);
         while !self.is_damaged && offset < log.end() {
             let payload = log.peek(disk, offset, &mut buffer);
             match payload.and_then(|payload| self.add_frame(offset, payload)) {
@@ -149,6 +151,8 @@ impl Shortcut {
                 None => self.is_damaged = true,
             }
         }
+        buffer.clear();
+        self.buffer = buffer;
         (!self.is_damaged).then_some(())
     }
 

@@ -4,9 +4,8 @@
 //! adjacent cache lines, and usually only one entry. Nodes are split when they are full and removed
 //! when they are empty, but never merged.
 
-use std::sync::Arc;
-
 use bytes::Bytes;
+use triomphe::Arc;
 
 use crate::keyed::head_of;
 use crate::{Bounds, ScanDirection};

@@ -4,7 +4,7 @@
 //! For each key, this module keeps just enough state to decide whether some delete can follow a
 //! given update in a legal order.
 
-use std::sync::Arc;
+use triomphe::Arc;
 
 use crate::history::pages::Pages;
 use crate::history::{Completion, Function, History, KeyId, OperationId, Place};
@@ -42,7 +42,7 @@ pub(super) struct AbsentRead {
 impl Deletes {
     /// Records the invocation of an update.
     pub(super) fn begin(&mut self, history: &History, id: OperationId) {
-        if history.operation(id).function == Function::Delete {
+        if matches!(history.operation(id).function, Function::Delete) {
             self.of_key(history.key_id(id)).open.push(id);
         }
     }
@@ -51,7 +51,7 @@ impl Deletes {
     /// are no longer explained.
     pub(super) fn end(&mut self, history: &History, id: OperationId) -> Vec<AbsentRead> {
         let operation = history.operation(id);
-        if operation.function != Function::Delete {
+        if !matches!(operation.function, Function::Delete) {
             return Vec::new();
         }
         let deletes = self.of_key(history.key_id(id));
@@ -86,7 +86,9 @@ impl Deletes {
 
     fn of_key(&mut self, key: KeyId) -> &mut KeyDeletes {
         let index = key.0 as usize;
-        self.keys.grow_to(index + 1, &Arc::default());
+        if index >= self.keys.len() {
+            self.keys.grow_to(index + 1, &Arc::default());
+        }
         Arc::make_mut(self.keys.get_mut(index).expect("just grown to it"))
     }
 }

@@ -149,7 +149,7 @@ impl FinalState {
         let keys = self.replicas.iter().flat_map(|it| it.contents.keys());
         let mut keys: BTreeSet<&Arc<str>> = keys.collect();
         keys.retain(|key| {
-            let mut values = self.replicas_of(key).map(|it| it.get(key));
+            let mut values = self.values_of(key);
             let first = values.next();
             values.any(|value| Some(value) != first)
         });
@@ -160,6 +160,18 @@ impl FinalState {
     pub fn replicas_of<'a>(&'a self, key: &'a str) -> impl Iterator<Item = &'a ReplicaContents> {
         let replicas = self.replicas.iter();
         replicas.filter(move |replica| replica.is_there_for(key))
+    }
+
+    /// Returns the value of `key` at each of its [replicas](Self::replicas_of).
+    pub(crate) fn values_of<'a>(&'a self, key: &'a str) -> impl Iterator<Item = Option<&'a Value>> {
+        self.replicas.iter().filter_map(move |replica| {
+            if replica.keys.is_empty() {
+                let value = replica.contents.get(key)?;
+                Some((*value != Value::Null).then_some(value))
+            } else {
+                replica.keys.holds(key).then(|| replica.contents.get(key))
+            }
+        })
     }
 
     /// Returns the reason why these contents cannot be checked, if there is one.

@@ -25,7 +25,7 @@ impl<'a> Holding<'a> {
     /// Returns the distinct values of a key, ordered by the first replica that holds each.
     pub(super) fn all(state: &'a FinalState, key: &'a str) -> Vec<Self> {
         let mut all: Vec<Self> = Vec::new();
-        for value in state.replicas_of(key).map(|replica| replica.get(key)) {
+        for value in state.values_of(key) {
             if all.iter().all(|known| known.value != value) {
                 all.push(Self { state, key, value });
             }
@@ -36,7 +36,7 @@ impl<'a> Holding<'a> {
     /// Returns the value of a key on which all replicas are known to agree. This needs only one
     /// lookup.
     pub(super) fn agreed(state: &'a FinalState, key: &'a str) -> Option<Self> {
-        let value = state.replicas_of(key).next()?.get(key);
+        let value = state.values_of(key).next()?;
         Some(Self { state, key, value })
     }
 

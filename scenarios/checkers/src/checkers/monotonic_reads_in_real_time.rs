@@ -93,7 +93,7 @@ impl OnlineChecker for MonotonicReads {
 impl MonotonicReads {
     fn on_invoke(&mut self, history: &History, id: OperationId) {
         let operation = history.operation(id);
-        if operation.function != Function::Read {
+        if !matches!(operation.function, Function::Read) {
             self.deletes.begin(history, id);
             return;
         }

@@ -1,7 +1,8 @@
 //! A map with a value for each session and key, stored in pages that forks share.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+
+use triomphe::Arc;
 
 use crate::history::pages::Pages;
 use crate::history::{KeyId, SessionId};

@@ -127,7 +127,7 @@ impl ReadYourWrites {
 
     fn on_invoke(&mut self, history: &History, id: OperationId) {
         let operation = history.operation(id);
-        if operation.function != Function::Read {
+        if !matches!(operation.function, Function::Read) {
             self.deletes.begin(history, id);
             return;
         }

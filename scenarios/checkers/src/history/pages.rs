@@ -1,7 +1,7 @@
 //! A vector stored in shared pages. Cloning costs one pointer per page, and a page is copied only
 //! when it is modified.
 
-use std::sync::Arc;
+use triomphe::Arc;
 
 const PAGE_LEN: usize = 256;
 

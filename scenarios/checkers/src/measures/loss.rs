@@ -86,7 +86,7 @@ fn deletes(history: &History) -> Vec<Option<Place>> {
     let mut latest = vec![None; history.key_count()];
     let deletes = history
         .operations()
-        .filter(|o| o.function == Function::Delete);
+        .filter(|o| matches!(o.function, Function::Delete));
     for delete in deletes.filter(|o| !o.is_fail()) {
         let effective = history.effective_by(delete.id).unwrap_or(history.end());
         let latest: &mut Option<Place> = &mut latest[history.key_id(delete.id).0 as usize];

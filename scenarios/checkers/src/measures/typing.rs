@@ -10,6 +10,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use xxhash_rust::xxh3::xxh3_64;
+
 use crate::checkers::FinalState;
 use crate::history::{Function, History, Operation, Value};
 
@@ -64,18 +66,26 @@ struct TypedWord<'a> {
     follows_previous: Option<bool>,
 }
 
+/// A word after its hash, which decides most comparisons.
+type Word<'a> = (u64, &'a str);
+
+fn words_of(text: &str) -> impl Iterator<Item = Word<'_>> + Clone {
+    text.split_whitespace()
+        .map(|it| (xxh3_64(it.as_bytes()), it))
+}
+
 /// The words in the final value of a key. If there are siblings, each word is counted in the
 /// sibling that has the most copies of it.
 #[derive(Default)]
 struct FinalText<'a> {
-    copies: BTreeMap<&'a str, u64>,
-    neighbours: BTreeSet<(&'a str, &'a str)>,
+    copies: BTreeMap<Word<'a>, u64>,
+    neighbours: BTreeSet<(Word<'a>, Word<'a>)>,
 }
 
 impl<'a> FinalText<'a> {
     /// Collects the final words of `key`, or returns `None` if its replicas disagree.
     fn of(state: &'a FinalState, key: &'a str) -> Option<Self> {
-        let mut held = state.replicas_of(key).map(|replica| replica.get(key));
+        let mut held = state.values_of(key);
         let value = held.next()?;
         if held.any(|other| other != value) {
             return None;
@@ -85,15 +95,15 @@ impl<'a> FinalText<'a> {
         });
         let mut this = Self::default();
         for text in siblings.iter().filter_map(Value::as_text) {
-            let mut copies: BTreeMap<&str, u64> = BTreeMap::new();
-            for word in text.split_whitespace() {
+            let mut copies: BTreeMap<Word<'_>, u64> = BTreeMap::new();
+            for word in words_of(text) {
                 *copies.entry(word).or_default() += 1;
             }
             for (word, count) in copies {
                 let most = this.copies.entry(word).or_default();
                 *most = count.max(*most);
             }
-            let words = text.split_whitespace();
+            let words = words_of(text);
             this.neighbours.extend(words.clone().zip(words.skip(1)));
         }
         Some(this)
@@ -110,7 +120,7 @@ fn typed_words<'a>(
     }
     let mut finals: BTreeMap<&str, FinalText<'_>> = BTreeMap::new();
     // The session that typed each word, and whether the word has been counted.
-    let mut authors: BTreeMap<&str, (u32, bool)> = BTreeMap::new();
+    let mut authors: BTreeMap<Word<'_>, (u32, bool)> = BTreeMap::new();
     // The last acknowledged text for each session and key. All of its words have already been
     // processed.
     let mut acknowledged: BTreeMap<(u32, &str), &str> = BTreeMap::new();
@@ -128,14 +138,14 @@ fn typed_words<'a>(
             *earlier = text;
         }
         let mut own_previous = None;
-        for word in changed.split_whitespace() {
+        for word in words_of(changed) {
             let (author, is_counted) = authors.entry(word).or_insert((session, false));
             let is_own = *author == session;
             if is_own && operation.is_ok() && !*is_counted {
                 *is_counted = true;
                 words.push(TypedWord {
                     key,
-                    copies: found.copies.get(word).copied().unwrap_or(0),
+                    copies: found.copies.get(&word).copied().unwrap_or(0),
                     follows_previous: own_previous
                         .map(|previous| found.neighbours.contains(&(previous, word))),
                 });

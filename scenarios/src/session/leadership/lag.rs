@@ -60,6 +60,9 @@ impl End {
         if entries == 0 {
             return 0;
         }
+        if entries == self.written {
+            return self.bytes;
+        }
         let share = u128::from(self.bytes) * u128::from(entries) / u128::from(self.written.max(1));
         u64::try_from(share).unwrap_or(u64::MAX)
     }
@@ -187,7 +190,9 @@ impl LagLog {
             .last()
             .and_then(|point| point.applied);
         if previous != applied {
-            let tips = self.tips.partition_point(|tip| tip.at < at);
+            // No tip is later than `at`, and few are as late.
+            let simultaneous = self.tips.iter().rev().take_while(|tip| tip.at >= at);
+            let tips = self.tips.len() - simultaneous.count();
             let peak = previous.map(|previous| self.lag(previous, tips, at));
             self.replicas[replica].push(Point { at, applied, peak });
         }

@@ -34,6 +34,7 @@ pub(crate) use self::successions::{LeaderTerms, Succession};
 use self::vacancies::Vacancies;
 use super::core::Core;
 use super::plan::Plan;
+use crate::cluster::ReplicaState;
 use crate::failovers::{self, Failover, Parked, Reign};
 use crate::report::{CommitFacts, Report, RunFacts};
 use crate::view::ReignView;
@@ -45,7 +46,7 @@ pub(super) struct Leadership {
     /// The leadership terms of each partition, in clusters whose leader can change.
     reigns: Vec<Reigns>,
     vacancies: Vacancies,
-    commit_waits: CommitWaits,
+    commit_waits: Option<CommitWaits>,
     /// The latest observation of each replica.
     observed: Vec<Option<(Option<Positions>, Progress)>>,
 }
@@ -56,9 +57,13 @@ impl Leadership {
             lag: Lags::new(&plan.groups),
             reigns: vec![Reigns::new(plan.replica_count()); plan.groups.len()],
             vacancies: Vacancies::default(),
-            commit_waits: CommitWaits::new(plan.replica_count()),
+            commit_waits: Some(CommitWaits::new(plan.replica_count())),
             observed: vec![None; plan.replica_count()],
         }
+    }
+
+    pub(super) fn omit_commit_waits(&mut self) {
+        self.commit_waits = None;
     }
 
     /// Records that a failure detector suspects the leader of the partition of `replica`.
@@ -71,28 +76,36 @@ impl Leadership {
         &mut self,
         plan: &Plan,
         (node, process): (NodeId, Option<&dyn Inspect>),
-        progress: Progress,
+        state: &ReplicaState,
         at: Instant,
         is_paused: impl FnOnce() -> bool,
     ) {
         let index = node.index();
-        let positions = process.and_then(Inspect::positions);
-        let before = self.observed[index].replace((positions, progress));
-        if let Some(epoch) = progress.leads.and_then(|it| it.epoch) {
-            self.lag.observe_leader(index, epoch);
-        } else if before == self.observed[index] {
+        let ReplicaState {
+            positions,
+            progress,
+            ..
+        } = state;
+        let is_same = |before: &(_, _)| before.0 == *positions && before.1 == *progress;
+        let epoch = progress.leads.and_then(|it| it.epoch);
+        if !self.observed[index].as_ref().is_some_and(is_same) {
+            self.observed[index] = Some((*positions, *progress));
+            if let Some(epoch) = epoch {
+                self.lag.observe_leader(index, epoch);
+            }
+            self.lag
+                .observe(index, at, *positions, progress.appended_bytes);
+            if let Some(waits) = &mut self.commit_waits {
+                let acknowledged = progress.leads.map(|it| it.acknowledged);
+                waits.observe(index, at, positions.unwrap_or_default(), acknowledged);
+            }
+        } else if epoch.is_none() {
             // Most events change nothing. Only a reign also depends on the time and on pauses.
             return;
         }
-        self.lag
-            .observe(index, at, positions, progress.appended_bytes);
-        let positions = positions.unwrap_or_default();
-        let acknowledged = progress.leads.map(|it| it.acknowledged);
-        self.commit_waits
-            .observe(index, at, positions, acknowledged);
         let seen = ReplicaObservation {
             at,
-            written: positions.written,
+            written: positions.unwrap_or_default().written,
             leads: progress.leads,
             is_paused: progress.leads.is_some() && is_paused(),
         };
@@ -136,10 +149,11 @@ pub(super) fn report(plan: &Plan, core: &Core, facts: RunFacts) -> Report {
         cluster.acknowledges(configuration, leader, &plan.names)
     };
     let last = leadership.reigns().find_map(<[Reign]>::last);
+    let waits = leadership.commit_waits.iter();
     let facts = RunFacts {
         commits: CommitFacts {
             mode: mode(last.map(|it| &*it.leader)),
-            waits: leadership.commit_waits.over.iter().copied().collect(),
+            waits: waits.flat_map(|it| it.over.iter().copied()).collect(),
         },
         failovers: failovers(plan, core),
         ..facts

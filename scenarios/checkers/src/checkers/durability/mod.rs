@@ -68,25 +68,20 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
         return Ok(Ruling::undecided(super::repeated(history, repeated)));
     }
     let kinds = kinds(history);
-    let kind = |key: &str| {
-        let key = history.find_key(key);
-        key.map_or(Kind::Untouched, |key| kinds[key.0 as usize])
-    };
     let whole = whole::gather(history, state);
     let updates = super::conflicts::lost_update::updates(history);
     let level = question.setting.terms.level.unwrap_or_default();
     let is_alike = state.is_alike();
     let (mut witnesses, mut unjudged) = (Vec::new(), None);
     for (key, facts) in &whole {
-        let updates = history
-            .find_key(key)
-            .map_or(&[][..], |it| &updates[it.0 as usize]);
-        let judge = |held: &FinalValue<'_>| match kind(key) {
+        let id = history.find_key(key);
+        let kind = id.map_or(Kind::Untouched, |it| kinds[it.0 as usize]);
+        let updates = id.map_or(&[][..], |it| &updates[it.0 as usize]);
+        let judge = |held: &FinalValue<'_>| match kind {
             Kind::Untouched | Kind::Whole => {
                 let setting = question.setting;
                 let value = held.holding.value;
-                let is_initial = value.is_some()
-                    && setting.may_be_initial(history, history.find_key(key), value);
+                let is_initial = value.is_some() && setting.may_be_initial(history, id, value);
                 // The initial value is older than any update.
                 Ok(whole::judge(history, *facts, held, is_initial))
             }
@@ -117,6 +112,9 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
                 }
                 Err(reason) => unjudged = Some(reason),
             }
+        }
+        if lost.is_empty() {
+            continue;
         }
         let count = state.replicas_of(key).count();
         if lacking > count - level.needed(count).min(count) {

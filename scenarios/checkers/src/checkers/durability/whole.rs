@@ -1,6 +1,7 @@
 //! Durability of whole values, which are written, compared and deleted.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use crate::checkers::conflicts::objects::shown;
 use crate::history::{Completion, History, KeyId, Operation, OperationId, Place, Value};
@@ -35,7 +36,11 @@ pub(super) fn gather<'a>(
     let mut keys: BTreeMap<&str, KeyFacts> = used
         .map(|(id, facts)| (&**history.key_name(id), *facts))
         .collect();
-    for key in state.replicas.iter().flat_map(|r| r.contents.keys()) {
+    // Replicas that agree share their contents.
+    let runs = state
+        .replicas
+        .chunk_by(|a, b| Arc::ptr_eq(&a.contents, &b.contents));
+    for key in runs.flat_map(|run| run[0].contents.keys()) {
         keys.entry(key).or_default();
     }
     keys
