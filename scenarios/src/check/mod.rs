@@ -32,7 +32,7 @@ use crate::import::Imported;
 
 pub use answer::{Answer, Rung, Verdict};
 pub use judges::{Judge, all as judges};
-pub use picture::picture;
+pub use picture::{picture, to_picture};
 pub use transactions::TransactionAnswer;
 
 /// The version of the answer's JSON format.

@@ -1,27 +1,29 @@
 //! Draws a checked history as a picture.
 
-use crate::draw::Theme;
 use crate::draw::timeline::{self, FaultMark, Moment, Timeline};
+use crate::draw::{Picture, Theme};
 use crate::import;
 
 use super::{Answer, Case, Verdict};
 
-/// Returns the history's timeline as an SVG document. It shows the witness of the strongest
-/// violated guarantee, or the start of the history if none is violated.
+/// Returns [`to_picture`] as an SVG document.
 pub fn picture(case: &Case<'_>, answer: &Answer, theme: Theme) -> String {
+    to_picture(case, answer).svg(theme)
+}
+
+/// Draws the history's timeline. It shows the witness of the strongest violated guarantee, or the
+/// start of the history if none is violated.
+pub fn to_picture(case: &Case<'_>, answer: &Answer) -> Picture {
     let fell = |rung: &&super::Rung| rung.verdict == Verdict::Violated && rung.proof.is_some();
     let rung = answer.rungs().iter().rfind(fell);
     let faults = marks(&case.imported.faults);
-    timeline::svg(
-        &Timeline {
-            history: &case.imported.history,
-            title: case.file,
-            fallen: rung.and_then(|rung| Some((rung.guarantee, rung.proof.as_deref()?))),
-            clock: case.clock(),
-            faults: &faults,
-        },
-        theme,
-    )
+    timeline::picture(&Timeline {
+        history: &case.imported.history,
+        title: case.file,
+        fallen: rung.and_then(|rung| Some((rung.guarantee, rung.proof.as_deref()?))),
+        clock: case.clock(),
+        faults: &faults,
+    })
 }
 
 /// Converts fault lines to marks. A line that begins with `start…` opens a period that ends at the

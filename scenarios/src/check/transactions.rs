@@ -12,8 +12,8 @@ use crate::checkers::isolation::{
 };
 use crate::checkers::story::counted;
 use crate::checkers::{Budget, Order};
-use crate::draw::Theme;
 use crate::draw::cycle::{self, CycleNode};
+use crate::draw::{Picture, Theme};
 use crate::history::{OperationId, Value};
 use crate::import::ImportedTransactions;
 
@@ -172,17 +172,21 @@ impl<'a> TransactionAnswer<'a> {
         serde_json::to_string(&answer).expect("an answer holds only numbers and texts")
     }
 
-    /// Returns an SVG document that shows the first anomaly with a cycle, or else the first anomaly.
-    /// If there is none, it lists the verdicts.
+    /// Returns [`to_picture`](Self::to_picture) as an SVG document.
     pub fn picture(&self, theme: Theme) -> String {
+        self.to_picture().svg(theme)
+    }
+
+    /// Draws the first anomaly with a cycle, or else the first anomaly. If there is none, the
+    /// picture lists the verdicts.
+    pub fn to_picture(&self) -> Picture {
         let Some(anomaly) = self.anomalies().min_by_key(|it| it.cycle.is_empty()) else {
             return cycle::picture(
                 "No anomaly was found",
                 &self.heading(),
                 &[],
                 &self.summary(),
-            )
-            .svg(theme);
+            );
         };
         let mut sentences = anomaly.explain(&|id| self.name(id));
         let notes = sentences.split_off(anomaly.cycle.len());
@@ -201,7 +205,7 @@ impl<'a> TransactionAnswer<'a> {
             }
         });
         let nodes: Vec<CycleNode> = nodes.collect();
-        cycle::picture(&self.title(anomaly), &self.heading(), &nodes, &notes).svg(theme)
+        cycle::picture(&self.title(anomaly), &self.heading(), &nodes, &notes)
     }
 
     fn heading(&self) -> String {

@@ -34,6 +34,11 @@ const NUMBERS: f64 = ZERO + REACH + 24.0;
 impl Comparison {
     /// Draws the differences between the designs as an SVG document.
     pub fn to_svg(&self, theme: Theme) -> String {
+        self.to_picture().svg(theme)
+    }
+
+    /// Draws the differences between the designs as a [`Picture`].
+    pub fn to_picture(&self) -> Picture {
         let title = format!("{}: {} designs", self.scenario, self.designs.len());
         let words = format!(
             "Differences from A at the same {} seeds, with their 95 % intervals",
@@ -65,7 +70,7 @@ impl Comparison {
             y += 16.0;
         }
         let description = self.described(&differing);
-        Picture::new(&title, description, y + 8.0, canvas).svg(theme)
+        Picture::new(&title, description, y + 8.0, canvas)
     }
 
     /// Describes the picture for screen readers.

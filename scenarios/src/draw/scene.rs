@@ -96,7 +96,8 @@ fn choose_lanes(
 ) {
     let mut busy: BTreeMap<NodeId, u64> = BTreeMap::new();
     for event in session.events() {
-        if scene.from <= event.at && event.at <= scene.to {
+        let is_first_boot = matches!(event.what, What::Boot { life: 0, .. });
+        if scene.from <= event.at && event.at <= scene.to && !is_first_boot {
             *busy.entry(event.node).or_default() += 1;
         }
     }

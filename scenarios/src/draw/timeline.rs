@@ -4,8 +4,8 @@
 //! timeline of a run.
 
 use seedbed_sim::Instant;
-pub use seedbed_view::draw::timeline::{FaultMark, Moment, Timeline, svg};
-use seedbed_view::draw::timeline::{first_at, picture};
+use seedbed_view::draw::timeline::first_at;
+pub use seedbed_view::draw::timeline::{FaultMark, Moment, Timeline, picture, svg};
 
 use super::{DrawError, Picture, Theme};
 use crate::checkers::{Clock, Witness};

@@ -3,8 +3,8 @@
 use seedbed_sim::Span;
 
 use super::{Measurement, Prediction, Quorums, Report};
-use crate::draw::Theme;
 use crate::draw::charts::{Charts, Panel};
+use crate::draw::{Picture, Theme};
 
 /// The maximum number of lines in one chart.
 const LINES_MAX: usize = 4;
@@ -62,10 +62,15 @@ impl Axis {
 impl Report {
     /// Renders the report as an SVG document.
     pub fn to_svg(&self, theme: Theme) -> String {
+        self.to_picture().svg(theme)
+    }
+
+    /// Draws the report as a [`Picture`].
+    pub fn to_picture(&self) -> Picture {
         match self.inputs.quorums {
-            Quorums::One(_) => one(&self.predictions[0], self.measured.first(), theme),
-            Quorums::All(_) if !self.measured.is_empty() => self.charts_beside(theme),
-            Quorums::All(_) => all(&self.predictions, theme),
+            Quorums::One(_) => one(&self.predictions[0], self.measured.first()),
+            Quorums::All(_) if !self.measured.is_empty() => self.charts_beside(),
+            Quorums::All(_) => all(&self.predictions),
         }
     }
 }
@@ -86,7 +91,7 @@ fn simulated(axis: &Axis, measured: &Measurement) -> Line {
 impl Report {
     /// Draws a chart for each quorum that has stale reads, comparing the prediction with the
     /// simulation.
-    fn charts_beside(&self, theme: Theme) -> String {
+    fn charts_beside(&self) -> Picture {
         let quorums = self.predictions.iter().zip(&self.measured);
         let is_drawn = |it: &Prediction| it.fresh(Span::ZERO).value <= FRESH_MAX;
         let mut drawn: Vec<_> = quorums.clone().filter(|(it, _)| is_drawn(it)).collect();
@@ -122,11 +127,11 @@ impl Report {
             lines: vec!["predicted", "simulated"],
             panels: panels.collect(),
         };
-        charts.svg(theme)
+        charts.picture()
     }
 }
 
-fn one(it: &Prediction, measured: Option<&Measurement>, theme: Theme) -> String {
+fn one(it: &Prediction, measured: Option<&Measurement>) -> Picture {
     let axis = Axis::new(std::iter::once(it));
     let mut names = vec!["predicted"];
     let mut lines = vec![axis.line(|after| 100.0 * (1.0 - it.fresh(after).value))];
@@ -151,11 +156,11 @@ fn one(it: &Prediction, measured: Option<&Measurement>, theme: Theme) -> String 
             lines,
         }],
     };
-    charts.svg(theme)
+    charts.picture()
 }
 
 /// Draws a chart for each value of `r`, with a line for each value of `w`.
-fn all(predictions: &[Prediction], theme: Theme) -> String {
+fn all(predictions: &[Prediction]) -> Picture {
     let n = predictions[0].quorum.n();
     let is_drawn = |it: &&Prediction| {
         let (r, w) = (it.quorum.r(), it.quorum.w());
@@ -188,5 +193,5 @@ fn all(predictions: &[Prediction], theme: Theme) -> String {
         lines: names.iter().map(String::as_str).collect(),
         panels: panels.collect(),
     };
-    charts.svg(theme)
+    charts.picture()
 }

@@ -282,7 +282,7 @@ node = "follower-1"
         text.contains("waits for its receiver"),
         "the read waits until the follower goes on"
     );
-    assert!(text.contains("append lost: link cut"));
+    assert!(text.contains("append to follower-2 lost: link cut"));
 }
 
 #[test]

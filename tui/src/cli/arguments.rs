@@ -393,8 +393,8 @@ pub struct CheckOptions {
     /// The number of states to search before giving up as undecided
     #[arg(long, value_name = "N")]
     pub budget_states: Option<u64>,
-    /// Draw the history to this file, centred on the violation if there is one
-    #[arg(long, value_name = "FILE.svg")]
+    /// Draw the history around any violation to this file, as PNG if its name ends in .png
+    #[arg(long, value_name = "FILE")]
     pub svg: Option<PathBuf>,
     /// Replace the picture if it exists
     #[arg(long, requires = "svg")]

@@ -11,7 +11,6 @@ use seedbed_scenarios::checkers::isolation::IsolationLevel;
 use seedbed_scenarios::checkers::{
     Budget, FinalState, InitialState, Model, NullRead, Setting, Terms,
 };
-use seedbed_scenarios::draw::Theme;
 use seedbed_scenarios::encoding::Decoder;
 use seedbed_scenarios::file;
 use seedbed_scenarios::history::{Completion, Operation};
@@ -20,8 +19,9 @@ use seedbed_scenarios::import::{
 };
 
 use super::arguments::{CheckOptions, Format, Initial};
+use super::draw::PictureFile;
 use super::exit::Exit;
-use super::output::{OutputFile, print_as, tell};
+use super::output::{print_as, tell};
 
 /// The file name that means standard input.
 const STDIN: &str = "-";
@@ -39,11 +39,7 @@ pub(super) fn check(options: &CheckOptions) -> anyhow::Result<Exit> {
         None => Asked::usual(options.order),
     };
     let terms = terms(options, asked)?;
-    let picture = options
-        .svg
-        .as_ref()
-        .map(|path| OutputFile::new(path, options.force))
-        .transpose()?;
+    let picture = PictureFile::new(options.svg.as_deref(), options.force)?;
     let began = Instant::now();
     let imported = match read(options)? {
         Contents::Operations(imported) => imported,
@@ -70,8 +66,7 @@ pub(super) fn check(options: &CheckOptions) -> anyhow::Result<Exit> {
         }
     };
     if let Some(file) = picture {
-        let svg = check::picture(&case, &answer, Theme::Auto);
-        file.write(|w| w.write_all(svg.as_bytes()))?;
+        file.write(&check::to_picture(&case, &answer))?;
     }
     let judged_in = began.elapsed() - read_in;
     tell(&format!(
@@ -93,7 +88,7 @@ fn check_transactions(
     options: &CheckOptions,
     mut imported: ImportedTransactions,
     terms: Terms,
-    picture: Option<OutputFile>,
+    picture: Option<PictureFile>,
     began: Instant,
 ) -> anyhow::Result<Exit> {
     let file = name(&options.file);
@@ -127,8 +122,7 @@ fn check_transactions(
     let read_in = began.elapsed();
     let answer = TransactionAnswer::new(&file, &imported, level, options.order, budget);
     if let Some(file) = picture {
-        let svg = answer.picture(Theme::Auto);
-        file.write(|w| w.write_all(svg.as_bytes()))?;
+        file.write(&answer.to_picture())?;
     }
     tell(&format!(
         "read {} transactions in {:.3} s, checked them in {:.3} s",

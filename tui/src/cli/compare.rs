@@ -8,12 +8,12 @@ use std::path::PathBuf;
 use anyhow::bail;
 use clap::Args;
 use seedbed_scenarios::compare::{self, Comparison, Design, DesignError, SEEDS_MAX, Setting};
-use seedbed_scenarios::draw::Theme;
 use seedbed_scenarios::sweep::Seeds;
 
 use super::arguments::Format;
+use super::draw::PictureFile;
 use super::exit::Exit;
-use super::output::{OutputFile, print_as};
+use super::output::print_as;
 use super::source::Source;
 use super::{progress, workers};
 
@@ -43,8 +43,8 @@ pub struct Options {
     /// The number of parallel runs
     #[arg(long, value_name = "N", help = workers::help("The number of parallel runs"))]
     pub jobs: Option<NonZeroUsize>,
-    /// Draw the differences to this file
-    #[arg(long, value_name = "FILE.svg")]
+    /// Draw the differences to this file, as PNG if its name ends in .png
+    #[arg(long, value_name = "FILE")]
     pub svg: Option<PathBuf>,
     /// Replace the picture if it exists
     #[arg(long, requires = "svg")]
@@ -63,10 +63,7 @@ pub(super) fn compare(scenario: &str, options: &Options) -> anyhow::Result<Exit>
             seeds.count()
         );
     }
-    let svg = options.svg.as_ref();
-    let svg = svg
-        .map(|path| OutputFile::new(path, options.force))
-        .transpose()?;
+    let svg = PictureFile::new(options.svg.as_deref(), options.force)?;
     let source = Source::find(scenario)?;
     let name = source.name();
     let text = source.read()?.0;
@@ -74,8 +71,7 @@ pub(super) fn compare(scenario: &str, options: &Options) -> anyhow::Result<Exit>
         .map_err(told)?;
     let comparison = run(&name, &designs, seeds, options.jobs)?;
     if let Some(file) = svg {
-        let picture = comparison.to_svg(Theme::Auto);
-        file.write(|out| out.write_all(picture.as_bytes()))?;
+        file.write(&comparison.to_picture())?;
     }
     let answer = match options.format {
         Format::Text => comparison.to_text(),

@@ -56,6 +56,21 @@ pub(super) fn encode(
     }
 }
 
+/// The file that the option `--svg` names. It gets a PNG if its name says so.
+pub(super) struct PictureFile(OutputFile, ImageFormat);
+
+impl PictureFile {
+    /// Checks that the file may be written, if one is named.
+    pub(super) fn new(path: Option<&Path>, force: bool) -> anyhow::Result<Option<Self>> {
+        let file = path.map(|it| OutputFile::new(it, force)).transpose()?;
+        Ok(file.map(|file| Self(file, by_name(path))))
+    }
+
+    pub(super) fn write(&self, picture: &Picture) -> anyhow::Result<()> {
+        write_image(&encode(picture, Theme::Auto, self.1)?, Some(&self.0))
+    }
+}
+
 /// Writes an image to a file, or to standard output if no file is given.
 pub(super) fn write_image(bytes: &[u8], out: Option<&OutputFile>) -> anyhow::Result<()> {
     if let Some(file) = out {

@@ -115,7 +115,7 @@ fn meanings(command: &str) -> &'static [&'static str] {
         ],
         "evolve" => &[
             "the requirement holds",
-            "the requirement does not hold",
+            "the requirement does not hold, or --deny-warnings finds a warning",
             "an argument or a schema is invalid, or git lacks the commit or the path",
             "it is unknown whether the requirement holds",
         ],

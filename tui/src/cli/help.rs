@@ -3,6 +3,7 @@
 //! another command.
 
 use clap::builder::StyledStr;
+use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgMatches, Command, CommandFactory};
 use seedbed_scenarios::report::PROGRAM;
 
@@ -32,7 +33,24 @@ pub(super) fn parse_arguments() -> Result<ArgMatches, clap::Error> {
         PROGRAM => command,
         program => for_program(command, program),
     };
-    command.try_get_matches()
+    command.try_get_matches().map_err(pointing_to_the_catalog)
+}
+
+/// Adds a tip to the error for a missing scenario.
+fn pointing_to_the_catalog(mut error: clap::Error) -> clap::Error {
+    let names_scenario = matches!(
+        error.get(ContextKind::InvalidArg),
+        Some(ContextValue::Strings(names)) if names.iter().any(|it| it == "<SCENARIO|FILE>")
+    );
+    if error.kind() == ErrorKind::MissingRequiredArgument && names_scenario {
+        let program = super::protocols().program();
+        let tip = format!("`{program} list` names the scenarios, and `{program}` browses them");
+        error.insert(
+            ContextKind::Suggested,
+            ContextValue::StyledStrs(vec![tip.into()]),
+        );
+    }
+    error
 }
 
 /// Lists the subcommands under the headings of [`GROUPS`]. Clap itself has only one heading.

@@ -10,7 +10,6 @@ use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Context, bail};
 use clap::Args;
-use seedbed_scenarios::draw::Theme;
 use seedbed_scenarios::prediction::{
     Experiment, Latencies, Latency, LatencyFile, MEASURED_BYTES_MAX, Model, Quorum, Quorums,
     Report, Sites, Tally, WRITES_MAX,
@@ -18,8 +17,9 @@ use seedbed_scenarios::prediction::{
 use seedbed_sim::{Seed, Span};
 
 use super::arguments::{self, Format};
+use super::draw::PictureFile;
 use super::exit::Exit;
-use super::output::{OutputFile, print_as, tell};
+use super::output::{print_as, tell};
 use super::{progress, workers};
 
 /// Usage examples for the help text.
@@ -95,8 +95,8 @@ pub struct Options {
     /// The output format
     #[arg(long, value_enum, default_value_t)]
     pub format: Format,
-    /// Plot the fraction of stale reads to this file
-    #[arg(long, value_name = "FILE.svg")]
+    /// Plot the fraction of stale reads to this file, as PNG if its name ends in .png
+    #[arg(long, value_name = "FILE")]
     pub svg: Option<PathBuf>,
     /// Replace the picture if it exists
     #[arg(long, requires = "svg")]
@@ -109,10 +109,7 @@ pub(super) fn predict(options: &Options) -> anyhow::Result<Exit> {
         (Some(r), Some(w)) => Quorums::One(Quorum::new(options.n, r, w)?),
         _ => Quorums::All(Quorum::all(options.n)?),
     };
-    let svg = options.svg.as_ref();
-    let svg = svg
-        .map(|path| OutputFile::new(path, options.force))
-        .transpose()?;
+    let svg = PictureFile::new(options.svg.as_deref(), options.force)?;
     let model = Model::new(
         quorums,
         latencies(options)?,
@@ -129,8 +126,7 @@ pub(super) fn predict(options: &Options) -> anyhow::Result<Exit> {
         measure(&mut report, writes, jobs)?;
     }
     if let Some(file) = svg {
-        let picture = report.to_svg(Theme::Auto);
-        file.write(|out| out.write_all(picture.as_bytes()))?;
+        file.write(&report.to_picture())?;
     }
     let answer = match options.format {
         Format::Text => report.to_text(),

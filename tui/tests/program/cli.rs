@@ -555,6 +555,32 @@ fn png(path: &Path) -> (u32, u32, Vec<u8>) {
 
 #[test]
 #[cfg(feature = "png")]
+fn the_option_svg_writes_a_png_if_the_name_says_so() {
+    let bench = Bench::new();
+    bench.prints("run ddia/5-3 --history history.jsonl");
+    for (command, status) in [
+        ("check history.jsonl", 1),
+        ("compare ddia/5-3 --set routing=leader --seeds 1..3", 0),
+        ("predict --n 3 --all --write-latency 1ms --samples 1000", 0),
+    ] {
+        bench.ends(&format!("{command} --svg out.png --force"), status);
+        assert_eq!(png(&bench.path("out.png")).0, 2_400, "{command}");
+        fs::remove_file(bench.path("out.png")).expect("it was just read");
+    }
+}
+
+#[test]
+fn the_error_for_a_missing_scenario_says_where_to_find_one() {
+    let bench = Bench::new();
+    for command in ["explore", "run", "draw"] {
+        let error = bench.refuses(command);
+        assert!(error.contains("`seedbed list` names the"), "{error}");
+    }
+    assert!(!bench.refuses("check").contains("seedbed list"));
+}
+
+#[test]
+#[cfg(feature = "png")]
 fn a_diagram_is_a_png_where_its_name_says_so_or_it_is_asked_for() {
     let bench = Bench::new();
     bench.prints(&["draw", "ddia/5-3", "--out", "light.png"]);

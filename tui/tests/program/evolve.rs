@@ -153,6 +153,26 @@ fn every_format_shows_the_caveats_of_a_harmless_change() {
 }
 
 #[test]
+fn a_reused_number_qualifies_the_answer_and_can_fail_a_check() {
+    let bench = Bench::of(&["evolve"]);
+    bench.put("old.proto", &message("User", "string email = 4;"));
+    bench.put("removed.proto", &message("User", ""));
+    bench.put("reserved.proto", &message("User", "reserved 4;"));
+    bench.put("reused.proto", &message("User", "string hint = 4;"));
+    for versions in [
+        "old.proto removed.proto",
+        "old.proto removed.proto reused.proto",
+    ] {
+        let report = bench.prints(versions);
+        let second = report.lines().nth(1).expect("several lines");
+        assert!(second.contains("But check 1 warning"), "{report}");
+        bench.ends(&format!("{versions} --deny-warnings"), 1);
+    }
+    let report = bench.prints("old.proto reserved.proto --deny-warnings");
+    assert!(!report.contains("warning"), "{report}");
+}
+
+#[test]
 fn a_search_skips_excluded_and_ignored_files() {
     let bench = Bench::of(&["evolve"]);
     put_project(&bench, "repo/api", "int32");

@@ -107,6 +107,9 @@ fn the_printed_commands_repeat_and_shrink_an_exact_run() {
         line.split_once("seedbed ").unwrap().1
     };
     bench.prints(printed("draw  "));
+    let picture = bench.get("run.svg");
+    assert!(picture.contains(">n0<"), "{picture}");
+    assert!(!picture.contains("lin-kv"), "an unused service has a lane");
     bench.prints(printed("shrink  "));
     assert_eq!(bench.get("small.toml").matches("[[step]]").count(), 2);
     // A node that differs in its second run is not hidden by the record of the first.

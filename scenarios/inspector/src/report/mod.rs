@@ -188,6 +188,11 @@ impl Evolution {
         self.overall.holds(&self.required)
     }
 
+    /// Returns the number of changes that may be mistakes, although they affect no verdict.
+    pub fn warning_count(&self) -> usize {
+        self.overall.warnings.len()
+    }
+
     /// Returns the old schema that the change harms most, the new one, and their report. Required
     /// directions count first, and of equals the latest version is chosen.
     pub fn worst(&self) -> ([&Schema; 2], &Report) {

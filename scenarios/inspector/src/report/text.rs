@@ -26,6 +26,11 @@ impl Evolution {
             Ink::Magenta
         };
         page.paragraph(answer_ink, "", &self.answer());
+        if self.holds() == Some(true) && self.warning_count() > 0 {
+            let warnings = count(self.warning_count(), "warning");
+            let text = format!("But check {warnings} below: types can't show what a field means.");
+            page.paragraph(Ink::Orange, "  ", &text);
+        }
         for sentence in self.overall.advice() {
             page.paragraph(Ink::Plain, "  ", sentence);
         }

@@ -57,6 +57,11 @@ pub(super) const RIGHT: f64 = WIDE - MARGIN - 10.0;
 impl Charts<'_> {
     /// Renders the page as an SVG document.
     pub fn svg(&self, theme: Theme) -> String {
+        self.picture().svg(theme)
+    }
+
+    /// Draws the page as a [`Picture`].
+    pub fn picture(&self) -> Picture {
         let mut canvas = Canvas::default();
         heading(&mut canvas, self.title, self.words);
         legend(&mut canvas, &self.lines, Point { x: MARGIN, y: TOP });
@@ -77,7 +82,7 @@ impl Charts<'_> {
         let axis = format!("{} (0 to {})", self.axis, short(furthest));
         canvas.text("quiet", at, Anchor::End, &axis);
         canvas.end_line();
-        Picture::new(self.title, self.description(), bottom + 20.0, canvas).svg(theme)
+        Picture::new(self.title, self.description(), bottom + 20.0, canvas)
     }
 
     /// Returns a description for screen readers that gives the last value of every line.

@@ -427,7 +427,13 @@ impl Drawing<'_> {
                 if !self.losses.insert(loss) && !is_told && self.losses_are_many() {
                     return;
                 }
-                format!("{} lost: {}", message.about, reason.name())
+                if (to.y - self.places.lanes[message.to]).abs() > self.places.pitch / 2.0 {
+                    // The cross lies nearer to the lane of another node.
+                    let receiver = self.scene.label(message.to, message.end_at);
+                    format!("{} to {receiver} lost: {}", message.about, reason.name())
+                } else {
+                    format!("{} lost: {}", message.about, reason.name())
+                }
             }
             End::Arrived { .. } if ends_later && is_told => {
                 let receiver = self.scene.label(message.to, message.end_at);

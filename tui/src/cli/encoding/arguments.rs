@@ -115,6 +115,9 @@ pub(super) struct Evolve {
     /// The verdicts that must be ok; takes a list, such as full,rewrite
     #[arg(long, value_enum, value_delimiter = ',', default_value = "full")]
     pub(super) require: Vec<Requirement>,
+    /// Exit with status 1 if there is a warning, such as a field number that may have been reused
+    #[arg(long)]
+    pub(super) deny_warnings: bool,
     /// The format of the report
     #[arg(long, value_enum, default_value = "text")]
     pub(super) format: EvolveOutput,

@@ -75,6 +75,7 @@ pub(super) fn evolve(arguments: &Evolve, console: &Console) -> anyhow::Result<Ex
     match (printed, evolution.holds()) {
         // A check must not pass because its output was piped into `head`.
         (Err(error), _) if !is_closed_pipe(&error) => Err(error),
+        _ if arguments.deny_warnings && evolution.warning_count() > 0 => Ok(Exit::NotAsExpected),
         (_, Some(true)) => Ok(Exit::Done),
         (_, Some(false)) => Ok(Exit::NotAsExpected),
         (_, None) => Ok(Exit::Undecided),

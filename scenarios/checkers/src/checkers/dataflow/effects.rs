@@ -85,10 +85,12 @@ pub(super) fn check_repeated(question: &Question<'_>, state: &FinalState, _: &Sy
         summary: format!("`{name}` was applied {count} times for {request}"),
         lines: vec![
             format!(
-                "{}  {store} has applied `{name}` {count} times for {request}",
+                "{}  in the end, {store} has applied `{name}` {count} times for {request}",
                 clock(at)
             ),
-            "The client made one request, so the effect must be applied at most once.".to_owned(),
+            format!(
+                "{request} is a single request of the client, so its effect must be applied at most once."
+            ),
         ],
     };
     let operation = operation_of(question.history, request);
