@@ -558,7 +558,11 @@ fn png(path: &Path) -> (u32, u32, Vec<u8>) {
 fn the_option_svg_writes_a_png_if_the_name_says_so() {
     let bench = Bench::new();
     bench.prints("run ddia/5-3 --history history.jsonl");
+    bench.prints("store --dir kept --engine lsm put key value");
     for (command, status) in [
+        ("store --dir kept inspect", 0),
+        ("store simulate --writes 1000", 0),
+        ("encode ddia --as protobuf", 0),
         ("check history.jsonl", 1),
         ("compare ddia/5-3 --set routing=leader --seeds 1..3", 0),
         ("predict --n 3 --all --write-latency 1ms --samples 1000", 0),

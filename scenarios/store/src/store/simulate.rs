@@ -20,8 +20,8 @@ use serde_json::{Value, json};
 pub use seedbed_storage::lsm::policy::{Levelled, Pattern, Policy, SimulationOptions, Tiered};
 
 use super::SCHEMA;
-use seedbed_view::draw::Theme;
 use seedbed_view::draw::charts::{Charts, Panel};
+use seedbed_view::draw::{Picture, Theme};
 
 /// The width of a text chart, in columns.
 const COLUMNS: usize = 60;
@@ -167,6 +167,11 @@ impl Comparison {
 
     /// Draws the comparison as charts in an SVG document.
     pub fn to_svg(&self, theme: Theme) -> String {
+        self.to_picture().svg(theme)
+    }
+
+    /// Draws the comparison as charts in a [`Picture`].
+    pub fn to_picture(&self) -> Picture {
         let panels = MEASURES.iter().map(|(title, of)| Panel {
             title,
             lines: self
@@ -186,7 +191,7 @@ impl Comparison {
             lines: self.runs.iter().map(|(policy, _)| policy.name()).collect(),
             panels: panels.collect(),
         };
-        charts.svg(theme)
+        charts.picture()
     }
 }
 

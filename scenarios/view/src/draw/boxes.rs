@@ -78,6 +78,11 @@ const PARTS_MAX: usize = 250;
 impl Boxes {
     /// Renders the page as an SVG document.
     pub fn svg(&self, theme: Theme) -> String {
+        self.picture().svg(theme)
+    }
+
+    /// Draws the page as a [`Picture`].
+    pub fn picture(&self) -> Picture {
         let mut canvas = Canvas::default();
         heading(&mut canvas, &self.title, &self.words);
         self.draw_legend(&mut canvas);
@@ -90,7 +95,7 @@ impl Boxes {
         }
         let height = TOP + self.rows.len() as f64 * PITCH + 10.0;
         let description = self.description();
-        Picture::new(&self.title, description, height, canvas).svg(theme)
+        Picture::new(&self.title, description, height, canvas)
     }
 
     fn draw_legend(&self, canvas: &mut Canvas) {

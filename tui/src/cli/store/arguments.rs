@@ -271,8 +271,8 @@ pub enum RowsFormat {
 /// The options for drawing a picture.
 #[derive(Args, Clone, Debug)]
 pub struct Picture {
-    /// Draw a picture to this file
-    #[arg(long, value_name = "FILE.svg")]
+    /// Draw a picture to this file, as PNG if its name ends in .png
+    #[arg(long, value_name = "FILE")]
     pub svg: Option<PathBuf>,
     /// Replace the picture if it exists
     #[arg(long, requires = "svg")]

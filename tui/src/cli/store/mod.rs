@@ -17,15 +17,15 @@ use std::ops::ControlFlow;
 use std::path::Path;
 
 use anyhow::{Context, anyhow, bail};
-use seedbed_scenarios::draw::Theme;
 use seedbed_scenarios::store::rows::{Spelling, Table, cells, push_line, spell, unspell};
 use seedbed_scenarios::store::{Opening, Range, SCHEMA, Store, StoreError};
 use seedbed_sim::{FileDisk, ReadOnlyDisk};
 use serde_json::{Value, json};
 
 use super::arguments::Format;
+use super::draw::PictureFile;
 use super::exit::Exit;
-use super::output::{self, DataOutput, OutputFile, print_file};
+use super::output::{self, DataOutput, print_file};
 
 pub use arguments::{Command, EXAMPLES, Options};
 
@@ -138,7 +138,7 @@ struct Request<'a> {
     rows: Option<RowsFile>,
     /// The value to write, for `put`.
     value: Vec<u8>,
-    picture: Option<OutputFile>,
+    picture: Option<PictureFile>,
     is_durable: bool,
 }
 
@@ -170,7 +170,9 @@ impl Request<'_> {
             Command::Load {
                 file, input_format, ..
             } => self.rows = Some(RowsFile::check(file, *input_format, self.spelling)?),
-            Command::Inspect { picture, .. } => self.picture = picture.file()?,
+            Command::Inspect { picture, .. } => {
+                self.picture = PictureFile::new(picture.svg.as_deref(), picture.force)?;
+            }
             _ => {}
         }
         Ok(self)
@@ -282,8 +284,7 @@ impl Request<'_> {
             Command::Stats { told } => tell(*told, &store.stats_text(), &store.stats_json())?,
             Command::Inspect { told, .. } => {
                 if let Some(file) = &self.picture {
-                    let svg = store.inspection_svg(Theme::Auto);
-                    file.write(|out| out.write_all(svg.as_bytes()))?;
+                    file.write(&store.inspection_picture())?;
                 }
                 tell(*told, &store.inspection_text(), &store.inspection_json())?;
             }

@@ -1,17 +1,17 @@
 //! The `seedbed store simulate` command, which compares compaction policies without a store.
 
-use seedbed_scenarios::draw::Theme;
 use seedbed_scenarios::store::simulate::{
     Levelled, Pattern, Policy, SimulationOptions, Tiered, compare,
 };
 
 use super::arguments::{PolicyName, SimulateOptions, WritePattern};
 use crate::cli::arguments::Format;
+use crate::cli::draw::PictureFile;
 use crate::cli::exit::Exit;
-use crate::cli::output::{OutputFile, print_exactly};
+use crate::cli::output::print_exactly;
 
 pub(super) fn simulate(asked: &SimulateOptions) -> anyhow::Result<Exit> {
-    let picture = asked.picture.file()?;
+    let picture = PictureFile::new(asked.picture.svg.as_deref(), asked.picture.force)?;
     let policies: Vec<Policy> = asked
         .policy
         .iter()
@@ -34,8 +34,7 @@ pub(super) fn simulate(asked: &SimulateOptions) -> anyhow::Result<Exit> {
     };
     let comparison = compare(&policies, &options, asked.seed.seed);
     if let Some(file) = picture {
-        let svg = comparison.to_svg(Theme::Auto);
-        file.write(|out| out.write_all(svg.as_bytes()))?;
+        file.write(&comparison.to_picture())?;
     }
     print_exactly(&match asked.told.format {
         Format::Text => comparison.to_text(),
@@ -56,17 +55,5 @@ fn policy(name: PolicyName, asked: &SimulateOptions) -> Policy {
             ..Tiered::default()
         }),
         PolicyName::Never => Policy::Never,
-    }
-}
-
-impl super::arguments::Picture {
-    /// Returns the output file for the picture, if one was requested. The file is checked before
-    /// any work is done.
-    pub(super) fn file(&self) -> anyhow::Result<Option<OutputFile>> {
-        let file = self
-            .svg
-            .as_ref()
-            .map(|path| OutputFile::new(path, self.force));
-        file.transpose()
     }
 }
