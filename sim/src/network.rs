@@ -14,8 +14,11 @@
 //!   delivered to a receiver that has restarted.
 //!
 //! Rules over sets of nodes determine which link joins two nodes, and the last matching rule
-//! applies. State is kept only for pairs that have communicated, so a thousand nodes do not need a
-//! million links.
+//! applies. A sender keeps connections only for the range of nodes that it has sent to, so a
+//! thousand clients of a few servers do not need a million connections.
+
+use std::iter;
+use std::sync::Arc;
 
 use crate::passage::Lines;
 use crate::{Distribution, Incarnation, Instant, NodeId, Span};
@@ -176,6 +179,49 @@ struct Connection {
     joins: (Incarnation, Incarnation),
 }
 
+/// The connections from one sender to a range of consecutive nodes.
+#[derive(Clone, Debug, Default)]
+struct Row {
+    /// The index of the first node in the range.
+    first: usize,
+    connections: Vec<Connection>,
+}
+
+impl Row {
+    #[inline]
+    fn get_mut(&mut self, to: NodeId) -> Option<&mut Connection> {
+        self.connections
+            .get_mut(to.index().wrapping_sub(self.first))
+    }
+
+    /// Returns the connection to a node, and first extends the range to that node if necessary.
+    #[inline]
+    fn connect(&mut self, to: NodeId) -> &mut Connection {
+        if self.get_mut(to).is_none() {
+            self.extend_to(to.index());
+        }
+        &mut self.connections[to.index() - self.first]
+    }
+
+    #[cold]
+    fn extend_to(&mut self, to: usize) {
+        let len = self.connections.len();
+        if len == 0 {
+            self.first = to;
+        }
+        if to < self.first {
+            // Extending downwards moves every connection, so the range at least doubles.
+            let added = (self.first - to).max(len).min(self.first);
+            let unused = iter::repeat_n(Connection::default(), added);
+            self.connections.splice(..0, unused);
+            self.first -= added;
+        } else {
+            let len = to - self.first + 1;
+            self.connections.resize(len, Connection::default());
+        }
+    }
+}
+
 /// The links of a world, with their state.
 #[derive(Clone, Debug)]
 pub(crate) struct Network {
@@ -185,11 +231,10 @@ pub(crate) struct Network {
     /// The cached class of each link, indexed by sender and then by receiver. A row is empty until
     /// its sender first sends a message. If there are no rules, the cache is not used. With a
     /// thousand nodes communicating at random, lookups in a million-entry table would constantly
-    /// miss the processor's cache.
-    classes: Vec<Vec<u16>>,
-    /// The connections, indexed by sender and then by receiver. A row is empty until its sender
-    /// first uses a connection.
-    connections: Vec<Vec<Connection>>,
+    /// miss the processor's cache. Forks share the rows.
+    classes: Vec<Arc<[u16]>>,
+    /// The connections, indexed by sender.
+    connections: Vec<Row>,
     /// Whether delay and loss are the only impairments on any link.
     is_plain: bool,
     /// The state of each stateful link.
@@ -207,8 +252,8 @@ impl Network {
             spec,
             itself,
             node_count,
-            classes: vec![Vec::new(); rows],
-            connections: vec![Vec::new(); node_count],
+            classes: vec![Arc::default(); rows],
+            connections: vec![Row::default(); node_count],
             is_plain: all_plain,
             lines: Lines::default(),
         }
@@ -281,11 +326,7 @@ impl Network {
         joins: (Incarnation, Incarnation),
         arrives_at: Instant,
     ) -> Instant {
-        let row = &mut self.connections[from.index()];
-        if row.is_empty() {
-            row.resize(self.node_count, Connection::default());
-        }
-        let connection = &mut row[to.index()];
+        let connection = self.connections[from.index()].connect(to);
         if connection.joins == joins {
             connection.not_before = connection.not_before.max(arrives_at);
         } else {
@@ -297,7 +338,7 @@ impl Network {
     /// Resets the ordering constraint on the connection between two nodes, so that the order of its
     /// messages can be recomputed.
     pub(crate) fn forget_order(&mut self, (from, to): (NodeId, NodeId)) {
-        if let Some(connection) = self.connections[from.index()].get_mut(to.index()) {
+        if let Some(connection) = self.connections[from.index()].get_mut(to) {
             connection.not_before = Instant::ZERO;
         }
     }
@@ -307,5 +348,55 @@ impl Network {
         let receivers = 0..self.node_count as u32;
         let class = |to| self.spec.class_of(from, NodeId(to));
         self.classes[from.index()] = receivers.map(class).collect();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use proptest::collection::vec;
+    use proptest::prelude::*;
+
+    use super::*;
+
+    fn network(node_count: usize) -> Network {
+        let link = LinkSpec::fifo(Distribution::fixed(Span::ZERO).unwrap());
+        Network::new(NetworkSpec::uniform(link), node_count)
+    }
+
+    fn send(network: &mut Network, from: u32, to: u32, arrives_at: u64) -> u64 {
+        let (ends, at) = ((NodeId(from), NodeId(to)), Instant::from_nanos(arrives_at));
+        network.in_order(ends, Default::default(), at).as_nanos()
+    }
+
+    /// Each checkpoint of a run copies these connections.
+    #[test]
+    fn clients_of_one_server_have_two_connections_each() {
+        for server in [0, 500, 999] {
+            let mut network = network(1_000);
+            for client in (0..1_000).filter(|it| *it != server) {
+                send(&mut network, client, server, 1);
+                send(&mut network, server, client, 2);
+            }
+            let rows = network.connections.iter();
+            let kept: usize = rows.map(|row| row.connections.len()).sum();
+            assert!(kept < 2_000, "{kept} with the server {server}");
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn a_message_waits_only_for_those_on_its_own_connection(
+            messages in vec((0..2_u32, 0..40_u32, 0..1_000_u64), 0..200),
+        ) {
+            let mut network = network(40);
+            let mut latest = BTreeMap::new();
+            for (from, to, arrives_at) in messages {
+                let expected = latest.entry((from, to)).or_insert(0);
+                *expected = arrives_at.max(*expected);
+                prop_assert_eq!(send(&mut network, from, to, arrives_at), *expected);
+            }
+        }
     }
 }

@@ -195,8 +195,8 @@ impl Core {
     }
 
     /// Advances time to `until`. No step may be due before then.
-    pub(super) fn wait_until(&mut self, plan: &Plan, until: Instant) {
-        let stepped = self.step(plan, until, &mut plan.step_log());
+    pub(super) fn wait_until(&mut self, plan: &Plan, until: Instant, log: &mut StepLog) {
+        let stepped = self.step(plan, until, log);
         assert!(!stepped, "a step came while waiting for {until}");
         if !self.is_over() && until >= self.cluster.now() {
             self.cluster.advance_to(until);
@@ -418,10 +418,7 @@ impl Core {
             .extend(self.cluster.trace(), &plan.scenario);
         for (event, note) in details.notes.drain(..) {
             let text = note.sentence(&plan.names);
-            let labelled = self
-                .labels
-                .all(self.cluster.now())
-                .map(|labels| note.sentence(&labels));
+            let labelled = self.labels.latest().map(|labels| note.sentence(labels));
             if let Some(labelled) = labelled.filter(|labelled| *labelled != text) {
                 self.labelled_notes.push((event, labelled.into()));
             }

@@ -22,6 +22,8 @@ use crate::report::roles::{NamedRole, label_in_role, label_when_deposed, suggest
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NodeLabels {
     nodes: Arc<Vec<Node>>,
+    /// The latest label of each node, or `None` while they all equal the plain names.
+    latest: Option<Arc<[String]>>,
     /// Whether the protocol has reported a leader through [`Leading`].
     reports_leaders: bool,
 }
@@ -123,6 +125,11 @@ impl NodeLabels {
             })
     }
 
+    /// Returns [all labels](Self::all) at the present moment, without visiting the nodes.
+    pub(super) fn latest(&self) -> Option<&[String]> {
+        self.latest.as_deref()
+    }
+
     pub(super) fn new(names: &[String], partitions: &[Vec<NodeId>]) -> Self {
         let node = |(name, id): (&String, u32)| Node {
             name: name.clone(),
@@ -137,6 +144,7 @@ impl NodeLabels {
         };
         Self {
             nodes: Arc::new(names.iter().zip(0..).map(node).collect()),
+            latest: None,
             reports_leaders: false,
         }
     }
@@ -167,6 +175,7 @@ impl NodeLabels {
             node.role_since = at;
             let partition = node.partition;
             relabel(nodes, partition, at);
+            self.latest = self.all(at).map(Arc::from);
         }
     }
 

@@ -116,7 +116,7 @@ impl Run {
                 return false;
             }
             if entry.waited {
-                Arc::make_mut(&mut self.core).wait_until(plan, entry.at);
+                Arc::make_mut(&mut self.core).wait_until(plan, entry.at, &mut self.log);
             }
             Arc::make_mut(&mut self.core)
                 .inject(plan, &entry.injection)
@@ -234,7 +234,7 @@ impl Session for Run {
 
     fn run_until(&mut self, until: Instant) {
         while self.advance(until) {}
-        Arc::make_mut(&mut self.core).wait_until(&self.plan, until);
+        Arc::make_mut(&mut self.core).wait_until(&self.plan, until, &mut self.log);
     }
 
     fn run_to_end(&mut self) {
