@@ -344,14 +344,19 @@ impl Fault {
 
     /// Updates `effect` with this fault's effect on messages sent from `from` to `to`. Jitter is
     /// not included, because it is sampled as each message is sent.
+    #[inline]
     pub(crate) fn add_to(&self, from: NodeId, to: NodeId, effect: &mut LinkEffect) {
+        // A cut between two sites is a fault for each pair of nodes, so most faults end here.
+        if self.link().is_some_and(|link| !link.covers(from, to)) {
+            return;
+        }
         match self.cuts(from, to) {
             // If one cut drops messages and another holds them, the messages are dropped.
             Some(InFlight::Lost) => effect.cut = Some(InFlight::Lost),
             Some(InFlight::Held) => effect.cut = effect.cut.or(Some(InFlight::Held)),
             None => {}
         }
-        if self.link().is_none_or(|link| !link.covers(from, to)) {
+        if self.link().is_none() {
             return;
         }
         let mut more = Impairments::default();

@@ -243,10 +243,7 @@ impl<P: Process> World<P> {
     pub(super) fn link_effect(&self, from: NodeId, to: NodeId) -> LinkEffect {
         let mut effect = LinkEffect::default();
         for active in &self.faults {
-            // A cut between two sites is a fault for each pair of nodes, so most do not apply.
-            if active.fault.link().is_none_or(|link| link.covers(from, to)) {
-                active.fault.add_to(from, to, &mut effect);
-            }
+            active.fault.add_to(from, to, &mut effect);
         }
         effect
     }

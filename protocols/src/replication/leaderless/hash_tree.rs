@@ -28,7 +28,8 @@ pub(super) const BUCKETS: u8 = 16;
 pub(super) struct HashTree {
     segments: Vec<Option<Arc<SegmentTree>>>,
     key_count: u64,
-    /// The number of updates so far. The roots stay the same while it does.
+    /// The number of updates so far. Roots that were computed at the current revision are still
+    /// valid.
     pub(super) revision: u64,
 }
 

@@ -163,7 +163,7 @@ impl FinalState {
     }
 
     /// Returns the value of `key` at each of its [replicas](Self::replicas_of).
-    pub(crate) fn values_of<'a>(&'a self, key: &'a str) -> impl Iterator<Item = Option<&'a Value>> {
+    pub fn values_of<'a>(&'a self, key: &'a str) -> impl Iterator<Item = Option<&'a Value>> {
         self.replicas.iter().filter_map(move |replica| {
             if replica.keys.is_empty() {
                 let value = replica.contents.get(key)?;

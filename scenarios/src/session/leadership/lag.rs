@@ -152,6 +152,8 @@ impl LagLog {
         let bytes_before = std::mem::replace(&mut self.appended_bytes[replica], appended_bytes);
         let last = self.tips.last().copied();
         let last_end = last.map_or(End::default(), |tip| tip.end);
+        // The end of the log is the highest position of any replica. It can move back only after a
+        // failover or a truncation, so only then must all replicas be compared.
         let written = if std::mem::take(&mut self.is_end_outdated)
             || self.keeps[replica].written < before.written
         {

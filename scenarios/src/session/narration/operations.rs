@@ -85,7 +85,7 @@ pub(super) fn ending(report: &Report, history: &History, state: &FinalState) -> 
     let mut values = Vec::new();
     let mut all_were_read = true;
     for (key, last) in last {
-        let mut held = state.replicas_of(key).map(|replica| replica.get(key));
+        let mut held = state.values_of(key);
         let value = held.next()?;
         if held.any(|other| other != value) {
             return None;
