@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use rayon::prelude::*;
 use seedbed_scenarios::{catalog, course};
 
 fn source() -> PathBuf {
@@ -133,16 +134,14 @@ fn every_whole_scenario_in_a_page_is_one_that_the_program_reads() {
 
 #[test]
 fn every_directive_of_the_book_can_be_expanded() {
-    let mut wrong = Vec::new();
-    for (page, text) in pages(&source()) {
-        if let Err(problems) = seedbed_book::expand(&text, &seedbed_book::Catalog) {
-            wrong.extend(
-                problems
-                    .iter()
-                    .map(|problem| format!("{}:{problem}", page.display())),
-            );
-        }
-    }
+    let wrong: Vec<String> = pages(&source())
+        .into_par_iter()
+        .flat_map_iter(|(page, text)| {
+            let problems = seedbed_book::expand(&text, &seedbed_book::Catalog).err();
+            let problems = problems.into_iter().flatten();
+            problems.map(move |problem| format!("{}:{problem}", page.display()))
+        })
+        .collect();
     assert_eq!(wrong, Vec::<String>::new());
 }
 

@@ -172,3 +172,16 @@ fn no_catalog_scenario_has_an_unused_setting() {
         .collect();
     assert!(found.is_empty(), "{found:#?}");
 }
+
+#[test]
+fn a_slow_fault_without_a_service_time_gets_a_warning() {
+    let head = "schema = 1\ntitle = \"t\"\nduration = \"1s\"\n[cluster]\nprotocol = \"services\"\n";
+    let api = "[cluster.services.api]\nhandlers.get = [\"compute\"]\n";
+    let fault = "[[fault]]\nkind = \"slow\"\nnode = \"api-1\"\nfactor = 9\nat = \"1ms\"\n";
+    for (setting, count) in [("", 1), ("service_time = \"1ms\"\n", 0)] {
+        let scenario = file::parse("t.toml", &format!("{head}{setting}{api}{fault}")).unwrap();
+        let report = session::open("t", scenario, Seed(1), Keep::Digest).report();
+        let warnings = report.warnings.iter().filter(|it| it.contains("`slow`"));
+        assert_eq!(warnings.count(), count);
+    }
+}

@@ -14,6 +14,7 @@ use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
 use bytes::Bytes;
+use memchr::memmem;
 use seedbed_protocols::storage::lsm::{Compression, LsmOptions};
 use seedbed_protocols::storage::{BTreeOptions, Durability, EngineKind, EngineOptions, Planted};
 use seedbed_scenarios::store::rows::KeyValue;
@@ -367,7 +368,7 @@ impl History {
                 continue;
             }
             let is_readable = files.iter().any(|(name, bytes)| {
-                offsets_of(bytes, value).any(|at| match &damaged.flipped {
+                memmem::find_iter(bytes, value).any(|at| match &damaged.flipped {
                     Some((file, offset)) => file != name || at.abs_diff(*offset) > UNIT_BYTES,
                     None => true,
                 })
@@ -381,17 +382,6 @@ impl History {
         }
         Ok(())
     }
-}
-
-/// Returns the offsets at which `value` occurs in `bytes`.
-fn offsets_of<'a>(bytes: &'a [u8], value: &'a [u8]) -> impl Iterator<Item = usize> + 'a {
-    // The first bytes of each value are unique.
-    let head = &value[..value.len().min(24)];
-    let found = bytes.windows(head.len()).enumerate();
-    let found = found.filter(move |(_, window)| *window == head);
-    found
-        .map(|(at, _)| at)
-        .filter(|at| bytes[*at..].starts_with(value))
 }
 
 fn read(disk: &mut SimDisk, name: &str) -> Vec<u8> {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use seedbed_tests::sources::{Source, all, read, root};
+use seedbed_tests::sources::{Source, all, production, read, root};
 
 use super::{
     IMPORTS, INCLUDE_README, TOP_FOLDERS, crates, dependencies, page_says, sources, table,
@@ -145,6 +145,28 @@ fn every_folder_of_modules_begins_with_its_chapter() {
                     || source.text.starts_with("//!")
                     || source.text.starts_with(INCLUDE_README),
                 "{} says nothing about itself",
+                source.path
+            );
+        }
+    }
+}
+
+/// A unit-test binary compiles all the code that its tests reach. One such test makes it compile
+/// the nodes of every protocol again.
+#[test]
+fn no_unit_test_of_the_scenarios_opens_a_session() {
+    let products = production("scenarios/src");
+    for source in all("scenarios/src") {
+        let tests = if products.iter().any(|it| it.path == source.path) {
+            let inline = source.text.split_once("#[cfg(test)]\nmod tests {");
+            inline.map_or("", |(_, tests)| tests)
+        } else {
+            &source.code
+        };
+        for name in ["session::open", "Nodes::ALL"] {
+            assert!(
+                !tests.contains(name),
+                "{}: move the test that uses {name} to scenarios/tests/",
                 source.path
             );
         }

@@ -4,14 +4,15 @@ use std::ops::Bound;
 
 use proptest::collection::vec;
 use proptest::prelude::*;
-use seedbed_sim::{DiskConfig, SimDisk};
 
 use super::ranges::{KeyMatch, key_of};
 use super::statistics::Statistics;
 use super::{Condition, Test, key, records, row};
 use crate::batch::Vector;
-use crate::catalog::{Column, Field, KeyPart, Table};
-use crate::{Database, Layout, Options, TableEngine, Type, Value};
+use crate::catalog::{
+    Column, Definition, Field, ForeignKey, Index, IndexKind, KeyPart, Materialised, Table,
+};
+use crate::{Layout, TableEngine, Type, Value};
 
 /// Generates values that are often equal or adjacent, and often at the edge of an encoding.
 fn value() -> impl Strategy<Value = Value> {
@@ -147,16 +148,56 @@ proptest! {
     }
 }
 
+/// Returns a table and a materialised view, which between them have every part of a catalog record.
+/// Creating them through SQL would make this test binary compile the whole database again.
+fn tables() -> [Table; 2] {
+    let new = |name, columns| Table::new(name, columns, Layout::Heap, TableEngine::default());
+    let integers = |names: [&str; 2]| names.map(|it| Column::new(it, Type::Integer)).to_vec();
+    let mut table = new("t", integers(["id", "up"]));
+    table.columns.push(Column {
+        default: Value::Json("[]".into()),
+        ..Column::new("j", Type::Json)
+    });
+    table.columns[0].is_nullable = false;
+    table.primary_key = vec![0];
+    table.foreign_keys.push(ForeignKey {
+        columns: vec![1],
+        parent: "t".to_owned(),
+        parent_columns: vec![0],
+    });
+    let field = Field {
+        column: 2,
+        path: vec!["a".into()],
+    };
+    table.indexes.push(Index {
+        name: "i".to_owned(),
+        kind: IndexKind::Sorted,
+        parts: vec![KeyPart {
+            field,
+            is_descending: true,
+        }],
+        included: vec![1],
+        is_unique: false,
+        id: 1,
+    });
+    let mut view = new("v", integers(["up", "n"]));
+    view.columns[1].is_hidden = true;
+    view.sort_key = vec![0];
+    view.materialised = Some(Materialised {
+        definition: Definition {
+            query: "SELECT up, count(*) AS n FROM t GROUP BY up".to_owned(),
+            columns: vec!["up".to_owned(), "n".to_owned()],
+            sources: vec!["t".to_owned()],
+            source_widths: vec![3],
+        },
+        is_kept_on_write: true,
+    });
+    [table, view]
+}
+
 #[test]
 fn a_damaged_catalog_record_is_rejected_or_gives_another_table() {
-    let mut disk = SimDisk::new(DiskConfig::default());
-    let mut database = Database::open(&mut disk, Options::default()).unwrap();
-    let script =
-        "CREATE TABLE t (id INTEGER PRIMARY KEY, up INTEGER REFERENCES t, j JSON DEFAULT '[]');
-        CREATE INDEX i ON t ((j ->> 'a') DESC) INCLUDE (up);
-        CREATE MATERIALIZED VIEW v AS SELECT up, count(*) AS n FROM t GROUP BY up";
-    database.execute(script).unwrap();
-    for table in database.catalog().tables() {
+    for table in &tables() {
         let decode = |bytes: &[u8]| records::decode_table(table.engine, table.id, bytes);
         let record = records::encode_table(table);
         assert_eq!(decode(&record).as_ref(), Ok(table));

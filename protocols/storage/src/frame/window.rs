@@ -142,7 +142,7 @@ impl Window {
         len: usize,
     ) -> Result<(), DiskError> {
         if self.buffer.len() < len {
-            self.buffer.resize(len, 0);
+            self.buffer = vec![0; len];
         }
         self.start = offset;
         self.filled = 0;

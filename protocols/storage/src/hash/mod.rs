@@ -249,7 +249,7 @@ impl Scratch {
             self.0 = Vec::new();
         }
         if self.0.len() < bytes {
-            self.0.resize(bytes, 0);
+            self.0 = vec![0; bytes];
         }
         &mut self.0[..bytes]
     }

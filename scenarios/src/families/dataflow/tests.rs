@@ -1,10 +1,8 @@
 //! Tests of reading, writing and changing systems.
 
-use seedbed_sim::Seed;
-
+use crate::families::Nodes;
 use crate::file::{self, Protocols, Scenario, edit};
 use crate::session::changes::reconfigured_nodes;
-use crate::session::{self, Keep};
 
 const HEAD: &str =
     "schema = 1\ntitle = \"t\"\nduration = \"1s\"\n[cluster]\nprotocol = \"services\"\n";
@@ -196,11 +194,7 @@ fn settings_without_effect_get_a_warning() {
 #[test]
 fn a_timed_change_restarts_only_the_nodes_that_use_the_setting() {
     let old = parse(EXAMPLE);
-    let node_type = old
-        .cluster
-        .protocol
-        .node_type(crate::families::Nodes::ALL)
-        .unwrap();
+    let node_type = const { Nodes::of("services") }.node_type;
     for (assignment, restarted) in [
         (
             "services.profile.workers=8",
@@ -269,17 +263,6 @@ fn the_lab_lists_the_settings_of_each_part() {
         [current("services"), current("services.api.mailbox")],
         [None; 2]
     );
-}
-
-#[test]
-fn a_slow_fault_without_a_service_time_gets_a_warning() {
-    let fault = "[[fault]]\nkind = \"slow\"\nnode = \"api-1\"\nfactor = 9\nat = \"1ms\"\n";
-    for (setting, count) in [("", 1), ("service_time = \"1ms\"\n", 0)] {
-        let scenario = parse(&format!("{HEAD}{setting}{API}{fault}"));
-        let report = session::open("t", scenario, Seed(1), Keep::Digest).report();
-        let warnings = report.warnings.iter().filter(|it| it.contains("`slow`"));
-        assert_eq!(warnings.count(), count);
-    }
 }
 
 #[test]

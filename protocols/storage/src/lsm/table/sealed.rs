@@ -116,7 +116,7 @@ impl Seal {
 fn pack(content: &[u8], scratch: &mut Vec<u8>) -> Option<usize> {
     let most = lz4_flex::block::get_maximum_output_size(content.len());
     if scratch.len() < most {
-        scratch.resize(most, 0);
+        *scratch = vec![0; most];
     }
     let bytes = lz4_flex::block::compress_into(content, scratch).ok()?;
     (bytes <= content.len() - content.len() / 8).then_some(bytes)
