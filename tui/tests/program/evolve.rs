@@ -166,10 +166,62 @@ fn a_reused_number_qualifies_the_answer_and_can_fail_a_check() {
         let report = bench.prints(versions);
         let second = report.lines().nth(1).expect("several lines");
         assert!(second.contains("But check 1 warning"), "{report}");
-        bench.ends(&format!("{versions} --deny-warnings"), 1);
+        let denied = text(&bench.ends(&format!("{versions} --deny-warnings"), 1).stdout);
+        assert!(
+            denied.starts_with("The check fails because of 1 warning"),
+            "{denied}"
+        );
+        assert!(
+            report.contains("is safe") && !denied.contains("is safe"),
+            "{denied}"
+        );
+        let commands = text(
+            &bench
+                .ends(&format!("{versions} --deny-warnings --format github"), 1)
+                .stdout,
+        );
+        assert_eq!(commands.matches("::error ").count(), 2, "{commands}");
     }
     let report = bench.prints("old.proto reserved.proto --deny-warnings");
     assert!(!report.contains("warning"), "{report}");
+}
+
+#[test]
+fn a_reserved_number_must_stay_reserved() {
+    let bench = Bench::of(&["evolve"]);
+    bench.put(
+        "old.proto",
+        &message("User", "reserved 3, 5 to 9, 100 to max;"),
+    );
+    for (body, warning) in [
+        (
+            "reserved 100 to max, 7 to 9, 2 to 6; string name = 10;",
+            None,
+        ),
+        (
+            "reserved 5 to 9, 100 to max;",
+            Some("number 3 is no longer reserved"),
+        ),
+        (
+            "reserved 3, 5, 6, 8, 9, 100 to max;",
+            Some("number 7 is no longer reserved"),
+        ),
+        (
+            "reserved 3, 5 to 9, 100 to 199;",
+            Some("number 200 is no longer reserved"),
+        ),
+        (
+            "reserved 3, 100 to max; string name = 9;",
+            Some("`name` has the number 9"),
+        ),
+    ] {
+        bench.put("new.proto", &message("User", body));
+        let command = "old.proto new.proto --deny-warnings --format github";
+        let report = text(&bench.ends(command, warning.is_some().into()).stdout);
+        let warnings = report.matches("::error file=new.proto").count();
+        assert_eq!(warnings, warning.iter().len(), "{report}");
+        assert!(report.contains(warning.unwrap_or("is safe")), "{report}");
+    }
 }
 
 #[test]

@@ -79,8 +79,48 @@ pub(super) fn records<'s>(walk: &mut Walk<'_>, site: &Site<'s>, records: [&'s Re
     }
     if is_protobuf {
         protobuf::oneofs(walk, site, records, &sources);
+        if walk.direction == Direction::Backward {
+            reservations(walk, site, records);
+        }
     } else {
         thrift::unions(walk, site, records);
+    }
+}
+
+/// Warns about numbers that the old record reserves and the new one does not. Stored data may still
+/// have the fields that once had these numbers.
+fn reservations(walk: &mut Walk<'_>, site: &Site<'_>, [old, new]: [&RecordType; 2]) {
+    let mut kept = new.reserved.clone();
+    kept.sort_by_key(|it| it.start);
+    for range in &old.reserved {
+        let mut freed = range.start;
+        for next in &kept {
+            if next.contains(&freed) {
+                freed = next.end;
+            }
+        }
+        if freed >= range.end {
+            continue;
+        }
+        let mut is_reused = false;
+        for field in &new.fields {
+            if let Some(number) = field.number.filter(|it| range.contains(it)) {
+                let message = format!(
+                    "`{}` has the number {number}, which was reserved, so it can read the old \
+                     values of a removed field. Give it a number that was never used.",
+                    field.name
+                );
+                walk.warn(site, field, message);
+                is_reused = true;
+            }
+        }
+        if !is_reused {
+            let message = format!(
+                "The number {freed} is no longer reserved. Restore the reservation, so that no \
+                 later field reads the old values of a removed field."
+            );
+            walk.warn_about_record(site, message);
+        }
     }
 }
 

@@ -11,16 +11,9 @@ impl Evolution {
     /// Writes the answer and an annotation for each caveat and cause. `in_repository` converts a file's path to
     /// one that starts at the repository's root.
     pub fn github(&self, in_repository: &dyn Fn(&str) -> String) -> String {
-        let level = if self.holds() == Some(true) {
-            "notice"
-        } else {
-            "error"
-        };
-        let advice = self.overall.advice().join(" ");
-        let mut out = format!(
-            "::{level} title=Schema change::{} {advice}\n",
-            self.answer()
-        );
+        let level = if self.passes() { "notice" } else { "error" };
+        let summary = self.summary().join(" ");
+        let mut out = format!("::{level} title=Schema change::{summary}\n");
         let position = |source: Source<'_>| {
             let file = property(&in_repository(source.path));
             format!("file={file},line={},col={}", source.line, source.column)
@@ -37,10 +30,15 @@ impl Evolution {
             );
             out += &format!("::warning title=Removed types::{}\n", data(&message));
         }
+        let level = if self.denies_warnings {
+            "error"
+        } else {
+            "warning"
+        };
         for warning in &self.overall.warnings {
             let position = position(self.new_version().source(&warning.new));
             out += &format!(
-                "::warning {position},title=Schema change::{}\n",
+                "::{level} {position},title=Schema change::{}\n",
                 data(&warning.message)
             );
         }

@@ -25,6 +25,7 @@ use seedbed_encoding::{Schema, Value};
 
 use crate::Mistake;
 use crate::dump::spaced_hex;
+use crate::page::count;
 
 /// One version of a project's schemas.
 #[derive(Debug)]
@@ -49,6 +50,7 @@ pub struct Evolution {
     /// The verdicts by the positions of a reader and a writer in `versions`.
     matrix: BTreeMap<(usize, usize), Verdict>,
     required: Vec<Direction>,
+    denies_warnings: bool,
 }
 
 /// One change in the source, and the harm that it does in each direction.
@@ -180,7 +182,22 @@ impl Evolution {
             overall,
             matrix,
             required,
+            denies_warnings: false,
         })
+    }
+
+    /// Sets whether a warning fails the check, even if the requirement holds.
+    #[must_use]
+    pub fn denying_warnings(self, denies_warnings: bool) -> Self {
+        Self {
+            denies_warnings,
+            ..self
+        }
+    }
+
+    /// Says whether the check fails because warnings are denied.
+    pub fn has_denied_warnings(&self) -> bool {
+        self.denies_warnings && self.warning_count() > 0
     }
 
     /// Says whether the requirement holds for all old versions, or `None` if that is undecided.
@@ -189,7 +206,7 @@ impl Evolution {
     }
 
     /// Returns the number of changes that may be mistakes, although they affect no verdict.
-    pub fn warning_count(&self) -> usize {
+    fn warning_count(&self) -> usize {
         self.overall.warnings.len()
     }
 
@@ -235,6 +252,30 @@ impl Evolution {
             "{subject} {}.",
             properties.collect::<Vec<_>>().join(conjunction)
         )
+    }
+
+    /// Returns the sentences that begin a report. The first says whether the check passes.
+    fn summary(&self) -> Vec<String> {
+        let warnings = count(self.warning_count(), "warning");
+        let mut sentences = vec![self.answer()];
+        if self.has_denied_warnings() {
+            let failure = format!("The check fails because of {warnings} (--deny-warnings).");
+            sentences.insert(0, failure);
+        }
+        if self.holds() == Some(true) && self.warning_count() > 0 {
+            sentences.push(format!(
+                "But check {warnings} below: types can't show what a field means."
+            ));
+        }
+        // The advice follows from the verdicts alone, so it would call a refused change safe.
+        if !self.has_denied_warnings() || self.holds() != Some(true) {
+            sentences.extend(self.overall.advice().into_iter().map(str::to_owned));
+        }
+        sentences
+    }
+
+    fn passes(&self) -> bool {
+        self.holds() == Some(true) && !self.has_denied_warnings()
     }
 
     /// Returns the assumptions that no finding states, such as those behind an `ok`.

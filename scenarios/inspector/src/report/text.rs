@@ -20,18 +20,14 @@ impl Evolution {
     /// Writes the report as text.
     pub fn text(&self, layout: Layout) -> String {
         let mut page = Page::new(layout);
-        let answer_ink = if self.holds() == Some(true) {
-            Ink::Green
-        } else {
-            Ink::Magenta
+        let ink = match (self.passes(), self.warning_count()) {
+            (true, 0) => Ink::Green,
+            (true, _) => Ink::Orange,
+            (false, _) => Ink::Magenta,
         };
-        page.paragraph(answer_ink, "", &self.answer());
-        if self.holds() == Some(true) && self.warning_count() > 0 {
-            let warnings = count(self.warning_count(), "warning");
-            let text = format!("But check {warnings} below: types can't show what a field means.");
-            page.paragraph(Ink::Orange, "  ", &text);
-        }
-        for sentence in self.overall.advice() {
+        let summary = self.summary();
+        page.paragraph(ink, "", &summary[0]);
+        for sentence in &summary[1..] {
             page.paragraph(Ink::Plain, "  ", sentence);
         }
         self.write_verdicts(page.end());

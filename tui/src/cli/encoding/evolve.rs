@@ -52,7 +52,8 @@ pub(super) fn evolve(arguments: &Evolve, console: &Console) -> anyhow::Result<Ex
         .flat_map(directions)
         .copied()
         .collect();
-    let evolution = Evolution::new(old, new, &options(arguments), &required)?;
+    let evolution = Evolution::new(old, new, &options(arguments), &required)?
+        .denying_warnings(arguments.deny_warnings);
     if let Some(file) = scenario_file {
         let (schemas, report) = evolution.worst();
         let text = upgrade_scenario(schemas, &options(arguments), report, &required);
@@ -75,7 +76,7 @@ pub(super) fn evolve(arguments: &Evolve, console: &Console) -> anyhow::Result<Ex
     match (printed, evolution.holds()) {
         // A check must not pass because its output was piped into `head`.
         (Err(error), _) if !is_closed_pipe(&error) => Err(error),
-        _ if arguments.deny_warnings && evolution.warning_count() > 0 => Ok(Exit::NotAsExpected),
+        _ if evolution.has_denied_warnings() => Ok(Exit::NotAsExpected),
         (_, Some(true)) => Ok(Exit::Done),
         (_, Some(false)) => Ok(Exit::NotAsExpected),
         (_, None) => Ok(Exit::Undecided),
