@@ -76,7 +76,8 @@ pub(super) fn gather(
         .map(|(index, lane)| (lane.node, index))
         .collect();
     add_events(&mut scene, session, &view, &lane_of, &causes);
-    add_operations(&mut scene, &operations, &labels, &lane_of, &causes);
+    let replicas = session.names_replicas().then_some(&*labels);
+    add_operations(&mut scene, &operations, replicas, &lane_of, &causes);
     add_faults(&mut scene, &view, &lane_of);
     add_reigns(&mut scene, &view, &lane_of);
     if let Some(annotations) = annotations {
@@ -266,7 +267,7 @@ fn add_down(
 fn add_operations(
     scene: &mut Scene,
     operations: &[Operation],
-    labels: &NodeLabels,
+    replicas: Option<&NodeLabels>,
     lane_of: &BTreeMap<NodeId, usize>,
     causes: &Causes,
 ) {
@@ -286,7 +287,7 @@ fn add_operations(
             lane,
             from: operation.invoked_at,
             to,
-            label: describe_operation(operation, labels),
+            label: describe_operation(operation, replicas),
             state: operation.completion().map_or("open", Completion::name),
             witness: place.map(|place| place + 1),
         });
@@ -419,8 +420,8 @@ fn lanes_of(fault: &Fault, lane_of: &BTreeMap<NodeId, usize>) -> Vec<usize> {
     lanes.into_iter().collect()
 }
 
-/// Describes an operation in a few words.
-fn describe_operation(operation: &Operation, labels: &NodeLabels) -> String {
+/// Describes an operation in a few words. A read names its replica if `replicas` is given.
+fn describe_operation(operation: &Operation, replicas: Option<&NodeLabels>) -> String {
     let key = short(&operation.key);
     let function = &operation.function;
     let asked = match function.argument() {
@@ -431,7 +432,7 @@ fn describe_operation(operation: &Operation, labels: &NodeLabels) -> String {
         ),
         None => format!("{} {key}", function.name()),
     };
-    let replica = labels.answered_by(operation);
+    let replica = replicas.and_then(|labels| labels.answered_by(operation));
     let at = replica.map_or_else(String::new, |replica| format!(" at {replica}"));
     match (operation.completion(), &operation.function) {
         (None, _) => asked,

@@ -241,6 +241,12 @@ pub trait Session: Send {
         NodeLabels::new(&names, &[])
     }
 
+    /// Returns whether a description of a read should name the replica that responded. It should
+    /// not if several replicas respond together.
+    fn names_replicas(&self) -> bool {
+        true
+    }
+
     /// Returns the events of the trace as structured data.
     fn events(&self) -> Box<dyn Iterator<Item = TraceEvent> + '_>;
 

@@ -17,7 +17,7 @@ use super::evidence::Evidence;
 use super::incidents::incidents;
 use super::labels::NodeLabels;
 use super::lifecycle::Ending;
-use super::narration::narrated_report;
+use super::narration::{names_replicas, narrated_report};
 use super::plan::Plan;
 use super::reports::{ProofDetail, report};
 use super::sections;
@@ -407,6 +407,10 @@ impl Session for Run {
 
     fn labels(&self) -> NodeLabels {
         self.core.labels.clone()
+    }
+
+    fn names_replicas(&self) -> bool {
+        names_replicas(&self.plan.scenario, &*self.core.cluster)
     }
 
     fn events(&self) -> Box<dyn Iterator<Item = TraceEvent> + '_> {

@@ -178,6 +178,21 @@ fn a_stale_read_is_told_with_its_witness() {
     }
 }
 
+/// Most messages of this run take 50 ms or more, but the reads that prove the anomaly take 2 ms.
+#[test]
+fn waits_are_shortened_if_the_proof_has_quick_messages_among_slow_ones() {
+    let is_shortened = |name| drawn(&*finished(name, 1), Frame::Telling).contains('≈');
+    assert!(is_shortened("ddia/9-6"));
+    assert!(!is_shortened("ddia/5-3"));
+}
+
+#[test]
+fn a_quorum_read_is_not_labelled_with_one_replica() {
+    let picture = drawn(&*finished("ddia/9-6", 1), Frame::Telling);
+    assert!(picture.contains(">read x → "), "{picture}");
+    assert!(!picture.contains("read x at "), "{picture}");
+}
+
 #[test]
 fn what_the_final_checks_found_can_be_drawn_around_too() {
     let session = finished("lag/lost-write", 1);

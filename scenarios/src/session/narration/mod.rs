@@ -7,6 +7,8 @@
 mod faults;
 mod operations;
 
+pub(super) use operations::names_replicas;
+
 use std::collections::BTreeSet;
 
 use seedbed_sim::{Instant, Span};

@@ -229,9 +229,9 @@ impl Narrator<'_> {
     }
 }
 
-/// Returns whether the narrative should name the replica that responded. If each key has its own
+/// Returns whether a description should name the replica that responded. If each key has its own
 /// set of replicas, several replicas respond together unless the script picks one.
-fn names_replicas(scenario: &Scenario, cluster: &dyn Cluster) -> bool {
+pub(in crate::session) fn names_replicas(scenario: &Scenario, cluster: &dyn Cluster) -> bool {
     scenario.steps.iter().any(|step| step.replica.is_some())
         || (scenario.replicas.len() > 1 && !cluster.places_keys())
 }

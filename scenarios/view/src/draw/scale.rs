@@ -6,7 +6,7 @@
 
 use seedbed_sim::Instant;
 
-use super::scene::{End, Part, Scene};
+use super::scene::{End, Message, Part, Scene};
 
 /// The minimum fraction of the width that a typical message should cover.
 const SLANT_MIN: f64 = 0.006;
@@ -45,17 +45,10 @@ impl Scale {
             .messages
             .iter()
             .filter(|it| it.part != Part::Background);
-        let arrived = messages
-            .clone()
-            .filter(|it| matches!(it.end, End::Arrived { .. }));
-        let mut delays: Vec<u64> = arrived
-            .map(|it| it.end_at.since(it.left_at).as_nanos())
-            .collect();
-        delays.sort_unstable();
-        let typical = match delays.get(delays.len() / 2) {
-            Some(0) => INSTANT_MESSAGE_NS,
-            median => median.copied().unwrap_or(0),
-        };
+        // The proof's messages matter most, and may be much quicker than the others.
+        let proof = messages.clone().filter(|it| it.part == Part::Witness);
+        let medians = [median_delay(messages.clone()), median_delay(proof)];
+        let typical = medians.into_iter().flatten().min().unwrap_or(0);
         let whole = scene.to.since(scene.from).as_nanos() as f64;
         if typical == 0 || typical as f64 / whole >= SLANT_MIN {
             return Self::linear(scene);
@@ -108,4 +101,19 @@ impl Scale {
             .iter()
             .map(|it| (self.points[*it].0, self.points[it + 1].0))
     }
+}
+
+/// Returns the median delay, in nanoseconds, of the messages that arrived.
+fn median_delay<'a>(messages: impl Iterator<Item = &'a Message>) -> Option<u64> {
+    let arrived = messages.filter(|it| matches!(it.end, End::Arrived { .. }));
+    let mut delays: Vec<u64> = arrived
+        .map(|it| it.end_at.since(it.left_at).as_nanos())
+        .collect();
+    delays.sort_unstable();
+    let median = *delays.get(delays.len() / 2)?;
+    Some(if median == 0 {
+        INSTANT_MESSAGE_NS
+    } else {
+        median
+    })
 }
