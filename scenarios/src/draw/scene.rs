@@ -58,6 +58,11 @@ pub(super) fn gather(
         notes: Vec::new(),
         waits: Vec::new(),
         is_annotated: false,
+        is_proof_abridged: !session.names_replicas()
+            && view.nodes.iter().filter(|it| it.is_replica).count() > 1
+            && focus
+                .as_ref()
+                .is_some_and(|it| names_a_replica(it, &operations, &labels)),
         operations: Vec::new(),
         faults: Vec::new(),
         others: others.map(|f| (f.at, f.guarantee.clone())).collect(),
@@ -84,6 +89,16 @@ pub(super) fn gather(
         annotate(&mut scene, annotations, &lane_of, view.now);
     }
     scene
+}
+
+/// Returns whether a proof mentions a replica that answered one of its operations.
+fn names_a_replica(proof: &AnomalyView, operations: &[Operation], labels: &NodeLabels) -> bool {
+    let mut lines = proof.operations.iter().zip(&proof.story);
+    lines.any(|(id, line)| {
+        labels
+            .answered_by(&operations[id.index()])
+            .is_some_and(|replica| line.contains(replica))
+    })
 }
 
 /// Chooses the lanes, with services and clients first and then replicas, each in the scenario's

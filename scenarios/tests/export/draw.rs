@@ -191,6 +191,7 @@ fn a_quorum_read_is_not_labelled_with_one_replica() {
     let picture = drawn(&*finished("ddia/9-6", 1), Frame::Telling);
     assert!(picture.contains(">read x → "), "{picture}");
     assert!(!picture.contains("read x at "), "{picture}");
+    assert!(picture.contains("went to several replicas"), "{picture}");
 }
 
 #[test]

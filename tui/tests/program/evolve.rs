@@ -165,7 +165,7 @@ fn a_reused_number_qualifies_the_answer_and_can_fail_a_check() {
     ] {
         let report = bench.prints(versions);
         let second = report.lines().nth(1).expect("several lines");
-        assert!(second.contains("But check 1 warning"), "{report}");
+        assert!(second.contains("see 1 warning below"), "{report}");
         let denied = text(&bench.ends(&format!("{versions} --deny-warnings"), 1).stdout);
         assert!(
             denied.starts_with("The check fails because of 1 warning"),

@@ -264,7 +264,7 @@ impl Evolution {
         }
         if self.holds() == Some(true) && self.warning_count() > 0 {
             sentences.push(format!(
-                "But check {warnings} below: types can't show what a field means."
+                "But a field may get another meaning: see {warnings} below."
             ));
         }
         // The advice follows from the verdicts alone, so it would call a refused change safe.

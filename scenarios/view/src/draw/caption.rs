@@ -180,6 +180,11 @@ impl Pen<'_> {
         let Some(focus) = &scene.focus else { return };
         let heading = format!("{} is violated: {}", focus.guarantee, focus.summary);
         self.told(&heading, &focus.story, focus.operations.len());
+        if scene.is_proof_abridged {
+            let text = "Each operation went to several replicas. These lines name only the one \
+                        that coordinated it or completed its quorum.";
+            self.paragraph("quiet", text, 28.0);
+        }
         if !scene.others.is_empty() {
             let names: BTreeSet<&str> =
                 scene.others.iter().map(|(_, name)| name.as_str()).collect();

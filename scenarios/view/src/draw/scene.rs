@@ -35,6 +35,8 @@ pub struct Scene {
     pub waits: Vec<Wait>,
     /// Whether the protocol family has supplied [`Annotations`].
     pub is_annotated: bool,
+    /// Whether the proof names single replicas for operations that went to several.
+    pub is_proof_abridged: bool,
     pub operations: Vec<Bar>,
     pub faults: Vec<FaultSpan>,
     /// The violated guarantee whose witness is highlighted and explained.
