@@ -20,6 +20,7 @@ use bytes::Bytes;
 use seedbed_sim::NodeId;
 
 use super::config::Planted;
+use super::hash_tree::HashTree;
 use super::message::{Message, Timer};
 use super::node::{Cx, Handled};
 use super::note::Note;
@@ -35,15 +36,56 @@ use super::store::Receipt;
 pub(super) struct SharedRoots {
     /// The epoch whose rings assigned the segments.
     epoch: Option<RingEpoch>,
-    by_peer: Vec<PeerRoots>,
+    /// The first list has all of the replica's segments.
+    lists: Vec<RootList>,
+    /// The peers, in ascending order.
+    peers: Vec<Peer>,
 }
 
 #[derive(Clone)]
-struct PeerRoots {
-    peer: NodeId,
+struct Peer {
+    id: NodeId,
+    /// The index of the list that the peer is sent.
+    list: usize,
+    /// The latest list from the peer in which no root differed. It need not be compared again
+    /// until the tree changes.
+    agreed: Option<RootList>,
+}
+
+#[derive(Clone)]
+struct RootList {
     /// The revision of the hash tree that the roots come from.
     revision: u64,
     roots: Arc<[(Segment, u64)]>,
+}
+
+impl SharedRoots {
+    /// Returns whether all roots that a peer sent equal those of `tree`.
+    fn agrees(&mut self, from: NodeId, roots: &Arc<[(Segment, u64)]>, tree: &HashTree) -> bool {
+        let known = self.peers.binary_search_by_key(&from, |it| it.id).ok();
+        let revision = tree.revision;
+        let agreed = known.and_then(|at| self.peers[at].agreed.as_ref());
+        if agreed.is_some_and(|it| it.revision == revision && Arc::ptr_eq(&it.roots, roots)) {
+            return true;
+        }
+        let agrees = roots.iter().all(|(it, root)| tree.root(*it) == *root);
+        if let Some(at) = known.filter(|_| agrees) {
+            let roots = Arc::clone(roots);
+            self.peers[at].agreed = Some(RootList { revision, roots });
+        }
+        agrees
+    }
+}
+
+impl RootList {
+    fn update(&mut self, tree: &HashTree) {
+        if std::mem::replace(&mut self.revision, tree.revision) != tree.revision {
+            let current = self.roots.iter().map(|(it, _)| (*it, tree.root(*it)));
+            if !current.clone().eq(self.roots.iter().copied()) {
+                self.roots = current.collect();
+            }
+        }
+    }
 }
 
 impl Replica {
@@ -69,17 +111,14 @@ impl Replica {
         if self.shared_roots.epoch != Some(self.coordinator.epoch) {
             self.shared_roots = self.roots_by_peer();
         }
-        let tree = &self.store.tree;
-        let peers = self.shared_roots.by_peer.iter_mut();
-        for list in peers.filter(|it| only.is_none_or(|only| only == it.peer)) {
-            if std::mem::replace(&mut list.revision, tree.revision) != tree.revision {
-                let segments = list.roots.iter().map(|(segment, _)| *segment);
-                let current = segments.map(|it| (it, tree.root(it)));
-                if !current.clone().eq(list.roots.iter().copied()) {
-                    list.roots = current.collect();
-                }
-            }
-            cx.send(list.peer, Message::Roots(Arc::clone(&list.roots)));
+        let SharedRoots { lists, peers, .. } = &mut self.shared_roots;
+        for peer in peers
+            .iter()
+            .filter(|it| only.is_none_or(|only| only == it.id))
+        {
+            let list = &mut lists[peer.list];
+            list.update(&self.store.tree);
+            cx.send(peer.id, Message::Roots(Arc::clone(&list.roots)));
         }
     }
 
@@ -95,30 +134,48 @@ impl Replica {
                 }
             }
         }
-        let list = |(peer, shared): (NodeId, Vec<_>)| PeerRoots {
-            peer,
-            revision: self.store.tree.revision,
+        let (revision, count) = (self.store.tree.revision, own.len());
+        let mut lists = vec![RootList {
+            revision,
+            roots: own,
+        }];
+        let mut peers = Vec::new();
+        for (peer, shared) in (0..).map(NodeId).zip(by_peer) {
             // A replica in another cluster receives all roots, and selects those of its own segments.
-            roots: match rings.nodes.binary_search(&peer) {
-                Ok(_) => shared.into(),
-                Err(_) => Arc::clone(&own),
-            },
-        };
-        let lists = (0..).map(NodeId).zip(by_peer).map(list);
-        let lists = lists.filter(|it| it.peer != self.id && !it.roots.is_empty());
+            let is_near = rings.nodes.binary_search(&peer).is_ok();
+            let length = if is_near { shared.len() } else { count };
+            if peer == self.id || length == 0 {
+                continue;
+            }
+            let mut list = 0;
+            if length < count {
+                list = lists.len();
+                let roots = shared.into();
+                lists.push(RootList { revision, roots });
+            }
+            peers.push(Peer {
+                id: peer,
+                list,
+                agreed: None,
+            });
+        }
         SharedRoots {
             epoch: Some(epoch),
-            by_peer: lists.collect(),
+            lists,
+            peers,
         }
     }
 
     pub(super) fn on_roots(
         &mut self,
         from: NodeId,
-        roots: &[(Segment, u64)],
+        roots: &Arc<[(Segment, u64)]>,
         cx: &mut Cx<'_>,
     ) -> Handled {
         let (tree, rings) = (&self.store.tree, &self.rings);
+        if self.shared_roots.agrees(from, roots, tree) {
+            return Ok(());
+        }
         let is_near = rings.nodes.contains(&from);
         let mut own: Option<Vec<Segment>> = None;
         let mut is_own = |segment| {
@@ -232,5 +289,33 @@ impl Replica {
         }
         cx.send(to, answer);
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::ring::KeyHash;
+    use super::*;
+
+    #[test]
+    fn roots_that_agreed_are_compared_again_after_either_side_changes() {
+        let (id, segment) = (NodeId(1), Segment(0));
+        let mut shared = SharedRoots::default();
+        shared.peers.push(Peer {
+            id,
+            list: 0,
+            agreed: None,
+        });
+        let mut tree = HashTree::default();
+        let roots: Arc<[_]> = Arc::new([(segment, 0)]);
+        assert!(shared.agrees(id, &roots, &tree));
+        assert!(shared.agrees(id, &roots, &tree));
+
+        let changed: Arc<[_]> = Arc::new([(segment, 1)]);
+        assert!(!shared.agrees(id, &changed, &tree));
+        assert!(!shared.agrees(id, &changed, &tree));
+
+        tree.set((segment, KeyHash(0)), &Bytes::from("x"), Some(7));
+        assert!(!shared.agrees(id, &roots, &tree));
     }
 }
