@@ -56,8 +56,8 @@ pub(crate) struct ReplicaState {
 pub(crate) trait Cluster: Send + Sync {
     /// Returns an independent copy.
     fn fork(&self) -> Box<dyn Cluster>;
-    /// Returns an independent copy that records no sections.
-    fn fork_without_recorder(&self) -> Box<dyn Cluster>;
+    /// Returns an independent copy that records no trace and no sections.
+    fn fork_untraced(&self) -> Box<dyn Cluster>;
 
     // Stepping.
 

@@ -122,9 +122,11 @@ impl<P: Hosted> Cluster for WorldCluster<P> {
         Box::new(self.clone())
     }
 
-    fn fork_without_recorder(&self) -> Box<dyn Cluster> {
+    fn fork_untraced(&self) -> Box<dyn Cluster> {
+        let mut world = self.world.clone();
+        world.stop_tracing();
         Box::new(Self {
-            world: self.world.clone(),
+            world,
             planted: self.planted,
             requests: self.requests.clone(),
             recording: None,
@@ -404,7 +406,7 @@ impl<P: Hosted> Observer<P> for LogObserver<'_, P> {
             damage.at = Some(at);
             self.log.damage.push((node, damage));
         }
-        if P::milestone(note, &|_| String::new()).is_some() {
+        if !self.log.omits_milestones && P::milestone(note, &|_| String::new()).is_some() {
             self.log.milestones.push((at, node, boxed()));
         }
         if let Some(details) = &mut self.log.details {

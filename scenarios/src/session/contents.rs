@@ -10,7 +10,7 @@ use super::plan::Plan;
 use crate::checkers::{FinalState, KeyRange, ReplicaContents};
 use crate::cluster::values::value;
 use crate::file::model::{Partition, Scenario};
-use crate::history::{Function, Operation};
+use crate::history::{Function, History};
 
 /// Collects the contents of all replicas, using `contents` to read each one. The result is
 /// meaningful only if the run has settled, or if the protocol does not replicate keys. If each key has its own replicas, `placement` lists them.
@@ -43,8 +43,7 @@ pub(super) fn final_state(
         state.add(name, keys_of(scenario, id), &rows, value);
     }
     let name = |id: &NodeId| &*plan.names[id.index()];
-    let operations = lifecycle.history.operations();
-    let used = operations.flat_map(|it| accessed_keys(scenario, it));
+    let used = accessed_keys(scenario, &lifecycle.history);
     if let Some(replicas_of) = placement {
         state.place(used, |key| replicas_of(key).iter().map(name).collect());
     } else if scenario.cluster.protocol.family().moves_keys() {
@@ -63,15 +62,22 @@ fn holders<'a>(replicas: &'a [ReplicaContents], key: &str) -> Vec<&'a str> {
     holders.map(|it| &*it.name).collect()
 }
 
-/// Returns the key of an operation, or all keys of a transaction.
-fn accessed_keys(scenario: &Scenario, operation: &Operation) -> impl Iterator<Item = Arc<str>> {
+/// Returns the keys of the operations in a history, and all keys of its transactions.
+fn accessed_keys(scenario: &Scenario, history: &History) -> impl Iterator<Item = Arc<str>> {
     let family = scenario.cluster.protocol.family();
-    let (key, of_transaction) = match &operation.function {
-        Function::Execute(text) => (None, family.transaction_keys(&text.to_string()).ok()),
-        _ => (Some(Arc::clone(&operation.key)), None),
-    };
-    let of_transaction = of_transaction.into_iter().flatten().map(Arc::from);
-    key.into_iter().chain(of_transaction)
+    let mut is_listed = vec![false; history.key_count()];
+    history.operations().flat_map(move |operation| {
+        let (key, of_transaction) = match &operation.function {
+            Function::Execute(text) => (None, family.transaction_keys(&text.to_string()).ok()),
+            _ => {
+                let is_listed = &mut is_listed[history.key_id(operation.id).0 as usize];
+                let is_new = !std::mem::replace(is_listed, true);
+                (is_new.then(|| Arc::clone(&operation.key)), None)
+            }
+        };
+        let of_transaction = of_transaction.into_iter().flatten().map(Arc::from);
+        key.into_iter().chain(of_transaction)
+    })
 }
 
 /// Returns the range of keys for which a replica is responsible, according to the scenario's

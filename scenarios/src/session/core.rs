@@ -152,6 +152,7 @@ impl Core {
     /// planned actions come before the world's events. Returns `false` if there is no such step. In
     /// that case, any due events had no effect and have been discarded.
     pub(super) fn step(&mut self, plan: &Plan, until: Instant, log: &mut StepLog) -> bool {
+        log.omits_milestones = self.lifecycle.omits_details;
         while !self.is_over() {
             // There is always a planned action, because the end of the run or of the settling phase
             // is always scheduled.

@@ -13,7 +13,7 @@ use crate::cluster::{Cluster, ProbeAccess, ProbeCall, StepLog};
 /// repeated until it succeeds or the scenario's settling time ends, because links may lose
 /// messages.
 pub(super) fn probe(plan: &Plan, cluster: &dyn Cluster) -> Vec<Probe> {
-    let mut fork = cluster.fork_without_recorder();
+    let mut fork = cluster.fork_untraced();
     let mut probes = probe_all(plan, &mut *fork, ProbeAccess::Write);
     probes.extend(probe_all(plan, &mut *fork, ProbeAccess::Read));
     probes
@@ -40,7 +40,10 @@ fn probe_all(plan: &Plan, cluster: &mut dyn Cluster, access: ProbeAccess) -> Vec
         .client_timeout
         .max(Span::from_millis(1));
     for round in 0.. {
-        let mut log = StepLog::default();
+        let mut log = StepLog {
+            omits_milestones: true,
+            ..StepLog::default()
+        };
         let mut waiting = BTreeMap::new();
         for (index, probe) in probes
             .iter()
@@ -55,9 +58,7 @@ fn probe_all(plan: &Plan, cluster: &mut dyn Cluster, access: ProbeAccess) -> Vec
             };
             waiting.insert(cluster.probe(call, &mut log), index);
         }
-        while log.answers.len() < waiting.len() && cluster.step(until, &mut log) {
-            log.touched.clear();
-        }
+        while log.answers.len() < waiting.len() && cluster.step(until, &mut log) {}
         for answer in log.answers {
             let Some(index) = waiting.get(&answer.request) else {
                 continue;

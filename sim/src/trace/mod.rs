@@ -53,6 +53,14 @@ impl Trace {
         }
     }
 
+    /// Discards everything but the count of events, and stores nothing more.
+    pub(crate) fn stop(&mut self) {
+        *self = Self {
+            count: self.count,
+            ..Self::new(TraceLevel::Off)
+        };
+    }
+
     /// Returns whether data must be hashed for the digest.
     #[inline]
     pub(crate) fn wants_hashes(&self) -> bool {

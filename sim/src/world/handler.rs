@@ -102,7 +102,7 @@ impl<P: Process> World<P> {
         &mut self,
         node: NodeId,
         id: RequestId,
-        request: P::Request,
+        request: Box<P::Request>,
         (path, cause): (PathKey, EventId),
         observer: &mut impl Observer<P>,
     ) {
@@ -235,7 +235,7 @@ impl<P: Process> World<P> {
                 let event = self.record_as(record, request.kind(), 0, observer);
                 (
                     event,
-                    self.call(id, |process, cx| process.on_request(asked, request, cx)),
+                    self.call(id, |process, cx| process.on_request(asked, *request, cx)),
                 )
             }
             Item::Timer(handle) => {

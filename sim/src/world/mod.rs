@@ -188,7 +188,8 @@ enum Pending<P: Process> {
     Request {
         node: NodeId,
         id: RequestId,
-        request: P::Request,
+        /// Boxed because requests are large and few, and every event is copied at the largest size.
+        request: Box<P::Request>,
         path: PathKey,
         cause: EventId,
     },
@@ -442,7 +443,7 @@ impl<P: Process> World<P> {
             Pending::Request {
                 node,
                 id,
-                request,
+                request: Box::new(request),
                 path,
                 cause,
             },
@@ -498,6 +499,11 @@ impl<P: Process> World<P> {
     /// Returns the trace of everything that has happened.
     pub fn trace(&self) -> &Trace {
         &self.trace
+    }
+
+    /// Discards the trace, and continues as at [`TraceLevel::Off`]. Events keep their numbers.
+    pub fn stop_tracing(&mut self) {
+        self.trace.stop();
     }
 
     /// Returns the number of nodes.

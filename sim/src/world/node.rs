@@ -50,8 +50,14 @@ impl<P: Process> NodeSpec<P> {
 /// An input for which a handler is called.
 #[derive(Clone, Debug)]
 pub(super) enum Item<P: Process> {
-    Message { from: NodeId, message: P::Message },
-    Request { id: RequestId, request: P::Request },
+    Message {
+        from: NodeId,
+        message: P::Message,
+    },
+    Request {
+        id: RequestId,
+        request: Box<P::Request>,
+    },
     Timer(TimerHandle),
     Synced(SyncTicket),
 }

@@ -69,6 +69,13 @@ fn one_seed_gives_one_digest_at_every_level_however_the_world_is_driven() {
         full.trace().digest()
     );
 
+    let mut stopped = busy(TraceLevel::Full);
+    assert!(stopped.step(end, &mut ()));
+    stopped.stop_tracing();
+    stopped.run_until(end, &mut ());
+    assert_eq!(stopped.trace().digest(), None);
+    assert_eq!(stopped.trace().count(), full.trace().count());
+
     let mut stepped = busy(TraceLevel::Digest);
     while stepped.step(end, &mut ()) {}
     assert_eq!(stepped.trace().digest(), full.trace().digest());
