@@ -38,18 +38,8 @@ pub(super) struct SharedRoots {
     epoch: Option<RingEpoch>,
     /// The first list has all of the replica's segments.
     lists: Vec<RootList>,
-    /// The peers, in ascending order.
-    peers: Vec<Peer>,
-}
-
-#[derive(Clone)]
-struct Peer {
-    id: NodeId,
-    /// The index of the list that the peer is sent.
-    list: usize,
-    /// The latest list from the peer in which no root differed. It need not be compared again
-    /// until the tree changes.
-    agreed: Option<RootList>,
+    /// Each peer, with the index of the list that it is sent.
+    peers: Vec<(NodeId, usize)>,
 }
 
 #[derive(Clone)]
@@ -57,24 +47,6 @@ struct RootList {
     /// The revision of the hash tree that the roots come from.
     revision: u64,
     roots: Arc<[(Segment, u64)]>,
-}
-
-impl SharedRoots {
-    /// Returns whether all roots that a peer sent equal those of `tree`.
-    fn agrees(&mut self, from: NodeId, roots: &Arc<[(Segment, u64)]>, tree: &HashTree) -> bool {
-        let known = self.peers.binary_search_by_key(&from, |it| it.id).ok();
-        let revision = tree.revision;
-        let agreed = known.and_then(|at| self.peers[at].agreed.as_ref());
-        if agreed.is_some_and(|it| it.revision == revision && Arc::ptr_eq(&it.roots, roots)) {
-            return true;
-        }
-        let agrees = roots.iter().all(|(it, root)| tree.root(*it) == *root);
-        if let Some(at) = known.filter(|_| agrees) {
-            let roots = Arc::clone(roots);
-            self.peers[at].agreed = Some(RootList { revision, roots });
-        }
-        agrees
-    }
 }
 
 impl RootList {
@@ -112,13 +84,11 @@ impl Replica {
             self.shared_roots = self.roots_by_peer();
         }
         let SharedRoots { lists, peers, .. } = &mut self.shared_roots;
-        for peer in peers
-            .iter()
-            .filter(|it| only.is_none_or(|only| only == it.id))
-        {
-            let list = &mut lists[peer.list];
-            list.update(&self.store.tree);
-            cx.send(peer.id, Message::Roots(Arc::clone(&list.roots)));
+        for &(peer, list) in peers.iter() {
+            if only.is_none_or(|only| only == peer) {
+                lists[list].update(&self.store.tree);
+                cx.send(peer, Message::Roots(Arc::clone(&lists[list].roots)));
+            }
         }
     }
 
@@ -147,17 +117,13 @@ impl Replica {
             if peer == self.id || length == 0 {
                 continue;
             }
-            let mut list = 0;
-            if length < count {
-                list = lists.len();
+            if length == count {
+                peers.push((peer, 0));
+            } else {
+                peers.push((peer, lists.len()));
                 let roots = shared.into();
                 lists.push(RootList { revision, roots });
             }
-            peers.push(Peer {
-                id: peer,
-                list,
-                agreed: None,
-            });
         }
         SharedRoots {
             epoch: Some(epoch),
@@ -169,13 +135,10 @@ impl Replica {
     pub(super) fn on_roots(
         &mut self,
         from: NodeId,
-        roots: &Arc<[(Segment, u64)]>,
+        roots: &[(Segment, u64)],
         cx: &mut Cx<'_>,
     ) -> Handled {
         let (tree, rings) = (&self.store.tree, &self.rings);
-        if self.shared_roots.agrees(from, roots, tree) {
-            return Ok(());
-        }
         let is_near = rings.nodes.contains(&from);
         let mut own: Option<Vec<Segment>> = None;
         let mut is_own = |segment| {
@@ -289,33 +252,5 @@ impl Replica {
         }
         cx.send(to, answer);
         Ok(())
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::super::ring::KeyHash;
-    use super::*;
-
-    #[test]
-    fn roots_that_agreed_are_compared_again_after_either_side_changes() {
-        let (id, segment) = (NodeId(1), Segment(0));
-        let mut shared = SharedRoots::default();
-        shared.peers.push(Peer {
-            id,
-            list: 0,
-            agreed: None,
-        });
-        let mut tree = HashTree::default();
-        let roots: Arc<[_]> = Arc::new([(segment, 0)]);
-        assert!(shared.agrees(id, &roots, &tree));
-        assert!(shared.agrees(id, &roots, &tree));
-
-        let changed: Arc<[_]> = Arc::new([(segment, 1)]);
-        assert!(!shared.agrees(id, &changed, &tree));
-        assert!(!shared.agrees(id, &changed, &tree));
-
-        tree.set((segment, KeyHash(0)), &Bytes::from("x"), Some(7));
-        assert!(!shared.agrees(id, &roots, &tree));
     }
 }
