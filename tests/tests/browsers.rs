@@ -1,12 +1,8 @@
 //! One seed gives the same run on a 32-bit platform with different hashing and a different maths
 //! library. Node.js runs the catalog in the lab's WebAssembly modules, built with overflow checks,
 //! and the digests must equal the native ones.
-//!
-//! If Node.js or the Rust target `wasm32-unknown-unknown` is missing, the test prints a notice and
-//! passes.
 
 use std::fs;
-use std::io::Write as _;
 use std::path::PathBuf;
 use std::process::Command;
 
@@ -46,26 +42,6 @@ Promise.all(files.map(load)).then((results) => {
     }
 });
 "#;
-
-/// Returns a command's output, or `None` if it cannot be run or fails.
-fn output_of(command: &mut Command) -> Option<String> {
-    let output = command
-        .output()
-        .ok()
-        .filter(|output| output.status.success())?;
-    Some(String::from_utf8_lossy(&output.stdout).into_owned())
-}
-
-/// Returns the reason why WebAssembly cannot be tested on this machine, if there is one.
-fn what_is_missing() -> Option<&'static str> {
-    if output_of(Command::new("node").arg("--version")).is_none() {
-        return Some("there is no Node.js");
-    }
-    let mut rustc = Command::new(std::env::var_os("RUSTC").unwrap_or("rustc".into()));
-    let libraries = output_of(rustc.args(["--print", "target-libdir", "--target", TARGET]));
-    let is_there = libraries.is_some_and(|path| PathBuf::from(path.trim()).is_dir());
-    (!is_there).then_some("Rust's target wasm32-unknown-unknown is not installed")
-}
 
 /// Builds the modules, and returns the name and the file of each.
 fn build() -> Vec<(String, PathBuf)> {
@@ -115,20 +91,15 @@ fn assert_no_module_has_the_nodes_of_another(modules: &[(String, PathBuf)]) {
 }
 
 #[test]
+#[ignore = "needs Node.js and the Rust target wasm32-unknown-unknown; .ci/run runs it"]
 fn one_seed_is_the_same_run_under_webassembly() {
-    if let Some(missing) = what_is_missing() {
-        // Write to stderr directly, because the test harness hides the output of print macros when
-        // a test passes.
-        writeln!(std::io::stderr(), "skipped: {missing}").expect("stderr takes a line");
-        return;
-    }
     let modules = build();
     assert_no_module_has_the_nodes_of_another(&modules);
     let mut node = Command::new("node");
     node.arg("--eval").arg(DRIVER).arg("--");
     node.arg(SEEDS.map(|seed| seed.to_string()).join(","));
     node.args(modules.iter().map(|(_, file)| file));
-    let output = node.output().expect("node can be run");
+    let output = node.output().expect("Node.js is installed");
     assert!(
         output.status.success(),
         "{}",
