@@ -22,7 +22,7 @@ pub(crate) struct StepLog {
     pub(crate) has_switched: bool,
     /// The notes to include in the report's narrative.
     pub(crate) milestones: Vec<(Instant, NodeId, Box<dyn NoteText>)>,
-    /// Whether `milestones` stays empty. Recognising a milestone takes as long as wording it.
+    /// Whether to leave `milestones` empty. Detecting a milestone requires formatting its text.
     pub(crate) omits_milestones: bool,
     /// The name, node and amount of each [sample](super::Hosted::samples).
     pub(crate) samples: Vec<(&'static str, NodeId, u64)>,

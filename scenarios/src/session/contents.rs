@@ -62,7 +62,7 @@ fn holders<'a>(replicas: &'a [ReplicaContents], key: &str) -> Vec<&'a str> {
     holders.map(|it| &*it.name).collect()
 }
 
-/// Returns the keys of the operations in a history, and all keys of its transactions.
+/// Returns the keys that a history accesses, including those within its transactions.
 fn accessed_keys(scenario: &Scenario, history: &History) -> impl Iterator<Item = Arc<str>> {
     let family = scenario.cluster.protocol.family();
     let mut is_listed = vec![false; history.key_count()];

@@ -53,7 +53,7 @@ impl Trace {
         }
     }
 
-    /// Discards everything but the count of events, and stores nothing more.
+    /// Turns tracing off, and discards everything except the event count.
     pub(crate) fn stop(&mut self) {
         *self = Self {
             count: self.count,

@@ -188,7 +188,7 @@ enum Pending<P: Process> {
     Request {
         node: NodeId,
         id: RequestId,
-        /// Boxed because requests are large and few, and every event is copied at the largest size.
+        /// The request is boxed to keep this enum small, since every event is copied.
         request: Box<P::Request>,
         path: PathKey,
         cause: EventId,

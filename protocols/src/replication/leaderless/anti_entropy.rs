@@ -36,9 +36,9 @@ use super::store::Receipt;
 pub(super) struct SharedRoots {
     /// The epoch whose rings assigned the segments.
     epoch: Option<RingEpoch>,
-    /// The first list has all of the replica's segments.
+    /// The lists of roots to send. The first covers all of the replica's segments.
     lists: Vec<RootList>,
-    /// Each peer, with the index of the list that it is sent.
+    /// The peers, each with the index of its list in `lists`.
     peers: Vec<(NodeId, usize)>,
 }
 
