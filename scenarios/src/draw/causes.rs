@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use seedbed_sim::{EventId, NodeId};
 use seedbed_view::draw::scene::Part;
 
-use crate::history::{Operation, OperationId};
+use crate::history::{Operation, OperationId, Source};
 use crate::session::Session;
 use crate::trace::What;
 use crate::view::AnomalyView;
@@ -22,8 +22,8 @@ pub(super) struct Causes {
     operations: Vec<u32>,
     /// The client node for each invocation event.
     clients: BTreeMap<EventId, NodeId>,
-    /// The operations of the witness.
-    witness: BTreeSet<u32>,
+    /// The operations of the witness, and the writes whose values they read.
+    highlighted: BTreeSet<u32>,
     /// The events on the causal paths from the invocations of the witness's operations to their
     /// responses.
     answers: BTreeSet<EventId>,
@@ -45,7 +45,7 @@ impl Causes {
         let mut causes = Self {
             operations: vec![NO_OPERATION],
             clients: BTreeMap::new(),
-            witness: BTreeSet::new(),
+            highlighted: BTreeSet::new(),
             answers: BTreeSet::new(),
         };
         let mut parents = vec![EventId::OUTSIDE];
@@ -67,8 +67,12 @@ impl Causes {
             causes.operations.push(operation);
             parents.push(event.cause);
         }
+        let history = session.history();
         for id in focus.iter().flat_map(|focus| &focus.operations) {
-            causes.witness.insert(id.0);
+            causes.highlighted.insert(id.0);
+            if let Some(Source::Write(write)) = history.source(*id) {
+                causes.highlighted.insert(write.0);
+            }
             let completed = operations[id.index()].completed.as_ref();
             let mut at = completed.map_or(EventId::OUTSIDE, |completed| completed.by);
             while at != EventId::OUTSIDE {
@@ -95,7 +99,7 @@ impl Causes {
         match self.operation(event) {
             None => Part::Background,
             Some(_) if self.answers.contains(&event) => Part::Witness,
-            Some(operation) if self.witness.contains(&operation) => Part::SetOff,
+            Some(operation) if self.highlighted.contains(&operation) => Part::SetOff,
             Some(_) => Part::Other,
         }
     }

@@ -191,7 +191,19 @@ fn a_quorum_read_is_not_labelled_with_one_replica() {
     let picture = drawn(&*finished("ddia/9-6", 1), Frame::Telling);
     assert!(picture.contains(">read x → "), "{picture}");
     assert!(!picture.contains("read x at "), "{picture}");
-    assert!(picture.contains("went to several replicas"), "{picture}");
+    let preface = picture.find("went to several replicas");
+    assert!(preface.is_some(), "{picture}");
+    assert!(preface < picture.rfind("reader-a reads x at"), "{picture}");
+}
+
+#[test]
+fn the_write_that_a_proof_read_is_highlighted() {
+    let picture = drawn(&*finished("ddia/9-6", 1), Frame::Telling);
+    assert!(picture.contains("or the write that it read"), "{picture}");
+    assert!(
+        !picture.contains("message of another operation"),
+        "{picture}"
+    );
 }
 
 #[test]

@@ -154,9 +154,18 @@ impl Pen<'_> {
     }
 
     /// Writes the explanation of a witness, giving its operations the same numbers as in the
-    /// picture.
-    pub(super) fn told(&mut self, heading: &str, story: &[String], operations: usize) {
+    /// picture. The `preface` goes between the heading and the numbered lines.
+    pub(super) fn told(
+        &mut self,
+        heading: &str,
+        preface: Option<&str>,
+        story: &[String],
+        operations: usize,
+    ) {
         self.paragraph("strong red", heading, 0.0);
+        if let Some(preface) = preface {
+            self.paragraph("quiet", preface, 0.0);
+        }
         self.y += 3.0;
         for (index, line) in story.iter().enumerate() {
             if index < operations {
@@ -179,12 +188,11 @@ impl Pen<'_> {
     fn story(&mut self, scene: &Scene) {
         let Some(focus) = &scene.focus else { return };
         let heading = format!("{} is violated: {}", focus.guarantee, focus.summary);
-        self.told(&heading, &focus.story, focus.operations.len());
-        if scene.is_proof_abridged {
-            let text = "Each operation went to several replicas. These lines name only the one \
-                        that coordinated it or completed its quorum.";
-            self.paragraph("quiet", text, 28.0);
-        }
+        let preface = scene.is_proof_abridged.then_some(
+            "Each operation went to several replicas. The lines below name only the one that \
+             coordinated it or completed its quorum.",
+        );
+        self.told(&heading, preface, &focus.story, focus.operations.len());
         if !scene.others.is_empty() {
             let names: BTreeSet<&str> =
                 scene.others.iter().map(|(_, name)| name.as_str()).collect();
@@ -336,6 +344,18 @@ fn signs(scene: &Scene, kept: &Kept<'_>) -> Vec<(Sign, &'static str)> {
     let goes_on = |message: &&&super::scene::Message| {
         message.end == End::OnItsWay || message.end_at > scene.to
     };
+    let is_in_proof = |id| {
+        scene
+            .focus
+            .iter()
+            .any(|it| it.operations.iter().any(|it| it.0 == id))
+    };
+    let mut highlighted = scene.messages.iter().filter(|it| it.part == Part::SetOff);
+    let set_off = if highlighted.all(|it| it.operation.is_none_or(is_in_proof)) {
+        "its other effects"
+    } else {
+        "its other effects, or the write that it read"
+    };
     let other = match scene.focus {
         Some(_) => "message of another operation",
         None => "message of an operation",
@@ -355,7 +375,7 @@ fn signs(scene: &Scene, kept: &Kept<'_>) -> Vec<(Sign, &'static str)> {
         (
             has_part(Part::SetOff),
             Sign::Arrow("set-off", "set-off-head"),
-            "its other effects",
+            set_off,
         ),
         (
             has_part(Part::Other),

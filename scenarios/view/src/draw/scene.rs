@@ -77,7 +77,8 @@ pub struct Lane {
 pub enum Part {
     /// The message is on the path from a witness operation to its response.
     Witness,
-    /// The message was caused by a witness operation, but is not on the path to its response.
+    /// The message was caused by a witness operation, but is not on the path to its response, or
+    /// it was caused by a write whose value the witness read.
     SetOff,
     /// The message belongs to another operation.
     Other,

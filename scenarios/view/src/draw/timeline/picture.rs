@@ -444,7 +444,7 @@ impl Drawing<'_> {
 fn caption(pen: &mut Pen<'_>, timeline: &Timeline<'_>, shown: &Shown, labels_left_out: usize) {
     if let Some((guarantee, witness)) = timeline.fallen {
         let heading = format!("{guarantee} is violated: {}", witness.summary);
-        pen.told(&heading, &witness.story, witness.operations.len());
+        pen.told(&heading, None, &witness.story, witness.operations.len());
         pen.y += 8.0;
     }
     if !timeline.faults.is_empty() {
