@@ -120,14 +120,14 @@ pub(super) fn direction(measure: &str) -> Option<Better> {
 /// Returns the measures to compare for a scenario. These are the protocol's own measures, the standard
 /// ones, and any that the scenario's `[[expect]]` entries set bounds on.
 pub(super) fn compared(scenario: &Scenario) -> Vec<Compared> {
-    let of_protocol = scenario.cluster.protocol.family().measures().iter();
+    let of_protocol = scenario.descriptor().measures.iter();
     let mut all: Vec<Compared> = of_protocol
         .map(|it| Compared {
             hidden_at: it.hidden_at,
             ..Compared::new(it.entry.name.replace('-', " "), &it.entry, Subject::Run)
         })
         .collect();
-    let standard = if scenario.cluster.protocol.family().replicates_keys() {
+    let standard = if scenario.descriptor().replicates_keys {
         ALWAYS
     } else {
         OF_REQUESTS
@@ -206,7 +206,7 @@ pub fn run(name: &str, design: &Design, seed: u64) -> Ran {
 
 fn run_unguarded(name: &str, design: &Design, seed: u64) -> Ran {
     let mut scenario = design.scenario.clone();
-    if scenario.cluster.protocol.family().isolation().is_some() {
+    if scenario.descriptor().isolation.is_some() {
         scenario
             .expectations
             .extend(LEVELS.map(|level| Expectation {

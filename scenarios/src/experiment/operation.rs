@@ -40,7 +40,7 @@ const VERBS: &[Verb] = &[
 /// Arguments are separated by spaces, and may be in double quotes. A value or a statement extends
 /// to the end of the line.
 pub fn operation_examples(scenario: &Scenario) -> Vec<(String, String)> {
-    if let Some(harness) = scenario.cluster.protocol.family().harness() {
+    if let Some(harness) = scenario.family().harness() {
         let statement = harness.generate(&mut Vec::new(), &mut Stream::named(Seed(1), "example"));
         return vec![(
             format!("execute {statement}"),
@@ -75,7 +75,7 @@ pub fn operation_examples(scenario: &Scenario) -> Vec<(String, String)> {
         })
         .max();
     let value = format!("v{}", u64::from(last_number.unwrap_or(0)) + 1);
-    let (statement, statement_meaning) = scenario.cluster.protocol.family().example_statement();
+    let (statement, statement_meaning) = scenario.descriptor().example_statement;
     // Without keys, a statement is valid only if it uses the scenario's own names.
     let own = (scenario.steps.iter()).filter_map(|it| match &it.function {
         Function::Execute(text) => text.as_text().map(str::to_owned),
@@ -88,7 +88,7 @@ pub fn operation_examples(scenario: &Scenario) -> Vec<(String, String)> {
                 .iter()
                 .filter_map(|it| Some(statements::example(it.statements.first()?))),
         )
-        .find(|_| !scenario.cluster.protocol.family().replicates_keys());
+        .find(|_| !scenario.descriptor().replicates_keys);
     let statement = own.as_deref().unwrap_or(statement);
     let example = |verb: &Verb| {
         let arguments = verb.fields.iter().map(|field| match (*field, verb.name) {
@@ -114,7 +114,7 @@ pub fn operation_examples(scenario: &Scenario) -> Vec<(String, String)> {
 
 /// Returns the operations that both the protocol and the models of the scenario's checks support.
 fn supported(scenario: &Scenario) -> impl Iterator<Item = &'static Verb> {
-    let family = scenario.cluster.protocol.family();
+    let family = scenario.family();
     VERBS.iter().filter(move |verb| {
         let mut models = crate::checkers::models::CATALOG.iter().filter(|entry| {
             scenario
@@ -123,9 +123,11 @@ fn supported(scenario: &Scenario) -> impl Iterator<Item = &'static Verb> {
                 .any(|it| it.terms.model == Some(entry.model))
         });
         verb.needs
-            .map_or(family.replicates_keys(), |it| family.refuses(it).is_none())
+            .map_or(family.descriptor().replicates_keys, |it| {
+                family.descriptor().refuses(it).is_none()
+            })
             && models.all(|model| {
-                let mut verbs = file::script::VERBS.iter();
+                let mut verbs = file::step::VERBS.iter();
                 verbs.any(|(name, function)| {
                     *name == verb.name && model.functions.contains(function)
                 })

@@ -4,8 +4,8 @@ use toml_edit::DocumentMut;
 
 use super::Variant;
 use crate::bounds::{Bound, Subject};
+use crate::file::bound::limit;
 use crate::file::model::ExpectedVerdict;
-use crate::file::write::bound::limit;
 use crate::file::write::text::comment;
 use crate::report::{Report, run_command};
 use crate::session::Session;
@@ -151,7 +151,7 @@ fn widen(bound: &Bound, finished: &dyn Session) -> Option<String> {
     }
     let is_below = bound.at_least.is_some_and(|least| value < least);
     let field = if is_below { "at_least" } else { "at_most" };
-    Some(format!(".{field}={}", limit(bound, value)))
+    Some(format!(".{field}={}", limit(bound.unit()).write(&value)?))
 }
 
 /// Splits a text into the header from an earlier save, whose digest is no longer valid, and the

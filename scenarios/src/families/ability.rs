@@ -1,7 +1,7 @@
 //! The optional features of protocols. A file is rejected if it needs a feature that its protocol
 //! lacks.
 
-use super::{CATALOG, Family, Protocol};
+use super::{CATALOG, Descriptor, Protocol};
 
 /// A feature that only some families support.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,18 +51,18 @@ impl Ability {
     }
 }
 
-impl dyn Family + '_ {
+impl Descriptor {
     /// Returns the reason why the family lacks an ability, or `None` if it has the ability.
     pub(crate) fn refuses(&self, ability: Ability) -> Option<&'static str> {
-        (!self.abilities().contains(&ability))
-            .then(|| self.why_not(ability).unwrap_or(ability.default_refusal()))
+        (!self.abilities.contains(&ability))
+            .then(|| (self.why_not)(ability).unwrap_or(ability.default_refusal()))
     }
 }
 
 /// Returns a human-readable list of the protocols that have an ability, such as
 /// `` `single-leader` `` or `` `a` or `b` ``.
 pub(crate) fn who_can(ability: Ability) -> String {
-    let can = |standard: &fn() -> Protocol| standard().family().refuses(ability).is_none();
+    let can = |standard: &fn() -> Protocol| standard().descriptor().refuses(ability).is_none();
     let able = CATALOG.iter().filter(|(_, standard)| can(standard));
     let names: Vec<String> = able.map(|(name, _)| format!("`{name}`")).collect();
     names.join(" or ")

@@ -11,11 +11,12 @@ use super::services::ServiceKind;
 use super::unused::UnusedSettings;
 use super::wiring::Wiring;
 use super::{Ability, Family, Protocol, declared};
+use super::{Configuration, Descriptor};
 use crate::cluster::Hosted;
 use crate::file::cluster::Members;
+use crate::file::fields::{Pass, fields, form};
 use crate::file::model::{Cluster, Scenario, Service};
-use crate::file::reader::{Table, Value};
-use crate::file::write::text;
+use crate::file::reader::Table;
 
 pub(super) use seedbed_protocols::replication::chain::Node;
 pub use seedbed_protocols::replication::chain::Settings;
@@ -43,6 +44,35 @@ pub(super) fn standard() -> Settings {
 }
 
 impl Family for Settings {
+    fn descriptor(&self) -> Descriptor {
+        Descriptor {
+            abilities: &[],
+            why_not: |ability| match ability {
+                Ability::Routing | Ability::Guards => {
+                    Some("in a chain, `reads` selects the replica that answers")
+                }
+                Ability::Partitions => Some("a chain holds all keys"),
+                Ability::Upstreams => Some("each replica of a chain follows the one before it"),
+                Ability::MayLead => Some("a chain has no leader"),
+                Ability::LateApply => Some("replicas of a chain apply entries immediately"),
+                Ability::LongReads => Some("replicas of a chain answer reads immediately"),
+                Ability::Numbers => Some("a chain does not assign numbers"),
+                Ability::Statements => Some("a chain has no tables"),
+                Ability::DataTypes => Some("a chain stores only whole values"),
+                Ability::CompareAndSet => Some("a chain has no conditional writes"),
+                Ability::Levels => Some("a chain has no quorums"),
+            },
+            main_settings: &["reads"],
+            other_designs: &[&[("reads", "\"tail\"")]],
+            message_kinds: Message::KINDS,
+            note_kinds: Note::KINDS,
+            periodic_kinds: &["heartbeat", "report", "chain", "append-ok", "acknowledged"],
+            role_when_down: Some(Role::Spare),
+            discards_updates: false,
+            ..Descriptor::DEFAULT
+        }
+    }
+
     fn promises(&self, _: &Scenario) -> &'static [Promise] {
         match self.reads {
             Reads::Tail | Reads::Anywhere => &[Promise::Linearizable],
@@ -50,50 +80,8 @@ impl Family for Settings {
         }
     }
 
-    fn abilities(&self) -> &'static [Ability] {
-        &[]
-    }
-
-    fn why_not(&self, ability: Ability) -> Option<&'static str> {
-        match ability {
-            Ability::Routing | Ability::Guards => {
-                Some("in a chain, `reads` selects the replica that answers")
-            }
-            Ability::Partitions => Some("a chain holds all keys"),
-            Ability::Upstreams => Some("each replica of a chain follows the one before it"),
-            Ability::MayLead => Some("a chain has no leader"),
-            Ability::LateApply => Some("replicas of a chain apply entries immediately"),
-            Ability::LongReads => Some("replicas of a chain answer reads immediately"),
-            Ability::Numbers => Some("a chain does not assign numbers"),
-            Ability::Statements => Some("a chain has no tables"),
-            Ability::DataTypes => Some("a chain stores only whole values"),
-            Ability::CompareAndSet => Some("a chain has no conditional writes"),
-            Ability::Levels => Some("a chain has no quorums"),
-        }
-    }
-
-    fn discards_updates(&self) -> bool {
-        false
-    }
-
-    fn message_kinds(&self) -> &'static [&'static str] {
-        Message::KINDS
-    }
-
-    fn periodic_kinds(&self) -> &'static [&'static str] {
-        &["heartbeat", "report", "chain", "append-ok", "acknowledged"]
-    }
-
     fn wiring(&self, scenario: &Scenario, _: Span) -> Wiring {
         Wiring::chain(scenario)
-    }
-
-    fn note_kinds(&self) -> &'static [&'static str] {
-        Note::KINDS
-    }
-
-    fn role_when_down(&self) -> Option<Role> {
-        Some(Role::Spare)
     }
 
     fn unused_settings(&self, scenario: &Scenario, unused: &mut UnusedSettings) {
@@ -102,14 +90,11 @@ impl Family for Settings {
             unused.add("reads", "the only replica is the tail");
         }
     }
+}
 
-    fn read(&mut self, table: &Table<'_>, _: &Members<'_, '_>) {
-        declared::read(table, SETTINGS, self);
-    }
-
-    fn write(&self, table: &mut text::Table, _: &Scenario, _: NodeId) {
-        let unstructured = |name: &str| unreachable!("{name} is a value");
-        declared::write(table, SETTINGS, (self, &standard()), unstructured);
+impl Configuration for Settings {
+    fn fields(&mut self, pass: &mut Pass<'_>, _: &Members<'_>) {
+        declared::plain(pass, SETTINGS, self, &standard());
     }
 
     fn simplify(&mut self, number: usize) -> Option<bool> {
@@ -123,54 +108,29 @@ impl Family for Settings {
     }
 }
 
-/// Reads the settings of a master from its `[[service]]`.
-pub(super) fn read_master(
-    table: &Table<'_>,
-    kind: &Value<'_>,
-    cluster: Option<&Cluster>,
-    before: &[Service],
-) -> Option<Master> {
-    if before.iter().any(is_master) {
-        kind.wrong("declares a second master", |problem| {
-            problem.expected("only one master, because two would form two chains")
-        });
-    }
-    let protocol = cluster.map(|it| &it.protocol);
-    if matches!(protocol, Some(Protocol::SingleLeader(_))) {
-        kind.wrong(
-            "declares a master, but the cluster is not a chain",
-            |problem| problem.expected("an `arbiter`, or `protocol = \"chain\"`"),
-        );
-    }
-    let timeout = table.required("timeout", "a duration, such as \"500ms\"");
-    let lease = table.optional("lease");
-    let value = timeout?;
-    let timeout = value.positive_duration()?;
+/// Declares the settings of a master, in its `[[service]]`.
+pub(super) fn master_fields(pass: &mut Pass<'_>, it: &mut Master, protocol: Option<&Protocol>) {
+    fields!(pass, "service" {
+        /// Required for a `master` and an `arbiter`: how long a replica may be silent before it is
+        /// presumed dead. Use several heartbeats.
+        timeout: form::positive_duration() => it.timeout, required: "a duration, such as \"500ms\"";
+        /// For a `master`: how long after its last report a replica may answer reads.
+        lease: form::positive_duration().or(Master::standard_lease(it.timeout)) => it.lease,
+            default: "four fifths of `timeout`";
+    });
     let heartbeat = match protocol {
         Some(Protocol::Chain(settings)) => settings.heartbeat,
         Some(Protocol::Partitioned(settings)) => settings.heartbeat,
         _ => Span::ZERO,
     };
-    if timeout <= heartbeat {
-        value.wrong("is not longer than a heartbeat", |problem| {
-            problem.expected(
-                "several heartbeats, so that one late heartbeat does not remove a replica",
-            )
-        });
+    if it.timeout <= heartbeat {
+        let expected = "several heartbeats, so that one late heartbeat does not remove a replica";
+        pass.fail("timeout", "is not longer than a heartbeat", expected);
     }
-    let lease = match lease {
-        None => Master::standard_lease(timeout),
-        Some(value) => {
-            let lease = value.positive_duration()?;
-            if lease >= timeout {
-                value.wrong("is not shorter than the timeout", |problem| {
-                    problem.expected("a lease that expires before its replica can be removed")
-                });
-            }
-            lease
-        }
-    };
-    Some(Master { timeout, lease })
+    if it.lease >= it.timeout {
+        let expected = "a lease that expires before its replica can be removed";
+        pass.fail("lease", "is not shorter than the timeout", expected);
+    }
 }
 
 fn is_master(service: &Service) -> bool {

@@ -70,7 +70,7 @@ pub(crate) trait Checks {
     }
 
     /// Returns the changes that may make a check hold, in the form of
-    /// [`other_designs`](super::Family::other_designs).
+    /// [`other_designs`](super::Descriptor::other_designs).
     fn cures(&self, _check: &str) -> Vec<Vec<(String, &'static str)>> {
         Vec::new()
     }

@@ -10,14 +10,16 @@ use std::ops::RangeInclusive;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 
 use seedbed_protocols::settings::Setting;
-use seedbed_sim::{NodeId, Span};
+use seedbed_sim::Span;
 
 use super::wiring::Wiring;
 use super::{Ability, Family, Protocol, declared};
+use super::{Configuration, Descriptor};
 use crate::cluster::{Hosted, NodeType};
 use crate::file::cluster::Members;
+use crate::file::fields::Pass;
 use crate::file::model::Scenario;
-use crate::file::{Protocols, REPLICAS_MAX, reader, write::text};
+use crate::file::{Protocols, REPLICAS_MAX};
 
 /// The trait that lets scenario files use a protocol of your own.
 ///
@@ -127,8 +129,10 @@ impl Debug for External {
 /// The operations that depend on the protocol's types. The marker traits are the ones that a
 /// [`Scenario`] implements when it uses any other protocol.
 pub(super) trait ErasedFamily:
-    Family + Any + Send + Sync + UnwindSafe + RefUnwindSafe
+    Configuration + Any + Send + Sync + UnwindSafe + RefUnwindSafe
 {
+    fn base(&self) -> &dyn Family;
+    fn base_mut(&mut self) -> &mut dyn Family;
     fn boxed_clone(&self) -> Box<dyn ErasedFamily>;
     fn equals(&self, other: &External) -> bool;
     fn as_debug(&self) -> &dyn Debug;
@@ -152,6 +156,14 @@ pub(super) trait ErasedFamily:
 struct FamilyOf<P: ExternalProtocol>(P::Settings);
 
 impl<P: ExternalProtocol> ErasedFamily for FamilyOf<P> {
+    fn base(&self) -> &dyn Family {
+        self
+    }
+
+    fn base_mut(&mut self) -> &mut dyn Family {
+        self
+    }
+
     fn node_type(&self) -> Option<NodeType> {
         Some(NodeType::of::<P>())
     }
@@ -174,30 +186,26 @@ impl<P: ExternalProtocol> ErasedFamily for FamilyOf<P> {
 }
 
 impl<P: ExternalProtocol> Family for FamilyOf<P> {
-    fn abilities(&self) -> &'static [Ability] {
-        // These features are used in requests, which the process can reject itself.
-        &[Ability::DataTypes, Ability::CompareAndSet]
-    }
-
-    fn why_not(&self, _: Ability) -> Option<&'static str> {
-        Some("only built-in protocols support it")
-    }
-
-    fn message_kinds(&self) -> &'static [&'static str] {
-        P::MESSAGE_KINDS
+    fn descriptor(&self) -> Descriptor {
+        Descriptor {
+            // These features are used in requests, which the process can reject itself.
+            abilities: &[Ability::DataTypes, Ability::CompareAndSet],
+            why_not: |_| Some("only built-in protocols support it"),
+            message_kinds: P::MESSAGE_KINDS,
+            note_kinds: P::NOTE_KINDS,
+            ..Descriptor::DEFAULT
+        }
     }
 
     fn wiring(&self, scenario: &Scenario, _: Span) -> Wiring {
         Wiring::mesh(&scenario.groups().concat())
     }
+}
 
-    fn note_kinds(&self) -> &'static [&'static str] {
-        P::NOTE_KINDS
-    }
-
-    fn read(&mut self, table: &reader::Table<'_>, members: &Members<'_, '_>) {
-        declared::read(table, P::SETTINGS, &mut self.0);
-        let count = members.replicas.len();
+impl<P: ExternalProtocol> Configuration for FamilyOf<P> {
+    fn fields(&mut self, pass: &mut Pass<'_>, members: &Members<'_>) {
+        declared::plain(pass, P::SETTINGS, &mut self.0, &P::Settings::default());
+        let count = members.scope.replicas.len();
         // A cluster without replicas has already been reported as an error.
         if count > 0 && !P::REPLICAS.contains(&count) {
             let expected = match P::REPLICAS.into_inner() {
@@ -205,13 +213,8 @@ impl<P: ExternalProtocol> Family for FamilyOf<P> {
                 (min, max) => format!("from {min} to {max}"),
             };
             let message = format!("`{}` does not support a replica count of {count}", P::NAME);
-            table.report(|problem| problem.expected(expected), &message);
+            pass.fail_table(&message, &expected);
         }
-    }
-
-    fn write(&self, table: &mut text::Table, _: &Scenario, _: NodeId) {
-        let standard = P::Settings::default();
-        declared::write(table, P::SETTINGS, (&self.0, &standard), |_| String::new());
     }
 
     fn simplify(&mut self, number: usize) -> Option<bool> {

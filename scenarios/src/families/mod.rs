@@ -18,10 +18,11 @@
 //!        └─► Nodes            how a session starts its cluster
 //! ```
 //!
+//! - **Facts** that follow from the settings alone are data, in a [`Descriptor`].
 //! - **Settings** are declared [once](seedbed_protocols::settings), next to the protocol. Those
 //!   declarations are used to read and write the settings and to reset them to their defaults
-//!   ([`declared`]). A setting that consists of more than a single value has a reader and a writer
-//!   in the family's folder.
+//!   ([`declared`]). A setting that consists of more than a single value has its form in the
+//!   family's folder.
 //! - **Abilities** ([`Ability`]): a family lists the abilities that it has. A file that needs any
 //!   other ability is rejected, with a reason.
 //! - **Unused settings** ([`unused`]): a setting that is valid but has no effect gets a warning,
@@ -35,6 +36,7 @@ mod ability;
 pub(crate) mod bugs;
 pub(crate) mod checks;
 pub(crate) mod declared;
+mod descriptor;
 mod extended;
 mod external;
 mod groups;
@@ -48,30 +50,27 @@ pub(crate) mod statements;
 pub(crate) mod unused;
 mod wiring;
 
-use seedbed_protocols::inspect::Role;
 use seedbed_sim::{NodeId, Seed, Span};
 
 use self::checks::{Checks, Promise, Support};
 use self::mechanisms::{Circumstances, Sentences};
 use self::unused::UnusedSettings;
 use self::wiring::Wiring;
-use crate::bounds::ProtocolMeasure;
-use crate::checkers::isolation::IsolationLevel;
 use crate::cluster::{Hosted, NodeType};
 use crate::file::Protocols;
 use crate::file::cluster::Members;
 use crate::file::diagnostic::Problem;
+use crate::file::fields::Pass;
 use crate::file::model::{Client, Replica, Scenario};
 use crate::file::reader;
 use crate::file::write::text;
 use crate::history::History;
-use crate::history::SetMerge;
 
 pub(crate) use ability::{Ability, who_can};
 pub use chain::Settings as Chain;
 pub use dataflow::Settings as Services;
-pub(crate) use dataflow::field_docs;
 pub use dataflow::upgrade_scenario;
+pub(crate) use descriptor::Descriptor;
 pub use external::{External, ExternalProtocol};
 pub(crate) use groups::{BalancerKinds, NodeGroup};
 pub(crate) use harness::{Harness, UNREPEATABLE};
@@ -89,7 +88,7 @@ pub use seedbed_protocols::replication::single_leader::{
 pub use seedbed_protocols::replication::tables::LogKind;
 pub use services::{Master, ServiceKind};
 pub use single_leader::Settings as SingleLeader;
-pub(crate) use statements::read_statements;
+
 pub use tables::Settings as Tables;
 pub use transactions::Settings as Transactions;
 
@@ -135,12 +134,28 @@ macro_rules! families {
             pub(crate) fn family(&self) -> &dyn Family {
                 match self {
                     $($(#[cfg($cfg)])? Self::$variant(settings) => settings,)+
-                    Self::External(external) => &*external.family,
+                    Self::External(external) => external.family.base(),
                 }
             }
 
             /// Returns a mutable reference to the protocol's family.
             pub(crate) fn family_mut(&mut self) -> &mut dyn Family {
+                match self {
+                    $($(#[cfg($cfg)])? Self::$variant(settings) => settings,)+
+                    Self::External(external) => external.family.base_mut(),
+                }
+            }
+
+            /// Returns the protocol's settings.
+            pub(crate) fn settings(&self) -> &dyn Configuration {
+                match self {
+                    $($(#[cfg($cfg)])? Self::$variant(settings) => settings,)+
+                    Self::External(external) => &*external.family,
+                }
+            }
+
+            /// Returns a mutable reference to the protocol's settings.
+            pub(crate) fn settings_mut(&mut self) -> &mut dyn Configuration {
                 match self {
                     $($(#[cfg($cfg)])? Self::$variant(settings) => settings,)+
                     Self::External(external) => &mut *external.family,
@@ -149,12 +164,12 @@ macro_rules! families {
 
             /// Returns the names that scenario files use for the protocol's message kinds.
             pub fn message_kinds(&self) -> &'static [&'static str] {
-                self.family().message_kinds()
+                self.descriptor().message_kinds
             }
 
             /// Returns the names that faults use for the protocol's note kinds.
             pub fn note_kinds(&self) -> &'static [&'static str] {
-                self.family().note_kinds()
+                self.descriptor().note_kinds
             }
 
             /// Invokes `caller` with this protocol's node type.
@@ -220,14 +235,7 @@ fn leader_or_follower(index: usize) -> String {
 
 /// The interface between a protocol family and scenarios. The family's settings type implements it.
 pub(crate) trait Family {
-    /// The optional features that the protocol supports.
-    fn abilities(&self) -> &'static [Ability];
-
-    /// Explains why the protocol lacks an ability. By default, the error message only names the
-    /// ability.
-    fn why_not(&self, _: Ability) -> Option<&'static str> {
-        None
-    }
+    fn descriptor(&self) -> Descriptor;
 
     /// Returns the checks that runs make instead of those of single keys.
     fn checks(&self) -> Option<&dyn Checks> {
@@ -243,11 +251,6 @@ pub(crate) trait Family {
     /// Returns the support for the checks of single keys, where the history alone misjudges it.
     fn support(&self, _scenario: &Scenario, _history: &History) -> Vec<(&'static str, Support)> {
         Vec::new()
-    }
-
-    /// Returns whether all statements are queries, which change nothing.
-    fn statements_only_read(&self) -> bool {
-        false
     }
 
     /// Returns warnings about settings that do less in `scenario` than their names suggest.
@@ -266,15 +269,6 @@ pub(crate) trait Family {
     /// Prepares these settings for one run.
     fn begin_run(&mut self, _: Seed) {}
 
-    /// Returns a valid statement and its meaning, for families with [`Ability::Statements`]. The lab
-    /// offers it as an example.
-    fn example_statement(&self) -> (&'static str, &'static str) {
-        (
-            "CREATE TABLE notes (id INT PRIMARY KEY, body TEXT)",
-            "run SQL statements",
-        )
-    }
-
     /// Parses a transaction, for families with [`Ability::Statements`]. Returns the keys or tables
     /// that the transaction accesses. The history records the operation under the first of them.
     ///
@@ -288,42 +282,6 @@ pub(crate) trait Family {
     /// [`transaction_keys`](Self::transaction_keys) does. The problem's span is a range of `text`.
     fn statement_problem(&self, _text: &str, _sender: &str) -> Option<Problem> {
         None
-    }
-
-    /// Returns whether operations act on keys that the replicas store. If not, every operation is a
-    /// statement, runs have no liveness probes, and the final contents of different nodes are
-    /// unrelated. They are then read even if the run did not settle.
-    fn replicates_keys(&self) -> bool {
-        true
-    }
-
-    /// Returns the isolation level that the settings promise, if operations are transactions whose
-    /// [accesses](Hosted::ACCESSES) are listed. Runs are then checked for isolation by default,
-    /// instead of the guarantees of single keys.
-    fn isolation(&self) -> Option<IsolationLevel> {
-        None
-    }
-
-    /// Returns the changes to `[cluster]` that explanations try, as groups of names and TOML values.
-    /// An empty value removes the setting. From each group, the first change that helps is reported.
-    fn other_designs(&self) -> &'static [&'static [(&'static str, &'static str)]] {
-        &[]
-    }
-
-    /// Returns the measures that are computed from the protocol's [samples](Hosted::samples).
-    fn measures(&self) -> &'static [ProtocolMeasure] {
-        &[]
-    }
-
-    /// Returns the names that scenario files use for the protocol's message kinds.
-    fn message_kinds(&self) -> &'static [&'static str];
-
-    /// Returns the names that faults use for the protocol's note kinds.
-    fn note_kinds(&self) -> &'static [&'static str];
-
-    /// Returns the default name of a replica, for files that give only the number of replicas.
-    fn numbered_name(&self, index: usize) -> String {
-        format!("replica-{}", index + 1)
     }
 
     /// Returns the names of the replicas, if they follow from the settings instead of being listed.
@@ -341,83 +299,14 @@ pub(crate) trait Family {
         Replica::standard()
     }
 
-    /// Returns the replica that initially accepts writes.
-    fn leader(&self) -> NodeId {
-        NodeId(0)
-    }
-
-    /// Returns the maximum number of replicas of a key, which is the upper limit for consistency
-    /// levels. Returns `None` if the protocol has no consistency levels.
-    fn copies_max(&self, _: &[Replica]) -> Option<u32> {
-        None
-    }
-
-    /// Returns whether every replica of a key should eventually receive each acknowledged write. If
-    /// not, a write is durable as long as some replica has it.
-    fn promises_every_replica(&self) -> bool {
-        true
-    }
-
-    /// Returns whether keys move between replicas during a run. The replicas that hold a key at
-    /// the end are then the ones responsible for it.
-    fn moves_keys(&self) -> bool {
-        false
-    }
-
     /// Returns the sentences that name the protocol's own mechanism behind an incident.
     fn mechanism(&self, _: &Circumstances<'_>) -> Sentences {
         Vec::new()
     }
 
-    /// Returns whether a running replica may drop an update, for example to resolve a conflict.
-    /// This is false if all replicas apply one ordered log.
-    fn discards_updates(&self) -> bool {
-        true
-    }
-
-    /// Returns whether one fixed [leader](Self::leader) commits every statement to its log, so that
-    /// log positions show which statements survive.
-    fn has_one_log(&self) -> bool {
-        false
-    }
-
     /// Returns the time that periodic repair takes to compare each replica with its peers, or
     /// `None` if there is no periodic repair.
     fn repair_round(&self, _: &Scenario) -> Option<Span> {
-        None
-    }
-
-    /// Returns whether the replicas elect a new leader on their own.
-    fn elects(&self) -> bool {
-        false
-    }
-
-    /// Returns the rule for merging a concurrent insertion and removal in a set, or `None` if
-    /// updates take effect in real-time order.
-    fn set_merge(&self) -> Option<SetMerge> {
-        None
-    }
-
-    /// Returns the reason why replicas can hold values that no client wrote, or `None` if they
-    /// cannot.
-    fn makes_values(&self) -> Option<&'static str> {
-        None
-    }
-
-    /// Returns whether two steps may write the same value to one key. Checks that need unique
-    /// values then reach no verdict.
-    fn allows_repeated_values(&self) -> bool {
-        false
-    }
-
-    /// Returns whether the protocol ever waits for a majority of the replicas, or for all of them.
-    fn counts_replicas(&self) -> bool {
-        false
-    }
-
-    /// Returns the role to report for a replica that is down and cannot be inspected, or `None` to
-    /// use its initial role.
-    fn role_when_down(&self) -> Option<Role> {
         None
     }
 
@@ -431,24 +320,6 @@ pub(crate) trait Family {
         Wiring::tree(scenario)
     }
 
-    /// Returns the kinds of messages that an idle cluster keeps sending. The live diagram hides
-    /// them unless an operation caused them.
-    fn periodic_kinds(&self) -> &'static [&'static str] {
-        &["heartbeat"]
-    }
-
-    /// Returns whether an idle cluster may send no messages at all. Its run then ends with the
-    /// scenario's duration, if it has settled by that time.
-    fn is_silent_when_idle(&self) -> bool {
-        false
-    }
-
-    /// Returns whether the file must state `settle` even if it has the default value, because the
-    /// family would otherwise [wait longer](Checks::extra_settle).
-    fn states_settle(&self) -> bool {
-        false
-    }
-
     /// Tells the family that the file states the default value of `settle`.
     fn state_settle(&mut self) {}
 
@@ -457,21 +328,18 @@ pub(crate) trait Family {
         &[]
     }
 
-    /// If `new` changes a setting that cannot change in a running cluster, describes that setting
-    /// in the form `its …, because …`.
-    fn fixed_setting(&self, _new: &Protocol) -> Option<&'static str> {
-        None
-    }
-
     /// Adds the settings that have no effect in `scenario`, whether or not the scenario file
     /// specifies them.
     fn unused_settings(&self, _scenario: &Scenario, _unused: &mut UnusedSettings) {}
 
     /// Reads the settings from which [replicas are derived](Self::derived_replicas), before all
     /// others. Returns `false` if a replica may be missing because of an error.
-    fn read_parts(&mut self, _: &reader::Table<'_>, _: Protocols) -> bool {
+    fn read_parts(&mut self, _: &mut Pass<'_>, _: Protocols) -> bool {
         true
     }
+
+    /// Writes the settings that [`read_parts`](Self::read_parts) reads.
+    fn write_parts(&self, _: &mut text::Table, _: &Scenario) {}
 
     /// Reports the settings that name a client that does not exist. `root` is the whole file.
     fn check_clients(&self, _root: &reader::Table<'_>, _: &[Client]) {}
@@ -482,18 +350,29 @@ pub(crate) trait Family {
         None
     }
 
-    /// Reads the settings from `[cluster]`.
-    fn read(&mut self, table: &reader::Table<'_>, members: &Members<'_, '_>);
-
     /// Reads the settings that this type cannot hold, after all other settings. If the file uses
     /// any of them, returns the protocol that replaces this one.
-    fn read_extended(&self, _: &reader::Table<'_>, _: &Members<'_, '_>) -> Option<Protocol> {
+    fn read_extended(&self, _: &mut Pass<'_>, _: &Members<'_>) -> Option<Protocol> {
+        None
+    }
+}
+
+/// The operations on all of a protocol's settings, including any that [extend](extended) it.
+pub(crate) trait Configuration {
+    /// Declares the settings of `[cluster]`.
+    fn fields(&mut self, pass: &mut Pass<'_>, members: &Members<'_>);
+
+    /// Returns the maximum number of replicas of a key, which is the upper limit for consistency
+    /// levels. Returns `None` if the protocol has no consistency levels.
+    fn copies_max(&self, _: &[Replica]) -> Option<u32> {
         None
     }
 
-    /// Writes the settings that differ from their defaults. `first` is the first replica in the
-    /// file.
-    fn write(&self, table: &mut text::Table, scenario: &Scenario, first: NodeId);
+    /// If `new` changes a setting that cannot change in a running cluster, describes that setting
+    /// in the form `its …, because …`.
+    fn fixed_setting(&self, _new: &Protocol) -> Option<&'static str> {
+        None
+    }
 
     /// Applies simplification `number`. Larger simplifications have lower numbers. Returns whether
     /// anything changed, or `None` if `number` is out of range.
@@ -504,4 +383,20 @@ pub(crate) trait Family {
 
     /// Removes all references to a replica that is about to be removed.
     fn forget(&mut self, _: NodeId) {}
+}
+
+impl Protocol {
+    pub(crate) fn descriptor(&self) -> Descriptor {
+        self.family().descriptor()
+    }
+}
+
+impl Scenario {
+    pub(crate) fn family(&self) -> &dyn Family {
+        self.cluster.protocol.family()
+    }
+
+    pub(crate) fn descriptor(&self) -> Descriptor {
+        self.family().descriptor()
+    }
 }

@@ -16,14 +16,15 @@ use super::recorders::RequestCounts;
 use super::unused::UnusedSettings;
 use super::wiring::Wiring;
 use super::{Ability, Family, Protocol, chain, declared};
-use crate::bounds::{PARTITION_MEASURES, ProtocolMeasure};
+use super::{Configuration, Descriptor};
+use crate::bounds::PARTITION_MEASURES;
 use crate::checkers::dataflow::{Damage, DamageKind};
 use crate::cluster::Hosted;
 use crate::cluster::recorder::Recorder;
 use crate::file::cluster::Members;
+use crate::file::fields::{Pass, form};
 use crate::file::model::Scenario;
-use crate::file::reader::{Table, Value};
-use crate::file::write::text;
+use crate::file::reader::Value;
 use crate::file::{REPLICAS_MAX, TEXT_BYTES_MAX};
 use crate::view::ClusterShape;
 
@@ -36,20 +37,31 @@ pub(super) fn standard() -> Settings {
 }
 
 impl Family for Settings {
-    fn abilities(&self) -> &'static [Ability] {
-        &[Ability::Statements]
-    }
-
-    fn why_not(&self, ability: Ability) -> Option<&'static str> {
-        match ability {
-            Ability::Routing | Ability::Guards => {
-                Some("a key has one owner, and `request_routing` selects the path to it")
-            }
-            Ability::Partitions => Some("`placement` and `split_at` define the partitions"),
-            Ability::Upstreams | Ability::MayLead | Ability::LateApply | Ability::Levels => {
-                Some("each partition has one owner and no followers")
-            }
-            _ => None,
+    fn descriptor(&self) -> Descriptor {
+        Descriptor {
+            abilities: &[Ability::Statements],
+            why_not: |ability| match ability {
+                Ability::Routing | Ability::Guards => {
+                    Some("a key has one owner, and `request_routing` selects the path to it")
+                }
+                Ability::Partitions => Some("`placement` and `split_at` define the partitions"),
+                Ability::Upstreams | Ability::MayLead | Ability::LateApply | Ability::Levels => {
+                    Some("each partition has one owner and no followers")
+                }
+                _ => None,
+            },
+            example_statement: ("scan a z", "run a query"),
+            main_settings: &["placement"],
+            other_designs: &[&[("hand_over", "\"repeat\"")]],
+            measures: PARTITION_MEASURES,
+            message_kinds: Message::KINDS,
+            note_kinds: Note::KINDS,
+            periodic_kinds: &["report"],
+            numbered_name: |index| format!("node-{}", index + 1),
+            role_when_down: Some(Role::Replica),
+            statements_only_read: true,
+            moves_keys: true,
+            ..Descriptor::DEFAULT
         }
     }
 
@@ -64,54 +76,14 @@ impl Family for Settings {
         }
     }
 
-    fn statements_only_read(&self) -> bool {
-        true
-    }
-
-    fn example_statement(&self) -> (&'static str, &'static str) {
-        ("scan a z", "run a query")
-    }
-
     fn transaction_keys(&self, text: &str) -> Result<Vec<String>, String> {
         let query = Query::parse(text)?;
         let operands = query.operands().into_iter();
         Ok(operands.map(|it| lossy(it)).collect())
     }
 
-    fn other_designs(&self) -> &'static [&'static [(&'static str, &'static str)]] {
-        &[&[("hand_over", "\"repeat\"")]]
-    }
-
-    fn measures(&self) -> &'static [ProtocolMeasure] {
-        PARTITION_MEASURES
-    }
-
     fn mechanism(&self, facts: &Circumstances<'_>) -> Sentences {
         mechanisms::of_partitions(self, facts)
-    }
-
-    fn message_kinds(&self) -> &'static [&'static str] {
-        Message::KINDS
-    }
-
-    fn note_kinds(&self) -> &'static [&'static str] {
-        Note::KINDS
-    }
-
-    fn periodic_kinds(&self) -> &'static [&'static str] {
-        &["report"]
-    }
-
-    fn numbered_name(&self, index: usize) -> String {
-        format!("node-{}", index + 1)
-    }
-
-    fn moves_keys(&self) -> bool {
-        true
-    }
-
-    fn role_when_down(&self) -> Option<Role> {
-        Some(Role::Replica)
     }
 
     fn wiring(&self, _: &Scenario, _: Span) -> Wiring {
@@ -119,25 +91,6 @@ impl Family for Settings {
             shape: ClusterShape::Ring,
             links: Vec::new(),
         }
-    }
-
-    fn fixed_setting(&self, new: &Protocol) -> Option<&'static str> {
-        let Protocol::Partitioned(new) = new else {
-            return None;
-        };
-        let fixed = [
-            "placement",
-            "partitions",
-            "split_at",
-            "compound_keys",
-            "joining",
-            "routers",
-            "index",
-        ];
-        let mut changed = SETTINGS.iter().filter(|it| !it.is_alike(self, new));
-        changed
-            .any(|it| fixed.contains(&it.name))
-            .then_some("its placement or its index, because the stored rows depend on them")
     }
 
     fn unused_settings(&self, _: &Scenario, unused: &mut UnusedSettings) {
@@ -162,33 +115,53 @@ impl Family for Settings {
             "ownership does not expire",
         );
     }
+}
 
-    fn read(&mut self, table: &Table<'_>, members: &Members<'_, '_>) {
-        declared::read(table, SETTINGS, self);
-        self.node_count = members.replicas.len() as u32;
-        self.split_at = table.or("split_at", Vec::new(), read_split_at);
-        self.routers = read_nodes(table, "routers", members, &[]);
-        self.joining = read_nodes(table, "joining", members, &self.routers);
-        if self.routing == Routing::Tier
-            && self.routers.is_empty()
-            && let Some(value) = table.optional("request_routing")
-        {
-            value.wrong("needs a routing tier", |problem| {
-                problem.expected("at least one node in `routers`")
-            });
+impl Configuration for Settings {
+    fn fields(&mut self, pass: &mut Pass<'_>, members: &Members<'_>) {
+        let scope = members.scope;
+        self.node_count = scope.replicas.len() as u32;
+        let keys = || form::bytes(TEXT_BYTES_MAX).array("keys", PARTITIONS_MAX - 1);
+        let nodes = || scope.replica().array("nodes", REPLICAS_MAX);
+        declared::all(
+            pass,
+            SETTINGS,
+            self,
+            &standard(),
+            &|pass, field, it| match field.name {
+                "split_at" => pass.field(field, keys().read_by(read_split_at), &mut it.split_at),
+                "joining" => pass.field(field, nodes(), &mut it.joining),
+                "routers" => pass.field(field, nodes(), &mut it.routers),
+                name => unreachable!("{name} has no form"),
+            },
+        );
+        check_nodes(pass, self);
+        if self.routing == Routing::Tier && self.routers.is_empty() {
+            pass.fail(
+                "request_routing",
+                "needs a routing tier",
+                "at least one node in `routers`",
+            );
         }
     }
 
-    fn write(&self, table: &mut text::Table, scenario: &Scenario, _: NodeId) {
-        let names = |nodes: &[NodeId]| text::names(nodes.iter().map(|it| scenario.name(*it)));
-        declared::write(table, SETTINGS, (self, &standard()), |name| match name {
-            "routers" => names(&self.routers),
-            "joining" => names(&self.joining),
-            _ => {
-                let keys: Vec<String> = self.split_at.iter().map(|it| lossy(it)).collect();
-                text::names(keys.iter().map(String::as_str))
-            }
-        });
+    fn fixed_setting(&self, new: &Protocol) -> Option<&'static str> {
+        let Protocol::Partitioned(new) = new else {
+            return None;
+        };
+        let fixed = [
+            "placement",
+            "partitions",
+            "split_at",
+            "compound_keys",
+            "joining",
+            "routers",
+            "index",
+        ];
+        let mut changed = SETTINGS.iter().filter(|it| !it.is_alike(self, new));
+        changed
+            .any(|it| fixed.contains(&it.name))
+            .then_some("its placement or its index, because the stored rows depend on them")
     }
 
     fn simplify(&mut self, number: usize) -> Option<bool> {
@@ -223,31 +196,25 @@ fn read_split_at(value: &Value<'_>) -> Option<Vec<Bytes>> {
     Some(keys)
 }
 
-/// Reads a list of nodes that own no initial partition. `others` is the list that was read before.
-fn read_nodes(
-    table: &Table<'_>,
-    field: &'static str,
-    members: &Members<'_, '_>,
-    others: &[NodeId],
-) -> Vec<NodeId> {
-    let items = table.or(field, Vec::new(), |it| it.items("nodes", REPLICAS_MAX));
-    let mut nodes = Vec::new();
-    for item in items {
-        let Some(node) = members.names.replica(&item) else {
-            continue;
-        };
-        if nodes.contains(&node) || others.contains(&node) {
-            item.wrong("is listed twice", |problem| {
-                problem.expected("each node once, in either `routers` or `joining`")
-            });
-        } else if nodes.len() + others.len() + 1 == members.replicas.len() {
-            item.wrong("leaves no node for the initial partitions", |problem| {
-                problem.expected("a node that is in neither `routers` nor `joining`")
-            });
+/// Checks the nodes that own no initial partition.
+fn check_nodes(pass: &Pass<'_>, settings: &Settings) {
+    let nodes = [&settings.routers[..], &settings.joining].concat();
+    let lists = ["routers", "joining"]
+        .into_iter()
+        .filter_map(|it| pass.given(it));
+    for (index, item) in lists.flat_map(|it| it.elements()).enumerate() {
+        if nodes[..index].contains(&nodes[index]) {
+            item.fail(
+                "is listed twice",
+                "each node once, in either `routers` or `joining`",
+            );
+        } else if index + 1 == settings.node_count as usize {
+            item.fail(
+                "leaves no node for the initial partitions",
+                "a node that is in neither `routers` nor `joining`",
+            );
         }
-        nodes.push(node);
     }
-    nodes
 }
 
 /// Returns the nodes that are absent at the start, with the times at which they join.

@@ -1,20 +1,21 @@
 //! Reads `[[service]]` tables, which define nodes that are neither replicas nor clients.
 //!
-//! A new kind of service needs a variant of [`ServiceKind`] with its settings, an entry in
-//! [`KINDS`], a function that reads the settings, and a match arm in each of [`write`](write()) and
-//! [`simplify`].
+//! A kind of service has an entry in [`kinds`], and a match arm in each of [`service_fields`],
+//! [`conflicts`] and [`simplify`].
+
+use std::mem::discriminant;
 
 use seedbed_protocols::replication::single_leader::{ARBITER, Arbitration};
 use seedbed_sim::Span;
 
-use super::{Ability, Keep, Program, Protocol, chain, declared};
-use crate::file::cluster::{read_clock, read_name, read_site};
+use super::{Keep, Program, Protocol, chain, declared};
+use crate::file::fields::{Meanings, Pass, Scope, fields, form, meanings};
 use crate::file::model::{Client, Cluster, Service, node_id};
 use crate::file::names::{Named, Names};
-use crate::file::reader::{Table, Value};
-use crate::file::write::cluster::write_clock;
-use crate::file::write::text::{self, duration, quoted};
-use crate::file::{PHI_MAX, SERVICES_MAX};
+use crate::file::node::{clock, declare_name};
+use crate::file::reader::Table;
+
+use crate::file::SERVICES_MAX;
 
 pub use chain::Master;
 
@@ -55,110 +56,227 @@ impl ServiceKind {
     }
 }
 
-#[derive(Clone, Copy)]
-enum KindName {
-    Arbiter,
-    Master,
-    TokenStore,
-    OutsideStore,
+/// Returns the kinds of service, with placeholders in their settings.
+fn kinds() -> [ServiceKind; 4] {
+    let (timeout, lease) = (Span::MAX, Span::ZERO);
+    [
+        ServiceKind::Arbiter(Arbitration::after(timeout)),
+        ServiceKind::Master(Master { timeout, lease }),
+        ServiceKind::TokenStore,
+        ServiceKind::OutsideStore { fencing: false },
+    ]
 }
 
-const KINDS: &[(&str, KindName)] = &[
-    ("arbiter", KindName::Arbiter),
-    ("master", KindName::Master),
-    ("token-store", KindName::TokenStore),
-    ("outside-store", KindName::OutsideStore),
-];
+const MEANINGS: Meanings = meanings! {
+    /// Watches the leader, and promotes another replica when it falls silent. At most one, instead
+    /// of an `election`.
+    "arbiter"
+    /// Decides which replicas form a chain. It removes silent replicas and adds those that have
+    /// caught up. In a partitioned cluster, it distributes the map and chooses moves.
+    "master"
+    /// Records how far each user's devices have seen, for `token` routing with `shared = true`.
+    "token-store"
+    /// A cache, an index or another database. The leader copies each write to it before answering
+    /// the client. A step can name it as its `replica`. At most one, in a `single-leader` cluster
+    /// that has no partitions and keeps its whole log.
+    "outside-store"
+};
 
 /// Reads the services, whose node IDs directly follow those of the replicas.
 pub(crate) fn read_services(
     root: &Table<'_>,
-    replica_count: usize,
+    scope: Scope<'_>,
     cluster: Option<&Cluster>,
     names: &mut Names,
 ) -> Vec<Service> {
-    let mut services = Vec::new();
+    let mut services: Vec<Service> = Vec::new();
     for table in root.tables("service", "a service", SERVICES_MAX) {
-        let id = node_id(replica_count + services.len());
-        let named = if table.says("kind", "outside-store") {
-            Named::OutsideStore(id)
-        } else {
-            Named::Service(id)
+        // An unreadable service keeps a placeholder, so that later nodes keep their IDs.
+        let ((name, site, clock), [kind, ..]) = (Default::default(), kinds());
+        let (pass, mut it) = (
+            &mut Pass::reading(&table),
+            Service {
+                name,
+                site,
+                clock,
+                kind,
+            },
+        );
+        service_fields(pass, &mut it, scope.with(names));
+        let id = node_id(scope.replicas.len() + services.len());
+        let named = match it.kind {
+            ServiceKind::OutsideStore { .. } => Named::OutsideStore(id),
+            _ => Named::Service(id),
         };
-        let name = read_name(&table, named, names);
-        let site = read_site(&table, names);
-        names.settle(id, &site);
-        let clock = read_clock(&table);
-        table.depends_on("kind");
-        let kind = table.required_word("kind", KINDS);
-        let known = kind.as_ref().and_then(|value| value.one_of(KINDS));
-        let leads_itself = match cluster.map(|it| &it.protocol) {
-            Some(protocol) if protocol.name() == "leaderless" => {
-                Some(("there is no leader", "leaderless"))
-            }
-            Some(protocol) if protocol.name() == "multi-leader" => {
-                Some(("leaders never change", "multi-leader"))
-            }
-            Some(Protocol::Services(_)) => {
-                Some(("the system's own go under [cluster.services]", "`services`"))
-            }
-            Some(Protocol::External(external)) => {
-                Some(("only built-in protocols use services", external.name))
-            }
-            _ => None,
-        };
-        if let (Some(kind), Some((why, cluster))) = (&kind, leads_itself) {
-            kind.wrong(
-                &format!("declares a service that is not used: {why}"),
-                |problem| problem.expected(format!("no [[service]] in a {cluster} cluster")),
-            );
+        declare_name(pass, &it.name, named, names);
+        names.settle(id, &it.site);
+        let is_second = services
+            .iter()
+            .any(|other| discriminant(&other.kind) == discriminant(&it.kind));
+        if let Some(cluster) = cluster {
+            conflicts(&it, is_second, cluster, &|what, expected| {
+                pass.fail("kind", &format!("declares {what}"), expected)
+            });
         }
-        let is_program = cluster.is_some_and(|it| it.protocol.needs_program());
-        let read = match (known, &kind) {
-            (Some(known), Some(kind)) if is_program => read_program_store(known, kind, &name),
-            (Some(KindName::Arbiter), Some(kind)) => {
-                read_arbiter(&table, kind, cluster, &services).map(ServiceKind::Arbiter)
-            }
-            (Some(KindName::Master), Some(kind)) => {
-                chain::read_master(&table, kind, cluster, &services).map(ServiceKind::Master)
-            }
-            (Some(KindName::TokenStore), Some(kind)) => {
-                let protocol = cluster.map(|it| &it.protocol);
-                if protocol.is_some_and(|it| it.family().refuses(Ability::Guards).is_some()) {
-                    kind.wrong(
-                        "declares a token store, but this protocol has no tokens",
-                        |problem| problem.expected("the protocol `single-leader`"),
-                    );
-                }
-                if services.iter().any(|it| it.kind == ServiceKind::TokenStore) {
-                    kind.wrong("declares a second token store", |problem| {
-                        problem
-                            .expected("only one, so that a user's clients find each other's tokens")
-                    });
-                }
-                Some(ServiceKind::TokenStore)
-            }
-            (Some(KindName::OutsideStore), Some(kind)) => {
-                read_outside_store(&table, kind, cluster, &services)
-            }
-            _ => None,
-        };
-        if known.is_some() {
-            // The set of valid fields is known only if the kind of service is known.
-            table.finish();
-        }
-        // An unreadable service gets a placeholder, so that later nodes keep their IDs. The file is
-        // rejected in any case.
-        let standard = ServiceKind::Arbiter(Arbitration::after(Span::MAX));
-        services.push(Service {
-            name,
-            site,
-            clock,
-            kind: read.unwrap_or(standard),
-        });
+        pass.finish();
+        services.push(it);
     }
     chain::check_master(root, cluster, &services);
     services
+}
+
+pub(crate) fn service_fields(pass: &mut Pass<'_>, it: &mut Service, scope: Scope<'_>) {
+    let kinds = form::variant(&kinds().map(|it| (it.name(), it)));
+    fields!(pass, "service" {
+        /// A unique name, which faults and links can refer to.
+        name: form::name() => it.name, required: "a unique name";
+        /// What the service does.
+        kind: kinds.explained(MEANINGS).selector() => it.kind;
+    });
+    match &mut it.kind {
+        _ if !pass.is_valid("kind") || scope.protocol.is_some_and(Protocol::needs_program) => {}
+        ServiceKind::Arbiter(arbiter) => arbiter_fields(pass, arbiter, scope.protocol),
+        ServiceKind::Master(master) => chain::master_fields(pass, master, scope.protocol),
+        ServiceKind::TokenStore => {}
+        ServiceKind::OutsideStore { fencing } => {
+            fields!(pass, "service" {
+                /// For an `outside-store`: whether it refuses writes from a former leader.
+                fencing: form::flag().or(false) => *fencing;
+            });
+        }
+    }
+    fields!(pass, "service" {
+        /// The site that it is in.
+        site: scope.site() => it.site;
+        /// The error of its clocks.
+        clock: clock() => it.clock;
+    });
+}
+
+fn arbiter_fields(pass: &mut Pass<'_>, it: &mut Arbitration, protocol: Option<&Protocol>) {
+    declared::plain(pass, ARBITER, it, &Arbitration::after(Span::ZERO));
+    if let Some(table) = pass.table() {
+        table.required("timeout", "a duration, such as \"500ms\"");
+    }
+    let Some(Protocol::SingleLeader(settings)) = protocol else {
+        return;
+    };
+    for (field, span, reason) in [
+        (
+            "lag_max",
+            it.lag_max,
+            "because the leader reports its position once per heartbeat",
+        ),
+        (
+            "timeout",
+            Some(it.timeout),
+            "so that one late heartbeat does not depose the leader",
+        ),
+    ] {
+        if span.is_some_and(|it| it <= settings.heartbeat) {
+            let expected = format!("several heartbeats, {reason}");
+            pass.fail(field, "is not longer than a heartbeat", &expected);
+        }
+    }
+}
+
+/// Passes each way in which a service conflicts with its cluster to `refuse`, with the remedy.
+fn conflicts(service: &Service, is_second: bool, cluster: &Cluster, refuse: &dyn Fn(&str, &str)) {
+    use ServiceKind::{Arbiter, Master, OutsideStore, TokenStore};
+    let (protocol, kind) = (&cluster.protocol, &service.kind);
+    let unused = match (protocol, protocol.name()) {
+        (_, name @ "leaderless") => Some(("there is no leader", name)),
+        (_, name @ "multi-leader") => Some(("leaders never change", name)),
+        (Protocol::Services(_), _) => {
+            Some(("the system's own go under [cluster.services]", "`services`"))
+        }
+        (Protocol::External(_), name) => Some(("only built-in protocols use services", name)),
+        _ => None,
+    };
+    if let Some((why, name)) = unused {
+        let expected = format!("no [[service]] in a {name} cluster");
+        return refuse(&format!("a service that is not used: {why}"), &expected);
+    }
+    if protocol.needs_program() {
+        // The name of a program's store selects its behaviour.
+        if !matches!(kind, OutsideStore { .. }) || !Program::SERVICES.contains(&&*service.name) {
+            let names = crate::file::alternatives(Program::SERVICES);
+            let expected = format!("an `outside-store` with the name {names}");
+            refuse("a service that a program cannot use", &expected);
+        }
+        return;
+    }
+    match kind {
+        _ if !is_second => {}
+        Arbiter(_) => refuse(
+            "a second arbiter",
+            "only one arbiter, because two could disagree",
+        ),
+        Master(_) => refuse(
+            "a second master",
+            "only one master, because two would form two chains",
+        ),
+        TokenStore => refuse(
+            "a second token store",
+            "only one, so that a user's clients find each other's tokens",
+        ),
+        OutsideStore { .. } => refuse("a second outside store", "only one outside store"),
+    }
+    match kind {
+        _ if cluster.partitions.is_empty() => {}
+        Arbiter(_) => refuse(
+            "an arbiter, which appoints one leader for all replicas",
+            "no [[partition]], or no arbiter: each partition has its own leader",
+        ),
+        OutsideStore { .. } => refuse(
+            "an outside store, which supports only one leader",
+            "no [[partition]], because each has its own leader",
+        ),
+        _ => {}
+    }
+    match (kind, protocol) {
+        (Arbiter(_), Protocol::Partitioned(_)) => refuse(
+            "an arbiter, but partitions have no leader to appoint",
+            "a `master`",
+        ),
+        (Arbiter(_), Protocol::Chain(_)) => refuse(
+            "an arbiter, but a chain has no leader to appoint",
+            "a `master`",
+        ),
+        (Arbiter(_), Protocol::Tables(_)) => refuse(
+            "an arbiter, which this protocol does not support",
+            "`protocol = \"single-leader\"`, because with tables the leader never changes",
+        ),
+        (Arbiter(_), Protocol::SingleLeader(it)) if it.election.is_some() => refuse(
+            "an arbiter, but the replicas elect their leader",
+            "no `election` in [cluster], or no arbiter",
+        ),
+        (Arbiter(_), Protocol::SingleLeader(it)) if !it.upstreams.is_empty() => refuse(
+            "an arbiter, but some replicas have a fixed upstream",
+            "no `upstream` at a [[node]], or no arbiter",
+        ),
+        (Master(_), Protocol::SingleLeader(_)) => refuse(
+            "a master, but the cluster is not a chain",
+            "an `arbiter`, or `protocol = \"chain\"`",
+        ),
+        (OutsideStore { .. }, Protocol::SingleLeader(it))
+            if it.retention.keep != Keep::Everything =>
+        {
+            refuse(
+                "an outside store, which may need any entry of the log",
+                "no `retention` in [cluster]",
+            )
+        }
+        (Arbiter(_) | Master(_), _) | (_, Protocol::SingleLeader(_)) => {}
+        (OutsideStore { .. }, _) => refuse(
+            "an outside store, which this protocol does not write to",
+            "the protocol `single-leader`",
+        ),
+        (TokenStore, _) => refuse(
+            "a token store, but this protocol has no tokens",
+            "the protocol `single-leader`",
+        ),
+    }
 }
 
 /// Checks that there is a token store if any client shares its tokens.
@@ -170,177 +288,6 @@ pub(crate) fn check_stores(root: &Table<'_>, services: &[Service], clients: &[Cl
             "clients share their tokens, but there is no token store",
         );
     }
-}
-
-/// Reads a store of an outside program, whose name selects its behaviour.
-fn read_program_store(known: KindName, kind: &Value<'_>, name: &str) -> Option<ServiceKind> {
-    let is_known = matches!(known, KindName::OutsideStore) && Program::SERVICES.contains(&name);
-    if !is_known {
-        kind.wrong("declares a service that a program cannot use", |problem| {
-            let names = crate::file::alternatives(Program::SERVICES);
-            problem.expected(format!("an `outside-store` with the name {names}"))
-        });
-    }
-    is_known.then_some(ServiceKind::OutsideStore { fencing: false })
-}
-
-fn read_outside_store(
-    table: &Table<'_>,
-    kind: &Value<'_>,
-    cluster: Option<&Cluster>,
-    before: &[Service],
-) -> Option<ServiceKind> {
-    let fencing = table.or("fencing", false, Value::boolean);
-    let is_other = |it: &Service| matches!(it.kind, ServiceKind::OutsideStore { .. });
-    if before.iter().any(is_other) {
-        kind.wrong("declares a second outside store", |problem| {
-            problem.expected("only one outside store")
-        });
-    }
-    let cluster = cluster?;
-    let Protocol::SingleLeader(settings) = &cluster.protocol else {
-        kind.wrong(
-            "declares an outside store, which this protocol does not write to",
-            |problem| problem.expected("the protocol `single-leader`"),
-        );
-        return None;
-    };
-    if !cluster.partitions.is_empty() {
-        kind.wrong(
-            "declares an outside store, which supports only one leader",
-            |problem| problem.expected("no [[partition]], because each has its own leader"),
-        );
-    }
-    if settings.retention.keep != Keep::Everything {
-        kind.wrong(
-            "declares an outside store, which may need any entry of the log",
-            |problem| problem.expected("no `retention` in [cluster]"),
-        );
-    }
-    Some(ServiceKind::OutsideStore { fencing })
-}
-
-/// Reads the threshold of a phi accrual detector.
-pub(crate) fn read_phi(value: &Value<'_>) -> Option<Option<u32>> {
-    value.small(1..=PHI_MAX).map(Some)
-}
-
-fn read_arbiter(
-    table: &Table<'_>,
-    kind: &Value<'_>,
-    cluster: Option<&Cluster>,
-    before: &[Service],
-) -> Option<Arbitration> {
-    if before
-        .iter()
-        .any(|it| matches!(it.kind, ServiceKind::Arbiter(_)))
-    {
-        kind.wrong("declares a second arbiter", |problem| {
-            problem.expected("only one arbiter, because two could disagree")
-        });
-    }
-    let timeout = table.required("timeout", "a duration, such as \"500ms\"");
-    let mut arbiter = Arbitration::after(Span::MAX);
-    declared::read(table, ARBITER, &mut arbiter);
-    let heartbeat = match cluster.map(|it| &it.protocol) {
-        Some(Protocol::SingleLeader(settings)) => settings.heartbeat,
-        _ => Span::ZERO,
-    };
-    if let Some(value) = table.optional("lag_max")
-        && arbiter.lag_max.is_some_and(|it| it <= heartbeat)
-    {
-        value.wrong("is not longer than a heartbeat", |problem| {
-            problem.expected(
-                "several heartbeats, because the leader reports its position once per heartbeat",
-            )
-        });
-    }
-    if cluster.is_some_and(|it| !it.partitions.is_empty()) {
-        kind.wrong(
-            "declares an arbiter, which appoints one leader for all replicas",
-            |problem| {
-                problem
-                    .expected("no [[partition]], or no arbiter: each partition has its own leader")
-            },
-        );
-    }
-    let timeout = timeout?;
-    if let Some(Protocol::Partitioned(_)) = cluster.map(|it| &it.protocol) {
-        kind.wrong(
-            "declares an arbiter, but partitions have no leader to appoint",
-            |problem| problem.expected("a `master`"),
-        );
-    }
-    if let Some(Protocol::Chain(_)) = cluster.map(|it| &it.protocol) {
-        kind.wrong(
-            "declares an arbiter, but a chain has no leader to appoint",
-            |problem| problem.expected("a `master`"),
-        );
-    }
-    if let Some(Protocol::SingleLeader(settings)) = cluster.map(|it| &it.protocol) {
-        if settings.election.is_some() {
-            kind.wrong(
-                "declares an arbiter, but the replicas elect their leader",
-                |problem| problem.expected("no `election` in [cluster], or no arbiter"),
-            );
-        }
-        if !settings.upstreams.is_empty() {
-            kind.wrong(
-                "declares an arbiter, but some replicas have a fixed upstream",
-                |problem| problem.expected("no `upstream` at a [[node]], or no arbiter"),
-            );
-        }
-        if arbiter.timeout <= heartbeat {
-            timeout.wrong("is not longer than a heartbeat", |problem| {
-                problem.expected(
-                    "several heartbeats, so that one late heartbeat does not depose the leader",
-                )
-            });
-        }
-    }
-    if let Some(Protocol::Tables(_)) = cluster.map(|it| &it.protocol) {
-        kind.wrong(
-            "declares an arbiter, which this protocol does not support",
-            |problem| {
-                problem.expected(
-                    "`protocol = \"single-leader\"`, because with tables the leader never changes",
-                )
-            },
-        );
-    }
-    Some(arbiter)
-}
-
-/// Writes a service.
-pub(crate) fn write(service: &Service) -> text::Table {
-    let Service {
-        name,
-        site,
-        clock,
-        kind,
-    } = service;
-    let mut table = text::Table::item("service");
-    table.text("name", name);
-    table.text("kind", kind.name());
-    match kind {
-        ServiceKind::Arbiter(arbiter) => {
-            let standard = Arbitration::after(Span::ZERO);
-            let unstructured = |name: &str| unreachable!("{name} is a value");
-            declared::write(&mut table, ARBITER, (arbiter, &standard), unstructured);
-        }
-        ServiceKind::Master(Master { timeout, lease }) => {
-            table.plain("timeout", duration(*timeout));
-            let standard = Master::standard_lease(*timeout);
-            table.unless("lease", lease, &standard, |it| duration(*it));
-        }
-        ServiceKind::TokenStore => {}
-        ServiceKind::OutsideStore { fencing } => {
-            table.unless("fencing", fencing, &false, ToString::to_string);
-        }
-    }
-    table.unless("site", site, &String::new(), |it| quoted(it));
-    write_clock(&mut table, clock);
-    table
 }
 
 /// Applies simplification `number` to a service. Larger simplifications have lower numbers. Returns

@@ -3,6 +3,7 @@
 use super::{Ability, Protocol, who_can};
 use crate::file::TEXT_BYTES_MAX;
 use crate::file::diagnostic::Place;
+use crate::file::fields::{Form, form};
 use crate::file::model::Load;
 use crate::file::reader::{Table, Value};
 
@@ -27,35 +28,29 @@ pub(crate) struct Placeholders<'a> {
     pub(crate) value: &'a str,
 }
 
-/// Reads the statement of a step.
-pub(crate) fn read_statement(table: &Table<'_>, protocol: Option<&Protocol>) -> Option<String> {
-    let value = table.required("statement", "a statement, such as \"DELETE FROM orders\"")?;
-    check_protocol(&value, protocol);
-    let text = value.text(TEXT_BYTES_MAX)?;
-    is_valid(&value, protocol, table.peek("client"), [text; 2]).then(|| text.to_owned())
+/// Returns the form of the statement of a step, which the client `sender` performs.
+pub(crate) fn statement<'a>(protocol: Option<&'a Protocol>, sender: &'a str) -> Form<'a, String> {
+    form::text(TEXT_BYTES_MAX).checked(move |value, text| {
+        check_protocol(value, protocol);
+        check_syntax(value, protocol, sender, [text; 2]);
+    })
 }
 
-/// Reads the statements of a workload.
-pub(crate) fn read_statements(
-    value: &Value<'_>,
-    protocol: Option<&Protocol>,
-    load: &str,
-) -> Option<Vec<String>> {
-    check_protocol(value, protocol);
-    let items = value.items("statements", LOAD_STATEMENTS_MAX)?;
-    if items.is_empty() {
-        value.wrong("is empty", |problem| {
-            problem.expected("at least one statement")
-        });
-    }
-    let mut all = Vec::new();
-    for item in items {
-        let text = item.text(TEXT_BYTES_MAX)?;
-        if is_valid(&item, protocol, load, [text, &example(text)]) {
-            all.push(text.to_owned());
-        }
-    }
-    Some(all)
+/// Returns the form of the statements of the workload `load`.
+pub(crate) fn statements<'a>(
+    protocol: Option<&'a Protocol>,
+    load: &'a str,
+) -> Form<'a, Vec<String>> {
+    let one = form::text(TEXT_BYTES_MAX).checked(move |value, text| {
+        check_syntax(value, protocol, load, [text, &example(text)]);
+    });
+    one.array("statements", LOAD_STATEMENTS_MAX)
+        .checked(move |value, all| {
+            check_protocol(value, protocol);
+            if all.is_empty() {
+                value.fail("is empty", "at least one statement");
+            }
+        })
 }
 
 /// Fills in each placeholder in a workload's statement with one character.
@@ -113,12 +108,12 @@ pub(crate) fn first_key(protocol: &Protocol, text: &str) -> String {
 
 /// Checks the syntax of a transaction, and reports any error. `text` is the `template` with one
 /// character for each placeholder.
-fn is_valid(
+fn check_syntax(
     value: &Value<'_>,
     protocol: Option<&Protocol>,
     sender: &str,
     [template, text]: [&str; 2],
-) -> bool {
+) {
     if let Some(problem) = protocol.and_then(|it| it.family().statement_problem(text, sender)) {
         let in_template = |mut offset: usize| {
             for (at, _) in template.match_indices('{').filter(|_| template != text) {
@@ -130,18 +125,17 @@ fn is_valid(
         };
         let part = in_template(problem.span().start)..in_template(problem.span().end);
         value.wrong_at(Place::Inside(part), problem);
-        return false;
+        return;
     }
     let error = protocol.and_then(|it| it.family().transaction_keys(text).err());
     if let Some(error) = &error {
         value.wrong(&format!("has {error}"), |problem| problem);
     }
-    error.is_none()
 }
 
 /// Reports an error if the protocol has no transactions.
 fn check_protocol(value: &Value<'_>, protocol: Option<&Protocol>) {
-    if protocol.is_some_and(|it| it.family().refuses(Ability::Statements).is_some()) {
+    if protocol.is_some_and(|it| it.descriptor().refuses(Ability::Statements).is_some()) {
         let able = who_can(Ability::Statements);
         value.out_of_place(&format!("statements require the protocol {able}"));
     }

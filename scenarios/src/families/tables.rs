@@ -26,11 +26,11 @@ use seedbed_sim::{NodeId, Span, stable_hash};
 use super::checks::Support;
 use super::mechanisms::{self, Circumstances, Sentences};
 use super::{Ability, Family, Protocol, declared};
+use super::{Configuration, Descriptor};
 use crate::cluster::Hosted;
 use crate::file::cluster::Members;
+use crate::file::fields::Pass;
 use crate::file::model::{self, Scenario};
-use crate::file::reader::Table;
-use crate::file::write::text;
 use crate::history::{History, Operation};
 use crate::measures::plural;
 
@@ -43,41 +43,42 @@ pub(super) fn standard() -> Settings {
 }
 
 impl Family for Settings {
-    fn abilities(&self) -> &'static [Ability] {
-        &[Ability::Routing, Ability::Statements]
-    }
-
-    fn why_not(&self, ability: Ability) -> Option<&'static str> {
-        match ability {
-            Ability::Guards => Some(
-                "with `protocol = \"tables\"`, clients read from the leader, from any follower or from a sticky one",
-            ),
-            Ability::Partitions => Some("tables have no partitions"),
-            Ability::Upstreams => Some("with tables, every follower follows the leader"),
-            Ability::MayLead => Some("with tables, the leader never changes"),
-            Ability::LateApply => Some("replicas with tables apply transactions immediately"),
-            Ability::LongReads => Some("replicas with tables answer reads immediately"),
-            Ability::Numbers => Some("with tables, use an AUTO_INCREMENT column"),
-            Ability::DataTypes | Ability::CompareAndSet => {
-                Some("with tables, use an UPDATE statement")
-            }
-            Ability::Levels => Some("with tables, one replica answers"),
-            _ => None,
+    fn descriptor(&self) -> Descriptor {
+        Descriptor {
+            abilities: &[Ability::Routing, Ability::Statements],
+            why_not: |ability| match ability {
+                Ability::Guards => Some(
+                    "with `protocol = \"tables\"`, clients read from the leader, from any follower or from a sticky one",
+                ),
+                Ability::Partitions => Some("tables have no partitions"),
+                Ability::Upstreams => Some("with tables, every follower follows the leader"),
+                Ability::MayLead => Some("with tables, the leader never changes"),
+                Ability::LateApply => Some("replicas with tables apply transactions immediately"),
+                Ability::LongReads => Some("replicas with tables answer reads immediately"),
+                Ability::Numbers => Some("with tables, use an AUTO_INCREMENT column"),
+                Ability::DataTypes | Ability::CompareAndSet => {
+                    Some("with tables, use an UPDATE statement")
+                }
+                Ability::Levels => Some("with tables, one replica answers"),
+                _ => None,
+            },
+            main_settings: &["log"],
+            other_designs: &[&[("log", "\"rows\"")]],
+            message_kinds: Message::KINDS,
+            note_kinds: Note::KINDS,
+            periodic_kinds: &["heartbeat", "applied"],
+            numbered_name: super::leader_or_follower,
+            leader: self.leader,
+            discards_updates: false,
+            has_one_log: true,
+            ..Descriptor::DEFAULT
         }
-    }
-
-    fn numbered_name(&self, index: usize) -> String {
-        super::leader_or_follower(index)
     }
 
     fn transaction_keys(&self, text: &str) -> Result<Vec<String>, String> {
         let statements = parse(text).map_err(|error| error.to_string())?;
         let tables = statements.iter().filter_map(Statement::table);
         Ok(tables.map(ToString::to_string).collect())
-    }
-
-    fn discards_updates(&self) -> bool {
-        false
     }
 
     /// Durability is checked by the leader's log, which has neither queries nor a follower's changes.
@@ -92,7 +93,7 @@ impl Family for Settings {
             .iter()
             .filter_map(|it| it.completed.as_ref()?.replica.as_deref());
         let evidence = Support::Evidence(plural(changes.len() as u64, "acknowledged update"));
-        let durability = match replicas.find(|it| *it != scenario.name(self.leader())) {
+        let durability = match replicas.find(|it| *it != scenario.name(self.leader)) {
             Some(follower) => Support::Gap(format!(
                 "{follower} acknowledged a change that is not in the leader's log"
             )),
@@ -102,52 +103,21 @@ impl Family for Settings {
         vec![("durability", durability), ("convergence", evidence)]
     }
 
-    fn has_one_log(&self) -> bool {
-        true
-    }
-
     fn mechanism(&self, facts: &Circumstances<'_>) -> Sentences {
         mechanisms::of_tables(self, facts)
     }
+}
 
-    fn message_kinds(&self) -> &'static [&'static str] {
-        Message::KINDS
-    }
-
-    fn periodic_kinds(&self) -> &'static [&'static str] {
-        &["heartbeat", "applied"]
-    }
-
-    fn note_kinds(&self) -> &'static [&'static str] {
-        Note::KINDS
-    }
-
-    fn leader(&self) -> NodeId {
-        self.leader
-    }
-
-    fn read(&mut self, table: &Table<'_>, members: &Members<'_, '_>) {
-        self.leader = members.read_leader(table, NodeId(0));
-        declared::read(table, SETTINGS, self);
-    }
-
-    fn write(&self, table: &mut text::Table, scenario: &Scenario, first: NodeId) {
+impl Configuration for Settings {
+    fn fields(&mut self, pass: &mut Pass<'_>, members: &Members<'_>) {
         let standard = Self {
-            leader: first,
+            leader: members.first,
             ..standard()
         };
         // The leader is the only structured setting.
-        let leader = |_: &str| text::quoted(scenario.name(self.leader));
-        declared::write(table, SETTINGS, (self, &standard), leader);
-    }
-
-    fn simplify(&mut self, number: usize) -> Option<bool> {
-        let setting = SETTINGS.get(number)?;
-        let standard = Self {
-            leader: self.leader,
-            ..standard()
-        };
-        Some(setting.take_over(self, &standard))
+        declared::all(pass, SETTINGS, self, &standard, &|pass, field, it| {
+            pass.field(field, members.leader(), &mut it.leader);
+        });
     }
 
     fn fixed_setting(&self, new: &Protocol) -> Option<&'static str> {
@@ -159,6 +129,15 @@ impl Family for Settings {
         } else {
             None
         }
+    }
+
+    fn simplify(&mut self, number: usize) -> Option<bool> {
+        let setting = SETTINGS.get(number)?;
+        let standard = Self {
+            leader: self.leader,
+            ..standard()
+        };
+        Some(setting.take_over(self, &standard))
     }
 
     fn leave_out_sizes(&mut self) {

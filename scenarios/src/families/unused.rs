@@ -33,7 +33,7 @@ impl UnusedSettings {
     /// engines.
     pub(crate) fn of(scenario: &Scenario) -> Self {
         let mut unused = Self::default();
-        let family = scenario.cluster.protocol.family();
+        let family = scenario.family();
         family.unused_settings(scenario, &mut unused);
         unused.add_engine_settings(scenario);
         unused

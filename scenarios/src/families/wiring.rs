@@ -20,7 +20,7 @@ impl Wiring {
     /// Links each follower to its upstream or, if it has none, to the initial leader of its
     /// partition.
     pub(super) fn tree(scenario: &Scenario) -> Self {
-        let upstreams = scenario.cluster.protocol.family().upstreams();
+        let upstreams = scenario.family().upstreams();
         let mut links = Vec::new();
         for group in scenario.groups() {
             let Some(&leader) = group.iter().find(|id| scenario.leads_first(**id)) else {

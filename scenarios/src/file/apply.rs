@@ -5,10 +5,8 @@
 
 use seedbed_sim::Span;
 
-use super::fields::{Fields, Form, duration, fields, integer, word};
+use super::fields::{Pass, fields, form};
 use super::model::{Apply, LongReads, Order};
-use super::reader::Value;
-use super::write::{inline, text};
 
 /// The maximum number of apply workers.
 const WORKERS_MAX: u32 = 1_024;
@@ -22,53 +20,41 @@ const LONG_READS: &[(&str, LongReads)] = &[
     ("hold-apply", LongReads::HoldApply),
 ];
 
-pub(super) fn apply_fields() -> Fields<Apply> {
-    fields!(Apply {
+pub(super) fn apply_fields(pass: &mut Pass<'_>, it: &mut Apply) {
+    let cancelled = form::table(
+        "what becomes of long reads",
+        LongReads::CancelAfter(Span::ZERO),
+        long_read_fields,
+    );
+    fields!(pass, "apply" {
         /// A deliberate delay before each change is applied. Not allowed with elections.
-        delay: duration() => delay;
+        delay: form::duration() => it.delay;
         /// The mean time to apply one change.
-        takes: duration() => takes;
+        takes: form::duration() => it.takes;
         /// How many changes are applied in parallel.
-        workers: integer(1..=WORKERS_MAX) => workers;
+        workers: form::integer(1..=WORKERS_MAX) => it.workers;
         /// When applied changes become visible. `log`: in the order of the log. `done`: as each is
         /// done, so that a reader can see a change but not the one before it. `done` is not allowed
         /// with elections.
-        order: word(ORDERS) => order;
+        order: form::word(ORDERS) => it.order;
         /// What the follower does during a long read. `snapshot`: keeps old versions for the
         /// reader. `hold-apply`: applies nothing.
-        long_reads: Form::new(read_long_reads, write_long_reads) => long_reads;
-    })
-}
-
-/// Reads an `apply` table, taking any omitted fields from `standard`.
-pub(super) fn read(value: &Value<'_>, standard: Apply) -> Option<Apply> {
-    let table = value.table("how entries are applied")?;
-    let mut apply = standard;
-    apply_fields().read(&table, &mut apply);
-    if apply.delay > Span::ZERO && apply.long_reads != LongReads::Snapshot {
-        table.report(
-            |problem| problem.expected("no `delay`, or `long_reads = \"snapshot\"`"),
+        long_reads: form::word(LONG_READS).or_table(cancelled) => it.long_reads;
+    });
+    if it.delay > Span::ZERO && it.long_reads != LongReads::Snapshot {
+        pass.fail_table(
             "a follower with a `delay` cannot also pause for long reads",
+            "no `delay`, or `long_reads = \"snapshot\"`",
         );
     }
-    table.finish();
-    Some(apply)
 }
 
-fn read_long_reads(value: &Value<'_>) -> Option<LongReads> {
-    if !value.is_table() {
-        return value.one_of(LONG_READS);
-    }
-    let table = value.table("what becomes of long reads")?;
-    let patience = table.required("cancel_after", "how long the log waits, such as \"1s\"");
-    let patience = patience.and_then(|value| value.duration());
-    table.finish();
-    patience.map(LongReads::CancelAfter)
-}
-
-fn write_long_reads(long_reads: &LongReads) -> String {
-    match long_reads {
-        LongReads::CancelAfter(patience) => inline(&[("cancel_after", text::duration(*patience))]),
-        word => text::quoted(text::word_for(LONG_READS, *word)),
+fn long_read_fields(pass: &mut Pass<'_>, it: &mut LongReads) {
+    if let LongReads::CancelAfter(patience) = it {
+        fields!(pass, "long-reads" {
+            /// How long the follower stops applying changes before it cancels the reads.
+            cancel_after: form::duration() => *patience,
+                required: "how long the log waits, such as \"1s\"";
+        });
     }
 }

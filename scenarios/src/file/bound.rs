@@ -1,138 +1,152 @@
-//! Reads an `[[expect]]` that bounds a measure.
+//! An `[[expect]]` that bounds a measure.
 
 use seedbed_sim::Span;
 
+use super::fields::{Form, Pass, Scope, Shape, fields, form};
 use super::model::Load;
-use super::names::Names;
 use super::near::{alternatives, nearest, quoted};
-use super::reader::{Table, Value};
+use super::reader::Value;
 use super::synonyms::meant;
 use crate::bounds::{self, Bound, MeasureEntry, Measured, Subject, Unit};
-use crate::measures::Access;
 
 /// The maximum value of a bound, which is either a count or a number expressed in thousandths.
 const NUMBER_MAX: u64 = 1_000_000_000_000_000;
 
-const FUNCTIONS: &[(&str, &str)] = &[("read", "read"), ("write", "write"), ("delete", "delete")];
-
-/// Reads the bound on the measure named by `measure`. Also returns whether that measure exists.
-pub(super) fn read_bound(
-    table: &Table<'_>,
-    measure: &Value<'_>,
-    names: &Names,
-    loads: &[Load],
-) -> (Option<Bound>, bool) {
-    for field in ["check", "verdict"] {
-        if let Some(value) = table.optional(field) {
-            value.out_of_place("a measure takes `at_least` and `at_most` instead");
-        }
+pub(super) fn bound_fields(pass: &mut Pass<'_>, it: &mut Bound, scope: Scope<'_>, loads: &[Load]) {
+    for value in ["check", "verdict"]
+        .map(|it| pass.table().filter(|table| table.has(it))?.optional(it))
+        .iter()
+        .flatten()
+    {
+        value.out_of_place("a measure takes `at_least` and `at_most` instead");
     }
-    match read_measure(measure) {
-        Some(entry) => (read_bound_of(table, entry, names, loads), true),
-        None => (None, false),
-    }
-}
-
-fn read_bound_of(
-    table: &Table<'_>,
-    entry: &MeasureEntry,
-    names: &Names,
-    loads: &[Load],
-) -> Option<Bound> {
-    let subject = read_subject(table, entry, names, loads);
-    let times_that_of = match entry.of {
-        Measured::Replica(_) => table.optional("times_that_of"),
-        _ => None,
+    let measure = catalog_name(
+        "measure",
+        || bounds::all().map(|it| it.name).collect(),
+        |it| Some(bounds::find(it)?.name),
+    );
+    fields!(pass, "expect" {
+        /// The quantity to bound.
+        measure: measure.selector() => it.measure,
+            required: "the name of a measure, such as \"lag-time\"";
+    });
+    let Some(entry) = bounds::find(it.measure) else {
+        return;
     };
-    let unit = match times_that_of {
-        Some(_) => Unit::Ratio,
-        None => entry.unit,
+    subject_fields(pass, &mut it.subject, entry, scope, loads);
+    let is_replica = matches!(entry.of, Measured::Replica(_));
+    let unit = if is_replica && pass.has("times_that_of") {
+        Unit::Ratio
+    } else {
+        it.unit()
     };
-    let times_that_of = times_that_of.map(|value| read_replica(&value, names));
-    let number = |field| {
-        let value = table.optional(field);
-        value.map(|value| (read_number(&value, unit), value))
-    };
-    let (least, most) = (number("at_least"), number("at_most"));
-    match (&least, &most) {
-        (None, None) => table.lacks(
-            &["at_least", "at_most"],
+    fields!(pass, "expect" {
+        /// The lower bound, in the measure's unit. A ratio has up to three decimals. Give one bound
+        /// or both.
+        at_least: limit(unit).optional() => it.at_least, values: "number or duration";
+        /// The upper bound.
+        at_most: limit(unit).optional() => it.at_most, values: "number or duration";
+        /// For a measure of a replica: a second replica. The bounds then apply to the ratio between
+        /// the two.
+        times_that_of: replica(scope).optional() => it.times_that_of, when: is_replica;
+    });
+    let limits = ["at_least", "at_most"];
+    if let Some(table) = pass.table()
+        && !limits.iter().any(|it| table.has(it))
+    {
+        table.lacks(
+            &limits,
             "the expectation has no bound",
             "`at_least`, `at_most`, or both",
-        ),
-        (Some((Some(low), _)), Some((Some(high), value))) if low > high => {
-            value.wrong("is less than `at_least`", |problem| {
-                problem.expected("a number no smaller than `at_least`")
-            });
-        }
-        _ => {}
+        );
     }
-    let number = |bound: Option<(Option<u64>, Value<'_>)>| bound.and_then(|(number, _)| number);
-    Some(Bound {
-        measure: entry.name,
-        subject: subject?,
-        times_that_of: match times_that_of {
-            Some(name) => Some(name?),
-            None => None,
-        },
-        at_least: number(least),
-        at_most: number(most),
-    })
+    if it.at_least > it.at_most {
+        pass.fail(
+            "at_most",
+            "is less than `at_least`",
+            "a number no smaller than `at_least`",
+        );
+    }
 }
 
-/// Looks up a measure by name. There are many measures, so the error lists them all only if none
-/// has a similar name.
-fn read_measure(value: &Value<'_>) -> Option<&'static MeasureEntry> {
-    let name = value.name()?;
-    let found = bounds::find(name);
-    if found.is_none() {
-        let names = || bounds::all().map(|entry| entry.name);
-        let message = format!("is {}, which is unknown", quoted(name));
-        value.wrong(&message, |problem| match meant(name, names()) {
-            Some(near) => problem
-                .expected("the name of a measure")
-                .did_you_mean(Some(near)),
-            None => problem.expected(format!("a measure: {}", alternatives(names()))),
-        });
-    }
-    found
-}
-
-fn read_subject(
-    table: &Table<'_>,
+fn subject_fields(
+    pass: &mut Pass<'_>,
+    subject: &mut Subject,
     entry: &MeasureEntry,
-    names: &Names,
+    scope: Scope<'_>,
     loads: &[Load],
-) -> Option<Subject> {
-    match entry.of {
-        Measured::Run(_) if entry.measures_outages() => Some(match read_access(table) {
-            Some(access) => Subject::Operations {
-                function: Some(access.noun()),
-                load: None,
-            },
-            None => Subject::Run,
-        }),
-        Measured::Run(_) => Some(Subject::Run),
-        Measured::Replica(_) => {
-            let node = table.required("node", "the replica that is measured")?;
-            read_replica(&node, names).map(Subject::Replica)
+) {
+    let (mut node, mut function, mut load) = match subject.clone() {
+        Subject::Run => Default::default(),
+        Subject::Replica(name) => (name, None, None),
+        Subject::Operations { function, load } => (String::new(), function, load),
+    };
+    *subject = match entry.of {
+        Measured::Run(_) => {
+            if entry.measures_outages() {
+                operation_field(pass, &mut function, &["read", "write"]);
+            }
+            function.map_or(Subject::Run, |_| Subject::Operations { function, load })
         }
-        Measured::Operations(_) => Some(Subject::Operations {
-            function: table.or("operation", None, |value| value.one_of(FUNCTIONS).map(Some)),
-            load: table.or("load", None, |value| read_load(value, loads).map(Some)),
-        }),
-    }
+        Measured::Replica(_) => {
+            fields!(pass, "expect" {
+                /// Required for a measure of a replica: which replica.
+                node: replica(scope) => node, required: "the replica that is measured";
+            });
+            Subject::Replica(node)
+        }
+        Measured::Operations(_) => {
+            operation_field(pass, &mut function, &["read", "write", "delete"]);
+            fields!(pass, "expect" {
+                /// For a measure of operations: count only those of this load.
+                load: form::name().read_by(|it| read_load(it, loads)).optional() => load;
+            });
+            Subject::Operations { function, load }
+        }
+    };
 }
 
-/// Reads the `operation` field of an expectation about availability.
-pub(super) fn read_access(table: &Table<'_>) -> Option<Access> {
-    let accesses = [("read", Access::Reads), ("write", Access::Writes)];
-    table.or("operation", None, |value| value.one_of(&accesses).map(Some))
+pub(super) fn operation_field(
+    pass: &mut Pass<'_>,
+    it: &mut Option<&'static str>,
+    words: &[&'static str],
+) {
+    fields!(pass, "expect" {
+        /// Count only this kind of operation. It applies to measures of operations and, as `read`
+        /// or `write`, to `availability` and to measures of outages.
+        operation: form::keyword(words).optional() => *it;
+    });
 }
 
-fn read_replica(value: &Value<'_>, names: &Names) -> Option<String> {
-    names.replica(value)?;
-    value.name().map(str::to_owned)
+/// Returns the form of the name of a check or a measure. There are many, so the error lists `all`
+/// of them only if none is similar.
+pub(super) fn catalog_name(
+    what: &'static str,
+    all: fn() -> Vec<&'static str>,
+    find: fn(&str) -> Option<&'static str>,
+) -> Form<'static, &'static str> {
+    form::keyword(&[])
+        .shaped(&[Shape::Text])
+        .read_by(move |value| {
+            let name = value.name()?;
+            let found = find(name);
+            if found.is_none() {
+                let message = format!("is {}, which is unknown", quoted(name));
+                value.wrong(&message, |problem| {
+                    match meant(name, all().iter().copied()) {
+                        Some(near) => problem
+                            .expected(format!("the name of a {what}"))
+                            .did_you_mean(Some(near)),
+                        None => problem.expected(format!("a {what}: {}", alternatives(all()))),
+                    }
+                });
+            }
+            found
+        })
+}
+
+fn replica(scope: Scope<'_>) -> Form<'_, String> {
+    form::name().checked(move |value, _| _ = scope.names().replica(value))
 }
 
 fn read_load(value: &Value<'_>, loads: &[Load]) -> Option<String> {
@@ -154,21 +168,27 @@ fn read_load(value: &Value<'_>, loads: &[Load]) -> Option<String> {
     Some(name.to_owned())
 }
 
-fn read_number(value: &Value<'_>, unit: Unit) -> Option<u64> {
+/// Returns the form of a limit in its unit.
+pub(crate) fn limit(unit: Unit) -> Form<'static, u64> {
     match unit {
-        Unit::Count | Unit::Bytes => value.integer(0..=NUMBER_MAX),
-        Unit::Time => value.duration().map(Span::as_nanos),
-        Unit::Ratio => {
-            let number = value.number()?;
-            let thousandths = (number * 1000.0).round();
-            let is_exact = (number * 1000.0 - thousandths).abs() < 1e-6;
-            if !(0.0..=1e12).contains(&thousandths) || !is_exact {
-                value.wrong(&format!("is {number}"), |problem| {
-                    problem.expected("a number from 0 to 1000000000, with at most three decimals")
-                });
-                return None;
-            }
-            Some(thousandths as u64)
-        }
+        Unit::Count | Unit::Bytes => form::integer(0..=NUMBER_MAX),
+        Unit::Time => form::duration().map(Span::as_nanos, |it| Span::from_nanos(*it)),
+        Unit::Ratio => Form::new(&[Shape::Number], read_ratio, |it| {
+            Some(bounds::decimal(*it))
+        }),
     }
+}
+
+/// Reads a ratio in thousandths.
+fn read_ratio(value: &Value<'_>) -> Option<u64> {
+    let number = value.number()?;
+    let thousandths = (number * 1000.0).round();
+    let is_exact = (number * 1000.0 - thousandths).abs() < 1e-6;
+    if !(0.0..=1e12).contains(&thousandths) || !is_exact {
+        value.wrong(&format!("is {number}"), |problem| {
+            problem.expected("a number from 0 to 1000000000, with at most three decimals")
+        });
+        return None;
+    }
+    Some(thousandths as u64)
 }

@@ -6,40 +6,51 @@
 
 use toml::de::{DeTable, DeValue};
 
-use super::{Diagnostic, Protocols};
+use super::Protocols;
+use super::diagnostic::Problems;
 
-/// The message for a key or a header that occurs twice.
-pub(super) const DUPLICATE: &str = "this is given twice";
+/// The mistake in a header.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Header {
+    /// It should be that of a single table.
+    Table,
+    /// It should be that of an array of tables.
+    Array,
+    /// It occurs twice.
+    Repeated,
+}
 
-/// Suggests the correct header if `diagnostic` was caused by a wrong one.
-pub(super) fn help(protocols: Protocols, text: &str, diagnostic: &Diagnostic) -> Option<String> {
-    let before = text.get(..diagnostic.span.start)?;
-    let line_start = before.rfind('\n').map_or(0, |at| at + 1);
-    let line = text[line_start..].lines().next()?.trim_start();
-    let name = line.strip_prefix('[')?.trim_start_matches('[');
-    let name = name.split_once(']')?.0.trim();
+/// Suggests the correct header, if the mistake at the offset `at` is in a header.
+pub(super) fn help(protocols: Protocols, text: &str, at: usize, mistake: Header) -> Option<String> {
+    let (earlier, line, name) = header_at(text, at)?;
+    let is_double = line.starts_with("[[");
     let as_array = format!("did you mean `[[{name}]]`?");
-    if diagnostic.message == DUPLICATE {
-        // The parser stops at the second header. The text before it shows whether the first one
-        // should be an array.
-        let earlier = &text[..line_start];
-        let errors = super::parse_among(protocols, "", earlier).err();
-        let mut mistakes = errors.iter().flat_map(super::ScenarioErrors::diagnostics);
-        if mistakes.any(|it| it.help.as_ref() == Some(&as_array)) {
-            return Some(format!("write `[[{name}]]` for each of these tables"));
+    match mistake {
+        Header::Repeated => {
+            // The parser stops at the second header. The text before it shows whether the first
+            // one should be an array.
+            let problems = Problems::default();
+            super::read_text(protocols, earlier, &problems);
+            let is_same = |at| header_at(earlier, at).is_some_and(|it| it.2 == name);
+            let mut mistakes = problems.take_headers().into_iter();
+            if mistakes.any(|(at, it)| it == Header::Array && is_same(at)) {
+                return Some(format!("write `[[{name}]]` for each of these tables"));
+            }
+            (!is_double && is_array(earlier, name)).then_some(as_array)
         }
-        return (!line.starts_with("[[") && is_array(earlier, name)).then_some(as_array);
+        // A line of a multi-line array can look like a header.
+        _ if DeTable::parse(line).is_err() => None,
+        Header::Array => (!is_double).then_some(as_array),
+        Header::Table => is_double.then(|| format!("did you mean `[{name}]`?")),
     }
-    // A line of a multi-line array can look like a header.
-    DeTable::parse(line).ok()?;
-    let expected = diagnostic.expected.as_deref()?;
-    if !line.starts_with("[[") {
-        let wants_array = expected.starts_with("an array of") || expected.starts_with("`[[");
-        let holds_names = !expected.contains('{') && expected.starts_with("an array of");
-        return (wants_array && !holds_names).then_some(as_array);
-    }
-    let wants_table = diagnostic.message.ends_with("is an array") && expected.contains("a table");
-    wants_table.then(|| format!("did you mean `[{name}]`?"))
+}
+
+/// Returns the text before the header at an offset, the header's line, and its name.
+fn header_at(text: &str, at: usize) -> Option<(&str, &str, &str)> {
+    let (earlier, rest) = text.split_at(text.get(..at)?.rfind('\n').map_or(0, |at| at + 1));
+    let line = rest.lines().next()?.trim_start();
+    let name = line.strip_prefix('[')?.trim_start_matches('[');
+    Some((earlier, line, name.split_once(']')?.0.trim()))
 }
 
 /// Returns whether `text` has an array at the given dotted name.

@@ -1,190 +1,179 @@
-//! Reads `[cluster]`, `[[node]]` and `[[client]]`.
-
-#![allow(
-    clippy::redundant_closure_for_method_calls,
-    reason = "a path to a method of `Value` is not generic over the value's lifetime"
-)]
+//! Reads `[cluster]`, and creates the replicas that it counts, lists or derives.
 
 use std::collections::BTreeMap;
 
-use seedbed_sim::{ClockConfig, NodeId, Span};
+use seedbed_sim::{NodeId, Span};
 
-use super::disk::{Disk, disk_fields};
-use super::engine::read_storage;
-use super::fields::{Fields, Form, duration, fields, flag, integer};
-use super::model::{Apply, Client, Cluster, Partition, Protocol, Replica, Routing, node_id};
+use super::fields::{Form, Pass, Scope, fields, form};
+use super::model::{Apply, Cluster, Partition, Protocol, Replica, Routing, node_id};
 use super::names::{Named, Names};
 use super::near::quoted;
+use super::node::{declare_name, node_fields, replica_fields};
 use super::reader::{Table, Value};
-use super::write::text;
-use super::{CLIENTS_MAX, Protocols, REPLICAS_MAX, SITES_MAX, TEXT_BYTES_MAX};
-use super::{apply, placement, routing};
-use crate::families::{Ability, Family};
+use super::{Protocols, REPLICAS_MAX, SITES_MAX};
+use super::{placement, routing};
+use crate::families::{Ability, Descriptor, Family};
 
-pub(crate) const INBOX_MAX: u32 = 1_000_000;
-
-/// Returns the plain fields that `[cluster]` sets for all replicas and that a `[[node]]` table sets
-/// for one replica.
-pub(crate) fn replica_fields() -> Fields<Replica> {
-    fields!(Replica {
-        /// How long each handler takes, excluding disk time.
-        service_time: duration() => service_time;
-        /// How many events may wait at the replica. Beyond that, messages are dropped and requests
-        /// fail as overloaded.
-        inbox: integer(1..=INBOX_MAX) => inbox;
-    })
+/// The fields of `[cluster]` that do not depend on its protocol.
+#[derive(Default)]
+pub(super) struct Head {
+    pub(super) protocol: &'static str,
+    pub(super) replicas: Option<usize>,
 }
 
-/// Returns the plain fields that only a `[[node]]` table can set.
-pub(crate) fn node_fields() -> Fields<Replica> {
-    fields!(Replica {
-        /// Whether it can become the leader. If not, it still votes, confirms writes and serves
-        /// reads, like a disaster-recovery copy in another region.
-        may_lead: flag() => may_lead;
-    })
+pub(super) fn head_fields(pass: &mut Pass<'_>, it: &mut Head, protocols: &[&'static str]) {
+    fields!(pass, "cluster" {
+        /// The replication protocol. `single-leader`: one replica accepts writes, and the others
+        /// follow its log. `chain`: writes pass through all replicas in order. `tables`: one leader
+        /// replicates SQL tables. `multi-leader`: several replicas accept writes and resolve
+        /// conflicts. `leaderless`: reads and writes go to quorums of replicas. `partitioned`: each
+        /// range of keys has one owner, and ranges split and move. `services`: services, stores and
+        /// brokers exchange encoded records.
+        protocol: form::keyword(protocols).selector() => it.protocol, values: "a protocol's name";
+        /// The number of identical replicas. Required unless the file has a `[[node]]` for each
+        /// replica, or the protocol is `services`.
+        replicas: form::count(REPLICAS_MAX).optional() => it.replicas;
+    });
 }
 
-pub(super) fn clock_fields() -> Fields<ClockConfig> {
-    fields!(ClockConfig {
-        /// How far the wall clock is ahead, or behind if negative.
-        offset: Form::new(|it| it.signed_duration_nanos(), |it| text::signed(*it)) => offset_nanos;
-        /// How much faster the clocks run, in parts per million.
-        drift_ppm: Form::new(read_drift_ppm, i32::to_string) => drift_ppm;
-    })
+pub(super) fn site_fields(pass: &mut Pass<'_>, sites: &mut Vec<String>) {
+    fields!(pass, "cluster" {
+        /// The names of places, such as data centres. Links and faults can refer to them.
+        sites: form::name().array("site names", SITES_MAX).or(Vec::new()) => *sites;
+    });
 }
 
-/// The defaults that `[[client]]` and `[[load]]` tables inherit.
-pub(crate) struct ClientDefaults {
-    pub(crate) routing: Routing,
-    replica_count: usize,
-    /// The reason why clients cannot choose which replica to read from, or `None` if the protocol
-    /// allows it.
-    no_routing: Option<&'static str>,
-    /// The reason why guarded routing is unsupported, or `None` if the protocol supports it.
-    no_guards: Option<&'static str>,
+/// Declares the fields of `[cluster]` that apply to all clients.
+pub(super) fn request_fields(
+    pass: &mut Pass<'_>,
+    timeout: &mut Span,
+    usual: &mut Routing,
+    scope: Scope<'_>,
+) {
+    fields!(pass, "cluster" {
+        /// How long a client waits for an operation, retries included, before it moves on. The
+        /// outcome is then unknown (`info` in the history), and a write may still take effect. If
+        /// the leader can change, the next operation tries another replica.
+        client_timeout: form::positive_duration().or(Span::from_secs(1)) => *timeout;
+        /// Where clients read, in protocols with one leader.
+        routing: routing::routing(scope).or(Routing::Leader) => *usual,
+            refusal: scope.refuses(Ability::Routing);
+    });
 }
 
-impl ClientDefaults {
-    /// Reads a `routing` field.
-    pub(crate) fn routing(&self, table: &Table<'_>) -> Routing {
-        if let Some(why) = self.no_routing {
-            if let Some(value) = table.optional("routing") {
-                value.out_of_place(why);
-            }
-            return self.routing;
-        }
-        table.or("routing", self.routing, |value| {
-            let routing = routing::read(value, self.replica_count)?;
-            if let Some(why) = self.no_guards
-                && matches!(routing, Routing::Guarded(_))
-            {
-                value.out_of_place(why);
-            }
-            Some(routing)
-        })
-    }
-}
-
-/// Reads the cluster and its replicas. The cluster is `None` if its protocol cannot be read.
+/// Reads the cluster, its replicas and its routing. The cluster is `None` if its protocol cannot be
+/// read.
 pub(super) fn read(
     root: &Table<'_>,
     protocols: Protocols,
     duration: Span,
     names: &mut Names,
-) -> (Option<Cluster>, Vec<Replica>, ClientDefaults) {
-    let header = "a table: the protocol and its settings";
-    let table = root.required("cluster", header);
-    let table = table.and_then(|value| value.table("the cluster"));
+) -> (Option<Cluster>, Vec<Replica>, Routing) {
     let nodes = root.tables("node", "a node", REPLICAS_MAX);
-    let Some(table) = table else {
+    let Some(table) = root
+        .optional("cluster")
+        .and_then(|it| it.table("the cluster"))
+    else {
         names.lost_one();
-        // Partitions are meaningless without replicas, so skip them.
-        root.optional("partition");
-        let defaults = ClientDefaults {
-            routing: Routing::Leader,
-            replica_count: 0,
-            no_routing: None,
-            no_guards: None,
-        };
-        return (None, Vec::new(), defaults);
+        return (None, Vec::new(), Routing::Leader);
     };
-    read_sites(&table, names);
-    let standard = table.kind("protocol", &protocols.catalog());
-    let mut protocol = standard.map(|standard| standard());
-    let is_complete =
-        (protocol.as_mut()).is_none_or(|it| it.family_mut().read_parts(&table, protocols));
-    if !is_complete {
+    let (pass, mut head) = (&mut Pass::reading(&table), Head::default());
+    let catalog = protocols.catalog();
+    head_fields(
+        pass,
+        &mut head,
+        &Vec::from_iter(catalog.iter().map(|it| it.0)),
+    );
+    read_sites(pass, names);
+    let mut protocol = catalog
+        .iter()
+        .find(|it| it.0 == head.protocol)
+        .map(|it| it.1());
+    if (protocol.as_mut()).is_some_and(|it| !it.family_mut().read_parts(pass, protocols)) {
         names.lost_one();
     }
     let family = protocol.as_ref().map(Protocol::family);
-    let refuses = |ability| family.and_then(|it| it.refuses(ability));
-    let (replicas, places) = read_replicas(&table, nodes, family, names);
-    let partitions = match (refuses(Ability::Partitions), root.optional("partition")) {
+    let (replicas, places) = read_replicas(pass, head.replicas, nodes, family, names);
+    let without_protocol = Scope {
+        replicas: &replicas,
+        ..Scope::new(duration).with(names)
+    };
+    let scope = Scope {
+        protocol: protocol.as_ref(),
+        ..without_protocol
+    };
+    let partitions = match (
+        scope.refuses(Ability::Partitions),
+        root.optional("partition"),
+    ) {
         (Some(why), Some(value)) => {
             value.out_of_place(why);
             Vec::new()
         }
-        _ => placement::read(root, names),
+        _ => placement::read(root, scope),
     };
-    let client_timeout = table.or("client_timeout", Span::from_secs(1), |value| {
-        value.positive_duration()
-    });
-    let mut defaults = ClientDefaults {
-        routing: Routing::Leader,
-        replica_count: replicas.len(),
-        no_routing: refuses(Ability::Routing),
-        no_guards: refuses(Ability::Guards),
-    };
-    defaults.routing = defaults.routing(&table);
-    places.refuse(refuses(Ability::Upstreams), refuses(Ability::MayLead));
-    if let Some(why) = refuses(Ability::LateApply)
+    let (mut client_timeout, mut routing) = (Span::ZERO, Routing::Leader);
+    request_fields(pass, &mut client_timeout, &mut routing, scope);
+    places.refuse(
+        scope.refuses(Ability::Upstreams),
+        scope.refuses(Ability::MayLead),
+    );
+    if let Some(why) = scope.refuses(Ability::LateApply)
         && replicas.iter().any(|it| it.apply != Apply::default())
     {
-        table.report(|problem| problem.expected("no `apply`"), why);
+        pass.fail_table(why, "no `apply`");
     }
-    if let Some(protocol) = &mut protocol {
+    let cluster = protocol.map(|mut protocol| {
         let members = Members {
-            names,
-            replicas: &replicas,
+            scope: without_protocol,
+            first: NodeId(0),
             partitions: &partitions,
             places: &places,
-            duration,
         };
-        protocol.family_mut().read(&table, &members);
-        if let Some(extended) = protocol.family().read_extended(&table, &members) {
-            *protocol = extended;
+        protocol.settings_mut().fields(pass, &members);
+        Cluster {
+            protocol: protocol
+                .family()
+                .read_extended(pass, &members)
+                .unwrap_or(protocol),
+            client_timeout,
+            partitions,
         }
-        // Unknown fields can be reported only if the protocol is known, because it determines which
-        // settings exist.
-        table.finish();
-    }
-    let cluster = protocol.map(|protocol| Cluster {
-        protocol,
-        client_timeout,
-        partitions,
     });
-    (cluster, replicas, defaults)
+    pass.finish();
+    (cluster, replicas, routing)
+}
+
+fn read_sites(pass: &mut Pass<'_>, names: &mut Names) {
+    let mut sites = Vec::new();
+    site_fields(pass, &mut sites);
+    let items = pass.given("sites").map(|it| it.elements());
+    for (site, item) in sites.iter().zip(items.unwrap_or_default()) {
+        names.declare(site, Named::Site, &item);
+    }
+    if !pass.is_valid("sites") {
+        names.lost_one();
+    }
 }
 
 /// The parts of a scenario that a protocol's settings may refer to.
-pub(crate) struct Members<'a, 'v> {
-    pub(crate) names: &'a Names,
-    pub(crate) replicas: &'a [Replica],
+pub(crate) struct Members<'a> {
+    pub(crate) scope: Scope<'a>,
+    /// The first replica in the file.
+    pub(crate) first: NodeId,
     pub(crate) partitions: &'a [Partition],
-    pub(crate) places: &'a PlaceFields<'v>,
-    /// The duration of the scenario.
-    pub(crate) duration: Span,
+    pub(crate) places: &'a PlaceFields<'a>,
 }
 
-impl Members<'_, '_> {
-    /// Reads the `leader` field, which defaults to `first`.
-    pub(crate) fn read_leader(&self, table: &Table<'_>, first: NodeId) -> NodeId {
-        table.or("leader", first, |value| {
+impl Members<'_> {
+    /// Returns the form of the one leader.
+    pub(crate) fn leader(&self) -> Form<'_, NodeId> {
+        self.scope.replica().read_by(|value| {
             if value.is_array() {
                 value.wrong_type("one replica: single-leader replication has one leader");
                 return None;
             }
-            self.names.replica(value)
+            self.scope.names().replica(value)
         })
     }
 }
@@ -212,114 +201,71 @@ impl PlaceFields<'_> {
 }
 
 fn read_replicas<'a>(
-    table: &Table<'_>,
+    pass: &mut Pass<'_>,
+    count: Option<usize>,
     nodes: Vec<Table<'a>>,
     family: Option<&dyn Family>,
     names: &mut Names,
 ) -> (Vec<Replica>, PlaceFields<'a>) {
     let standard = family.map_or_else(Replica::standard, Family::standard_replica);
-    let template = read_with_template(table, &standard);
-    let mut places = PlaceFields::default();
+    let mut template = standard.clone();
+    replica_fields(pass, &mut template, &standard);
+    let table = pass.table().expect("the cluster is being read");
+    let (mut replicas, mut places) = (Vec::new(), PlaceFields::default());
     if let Some(derived) = family.and_then(Family::derived_replicas) {
-        let replicas = derived_replicas(table, derived, nodes, &template, &mut places, names);
+        replicas = derived_replicas(table, derived, nodes, &template, &mut places, names);
         for group in family.map(Family::node_groups).unwrap_or_default() {
             names.declare_group(&group);
         }
-        return (replicas, places);
-    }
-    let numbered = |index| match family {
-        Some(family) => family.numbered_name(index),
-        None => format!("replica-{}", index + 1),
-    };
-    let replicas = match table.optional("replicas") {
-        Some(count) if nodes.is_empty() => numbered_replicas(&count, &template, numbered, names),
-        None if nodes.is_empty() => {
+    } else if !nodes.is_empty() {
+        if let Some(count) = pass.given("replicas") {
+            count.out_of_place("the file has a [[node]] for each replica");
+        }
+        for table in nodes {
+            let id = node_id(replicas.len());
+            let (replica, pass) = read_node(&table, id, &template, &mut places, names);
+            declare_name(&pass, &replica.name, Named::Replica(id), names);
+            replicas.push(replica);
+        }
+    } else if let Some((value, count)) = pass.given("replicas").zip(count) {
+        let numbered = family
+            .map_or(Descriptor::DEFAULT, Family::descriptor)
+            .numbered_name;
+        for index in 0..count {
+            let (name, template) = (numbered(index), template.clone());
+            names.declare(&name, Named::Replica(node_id(index)), &value);
+            replicas.push(Replica { name, ..template });
+        }
+    } else {
+        // An unknown protocol may be one whose nodes follow from its settings.
+        if family.is_some() && !pass.has("replicas") {
             let expected = "`replicas = 3`, or a [[node]] for each replica";
-            // An unknown protocol may be one whose nodes follow from its settings.
-            if family.is_some() {
-                table.lacks(&["replicas"], "the cluster has no replicas", expected);
-            }
-            names.lost_one();
-            Vec::new()
+            table.lacks(&["replicas"], "the cluster has no replicas", expected);
         }
-        count => {
-            if let Some(count) = count {
-                count.out_of_place("the file has a [[node]] for each replica");
-            }
-            read_nodes(nodes, &template, &mut places, names)
-        }
-    };
+        names.lost_one();
+    }
     (replicas, places)
 }
 
-fn read_sites(table: &Table<'_>, names: &mut Names) {
-    let sites = table.optional("sites");
-    let items = sites.and_then(|sites| sites.items("site names", SITES_MAX));
-    for item in items.unwrap_or_default() {
-        match item.name() {
-            Some(name) => names.declare(name, Named::Site, &item),
-            None => names.lost_one(),
-        }
-    }
-}
-
-/// Reads a replica from its table, taking any omitted fields from `template`.
-fn read_with_template(table: &Table<'_>, template: &Replica) -> Replica {
-    let disk = table.or("disk", Disk::of(template), |value| {
-        disk_fields().read_table(value, "a disk", &Disk::of(template))
-    });
-    let mut replica = Replica {
-        storage: read_storage(table, &template.storage),
-        disk: disk.config,
-        disk_times: disk.times,
-        ..template.clone()
-    };
-    replica_fields().read(table, &mut replica);
-    replica.apply = table.or("apply", template.apply, |value| {
-        apply::read(value, template.apply)
-    });
-    replica
-}
-
-fn read_nodes<'a>(
-    tables: Vec<Table<'a>>,
+/// Reads a `[[node]]`, without declaring its name.
+fn read_node<'t, 'a>(
+    table: &'t Table<'a>,
+    id: NodeId,
     template: &Replica,
     places: &mut PlaceFields<'a>,
     names: &mut Names,
-) -> Vec<Replica> {
-    let read = |(index, table): (usize, Table<'a>)| {
-        let id = node_id(index);
-        let name = read_name(&table, Named::Replica(id), names);
-        read_node(table, (id, name), template, places, names)
-    };
-    tables.into_iter().enumerate().map(read).collect()
-}
-
-/// Reads all fields of a `[[node]]` table except its name.
-fn read_node<'a>(
-    table: Table<'a>,
-    (id, name): (NodeId, String),
-    template: &Replica,
-    places: &mut PlaceFields<'a>,
-    names: &mut Names,
-) -> Replica {
-    let upstream = table.optional("upstream");
-    places.upstreams.extend(upstream.map(|value| (id, value)));
-    let mut node = template.clone();
-    node_fields().read(&table, &mut node);
-    if !node.may_lead {
-        let value = table.optional("may_lead").map(|value| (id, value));
-        places.never_lead.extend(value);
-    }
-    let replica = Replica {
-        name,
-        site: read_site(&table, names),
-        clock: read_clock(&table),
-        ..read_with_template(&table, &node)
-    };
+) -> (Replica, Pass<'t>) {
+    let (mut pass, mut replica) = (Pass::reading(table), template.clone());
+    let scope = Scope::new(Span::MAX).with(names);
+    node_fields(&mut pass, &mut replica, template, None, scope);
+    let field = |name| table.optional(name).map(|value| (id, value));
+    places.upstreams.extend(field("upstream"));
+    places
+        .never_lead
+        .extend(field("may_lead").filter(|_| !replica.may_lead));
     names.settle(id, &replica.site);
-    table.finish();
-    replica
+    pass.finish();
+    (replica, pass)
 }
 
 /// Creates the replicas that follow from the protocol's settings. A `[[node]]` table describes the
@@ -361,86 +307,8 @@ fn derived_replicas<'a>(
     // The members of a site are listed in the order of their IDs.
     for (id, table) in described {
         let name = replicas[id.index()].name.clone();
-        replicas[id.index()] = read_node(table, (id, name), template, places, names);
+        let (replica, _) = read_node(&table, id, template, places, names);
+        replicas[id.index()] = Replica { name, ..replica };
     }
     replicas
-}
-
-/// Reads the `replicas = 3` form, which creates numbered replicas with no individual settings.
-fn numbered_replicas(
-    value: &Value<'_>,
-    template: &Replica,
-    numbered: impl Fn(usize) -> String,
-    names: &mut Names,
-) -> Vec<Replica> {
-    let replicas_max = u64::try_from(REPLICAS_MAX).expect("a small number");
-    let Some(count) = value.integer(1..=replicas_max) else {
-        names.lost_one();
-        return Vec::new();
-    };
-    let mut replicas = Vec::new();
-    for index in 0..usize::try_from(count).expect("at most the greatest number of replicas") {
-        let name = numbered(index);
-        names.declare(&name, Named::Replica(node_id(index)), value);
-        let template = template.clone();
-        replicas.push(Replica { name, ..template });
-    }
-    replicas
-}
-
-/// Reads the scripted clients. Their IDs follow those of the first `before` nodes.
-pub(crate) fn read_clients(
-    root: &Table<'_>,
-    before: usize,
-    defaults: &ClientDefaults,
-    names: &mut Names,
-) -> Vec<Client> {
-    let tables = root.tables("client", "a client", CLIENTS_MAX);
-    let read = |(index, table): (usize, Table<'_>)| {
-        let id = node_id(before + index);
-        let name = read_name(&table, Named::Client(id), names);
-        let user = table.or("user", name.clone(), |value| {
-            value.sentence(TEXT_BYTES_MAX).map(str::to_owned)
-        });
-        let client = Client {
-            name,
-            user,
-            site: read_site(&table, names),
-            routing: defaults.routing(&table),
-            clock: read_clock(&table),
-            load: None,
-        };
-        names.settle(id, &client.site);
-        table.finish();
-        client
-    };
-    tables.into_iter().enumerate().map(read).collect()
-}
-
-pub(crate) fn read_name(table: &Table<'_>, named: Named, names: &mut Names) -> String {
-    let value = table.required("name", "a unique name");
-    let name = value.as_ref().and_then(Value::name);
-    if let (Some(value), Some(name)) = (value, name) {
-        names.declare(name, named, &value);
-        name.to_owned()
-    } else {
-        names.lost_one();
-        String::new()
-    }
-}
-
-/// Reads the site of a node or a workload, or returns an empty string if it has none.
-pub(crate) fn read_site(table: &Table<'_>, names: &Names) -> String {
-    table.or("site", String::new(), |value| names.site(value))
-}
-
-pub(crate) fn read_clock(table: &Table<'_>) -> ClockConfig {
-    table.or("clock", ClockConfig::default(), |value| {
-        clock_fields().read_table(value, "a clock", &ClockConfig::default())
-    })
-}
-
-/// Reads a clock's drift in parts per million. The clock must not stand still or run backwards.
-pub(crate) fn read_drift_ppm(value: &Value<'_>) -> Option<i32> {
-    value.signed_small(-999_999..=1_000_000)
 }

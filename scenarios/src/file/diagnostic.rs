@@ -7,7 +7,9 @@ use std::ops::Range;
 pub use seedbed_text::diagnostic::Diagnostic;
 pub(crate) use seedbed_text::diagnostic::{Origin, Problem};
 
-use super::reference::descriptions::FieldDoc;
+use super::brackets::Header;
+use super::fields::FieldDoc;
+use super::{Protocols, Scenario};
 
 /// The maximum number of errors that are reported for one file. Further errors are only counted.
 pub const DIAGNOSTICS_MAX: usize = 100;
@@ -68,6 +70,8 @@ impl std::error::Error for ScenarioErrors {}
 pub(crate) struct Problems {
     list: RefCell<Vec<(Problem, Place)>>,
     untold: Cell<usize>,
+    /// The wrong table headers, by the start of their errors.
+    headers: RefCell<Vec<(usize, Header)>>,
     /// The grammar recorded while reading, if recording is enabled.
     grammar: Option<RefCell<Grammar>>,
 }
@@ -87,63 +91,45 @@ pub(crate) enum Place {
     },
 }
 
-/// A form that a value may take.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Shape {
-    /// One of these words.
-    Words(Vec<&'static str>),
-    /// Any string.
-    Text,
-    /// A string that holds a duration.
-    Duration,
-    /// An integer between the two bounds, inclusive.
-    Integer(i128, i128),
-    /// Any number.
-    Number,
-    /// `true` or `false`.
-    Flag,
-    /// A table with this name.
-    Table(&'static str),
-    /// A string of unknown form. The reader tested for a string, but this value was not one.
-    OtherText,
-    /// A table of unknown form. The reader tested for a table, but this value was not one.
-    OtherTable,
+/// A table of a file, with the fields that its reader declares.
+#[derive(Debug)]
+pub(crate) struct DeclaredTable {
+    /// The table's name in error messages.
+    pub(super) name: &'static str,
+    pub(super) span: Range<usize>,
+    /// The name and value of the field that selects the table's kind.
+    pub(super) kind: Option<(&'static str, String)>,
+    pub(super) fields: Vec<FieldDoc>,
 }
 
-/// The grammar of a file, inferred from the fields and value types that the reader requested.
+/// The declarations that apply to a file.
 #[derive(Debug, Default)]
 pub(crate) struct Grammar {
-    /// The fields that each table may have, keyed by the table's span, in the order in which the
-    /// tables were read.
-    pub(super) fields: Vec<(Range<usize>, Vec<&'static str>)>,
-    /// The required fields, keyed by the span of their table.
-    pub(super) required: Vec<(Range<usize>, &'static str)>,
-    /// The fields that select a table's kind, and therefore its other fields, keyed by the span of
-    /// their table.
-    pub(super) kinds: Vec<(Range<usize>, &'static str)>,
-    /// The declared settings, keyed by the span of their table.
-    pub(super) settings: Vec<(Range<usize>, FieldDoc)>,
-    /// The forms that each value may take, keyed by the value's span.
-    pub(super) shapes: Vec<(Range<usize>, Shape)>,
-    /// The spans of the values that are names, each with the kind of entity that it refers to.
-    pub(super) references: Vec<(Range<usize>, &'static str)>,
-    /// The spans of the values whose fields are incompatible with the rest of the file.
-    pub(super) misplaced: Vec<Range<usize>>,
+    /// The tables, in the order in which they were finished.
+    pub(super) tables: Vec<DeclaredTable>,
     /// For each field that was read as a keyword, the field's name, the allowed keywords and the
     /// keyword that was given.
     #[cfg(test)]
     pub(super) words: Vec<(&'static str, Vec<&'static str>, String)>,
 }
 
-impl Problems {
-    /// Creates a collector that also records the file's grammar.
-    pub(super) fn and_grammar() -> Self {
-        Self {
-            grammar: Some(RefCell::default()),
-            ..Self::default()
-        }
+impl Grammar {
+    /// Reads a file, and returns its declarations and whatever could be read of the scenario.
+    pub(super) fn of(protocols: Protocols, text: &str) -> (Self, Option<Scenario>) {
+        Self::record(|problems| super::read_text(protocols, text, problems))
     }
 
+    pub(super) fn record<T>(read: impl FnOnce(&Problems) -> T) -> (Self, T) {
+        let problems = Problems {
+            grammar: Some(RefCell::default()),
+            ..Problems::default()
+        };
+        let result = read(&problems);
+        (problems.grammar.unwrap_or_default().into_inner(), result)
+    }
+}
+
+impl Problems {
     /// Records a fact about the grammar, if recording is enabled.
     pub(super) fn note(&self, note: impl FnOnce(&mut Grammar)) {
         if let Some(grammar) = &self.grammar {
@@ -151,9 +137,12 @@ impl Problems {
         }
     }
 
-    /// Returns the recorded grammar.
-    pub(super) fn into_grammar(self) -> Grammar {
-        self.grammar.map(RefCell::into_inner).unwrap_or_default()
+    pub(super) fn note_header(&self, span: Range<usize>, header: Header) {
+        self.headers.borrow_mut().push((span.start, header));
+    }
+
+    pub(super) fn take_headers(&self) -> Vec<(usize, Header)> {
+        self.headers.take()
     }
 
     /// Records an error. `describe` is called only if the limit on reported errors has not been

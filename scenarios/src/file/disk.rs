@@ -5,11 +5,11 @@ use seedbed_sim::{
     CrashPolicy, DiskConfig, DiskTimes, Distribution, FailedSync, Shape, Span, Syncs,
 };
 
-use super::fields::{Fields, Form, duration, fields, integer, word};
+use super::distribution;
+use super::fields::{Form, Meanings, Pass, fields, form, meanings};
 use super::model::Replica;
-use super::network::read_distribution;
 use super::reader::Value;
-use super::write::{distribution, text};
+use super::write::text;
 
 const SYNCS: &[(&str, Syncs)] = &[("honest", Syncs::Honest), ("lying", Syncs::Lying)];
 
@@ -37,61 +37,99 @@ impl Disk {
     }
 }
 
-pub(super) fn disk_fields() -> Fields<Disk> {
+pub(super) fn disk_fields(pass: &mut Pass<'_>, it: &mut Disk) {
     const LATENCY: &str = "duration or distribution";
     let usual = DiskConfig::default();
-    fields!(Disk {
+    let mut read = (it.config.read_latency, it.times.read.take());
+    let mut write = (it.config.write_latency, it.times.write.take());
+    let mut sync = (it.config.sync_latency, it.times.sync.take());
+    fields!(pass, "disk" {
         /// The latency of a read.
-        read: latency(usual.read_latency) => (
-            |disk| Some((disk.config.read_latency, disk.times.read.clone())),
-            |disk, latency| (disk.config.read_latency, disk.times.read) = latency
-        ), values: LATENCY;
+        read: latency(usual.read_latency) => read, values: LATENCY;
         /// The latency of a write.
-        write: latency(usual.write_latency) => (
-            |disk| Some((disk.config.write_latency, disk.times.write.clone())),
-            |disk, latency| (disk.config.write_latency, disk.times.write) = latency
-        ), values: LATENCY;
+        write: latency(usual.write_latency) => write, values: LATENCY;
         /// The latency of a sync.
-        sync: latency(usual.sync_latency) => (
-            |disk| Some((disk.config.sync_latency, disk.times.sync.clone())),
-            |disk, latency| (disk.config.sync_latency, disk.times.sync) = latency
-        ), values: LATENCY;
+        sync: latency(usual.sync_latency) => sync, values: LATENCY;
         /// The extra time for each KiB read.
-        read_per_kib: duration() => config.read_per_kib;
+        read_per_kib: form::duration() => it.config.read_per_kib;
         /// The extra time for each KiB written.
-        write_per_kib: duration() => config.write_per_kib;
+        write_per_kib: form::duration() => it.config.write_per_kib;
         /// The extra time for each KiB synced.
-        sync_per_kib: duration() => config.sync_per_kib;
+        sync_per_kib: form::duration() => it.config.sync_per_kib;
         /// Which unsynced data survives a crash.
-        crash: word(CrashPolicy::CATALOG) => config.crash;
+        crash: crash_policy() => it.config.crash;
         /// Whether syncs can be trusted. `honest`: a completed sync makes the data durable.
         /// `lying`: syncs take their usual time and succeed, but make nothing durable.
-        syncs: word(SYNCS) => config.syncs;
+        syncs: form::word(SYNCS) => it.config.syncs;
         /// What reads return after a failed sync. `stays-visible`: the new data, which will never
         /// be durable, as on ext4 and XFS. `reverts`: the last durable data, as on Btrfs.
-        failed_sync: word(FAILED_SYNCS) => config.failed_sync;
+        failed_sync: form::word(FAILED_SYNCS) => it.config.failed_sync;
         /// The size of the disk.
-        capacity_bytes: integer(BYTES_MIN..=u64::MAX).optional() => config.capacity_bytes,
+        capacity_bytes: form::integer(BYTES_MIN..=u64::MAX).optional() => it.config.capacity_bytes,
             default: "unlimited";
-    }, written_first: read write sync read_per_kib write_per_kib sync_per_kib capacity_bytes)
+    });
+    (it.config.read_latency, it.times.read) = read;
+    (it.config.write_latency, it.times.write) = write;
+    (it.config.sync_latency, it.times.sync) = sync;
+    pass.write_first(&[
+        "read",
+        "write",
+        "sync",
+        "read_per_kib",
+        "write_per_kib",
+        "sync_per_kib",
+        "capacity_bytes",
+    ]);
 }
 
 /// Returns the form for the latency of one kind of operation, which is either a duration or a
 /// distribution. If it is a distribution, the accompanying duration is set to `usual` and is not
 /// used.
-fn latency(usual: Span) -> Form<(Span, Option<Distribution>)> {
+fn latency(usual: Span) -> Form<'static, (Span, Option<Distribution>)> {
     let read = move |value: &Value<'_>| {
         if !value.is_table() {
             return value.duration().map(|span| (span, None));
         }
-        let distribution = read_distribution(value)?;
-        Some(match distribution.shape() {
-            Shape::Fixed(_) => (distribution.mean(), None),
-            _ => (usual, Some(distribution)),
+        let varies = distribution().read(value)?;
+        Some(match varies.shape() {
+            Shape::Fixed(_) => (varies.mean(), None),
+            _ => (usual, Some(varies)),
         })
     };
-    Form::new(read, |latency| match latency {
-        (_, Some(varies)) => distribution(varies),
-        (span, None) => text::duration(*span),
-    })
+    Form::new(
+        &distribution().syntax.shapes,
+        read,
+        |latency| match latency {
+            (_, Some(varies)) => distribution().write(varies),
+            (span, None) => Some(text::duration(*span)),
+        },
+    )
 }
+
+pub(super) fn crash_policy() -> Form<'static, CrashPolicy> {
+    form::word(CrashPolicy::CATALOG).explained(CRASHES)
+}
+
+const CRASHES: Meanings = meanings! {
+    /// Nothing survives that is not durable.
+    "drop"
+    /// Everything survives. Such a disk hides missing syncs.
+    "keep"
+    /// In each file, the earliest writes survive, up to some byte.
+    "prefix"
+    /// Each write survives whole or not at all. A later write can survive without an earlier one.
+    "reorder"
+    /// Each 512-byte sector holds one of its versions since the last sync. Where a file grew but
+    /// was not written, it holds zeros.
+    "torn-sectors"
+    /// Like `torn-sectors`, with garbage instead of zeros.
+    "torn-garbage"
+    /// Any subset of the bytes survives. This is harsher than a disk with sectors.
+    "torn-bytes"
+    /// Files are created, renamed and removed, but the data written to them is lost.
+    "names-only"
+    /// The data survives, but creations, renames and removals do not.
+    "contents-only"
+    /// A random policy for each file, and another for the names.
+    "drawn"
+};

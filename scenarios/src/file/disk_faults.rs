@@ -1,95 +1,123 @@
-//! Reads a `[[fault]]` table that describes a disk fault.
+//! The fields of a `[[fault]]` table that describes a disk fault.
 
+use seedbed_sim::Span;
 use seedbed_sim::{
     Chance, CrashPolicy, DiskFault, DiskFaultKind, Fault, FilePattern, NodeId, SlowOperations,
 };
 
-use super::reader::{Table, Value};
+use super::disk::crash_policy;
+use super::fields::{KEYWORD, Pass, fields, form};
 
 /// The maximum length of a file name pattern, which is also the maximum length of a file name.
 const PATTERN_BYTES_MAX: usize = 255;
 const ROTTEN_BITS_MAX: u32 = 10_000;
 const PERCENT_MAX: u32 = 10_000_000;
 
-/// A function that reads the fields of one kind of disk fault, other than its node and its files.
-pub(super) type ReadDiskFault = fn(&Table<'_>) -> Option<DiskFaultKind>;
-
-/// The kinds of disk fault, by their names in scenario files.
-pub(super) const DISK_FAULTS: &[(&str, ReadDiskFault)] = &[
-    ("disk-crash-state", |it| {
-        let policy = it.word("crash", CrashPolicy::CATALOG);
-        policy.map(DiskFaultKind::Crashes)
-    }),
-    ("bit-rot", |it| {
-        let bits = it.or("bits", 1, |value| value.small(1..=ROTTEN_BITS_MAX));
-        let offset = it.optional("offset");
-        let offset = offset.and_then(|value| value.integer(0..=u64::MAX));
-        Some(DiskFaultKind::BitRot { bits, offset })
-    }),
-    ("truncated-file", |it| {
-        let bytes = it.required("bytes", "how many bytes are removed from the end")?;
-        let bytes = bytes.integer(1..=u64::MAX)?;
-        Some(DiskFaultKind::Truncation { bytes })
-    }),
-    ("misdirected-write", |it| {
-        by_chance(it, DiskFaultKind::MisdirectedWrites)
-    }),
-    ("lost-write", |it| by_chance(it, DiskFaultKind::LostWrites)),
-    ("stale-read", |it| by_chance(it, DiskFaultKind::StaleReads)),
-    ("disk-full", |it| {
-        let free_bytes = it.or("free_bytes", 0, |value| value.integer(0..=u64::MAX));
-        Some(DiskFaultKind::Full { free_bytes })
-    }),
-    ("read-error", |it| by_chance(it, DiskFaultKind::ReadErrors)),
-    ("write-error", |it| {
-        by_chance(it, DiskFaultKind::WriteErrors)
-    }),
-    ("sync-error", |it| by_chance(it, DiskFaultKind::SyncErrors)),
-    ("lying-sync", |it| by_chance(it, DiskFaultKind::LyingSyncs)),
-    ("slow-disk", |it| slow(it, SlowOperations::All)),
-    ("slow-sync", |it| slow(it, SlowOperations::Syncs)),
-    ("stalled-disk", |it| {
-        let span = it.required("for", "how long the disk stalls")?;
-        let span = span.positive_duration()?;
-        Some(DiskFaultKind::Stall { span })
-    }),
-];
-
-/// Reads a fault that affects each operation with some probability.
-fn by_chance(table: &Table<'_>, kind: fn(Chance) -> DiskFaultKind) -> Option<DiskFaultKind> {
-    let count = |value: &Value<'_>| value.small(1..=u32::MAX);
-    Some(kind(Chance {
-        per_million: table.or("per_million", 1_000_000, |value| value.small(1..=1_000_000)),
-        count_max: table.optional("count").as_ref().and_then(count),
-    }))
-}
-
-fn slow(table: &Table<'_>, operations: SlowOperations) -> Option<DiskFaultKind> {
-    let percent = table.required("percent", "how long it takes: 1000 is ten times as long")?;
-    let percent = percent.small(1..=PERCENT_MAX)?;
-    Some(DiskFaultKind::Slow {
+/// Returns every kind of disk fault, with placeholders in its fields.
+pub(super) fn kinds() -> [Fault; 14] {
+    let chance = Chance {
+        per_million: 0,
+        count_max: None,
+    };
+    let slow = |operations| DiskFaultKind::Slow {
         operations,
-        percent,
+        percent: 100,
+    };
+    let kinds = [
+        DiskFaultKind::Crashes(CrashPolicy::CATALOG[0].1),
+        DiskFaultKind::BitRot {
+            bits: 1,
+            offset: None,
+        },
+        DiskFaultKind::Truncation { bytes: 1 },
+        DiskFaultKind::MisdirectedWrites(chance),
+        DiskFaultKind::LostWrites(chance),
+        DiskFaultKind::StaleReads(chance),
+        DiskFaultKind::Full { free_bytes: 0 },
+        DiskFaultKind::ReadErrors(chance),
+        DiskFaultKind::WriteErrors(chance),
+        DiskFaultKind::SyncErrors(chance),
+        DiskFaultKind::LyingSyncs(chance),
+        slow(SlowOperations::All),
+        slow(SlowOperations::Syncs),
+        DiskFaultKind::Stall { span: Span::ZERO },
+    ];
+    kinds.map(|kind| {
+        let (node, files) = (NodeId(0), FilePattern::any());
+        Fault::Disk(DiskFault { node, files, kind })
     })
 }
 
-/// Reads a disk fault for a node that has already been read.
-pub(super) fn read_disk_fault(
-    table: &Table<'_>,
-    read: ReadDiskFault,
-    node: Option<NodeId>,
-) -> Option<Fault> {
-    let kind = read(table);
-    let mut files = FilePattern::any();
-    if kind.is_none_or(|kind| kind.is_about_files()) {
-        files = table.or("files", files, read_pattern);
+/// Declares the fields of a disk fault other than its node.
+pub(super) fn disk_fault_fields(pass: &mut Pass<'_>, fault: &mut DiskFault) {
+    let pattern =
+        form::sentence(PATTERN_BYTES_MAX).map(|it| FilePattern::new(&it), ToString::to_string);
+    fields!(pass, "fault" {
+        /// The names of the affected files; `*` matches any text. The directory counts as a file
+        /// named `.`.
+        files: pattern.or(FilePattern::any()) => fault.files,
+            when: fault.kind.is_about_files(),
+            default: "all files";
+    });
+    match &mut fault.kind {
+        DiskFaultKind::Crashes(policy) => {
+            fields!(pass, "fault" {
+                /// The crash policy to use instead of the disk's own.
+                crash: crash_policy() => *policy,
+                    required: KEYWORD,
+                    values: "as for a disk's `crash`";
+            });
+        }
+        DiskFaultKind::BitRot { bits, offset } => {
+            fields!(pass, "fault" {
+                /// How many bits flip.
+                bits: form::integer(1..=ROTTEN_BITS_MAX).or(1) => *bits;
+                /// For `bit-rot`: the byte that is damaged; if unset, any.
+                offset: form::integer(0..=u64::MAX).optional() => *offset;
+            });
+        }
+        DiskFaultKind::Truncation { bytes } => {
+            fields!(pass, "fault" {
+                /// How many bytes are cut from the end of a file.
+                bytes: form::integer(1..=u64::MAX) => *bytes,
+                    required: "how many bytes are removed from the end";
+            });
+        }
+        DiskFaultKind::Full { free_bytes } => {
+            fields!(pass, "fault" {
+                /// How much space remains.
+                free_bytes: form::integer(0..=u64::MAX).or(0) => *free_bytes;
+            });
+        }
+        DiskFaultKind::Slow { percent, .. } => {
+            fields!(pass, "fault" {
+                /// How long operations take: 1000 is ten times as long as usual.
+                percent: form::integer(1..=PERCENT_MAX) => *percent,
+                    required: "how long it takes: 1000 is ten times as long";
+            });
+        }
+        DiskFaultKind::Stall { span } => {
+            fields!(pass, "fault" {
+                /// How long the disk stalls.
+                for: form::positive_duration() => *span, required: "how long the disk stalls";
+            });
+        }
+        DiskFaultKind::MisdirectedWrites(chance)
+        | DiskFaultKind::LostWrites(chance)
+        | DiskFaultKind::StaleReads(chance)
+        | DiskFaultKind::ReadErrors(chance)
+        | DiskFaultKind::WriteErrors(chance)
+        | DiskFaultKind::SyncErrors(chance)
+        | DiskFaultKind::LyingSyncs(chance) => {
+            fields!(pass, "fault" {
+                /// For a disk: the probability that an operation is affected; if unset, all are.
+                per_million: form::integer(1..=1_000_000).or(1_000_000) => chance.per_million;
+                /// How many operations are affected at most.
+                count: form::integer(1..=u32::MAX).optional() => chance.count_max,
+                    default: "unlimited";
+            });
+        }
     }
-    let (node, kind) = node.zip(kind)?;
-    Some(Fault::Disk(DiskFault { node, files, kind }))
-}
-
-fn read_pattern(value: &Value<'_>) -> Option<FilePattern> {
-    value.sentence(PATTERN_BYTES_MAX).map(FilePattern::new)
 }
 
 #[cfg(test)]
@@ -102,7 +130,7 @@ mod tests {
     fn every_fault_of_a_disk_can_be_written_in_a_file() {
         let of_disks = CATALOG.iter().filter(|about| about.group == Group::Disks);
         let known: Vec<&str> = of_disks.map(|about| about.name).collect();
-        let here: Vec<&str> = DISK_FAULTS.iter().map(|(name, _)| *name).collect();
+        let here = kinds().map(|it| it.name());
         assert_eq!(known, here);
     }
 }

@@ -1,37 +1,71 @@
-//! Reads request levels, which specify how many replicas must respond to a request.
+//! Request levels, which specify how many replicas must respond to a request.
 
-use super::model::{Protocol, Replica, RequestLevel};
-use super::reader::{Table, Value};
-use crate::families::Ability;
+use super::fields::{Form, Meanings, Scope, Shape, meanings};
+use super::model::RequestLevel;
+use super::reader::Value;
+use super::write::text;
+use super::{REPLICAS_MAX, alternatives};
 
-/// The rules for which request levels a cluster's steps and workloads may use.
-#[derive(Clone, Copy)]
-pub(super) struct LevelRules {
-    /// The reason why request levels are unsupported, or `None` if the protocol supports them.
-    refusal: Option<&'static str>,
-    /// The maximum number of replicas of a key.
-    copies: Option<u32>,
+const MEANINGS: Meanings = meanings! {
+    /// One replica. For a write, a node that only keeps a hint also counts.
+    "any"
+    /// One replica.
+    "one"
+    /// Two replicas.
+    "two"
+    /// Three replicas.
+    "three"
+    /// A majority of the key's replicas.
+    "quorum"
+    /// Every replica of the key.
+    "all"
+    /// A majority of the key's replicas in the coordinator's site.
+    "local-quorum"
+    /// A majority of the key's replicas in each site.
+    "each-quorum"
+    /// One of the key's replicas in the coordinator's site.
+    "local-one"
+};
+
+/// Returns the form of a level, which is a number of replicas or a name.
+pub(crate) fn level() -> Form<'static, RequestLevel> {
+    const MAX: u32 = REPLICAS_MAX as u32;
+    let names = || RequestLevel::CATALOG.iter().map(|it| it.0);
+    let read = move |value: &Value<'_>| {
+        if value.is_text() {
+            return value.one_of(RequestLevel::CATALOG);
+        }
+        if !value.is_integer() {
+            let names = alternatives(names());
+            value.wrong_type(&format!("a number of replicas, or one of {names}"));
+            return None;
+        }
+        value.small(1..=MAX).map(RequestLevel::replicas)
+    };
+    let write = |level: &RequestLevel| match level {
+        RequestLevel::Count(count) if *level != RequestLevel::LOCAL_ONE => Some(count.to_string()),
+        level => Some(text::quoted(&level.to_string())),
+    };
+    let shapes = [
+        Shape::Integer(1, MAX.into()),
+        Shape::Words(names().collect()),
+    ];
+    Form::new(&shapes, read, write).explained(MEANINGS)
 }
 
-impl LevelRules {
-    pub(super) fn new(protocol: Option<&Protocol>, replicas: &[Replica]) -> Self {
-        let family = protocol.map(Protocol::family);
-        Self {
-            refusal: family.and_then(|it| it.refuses(Ability::Levels)),
-            copies: family.and_then(|it| it.copies_max(replicas)),
-        }
-    }
+/// Returns the form of the `level` of a step or a workload, in a cluster with `copies` of each key.
+pub(super) fn request_level(copies: u32) -> Form<'static, Option<RequestLevel>> {
+    level()
+        .checked(move |value, it| check_level(value, *it, copies))
+        .optional()
+}
 
-    /// Reads the `level` of a step or a workload.
-    pub(super) fn read(self, table: &Table<'_>) -> Option<RequestLevel> {
-        let value = table.optional("level")?;
-        if let Some(why) = self.refusal {
-            value.out_of_place(why);
-        }
-        let level = value.level()?;
-        check_level(&value, level, self.copies.unwrap_or(0));
-        Some(level)
-    }
+/// Returns the largest number of replicas of a key, or 0 if it does not limit levels.
+pub(super) fn copies_max(scope: Scope<'_>) -> u32 {
+    let copies = scope
+        .protocol
+        .and_then(|it| it.settings().copies_max(scope.replicas));
+    copies.unwrap_or(0)
 }
 
 /// Reports a level that needs more replicas than a key has. A cluster with zero copies is skipped,

@@ -57,16 +57,18 @@
 //! scenario to the text of a file.
 
 mod apply;
-mod bound;
+pub(crate) mod bound;
 mod brackets;
 pub(crate) mod change;
 pub(crate) mod cluster;
 pub(crate) mod diagnostic;
 mod disk;
 mod disk_faults;
+mod distribution;
 pub(crate) mod duration;
 pub mod edit;
 pub(crate) mod engine;
+mod expect;
 mod fault;
 pub(crate) mod fields;
 mod format;
@@ -78,20 +80,23 @@ pub mod model;
 pub(crate) mod names;
 mod nemesis;
 mod network;
+pub(crate) mod node;
 mod partition;
 mod placement;
 mod protocols;
 pub(crate) mod reader;
 pub mod reference;
+mod root;
 mod routing;
 mod schema;
-pub(crate) mod script;
+mod script;
 mod seed;
 pub mod settings;
 mod sites;
+pub(crate) mod step;
 mod suggestions;
 mod switchover;
-mod timeline;
+
 mod warnings;
 pub(crate) mod write;
 
@@ -99,9 +104,9 @@ pub(crate) mod write;
 mod tests;
 
 pub use diagnostic::{DIAGNOSTICS_MAX, Diagnostic, ScenarioErrors};
+pub(crate) use distribution::{distribution, distribution_of};
 pub use model::Scenario;
 pub(crate) use near::{alternatives, nearest, quoted};
-pub(crate) use network::{distribution_of, read_distribution};
 pub(crate) use protocols::Folder;
 pub use protocols::{Protocols, ReadFile};
 pub use schema::schema;
@@ -114,9 +119,8 @@ pub use write::{Comments, Part, write, write_with};
 pub(crate) use write::{write_with_seed, write_without};
 
 use crate::checkers::{CatalogEntry, Terms};
-use crate::families::{ExternalProtocol, services};
+use crate::families::ExternalProtocol;
 use diagnostic::{Problem, Problems};
-use names::Names;
 use reader::Table;
 use seedbed_sim::Span;
 use toml::de::DeTable;
@@ -201,16 +205,22 @@ pub fn parse_among(
     let problems = Problems::default();
     match read_text(protocols, text, &problems) {
         Some(scenario) if problems.is_empty() => Ok(scenario),
-        _ => Err(problems
-            .into_errors(file_name, text)
-            .with_default_help(&|it| brackets::help(protocols, text, it))),
+        _ => {
+            let headers = problems.take_headers();
+            Err(problems
+                .into_errors(file_name, text)
+                .with_default_help(&|error| {
+                    let (at, mistake) = headers.iter().find(|it| it.0 == error.span.start)?;
+                    brackets::help(protocols, text, *at, *mistake)
+                }))
+        }
     }
 }
 
 /// Returns `text` with the contents of the files that it refers to, so that it stands alone.
 /// `scenario` must be the result of parsing `text`.
 pub fn with_files_inlined(text: &str, scenario: &Scenario) -> String {
-    let family = scenario.cluster.protocol.family();
+    let family = scenario.family();
     family.inline_files(text).unwrap_or_else(|| text.to_owned())
 }
 
@@ -220,7 +230,7 @@ pub fn with_files_inlined(text: &str, scenario: &Scenario) -> String {
 /// # Errors
 /// Returns every error in the parameters.
 pub fn terms_of(check: &CatalogEntry, given: &[(String, String)]) -> Result<Terms, ScenarioErrors> {
-    timeline::terms_of(check, given)
+    expect::terms_of(check, given)
 }
 
 /// Reads a scenario, adding any errors to `problems`. If there are errors, the return value is
@@ -238,13 +248,15 @@ fn read_text(protocols: Protocols, text: &str, problems: &Problems) -> Option<Sc
         Err(error) => {
             // Report only the first syntax error. The parser could only guess at the rest of the
             // file, and each further error would hold its own copy of the file.
-            problems.report(|| syntax_problem(&error));
+            report_syntax(&error, problems);
             return None;
         }
     };
     let root = Table::new("the scenario", 0..0, tree.get_ref(), problems);
     let mut changes = Vec::new();
-    let mut scenario = read_root(root, protocols, &mut changes)?;
+    let mut scenario = root::read(&root, protocols, &mut changes)?;
+    // This reports the unknown and missing fields.
+    drop(root);
     scenario.cluster.protocol.family_mut().attach(protocols);
     if problems.is_empty() {
         change::configuration::resolve(&mut scenario, changes, (protocols, text), problems);
@@ -264,7 +276,7 @@ pub(crate) fn parse_with<T>(
     let value = match DeTable::parse(text) {
         Ok(tree) => read(Table::new(what, 0..0, tree.get_ref(), &problems)),
         Err(error) => {
-            problems.report(|| syntax_problem(&error));
+            report_syntax(&error, &problems);
             None
         }
     };
@@ -274,98 +286,14 @@ pub(crate) fn parse_with<T>(
     }
 }
 
-fn syntax_problem(error: &toml::de::Error) -> Problem {
+fn report_syntax(error: &toml::de::Error, problems: &Problems) {
     let span = error.span().unwrap_or(0..0);
     let message = error.message().lines().collect::<Vec<_>>().join("; ");
-    match message.as_str() {
-        "duplicate key" => Problem::new(span, brackets::DUPLICATE).expected("each key once"),
-        _ => Problem::new(span, message),
+    // The parser's errors have no kinds.
+    if message == "duplicate key" {
+        problems.note_header(span.clone(), brackets::Header::Repeated);
+        problems.report(|| Problem::new(span, "this is given twice").expected("each key once"));
+    } else {
+        problems.report(|| Problem::new(span, message));
     }
-}
-
-fn read_root(
-    root: Table<'_>,
-    protocols: Protocols,
-    changes: &mut Vec<change::LocatedChange>,
-) -> Option<Scenario> {
-    let schema = root.required("schema", "the version of the format: `schema = 1`");
-    if let Some(schema) = schema {
-        let version = schema.integer(1..=u64::from(u32::MAX))?;
-        if version != SCHEMA {
-            let message = format!("is {version}, but this program reads {SCHEMA}");
-            schema.wrong(&message, |problem| {
-                problem
-                    .expected(format!("{SCHEMA}"))
-                    .help("the file is for a later version of the program")
-            });
-            return None;
-        }
-    }
-    let title = root.required("title", "one line of text");
-    let title = title.and_then(|value| value.sentence(TEXT_BYTES_MAX));
-    let text = |field| root.or(field, "", |value| value.sentence(TEXT_BYTES_MAX));
-    let (chapter, teaches, try_next) = (text("chapter"), text("teaches"), text("try"));
-    let stated = root.required("duration", "how long it runs, such as \"2s\"");
-    let stated = stated.and_then(|value| value.positive_duration());
-    // If the duration is unknown, assume the maximum so that nothing is reported as too late.
-    let duration = stated.unwrap_or(Span::MAX);
-    let settle = root.or("settle", SETTLE_DEFAULT, reader::Value::duration);
-    seed::read(&root);
-
-    let mut names = Names::default();
-    sites::declare(&root, &mut names);
-    let (mut cluster, replicas, defaults) = cluster::read(&root, protocols, duration, &mut names);
-    if let Some(cluster) = &mut cluster
-        && root.has("settle")
-        && settle == SETTLE_DEFAULT
-    {
-        cluster.protocol.family_mut().state_settle();
-    }
-    let count = replicas.len();
-    let services = services::read_services(&root, count, cluster.as_ref(), &mut names);
-    let before = count + services.len();
-    let mut clients = cluster::read_clients(&root, before, &defaults, &mut names);
-    let protocol = cluster.as_ref().map(|cluster| &cluster.protocol);
-    let levels = level::LevelRules::new(protocol, &replicas);
-    let clients_of = (protocol, &defaults, &mut clients);
-    let loads = load::read_loads(&root, duration, before, clients_of, levels, &mut names);
-    services::check_stores(&root, &services, &clients);
-    if let Some(protocol) = protocol {
-        protocol.family().check_clients(&root, &clients);
-    }
-    let who_decides = (protocol, replicas.as_slice(), services.as_slice());
-    let switchovers = switchover::read_switchovers(&root, duration, who_decides, &names);
-    let network = network::read(&root, &names);
-    let steps = script::read_steps(&root, duration, protocol, levels, &names, &loads);
-    let faults = timeline::read_faults(&root, duration, &names, protocol);
-    let nemeses = nemesis::read_nemeses(&root, duration, count, &names);
-    let messages = message::read_messages(&root, protocol, &names);
-    *changes = change::read_changes(&root, duration, protocol, &names);
-    let doings = timeline::function_uses(&steps, &loads);
-    let (expectations, bounds) = timeline::read_expectations(&root, &doings, &names, &loads);
-    let suggestions = suggestions::read(&root);
-    root.finish();
-    Some(Scenario {
-        title: title?.to_owned(),
-        chapter: chapter.to_owned(),
-        teaches: teaches.to_owned(),
-        try_next: try_next.to_owned(),
-        suggestions,
-        duration: stated?,
-        settle,
-        cluster: cluster?,
-        replicas,
-        services,
-        clients,
-        network,
-        steps,
-        loads,
-        switchovers,
-        faults,
-        nemeses,
-        messages,
-        changes: Vec::new(),
-        expectations,
-        bounds,
-    })
 }

@@ -117,7 +117,7 @@ impl Scenario {
     /// Returns the initial leader. If there are several partitions, this is the leader of the
     /// first.
     pub fn leader(&self) -> NodeId {
-        self.cluster.protocol.family().leader()
+        self.descriptor().leader
     }
 
     /// Returns whether a replica is the initial leader of the cluster or of its partition.

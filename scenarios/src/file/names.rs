@@ -258,7 +258,6 @@ impl Names {
     /// Reads the name of a node, a site or a group, and returns the nodes that it covers.
     pub(crate) fn place(&self, value: &Value<'_>) -> Option<Vec<NodeId>> {
         if let Some(group) = self.group(value) {
-            value.refers_to("node or site");
             return Some(group.nodes());
         }
         let named = self.find(value, "node or site", Some)?;
@@ -282,7 +281,6 @@ impl Names {
         kind: &'static str,
         pick: impl Fn(Named) -> Option<T>,
     ) -> Option<T> {
-        value.refers_to(kind);
         let name = value.name()?;
         let named = self.by_name.get(name).or(self.balancers.get(name)).copied();
         let picked = named.and_then(&pick);

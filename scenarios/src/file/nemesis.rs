@@ -1,15 +1,16 @@
-//! Reads `[[nemesis]]` tables, which generate random faults from the seed.
+//! `[[nemesis]]` tables, which generate random faults from the seed.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use seedbed_sim::{NodeId, Span};
 
+use super::fields::{Form, Pass, Scope, Shape, fields, form};
 use super::model::node_id;
 use super::names::Names;
 use super::near::quoted;
 use super::reader::{Table, Value};
-use super::script::read_moment;
+use super::write::text;
 use super::{FAULTS_MAX, NEMESES_MAX};
 use crate::nemesis::{Kind, Nemesis, all_kinds};
 
@@ -18,56 +19,117 @@ const PER_MINUTE_MAX: u32 = 60_000;
 /// The keyword that selects all kinds of fault.
 const ALL: &str = "all";
 
-/// Reads the nemeses of a file whose first `replica_count` nodes are replicas.
-pub(super) fn read_nemeses(
-    root: &Table<'_>,
-    duration: Span,
-    replica_count: usize,
-    names: &Names,
-) -> Vec<Nemesis> {
-    let mut all = Vec::new();
-    let mut taken = BTreeSet::new();
-    for (index, table) in root
-        .tables("nemesis", "a nemesis", NEMESES_MAX)
-        .into_iter()
-        .enumerate()
-    {
-        let name = read_name(&table, index, &mut taken);
-        let kinds = table.required(
-            "faults",
-            "kinds of fault, such as [\"crash\", \"cut\"], or \"all\"",
-        );
-        let kinds = kinds.and_then(|value| read_kinds(&value));
-        let replicas: Vec<NodeId> = (0..replica_count).map(node_id).collect();
-        let targets = table.or("targets", replicas, |value| read_targets(value, names));
-        let start = table.or("start", Span::ZERO, |value| read_moment(value, duration));
-        let end = table.or("end", duration, |value| {
-            super::load::read_end(value, start, duration)
-        });
-        let per_minute = table.required("rate_per_minute", "how many begin in a minute");
-        let per_minute = per_minute
-            .and_then(|value| read_range(&value, |value| value.small(1..=PER_MINUTE_MAX)));
-        let lasts = table.required("lasts", "how long each lasts, such as \"200ms\"");
-        let lasts = lasts.and_then(|value| read_range(&value, read_span));
-        let at_most = table.or("at_most", 1, |value| value.small(1..=1_000));
-        let swarm = table.or("swarm", false, Value::boolean);
-        if let (Some(kinds), Some(per_minute), Some(lasts)) = (kinds, per_minute, lasts) {
-            check_count(&table, *per_minute.end(), end.saturating_sub(start));
-            all.push(Nemesis {
-                name,
-                kinds,
-                targets,
-                start,
-                end,
-                per_minute,
-                lasts,
-                at_most,
-                swarm,
-            });
+pub(super) fn read_nemeses(root: &Table<'_>, scope: Scope<'_>) -> Vec<Nemesis> {
+    let mut all: Vec<Nemesis> = Vec::new();
+    for table in root.tables("nemesis", "a nemesis", NEMESES_MAX) {
+        let pass = &mut Pass::reading(&table);
+        let mut it = Nemesis {
+            name: String::new(),
+            kinds: Vec::new(),
+            targets: Vec::new(),
+            start: Span::ZERO,
+            end: Span::ZERO,
+            per_minute: 0..=0,
+            lasts: Span::ZERO..=Span::ZERO,
+            at_most: 0,
+            swarm: false,
+        };
+        nemesis_fields(pass, &mut it, all.len(), scope);
+        if all.iter().any(|earlier| earlier.name == it.name) {
+            let message = format!("is {}, the name of an earlier nemesis", quoted(&it.name));
+            if pass.has("name") {
+                pass.fail("name", &message, "another name");
+            } else {
+                pass.fail_table(&format!("without a name it {message}"), "a unique name");
+            }
         }
-        table.finish();
+        if pass.finish() {
+            check_count(
+                &table,
+                *it.per_minute.end(),
+                it.end.saturating_sub(it.start),
+            );
+        }
+        all.push(it);
     }
     all
+}
+
+/// Declares the fields of the nemesis at `index`.
+pub(super) fn nemesis_fields(
+    pass: &mut Pass<'_>,
+    it: &mut Nemesis,
+    index: usize,
+    scope: Scope<'_>,
+) {
+    let replicas = (0..scope.replicas.len()).map(node_id).collect();
+    let targets = scope.node().array("nodes or sites", usize::MAX);
+    fields!(pass, "nemesis" {
+        /// The name of its random stream. Renaming it changes what every seed draws.
+        name: form::name().or(format!("nemesis-{}", index + 1)) => it.name,
+            default: "`nemesis-1`, `nemesis-2` …";
+        /// The kinds to draw from, each equally likely. `all`: every kind that a nemesis can draw.
+        faults: kinds() => it.kinds,
+            required: "kinds of fault, such as [\"crash\", \"cut\"], or \"all\"",
+            values: "array of kinds of fault, or `all`";
+        /// The nodes or sites that it affects, including the links between them.
+        targets: targets.read_by(|it| read_targets(it, scope.names())).or(replicas) => it.targets,
+            default: "all replicas";
+        /// When it starts.
+        start: scope.moment().or(Span::ZERO) => it.start;
+        /// When it stops.
+        end: scope.end(it.start) => it.end, default: "the end of the run";
+        /// How many faults begin per minute on average, at independent times.
+        rate_per_minute: range(|| form::integer(1..=PER_MINUTE_MAX)) => it.per_minute,
+            required: "how many begin in a minute";
+        /// How long each fault lasts.
+        lasts: range(form::positive_duration) => it.lasts,
+            required: "how long each lasts, such as \"200ms\"";
+        /// How many of its faults can be active at once. Further faults are skipped.
+        at_most: form::integer(1..=1_000).or(1) => it.at_most;
+        /// Whether each seed enables only a random subset of the kinds.
+        swarm: form::flag().or(false) => it.swarm;
+    });
+}
+
+fn kinds() -> Form<'static, Vec<&'static Kind>> {
+    let names = Vec::from_iter(all_kinds().map(|it| it.name));
+    let shapes = [
+        Shape::Words([&[ALL], &names[..]].concat()),
+        Shape::Array(vec![Shape::Words(names)]),
+    ];
+    Form::new(&shapes, read_kinds, |kinds| {
+        Some(if kinds.iter().copied().eq(all_kinds()) {
+            text::quoted(ALL)
+        } else {
+            text::names(kinds.iter().map(|it| it.name))
+        })
+    })
+}
+
+/// Returns the form of a single value, or of a range such as `{ from = 1, to = 10 }`.
+fn range<T>(end: fn() -> Form<'static, T>) -> Form<'static, RangeInclusive<T>>
+where
+    T: Copy + Default + PartialOrd + std::fmt::Display + 'static,
+{
+    let table = form::table("a range", T::default()..=T::default(), move |pass, it| {
+        let (mut from, mut to) = it.clone().into_inner();
+        fields!(pass, "range" {
+            /// The smallest value.
+            from: end() => from, required: "the minimum";
+            /// The largest value.
+            to: end() => to, required: "the maximum";
+        });
+        if to < from {
+            let message = format!("is {to}, but the range begins at {from}");
+            pass.fail("to", &message, &format!("at least {from}"));
+        }
+        *it = from..=to;
+    });
+    end()
+        .map(|it| it..=it, |it| *it.start())
+        .written_by(move |it| end().write(it.start()).filter(|_| it.start() == it.end()))
+        .or_table(table)
 }
 
 /// Rejects a nemesis that would start too many faults. If the nemesis's duration is unknown because
@@ -82,30 +144,6 @@ fn check_count(table: &Table<'_>, per_minute: u32, works_for: Span) {
             &format!("it would begin {count} faults"),
         );
     }
-}
-
-/// Returns the default name of the nemesis at `index`.
-pub(super) fn default_name(index: usize) -> String {
-    format!("nemesis-{}", index + 1)
-}
-
-fn read_name(table: &Table<'_>, index: usize, taken: &mut BTreeSet<String>) -> String {
-    let stated = table.optional("name");
-    let name = match &stated {
-        Some(value) => value.name().unwrap_or_default().to_owned(),
-        None => default_name(index),
-    };
-    if !taken.insert(name.clone()) {
-        let message = format!("is {}, the name of an earlier nemesis", quoted(&name));
-        match stated {
-            Some(value) => value.wrong(&message, |problem| problem.expected("another name")),
-            None => table.report(
-                |problem| problem.expected("a unique name"),
-                &format!("without a name it {message}"),
-            ),
-        }
-    }
-    name
 }
 
 fn read_kinds(value: &Value<'_>) -> Option<Vec<&'static Kind>> {
@@ -152,36 +190,4 @@ fn read_targets(value: &Value<'_>, names: &Names) -> Option<Vec<NodeId>> {
         targets.extend(names.place(&item)?);
     }
     Some(targets.into_iter().collect())
-}
-
-fn read_span(value: &Value<'_>) -> Option<Span> {
-    value.positive_duration()
-}
-
-/// Reads a number, or a range such as `{ from = 1, to = 10 }`.
-fn read_range<T: PartialOrd + Copy + std::fmt::Display>(
-    value: &Value<'_>,
-    read: impl Fn(&Value<'_>) -> Option<T>,
-) -> Option<RangeInclusive<T>> {
-    if !value.is_table() {
-        let only = read(value)?;
-        return Some(only..=only);
-    }
-    let table = value.table("a range")?;
-    let from = table
-        .required("from", "the minimum")
-        .and_then(|value| read(&value));
-    let to = table.required("to", "the maximum");
-    let most = to.as_ref().and_then(&read);
-    table.finish();
-    let (from, most) = (from?, most?);
-    if most < from
-        && let Some(to) = to
-    {
-        to.wrong(
-            &format!("is {most}, but the range begins at {from}"),
-            |problem| problem.expected(format!("at least {from}")),
-        );
-    }
-    Some(from..=most)
 }

@@ -1,4 +1,4 @@
-//! Reads network partitions, which are given as sides, a named shape, a site, or an explicit list
+//! Network partitions, which are given as sides, a named shape, a site, or an explicit list
 //! of blocked links.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -6,93 +6,248 @@ use std::collections::{BTreeMap, BTreeSet};
 use seedbed_sim::{Barrier, Fault, InFlight, NodeId, PartitionShape};
 
 use super::SITES_MAX;
+use super::fields::{Form, Pass, Scope, Shape, fields, form};
+use super::model::node_id;
 use super::names::Names;
 use super::near::quoted;
-use super::reader::{Table, Value};
+use super::reader::Value;
+use super::write::text;
 
 /// The ways in which nodes can be ordered for a partition shape: as listed, or at random.
 pub(super) const ORDERS: &[(&str, bool)] = &[("listed", false), ("random", true)];
 
-/// Reads a partition.
-pub(super) fn read(table: &Table<'_>, names: &Names, in_flight: InFlight) -> Option<Fault> {
-    let (shape, blocked) = (table.optional("shape"), table.optional("blocked"));
-    let site = table.optional("site");
-    match (shape, blocked, site) {
-        (None, None, None) => {
-            let Some(sides) = table.optional("sides") else {
-                table.lacks(
-                    &["sides", "shape", "site", "blocked"],
-                    "a fault lacks the field `sides`",
-                    "`sides = [[\"a\", \"b\"], [\"c\"]]`, or `shape`, `site` or `blocked`",
-                );
-                return None;
-            };
-            Some(Fault::Partition {
-                sides: read_sides(&sides, names)?,
-                in_flight,
-            })
+pub(super) fn cut_fields(pass: &mut Pass<'_>, in_flight: &mut InFlight) {
+    let fates = form::word(&[("lost", InFlight::Lost), ("held", InFlight::Held)]);
+    fields!(pass, "fault" {
+        /// What happens to messages on a cut link. `lost`: they never arrive. `held`: they wait
+        /// until the fault is lifted.
+        in_flight: fates.or(InFlight::Lost) => *in_flight;
+    });
+}
+
+/// The fields of a partition, which can describe it in several ways.
+#[derive(Default)]
+struct Division {
+    sides: Option<Vec<Vec<NodeId>>>,
+    barriers: Option<Vec<Barrier>>,
+    /// The shape, and whether its name implies a random order.
+    shape: Option<(PartitionShape, bool)>,
+    nodes: Vec<NodeId>,
+    shuffled: bool,
+}
+
+pub(super) fn partition_fields(pass: &mut Pass<'_>, fault: &mut Fault, scope: Scope<'_>) {
+    let mut it = Division::default();
+    let mut in_flight = match fault.clone() {
+        Fault::Partition { sides, in_flight } => {
+            it.sides = Some(sides).filter(|_| pass.table().is_none());
+            in_flight
         }
-        (Some(shape), None, None) => read_shape(table, &shape, names, in_flight),
-        (None, Some(blocked), None) => Some(Fault::Unreachable {
-            barriers: read_barriers(&blocked, names)?,
+        Fault::Unreachable {
+            barriers,
             in_flight,
-        }),
-        (None, None, Some(site)) => {
-            let here = site_members(&site, names)?;
-            let elsewhere = names.nodes().into_iter().filter(|id| !here.contains(id));
-            let elsewhere: Vec<NodeId> = elsewhere.collect();
-            if elsewhere.is_empty() {
-                site.wrong("contains all nodes", |problem| {
-                    problem.expected("a site that leaves some nodes outside")
-                });
-                return None;
-            }
-            Some(Fault::Partition {
-                sides: vec![here, elsewhere],
-                in_flight,
-            })
+        } => {
+            it.barriers = Some(barriers);
+            in_flight
         }
-        _ => {
-            table.report(
-                |problem| problem.expected("one of `sides`, `shape`, `site` and `blocked`"),
-                "this specifies the partition twice",
+        Fault::PartitionShape {
+            shape,
+            nodes,
+            shuffled,
+            in_flight,
+        } => {
+            (it.shape, it.nodes, it.shuffled) = (Some((shape, false)), nodes, shuffled);
+            in_flight
+        }
+        other => unreachable!("{other:?} is not a partition"),
+    };
+    let mut shapes = Vec::from_iter(
+        PartitionShape::ALL
+            .iter()
+            .map(|it| (shape_name(it.1), (it.1, false))),
+    );
+    // Random halves have their own name, because they are the most commonly used shape.
+    shapes.push(("random-halves", (PartitionShape::Halves, true)));
+    let replicas = (0..scope.replicas.len()).map(node_id).collect();
+    let has_shape = it.shape.is_some() || pass.has("shape");
+    fields!(pass, "fault" {
+        /// The sides of a partition, each an array of nodes or sites. Give one of `sides`, `site`,
+        /// `blocked` and `shape`.
+        sides: sides(scope).optional() => it.sides;
+        /// For `partition`: the site to separate from everything else.
+        site: form::joint(&[Shape::Name("site")]) => None;
+        /// Who cannot reach whom, such as `[{ from = ["a"], to = ["b", "c"] }]`.
+        blocked: barriers(scope).optional() => it.barriers;
+        /// A predefined way to divide the nodes. `halves`: two halves. `random-halves`: two halves,
+        /// chosen by the seed. `isolated-node`: one node and the rest. `majority-minority`: the
+        /// smallest majority and the rest. `minority-third`: less than a third and the rest.
+        /// `bridge`: two halves that both reach the last node. `majorities-ring`: each node hears
+        /// only the majority around it. `leaders`: the leaders and the rest. `non-transitive`: only
+        /// the first and the last cannot reach each other. `one-way`: the first half cannot reach
+        /// the second.
+        shape: form::word(&shapes).optional() => it.shape;
+        /// For a `partition` with a `shape`: the nodes to divide, by default the replicas.
+        nodes: places(scope).or(replicas) => it.nodes, when: has_shape;
+        /// In a `partition`, the node that the shape `isolated-node` isolates.
+        node: form::joint(&[Shape::Name("node")]) => None, when: has_shape;
+        /// The order in which a `shape` takes the nodes. `listed`: as they are listed. `random`:
+        /// shuffled by the seed. `random-halves` shuffles them.
+        order: form::word(ORDERS).or(false) => it.shuffled, when: has_shape;
+    });
+    cut_fields(pass, &mut in_flight);
+    if let Some(read) = scope
+        .names
+        .and_then(|names| resolve(pass, it, in_flight, names))
+    {
+        *fault = read;
+    }
+}
+
+/// Returns the partition that the fields describe.
+fn resolve(pass: &Pass<'_>, it: Division, in_flight: InFlight, names: &Names) -> Option<Fault> {
+    let ways = ["sides", "shape", "site", "blocked"];
+    match ways.iter().filter(|it| pass.has(it)).count() {
+        0 => pass.table()?.lacks(
+            &ways,
+            "a fault lacks the field `sides`",
+            "`sides = [[\"a\", \"b\"], [\"c\"]]`, or `shape`, `site` or `blocked`",
+        ),
+        1 => {}
+        _ => pass.fail_table(
+            "this specifies the partition twice",
+            "one of `sides`, `shape`, `site` and `blocked`",
+        ),
+    }
+    let separate = |value: &Value<'_>, mut others: Vec<NodeId>, expected| {
+        let group = names.place(value)?;
+        others.retain(|it| !group.contains(it));
+        if others.is_empty() {
+            value.fail("contains all nodes", expected);
+        }
+        let sides = vec![group, others];
+        Some(Fault::Partition { sides, in_flight })
+    };
+    if let Some(sides) = it.sides {
+        return Some(Fault::Partition { sides, in_flight });
+    }
+    if let Some(barriers) = it.barriers {
+        return Some(Fault::Unreachable {
+            barriers,
+            in_flight,
+        });
+    }
+    if let Some(site) = pass.given("site") {
+        names.site(&site)?;
+        return separate(
+            &site,
+            names.nodes(),
+            "a site that leaves some nodes outside",
+        );
+    }
+    let ((shape, is_random), nodes) = (it.shape.filter(|_| pass.is_valid("nodes"))?, it.nodes);
+    if nodes.len() < shape.nodes_min() {
+        let message = format!(
+            "needs {} nodes, but there are {}",
+            shape.nodes_min(),
+            nodes.len()
+        );
+        pass.fail("shape", &message, "a shape that needs fewer nodes");
+        return None;
+    }
+    let Some(alone) = pass.given("node") else {
+        return Some(Fault::PartitionShape {
+            shape,
+            nodes,
+            shuffled: it.shuffled || is_random,
+            in_flight,
+        });
+    };
+    if shape != PartitionShape::IsolatedNode {
+        alone.out_of_place("it applies only to the shape `isolated-node`");
+    }
+    if names.is_group(&alone) {
+        return separate(
+            &alone,
+            nodes,
+            "a single node, or `nodes` that include others",
+        );
+    }
+    Some(Fault::isolate(names.node(&alone)?, nodes, in_flight))
+}
+
+/// Declares the nodes that crash together, which are listed or are the replicas of a site.
+pub(super) fn site_down_fields(pass: &mut Pass<'_>, nodes: &mut Vec<NodeId>, scope: Scope<'_>) {
+    let refusal = pass
+        .has("site")
+        .then_some("`site` already selects the nodes");
+    fields!(pass, "fault" {
+        /// For `site-down`: the site whose replicas crash.
+        site: form::joint(&[Shape::Name("site")]) => None;
+        /// For `site-down`: the nodes that crash, instead of a `site`.
+        nodes: places(scope) => *nodes, refusal: refusal;
+    });
+    if let Some(table) = pass
+        .table()
+        .filter(|it| !it.has("site") && !it.has("nodes"))
+    {
+        table.lacks(
+            &["nodes", "site"],
+            "a fault lacks the field `nodes`",
+            "`nodes`, names of nodes; or `site`, the name of a site",
+        );
+    }
+    if let Some(site) = pass.given("site")
+        && let Some(members) = site_members(&site, scope.names())
+    {
+        nodes.extend(
+            members
+                .iter()
+                .filter(|it| it.index() < scope.replicas.len()),
+        );
+        if nodes.is_empty() {
+            site.fail(
+                "is a site without replicas",
+                "a site with at least one replica",
             );
-            None
         }
     }
+}
+
+fn places(scope: Scope<'_>) -> Form<'_, Vec<NodeId>> {
+    let nodes = scope.node().array("nodes or sites", usize::MAX);
+    nodes.read_by(move |it| read_places(it, scope.names()))
+}
+
+fn sides(scope: Scope<'_>) -> Form<'_, Vec<Vec<NodeId>>> {
+    let side = places(scope).written_by(move |nodes| match scope.writer?.place(nodes) {
+        Some(place) => Some(text::names([place])),
+        None => places(scope).write(nodes),
+    });
+    side.array("sides", SITES_MAX)
+        .read_by(move |it| read_sides(it, scope.names()))
+}
+
+fn barriers(scope: Scope<'_>) -> Form<'_, Vec<Barrier>> {
+    const SHAPE: &str = "tables such as { from = [\"a\"], to = [\"b\", \"c\"] }";
+    let (from, to) = (Vec::new(), Vec::new());
+    let barrier = form::table("a barrier", Barrier { from, to }, move |pass, it| {
+        fields!(pass, "blocked" {
+            /// The senders.
+            from: places(scope) => it.from, required: "an array of nodes or sites";
+            /// The receivers that they cannot reach.
+            to: places(scope) => it.to, required: "an array of nodes or sites";
+        });
+    });
+    barrier.array(SHAPE, SITES_MAX).checked(|value, all| {
+        if all.is_empty() {
+            value.fail("blocks nothing", SHAPE);
+        }
+    })
 }
 
 fn site_members(value: &Value<'_>, names: &Names) -> Option<Vec<NodeId>> {
     names.site(value)?;
     names.place(value)
-}
-
-/// Reads the nodes that a site-wide fault affects, which are the replicas of `site` or those listed
-/// in `nodes`.
-pub(super) fn read_site_or_nodes(table: &Table<'_>, names: &Names) -> Option<Vec<NodeId>> {
-    let Some(site) = table.optional("site") else {
-        let Some(nodes) = table.optional("nodes") else {
-            table.lacks(
-                &["nodes", "site"],
-                "a fault lacks the field `nodes`",
-                "`nodes`, names of nodes; or `site`, the name of a site",
-            );
-            return None;
-        };
-        return read_places(&nodes, names);
-    };
-    if let Some(nodes) = table.optional("nodes") {
-        nodes.out_of_place("`site` already selects the nodes");
-    }
-    let replicas = names.replicas();
-    let mut there = site_members(&site, names)?;
-    there.retain(|id| replicas.contains(id));
-    if there.is_empty() {
-        site.wrong("is a site without replicas", |problem| {
-            problem.expected("a site with at least one replica")
-        });
-    }
-    (!there.is_empty()).then_some(there)
 }
 
 /// Reads a list of nodes and sites, and returns the nodes in order without duplicates.
@@ -121,89 +276,6 @@ pub(super) fn shape_name(shape: PartitionShape) -> &'static str {
         PartitionShape::Chosen => "leaders",
         other => other.name(),
     }
-}
-
-fn read_shape(
-    table: &Table<'_>,
-    value: &Value<'_>,
-    names: &Names,
-    in_flight: InFlight,
-) -> Option<Fault> {
-    // Random halves have their own name, because they are the most commonly used shape.
-    let mut shapes: Vec<(&'static str, (PartitionShape, bool))> = Vec::new();
-    shapes.extend(
-        PartitionShape::ALL
-            .iter()
-            .map(|(_, shape)| (shape_name(*shape), (*shape, false))),
-    );
-    shapes.push(("random-halves", (PartitionShape::Halves, true)));
-    let chosen = value.one_of(&shapes);
-    let nodes = table.optional("nodes");
-    let given = nodes.as_ref().map(|nodes| read_places(nodes, names));
-    let alone = table.optional("node");
-    let order = table.or("order", false, |value| value.one_of(ORDERS));
-    let nodes = given.unwrap_or_else(|| Some(names.replicas()))?;
-    let (shape, drawn) = chosen?;
-    if nodes.len() < shape.nodes_min() {
-        let message = format!(
-            "needs {} nodes, but there are {}",
-            shape.nodes_min(),
-            nodes.len()
-        );
-        value.wrong(&message, |problem| {
-            problem.expected("a shape that needs fewer nodes")
-        });
-        return None;
-    }
-    if let Some(alone) = alone {
-        if shape != PartitionShape::IsolatedNode {
-            alone.out_of_place("it applies only to the shape `isolated-node`");
-        }
-        if names.is_group(&alone) {
-            let group = names.place(&alone)?;
-            let others = nodes.into_iter().filter(|it| !group.contains(it)).collect();
-            let sides = vec![group, others];
-            if sides[1].is_empty() {
-                alone.wrong("contains all nodes", |problem| {
-                    problem.expected("a single node, or `nodes` that include others")
-                });
-            }
-            return Some(Fault::Partition { sides, in_flight });
-        }
-        return Some(Fault::isolate(names.node(&alone)?, nodes, in_flight));
-    }
-    Some(Fault::PartitionShape {
-        shape,
-        nodes,
-        shuffled: order || drawn,
-        in_flight,
-    })
-}
-
-/// Reads an explicit list of blocked links, such as `[{ from = ["a"], to = ["b", "c"] }]`.
-fn read_barriers(value: &Value<'_>, names: &Names) -> Option<Vec<Barrier>> {
-    const SHAPE: &str = "tables such as { from = [\"a\"], to = [\"b\", \"c\"] }";
-    let items = value.items(SHAPE, SITES_MAX)?;
-    if items.is_empty() {
-        value.wrong("blocks nothing", |problem| problem.expected(SHAPE));
-        return None;
-    }
-    let barriers: Vec<Option<Barrier>> = items.iter().map(|it| read_barrier(it, names)).collect();
-    barriers.into_iter().collect()
-}
-
-fn read_barrier(value: &Value<'_>, names: &Names) -> Option<Barrier> {
-    let table = value.table("a barrier")?;
-    let places = |field| {
-        let value = table.required(field, "an array of nodes or sites");
-        value.and_then(|value| read_places(&value, names))
-    };
-    let (from, to) = (places("from"), places("to"));
-    table.finish();
-    Some(Barrier {
-        from: from?,
-        to: to?,
-    })
 }
 
 /// Reads the sides of a partition. There must be at least two, and no node may be on more than one.

@@ -2,6 +2,7 @@
 
 use seedbed_sim::NodeId;
 
+use super::fields::{Pass, Scope, fields, form};
 use super::names::Names;
 use super::near::quoted;
 use super::reader::{Table, Value};
@@ -23,20 +24,19 @@ pub struct Partition {
 }
 
 /// Reads the partitions in key order. If there are none, every replica is responsible for all keys.
-pub(super) fn read(root: &Table<'_>, names: &Names) -> Vec<Partition> {
+pub(super) fn read(root: &Table<'_>, scope: Scope<'_>) -> Vec<Partition> {
+    let names = scope.names();
     let mut partitions: Vec<Partition> = Vec::new();
     for table in root.tables("partition", "a partition", REPLICAS_MAX) {
-        let name = table.required("name", "a name that no other partition has");
-        let name = name.and_then(|value| read_name(&value, &partitions));
-        let from = read_from(&table, partitions.last());
-        let replicas = table.required("replicas", "the names of its replicas, the leader first");
-        let replicas = replicas.and_then(|value| read_replicas(&value, &partitions, names));
-        table.finish();
-        partitions.push(Partition {
-            name: name.unwrap_or_default(),
+        let (name, from, replicas) = Default::default();
+        let mut it = Partition {
+            name,
             from,
-            replicas: replicas.unwrap_or_default(),
-        });
+            replicas,
+        };
+        partition_fields(&mut Pass::reading(&table), &mut it, &partitions, scope);
+        table.finish();
+        partitions.push(it);
     }
     // A replica whose name could not be read might belong to any partition.
     let are_all_read = partitions.iter().all(|it| !it.replicas.is_empty());
@@ -53,40 +53,35 @@ pub(super) fn read(root: &Table<'_>, names: &Names) -> Vec<Partition> {
     partitions
 }
 
-fn read_name(value: &Value<'_>, before: &[Partition]) -> Option<String> {
-    let name = value.name()?;
-    if before.iter().any(|partition| partition.name == name) {
-        let message = format!("is {}, which another partition has", quoted(name));
-        value.wrong(&message, |problem| problem.expected("a unique name"));
-        return None;
+/// Declares the fields of the partition that follows those in `before`.
+pub(super) fn partition_fields(
+    pass: &mut Pass<'_>,
+    it: &mut Partition,
+    before: &[Partition],
+    scope: Scope<'_>,
+) {
+    let replicas = scope.replica().array("replicas", REPLICAS_MAX);
+    fields!(pass, "partition" {
+        /// The partition's name.
+        name: form::name() => it.name, required: "a name that no other partition has";
+        /// Its first key. It ends where the next partition begins. The first partition has no
+        /// `from`.
+        from: form::text(KEY_BYTES_MAX) => it.from,
+            required: "its first key",
+            refusal: before.is_empty().then_some("the first partition always begins at the lowest key");
+        /// Its replicas. The first one leads, or is elected first.
+        replicas: replicas.read_by(|it| read_replicas(it, before, scope.names())) => it.replicas,
+            required: "the names of its replicas, the leader first";
+    });
+    if before.iter().any(|other| other.name == it.name) {
+        let message = format!("is {}, which another partition has", quoted(&it.name));
+        pass.fail("name", &message, "a unique name");
     }
-    Some(name.to_owned())
-}
-
-/// Reads a partition's first key, which must sort after that of the previous partition.
-fn read_from(table: &Table<'_>, before: Option<&Partition>) -> String {
-    let Some(before) = before else {
-        if let Some(value) = table.optional("from") {
-            value.out_of_place("the first partition always begins at the lowest key");
-        }
-        return String::new();
-    };
-    let value = table.required("from", "its first key");
-    let Some(from) = value.as_ref().and_then(|value| value.text(KEY_BYTES_MAX)) else {
-        return before.from.clone();
-    };
-    if from <= before.from.as_str()
-        && let Some(value) = value
-    {
-        let message = format!(
-            "is {}, which is not after the start of the previous partition",
-            quoted(from)
-        );
-        value.wrong(&message, |problem| {
-            problem.expected("partitions in the order of their keys")
-        });
+    if before.last().is_some_and(|last| it.from <= last.from) {
+        let from = quoted(&it.from);
+        let message = format!("is {from}, which is not after the start of the previous partition");
+        pass.fail("from", &message, "partitions in the order of their keys");
     }
-    from.to_owned()
 }
 
 fn read_replicas(value: &Value<'_>, before: &[Partition], names: &Names) -> Option<Vec<NodeId>> {

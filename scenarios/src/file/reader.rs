@@ -4,19 +4,18 @@
 //! the caller requests each value as its expected type. A mismatch is recorded as a [`Problem`] and
 //! the method returns `None`, so that reading can continue.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::ops::{Range, RangeInclusive};
 
 use seedbed_sim::Span;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-use super::REPLICAS_MAX;
-use super::diagnostic::{Place, Problem, Problems, Shape};
+use super::brackets::Header;
+use super::diagnostic::{DeclaredTable, Place, Problem, Problems};
 use super::duration::{self, DURATION_NANOS_MAX, DURATION_SHAPE};
-use super::model::RequestLevel;
+use super::fields::{FieldDoc, Shape};
 use super::near::{alternatives, either, quoted};
-use super::reference::descriptions::FieldDoc;
 use super::synonyms::meant;
 
 /// A table in the file. Its valid fields are those that were requested before the call to
@@ -33,7 +32,8 @@ pub(crate) struct Table<'a> {
     asked: RefCell<Vec<&'static str>>,
     lacking: RefCell<Vec<MissingField>>,
     /// Whether all valid fields have been requested, so that any other field is an error.
-    is_finished: bool,
+    is_finished: Cell<bool>,
+    docs: RefCell<Vec<FieldDoc>>,
 }
 
 /// A required field that is missing from a table.
@@ -58,7 +58,8 @@ impl<'a> Table<'a> {
             problems,
             asked: RefCell::default(),
             lacking: RefCell::default(),
-            is_finished: false,
+            is_finished: Cell::new(false),
+            docs: RefCell::default(),
         }
     }
 
@@ -109,36 +110,20 @@ impl<'a> Table<'a> {
         self.required_as(field, || format!("`{field}`, {shape}"))
     }
 
-    /// Returns a required field whose value must be one of the keywords in `catalog`.
-    pub(crate) fn required_word<T>(
-        &self,
-        field: &'static str,
-        catalog: &[(&'static str, T)],
-    ) -> Option<Value<'a>> {
-        self.required_as(field, || assignment(field, catalog.iter().map(|it| it.0)))
+    /// Returns a required field whose value must be one of `words`.
+    pub(crate) fn required_word(&self, field: &'static str, words: &[&str]) -> Option<Value<'a>> {
+        self.required_as(field, || assignment(field, words.iter().copied()))
     }
 
-    /// Documents a declared setting, for the schema and the book.
-    pub(crate) fn describe(&self, setting: impl FnOnce() -> FieldDoc) {
-        self.problems
-            .note(|grammar| grammar.settings.push((self.span(), setting())));
+    /// Returns a field that is present and has been requested.
+    pub(crate) fn declared(&self, field: &'static str) -> Option<Value<'a>> {
+        let is_asked = self.asked.borrow().contains(&field);
+        is_asked.then(|| self.optional(field))?
     }
 
-    /// Records that the keyword in a field determines which other fields are valid.
-    pub(crate) fn depends_on(&self, field: &'static str) {
-        self.problems
-            .note(|grammar| grammar.kinds.push((self.span(), field)));
-    }
-
-    /// Reads the table's kind from a required keyword, which determines which other fields are
-    /// valid.
-    pub(crate) fn kind<T: Copy>(
-        &self,
-        field: &'static str,
-        catalog: &[(&'static str, T)],
-    ) -> Option<T> {
-        self.depends_on(field);
-        self.word(field, catalog)
+    /// Records the declaration of a field, if the file's grammar is being recorded.
+    pub(crate) fn describe(&self, field: &dyn Fn() -> FieldDoc) {
+        self.problems.note(|_| self.docs.borrow_mut().push(field()));
     }
 
     /// Reads a required keyword and returns its value in `catalog`.
@@ -147,7 +132,8 @@ impl<'a> Table<'a> {
         field: &'static str,
         catalog: &[(&'static str, T)],
     ) -> Option<T> {
-        self.required_word(field, catalog)?.one_of(catalog)
+        let words = Vec::from_iter(catalog.iter().map(|it| it.0));
+        self.required_word(field, &words)?.one_of(catalog)
     }
 
     fn required_as(
@@ -155,8 +141,14 @@ impl<'a> Table<'a> {
         field: &'static str,
         expected: impl FnOnce() -> String,
     ) -> Option<Value<'a>> {
-        self.problems
-            .note(|grammar| grammar.required.push((self.span(), field)));
+        if let Some(doc) = self
+            .docs
+            .borrow_mut()
+            .iter_mut()
+            .find(|it| it.name == field)
+        {
+            (doc.is_required, doc.default) = (true, None);
+        }
         let value = self.optional(field);
         if value.is_none() {
             let message = format!("{} lacks the field `{field}`", self.what);
@@ -211,8 +203,8 @@ impl<'a> Table<'a> {
     }
 
     /// Declares that all valid fields have been requested, so that any other field is an error.
-    pub(crate) fn finish(mut self) {
-        self.is_finished = true;
+    pub(crate) fn finish(&self) {
+        self.is_finished.set(true);
     }
 
     /// Reports a field that was never requested. A misspelt required field is reported as one error
@@ -220,14 +212,14 @@ impl<'a> Table<'a> {
     fn check_stray(&self, name: &str, span: Range<usize>, lacking: &mut Vec<MissingField>) {
         let missing = lacking.iter().flat_map(|it| it.any_of.iter().copied());
         let missing = meant(name, missing);
-        if missing.is_none() && !self.is_finished {
+        if missing.is_none() && !self.is_finished.get() {
             // The table was not fully read, so the field might be valid.
             return;
         }
         let asked = self.asked.borrow();
         self.problems.report(|| {
             let message = format!("{} has no field {}", self.what, quoted(name));
-            let expected = match (self.is_finished, missing) {
+            let expected = match (self.is_finished.get(), missing) {
                 (false, Some(missing)) => format!("`{missing}`"),
                 _ => alternatives(asked.iter().copied()),
             };
@@ -242,10 +234,16 @@ impl<'a> Table<'a> {
 impl Drop for Table<'_> {
     /// Reports missing fields and, if the table was finished, unknown fields.
     fn drop(&mut self) {
-        if self.is_finished {
+        if self.is_finished.get() {
             self.problems.note(|grammar| {
-                let fields = self.asked.borrow().clone();
-                grammar.fields.push((self.span(), fields));
+                let fields = self.docs.take();
+                let selector = fields.iter().find(|it| it.syntax.is_selector);
+                grammar.tables.push(DeclaredTable {
+                    name: self.what,
+                    span: self.span(),
+                    kind: selector.map(|it| (it.name, self.peek(it.name).to_owned())),
+                    fields,
+                });
             });
         }
         let mut lacking = self.lacking.take();
@@ -291,8 +289,6 @@ impl<'a> Value<'a> {
 
     /// Reports that the field is not valid in this context, and gives the reason.
     pub(crate) fn out_of_place(&self, why: &str) {
-        self.problems
-            .note(|grammar| grammar.misplaced.push(self.span()));
         self.problems.report(|| {
             Problem::new(
                 self.key_span.clone(),
@@ -307,6 +303,25 @@ impl<'a> Value<'a> {
             let message = format!("`{}` {message}", self.field);
             describe(Problem::new(self.span(), message))
         });
+    }
+
+    /// Reports an invalid value, and what was expected instead.
+    pub(crate) fn fail(&self, message: &str, expected: &str) {
+        self.wrong(message, |problem| problem.expected(expected));
+    }
+
+    /// Records the header that the value needs, if it has the wrong number of brackets for `shapes`.
+    pub(super) fn check_brackets(&self, shapes: &[Shape]) {
+        for shape in shapes {
+            let header = match shape {
+                Shape::Table(_) | Shape::Entries(_) if self.is_array() => Header::Table,
+                Shape::Array(of) if self.is_table() && matches!(of[..], [Shape::Table(_)]) => {
+                    Header::Array
+                }
+                _ => continue,
+            };
+            self.problems.note_header(self.span(), header);
+        }
     }
 
     /// Reports an error in a part of a string, or in the file that it names. The span of `problem`
@@ -327,32 +342,16 @@ impl<'a> Value<'a> {
         self.wrong(&format!("is {found}"), |problem| problem.expected(expected));
     }
 
-    /// Records one of the forms that the value may take.
-    fn can_be(&self, shape: impl FnOnce() -> Shape) {
-        self.problems
-            .note(|grammar| grammar.shapes.push((self.span(), shape())));
-    }
-
-    /// Records that the value names an entity of the kind `what`, such as a replica.
-    pub(super) fn refers_to(&self, what: &'static str) {
-        self.problems
-            .note(|grammar| grammar.references.push((self.span(), what)));
-    }
-
     pub(crate) fn is_table(&self) -> bool {
-        let is_table = self.value.get_ref().is_table();
-        if !is_table {
-            self.can_be(|| Shape::OtherTable);
-        }
-        is_table
+        self.value.get_ref().is_table()
     }
 
     pub(crate) fn is_text(&self) -> bool {
-        let is_text = self.value.get_ref().is_str();
-        if !is_text {
-            self.can_be(|| Shape::OtherText);
-        }
-        is_text
+        self.value.get_ref().is_str()
+    }
+
+    pub(crate) fn is_integer(&self) -> bool {
+        self.value.get_ref().is_integer()
     }
 
     pub(crate) fn is_array(&self) -> bool {
@@ -361,7 +360,6 @@ impl<'a> Value<'a> {
 
     /// Reads a string of at most `bytes_max` bytes.
     pub(crate) fn text(&self, bytes_max: usize) -> Option<&'a str> {
-        self.can_be(|| Shape::Text);
         let Some(text) = self.value.get_ref().as_str() else {
             self.wrong_type("a quoted string");
             return None;
@@ -401,28 +399,11 @@ impl<'a> Value<'a> {
 
     /// Reads `true` or `false`.
     pub(crate) fn boolean(&self) -> Option<bool> {
-        self.can_be(|| Shape::Flag);
         let DeValue::Boolean(value) = self.value.get_ref() else {
             self.wrong_type("`true` or `false`");
             return None;
         };
         Some(*value)
-    }
-
-    /// Reads the number of replicas that must respond, given as a number or as the name of a level.
-    pub(crate) fn level(&self) -> Option<RequestLevel> {
-        let most = u32::try_from(REPLICAS_MAX).expect("a small number");
-        self.can_be(|| Shape::Integer(1, i128::from(most)));
-        if self.value.get_ref().is_str() {
-            return self.one_of(RequestLevel::CATALOG);
-        }
-        self.can_be(|| Shape::Words(RequestLevel::CATALOG.iter().map(|it| it.0).collect()));
-        if !self.value.get_ref().is_integer() {
-            let names = alternatives(RequestLevel::CATALOG.iter().map(|(name, _)| *name));
-            self.wrong_type(&format!("a number of replicas, or one of {names}"));
-            return None;
-        }
-        self.small(1..=most).map(RequestLevel::replicas)
     }
 
     /// Reads an integer within `range`.
@@ -438,14 +419,7 @@ impl<'a> Value<'a> {
         Some(u32::try_from(integer).expect("the range is one of u32"))
     }
 
-    /// Reads a signed integer within `range`.
-    pub(crate) fn signed_small(&self, range: RangeInclusive<i32>) -> Option<i32> {
-        let integer = self.signed(&(i128::from(*range.start())..=i128::from(*range.end())))?;
-        Some(i32::try_from(integer).expect("the range is one of i32"))
-    }
-
-    fn signed(&self, range: &RangeInclusive<i128>) -> Option<i128> {
-        self.can_be(|| Shape::Integer(*range.start(), *range.end()));
+    pub(super) fn signed(&self, range: &RangeInclusive<i128>) -> Option<i128> {
         let expected = || {
             let (low, high) = (range.start(), range.end());
             format!("a whole number from {low} to {high}")
@@ -467,7 +441,6 @@ impl<'a> Value<'a> {
 
     /// Reads an integer or a floating-point number.
     pub(crate) fn number(&self) -> Option<f64> {
-        self.can_be(|| Shape::Number);
         let text = match self.value.get_ref() {
             DeValue::Float(float) => float.as_str(),
             DeValue::Integer(integer) if integer.radix() == 10 => integer.as_str(),
@@ -511,7 +484,6 @@ impl<'a> Value<'a> {
 
     /// Reads a possibly negative duration, in nanoseconds.
     pub(crate) fn signed_duration_nanos(&self) -> Option<i64> {
-        self.can_be(|| Shape::Duration);
         let Some(text) = self.value.get_ref().as_str() else {
             self.wrong_type(DURATION_SHAPE);
             return None;
@@ -533,8 +505,13 @@ impl<'a> Value<'a> {
 
     /// Reads one of the keywords in `catalog`.
     pub(crate) fn one_of<T: Copy>(&self, catalog: &[(&'static str, T)]) -> Option<T> {
-        let names = || catalog.iter().map(|(name, _)| *name);
-        self.can_be(|| Shape::Words(names().collect()));
+        let words = Vec::from_iter(catalog.iter().map(|it| it.0));
+        Some(catalog[self.index_in(&words)?].1)
+    }
+
+    /// Reads one of `words`, and returns its index.
+    pub(crate) fn index_in(&self, words: &[&'static str]) -> Option<usize> {
+        let names = || words.iter().copied();
         let Some(text) = self.value.get_ref().as_str() else {
             self.wrong_type(&format!("one of {}", alternatives(names())));
             return None;
@@ -544,7 +521,7 @@ impl<'a> Value<'a> {
             let words = (self.field, names().collect(), text.to_owned());
             grammar.words.push(words);
         });
-        let found = catalog.iter().find(|(name, _)| *name == text);
+        let found = names().position(|it| it == text);
         if found.is_none() {
             self.wrong(
                 &format!("is {}, which is unknown", quoted(text)),
@@ -555,7 +532,7 @@ impl<'a> Value<'a> {
                 },
             );
         }
-        found.map(|(_, value)| *value)
+        found
     }
 
     /// Reads an array of at most `count_max` values.
@@ -579,9 +556,19 @@ impl<'a> Value<'a> {
         Some(array.iter().map(item).collect())
     }
 
+    /// Returns the items of an array that has already been read.
+    pub(crate) fn elements(&self) -> Vec<Self> {
+        self.items("values", usize::MAX).unwrap_or_default()
+    }
+
+    /// Returns a field of a table that has already been read, or else the table itself.
+    pub(crate) fn inner(self, field: &'static str) -> Self {
+        let inner = self.table("a table").and_then(|it| it.optional(field));
+        inner.unwrap_or(Self { field, ..self })
+    }
+
     /// Returns the entries of a table whose field names the file chooses.
     pub(crate) fn entries(&self, of: &str, count_max: usize) -> Option<Vec<(&'a str, Value<'a>)>> {
-        self.can_be(|| Shape::OtherTable);
         let Some(fields) = self.value.get_ref().as_table() else {
             self.wrong_type(&format!("a table of {of}"));
             return None;
@@ -630,7 +617,6 @@ impl<'a> Value<'a> {
             self.wrong_type("a table");
             return None;
         };
-        self.can_be(|| Shape::Table(what));
         Some(Table::new(what, self.span(), fields, self.problems))
     }
 }

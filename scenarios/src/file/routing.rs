@@ -1,10 +1,13 @@
-//! Reads a client's routing, such as `"any-follower"` or `{ strategy = "token", followers =
+//! A client's routing, such as `"any-follower"` or `{ strategy = "token", followers =
 //! "sticky", patience = "50ms" }`.
+
+use std::mem::discriminant;
 
 use seedbed_sim::Span;
 
+use super::fields::{Form, Meanings, Pass, Scope, fields, form, meanings};
 use super::model::{Choice, Guard, Guarded, Routing};
-use super::reader::{Table, Value};
+use crate::families::Ability;
 
 /// The strategies with their default settings, by the names used in scenario files.
 const STRATEGIES: &[(&str, Routing)] = &[
@@ -42,105 +45,126 @@ const fn guarded(guard: Guard) -> Routing {
     })
 }
 
-/// Returns the name and the default settings of the strategy that `routing` uses.
-pub(super) fn strategy(routing: Routing) -> (&'static str, Routing) {
-    let kind = |routing: &Routing| match routing {
-        Routing::Leader => 0,
-        Routing::AnyFollower => 1,
-        Routing::StickyFollower => 2,
-        Routing::Guarded(Guarded {
-            guard, followers, ..
-        }) => match (guard, followers) {
-            (Guard::Nothing, Choice::Any) => 1,
-            (Guard::Nothing, Choice::Sticky) => 2,
-            (Guard::OwnData, _) => 3,
-            (Guard::AfterWrite(_), _) => 4,
-            (Guard::LagCap { .. }, _) => 5,
-            (Guard::Token { .. }, _) => 6,
-        },
-    };
-    let mut all = STRATEGIES.iter();
-    let found = all.find(|(_, standard)| kind(standard) == kind(&routing));
-    *found.expect("every strategy has a name")
-}
+const MEANINGS: Meanings = meanings! {
+    /// Read from the leader.
+    "leader"
+    /// Read from a random follower each time.
+    "any-follower"
+    /// Read from the follower that a hash of the user selects.
+    "sticky-follower"
+    /// Read from the leader if the user's name is part of the key, as in `users/1234/picture`;
+    /// otherwise from a follower.
+    "own-data-at-leader"
+    /// Read from the leader for a while after each acknowledged write; otherwise from a follower.
+    "leader-after-write"
+    /// Read from a follower whose lag is known to be small enough; otherwise from the leader.
+    "lag-cap"
+    /// Read from a follower that has everything the client has seen. If it does not, wait there,
+    /// then go to the leader.
+    "token"
+};
 
-/// Reads a routing setting for a cluster with `replica_count` replicas.
-pub(super) fn read(value: &Value<'_>, replica_count: usize) -> Option<Routing> {
-    let routing = if value.is_table() {
-        read_table(value.table("a routing")?)?
-    } else {
-        value.one_of(STRATEGIES)?
-    };
-    if routing != Routing::Leader && replica_count == 1 {
-        value.wrong("sends reads to followers, but there are none", |problem| {
-            problem.expected("`leader`, or a second replica")
-        });
-    }
-    Some(routing)
-}
-
-fn read_table(table: Table<'_>) -> Option<Routing> {
-    let strategy = table.kind("strategy", STRATEGIES)?;
-    let standard = match strategy {
-        Routing::Leader => {
-            table.finish();
-            return Some(strategy);
+/// Returns the form of a routing. `scope` decides which strategies are possible.
+pub(super) fn routing(scope: Scope<'_>) -> Form<'_, Routing> {
+    let table = form::table("a routing", Routing::Leader, routing_fields);
+    let form = form::word(STRATEGIES).explained(MEANINGS).or_table(table);
+    form.checked(move |value, routing| {
+        if *routing != Routing::Leader && scope.replicas.len() == 1 {
+            value.fail(
+                "sends reads to followers, but there are none",
+                "`leader`, or a second replica",
+            );
         }
-        Routing::Guarded(guarded) => guarded,
-        Routing::AnyFollower | Routing::StickyFollower => Guarded {
-            followers: match strategy {
-                Routing::StickyFollower => Choice::Sticky,
-                _ => Choice::Any,
-            },
-            guard: Guard::Nothing,
-            elsewhere_after: None,
-        },
+        if let (Routing::Guarded(_), Some(why)) = (routing, scope.refuses(Ability::Guards)) {
+            value.out_of_place(why);
+        }
+    })
+}
+
+/// Returns the settings of any strategy that reads from followers.
+fn settings(routing: Routing) -> Option<Guarded> {
+    let followers = match routing {
+        Routing::Leader => return None,
+        Routing::Guarded(guarded) => return Some(guarded),
+        Routing::AnyFollower => Choice::Any,
+        Routing::StickyFollower => Choice::Sticky,
     };
-    let guard = read_guard(&table, standard.guard);
-    let followers = match standard.guard {
-        // The names of these strategies already determine the choice of followers.
-        Guard::Nothing => standard.followers,
-        _ => table.or("followers", standard.followers, |it| it.one_of(FOLLOWERS)),
-    };
-    let elsewhere_after = table.or("elsewhere_after", None, |it| {
-        it.positive_duration().map(Some)
-    });
-    table.finish();
-    if guard == Guard::Nothing && elsewhere_after.is_none() {
-        return Some(strategy);
-    }
-    Some(Routing::Guarded(Guarded {
+    Some(Guarded {
         followers,
-        guard,
-        elsewhere_after,
-    }))
+        guard: Guard::Nothing,
+        elsewhere_after: None,
+    })
 }
 
-fn read_guard(table: &Table<'_>, standard: Guard) -> Guard {
-    match standard {
-        Guard::Nothing | Guard::OwnData => standard,
+fn is_same_strategy(a: &Routing, b: &Routing) -> bool {
+    // Without a guard, the strategy's name includes the choice of followers.
+    let key = |it: Guarded| {
+        (
+            discriminant(&it.guard),
+            (it.guard == Guard::Nothing).then_some(it.followers),
+        )
+    };
+    settings(*a).map(key) == settings(*b).map(key)
+}
+
+fn routing_fields(pass: &mut Pass<'_>, routing: &mut Routing) {
+    let strategy = form::choice(STRATEGIES, is_same_strategy).explained(MEANINGS);
+    fields!(pass, "routing" {
+        /// How a client chooses the replica for a read.
+        strategy: strategy.selector() => *routing;
+    });
+    let Some(mut it) = settings(*routing) else {
+        return;
+    };
+    guard_fields(pass, &mut it.guard);
+    fields!(pass, "routing" {
+        /// For the strategies that use both the leader and followers: which follower is asked.
+        /// `any`: a random one each time. `sticky`: always the same one.
+        followers: form::word(FOLLOWERS).or(Choice::Any) => it.followers,
+            when: it.guard != Guard::Nothing;
+        /// For all strategies but `leader`: how long a client waits for a follower before it asks
+        /// another. A sticky client moves to the next follower and stays there. If unset, a client
+        /// waits until its timeout, and a sticky client never moves.
+        elsewhere_after: form::positive_duration().optional() => it.elsewhere_after;
+    });
+    if it.guard != Guard::Nothing || it.elsewhere_after.is_some() {
+        *routing = Routing::Guarded(it);
+    }
+}
+
+fn guard_fields(pass: &mut Pass<'_>, guard: &mut Guard) {
+    match guard {
+        Guard::Nothing | Guard::OwnData => {}
         Guard::AfterWrite(span) => {
-            Guard::AfterWrite(table.or("for", span, Value::positive_duration))
-        }
-        Guard::Token { patience, shared } => Guard::Token {
-            patience: table.or("patience", patience, Value::duration),
-            shared: table.or("shared", shared, Value::boolean),
-        },
-        Guard::LagCap { lag_max, .. } => {
-            let lag_max = table.or("lag_max", lag_max, Value::positive_duration);
-            let tenth = Span::from_nanos((lag_max.as_nanos() / 10).max(1));
-            let ask_every = table.or("ask_every", tenth, |value| {
-                let every = value.positive_duration()?;
-                if every >= lag_max {
-                    value.wrong("is not shorter than `lag_max`", |problem| {
-                        problem.expected(
-                            "a shorter time, or no follower will ever be known to be fresh enough",
-                        )
-                    });
-                }
-                Some(every)
+            fields!(pass, "routing" {
+                /// For `leader-after-write`: how long reads go to the leader.
+                for: form::positive_duration() => *span;
             });
-            Guard::LagCap { lag_max, ask_every }
+        }
+        Guard::Token { patience, shared } => {
+            fields!(pass, "routing" {
+                /// For `token`: how long a read waits at a lagging follower. With `"0s"` it does
+                /// not wait.
+                patience: form::duration() => *patience;
+                /// For `token`: whether all clients of a user share one token, through a
+                /// `token-store` service.
+                shared: form::flag().or(false) => *shared;
+            });
+        }
+        Guard::LagCap { lag_max, ask_every } => {
+            fields!(pass, "routing" {
+                /// For `lag-cap`: the greatest acceptable lag.
+                lag_max: form::positive_duration() => *lag_max;
+                /// For `lag-cap`: how often the client asks all replicas for their positions.
+                ask_every: form::positive_duration() => *ask_every, default: "a tenth of `lag_max`";
+            });
+            if !pass.has("ask_every") {
+                *ask_every = Span::from_nanos((lag_max.as_nanos() / 10).max(1));
+            } else if ask_every >= lag_max {
+                let expected =
+                    "a shorter time, or no follower will ever be known to be fresh enough";
+                pass.fail("ask_every", "is not shorter than `lag_max`", expected);
+            }
         }
     }
 }

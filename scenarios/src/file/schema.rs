@@ -11,22 +11,19 @@ use std::collections::BTreeMap;
 
 use serde_json::{Map, Value as Json, json};
 
-use super::diagnostic::Shape;
 use super::duration::{self, DURATION_SHAPE};
-use super::format::{Format, Kind, ROOT, TableNode, ValueNode};
-use super::reference::descriptions::{Descriptions, FieldDoc};
+use super::fields::{FieldDoc, Shape};
+use super::format::{Format, ROOT, TableNode};
 
 const DEFINITIONS: &str = "#/definitions/";
 
 /// Returns the schema as JSON.
 pub fn schema() -> String {
-    let (format, descriptions) = (Format::infer(), Descriptions::load());
-    let definitions = format.tables.iter().map(|(name, table)| {
-        (
-            definition_name(name),
-            table_schema(name, table, &descriptions),
-        )
-    });
+    let format = Format::collect();
+    let definitions = format
+        .tables
+        .iter()
+        .map(|(name, table)| (definition_name(name), table_schema(table)));
     let mut definitions: Map<String, Json> = definitions.collect();
     describe_tables(&mut definitions);
     let schema = json!({
@@ -72,37 +69,36 @@ fn reference(table: &str) -> String {
     format!("{DEFINITIONS}{}", definition_name(table))
 }
 
-fn table_schema(name: &str, table: &TableNode, descriptions: &Descriptions) -> Json {
-    let Some(required) = &table.required else {
-        return json!({ "type": "object" });
+pub(super) fn table_schema(table: &TableNode) -> Json {
+    let required = |fields: &[FieldDoc]| {
+        Vec::from_iter(fields.iter().filter(|it| it.is_required).map(|it| it.name))
     };
-    let fields = table.fields.iter().map(|(field, value)| {
-        let description = describe_setting(table, field)
-            .or_else(|| descriptions.field(name, field).map(describe))
-            .unwrap_or_default();
+    let fields = table.fields.iter().map(|doc| {
+        let description = describe_setting(table, doc.name).unwrap_or_else(|| describe(doc));
         // Validators ignore a description beside a `$ref`, which is harmless. Wrapping the `$ref`
         // in an `allOf` overflows taplo's stack.
-        let mut schema = value_schema(value);
+        let mut schema = value_schema(&doc.syntax.shapes);
         schema["description"] = match schema["description"].as_str() {
             Some(shape) => format!("{description}\n\nExpected: {shape}.").into(),
             None => description.into(),
         };
-        (field.clone(), schema)
+        (doc.name.to_owned(), schema)
     });
     let mut schema = json!({
         "type": "object",
         "properties": fields.collect::<Map<String, Json>>(),
         "additionalProperties": false,
-        "required": required,
+        "required": required(&table.fields),
     });
     let says_more =
-        |it: &Kind| it.fields.len() < table.fields.len() || it.required.len() > required.len();
+        |it: &[FieldDoc]| it.len() < table.fields.len() || required(it) != required(&table.fields);
     let kinds = table.kinds.iter().filter(|(_, kind)| says_more(kind));
     let mut rules_by_field: BTreeMap<&str, Vec<Json>> = BTreeMap::new();
     for ((field, word), kind) in kinds {
+        let names = Vec::from_iter(kind.iter().map(|it| it.name));
         rules_by_field.entry(field).or_default().push(json!({
             "if": { "properties": { *field: { "const": word } } },
-            "then": { "propertyNames": { "enum": kind.fields }, "required": kind.required },
+            "then": { "propertyNames": { "enum": names }, "required": required(kind) },
         }));
     }
     // taplo does not complete the fields of a table that has its own `allOf`.
@@ -117,9 +113,8 @@ fn table_schema(name: &str, table: &TableNode, descriptions: &Descriptions) -> J
 fn describe_setting(table: &TableNode, field: &str) -> Option<String> {
     let mut by_kind = Vec::new();
     for ((_, word), kind) in &table.kinds {
-        if kind.fields.contains(field) {
-            let setting = kind.settings.iter().find(|it| it.name == field)?;
-            by_kind.push((word, describe(setting)));
+        if let Some(doc) = kind.iter().find(|it| it.name == field) {
+            by_kind.push((word, doc.is_setting().then(|| describe(doc))?));
         }
     }
     let (_, first) = by_kind.first()?;
@@ -139,14 +134,9 @@ fn describe(field: &FieldDoc) -> String {
     }
 }
 
-fn value_schema(value: &ValueNode) -> Json {
-    if let Some(name) = value.entries {
-        return json!({ "type": "object", "additionalProperties": { "$ref": reference(name) } });
-    }
-    let mut forms: Vec<Json> = value.known_shapes().map(shape_schema).collect();
-    if let Some(items) = &value.items {
-        forms.push(json!({ "type": "array", "items": value_schema(items) }));
-    }
+fn value_schema(shapes: &[Shape]) -> Json {
+    let mut forms: Vec<Json> = shapes.iter().map(shape_schema).collect();
+    forms.dedup();
     match forms.len() {
         0 => json!({}),
         1 => forms.remove(0),
@@ -157,7 +147,7 @@ fn value_schema(value: &ValueNode) -> Json {
 fn shape_schema(shape: &Shape) -> Json {
     match shape {
         Shape::Words(words) => json!({ "enum": words }),
-        Shape::Text | Shape::OtherText => json!({ "type": "string" }),
+        Shape::Text | Shape::Name(_) => json!({ "type": "string" }),
         Shape::Duration => {
             json!({ "type": "string", "pattern": duration::pattern(), "description": DURATION_SHAPE })
         }
@@ -169,6 +159,7 @@ fn shape_schema(shape: &Shape) -> Json {
         Shape::Number => json!({ "type": "number" }),
         Shape::Flag => json!({ "type": "boolean" }),
         Shape::Table(name) => json!({ "$ref": reference(name) }),
-        Shape::OtherTable => json!({ "type": "object" }),
+        Shape::Entries(of) => json!({ "type": "object", "additionalProperties": value_schema(of) }),
+        Shape::Array(of) => json!({ "type": "array", "items": value_schema(of) }),
     }
 }

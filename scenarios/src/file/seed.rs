@@ -4,9 +4,8 @@
 //! their own seeds, so it does not affect their `scenario_hash`.
 
 use seedbed_sim::Seed;
-use toml::de::DeTable;
 
-use super::diagnostic::Problems;
+use super::fields::{Form, Shape};
 use super::reader::{Table, Value};
 use super::write::text::quoted;
 
@@ -18,14 +17,17 @@ const INTEGER_MAX: u64 = i64::MAX as u64;
 
 /// Returns the seed that the valid scenario file `text` specifies, or 1 if it specifies none.
 pub fn seed_of(text: &str) -> Seed {
-    let problems = Problems::default();
-    DeTable::parse(text).map_or(DEFAULT, |tree| {
-        read(&Table::new("the scenario", 0..0, tree.get_ref(), &problems))
-    })
+    let read = |root: Table<'_>| Some(root.or("seed", DEFAULT, |it| seed().read(it)));
+    super::parse_with("", text, "the scenario", read).unwrap_or(DEFAULT)
 }
 
-pub(super) fn read(root: &Table<'_>) -> Seed {
-    root.or("seed", DEFAULT, |value| read_number(value).map(Seed))
+pub(super) fn seed() -> Form<'static, Seed> {
+    let shapes = [Shape::Integer(0, INTEGER_MAX.into()), Shape::Text];
+    let write = |seed: &Seed| match seed.0 {
+        number @ ..=INTEGER_MAX => Some(number.to_string()),
+        number => Some(quoted(&number.to_string())),
+    };
+    Form::new(&shapes, |it| read_number(it).map(Seed), write)
 }
 
 fn read_number(value: &Value<'_>) -> Option<u64> {
@@ -39,12 +41,4 @@ fn read_number(value: &Value<'_>) -> Option<u64> {
         });
     }
     number
-}
-
-/// Formats a seed as a TOML value.
-pub(super) fn value(seed: Seed) -> String {
-    match seed.0 {
-        number @ ..=INTEGER_MAX => number.to_string(),
-        number => quoted(&number.to_string()),
-    }
 }

@@ -23,8 +23,9 @@ use std::collections::BTreeSet;
 use seedbed_sim::{Distribution, LinkRule, LinkSpec, Span};
 
 use super::SITES_MAX;
+use super::distribution;
+use super::fields::{Meanings, Pass, Shape, fields, form, meanings};
 use super::names::{Named, Names};
-use super::network::read_distribution;
 use super::reader::{Table, Value};
 
 /// A set of sites with measured delays.
@@ -105,6 +106,7 @@ impl Preset {
 }
 
 /// The delays from each site (a row) to each site (a column).
+#[derive(Clone, Default)]
 pub(super) struct Matrix {
     sites: Vec<String>,
     delays: Vec<Vec<Distribution>>,
@@ -164,29 +166,53 @@ pub(super) fn declare(root: &Table<'_>, names: &mut Names) {
     }
 }
 
-/// Reads `preset`. An unknown preset has already been reported by [`declare`].
+/// Returns the preset of `[network]`. An unknown one has already been reported by [`declare`].
 pub(super) fn read_preset(table: &Table<'_>) -> Option<&'static Preset> {
-    let preset = table.optional("preset")?;
-    let name = preset.is_text().then(|| preset.text(usize::MAX))??;
-    PRESETS.iter().find(|preset| preset.name == name)
+    PRESETS.iter().find(|it| table.says("preset", it.name))
 }
 
-/// Reads a delay matrix, which lists sites declared in the file and gives a row of delays for each
-/// site.
-pub(super) fn read_matrix(table: &Table<'_>, names: &Names) -> Option<Matrix> {
-    let value = table.optional("matrix")?;
-    let table = value.table("a matrix of delays")?;
-    let sites = table.required("sites", "an array of sites");
-    let sites = sites.and_then(|value| read_sites(&value, names));
-    let rows = table.required("delays", "a row for each site, with the delay to each site");
-    let rows = rows
-        .zip(sites.as_ref())
-        .and_then(|(rows, sites)| read_rows(&rows, sites.len()));
-    table.finish();
-    Some(Matrix {
-        sites: sites?,
-        delays: rows?,
-    })
+const PRESET_SITES: Meanings = meanings! {
+    /// The site `rack`.
+    "one-rack"
+    /// The sites `zone-b`, `zone-c` and `zone-d`.
+    "three-zones"
+    /// The sites `virginia`, `california`, `ireland`, `tokyo` and `sydney`.
+    "five-regions"
+};
+
+/// Declares the fields that set the delays between sites, and returns the matrix. They are never
+/// written, because the model holds only the resulting links.
+pub(super) fn site_fields(pass: &mut Pass<'_>, names: &Names) -> Option<Matrix> {
+    let presets = Shape::Words(PRESETS.iter().map(|it| it.name).collect());
+    let table = form::table("a matrix of delays", Matrix::default(), |pass, it| {
+        matrix_fields(pass, it, names)
+    });
+    let mut matrix = None;
+    fields!(pass, "network" {
+        /// A predefined set of sites with the delays between them.
+        preset: form::joint(&[presets]).explained(PRESET_SITES) => None;
+        /// The delays between sites.
+        matrix: table.optional() => matrix;
+    });
+    matrix
+}
+
+fn matrix_fields(pass: &mut Pass<'_>, matrix: &mut Matrix, names: &Names) {
+    let mut listed: Option<Vec<String>> = None;
+    let sites = form::name().array("sites", SITES_MAX);
+    let rows = distribution()
+        .array("delays", SITES_MAX)
+        .array("rows", SITES_MAX);
+
+    fields!(pass, "matrix" {
+        /// The sites, in the order of the rows and columns.
+        sites: sites.read_by(|it| read_sites(it, names)).optional() => listed,
+            required: "an array of sites";
+        /// The delay from each row's site to each column's site: a duration or a distribution.
+        delays: rows.read_by(|it| read_rows(it, listed.as_ref()?.len())) => matrix.delays,
+            required: "a row for each site, with the delay to each site";
+    });
+    matrix.sites = listed.unwrap_or_default();
 }
 
 fn read_sites(value: &Value<'_>, names: &Names) -> Option<Vec<String>> {
@@ -223,7 +249,8 @@ fn read_rows(value: &Value<'_>, count: usize) -> Option<Vec<Vec<Distribution>>> 
             );
             return None;
         }
-        let delays: Vec<Option<Distribution>> = delays.iter().map(read_distribution).collect();
+        let delays: Vec<Option<Distribution>> =
+            delays.iter().map(|it| distribution().read(it)).collect();
         delays.into_iter().collect()
     };
     let rows: Vec<Option<Vec<Distribution>>> = rows.iter().map(read_row).collect();

@@ -4,6 +4,7 @@
 //! something that a suggestion refers to.
 
 use super::edit::{Assignment, EditError};
+use super::fields::{self, Form, Pass, fields, form};
 use super::model::Suggestion;
 use super::near::quoted;
 use super::reader::{Table, Value};
@@ -16,30 +17,31 @@ const ASSIGNMENTS: &str = "assignments, such as [\"routing=leader\"]";
 pub(super) fn read(root: &Table<'_>) -> Vec<Suggestion> {
     root.tables("suggestion", "a suggestion", SUGGESTIONS_MAX)
         .into_iter()
-        .filter_map(read_suggestion)
+        .filter_map(|table| {
+            let (title, set) = Default::default();
+            fields::read(&table, Suggestion { title, set }, &suggestion_fields)
+        })
         .collect()
 }
 
-fn read_suggestion(table: Table<'_>) -> Option<Suggestion> {
-    let title = table
-        .required("title", "a few words, such as \"Read from the leader\"")
-        .and_then(|value| value.sentence(TITLE_BYTES_MAX));
-    let set = table
-        .required("set", ASSIGNMENTS)
-        .and_then(|value| read_assignments(&value));
-    table.finish();
-    Some(Suggestion {
-        title: title?.to_owned(),
-        set: set?,
-    })
+pub(super) fn suggestion_fields(pass: &mut Pass<'_>, it: &mut Suggestion) {
+    fields!(pass, "suggestion" {
+        /// What the change does, as a short imperative. Up to 40 characters fit every screen.
+        title: form::sentence(TITLE_BYTES_MAX) => it.title,
+            required: "a few words, such as \"Read from the leader\"";
+        /// The assignments, as `--set` takes them. They are applied in order.
+        set: assignments() => it.set, required: ASSIGNMENTS;
+    });
 }
 
-pub(super) fn read_assignments(value: &Value<'_>) -> Option<Vec<String>> {
-    let items = value.items(ASSIGNMENTS, ASSIGNMENTS_MAX)?;
-    if items.is_empty() {
-        value.wrong("is empty", |problem| problem.expected(ASSIGNMENTS));
-    }
-    Some(items.iter().filter_map(read_assignment).collect())
+pub(super) fn assignments() -> Form<'static, Vec<String>> {
+    let one = form::text(TEXT_BYTES_MAX).read_by(read_assignment);
+    one.array(ASSIGNMENTS, ASSIGNMENTS_MAX)
+        .checked(|value, all| {
+            if all.is_empty() {
+                value.fail("is empty", ASSIGNMENTS);
+            }
+        })
 }
 
 fn read_assignment(value: &Value<'_>) -> Option<String> {

@@ -49,7 +49,7 @@ pub fn warnings(text: &str, scenario: &Scenario) -> Vec<String> {
         }
         None => format!("`{name}` has no effect, because {reason}"),
     };
-    let caveats = scenario.cluster.protocol.family().caveats(scenario);
+    let caveats = scenario.family().caveats(scenario);
     let warnings = reported.into_iter().map(sentence).chain(caveats);
     warnings
         .chain(balancer_faults(tree.get_ref(), scenario))
@@ -58,7 +58,7 @@ pub fn warnings(text: &str, scenario: &Scenario) -> Vec<String> {
 
 /// Warns about the faults of single nodes that name a service, and so reach only its balancer.
 fn balancer_faults(root: &DeTable<'_>, scenario: &Scenario) -> BTreeSet<String> {
-    let groups = scenario.cluster.protocol.family().node_groups();
+    let groups = scenario.family().node_groups();
     let warning = |fault: &toml::Spanned<DeValue<'_>>| {
         let text = |field| fault.get_ref().as_table()?.get(field)?.get_ref().as_str();
         let (kind, name) = (text("kind").filter(|it| *it != "partition")?, text("node")?);

@@ -121,8 +121,8 @@ impl Audit {
         }
         // If all replicas apply one log, an update is lost only in a failover, or if the replica
         // that acknowledged it stops or has a faulty disk.
-        let family = plan.scenario.cluster.protocol.family();
-        let is_always_at_risk = family.discards_updates();
+        let family = plan.scenario.family();
+        let is_always_at_risk = family.descriptor().discards_updates;
         if !is_always_at_risk && self.at_risk.is_empty() || family.checks().is_some() {
             return;
         }
@@ -215,7 +215,7 @@ impl Audit {
                 }
             }
         }
-        if plan.scenario.cluster.protocol.family().has_one_log() {
+        if plan.scenario.descriptor().has_one_log {
             for restart in &self.restarts {
                 for update in restart.lost(plan, history) {
                     losses.add_missing_from_log(update, restart.at);
@@ -231,7 +231,7 @@ impl Restart {
     /// recover. A query reports the position of the last change, so only the first operation at
     /// each position counts.
     fn lost(&self, plan: &Plan, history: &History) -> Vec<OperationId> {
-        if self.node != plan.scenario.cluster.protocol.family().leader() {
+        if self.node != plan.scenario.descriptor().leader {
             return Vec::new();
         }
         let name = &plan.shared_names[self.node.index()];

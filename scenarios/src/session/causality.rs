@@ -103,7 +103,7 @@ impl CausalIndex {
 
     /// Returns whether a sent message is of a periodic kind and belongs to no operation.
     fn is_heartbeat(&self, trace: &Trace, scenario: &Scenario, send: EventId) -> bool {
-        let periodic = scenario.cluster.protocol.family().periodic_kinds();
+        let periodic = scenario.descriptor().periodic_kinds;
         trace
             .get(self.origin(send))
             .is_some_and(|it| !matches!(it.kind, RecordKind::Invoke | RecordKind::Synced))

@@ -156,7 +156,7 @@ fn find_fault<'a>(entries: &'a [FaultEntry], selector: &FaultSelector) -> Option
 /// Returns a fault and, if it is on a balancer's link, the same fault on the links of that service's
 /// instances. A service's name began them all, so it also ends them all.
 fn with_instances(plan: &Plan, entries: &[FaultEntry], found: &FaultEntry) -> Vec<FaultId> {
-    let groups = plan.scenario.cluster.protocol.family().node_groups();
+    let groups = plan.scenario.family().node_groups();
     let covers = |named: NodeId, other: NodeId| {
         let group = groups
             .iter()

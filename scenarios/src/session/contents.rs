@@ -30,7 +30,7 @@ pub(super) fn final_state(
         replicas: Vec::new(),
         probes: None,
     };
-    let replicates_keys = scenario.cluster.protocol.family().replicates_keys();
+    let replicates_keys = scenario.descriptor().replicates_keys;
     if state.unsettled.is_some() && replicates_keys {
         return state;
     }
@@ -49,7 +49,7 @@ pub(super) fn final_state(
     let used = accessed_keys(scenario, &lifecycle.history);
     if let Some(replicas_of) = placement {
         state.place(used, |key| replicas_of(key).iter().map(name).collect());
-    } else if scenario.cluster.protocol.family().moves_keys() {
+    } else if scenario.descriptor().moves_keys {
         let replicas = state.replicas.clone();
         state.place(used, |key| holders(&replicas, key));
     }
@@ -67,7 +67,7 @@ fn holders<'a>(replicas: &'a [ReplicaContents], key: &str) -> Vec<&'a str> {
 
 /// Returns the keys that a history accesses, including those within its transactions.
 fn accessed_keys(scenario: &Scenario, history: &History) -> impl Iterator<Item = Arc<str>> {
-    let family = scenario.cluster.protocol.family();
+    let family = scenario.family();
     let mut is_listed = vec![false; history.key_count()];
     history.operations().flat_map(move |operation| {
         let (key, of_transaction) = match &operation.function {

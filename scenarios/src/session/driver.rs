@@ -542,7 +542,7 @@ impl Driver {
         if !load.statements.is_empty() {
             return state.next_statement(&scenario.cluster.protocol, load, number, now);
         }
-        if let Some(harness) = scenario.cluster.protocol.family().harness() {
+        if let Some(harness) = scenario.family().harness() {
             let text = harness.generate(&mut self.counters, &mut state.mix);
             return Intent::statement(&text, Arc::clone(&state.name), now);
         }

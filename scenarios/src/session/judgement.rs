@@ -160,7 +160,7 @@ pub(super) fn judge(
     samples: &mut Samples,
     (at, explains): (Instant, bool),
 ) -> FinalJudgement {
-    let family = plan.scenario.cluster.protocol.family();
+    let family = plan.scenario.family();
     let setting = Setting {
         faults: disturbances(plan, &lifecycle.faults),
         ..default_setting(plan)
@@ -209,17 +209,17 @@ pub(super) fn judge(
     if let Some(Ending::AwaitingRepair(why)) = lifecycle.ending() {
         judge_liveness_by_probes(why, &question, &mut verdicts);
     }
-    let last_family = plan.scenario.configuration_at(at).cluster.protocol.family();
-    if !last_family.promises_every_replica() {
+    let last_family = plan.scenario.configuration_at(at).family();
+    if !last_family.descriptor().promises_every_replica {
         judge_durability_by_any_replica(&question, &mut verdicts);
     }
-    if let Some(why) = family.makes_values() {
+    if let Some(why) = family.descriptor().makes_values {
         let about_values = verdicts
             .iter_mut()
             .filter(|it| it.check.starts_with("durability"));
         about_values.for_each(|it| it.judgement = Judgement::NotJudged(why.to_owned()));
     }
-    if family.has_one_log() {
+    if family.descriptor().has_one_log {
         judge_durability_by_log(&lifecycle.history, &mut verdicts);
     }
     losses.amend(&lifecycle.history, &mut verdicts);
@@ -257,7 +257,8 @@ pub(super) fn judge(
         clues: judged.clues,
         typing,
         divergence: (family
-            .replicates_keys()
+            .descriptor()
+            .replicates_keys
             .then(|| measures::divergence(state)))
         .flatten(),
     }

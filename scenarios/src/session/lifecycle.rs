@@ -118,9 +118,9 @@ impl Lifecycle {
         // The online checkers are those that always run, plus those that the scenario requests.
         let asked = scenario.expectations.iter();
         let asked: Vec<_> = asked.map(|it| (it.check, it.terms)).collect();
-        let family = scenario.cluster.protocol.family();
-        let mut history = History::new().with_set_merge(family.set_merge());
-        if family.statements_only_read() {
+        let family = scenario.family();
+        let mut history = History::new().with_set_merge(family.descriptor().set_merge);
+        if family.descriptor().statements_only_read {
             history = history.with_read_only_statements();
         }
         Self {
@@ -262,7 +262,7 @@ impl Lifecycle {
             finals: contents,
             at: now,
         };
-        let checks = plan.scenario.cluster.protocol.family().checks();
+        let checks = plan.scenario.family().checks();
         let extra = checks
             .filter(|_| self.extra_settle == Span::ZERO)
             .and_then(|it| it.extra_settle(&plan.scenario, &question));

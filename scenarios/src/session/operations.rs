@@ -101,7 +101,7 @@ impl Operations {
             history,
         );
         driver.begun(client, step, begun.at);
-        let (key, function) = match (plan.scenario.cluster.protocol.family().harness(), function) {
+        let (key, function) = match (plan.scenario.family().harness(), function) {
             (Some(harness), Function::Execute(text)) => {
                 let (key, function) = harness.to_history(&text.to_string());
                 (key.into(), function)

@@ -29,10 +29,7 @@ pub(super) fn judge_promises(
         .iter()
         .any(|it| it.check == linearizable::NAME);
     // A client uses compare-and-set only because it relies on its being atomic.
-    if !is_expected
-        && scenario.cluster.protocol.family().checks().is_none()
-        && swaps_registers(history)
-    {
+    if !is_expected && scenario.family().checks().is_none() && swaps_registers(history) {
         verdicts.push(linearizability(question, Some(Model::CasRegister)));
     }
     for promise in promises(scenario) {
@@ -71,7 +68,7 @@ pub(super) fn read_index(scenario: &Scenario, cluster: &dyn Cluster) -> Option<E
 }
 
 fn promises(scenario: &Scenario) -> Vec<Promise> {
-    let of = |it: &Scenario| it.cluster.protocol.family().promises(it);
+    let of = |it: &Scenario| it.family().promises(it);
     let mut promises = of(scenario).to_vec();
     for change in &scenario.changes {
         if let ChangeAction::Set {

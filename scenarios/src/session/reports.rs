@@ -116,7 +116,7 @@ pub(super) fn report(plan: &Plan, core: &Core, telling: ProofDetail) -> Report {
         divergence: core.divergence.as_deref().cloned(),
     };
     let mut storage = replicas_seen(plan, core);
-    if !plan.scenario.cluster.protocol.family().replicates_keys() {
+    if !plan.scenario.descriptor().replicates_keys {
         // The other nodes have no engine, which a report would take to mean that they are down.
         storage.retain(|it| it.storage.is_some());
     }

@@ -95,7 +95,7 @@ impl Source<'_> {
 
     fn replication_links(&self) -> Vec<(NodeId, NodeId)> {
         let scenario = self.plan.scenario.configuration_at(self.now);
-        let family = scenario.cluster.protocol.family();
+        let family = scenario.family();
         let configured = family.wiring(scenario, self.now.since(Instant::ZERO)).links;
         let mut links: Vec<_> = scenario
             .node_ids()

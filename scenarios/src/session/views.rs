@@ -90,7 +90,7 @@ fn node_view(plan: &Plan, core: &Core, id: NodeId) -> NodeView {
         .flatten();
     let clocks = cluster.clocks(id);
     let true_wall = WallTime::AT_WORLD_START + cluster.now().since(Instant::ZERO);
-    let own_role = plan.scenario.cluster.protocol.family().role_name(id);
+    let own_role = plan.scenario.family().role_name(id);
     NodeView {
         id,
         name: plan.names[id.index()].clone(),
@@ -148,7 +148,7 @@ fn node_view(plan: &Plan, core: &Core, id: NodeId) -> NodeView {
 
 /// Returns the role to show for a node that is down and cannot be inspected, based on the scenario.
 fn expected_role(plan: &Plan, id: NodeId) -> Role {
-    let when_down = plan.scenario.cluster.protocol.family().role_when_down();
+    let when_down = plan.scenario.descriptor().role_when_down;
     if let Some(role) = when_down.filter(|_| plan.scenario.replica(id).is_some()) {
         return role;
     }
@@ -177,13 +177,7 @@ fn role_name(role: Role) -> &'static str {
 /// Returns the replicas that are followers.
 pub(super) fn followers<'a>(plan: &'a Plan, core: &'a Core) -> impl Iterator<Item = NodeId> + 'a {
     // A read replica of transactions follows several partitions, so it has no single lag.
-    let has_log = plan
-        .scenario
-        .cluster
-        .protocol
-        .family()
-        .isolation()
-        .is_none();
+    let has_log = plan.scenario.descriptor().isolation.is_none();
     let replicas = plan
         .scenario
         .node_ids()
@@ -269,7 +263,7 @@ pub(super) fn operation_view(plan: &Plan, operation: &Operation, core: &Core) ->
 
 /// Returns the first word of a statement, if the family's operations are requests to services.
 pub(super) fn endpoint(plan: &Plan, operation: &Operation) -> Option<String> {
-    if plan.scenario.cluster.protocol.family().replicates_keys() {
+    if plan.scenario.descriptor().replicates_keys {
         return None;
     }
     let statement = operation.function.argument()?.to_string();

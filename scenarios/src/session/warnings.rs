@@ -15,7 +15,7 @@ pub(super) fn of_scenario(plan: &Plan, faults: &[FaultEntry]) -> Vec<String> {
 /// Warns about absent replicas that still count as members, if the protocol requires a majority for
 /// anything.
 fn absent_members(plan: &Plan) -> Option<String> {
-    if !plan.scenario.cluster.protocol.family().counts_replicas() {
+    if !plan.scenario.descriptor().counts_replicas {
         return None;
     }
     let faults = plan.scenario.faults.iter().flat_map(|it| &it.faults);

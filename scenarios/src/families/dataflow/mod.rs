@@ -51,15 +51,17 @@ use super::mechanisms::{Circumstances, Sentences};
 use super::unused::{UnusedSettings, initial_data_returns};
 use super::wiring::Wiring;
 use super::{Ability, Family, NodeGroup, Protocol};
-use crate::bounds::{DATAFLOW_MEASURES, ProtocolMeasure};
+use super::{Configuration, Descriptor};
+use crate::bounds::DATAFLOW_MEASURES;
 use crate::file::Protocols;
-use crate::file::cluster::{INBOX_MAX, Members};
+use crate::file::cluster::Members;
 use crate::file::diagnostic::Problem;
+use crate::file::fields::Pass;
 use crate::file::model::{Client, Replica, Scenario};
+use crate::file::node::INBOX_MAX;
 use crate::file::reader::Table;
 use crate::file::write::text;
 
-pub(crate) use fields::field_docs;
 pub(super) use fields::policy as policy_fields;
 pub(super) use nodes::client_version;
 pub(super) use seedbed_protocols::services::Node;
@@ -71,31 +73,37 @@ pub(super) fn standard() -> Settings {
 }
 
 impl Family for Settings {
-    fn abilities(&self) -> &'static [Ability] {
-        &[Ability::Statements]
-    }
-
-    fn why_not(&self, ability: Ability) -> Option<&'static str> {
-        match ability {
-            Ability::Routing | Ability::Guards => {
-                Some("a service's `balance` chooses the instance")
-            }
-            Ability::Partitions => {
-                Some("a store's `shards` or a log's `partitions` divide the keys")
-            }
-            Ability::Upstreams | Ability::MayLead | Ability::LateApply => {
-                Some("services, stores and brokers have no leaders or followers")
-            }
-            Ability::LongReads => Some("use a `compute` step in a handler"),
-            _ => None,
+    fn descriptor(&self) -> Descriptor {
+        Descriptor {
+            abilities: &[Ability::Statements],
+            why_not: |ability| match ability {
+                Ability::Routing | Ability::Guards => {
+                    Some("a service's `balance` chooses the instance")
+                }
+                Ability::Partitions => {
+                    Some("a store's `shards` or a log's `partitions` divide the keys")
+                }
+                Ability::Upstreams | Ability::MayLead | Ability::LateApply => {
+                    Some("services, stores and brokers have no leaders or followers")
+                }
+                Ability::LongReads => Some("use a `compute` step in a handler"),
+                _ => None,
+            },
+            example_statement: (
+                "SERVICE.HANDLER KEY",
+                "send a request, with a record in JSON after the key",
+            ),
+            measures: DATAFLOW_MEASURES,
+            message_kinds: Message::KINDS,
+            // The last kind is that of facts, which no fault can wait for.
+            note_kinds: &Note::KINDS[..Note::KINDS.len() - 1],
+            periodic_kinds: &["probe", "report", "heartbeat"],
+            role_when_down: Some(Role::Replica),
+            replicates_keys: false,
+            is_silent_when_idle: true,
+            states_settle: self.states_settle,
+            ..Descriptor::DEFAULT
         }
-    }
-
-    fn example_statement(&self) -> (&'static str, &'static str) {
-        (
-            "SERVICE.HANDLER KEY",
-            "send a request, with a record in JSON after the key",
-        )
     }
 
     fn transaction_keys(&self, text: &str) -> Result<Vec<String>, String> {
@@ -109,33 +117,12 @@ impl Family for Settings {
         problems::statement(self, text, sender).err()
     }
 
-    fn replicates_keys(&self) -> bool {
-        false
-    }
-
     fn checks(&self) -> Option<&dyn Checks> {
         Some(self)
     }
 
     fn mechanism(&self, facts: &Circumstances<'_>) -> Sentences {
         causes::of_outage(self, facts).unwrap_or_default()
-    }
-
-    fn measures(&self) -> &'static [ProtocolMeasure] {
-        DATAFLOW_MEASURES
-    }
-
-    fn message_kinds(&self) -> &'static [&'static str] {
-        Message::KINDS
-    }
-
-    fn note_kinds(&self) -> &'static [&'static str] {
-        // The last kind is that of facts, which no fault can wait for.
-        &Note::KINDS[..Note::KINDS.len() - 1]
-    }
-
-    fn periodic_kinds(&self) -> &'static [&'static str] {
-        &["probe", "report", "heartbeat"]
     }
 
     fn caveats(&self, scenario: &Scenario) -> Vec<String> {
@@ -146,16 +133,8 @@ impl Family for Settings {
         })
     }
 
-    fn states_settle(&self) -> bool {
-        self.states_settle
-    }
-
     fn state_settle(&mut self) {
         self.states_settle = true;
-    }
-
-    fn is_silent_when_idle(&self) -> bool {
-        true
     }
 
     fn derived_replicas(&self) -> Option<Vec<String>> {
@@ -177,10 +156,6 @@ impl Family for Settings {
         }
     }
 
-    fn role_when_down(&self) -> Option<Role> {
-        Some(Role::Replica)
-    }
-
     fn role_name(&self, replica: NodeId) -> Option<&'static str> {
         nodes::role_name(self, replica)
     }
@@ -189,19 +164,16 @@ impl Family for Settings {
         nodes::wiring(self)
     }
 
-    fn fixed_setting(&self, new: &Protocol) -> Option<&'static str> {
-        let Protocol::Services(new) = new else {
-            return None;
-        };
-        nodes::fixed(self, new)
-    }
-
     fn unused_settings(&self, scenario: &Scenario, unused: &mut UnusedSettings) {
         unused::add(self, scenario, unused);
     }
 
-    fn read_parts(&mut self, table: &Table<'_>, protocols: Protocols) -> bool {
-        read::read(self, table, protocols)
+    fn read_parts(&mut self, pass: &mut Pass<'_>, protocols: Protocols) -> bool {
+        read::read(self, pass, protocols)
+    }
+
+    fn write_parts(&self, table: &mut text::Table, scenario: &Scenario) {
+        write::write(self, table, &scenario.clients);
     }
 
     fn check_clients(&self, root: &Table<'_>, clients: &[Client]) {
@@ -211,11 +183,16 @@ impl Family for Settings {
     fn inline_files(&self, text: &str) -> Option<String> {
         schemas::inline_files(&self.schemas, text)
     }
+}
 
-    fn read(&mut self, _: &Table<'_>, _: &Members<'_, '_>) {}
+impl Configuration for Settings {
+    fn fields(&mut self, _: &mut Pass<'_>, _: &Members<'_>) {}
 
-    fn write(&self, table: &mut text::Table, scenario: &Scenario, _: NodeId) {
-        write::write(self, table, &scenario.clients);
+    fn fixed_setting(&self, new: &Protocol) -> Option<&'static str> {
+        let Protocol::Services(new) = new else {
+            return None;
+        };
+        nodes::fixed(self, new)
     }
 
     fn simplify(&mut self, number: usize) -> Option<bool> {

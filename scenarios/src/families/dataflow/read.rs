@@ -2,19 +2,17 @@
 //!
 //! Parts refer to each other by name, so all of them are read before any step or subscription.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use seedbed_protocols::services::{
-    Autoscale, Broker, Consumer, Handler, JobKind, Policy, Rollout, Schema, Service, Settings,
-    Step, StepError, Store, Version,
+    Broker, Consumer, Handler, JobKind, Schema, Service, Settings, Step, StepError, Store,
 };
-use seedbed_sim::Span;
 
 use super::{fields, nodes, problems, schemas};
 use crate::file::diagnostic::{Place, Problem};
+use crate::file::fields::Pass;
 use crate::file::model::Client;
 use crate::file::reader::{Table, Value};
-use crate::file::reference::descriptions::FieldDoc;
 use crate::file::{
     CLIENTS_MAX, KEY_BYTES_MAX, Protocols, REPLICAS_MAX, TEXT_BYTES_MAX, alternatives, nearest,
     quoted,
@@ -22,42 +20,16 @@ use crate::file::{
 
 /// The most parts of one kind, handlers of a service, steps of a handler, topics of a broker,
 /// rollouts of a service and jobs of a store.
-const LIST_MAX: usize = 200;
+pub(super) const LIST_MAX: usize = 200;
 /// The most `initial` records of a store, and the most `generated` ones.
 pub(super) const RECORDS_MAX: u32 = 100_000;
-/// The most bytes in all `generated` records of a store.
-const GENERATED_BYTES_MAX: usize = 64 << 20;
 const NAME_BYTES_MAX: usize = 48;
 
-/// The fields of `[cluster]`.
-const ABOUT: [(&str, &str); 7] = [
-    (
-        "slo",
-        "the service level objective, which `slo-attainment` and `error-budget-used` measure",
-    ),
-    ("services", "the services, by name"),
-    ("stores", "the stores, by name"),
-    ("brokers", "the brokers, by name"),
-    (
-        "consumers",
-        "the subscriptions of services to topics, by name",
-    ),
-    ("schemas", "the record types, by name"),
-    (
-        "client_versions",
-        "the schema version of clients, by the name of a client or a load. All others use version 1",
-    ),
-];
-
 /// Reads all parts, and returns whether their nodes are known.
-pub(super) fn read(settings: &mut Settings, cluster: &Table<'_>, protocols: Protocols) -> bool {
-    for (name, about) in ABOUT {
-        cluster.describe(|| FieldDoc::of_setting(name, about, None));
-    }
-    let listed = cluster.required(
-        "services",
-        "a table for each, such as [cluster.services.api]",
-    );
+pub(super) fn read(settings: &mut Settings, pass: &mut Pass<'_>, protocols: Protocols) -> bool {
+    fields::cluster(pass, settings);
+    let cluster = pass.table().expect("the cluster is being read");
+    let listed = pass.given("services");
     for (name, _, table) in parts(cluster, "schemas", "the schema") {
         settings
             .schemas
@@ -66,7 +38,7 @@ pub(super) fn read(settings: &mut Settings, cluster: &Table<'_>, protocols: Prot
     }
     let (mut steps, mut owners) = (Vec::new(), Vec::new());
     for (name, value, table) in parts(cluster, "services", "the service") {
-        let (service, lists) = read_service(table, name, &settings.schemas);
+        let (service, lists) = read_service(&table, name, &settings.schemas);
         settings.services.push(service);
         steps.push(lists);
         owners.push((name, value));
@@ -78,31 +50,18 @@ pub(super) fn read(settings: &mut Settings, cluster: &Table<'_>, protocols: Prot
         }
         settings
             .stores
-            .push(read_store(table, name, &settings.schemas));
+            .push(read_store(&table, name, &settings.schemas));
         owners.push((name, value));
     }
     for (name, value, table) in parts(cluster, "brokers", "the broker") {
-        settings.brokers.push(read_broker(table, name));
+        settings.brokers.push(read_broker(&table, name));
         owners.push((name, value));
     }
     read_steps(settings, &steps);
     for (name, _, table) in parts(cluster, "consumers", "the consumer") {
-        let consumer = read_consumer(table, name, settings);
+        let consumer = read_consumer(&table, name, settings);
         settings.consumers.extend(consumer);
     }
-    settings.slo = cluster.or("slo", None, |value| {
-        let standard = seedbed_protocols::services::Slo::default();
-        fields::slo()
-            .read_table(value, "an objective", &standard)
-            .map(Some)
-    });
-    settings.client_versions = cluster.or("client_versions", BTreeMap::new(), |value| {
-        let entries = value.entries("names and versions", CLIENTS_MAX)?;
-        let version = |(name, it): &(&str, Value<'_>)| {
-            Some(((*name).to_owned(), it.small(1..=fields::VERSION_MAX)?))
-        };
-        Some(entries.iter().filter_map(version).collect())
-    });
     if let Some(listed) = listed.filter(|it| it.is_table() && settings.services.is_empty()) {
         listed.wrong("has no valid service", |it| it.expected("at least one"));
     }
@@ -158,7 +117,7 @@ pub(super) fn read_names<'a>(
 
 /// Reports a field that contradicts another one. If the file leaves it out, the error is at the
 /// table.
-fn contradict(table: &Table<'_>, field: &'static str, message: &str, expected: &str) {
+pub(super) fn contradict(table: &Table<'_>, field: &'static str, message: &str, expected: &str) {
     match table.optional(field) {
         Some(value) => value.wrong(message, |it| it.expected(expected)),
         None => table.report(|it| it.expected(expected), &format!("`{field}` {message}")),
@@ -166,11 +125,14 @@ fn contradict(table: &Table<'_>, field: &'static str, message: &str, expected: &
 }
 
 /// Reads a service, and returns it with the unparsed steps of each handler.
-fn read_service<'a>(table: Table<'a>, name: &str, schemas: &[Schema]) -> (Service, Vec<Value<'a>>) {
+fn read_service<'a>(
+    table: &Table<'a>,
+    name: &str,
+    schemas: &[Schema],
+) -> (Service, Vec<Value<'a>>) {
     let mut service = Service::default();
     name.clone_into(&mut service.name);
-    service.schema = read_schema_name(&table, schemas);
-    fields::service().read(&table, &mut service);
+    fields::service(&mut Pass::reading(&table), &mut service, schemas);
     let format = service.schema.map(|it| schemas[it].format);
     if let Some(format) = format.filter(|it| it.language().is_some() && it.name() != "protobuf")
         && service.keeps_unknown_fields == Some(true)
@@ -183,27 +145,7 @@ fn read_service<'a>(table: Table<'a>, name: &str, schemas: &[Schema]) -> (Servic
             "`drop`, or another format",
         );
     }
-    service.policy = read_policy(&table);
-    service.autoscale = table.or("autoscale", None, |value| {
-        let rule = fields::autoscale().read_table(value, "an autoscaler", &Autoscale::default())?;
-        if rule.max < service.instances {
-            value.wrong(&format!("has a `max` of {}", rule.max), |problem| {
-                problem.expected(format!(
-                    "at least `instances`, which is {}",
-                    service.instances
-                ))
-            });
-        }
-        Some(Some(rule))
-    });
-    for entry in table.tables("rollouts", "a rollout", LIST_MAX) {
-        let mut rollout = Rollout::default();
-        fields::rollout().read(&entry, &mut rollout);
-        check_order(&entry, rollout.at, service.rollouts.last().map(|it| it.at));
-        service.rollouts.push(rollout);
-        entry.finish();
-    }
-    let handlers = table.required("handlers", "such as `{ get = [\"compute\"] }`");
+    let handlers = table.optional("handlers");
     let entries = handlers
         .as_ref()
         .map_or(Vec::new(), |it| named(it, "handlers"));
@@ -219,15 +161,7 @@ fn read_service<'a>(table: Table<'a>, name: &str, schemas: &[Schema]) -> (Servic
     (service, entries.into_iter().map(|(_, it)| it).collect())
 }
 
-fn check_order(entry: &Table<'_>, at: Span, previous: Option<Span>) {
-    if let Some(previous) = previous.filter(|it| at < *it) {
-        let message = format!("is {at}, which is before the previous entry's");
-        contradict(entry, "at", &message, &format!("at least {previous}"));
-    }
-}
-
-fn read_schema_name(table: &Table<'_>, schemas: &[Schema]) -> Option<usize> {
-    let value = table.optional("schema")?;
+pub(super) fn read_schema_name(value: &Value<'_>, schemas: &[Schema]) -> Option<usize> {
     let (name, names) = (value.text(KEY_BYTES_MAX)?, || {
         schemas.iter().map(|it| &*it.name)
     });
@@ -248,21 +182,6 @@ fn read_schema_name(table: &Table<'_>, schemas: &[Schema]) -> Option<usize> {
     index.filter(|it| !schemas[*it].versions.is_empty())
 }
 
-fn read_policy(table: &Table<'_>) -> Policy {
-    let mut policy = Policy::default();
-    fields::policy().read(table, &mut policy);
-    if policy.backoff_max < policy.backoff {
-        let expected = format!("at least `backoff`, which is {}", policy.backoff);
-        contradict(
-            table,
-            "backoff_max",
-            &format!("is {}", policy.backoff_max),
-            &expected,
-        );
-    }
-    policy
-}
-
 fn read_steps(settings: &mut Settings, lists: &[Vec<Value<'_>>]) {
     for (service, handlers) in lists.iter().enumerate() {
         for (handler, list) in handlers.iter().enumerate() {
@@ -275,7 +194,7 @@ fn read_steps(settings: &mut Settings, lists: &[Vec<Value<'_>>]) {
 }
 
 /// Parses a string, and reports an error at its position in the string.
-fn parse<T>(
+pub(super) fn parse<T>(
     value: &Value<'_>,
     subject: &str,
     parse: &dyn Fn(&str) -> Result<T, StepError>,
@@ -286,32 +205,11 @@ fn parse<T>(
     parsed.map_err(report).ok()
 }
 
-fn read_store(table: Table<'_>, name: &str, schemas: &[Schema]) -> Store {
+fn read_store(table: &Table<'_>, name: &str, schemas: &[Schema]) -> Store {
     let mut store = Store::default();
     name.clone_into(&mut store.name);
-    store.schema = read_schema_name(&table, schemas);
+    fields::store(&mut Pass::reading(&table), &mut store, schemas);
     let schema = store.schema.map(|it| &schemas[it]);
-    fields::store().read(&table, &mut store);
-    store.policy = read_policy(&table);
-    let check_version = |table: &Table<'_>, field, version: Version| {
-        if let Some(count) = schema
-            .map(|it| it.versions.len())
-            .filter(|it| *it < version as usize)
-        {
-            let expected = format!("a version of the schema, from 1 to {count}");
-            contradict(table, field, &format!("is {version}"), &expected);
-        }
-    };
-    check_version(&table, "columns", store.columns.unwrap_or(1));
-    for entry in table.tables("jobs", "a job", LIST_MAX) {
-        let mut job = fields::standard_job();
-        job.kind = entry.word("do", fields::JOBS).unwrap_or_default();
-        fields::job().read(&entry, &mut job);
-        check_order(&entry, job.at, store.jobs.last().map(|it| it.at));
-        check_version(&entry, "version", job.version);
-        store.jobs.push(job);
-        entry.finish();
-    }
     let converts = store.jobs.iter().any(|it| it.kind != JobKind::Dump);
     let needs_schema = ["columns"].into_iter().chain(converts.then_some("jobs"));
     for value in needs_schema
@@ -343,20 +241,15 @@ fn read_generated(
     schema: Option<&Schema>,
 ) -> Option<Vec<(String, seedbed_encoding::Value)>> {
     let table = value.table("a set of records")?;
-    let bytes = table.peek("record").len().max(1);
-    let count_max = RECORDS_MAX.min((GENERATED_BYTES_MAX / bytes) as u32);
-    let count = table.required("count", "the number of records");
-    let count = count.and_then(|it| it.small(1..=count_max));
-    let prefix = table.or("prefix", "k", |it| it.text(KEY_BYTES_MAX));
-    let record = table.required("record", "a record in JSON");
-    let record = record.and_then(|it| read_record(&it, schema));
-    table.finish();
-    let record = record?;
-    Some(
-        (0..count?)
-            .map(|it| (format!("{prefix}{it}"), record.clone()))
-            .collect(),
-    )
+    let blank = fields::Generated {
+        count: 0,
+        prefix: "k".to_owned(),
+        record: String::new(),
+    };
+    let set = crate::file::fields::read(&table, blank, &fields::generated)?;
+    let record = read_record(&table.optional("record")?, schema)?;
+    let entry = |number| (format!("{}{number}", set.prefix), record.clone());
+    Some((0..set.count).map(entry).collect())
 }
 
 fn read_record(value: &Value<'_>, schema: Option<&Schema>) -> Option<seedbed_encoding::Value> {
@@ -365,34 +258,32 @@ fn read_record(value: &Value<'_>, schema: Option<&Schema>) -> Option<seedbed_enc
     record.map_err(report).ok()
 }
 
-fn read_broker(table: Table<'_>, name: &str) -> Broker {
+fn read_broker(table: &Table<'_>, name: &str) -> Broker {
     let mut broker = Broker::default();
     name.clone_into(&mut broker.name);
-    fields::broker().read(&table, &mut broker);
-    broker.policy = read_policy(&table);
-    broker.topics = table.or("topics", vec![name.to_owned()], |value| {
-        let topics = read_names(value, LIST_MAX, &|it| it.text(KEY_BYTES_MAX))?;
-        if topics.is_empty() || !topics.iter().all(|it| is_name(it)) {
-            value.wrong("is not a list of valid names", |problem| {
-                problem.expected(format!("at least one name, of {}", name_shape()))
-            });
-        }
-        Some(topics)
-    });
+    fields::broker(&mut Pass::reading(&table), &mut broker);
     table.finish();
     broker
 }
 
-fn read_consumer(table: Table<'_>, name: &str, settings: &Settings) -> Option<Consumer> {
+pub(super) fn read_topics(value: &Value<'_>) -> Option<Vec<String>> {
+    let topics = read_names(value, LIST_MAX, &|it| it.text(KEY_BYTES_MAX))?;
+    if topics.is_empty() || !topics.iter().all(|it| is_name(it)) {
+        value.wrong("is not a list of valid names", |problem| {
+            problem.expected(format!("at least one name, of {}", name_shape()))
+        });
+    }
+    Some(topics)
+}
+
+fn read_consumer(table: &Table<'_>, name: &str, settings: &Settings) -> Option<Consumer> {
     let mut consumer = Consumer::default();
     name.clone_into(&mut consumer.name);
-    let topic = table.required("topic", "a broker's topic, such as \"orders.placed\"");
-    let topic = topic.and_then(|it| parse(&it, "`topic`", &|text| settings.parse_topic(text)));
-    let endpoint = table.required("handler", "a service's handler, such as \"mailer.send\"");
-    let endpoint =
-        endpoint.and_then(|it| parse(&it, "`handler`", &|text| settings.parse_endpoint(text)));
-    fields::consumer().read(&table, &mut consumer);
-    if let Some(service) = endpoint.map(|it| &settings.services[it.service])
+    let pass = &mut Pass::reading(&table);
+    fields::consumer(pass, &mut consumer, settings);
+    if let Some(service) = pass
+        .given("handler")
+        .map(|_| &settings.services[consumer.endpoint.service])
         && consumer.session_timeout <= service.health_interval
     {
         let (name, interval) = (quoted(&service.name), service.health_interval);
@@ -404,9 +295,7 @@ fn read_consumer(table: Table<'_>, name: &str, settings: &Settings) -> Option<Co
             &expected,
         );
     }
-    table.finish();
-    ((consumer.broker, consumer.topic), consumer.endpoint) = (topic?, endpoint?);
-    Some(consumer)
+    pass.finish().then_some(consumer)
 }
 
 /// Checks that there are not too many nodes, and that they and their `owners` have distinct names.

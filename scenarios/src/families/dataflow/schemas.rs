@@ -11,7 +11,7 @@ use toml_edit::{DocumentMut, InlineTable, value};
 use super::problems;
 use super::read::read_names;
 use crate::file::diagnostic::Place;
-use crate::file::fields::{Fields, fields, flag, word};
+use crate::file::fields::{self, Meanings, Pass, Shape, fields, form, meanings};
 use crate::file::reader::{Table, Value};
 use crate::file::write::{inline, text};
 use crate::file::{FILE_BYTES_MAX, Folder, KEY_BYTES_MAX, Protocols, quoted};
@@ -41,20 +41,95 @@ pub(super) fn standard() -> Schema {
     Schema::new(String::new(), Format::Json, Vec::new())
 }
 
-pub(super) fn fields() -> Fields<Schema> {
-    fields!(Schema {
+const FORMATS: Meanings = meanings! {
+    /// JSON. A version is a list of `fields` or a JSON Schema.
+    "json"
+    /// XML. A version is a list of `fields`.
+    "xml"
+    /// MessagePack. A version is a list of `fields`.
+    "msgpack"
+    /// BSON. A version is a list of `fields`.
+    "bson"
+    /// Protocol Buffers. A version is a `.proto` file.
+    "protobuf"
+    /// Avro. A version is an `.avsc` or `.avdl` file.
+    "avro"
+    /// Thrift's binary protocol. A version is a `.thrift` file.
+    "thrift-binary"
+    /// Thrift's compact protocol. A version is a `.thrift` file.
+    "thrift-compact"
+};
+
+fn schema_fields(pass: &mut Pass<'_>, it: &mut Schema) {
+    let formats = Format::ALL.into_iter().filter(|it| *it != Format::Csv);
+    let formats = Vec::from_iter(formats.map(|it| (it.name(), it)));
+    let mut root = it
+        .versions
+        .iter()
+        .find_map(Definition::root)
+        .map(text::quoted);
+    let format = it.format;
+    let line = |it| {
+        format!(
+            "  {},\n",
+            inline(&fields::written(|pass| version_fields(
+                pass,
+                Some(it),
+                format
+            )))
+        )
+    };
+    let versions = String::from_iter(it.versions.iter().map(line));
+    fields!(pass, "schemas" {
+        /// The format of the bytes.
+        format: form::word(&formats).explained(FORMATS) => it.format,
+            default: "the language of the files, or JSON";
+        /// The name of the record type, if a file defines several.
+        type: form::joint(&[Shape::Text]) => root, default: "the only one";
         /// Whether a field that is missing from a version's `fields` is an error, as under a closed
         /// XML Schema.
-        strict: flag() => is_strict;
+        strict: form::flag() => it.is_strict;
         /// Whether a field number with a new name is still the same field. Otherwise the number has
         /// been reused, and the value counts as misread.
-        renames: flag() => allows_renames;
+        renames: form::flag() => it.allows_renames;
         /// The rule by which a registry refuses the rollout of a version. `backward`: it must read
         /// the previous version's data. `forward`: the previous version must read its data. `full`:
         /// both. `backward-transitive`: it must read the data of all earlier versions.
         /// `forward-transitive`: all of them must read its data. `full-transitive`: both.
-        registry: word(REGISTRIES).optional() => registry, default: "none";
-    })
+        registry: form::word(REGISTRIES).optional() => it.registry, default: "none";
+        /// The versions, oldest first. Version *n* of a service or a client uses the *n*th, or the
+        /// last if there are fewer.
+        versions: form::tables("a version") => Some(format!("[\n{versions}]")),
+            required: "a list, such as `[{ file = \"v1.proto\" }]`";
+    });
+}
+
+/// Declares the fields of a version, and writes those of `version`.
+fn version_fields(pass: &mut Pass<'_>, version: Option<&Definition>, format: Format) {
+    let files = version.map(sources).unwrap_or_default();
+    let (main, list) = (files.first(), version.filter(|_| files.is_empty()));
+    let entry =
+        |it: &&SourceFile| format!("{} = {}", text::quoted(&it.path), text::block(&it.text));
+    let imports = Vec::from_iter(files.iter().skip(1).map(entry)).join(", ");
+    let required = list
+        .map(Definition::required_fields)
+        .filter(|it| !it.is_empty());
+    let names = || form::joint(&[Shape::Array(vec![Shape::Text])]);
+    fields!(pass, "versions" {
+        /// The path of a schema file, relative to the scenario. With `text`, no file is opened, and
+        /// the path only names the text.
+        file: form::joint(&[Shape::Text])
+            => main.filter(|it| it.path != unnamed_file(format)).map(|it| text::quoted(&it.path));
+        /// The schema itself, in the language of the `format`.
+        text: form::joint(&[Shape::Text]) => main.map(|it| text::block(&it.text));
+        /// For `text`: the files that it imports, as a table of paths and texts.
+        imports: form::joint(&[Shape::Entries(vec![Shape::Text])])
+            => (!imports.is_empty()).then(|| format!("{{ {imports} }}"));
+        /// The names of the fields, for a format that needs no schema.
+        fields: names() => list.map(|it| text::names(it.field_names()));
+        /// For `fields`: those without which a record cannot be read.
+        required: names() => required.map(|it| text::names(it.iter().map(String::as_str)));
+    });
 }
 
 /// The files of one version. Either the scenario contains all of them, or none.
@@ -74,16 +149,16 @@ impl Files for VersionFiles {
 
 /// Reads a schema. It has no versions if any of them is invalid.
 pub(super) fn read(table: &Table<'_>, name: &str, protocols: Protocols) -> Schema {
-    let formats = Format::ALL.into_iter().filter(|it| *it != Format::Csv);
-    let formats = Vec::from_iter(formats.map(|it| (it.name(), it)));
-    let stated = table.optional("format").map(|it| it.one_of(&formats));
-    let root = table.optional("type");
     let mut schema = standard();
     name.clone_into(&mut schema.name);
     schema.codecs = protocols.codecs();
-    fields().read(table, &mut schema);
-    let Some(list) = table.required("versions", "a list, such as `[{ file = \"v1.proto\" }]`")
-    else {
+    let pass = &mut Pass::reading(table);
+    schema_fields(pass, &mut schema);
+    let (root, stated) = (
+        pass.given("type"),
+        pass.given("format").map(|_| schema.format),
+    );
+    let Some(list) = pass.given("versions") else {
         return schema;
     };
     let items = list.items("versions", VERSIONS_MAX).inspect(|items| {
@@ -91,12 +166,14 @@ pub(super) fn read(table: &Table<'_>, name: &str, protocols: Protocols) -> Schem
             list.wrong("is empty", |it| it.expected("at least one version"));
         }
     });
-    let items = items.filter(|_| stated != Some(None)).unwrap_or_default();
+    let items = items
+        .filter(|_| pass.is_valid("format"))
+        .unwrap_or_default();
     let tables = Vec::from_iter(items.iter().filter_map(|it| it.table("a version")));
     let language = tables
         .iter()
         .find_map(|it| Language::of_path(it.peek("file")));
-    schema.format = stated.flatten().unwrap_or(match language {
+    schema.format = stated.unwrap_or(match language {
         Some(Language::Protobuf) => Format::Protobuf,
         Some(Language::Thrift) => Format::ThriftBinary,
         Some(Language::Avro) => Format::Avro,
@@ -122,6 +199,7 @@ fn read_version(
     root: Option<(&Value<'_>, &str)>,
     protocols: Protocols,
 ) -> Option<Definition> {
+    version_fields(&mut Pass::reading(table), None, format);
     let folder = protocols.folder();
     let [file, text, imports, known, required] =
         ["file", "text", "imports", "fields", "required"].map(|it| table.optional(it));
@@ -250,40 +328,7 @@ fn sources(version: &Definition) -> Vec<&SourceFile> {
 }
 
 pub(super) fn write(schema: &Schema, table: &mut text::Table) {
-    table.unless("format", &schema.format, &Format::Json, |it| {
-        text::quoted(it.name())
-    });
-    if let Some(root) = schema.versions.iter().find_map(Definition::root) {
-        table.text("type", root);
-    }
-    table.extend(fields().changes(schema, &standard()));
-    let version = |version: &Definition| {
-        let mut fields = Vec::new();
-        let Some((main, imports)) = sources(version)
-            .split_first()
-            .map(|it| (*it.0, it.1.to_vec()))
-        else {
-            fields.push(("fields", text::names(version.field_names())));
-            let required = version.required_fields();
-            let names = text::names(required.iter().map(String::as_str));
-            fields.extend((!required.is_empty()).then_some(("required", names)));
-            return format!("  {},\n", inline(&fields));
-        };
-        if main.path != unnamed_file(schema.format) {
-            fields.push(("file", text::quoted(&main.path)));
-        }
-        fields.push(("text", text::block(&main.text)));
-        if !imports.is_empty() {
-            let entry = |it: &&SourceFile| {
-                format!("{} = {}", text::quoted(&it.path), text::block(&it.text))
-            };
-            let entries = Vec::from_iter(imports.iter().map(entry));
-            fields.push(("imports", format!("{{ {} }}", entries.join(", "))));
-        }
-        format!("  {},\n", inline(&fields))
-    };
-    let versions = String::from_iter(schema.versions.iter().map(version));
-    table.plain("versions", format!("[\n{versions}]"));
+    table.extend(fields::changes(schema, &standard(), &schema_fields));
 }
 
 /// See [`Family::inline_files`](crate::families::Family::inline_files).

@@ -18,8 +18,12 @@ use seedbed_sim::{
 };
 
 use super::{Ability, Family, Protocol, declared};
+use super::{Configuration, Descriptor};
 use crate::cluster::Hosted;
 use crate::file::cluster::Members;
+use crate::file::fields::{
+    self, Field, Form, KEYWORD, Meanings, Pass, Scope, Shape, fields, form, meanings,
+};
 use crate::file::model::Scenario;
 use crate::file::{reader, write::text};
 
@@ -59,32 +63,32 @@ pub(super) fn standard() -> Settings {
 }
 
 impl Family for Settings {
-    fn abilities(&self) -> &'static [Ability] {
-        &[Ability::DataTypes, Ability::Statements]
+    fn descriptor(&self) -> Descriptor {
+        Descriptor {
+            abilities: &[Ability::DataTypes, Ability::Statements],
+            message_kinds: &["ask", "copy", "answer"],
+            note_kinds: &[],
+            numbered_name: super::leader_or_follower,
+            ..Descriptor::DEFAULT
+        }
     }
+
     fn transaction_keys(&self, text: &str) -> Result<Vec<String>, String> {
         let accesses = transaction::parse(text)?;
         let key = |access: &Operation| String::from_utf8_lossy(access.key()).into_owned();
         Ok(accesses.iter().map(key).collect())
     }
-    fn numbered_name(&self, index: usize) -> String {
-        super::leader_or_follower(index)
+}
+
+impl Configuration for Settings {
+    fn fields(&mut self, pass: &mut Pass<'_>, _: &Members<'_>) {
+        declared::plain(pass, SETTINGS, self, &standard());
     }
-    fn message_kinds(&self) -> &'static [&'static str] {
-        &["ask", "copy", "answer"]
-    }
-    fn note_kinds(&self) -> &'static [&'static str] {
-        &[]
-    }
-    fn read(&mut self, table: &reader::Table<'_>, _: &Members<'_, '_>) {
-        declared::read(table, SETTINGS, self);
-    }
-    fn write(&self, table: &mut text::Table, _: &Scenario, _: NodeId) {
-        declared::write(table, SETTINGS, (self, &standard()), |_| String::new());
-    }
+
     fn simplify(&mut self, number: usize) -> Option<bool> {
         Some(SETTINGS.get(number)?.take_over(self, &standard()))
     }
+
     fn leave_out_sizes(&mut self) {}
 }
 

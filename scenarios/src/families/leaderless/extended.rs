@@ -7,11 +7,12 @@ use seedbed_protocols::replication::leaderless::{EXTENSIONS, Extensions, SETTING
 use seedbed_protocols::settings::Setting;
 use seedbed_sim::NodeId;
 
-use super::{Settings, extensions};
+use super::{Settings, fields};
 use crate::families::Protocol;
 use crate::families::extended::{self, Extension};
-use crate::file::model::{Replica, Scenario};
-use crate::file::write::text;
+use crate::file::cluster::Members;
+use crate::file::fields::Pass;
+use crate::file::model::Replica;
 
 pub(super) type Extended = extended::Extended<Extensions>;
 
@@ -41,8 +42,8 @@ impl Extension for Extensions {
         super::fixed_setting(base, self, new)
     }
 
-    fn write(&self, table: &mut text::Table, scenario: &Scenario) {
-        extensions::write(self, table, scenario);
+    fn fields(&mut self, base: &Settings, pass: &mut Pass<'_>, members: &Members<'_>) {
+        fields::extension_fields(pass, self, base, members.scope);
     }
 
     fn copies_max(&self, base: &Settings, replicas: &[Replica]) -> Option<u32> {

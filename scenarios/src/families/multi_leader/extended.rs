@@ -6,8 +6,8 @@ use seedbed_protocols::settings::Setting;
 
 use crate::families::extended::{self, Extension};
 use crate::families::{Protocol, declared};
-use crate::file::model::Scenario;
-use crate::file::write::text;
+use crate::file::cluster::Members;
+use crate::file::fields::Pass;
 
 pub(super) type Extended = extended::Extended<Extensions>;
 
@@ -46,8 +46,7 @@ impl Extension for Extensions {
         }
     }
 
-    fn write(&self, table: &mut text::Table, _: &Scenario) {
-        let unstructured = |name: &str| unreachable!("{name} is a value");
-        declared::write(table, EXTENSIONS, (self, &Self::default()), unstructured);
+    fn fields(&mut self, _: &Settings, pass: &mut Pass<'_>, _: &Members<'_>) {
+        declared::plain(pass, EXTENSIONS, self, &Self::default());
     }
 }

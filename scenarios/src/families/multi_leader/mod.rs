@@ -11,7 +11,7 @@ use seedbed_protocols::inspect::Role;
 use seedbed_protocols::replication::multi_leader::handler::Handler;
 use seedbed_protocols::replication::multi_leader::topology::{Rewiring, Shape, Topology};
 use seedbed_protocols::replication::multi_leader::{
-    Config, Conflicts, EXTENSIONS, Extensions, Home, Message, Note, Planted, SETTINGS, WritesAt,
+    Config, Conflicts, Extensions, Home, Message, Note, Planted, SETTINGS, WritesAt,
 };
 use seedbed_sim::{NodeId, Span};
 
@@ -22,12 +22,14 @@ use super::recorders::ChangeLog;
 use super::unused::UnusedSettings;
 use super::wiring::{MESH_MAX, Wiring};
 use super::{Ability, Family, Protocol, declared};
+use super::{Configuration, Descriptor};
 use crate::cluster::Hosted;
 use crate::cluster::recorder::Recorder;
 use crate::file::cluster::Members;
+use crate::file::fields::{self, Form, Pass, Scope, fields, form};
 use crate::file::model::Scenario;
-use crate::file::reader::{Table, Value};
-use crate::file::write::{inline, text};
+use crate::file::reader::Value;
+use crate::file::write::text;
 use crate::history::SetMerge;
 use crate::view::ClusterShape;
 
@@ -76,31 +78,48 @@ fn configured(settings: &Settings, scenario: &Scenario) -> Settings {
 }
 
 impl Family for Settings {
-    fn abilities(&self) -> &'static [Ability] {
-        &[Ability::DataTypes, Ability::CompareAndSet, Ability::Numbers]
-    }
-
-    fn why_not(&self, ability: Ability) -> Option<&'static str> {
-        match ability {
-            Ability::Levels => Some("one leader answers"),
-            Ability::Routing | Ability::Guards => {
-                Some("`reads_at` and `writes_at` select the replicas that clients ask")
-            }
-            Ability::Partitions => Some("every leader has all keys"),
-            Ability::Upstreams => Some("`topology` decides where changes are sent"),
-            Ability::MayLead => Some("the first replica of each site leads"),
-            Ability::LateApply => Some("replicas apply changes immediately"),
-            Ability::LongReads => Some("replicas answer reads immediately"),
-            Ability::Statements => Some("there are no tables"),
-            _ => None,
+    fn descriptor(&self) -> Descriptor {
+        Descriptor {
+            abilities: &[Ability::DataTypes, Ability::CompareAndSet, Ability::Numbers],
+            why_not: |ability| match ability {
+                Ability::Levels => Some("one leader answers"),
+                Ability::Routing | Ability::Guards => {
+                    Some("`reads_at` and `writes_at` select the replicas that clients ask")
+                }
+                Ability::Partitions => Some("every leader has all keys"),
+                Ability::Upstreams => Some("`topology` decides where changes are sent"),
+                Ability::MayLead => Some("the first replica of each site leads"),
+                Ability::LateApply => Some("replicas apply changes immediately"),
+                Ability::LongReads => Some("replicas answer reads immediately"),
+                Ability::Statements => Some("there are no tables"),
+                _ => None,
+            },
+            main_settings: &["conflicts", "topology"],
+            other_designs: &[
+                &[("conflicts", "\"siblings\"")],
+                &[("sets", "\"add-wins\"")],
+            ],
+            message_kinds: Message::KINDS,
+            note_kinds: Note::KINDS,
+            periodic_kinds: &["report"],
+            numbered_name: |index| format!("leader-{}", index + 1),
+            role_when_down: Some(Role::Replica),
+            set_merge: match self.sets {
+                DataType::AddWinsSet | DataType::TombstoneSet => Some(SetMerge::AddWins),
+                DataType::RemoveWinsSet | DataType::TwoPhaseSet => Some(SetMerge::RemoveWins),
+                _ => None,
+            },
+            makes_values: match self.conflicts {
+                Conflicts::Merge | Conflicts::Handler | Conflicts::Edits => {
+                    Some("leaders merge concurrent writes into values that no client wrote")
+                }
+                _ => None,
+            },
+            // Two editors can insert the same text. This is allowed under every
+            // conflict rule, so that a scenario can compare the rules.
+            allows_repeated_values: true,
+            ..Descriptor::DEFAULT
         }
-    }
-
-    fn other_designs(&self) -> &'static [&'static [(&'static str, &'static str)]] {
-        &[
-            &[("conflicts", "\"siblings\"")],
-            &[("sets", "\"add-wins\"")],
-        ]
     }
 
     fn mechanism(&self, facts: &Circumstances<'_>) -> Sentences {
@@ -108,14 +127,6 @@ impl Family for Settings {
             DataType::TwoPhaseSet => mechanisms::of_two_phase_set(facts).unwrap_or_default(),
             _ => Vec::new(),
         }
-    }
-
-    fn message_kinds(&self) -> &'static [&'static str] {
-        Message::KINDS
-    }
-
-    fn periodic_kinds(&self) -> &'static [&'static str] {
-        &["report"]
     }
 
     fn wiring(&self, scenario: &Scenario, at: Span) -> Wiring {
@@ -141,41 +152,6 @@ impl Family for Settings {
         Wiring { shape, links }
     }
 
-    fn note_kinds(&self) -> &'static [&'static str] {
-        Note::KINDS
-    }
-
-    fn numbered_name(&self, index: usize) -> String {
-        format!("leader-{}", index + 1)
-    }
-
-    fn role_when_down(&self) -> Option<Role> {
-        Some(Role::Replica)
-    }
-
-    fn set_merge(&self) -> Option<SetMerge> {
-        match self.sets {
-            DataType::AddWinsSet | DataType::TombstoneSet => Some(SetMerge::AddWins),
-            DataType::RemoveWinsSet | DataType::TwoPhaseSet => Some(SetMerge::RemoveWins),
-            _ => None,
-        }
-    }
-
-    fn makes_values(&self) -> Option<&'static str> {
-        match self.conflicts {
-            Conflicts::Merge | Conflicts::Handler | Conflicts::Edits => {
-                Some("leaders merge concurrent writes into values that no client wrote")
-            }
-            _ => None,
-        }
-    }
-
-    /// Returns true, because two editors can insert the same text. This is allowed under every
-    /// conflict rule, so that a scenario can compare the rules.
-    fn allows_repeated_values(&self) -> bool {
-        true
-    }
-
     fn repair_round(&self, _: &Scenario) -> Option<Span> {
         Some(self.report_every)
     }
@@ -184,75 +160,43 @@ impl Family for Settings {
         unused::add(&configured(self, scenario), scenario, unused);
     }
 
-    fn read(&mut self, table: &Table<'_>, members: &Members<'_, '_>) {
-        declared::read(table, SETTINGS, self);
-        let leaders = Leaders::new(members);
-        if let Some(value) = table.optional("links") {
-            match self.topology {
-                Shape::Links => self.links = leaders.read_links(&value),
-                _ => value.out_of_place("it applies only with `topology = \"links\"`"),
-            }
-        }
-        if let Some(value) = table.optional("rewire") {
-            self.rewire = leaders.read_rewirings(&value);
-        }
-        if let Some(value) = table.optional("handler") {
-            match self.conflicts {
-                Conflicts::Handler => self.handler = read_handler(&value).unwrap_or_default(),
-                _ => value.out_of_place("it applies only with `conflicts = \"handler\"`"),
-            }
-        }
-        if let Some(value) = table.optional("homes") {
-            match self.writes_at {
-                WritesAt::Home => self.homes = leaders.read_homes(&value),
-                WritesAt::Nearest => {
-                    value.out_of_place("it applies only with `writes_at = \"home\"`");
+    fn read_extended(&self, pass: &mut Pass<'_>, members: &Members<'_>) -> Option<Protocol> {
+        Extended::read(self, pass, members)
+    }
+}
+
+impl Configuration for Settings {
+    fn fields(&mut self, pass: &mut Pass<'_>, members: &Members<'_>) {
+        let leaders = Leaders::new(members.scope);
+        declared::all(
+            pass,
+            SETTINGS,
+            self,
+            &standard(),
+            &|pass, field, it| match field.name {
+                "links" => {
+                    let why = "it applies only with `topology = \"links\"`";
+                    let field = field.only_if(it.topology == Shape::Links, why);
+                    pass.field(field, leaders.links(), &mut it.links);
                 }
-            }
-        }
+                "rewire" => pass.field(field, leaders.rewirings(), &mut it.rewire),
+                "handler" => {
+                    let why = "it applies only with `conflicts = \"handler\"`";
+                    let field = field.only_if(it.conflicts == Conflicts::Handler, why);
+                    pass.field(field, handler(), &mut it.handler);
+                }
+                "homes" => {
+                    let why = "it applies only with `writes_at = \"home\"`";
+                    let field = field.only_if(it.writes_at == WritesAt::Home, why);
+                    pass.field(field, leaders.homes(), &mut it.homes);
+                }
+                name => unreachable!("{name} has no form"),
+            },
+        );
     }
 
-    fn read_extended(&self, table: &Table<'_>, _: &Members<'_, '_>) -> Option<Protocol> {
-        let mut extensions = Extensions::default();
-        declared::read(table, EXTENSIONS, &mut extensions);
-        (extensions != Extensions::default()).then(|| {
-            let settings = self.clone();
-            Extended {
-                settings,
-                extensions,
-            }
-            .into_protocol()
-        })
-    }
-
-    fn write(&self, table: &mut text::Table, scenario: &Scenario, _: NodeId) {
-        let name = |node: NodeId| text::quoted(scenario.name(node));
-        let pair = |(a, b): (NodeId, NodeId)| format!("[{}, {}]", name(a), name(b));
-        let list = |items: Vec<String>| format!("[{}]", items.join(", "));
-        let structured = |setting: &str| match setting {
-            "links" => list(self.links.iter().map(|it| pair(*it)).collect()),
-            "rewire" => {
-                let rewiring = |it: &Rewiring| {
-                    let verb = if it.is_added { "link" } else { "unlink" };
-                    inline(&[("at", text::duration(it.at)), (verb, pair(it.between))])
-                };
-                list(self.rewire.iter().map(rewiring).collect())
-            }
-            "handler" => text::quoted(self.handler.text()),
-            "homes" => {
-                let home = |it: &Home| {
-                    let keys = text::quoted(&String::from_utf8_lossy(&it.prefix));
-                    let mut fields = vec![("keys", keys), ("leader", name(it.leader))];
-                    if it.at > Span::ZERO {
-                        fields.push(("at", text::duration(it.at)));
-                    }
-                    inline(&fields)
-                };
-                list(self.homes.iter().map(home).collect())
-            }
-            _ => unreachable!("{setting} is a value"),
-        };
-        declared::write(table, SETTINGS, (self, &standard()), structured);
+    fn fixed_setting(&self, new: &Protocol) -> Option<&'static str> {
+        Extensions::default().fixed_setting(self, new)
     }
 
     fn simplify(&mut self, number: usize) -> Option<bool> {
@@ -271,10 +215,6 @@ impl Family for Settings {
         Some(is_simpler)
     }
 
-    fn fixed_setting(&self, new: &Protocol) -> Option<&'static str> {
-        Extensions::default().fixed_setting(self, new)
-    }
-
     fn leave_out_sizes(&mut self) {
         self.report_every = Span::ZERO;
         self.request_timeout = Span::ZERO;
@@ -290,24 +230,24 @@ impl Family for Settings {
     }
 }
 
-/// A reader for settings that name leaders.
-struct Leaders<'a, 'b, 'v> {
-    members: &'a Members<'b, 'v>,
+/// The forms of the settings that name leaders.
+struct Leaders<'a> {
+    scope: Scope<'a>,
     follows: Vec<Option<NodeId>>,
 }
 
-impl<'a, 'b, 'v> Leaders<'a, 'b, 'v> {
-    fn new(members: &'a Members<'b, 'v>) -> Self {
-        let sites: Vec<&str> = members.replicas.iter().map(|it| &*it.site).collect();
+impl<'a> Leaders<'a> {
+    fn new(scope: Scope<'a>) -> Self {
+        let sites: Vec<&str> = scope.replicas.iter().map(|it| &*it.site).collect();
         Self {
-            members,
+            scope,
             follows: sites_and_leaders(&sites).1,
         }
     }
 
     /// Reads the name of a leader.
     fn read(&self, value: &Value<'_>) -> Option<NodeId> {
-        let node = self.members.names.replica(value)?;
+        let node = self.scope.names().replica(value)?;
         if self.follows.get(node.index())?.is_some() {
             value.wrong("names a follower", |problem| {
                 problem.expected("a leader: the first replica of its site")
@@ -337,58 +277,73 @@ impl<'a, 'b, 'v> Leaders<'a, 'b, 'v> {
         Some((a, b))
     }
 
-    fn read_links(&self, value: &Value<'_>) -> Vec<(NodeId, NodeId)> {
-        let example = "pairs of leaders, such as `[\"leader-1\", \"leader-2\"]`";
-        let items = value.items(example, ITEMS_MAX).unwrap_or_default();
-        items.iter().filter_map(|it| self.read_pair(it)).collect()
+    fn pair(&self) -> Form<'_, (NodeId, NodeId)> {
+        let both = self.scope.replica().array("two leaders", 2);
+        Form::new(
+            &both.syntax.shapes.clone(),
+            |it| self.read_pair(it),
+            move |it| both.write(&vec![it.0, it.1]),
+        )
     }
 
-    /// Reads `rewire = [{ at = "1s", link = ["leader-1", "leader-3"] }, { at = "2s", unlink = …
-    /// }]`.
-    fn read_rewirings(&self, value: &Value<'_>) -> Vec<Rewiring> {
-        let example =
+    fn links(&self) -> Form<'_, Vec<(NodeId, NodeId)>> {
+        const OF: &str = "pairs of leaders, such as `[\"leader-1\", \"leader-2\"]`";
+        self.pair().array(OF, ITEMS_MAX)
+    }
+
+    fn rewirings(&self) -> Form<'_, Vec<Rewiring>> {
+        const OF: &str =
             "changes of links, such as `{ at = \"1s\", link = [\"leader-1\", \"leader-3\"] }`";
-        let items = value.items(example, ITEMS_MAX).unwrap_or_default();
-        let read = |item: Value<'_>| {
-            let table = item.table("a change of links")?;
-            let at = table.required("at", "when it happens, such as \"1s\"");
-            let at = at.and_then(|it| it.positive_duration());
-            let unlinked = table.optional("unlink");
-            let is_added = unlinked.is_none();
-            let pair =
-                unlinked.or_else(|| table.required("link", "two leaders, or `unlink` with two"));
-            let between = pair.and_then(|it| self.read_pair(&it));
-            table.finish();
-            Some(Rewiring {
-                at: at?,
-                between: between?,
-                is_added,
-            })
+        let blank = Rewiring {
+            at: Span::ZERO,
+            between: Default::default(),
+            is_added: true,
         };
-        items.into_iter().filter_map(read).collect()
+        let rewiring = form::table("a change of links", blank, |pass, it| {
+            let mut unlinked = (!it.is_added).then_some(it.between);
+            it.is_added &= !pass.has("unlink");
+            fields!(pass, "rewire" {
+                /// When the change happens.
+                at: form::positive_duration() => it.at, required: "when it happens, such as \"1s\"";
+                /// Two leaders to connect. Give either `link` or `unlink`.
+                link: self.pair() => it.between,
+                    when: it.is_added,
+                    required: "two leaders, or `unlink` with two";
+                /// Two leaders to disconnect.
+                unlink: self.pair().optional() => unlinked;
+            });
+            it.between = unlinked.unwrap_or(it.between);
+        });
+        rewiring.array(OF, ITEMS_MAX)
     }
 
-    /// Reads `homes = [{ keys = "eu/", leader = "leader-1" }, { keys = "eu/", leader = "leader-2",
-    /// at = "3s" }]`.
-    fn read_homes(&self, value: &Value<'_>) -> Vec<Home> {
-        let example = "keys and their leaders, such as `{ keys = \"eu/\", leader = \"leader-1\" }`";
-        let items = value.items(example, ITEMS_MAX).unwrap_or_default();
-        let read = |item: Value<'_>| {
-            let table = item.table("the home of keys")?;
-            let keys = table.required("keys", "a key prefix");
-            let keys = keys.and_then(|it| it.text(TEXT_MAX).map(str::to_owned));
-            let leader = table.required("leader", "the name of a leader");
-            let leader = leader.and_then(|it| self.read(&it));
-            let at = table.optional("at").and_then(|it| it.duration());
-            table.finish();
-            Some(Home {
-                prefix: keys?.into(),
-                leader: leader?,
-                at: at.unwrap_or_default(),
-            })
-        };
-        items.into_iter().filter_map(read).collect()
+    fn homes(&self) -> Form<'_, Vec<Home>> {
+        const OF: &str =
+            "keys and their leaders, such as `{ keys = \"eu/\", leader = \"leader-1\" }`";
+        let (prefix, leader, at) = Default::default();
+        let home = form::table(
+            "the home of keys",
+            Home { prefix, leader, at },
+            |pass, it| {
+                fields!(pass, "homes" {
+                    /// A prefix of keys.
+                    keys: form::bytes(TEXT_MAX) => it.prefix, required: "a key prefix";
+                    /// The leader that accepts writes to those keys.
+                    leader: self.scope.replica().read_by(|it| self.read(it)) => it.leader,
+                        required: "the name of a leader";
+                    /// When this home takes effect.
+                    at: form::duration() => it.at;
+                });
+            },
+        );
+        home.array(OF, ITEMS_MAX)
     }
+}
+
+fn handler() -> Form<'static, Handler> {
+    Form::new(&[fields::Shape::Text], read_handler, |it| {
+        Some(text::quoted(it.text()))
+    })
 }
 
 fn read_handler(value: &Value<'_>) -> Option<Handler> {

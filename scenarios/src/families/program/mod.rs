@@ -46,19 +46,18 @@ mod transcript;
 mod workload;
 
 use seedbed_protocols::inspect::Role;
-use seedbed_sim::{NodeId, Seed, Span};
+use seedbed_sim::{Seed, Span};
 
 use super::checks::Checks;
 use super::unused::UnusedSettings;
 use super::wiring::Wiring;
 use super::{Ability, Family, Harness, Protocol, UNREPEATABLE, declared};
-use crate::bounds::{PROGRAM_MEASURES, ProtocolMeasure};
-use crate::checkers::isolation::IsolationLevel;
+use super::{Configuration, Descriptor};
+use crate::bounds::PROGRAM_MEASURES;
 use crate::file::Protocols;
 use crate::file::cluster::Members;
+use crate::file::fields::Pass;
 use crate::file::model::Scenario;
-use crate::file::reader::Table;
-use crate::file::write::text;
 use settings::{SETTINGS, Workload};
 
 pub(super) use node::Node;
@@ -70,12 +69,21 @@ pub(super) fn standard() -> Settings {
 }
 
 impl Family for Settings {
-    fn abilities(&self) -> &'static [Ability] {
-        &[Ability::Statements]
-    }
-
-    fn why_not(&self, _: Ability) -> Option<&'static str> {
-        Some("an outside program gets only the requests of its workload")
+    fn descriptor(&self) -> Descriptor {
+        Descriptor {
+            abilities: &[Ability::Statements],
+            why_not: |_| Some("an outside program gets only the requests of its workload"),
+            main_settings: &["workload", "topology"],
+            measures: PROGRAM_MEASURES,
+            message_kinds: &[],
+            note_kinds: &["log", "rejected", "error", UNREPEATABLE],
+            periodic_kinds: &[],
+            numbered_name: |index| format!("n{index}"),
+            role_when_down: Some(Role::Replica),
+            isolation: self.workload.has_transactions().then_some(self.isolation),
+            is_silent_when_idle: true,
+            ..Descriptor::DEFAULT
+        }
     }
 
     fn harness(&self) -> Option<&dyn Harness> {
@@ -95,49 +103,12 @@ impl Family for Settings {
         Ok(vec![self.to_history(text).0])
     }
 
-    fn isolation(&self) -> Option<IsolationLevel> {
-        self.workload.has_transactions().then_some(self.isolation)
-    }
-
-    fn measures(&self) -> &'static [ProtocolMeasure] {
-        PROGRAM_MEASURES
-    }
-
     fn checks(&self) -> Option<&dyn Checks> {
         Some(self)
     }
 
-    fn message_kinds(&self) -> &'static [&'static str] {
-        &[]
-    }
-
-    fn note_kinds(&self) -> &'static [&'static str] {
-        &["log", "rejected", "error", UNREPEATABLE]
-    }
-
-    fn numbered_name(&self, index: usize) -> String {
-        format!("n{index}")
-    }
-
-    fn periodic_kinds(&self) -> &'static [&'static str] {
-        &[]
-    }
-
-    fn is_silent_when_idle(&self) -> bool {
-        true
-    }
-
-    fn role_when_down(&self) -> Option<Role> {
-        Some(Role::Replica)
-    }
-
     fn wiring(&self, scenario: &Scenario, _: Span) -> Wiring {
         Wiring::mesh(&scenario.groups().concat())
-    }
-
-    fn fixed_setting(&self, new: &Protocol) -> Option<&'static str> {
-        let is_same = matches!(new, Protocol::Program(new) if new == self);
-        (!is_same).then_some("its workload, because a run is checked as a whole")
     }
 
     fn unused_settings(&self, _: &Scenario, unused: &mut UnusedSettings) {
@@ -156,13 +127,16 @@ impl Family for Settings {
             }
         }
     }
+}
 
-    fn read(&mut self, table: &Table<'_>, _: &Members<'_, '_>) {
-        declared::read(table, SETTINGS, self);
+impl Configuration for Settings {
+    fn fields(&mut self, pass: &mut Pass<'_>, _: &Members<'_>) {
+        declared::plain(pass, SETTINGS, self, &standard());
     }
 
-    fn write(&self, table: &mut text::Table, _: &Scenario, _: NodeId) {
-        declared::write(table, SETTINGS, (self, &standard()), |_| String::new());
+    fn fixed_setting(&self, new: &Protocol) -> Option<&'static str> {
+        let is_same = matches!(new, Protocol::Program(new) if new == self);
+        (!is_same).then_some("its workload, because a run is checked as a whole")
     }
 
     fn simplify(&mut self, number: usize) -> Option<bool> {

@@ -1,4 +1,4 @@
-//! Reads and writes a leader's acknowledgement rule. The rule is a word such as `"asynchronous"` or
+//! A leader's acknowledgement rule. The rule is a word such as `"asynchronous"` or
 //! `"majority"`, or a table such as `{ wait = "any", count = 1, of = ["f1", "f2"], level =
 //! "durable" }`.
 
@@ -9,133 +9,123 @@ use seedbed_sim::NodeId;
 
 use super::upstream::refuse_to_wait;
 use crate::file::REPLICAS_MAX;
-use crate::file::model::Scenario;
+use crate::file::fields::{Form, Meanings, Pass, Scope, Shape, fields, form, meanings};
+use crate::file::model::node_id;
 use crate::file::names::Names;
 use crate::file::near::quoted;
-use crate::file::reader::{Table, Value};
-use crate::file::write::{inline, text};
+use crate::file::reader::Value;
+use crate::file::write::text;
 
-/// The keyword for a leader that waits for no follower.
-const ASYNCHRONOUS: &str = "asynchronous";
+const MEANINGS: Meanings = meanings! {
+    /// Every follower.
+    "all"
+    /// Enough followers to form a majority with the leader.
+    "majority"
+    /// Whichever candidates confirm first; by default, one follower.
+    "any"
+    /// The first candidates that were heard from within four heartbeats; by default, one follower.
+    "first"
+};
 
-#[derive(Clone, Copy)]
-enum WaitKind {
-    All,
-    Majority,
-    Any,
-    First,
-}
-
-/// The single-word forms of the rule, which specify only the followers to wait for.
-const WORDS: &[(&str, Option<WaitKind>)] = &[
-    (ASYNCHRONOUS, None),
-    ("all", Some(WaitKind::All)),
-    ("majority", Some(WaitKind::Majority)),
-    ("any", Some(WaitKind::Any)),
-    ("first", Some(WaitKind::First)),
-];
-
-const WAITS: &[(&str, WaitKind)] = &[
-    ("all", WaitKind::All),
-    ("majority", WaitKind::Majority),
-    ("any", WaitKind::Any),
-    ("first", WaitKind::First),
-];
-
-/// Reads the acknowledgement rule of a cluster with the given leader. The leader never waits for
-/// cascading followers, which are listed in `upstreams`.
-pub(super) fn read(
-    value: &Value<'_>,
+/// Returns the form of the rule of `leader`. It never waits for the followers in `upstreams`.
+pub(super) fn rule<'a>(
     leader: NodeId,
-    upstreams: &[Upstream],
-    names: &Names,
-) -> Option<Acknowledgement> {
-    let replicas = names.replicas();
-    let follows_other = |id: &NodeId| upstreams.iter().any(|it| it.follower == *id);
-    let followers = replicas.into_iter().filter(|id| *id != leader);
-    let followers: Vec<NodeId> = followers.filter(|id| !follows_other(id)).collect();
-    if !value.is_table() {
-        let wait = read_word(value, followers)?;
-        return Some(Acknowledgement {
-            wait,
-            ..Acknowledgement::default()
+    upstreams: &'a [Upstream],
+    scope: Scope<'a>,
+) -> Form<'a, Acknowledgement> {
+    let followers = move || {
+        let is_direct =
+            |id: &NodeId| *id != leader && upstreams.iter().all(|it| it.follower != *id);
+        Vec::from_iter((0..scope.replicas.len()).map(node_id).filter(is_direct))
+    };
+    let table = form::table(
+        "an acknowledgement",
+        Acknowledgement::default(),
+        move |pass, it| rule_fields(pass, it, leader, &followers(), scope),
+    );
+    let word = form::variant(&waits(&followers()))
+        .explained(MEANINGS)
+        .checked(|value, wait| {
+            if matches!(wait, Wait::Any(_, of) | Wait::First(_, of) if of.is_empty()) {
+                value.fail(
+                    "waits for followers, but there are none",
+                    "`asynchronous`, or a second replica",
+                );
+            }
         });
-    }
-    let table = value.table("an acknowledgement")?;
-    let wait = read_wait(&table, leader, followers, names);
-    let acknowledgement = Acknowledgement {
-        wait: wait.unwrap_or_default(),
-        level: table.or("level", Level::default(), |it| it.one_of(Level::CATALOG)),
-        commit: table.or("commit", CommitPoint::default(), |it| {
-            it.one_of(CommitPoint::CATALOG)
-        }),
-        fall_back_after: table.or("fall_back_after", None, |it| {
-            it.positive_duration().map(Some)
-        }),
+    let plain = |wait| Acknowledgement {
+        wait,
+        ..Acknowledgement::default()
     };
-    table.finish();
-    Some(acknowledgement)
+    // The other fields have no effect on an asynchronous leader, which has no table form.
+    word.map(plain, |it| it.wait.clone())
+        .written_by(|it| (it.wait == Wait::Nobody).then(|| text::quoted("asynchronous")))
+        .or_table(table)
 }
 
-/// Reads the single-word form of the rule, which is equivalent to `{ wait = … }` with that word.
-fn read_word(value: &Value<'_>, followers: Vec<NodeId>) -> Option<Wait> {
-    let Some(kind) = value.one_of(WORDS)? else {
-        return Some(Wait::Nobody);
-    };
-    match kind {
-        WaitKind::All => Some(Wait::All),
-        WaitKind::Majority => Some(Wait::Majority),
-        _ if followers.is_empty() => {
-            value.wrong("waits for followers, but there are none", |problem| {
-                problem.expected("`asynchronous`, or a second replica")
-            });
-            None
-        }
-        WaitKind::First => Some(Wait::First(1, followers.into())),
-        WaitKind::Any => Some(Wait::Any(1, followers.into())),
-    }
+fn waits(followers: &[NodeId]) -> [(&'static str, Wait); 5] {
+    [
+        ("asynchronous", Wait::Nobody),
+        ("all", Wait::All),
+        ("majority", Wait::Majority),
+        ("any", Wait::Any(1, followers.into())),
+        ("first", Wait::First(1, followers.into())),
+    ]
 }
 
-fn read_wait(
-    table: &Table<'_>,
+fn rule_fields(
+    pass: &mut Pass<'_>,
+    it: &mut Acknowledgement,
     leader: NodeId,
-    followers: Vec<NodeId>,
-    names: &Names,
-) -> Option<Wait> {
-    table.depends_on("wait");
-    let kind = table.required_word("wait", WAITS);
-    let (count, of) = (table.optional("count"), table.optional("of"));
-    let kind = kind?.one_of(WAITS)?;
-    if let WaitKind::All | WaitKind::Majority = kind {
-        let (wait, why) = match kind {
-            WaitKind::All => (Wait::All, "the leader waits for all followers"),
-            _ => (
-                Wait::Majority,
-                "the leader waits for a majority of all replicas",
-            ),
-        };
-        for stray in [count, of].into_iter().flatten() {
-            stray.out_of_place(why);
-        }
-        return Some(wait);
-    }
-    let of: Vec<NodeId> = match of {
-        Some(of) => read_list(&of, leader, &followers, names)?,
-        None => followers,
+    followers: &[NodeId],
+    scope: Scope<'_>,
+) {
+    fields!(pass, "acknowledgement" {
+        /// The followers to wait for.
+        wait: form::variant(&waits(followers)[1..]).explained(MEANINGS).selector() => it.wait;
+    });
+    let (mut count, mut of, refusal) = match &it.wait {
+        Wait::Nobody => return,
+        Wait::All => (1, Vec::new(), Some("the leader waits for all followers")),
+        Wait::Majority => (
+            1,
+            Vec::new(),
+            Some("the leader waits for a majority of all replicas"),
+        ),
+        Wait::Any(count, of) | Wait::First(count, of) => (*count, of.to_vec(), None),
     };
-    let most = u32::try_from(of.len()).unwrap_or(u32::MAX);
-    if most == 0 {
-        table.report(
-            |problem| problem.expected("`acknowledgement = \"asynchronous\"`, or a second replica"),
-            "there are no followers to wait for",
-        );
-        return None;
+    let list = scope.replica().array("followers", REPLICAS_MAX);
+    let any_count = [Shape::Integer(1, REPLICAS_MAX as i128)];
+    pass.write_first(&["wait", "count"]);
+    fields!(pass, "acknowledgement" {
+        /// For `any` and `first`: the candidates, which are followers of the initial leader.
+        of: list.read_by(|it| read_list(it, leader, followers, scope.names())) => of,
+            refusal: refusal,
+            default: "all followers, in order";
+        /// For `any` and `first`: how many followers.
+        count: form::count(of.len().max(1)).shaped(&any_count) => count,
+            refusal: refusal,
+            values: "integer, up to the length of `of`";
+        /// How far the write must get on a follower. `received`: into memory. `written`: into its
+        /// file. `durable`: synced. `applied`: visible to readers. If the leader can change,
+        /// followers apply only what enough of them hold durably, so `applied` takes an extra round
+        /// trip.
+        level: form::word(Level::CATALOG).or(Level::default()) => it.level;
+        /// When readers at the leader see the write. `when-confirmed`: once the followers have
+        /// confirmed it. `at-once`: before it is acknowledged, although a failure of the leader can
+        /// still undo it.
+        commit: form::word(CommitPoint::CATALOG).or(CommitPoint::default()) => it.commit;
+        /// How long the oldest write may wait before the leader continues alone, until followers
+        /// catch up. If unset, writes keep waiting, and new ones are refused once 4,096 wait.
+        fall_back_after: form::positive_duration().optional() => it.fall_back_after;
+    });
+    if let Wait::Any(needed, candidates) | Wait::First(needed, candidates) = &mut it.wait {
+        if of.is_empty() && !pass.has("of") {
+            let expected = "`acknowledgement = \"asynchronous\"`, or a second replica";
+            pass.fail_table("there are no followers to wait for", expected);
+        }
+        (*needed, *candidates) = (count, of.into());
     }
-    let count = count.map_or(Some(1), |count| count.small(1..=most))? as usize;
-    Some(match kind {
-        WaitKind::First => Wait::First(count, of.into()),
-        _ => Wait::Any(count, of.into()),
-    })
 }
 
 /// Reads the list of followers whose acknowledgements count. Each may be listed only once.
@@ -174,49 +164,4 @@ fn read_list(
         return None;
     }
     Some(of)
-}
-
-/// Formats an acknowledgement rule, giving the followers to wait for and any other non-default
-/// options.
-pub(super) fn written(acknowledgement: &Acknowledgement, scenario: &Scenario) -> String {
-    let Acknowledgement {
-        wait,
-        level,
-        commit,
-        fall_back_after,
-    } = acknowledgement;
-    let list = |of: &[NodeId]| text::names(of.iter().map(|id| scenario.name(*id)));
-    let mut fields = Vec::new();
-    match wait {
-        // The other options have no effect in asynchronous mode, and the syntax for that mode
-        // cannot express them.
-        Wait::Nobody => return text::quoted(ASYNCHRONOUS),
-        Wait::All => fields.push(("wait", text::quoted("all"))),
-        Wait::Majority => fields.push(("wait", text::quoted("majority"))),
-        Wait::Any(count, of) | Wait::First(count, of) => {
-            let kind = match wait {
-                Wait::First(..) => "first",
-                _ => "any",
-            };
-            fields.push(("wait", text::quoted(kind)));
-            fields.push(("count", count.to_string()));
-            fields.push(("of", list(of)));
-        }
-    }
-    if *level != Level::default() {
-        fields.push((
-            "level",
-            text::quoted(text::word_for(Level::CATALOG, *level)),
-        ));
-    }
-    if *commit != CommitPoint::default() {
-        fields.push((
-            "commit",
-            text::quoted(text::word_for(CommitPoint::CATALOG, *commit)),
-        ));
-    }
-    if let Some(patience) = fall_back_after {
-        fields.push(("fall_back_after", text::duration(*patience)));
-    }
-    inline(&fields)
 }

@@ -15,14 +15,15 @@ use seedbed_sim::{NodeId, Span};
 
 use super::checks::Promise;
 use super::mechanisms::{self, Circumstances, Sentences};
-use super::services::read_phi;
 use super::unused::UnusedSettings;
 use super::{Ability, Apply, Family, Keep, Order, Protocol, Upstream, declared};
+use super::{Configuration, Descriptor};
+use crate::file::PHI_MAX;
 use crate::file::cluster::Members;
+use crate::file::fields::{Form, Meanings, Pass, fields, form, meanings};
 use crate::file::model::Scenario;
 use crate::file::near::quoted;
-use crate::file::reader::{Table, Value};
-use crate::file::write::{inline, text};
+use crate::file::reader::Table;
 
 pub(super) use seedbed_protocols::replication::single_leader::Node;
 pub use seedbed_protocols::replication::single_leader::Settings;
@@ -33,26 +34,65 @@ pub(super) fn standard() -> Settings {
 }
 
 impl Family for Settings {
-    fn abilities(&self) -> &'static [Ability] {
-        &[
-            Ability::Routing,
-            Ability::Guards,
-            Ability::Partitions,
-            Ability::Upstreams,
-            Ability::MayLead,
-            Ability::LateApply,
-            Ability::LongReads,
-            Ability::Numbers,
-        ]
-    }
-
-    fn why_not(&self, ability: Ability) -> Option<&'static str> {
-        match ability {
-            Ability::Statements => Some("this protocol has no tables"),
-            Ability::DataTypes => Some("this protocol stores only whole values"),
-            Ability::CompareAndSet => Some("this protocol has no conditional writes"),
-            Ability::Levels => Some("one replica answers"),
-            _ => None,
+    fn descriptor(&self) -> Descriptor {
+        Descriptor {
+            abilities: &[
+                Ability::Routing,
+                Ability::Guards,
+                Ability::Partitions,
+                Ability::Upstreams,
+                Ability::MayLead,
+                Ability::LateApply,
+                Ability::LongReads,
+                Ability::Numbers,
+            ],
+            why_not: |ability| match ability {
+                Ability::Statements => Some("this protocol has no tables"),
+                Ability::DataTypes => Some("this protocol stores only whole values"),
+                Ability::CompareAndSet => Some("this protocol has no conditional writes"),
+                Ability::Levels => Some("one replica answers"),
+                _ => None,
+            },
+            main_settings: &["acknowledgement", "reads", "election"],
+            other_designs: &[
+                &[("acknowledgement.commit", "\"when-confirmed\"")],
+                &[
+                    ("acknowledgement.level", "\"durable\""),
+                    ("acknowledgement.level", "\"applied\""),
+                ],
+                &[
+                    ("acknowledgement.wait", "\"majority\""),
+                    ("acknowledgement.wait", "\"all\""),
+                    ("acknowledgement", "\"majority\""),
+                    ("acknowledgement", "\"all\""),
+                ],
+                &[("reads", "\"quorum\"")],
+                &[("election.pre_vote", "true")],
+                &[("dependencies", "true")],
+                &[("setup", "\"snapshot\"")],
+            ],
+            other_service_designs: &[
+                &[("choose", "\"furthest\"")],
+                &[("stonith", "\"off\"")],
+                &[("fencing", "true")],
+            ],
+            message_kinds: Message::KINDS,
+            note_kinds: Note::KINDS,
+            periodic_kinds: &[
+                "heartbeat",
+                "append-ok",
+                "alive",
+                "applied",
+                "how-far",
+                "so-far",
+            ],
+            numbered_name: super::leader_or_follower,
+            leader: self.leader,
+            discards_updates: false,
+            elects: self.election.is_some(),
+            counts_replicas: self.election.is_some()
+                || matches!(self.acknowledgement.wait, Wait::Majority | Wait::All),
+            ..Descriptor::DEFAULT
         }
     }
 
@@ -68,47 +108,8 @@ impl Family for Settings {
         promises::caveats(self, scenario)
     }
 
-    fn numbered_name(&self, index: usize) -> String {
-        super::leader_or_follower(index)
-    }
-
-    fn discards_updates(&self) -> bool {
-        false
-    }
-
     fn mechanism(&self, facts: &Circumstances<'_>) -> Sentences {
         mechanisms::of_single_leader(facts)
-    }
-
-    fn message_kinds(&self) -> &'static [&'static str] {
-        Message::KINDS
-    }
-
-    fn periodic_kinds(&self) -> &'static [&'static str] {
-        &[
-            "heartbeat",
-            "append-ok",
-            "alive",
-            "applied",
-            "how-far",
-            "so-far",
-        ]
-    }
-
-    fn note_kinds(&self) -> &'static [&'static str] {
-        Note::KINDS
-    }
-
-    fn leader(&self) -> NodeId {
-        self.leader
-    }
-
-    fn elects(&self) -> bool {
-        self.election.is_some()
-    }
-
-    fn counts_replicas(&self) -> bool {
-        self.elects() || matches!(self.acknowledgement.wait, Wait::Majority | Wait::All)
     }
 
     fn upstreams(&self) -> &[Upstream] {
@@ -118,85 +119,65 @@ impl Family for Settings {
     fn unused_settings(&self, scenario: &Scenario, unused: &mut UnusedSettings) {
         unused::add(self, scenario, unused);
     }
+}
 
-    fn read(&mut self, table: &Table<'_>, members: &Members<'_, '_>) {
-        let partitions = members.partitions;
-        let first = partitions.first().and_then(|it| it.replicas.first());
-        let first = first.copied().unwrap_or_default();
-        self.leader = match table.optional("leader") {
-            Some(value) if !partitions.is_empty() => {
-                value.out_of_place("each [[partition]] is led by its first replica");
-                first
-            }
-            _ => members.read_leader(table, first),
-        };
-        declared::read(table, SETTINGS, self);
-        if let Some(value) = table.optional("election") {
-            read_election(&value, self);
+impl Configuration for Settings {
+    fn fields(&mut self, pass: &mut Pass<'_>, members: &Members<'_>) {
+        let (scope, partitions) = (members.scope, members.partitions);
+        if let Some(first) = partitions.first().and_then(|it| it.replicas.first()) {
+            self.leader = *first;
         }
-        let is_one_group = !self.elects() && partitions.is_empty();
-        let names = members.names;
-        self.upstreams =
-            upstream::read(&members.places.upstreams, self.leader, is_one_group, names);
-        if let Some(value) = table.optional("acknowledgement")
-            && let Some(read) = acknowledgement::read(&value, self.leader, &self.upstreams, names)
-        {
-            if !partitions.is_empty() && matches!(read.wait, Wait::Any(..) | Wait::First(..)) {
-                value.wrong("waits for specific followers", |problem| {
-                    problem.expected(
-                        "`all` or `majority`, because each partition has its own followers",
-                    )
-                });
-            }
-            self.acknowledgement = read;
-        }
-        if let Some(value) = table.optional("reads").filter(|_| !self.elects())
-            && self.reads != Reads::Local
-        {
-            value.wrong("applies only to an elected leader", |problem| {
-                problem.expected("`local`, or an `election`")
-            });
-        }
-        if let Some(value) = table.optional("retention") {
-            self.retention = retention::read(&value).unwrap_or_default();
-        }
-        check_first_leaders(members, self.leader);
-        check_apply(table, self, members.replicas.iter().map(|it| it.apply));
-    }
-
-    fn write(&self, table: &mut text::Table, scenario: &Scenario, first: NodeId) {
-        // If there are partitions, the first replica of each partition is its leader.
-        let is_one_group = scenario.cluster.partitions.is_empty();
         let standard = Self {
-            leader: if is_one_group { first } else { self.leader },
+            leader: members.first,
             ..standard()
         };
-        let structured = |name: &str| match name {
-            "leader" => text::quoted(scenario.name(self.leader)),
-            "election" => written_election(self),
-            "acknowledgement" => acknowledgement::written(&self.acknowledgement, scenario),
-            "retention" => retention::written(&self.retention),
-            _ => unreachable!("{name} is a value"),
-        };
-        declared::write(table, SETTINGS, (self, &standard), structured);
-    }
-
-    fn simplify(&mut self, number: usize) -> Option<bool> {
-        if let Some(setting) = SETTINGS.get(number) {
-            let standard = Self {
-                leader: self.leader,
-                ..standard()
-            };
-            let changes = setting.take_over(self, &standard);
-            if !self.elects() {
-                self.reads = Reads::Local;
-            }
-            return Some(changes);
+        declared::all(
+            pass,
+            SETTINGS,
+            self,
+            &standard,
+            &|pass, field, it| match field.name {
+                "leader" => {
+                    let why = "each [[partition]] is led by its first replica";
+                    let field = field.only_if(partitions.is_empty(), why);
+                    pass.field(field, members.leader(), &mut it.leader);
+                }
+                "election" => {
+                    let current = it.election.map(|election| (election, it.phi));
+                    if let Some((election, phi)) =
+                        pass.value(field, election(it.heartbeat), current)
+                    {
+                        (it.election, it.phi) = (Some(election), phi);
+                    }
+                }
+                "acknowledgement" => {
+                    let is_one_group = it.election.is_none() && partitions.is_empty();
+                    it.upstreams =
+                        upstream::read(&members.places.upstreams, it.leader, is_one_group, scope);
+                    let rule = acknowledgement::rule(it.leader, &it.upstreams, scope);
+                    pass.field(field, rule, &mut it.acknowledgement);
+                }
+                "retention" => pass.field(field, retention::retention(), &mut it.retention),
+                name => unreachable!("{name} has no form"),
+            },
+        );
+        if !partitions.is_empty()
+            && matches!(self.acknowledgement.wait, Wait::Any(..) | Wait::First(..))
+        {
+            let expected = "`all` or `majority`, because each partition has its own followers";
+            pass.fail("acknowledgement", "waits for specific followers", expected);
         }
-        let more = PARTS.get(number - SETTINGS.len())?;
-        let before = self.clone();
-        more(self);
-        Some(*self != before)
+        if self.election.is_none() && self.reads != Reads::Local {
+            pass.fail(
+                "reads",
+                "applies only to an elected leader",
+                "`local`, or an `election`",
+            );
+        }
+        check_first_leaders(members, self.leader);
+        if let Some(table) = pass.table() {
+            check_apply(table, self, scope.replicas.iter().map(|it| it.apply));
+        }
     }
 
     fn fixed_setting(&self, new: &Protocol) -> Option<&'static str> {
@@ -210,6 +191,24 @@ impl Family for Settings {
         } else {
             None
         }
+    }
+
+    fn simplify(&mut self, number: usize) -> Option<bool> {
+        if let Some(setting) = SETTINGS.get(number) {
+            let standard = Self {
+                leader: self.leader,
+                ..standard()
+            };
+            let changes = setting.take_over(self, &standard);
+            if self.election.is_none() {
+                self.reads = Reads::Local;
+            }
+            return Some(changes);
+        }
+        let more = PARTS.get(number - SETTINGS.len())?;
+        let before = self.clone();
+        more(self);
+        Some(*self != before)
     }
 
     fn leave_out_sizes(&mut self) {
@@ -252,43 +251,42 @@ const PARTS: &[fn(&mut Settings)] = &[
     },
 ];
 
-/// Reads the election settings, as in `election = { timeout = "500ms", phi = 8, pre_vote = true }`.
-fn read_election(value: &Value<'_>, settings: &mut Settings) {
-    let Some(table) = value.table("an election") else {
-        return;
-    };
-    let timeout = table.required("timeout", "a duration, such as \"500ms\"");
-    let read = timeout.as_ref().and_then(Value::positive_duration);
-    let phi = table.or("phi", None, read_phi);
-    let pre_vote = table.or("pre_vote", false, Value::boolean);
-    table.finish();
-    let (Some(value), Some(timeout)) = (timeout, read) else {
-        return;
-    };
-    if timeout <= settings.heartbeat {
-        value.wrong("is not longer than a heartbeat", |problem| {
-            problem.expected(
-                "several heartbeats, so that one late heartbeat does not start an election",
-            )
-        });
-        return;
-    }
-    settings.phi = phi;
-    settings.election = Some(Election { timeout, pre_vote });
-}
+const ELECTIONS: Meanings = meanings! {
+    /// Elect a new leader after 200 to 400 ms of silence.
+    r#"{ timeout = "200ms" }"#
+    /// Wait 1 to 2 s: fewer needless failovers, but longer outages.
+    r#"{ timeout = "1s" }"#
+    /// Ask first, so that a returning replica does not unseat a healthy leader.
+    r#"{ timeout = "200ms", pre_vote = true }"#
+};
 
-fn written_election(settings: &Settings) -> String {
-    let Election { timeout, pre_vote } =
-        settings.election.expect("it is written where there is one");
-    let timeout = ("timeout", text::duration(timeout));
-    let phi = settings.phi.map(|phi| ("phi", phi.to_string()));
-    let pre_vote = pre_vote.then(|| ("pre_vote", "true".to_owned()));
-    let fields = [timeout].into_iter().chain(phi).chain(pre_vote);
-    inline(&fields.collect::<Vec<_>>())
+/// Returns the form of an election, with the threshold of its failure detector.
+fn election(heartbeat: Span) -> Form<'static, (Election, Option<u32>)> {
+    let (timeout, pre_vote) = (Span::MAX, false);
+    let blank = (Election { timeout, pre_vote }, None);
+    let table = form::table("an election", blank, move |pass, (it, phi)| {
+        fields!(pass, "election" {
+            /// A replica calls an election after one to two timeouts without hearing from the
+            /// leader. Use several heartbeats.
+            timeout: form::positive_duration() => it.timeout,
+                required: "a duration, such as \"500ms\"";
+            /// The threshold of a phi accrual detector, as for an arbiter.
+            phi: form::integer(1..=PHI_MAX).optional() => *phi;
+            /// Whether a replica first asks if it could win, so that one returning from a partition
+            /// does not unseat a healthy leader.
+            pre_vote: form::flag() => it.pre_vote;
+        });
+        if it.timeout <= heartbeat {
+            let expected =
+                "several heartbeats, so that one late heartbeat does not start an election";
+            pass.fail("timeout", "is not longer than a heartbeat", expected);
+        }
+    });
+    table.with_examples(ELECTIONS)
 }
 
 /// Checks that every initial leader is a replica that is allowed to lead.
-fn check_first_leaders(members: &Members<'_, '_>, leader: NodeId) {
+fn check_first_leaders(members: &Members<'_>, leader: NodeId) {
     let partitions = members.partitions;
     let leads_first = |id: &NodeId| {
         if partitions.is_empty() {
@@ -299,7 +297,7 @@ fn check_first_leaders(members: &Members<'_, '_>, leader: NodeId) {
     };
     let never_lead = members.places.never_lead.iter();
     for (id, value) in never_lead.filter(|(id, _)| leads_first(id)) {
-        let name = quoted(&members.replicas[id.index()].name);
+        let name = quoted(&members.scope.replicas[id.index()].name);
         value.wrong(
             &format!("is false, but {name} is the initial leader"),
             |problem| {
@@ -317,7 +315,7 @@ fn check_first_leaders(members: &Members<'_, '_>, leader: NodeId) {
 /// only at the end of its log, and only by entries that are about to be applied.
 fn check_apply(cluster: &Table<'_>, settings: &Settings, applies: impl IntoIterator<Item = Apply>) {
     let can_lead = |it: Apply| it.delay == Span::ZERO && it.order == Order::Log;
-    if settings.elects() && !applies.into_iter().all(can_lead) {
+    if settings.election.is_some() && !applies.into_iter().all(can_lead) {
         cluster.report(
             |problem| problem.expected("no `election`, or no `delay` and no `order = \"done\"`"),
             "a replica that can be elected applies entries with a delay or out of order",

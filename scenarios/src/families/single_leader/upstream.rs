@@ -4,8 +4,9 @@
 use seedbed_protocols::replication::single_leader::Upstream;
 use seedbed_sim::NodeId;
 
-use crate::file::names::Names;
+use crate::file::fields::Scope;
 use crate::file::near::quoted;
+use crate::file::node;
 use crate::file::reader::Value;
 
 /// Reads the nodes' `upstream` fields. This must be called after all nodes have been named.
@@ -13,7 +14,7 @@ pub(super) fn read(
     fields: &[(NodeId, Value<'_>)],
     leader: NodeId,
     is_one_group: bool,
-    names: &Names,
+    scope: Scope<'_>,
 ) -> Vec<Upstream> {
     let mut upstreams: Vec<Upstream> = Vec::new();
     for (follower, value) in fields {
@@ -21,7 +22,7 @@ pub(super) fn read(
             value.out_of_place("it requires a single leader that never changes");
         } else if *follower == leader {
             value.out_of_place("the leader has no upstream");
-        } else if let Some(upstream) = read_one(*follower, value, names)
+        } else if let Some(upstream) = node::upstream(*follower, scope).read(value)
             && upstream.upstream != leader
         {
             upstreams.push(upstream);
@@ -34,30 +35,6 @@ pub(super) fn read(
         }
     }
     upstreams
-}
-
-fn read_one(follower: NodeId, value: &Value<'_>, names: &Names) -> Option<Upstream> {
-    // The value is tested for both forms so that both are recorded in the schema.
-    if value.is_text() || !value.is_table() {
-        let upstream = names.replica(value)?;
-        return Some(Upstream {
-            follower,
-            upstream,
-            leave_after: None,
-        });
-    }
-    let table = value.table("an upstream")?;
-    let upstream = table.required("node", "the replica to follow");
-    let upstream = upstream.and_then(|value| names.replica(&value));
-    let leave_after = table.or("leave_after", None, |value| {
-        value.positive_duration().map(Some)
-    });
-    table.finish();
-    Some(Upstream {
-        follower,
-        upstream: upstream?,
-        leave_after,
-    })
 }
 
 /// Returns whether following the upstream links from `first` leads back to `first`.

@@ -19,7 +19,7 @@ impl Checks for Settings {
     /// Serializability is checked even if it is not promised, to show the anomalies that the
     /// promised level permits.
     fn verdicts(&self, run: &FinishedRun<'_>, _: &mut Samples) -> Vec<Verdict> {
-        let mut levels = Vec::from_iter(self.isolation());
+        let mut levels = Vec::from_iter(self.descriptor().isolation);
         levels.push(IsolationLevel::Serializable);
         levels.sort_unstable();
         levels.dedup();

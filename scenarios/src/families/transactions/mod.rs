@@ -29,12 +29,12 @@ use super::checks::Checks;
 use super::unused::{UnusedSettings, initial_data_returns};
 use super::wiring::Wiring;
 use super::{Ability, Family, Protocol};
-use crate::bounds::{ProtocolMeasure, TRANSACTION_MEASURES};
+use super::{Configuration, Descriptor};
+use crate::bounds::TRANSACTION_MEASURES;
 use crate::checkers::isolation::IsolationLevel;
 use crate::file::cluster::Members;
+use crate::file::fields::Pass;
 use crate::file::model::Scenario;
-use crate::file::reader::Table;
-use crate::file::write::text;
 use crate::view::ClusterShape;
 
 pub(super) use seedbed_protocols::transactions::Node;
@@ -49,28 +49,35 @@ pub(super) fn standard() -> Settings {
 }
 
 impl Family for Settings {
-    fn abilities(&self) -> &'static [Ability] {
-        &[Ability::Statements]
-    }
-
-    fn why_not(&self, ability: Ability) -> Option<&'static str> {
-        match ability {
-            Ability::Routing | Ability::Guards => Some(
-                "a transaction runs on the partitions of its keys, or on the `replica` of its step",
-            ),
-            Ability::Partitions => Some("with transactions, `splits` divides the keys"),
-            Ability::Upstreams => Some("a read replica fetches changes from every partition"),
-            Ability::MayLead => Some("with transactions, replicas keep their roles"),
-            Ability::LateApply => Some("`fetch_interval` determines the lag of a read replica"),
-            Ability::LongReads => Some("use a `sleep` statement in a transaction"),
-            Ability::DataTypes => Some("use an `add` statement in a transaction"),
-            Ability::CompareAndSet => Some("use a `cas` statement in a transaction"),
-            _ => None,
+    fn descriptor(&self) -> Descriptor {
+        Descriptor {
+            abilities: &[Ability::Statements],
+            why_not: |ability| match ability {
+                Ability::Routing | Ability::Guards => Some(
+                    "a transaction runs on the partitions of its keys, or on the `replica` of its step",
+                ),
+                Ability::Partitions => Some("with transactions, `splits` divides the keys"),
+                Ability::Upstreams => Some("a read replica fetches changes from every partition"),
+                Ability::MayLead => Some("with transactions, replicas keep their roles"),
+                Ability::LateApply => Some("`fetch_interval` determines the lag of a read replica"),
+                Ability::LongReads => Some("use a `sleep` statement in a transaction"),
+                Ability::DataTypes => Some("use an `add` statement in a transaction"),
+                Ability::CompareAndSet => Some("use a `cas` statement in a transaction"),
+                _ => None,
+            },
+            example_statement: ("x = get counter; put counter x + 1", "run a transaction"),
+            main_settings: &["isolation", "conflicts"],
+            other_designs: settings::OTHER_DESIGNS,
+            measures: TRANSACTION_MEASURES,
+            message_kinds: Message::KINDS,
+            note_kinds: Note::KINDS,
+            periodic_kinds: &["fetch", "changes"],
+            role_when_down: Some(Role::Replica),
+            isolation: IsolationLevel::find(self.guarantee()),
+            allows_repeated_values: true,
+            is_silent_when_idle: true,
+            ..Descriptor::DEFAULT
         }
-    }
-
-    fn example_statement(&self) -> (&'static str, &'static str) {
-        ("x = get counter; put counter x + 1", "run a transaction")
     }
 
     fn transaction_keys(&self, text: &str) -> Result<Vec<String>, String> {
@@ -79,18 +86,6 @@ impl Family for Settings {
             .keys()
             .map(|keys| String::from_utf8_lossy(keys.first()).into_owned());
         Ok(firsts.collect())
-    }
-
-    fn isolation(&self) -> Option<IsolationLevel> {
-        IsolationLevel::find(self.guarantee())
-    }
-
-    fn other_designs(&self) -> &'static [&'static [(&'static str, &'static str)]] {
-        settings::OTHER_DESIGNS
-    }
-
-    fn measures(&self) -> &'static [ProtocolMeasure] {
-        TRANSACTION_MEASURES
     }
 
     fn checks(&self) -> Option<&dyn Checks> {
@@ -103,30 +98,6 @@ impl Family for Settings {
                 .iter()
                 .any(|(key, _)| self.partition_of(key) == node)
         })
-    }
-
-    fn message_kinds(&self) -> &'static [&'static str] {
-        Message::KINDS
-    }
-
-    fn note_kinds(&self) -> &'static [&'static str] {
-        Note::KINDS
-    }
-
-    fn periodic_kinds(&self) -> &'static [&'static str] {
-        &["fetch", "changes"]
-    }
-
-    fn is_silent_when_idle(&self) -> bool {
-        true
-    }
-
-    fn allows_repeated_values(&self) -> bool {
-        true
-    }
-
-    fn role_when_down(&self) -> Option<Role> {
-        Some(Role::Replica)
     }
 
     fn role_name(&self, replica: NodeId) -> Option<&'static str> {
@@ -160,23 +131,21 @@ impl Family for Settings {
         wiring
     }
 
+    fn unused_settings(&self, _: &Scenario, unused: &mut UnusedSettings) {
+        settings::add_unused(self, unused);
+    }
+}
+
+impl Configuration for Settings {
+    fn fields(&mut self, pass: &mut Pass<'_>, members: &Members<'_>) {
+        settings::setting_fields(pass, self, members.scope);
+    }
+
     fn fixed_setting(&self, new: &Protocol) -> Option<&'static str> {
         let Protocol::Transactions(new) = new else {
             return None;
         };
         settings::fixed(self, new)
-    }
-
-    fn unused_settings(&self, _: &Scenario, unused: &mut UnusedSettings) {
-        settings::add_unused(self, unused);
-    }
-
-    fn read(&mut self, table: &Table<'_>, members: &Members<'_, '_>) {
-        settings::read(self, table, members);
-    }
-
-    fn write(&self, table: &mut text::Table, scenario: &Scenario, _: NodeId) {
-        settings::write(self, table, scenario);
     }
 
     fn simplify(&mut self, number: usize) -> Option<bool> {

@@ -5,9 +5,8 @@ use seedbed_protocols::transactions::{Commit, SETTINGS, Settings, Timestamps};
 
 use crate::families::declared;
 use crate::families::unused::UnusedSettings;
-use crate::file::cluster::Members;
-use crate::file::model::Scenario;
-use crate::file::reader::{Table, Value};
+use crate::file::fields::{Form, Pass, Scope, Shape, form};
+use crate::file::reader::Value;
 use crate::file::write::text;
 use crate::file::{KEY_BYTES_MAX, REPLICAS_MAX, TEXT_BYTES_MAX};
 use crate::report::text::plural;
@@ -30,24 +29,49 @@ pub(super) const OTHER_DESIGNS: &[&[(&str, &str)]] = &[
     ],
 ];
 
-pub(super) fn read(settings: &mut Settings, table: &Table<'_>, members: &Members<'_, '_>) {
-    declared::read(table, SETTINGS, settings);
-    let replica_count = members.replicas.len();
-    settings.replica_count = u32::try_from(replica_count).expect("it is bounded");
-    settings.initial = table.or("initial", Vec::new(), read_initial);
-    settings.splits = table.or("splits", Vec::new(), |it| read_splits(it, replica_count));
-    settings.coordinator = table.or("coordinator", None, |value| {
-        let coordinator = members.names.replica(value)?;
-        let has_work = !settings.splits.is_empty() || settings.is_partition(coordinator);
-        if !has_work {
-            value.wrong("names a replica that would have nothing to do", |problem| {
-                problem.expected(
-                    "`splits`, because only a commit on several partitions is coordinated",
-                )
-            });
-        }
-        Some(Some(coordinator))
-    });
+pub(super) fn setting_fields(pass: &mut Pass<'_>, settings: &mut Settings, scope: Scope<'_>) {
+    let count = scope.replicas.len();
+    settings.replica_count = u32::try_from(count).expect("it is bounded");
+    let keys = || form::bytes(KEY_BYTES_MAX).array("keys", REPLICAS_MAX - 1);
+    declared::all(
+        pass,
+        SETTINGS,
+        settings,
+        &Settings::default(),
+        &|pass, field, it| match field.name {
+            "initial" => pass.field(field, initial(), &mut it.initial),
+            "splits" => pass.field(
+                field,
+                keys().read_by(|it| read_splits(it, count)),
+                &mut it.splits,
+            ),
+            "coordinator" => pass.field(field, scope.replica().optional(), &mut it.coordinator),
+            name => unreachable!("{name} has no form"),
+        },
+    );
+    if settings.splits.is_empty()
+        && settings
+            .coordinator
+            .is_some_and(|it| !settings.is_partition(it))
+    {
+        pass.fail(
+            "coordinator",
+            "names a replica that would have nothing to do",
+            "`splits`, because only a commit on several partitions is coordinated",
+        );
+    }
+}
+
+fn initial() -> Form<'static, Vec<(Bytes, Bytes)>> {
+    let quoted = |bytes: &Bytes| text::quoted(&String::from_utf8_lossy(bytes));
+    let entry = move |(key, value): &(Bytes, Bytes)| match super::nodes::integer(value) {
+        Some(number) => format!("{} = {number}", quoted(key)),
+        None => format!("{} = {}", quoted(key), quoted(value)),
+    };
+    Form::new(&[Shape::Entries(Vec::new())], read_initial, move |all| {
+        let entries = Vec::from_iter(all.iter().map(entry));
+        Some(format!("{{ {} }}", entries.join(", ")))
+    })
 }
 
 fn read_initial(value: &Value<'_>) -> Option<Vec<(Bytes, Bytes)>> {
@@ -92,33 +116,7 @@ fn read_splits(value: &Value<'_>, replica_count: usize) -> Option<Vec<Bytes>> {
     Some(splits)
 }
 
-pub(super) fn write(settings: &Settings, table: &mut text::Table, scenario: &Scenario) {
-    let quoted = |bytes: &Bytes| text::quoted(&String::from_utf8_lossy(bytes));
-    let entry = |(key, value): &(Bytes, Bytes)| match super::nodes::integer(value) {
-        Some(number) => format!("{} = {number}", quoted(key)),
-        None => format!("{} = {}", quoted(key), quoted(value)),
-    };
-    let structured = |name: &str| match (name, settings.coordinator) {
-        ("initial", _) => format!(
-            "{{ {} }}",
-            Vec::from_iter(settings.initial.iter().map(entry)).join(", ")
-        ),
-        ("splits", _) => format!(
-            "[{}]",
-            Vec::from_iter(settings.splits.iter().map(quoted)).join(", ")
-        ),
-        (_, Some(coordinator)) => text::quoted(scenario.name(coordinator)),
-        _ => unreachable!("{name} is a value"),
-    };
-    declared::write(
-        table,
-        SETTINGS,
-        (settings, &Settings::default()),
-        structured,
-    );
-}
-
-/// See [`Family::fixed_setting`](crate::families::Family::fixed_setting).
+/// See [`Configuration::fixed_setting`](crate::families::Configuration::fixed_setting).
 pub(super) fn fixed(old: &Settings, new: &Settings) -> Option<&'static str> {
     let commit = |it: &Settings| (it.commit, it.coordinator, it.timestamp_source());
     if old.initial != new.initial {

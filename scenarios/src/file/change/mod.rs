@@ -21,11 +21,10 @@ use std::sync::Arc;
 
 use seedbed_sim::{Instant, Kind, MessageAction, NodeId, Span};
 
-use super::model::{Protocol, Scenario};
-use super::names::Names;
-use super::reader::{Table, Value};
-use super::script::read_moment;
+use super::model::Scenario;
+use super::reader::Table;
 use super::{CHANGES_MAX, CLIENTS_MAX, REPLICAS_MAX, SERVICES_MAX};
+use crate::file::fields::{Form, KEYWORD, Pass, Scope, fields, form};
 
 /// A change to the running cluster.
 #[derive(Clone, Debug, PartialEq)]
@@ -107,101 +106,115 @@ pub(super) struct LocatedChange {
 }
 
 /// Reads the changes, and sorts them by time.
-pub(super) fn read_changes(
-    root: &Table<'_>,
-    duration: Span,
-    protocol: Option<&Protocol>,
-    names: &Names,
-) -> Vec<LocatedChange> {
+pub(super) fn read_changes(root: &Table<'_>, scope: Scope<'_>) -> Vec<LocatedChange> {
+    const ACTIONS: [&str; 3] = ["set", "lift", "message"];
+    const EXPECTED: &str = "one of `set`, `lift` and `message`";
     let mut all: Vec<LocatedChange> = Vec::new();
     for table in root.tables("change", "a change", CHANGES_MAX) {
-        let at = table.required("at", "when it happens, such as \"20ms\"");
-        let at = at.and_then(|value| read_moment(&value, duration));
-        let fields = ["set", "lift", "message"];
-        let expected = "one of `set`, `lift` and `message`";
-        let action = match fields.map(|field| table.optional(field)) {
-            [Some(value), None, None] => read_set(&value).zip(Some(value.span())),
-            [None, Some(value), None] => read_lift(&value, names).zip(Some(value.span())),
-            [None, None, Some(value)] => {
-                read_message(&value, protocol, names).zip(Some(value.span()))
+        let (pass, mut at) = (&mut Pass::reading(&table), Span::ZERO);
+        let action = change_fields(pass, &mut at, None, scope);
+        let action = action.filter(|_| pass.is_complete());
+        pass.finish();
+        match (
+            &Vec::from_iter(ACTIONS.iter().filter_map(|it| table.optional(it)))[..],
+            action,
+        ) {
+            ([], _) => table.lacks(&ACTIONS, "the change does not say what to do", EXPECTED),
+            ([_], None) => {}
+            ([value], Some(action)) => {
+                let (change, span) = (TimedChange { at, action }, value.span());
+                let index = all.partition_point(|it| it.change.at <= at);
+                all.insert(index, LocatedChange { change, span });
             }
-            [None, None, None] => {
-                table.lacks(&fields, "the change does not say what to do", expected);
-                None
-            }
-            _ => {
-                table.report(
-                    |it| it.expected(expected),
-                    "the change has more than one action",
-                );
-                None
-            }
-        };
-        table.finish();
-        if let (Some(at), Some((action, span))) = (at, action) {
-            let change = TimedChange { at, action };
-            let index = all.partition_point(|it| it.change.at <= at);
-            all.insert(index, LocatedChange { change, span });
+            _ => pass.fail_table("the change has more than one action", EXPECTED),
         }
     }
     all
 }
 
-fn read_set(value: &Value<'_>) -> Option<ChangeAction> {
-    Some(ChangeAction::Set {
-        assignments: super::suggestions::read_assignments(value)?,
+/// Declares the fields of a change. Writes `action`, or returns the one that was read.
+pub(super) fn change_fields(
+    pass: &mut Pass<'_>,
+    at: &mut Span,
+    action: Option<ChangeAction>,
+    scope: Scope<'_>,
+) -> Option<ChangeAction> {
+    let (mut set, mut lift, mut message) = (None, None, None);
+    match action {
+        Some(ChangeAction::Set { assignments, .. }) => set = Some(assignments),
+        Some(ChangeAction::Lift(fault)) => lift = Some(fault),
+        Some(ChangeAction::Message(selector, fate)) => message = Some((selector, fate)),
+        None => {}
+    }
+    fields!(pass, "change" {
+        /// When the change happens.
+        at: scope.moment() => *at, required: "when it happens, such as \"20ms\"";
+        /// Assignments of the form `PATH=VALUE`, which apply from then on.
+        set: super::suggestions::assignments().optional() => set;
+        /// An active fault to end.
+        lift: lifted_fault(scope).optional() => lift;
+        /// A message in flight, and its fate.
+        message: message_in_flight(scope).optional() => message;
+    });
+    let set = set.map(|assignments| ChangeAction::Set {
+        assignments,
         configuration: None,
+    });
+    let message = message.map(|(selector, fate)| ChangeAction::Message(selector, fate));
+    set.or(lift.map(ChangeAction::Lift)).or(message)
+}
+
+fn lifted_fault(scope: Scope<'_>) -> Form<'_, FaultSelector> {
+    let (kind, nodes, since) = ("", Vec::new(), None);
+    let blank = FaultSelector { kind, nodes, since };
+    form::table("a lifted fault", blank, move |pass, it| {
+        let kinds = Vec::from_iter(super::fault::kinds().iter().map(|it| it.0));
+        fields!(pass, "lift" {
+            /// The fault's kind. A node that was switched off has a `crash`.
+            kind: form::keyword(&kinds) => it.kind, required: KEYWORD, values: "a kind of fault";
+            /// Nodes that the fault must affect. For a one-way link, the sender comes first.
+            nodes: scope.node().array("nodes", REPLICAS_MAX + SERVICES_MAX + CLIENTS_MAX)
+                => it.nodes;
+            /// When the fault must have begun.
+            since: form::duration().optional() => it.since;
+        });
     })
 }
 
-fn read_lift(value: &Value<'_>, names: &Names) -> Option<ChangeAction> {
-    let table = value.table("a lifted fault")?;
-    let kinds: Vec<_> = super::fault::kinds()
-        .iter()
-        .map(|(name, _)| (*name, *name))
-        .collect();
-    let kind = table.word("kind", &kinds);
-    let nodes = table.or("nodes", Vec::new(), |value| {
-        let items = value.items("nodes", REPLICAS_MAX + SERVICES_MAX + CLIENTS_MAX)?;
-        Some(items.iter().filter_map(|it| names.node(it)).collect())
-    });
-    let since = table.optional("since").and_then(|it| it.duration());
-    table.finish();
-    Some(ChangeAction::Lift(FaultSelector {
-        kind: kind?,
-        nodes,
-        since,
-    }))
-}
-
-fn read_message(
-    value: &Value<'_>,
-    protocol: Option<&Protocol>,
-    names: &Names,
-) -> Option<ChangeAction> {
+fn message_in_flight(scope: Scope<'_>) -> Form<'_, (MessageSelector, MessageAction)> {
     const FATES: &[(&str, MessageAction)] = &[
         ("hold", MessageAction::Hold(Span::ZERO)),
         ("lose", MessageAction::Drop),
         ("deliver", MessageAction::DeliverNow),
     ];
-    let table = value.table("a message in flight")?;
-    let node = |field| names.node(&table.required(field, "the name of a node")?);
-    let (from, to) = (node("from"), node("to"));
-    let kind = super::message::read_kind(&table, protocol);
-    let number = table.or("number", 1, |value| value.small(1..=u32::MAX));
-    let action = match table.kind("fate", FATES)? {
-        MessageAction::Hold(_) => table
-            .required("by", "a duration such as \"5ms\"")
-            .and_then(|it| it.positive_duration())
-            .map(MessageAction::Hold),
-        other => Some(other),
+    let first = MessageSelector {
+        from: NodeId(0),
+        to: NodeId(0),
+        kind: Kind(""),
+        number: 1,
     };
-    table.finish();
-    let selector = MessageSelector {
-        from: from?,
-        to: to?,
-        kind: kind?,
-        number,
-    };
-    Some(ChangeAction::Message(selector, action?))
+    let blank = (first, MessageAction::Drop);
+    form::table("a message in flight", blank, move |pass, (it, fate)| {
+        fields!(pass, "in-flight" {
+            /// The sending node.
+            from: scope.node() => it.from, required: "the name of a node";
+            /// The receiving node.
+            to: scope.node() => it.to, required: "the name of a node";
+            /// The protocol's name for the message.
+            kind: scope.message_kind() => it.kind,
+                required: "what the protocol calls it, such as \"append\"",
+                values: "a kind of message";
+            /// Which of the matching messages in flight, in order of arrival.
+            number: form::integer(1..=u32::MAX) => it.number;
+            /// `hold`: it arrives `by` later. `lose`: it is lost. `deliver`: it arrives at once,
+            /// but not before earlier messages on its connection.
+            fate: form::variant(FATES).selector() => *fate;
+        });
+        if let MessageAction::Hold(by) = fate {
+            fields!(pass, "in-flight" {
+                /// Required for `hold`: how long.
+                by: form::positive_duration() => *by, required: "a duration such as \"5ms\"";
+            });
+        }
+    })
 }

@@ -15,7 +15,7 @@
 //! ordinary reader checks that text, so an invalid value gets the same message as in a file.
 
 mod options;
-mod probe;
+
 mod values;
 
 use std::fmt;

@@ -1,44 +1,36 @@
 //! Lists the settings of a scenario, most important first.
 //!
 //! ```text
-//!   text ─► cut to size ─► implied tables written out ─► probe ─► a view for each field
+//!   text ─► cut to size ─► implied tables written out ─► declarations ─► a view for each field
 //! ```
 //!
-//! This module has no list of settings of its own. The reader reveals which fields exist
-//! ([`probe`](mod@super::probe)), and the reference describes them. For a large scenario, only the
+//! This module has no list of settings of its own. It shows the
+//! [declarations](mod@crate::file::fields) that apply to the file. For a large scenario, only the
 //! first tables of each array are listed, although assignments can still address the others.
 
 use std::collections::BTreeMap;
 
 use toml_edit::{DocumentMut, Item};
 
-use super::probe::{Field, Tables, probe};
 use super::values::{self, Context, NOT_SET, typed};
 use crate::families::Ability;
-use crate::file::cluster::replica_fields;
-use crate::file::diagnostic::Shape;
-use crate::file::reference::descriptions::Descriptions;
+
+use crate::file::diagnostic::Grammar;
+use crate::file::fields::FieldDoc;
+
 use crate::file::settings::document::{entries, get, get_mut, text_of};
-use crate::file::settings::{Place, implicit, links};
-use crate::file::write::distribution;
-use crate::file::{Protocols, REPLICAS_MAX, Scenario, parse_among};
+use crate::file::settings::{Place, implicit, links, table_paths};
+
+use crate::file::{Protocols, Scenario, parse_among};
 use crate::view::{SettingView, ValueView};
 use crate::visible;
 
-/// The settings that have the most influence on a run. They are listed first in `[cluster]`.
-const FIRST: [&str; 11] = [
-    "routing",
-    "acknowledgement",
-    "conflicts",
-    "read",
-    "write",
-    "reads",
-    "topology",
-    "log",
-    "election",
-    "replicas",
-    "engine",
-];
+/// The arrays whose tables have mutually exclusive fields, such as `at` and `after`. Such fields
+/// have no default.
+const WITH_ALTERNATIVES: [&str; 5] = ["link", "fault", "step", "message", "partition"];
+
+/// The fields of each table, by the table's path.
+type Tables = BTreeMap<Vec<String>, Vec<FieldDoc>>;
 
 /// The arrays that are listed, in order.
 const ARRAYS: [&str; 11] = [
@@ -80,26 +72,34 @@ pub fn options_among(protocols: Protocols, text: &str) -> Vec<SettingView> {
     let Some((scenario, mut stated)) = read(&shortened(text)).or_else(|| read(text)) else {
         return Vec::new();
     };
-    let descriptions = Descriptions::load();
+
     let stated_links = stated.get("link").map_or(0, |it| entries(it).count());
     let has_count = stated["cluster"].get("replicas").is_some();
     implicit::list_nodes(protocols, &mut stated);
     add_links(&mut stated, &scenario);
-    let expanded = expanded(&stated, &scenario, &descriptions);
-    let mut tables = probe(protocols, expanded.clone(), &descriptions);
+    let expanded = expanded(&stated, &scenario);
+    let mut tables = applicable_fields(protocols, &expanded);
     let cluster = tables.entry(vec!["cluster".to_owned()]).or_default();
+    cluster.retain_mut(|it| {
+        it.is_required |= it.name == "replicas";
+        has_count || it.name != "replicas"
+    });
     if has_count {
         stated["cluster"]["replicas"] = toml_edit::value(scenario.replicas.len() as i64);
-        cluster.extend(replica_count(&descriptions));
     }
+    let first = [
+        &["routing"],
+        scenario.descriptor().main_settings,
+        &["replicas", "engine"],
+    ]
+    .concat();
     cluster.sort_by_key(|field| {
-        let rank = FIRST.iter().position(|it| *it == field.doc.name);
-        (rank.unwrap_or(FIRST.len()), !field.is_declared)
+        let rank = first.iter().position(|it| *it == field.name);
+        (rank.unwrap_or(first.len()), !field.is_setting())
     });
     let lister = Lister {
         context: Context {
             scenario: &scenario,
-            descriptions: &descriptions,
         },
         stated,
         expanded,
@@ -145,9 +145,9 @@ fn add_links(document: &mut DocumentMut, scenario: &Scenario) {
     }
 }
 
-/// Returns the document with shorthands expanded and omitted tables added, so that probing the
-/// reader discovers their fields.
-fn expanded(stated: &DocumentMut, scenario: &Scenario, descriptions: &Descriptions) -> DocumentMut {
+/// Returns the document with shorthands expanded and omitted tables added, so that the reader
+/// declares their fields.
+fn expanded(stated: &DocumentMut, scenario: &Scenario) -> DocumentMut {
     let mut document = stated.clone();
     document.remove("expect");
     document.remove("suggestion");
@@ -158,7 +158,7 @@ fn expanded(stated: &DocumentMut, scenario: &Scenario, descriptions: &Descriptio
             if get(stated, &path).is_some_and(Item::is_table_like) {
                 continue;
             }
-            let value = implicit::expand_with(stated, &path, &|| descriptions.default_of(field));
+            let value = implicit::expand(stated, &path, &[]);
             if let Some(table) = get_mut(&mut document, table) {
                 table[*field] = toml_edit::value(value);
             }
@@ -195,17 +195,26 @@ fn expanded(stated: &DocumentMut, scenario: &Scenario, descriptions: &Descriptio
     document
 }
 
-/// Returns the `replicas` field, which the probe does not see because the nodes were expanded into
-/// tables.
-fn replica_count(descriptions: &Descriptions) -> Option<Field> {
-    Some(Field {
-        doc: descriptions.field("the cluster", "replicas")?.clone(),
-        shapes: vec![Shape::Integer(1, REPLICAS_MAX as i128)],
-        refers_to: None,
-        is_required: true,
-        is_kind: false,
-        is_declared: false,
-    })
+/// Returns the fields of a file that can be set on their own.
+fn applicable_fields(protocols: Protocols, document: &DocumentMut) -> Tables {
+    let text = document.to_string();
+    let paths = table_paths(&text);
+    let mut tables = Tables::from_iter(paths.values().map(|it| (it.clone(), Vec::new())));
+    for mut table in Grammar::of(protocols, &text).0.tables {
+        let Some(path) = paths.get(&(table.span.start, table.span.end)) else {
+            continue;
+        };
+        let needs_default = path.len() > 2 && path[0] == "cluster"
+            || path
+                .first()
+                .is_none_or(|it| WITH_ALTERNATIVES.contains(&it.as_str()));
+        let is_stated = |name| get(document, &child(path, name)).is_some();
+        table.fields.retain(|it| {
+            !it.is_refused && (!needs_default || it.default.is_some() || is_stated(it.name))
+        });
+        tables.insert(path.clone(), table.fields);
+    }
+    tables
 }
 
 fn child(path: &[String], key: &str) -> Vec<String> {
@@ -287,13 +296,13 @@ impl Lister<'_> {
     /// that a user types for the table.
     fn table(&self, path: &[String], shown: &[String], out: &mut Vec<SettingView>) {
         let fields = self.tables.get(path).into_iter().flatten();
-        let fields: Vec<&Field> = fields.filter(|it| self.is_listed(path, it)).collect();
+        let fields: Vec<&FieldDoc> = fields.filter(|it| self.is_listed(path, it)).collect();
         for field in &fields {
-            let name = &field.doc.name;
+            let name = field.name;
             out.extend(self.setting(&child(path, name), child(shown, name), field));
         }
-        for Field { doc, .. } in fields {
-            let (path, shown) = (child(path, &doc.name), child(shown, &doc.name));
+        for doc in fields {
+            let (path, shown) = (child(path, doc.name), child(shown, doc.name));
             self.table(&path, &shown, out);
             for (key, item) in self.named_entries(&path).take(ENTRIES_MAX) {
                 self.table(&child(&path, key), &child(&shown, key), out);
@@ -316,17 +325,10 @@ impl Lister<'_> {
         entries.filter(|(_, it)| it.is_table_like() || it.is_array())
     }
 
-    fn is_listed(&self, table: &[String], field: &Field) -> bool {
+    fn is_listed(&self, table: &[String], field: &FieldDoc) -> bool {
         let scenario = self.context.scenario;
-        let can = |ability| {
-            scenario
-                .cluster
-                .protocol
-                .family()
-                .refuses(ability)
-                .is_none()
-        };
-        let name = field.doc.name.as_str();
+        let can = |ability| scenario.descriptor().refuses(ability).is_none();
+        let name = field.name;
         match (table.first().map(String::as_str), name) {
             (None, _) => matches!(name, "duration" | "settle"),
             (_, "name") | (Some("link"), "between" | "from" | "to") => false,
@@ -335,14 +337,19 @@ impl Lister<'_> {
             (_, "site") => !values::names(scenario, "site").is_empty(),
             // A table's kind cannot be changed without also changing the fields that depend on it,
             // so such a table is set as a whole.
-            _ => !field.is_kind || name == "protocol",
+            _ => !field.syntax.is_selector || name == "protocol",
         }
     }
 
-    fn setting(&self, path: &[String], shown: Vec<String>, field: &Field) -> Option<SettingView> {
+    fn setting(
+        &self,
+        path: &[String],
+        shown: Vec<String>,
+        field: &FieldDoc,
+    ) -> Option<SettingView> {
         let stated = get(&self.stated, path);
         let inner = self.tables.get(path).map_or(&[][..], Vec::as_slice);
-        let kind = inner.iter().find(|it| it.is_kind);
+        let kind = inner.iter().find(|it| it.syntax.is_selector);
         // A table that only groups settings is not listed itself.
         if (!inner.is_empty() && !inner.iter().any(|it| it.is_required))
             || self.named_entries(path).next().is_some()
@@ -354,52 +361,35 @@ impl Lister<'_> {
         if stated.is_none() && offer.values.is_empty() && offer.is_compound {
             return None;
         }
-        let is_optional = !field.is_required && field.doc.default_value().is_none();
+        let is_optional = !field.is_required && field.default_value().is_none();
         let is_alternative = matches!(path[0].as_str(), "fault" | "step" | "message" | "partition")
-            && field.doc.default.is_none();
+            && field.default.is_none();
         if stated.is_some() && is_optional && !is_alternative {
-            offer.values.push(values::removal(&field.doc));
+            offer.values.push(values::removal(field));
         }
-        let default = field.doc.default.as_deref().filter(|it| *it != "none");
+        let default = field.default.as_deref().filter(|it| *it != "none");
         Some(SettingView {
             path: Place(shown).to_string(),
             current: current
                 .as_ref()
                 .map_or_else(|| default.unwrap_or(NOT_SET).replace('`', ""), typed),
-            description: field.doc.summary(),
+            description: field.summary(),
             expected: offer.expected,
             values: offer.values,
         })
     }
 
     /// Returns the value in effect, whether it is explicit, inherited or the default.
-    fn current(&self, path: &[String], field: &Field) -> Option<Item> {
+    fn current(&self, path: &[String], field: &FieldDoc) -> Option<Item> {
         // These are the only nested tables of a node whose fields are inherited individually.
         let inherits =
             path.len() == 3 || path.get(2).is_some_and(|it| it == "disk" || it == "apply");
         let item = get(&self.stated, path)
             .or_else(|| implicit::inherited(&self.stated, path).filter(|_| inherits))
             .or_else(|| get(&self.expanded, path).filter(|it| !it.is_table_like()));
-        let default = || match (path[0].as_str(), field.doc.name.as_str()) {
-            // A preset changes this default.
-            ("network" | "link", "delay") => {
-                distribution(&self.context.scenario.network.default.delay)
-                    .parse()
-                    .ok()
-            }
-            (_, "routing") => self.context.descriptions.default_of("routing"),
-            ("cluster" | "node", name @ ("service_time" | "inbox")) => {
-                let standard = self
-                    .context
-                    .scenario
-                    .cluster
-                    .protocol
-                    .family()
-                    .standard_replica();
-                let written = replica_fields().write(&standard, |it| it.name == name);
-                written.first()?.1.parse().ok()
-            }
-            _ => field.doc.default_value(),
+        let default = || match field.name {
+            "routing" => implicit::default_of(&self.stated, field.name),
+            _ => field.default_value(),
         };
         item.cloned().or_else(|| default().map(Item::Value))
     }

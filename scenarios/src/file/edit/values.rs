@@ -2,12 +2,11 @@
 
 use toml_edit::{Item, Value};
 
-use super::probe::Field;
 use crate::file::Scenario;
-use crate::file::diagnostic::Shape;
 use crate::file::duration::{DURATION_NANOS_MAX, parse_nanos};
+use crate::file::fields::{FieldDoc, Shape};
 use crate::file::near::either;
-use crate::file::reference::descriptions::{Descriptions, FieldDoc};
+
 use crate::file::reference::with_commas;
 use crate::file::write::text;
 use crate::view::ValueView;
@@ -30,7 +29,6 @@ pub(super) struct Offer {
 
 pub(super) struct Context<'a> {
     pub(super) scenario: &'a Scenario,
-    pub(super) descriptions: &'a Descriptions,
 }
 
 impl Context<'_> {
@@ -38,20 +36,20 @@ impl Context<'_> {
     /// that selects that table's kind.
     pub(super) fn offer(
         &self,
-        field: &Field,
-        kind: Option<&Field>,
+        field: &FieldDoc,
+        kind: Option<&FieldDoc>,
         current: Option<&Item>,
     ) -> Offer {
-        let name = field.doc.name.as_str();
-        if let Some(what) = field.refers_to {
+        let name = field.name;
+        if let Some(Shape::Name(what)) = field.syntax.shapes.first() {
             return offer(format!("the name of a {what}"), self.members(what));
         }
-        let examples = self.descriptions.examples(name);
+        let examples = field.syntax.examples;
         if let Some(first) = examples.first() {
-            let values = examples.iter().map(|it| value(&it.name, &it.about));
-            return offer(format!("a table, such as {}", first.name), values.collect());
+            let values = examples.iter().map(|it| value(it.0, it.1));
+            return offer(format!("a table, such as {}", first.0), values.collect());
         }
-        if kind.is_some_and(|it| it.doc.name == "distribution") {
+        if kind.is_some_and(|it| it.name == "distribution") {
             let typical = ["median", "mean", "value", "low", "minimum"]
                 .iter()
                 .find_map(|it| current?.get(it));
@@ -61,18 +59,10 @@ impl Context<'_> {
             }
             return offer("a duration, such as 20ms, or a distribution", values);
         }
-        let shapes = &kind.unwrap_or(field).shapes;
-        let words = shapes.iter().find_map(|shape| match shape {
-            Shape::Words(words) => Some(words.as_slice()),
-            _ => None,
-        });
-        let words = words.unwrap_or_default();
-        let choices = self.choices(&field.doc, words);
+        let shapes = &kind.unwrap_or(field).syntax.shapes;
+        let choices = Self::choices(field, kind.unwrap_or(field));
         let mut offer = self.amounts(name, shapes, current);
         if name == "rate_bytes_per_second" {
-            // This field accepts either a keyword or a number in a range, but the reader reports
-            // only the form that matches the current value.
-            offer = self.amounts(name, &[Shape::Integer(1, i64::MAX.into())], current);
             offer.expected += ", or unlimited";
             offer.values.extend(choices);
         } else if !choices.is_empty() {
@@ -90,8 +80,8 @@ impl Context<'_> {
     }
 
     /// Returns the keywords explained in a field's description, followed by any other keywords that
-    /// the reader accepts.
-    fn choices(&self, doc: &FieldDoc, words: &[&str]) -> Vec<ValueView> {
+    /// `selector` accepts. That is the field itself, or the one that selects the kind of its table.
+    fn choices(doc: &FieldDoc, selector: &FieldDoc) -> Vec<ValueView> {
         let mut choices: Vec<ValueView> = doc
             .choices()
             .map(|(word, meaning)| value(word, &meaning))
@@ -101,9 +91,9 @@ impl Context<'_> {
         if doc.values.is_some() && !choices.is_empty() {
             return choices;
         }
-        for word in words {
+        for word in Shape::words(&selector.syntax.shapes) {
             if choices.iter().all(|it| it.value != *word) {
-                let meaning = self.descriptions.meaning(doc, words, word);
+                let meaning = selector.meaning(word);
                 choices.push(value(word, &meaning.unwrap_or_default()));
             }
         }

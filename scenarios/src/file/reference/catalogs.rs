@@ -1,9 +1,9 @@
 //! Reference tables that list the checks, measures, message kinds and limits.
 
-use super::descriptions::sentence;
 use super::{code, code_list, grid, with_commas};
 use crate::bounds::{self, MeasureEntry, Measured, Unit};
 use crate::checkers::{self, JudgeKind};
+use crate::file::fields::sentence;
 use crate::file::format::Format;
 use crate::{families, file};
 
@@ -67,8 +67,8 @@ fn measure_grid(listed: impl Iterator<Item = &'static MeasureEntry>) -> String {
 
 fn message_kinds() -> String {
     // A protocol family that exists only for tests has no example file, so it is missing from the
-    // inferred format.
-    let format = Format::infer();
+    // collected format.
+    let format = Format::collect();
     let is_public = |name| format.tables["the cluster"].kind(name).is_some();
     let public = families::CATALOG.iter().filter(|(name, _)| is_public(name));
     let rows = public.map(|(name, standard)| {

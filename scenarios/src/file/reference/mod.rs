@@ -1,21 +1,10 @@
-//! The reference tables of the book, generated from the code that reads scenario files.
-//!
-//! ```text
-//!   the reader               fields, types, ranges, what is required ─┐    ┌─► JSON Schema
-//!   declarations             descriptions and defaults ───────────────┼────┤
-//!   fields.toml              the same, for all other fields ──────────┘    └─► these tables
-//! ```
-//!
-//! A new protocol or engine setting, check or measure appears in the book automatically, as does a
-//! [plain field](mod@super::fields). Any other new field needs a line in a `fields.toml`
-//! ([`descriptions`]), and a test fails until that line is added.
+//! The reference tables of the book, generated from the [declarations](mod@super::fields) of fields.
+//! A new field, setting, check or measure appears in the book automatically.
 
 mod catalogs;
-pub(crate) mod descriptions;
 
-use super::diagnostic::Shape;
-use super::format::{Format, TableNode, ValueNode};
-use descriptions::{Descriptions, FieldDoc, TableDoc};
+use super::fields::{FieldDoc, Shape};
+use super::format::{Format, TableNode};
 
 /// Returns the named reference table in Markdown, or `None` if there is no such table.
 ///
@@ -27,71 +16,66 @@ use descriptions::{Descriptions, FieldDoc, TableDoc};
 /// | `fault/kinds` | which fields go with which kind |
 /// | `checks`, `limits`, `message-kinds`, `measures/run`, `measures/operations`, `measures/replica`, `measures/protocol` | catalogs |
 pub fn markdown(name: &str) -> Option<String> {
-    catalogs::markdown(name).or_else(|| render(name, &Format::infer(), &Descriptions::load()))
+    catalogs::markdown(name).or_else(|| render(name, &Format::collect()))
 }
 
 /// Renders a reference table that describes fields. `name` has the same form as for [`markdown`].
-pub(super) fn render(name: &str, format: &Format, descriptions: &Descriptions) -> Option<String> {
-    if let Some((table, field)) = name.split_once('.') {
-        let words = descriptions.named(table)?.words_of(field)?;
-        let rows = words.iter().map(|it| [code(&it.name), it.about.clone()]);
-        return Some(grid([&code(field), "meaning"], rows));
+pub(super) fn render(name: &str, format: &Format) -> Option<String> {
+    if let Some((section, field)) = name.split_once('.') {
+        let doc = format
+            .table_of(section)?
+            .section(section)
+            .find(|it| it.name == field)?;
+        let rows = doc
+            .syntax
+            .meanings
+            .iter()
+            .map(|it| [code(it.0), it.1.to_owned()]);
+        return (rows.len() > 0).then(|| grid([&code(field), "meaning"], rows));
     }
-    let (table, kind) = name.split_once('/').unzip();
-    let doc = descriptions.named(table.unwrap_or(name))?;
-    let table = format.tables.get(doc.table.as_str())?;
+    let (section, kind) = name.split_once('/').unzip();
+    let table = format.table_of(section.unwrap_or(name))?;
     match kind {
-        None => Some(fields(doc, table)),
+        None => Some(grid(
+            ["field", "default", "meaning"],
+            table.section(name).map(row),
+        )),
         Some("kinds") => fields_by_kind(table),
-        Some(kind) => settings(table, kind),
+        Some(kind) => {
+            let settings = table.kind(kind)?.iter().filter(|it| it.is_setting());
+            let rows = Vec::from_iter(settings.map(row));
+            (!rows.is_empty()).then(|| grid(["setting", "default", "meaning"], rows))
+        }
     }
-}
-
-fn fields(doc: &TableDoc, table: &TableNode) -> String {
-    let rows = doc.fields.iter().map(|field| {
-        let values = match (&field.values, doc.words_of(&field.name)) {
-            (Some(values), _) => values.clone(),
-            (None, Some(_)) => "see below".to_owned(),
-            (None, None) => table
-                .fields
-                .get(&field.name)
-                .map(values)
-                .unwrap_or_default(),
-        };
-        row(field, &values, table.requires(&field.name))
-    });
-    grid(["field", "default", "meaning"], rows)
-}
-
-fn settings(table: &TableNode, word: &str) -> Option<String> {
-    let kind = table.kind(word).filter(|kind| !kind.settings.is_empty())?;
-    let rows = kind.settings.iter().map(|setting| {
-        let name = setting.name.as_str();
-        // Two kinds can accept different values for a field of the same name.
-        let value = kind.values.get(name).or_else(|| table.fields.get(name));
-        let values = value.map(values).unwrap_or_default();
-        row(setting, &values, kind.required.contains(name))
-    });
-    Some(grid(["setting", "default", "meaning"], rows))
 }
 
 /// Renders the fields that belong to each `kind` of a table. Fields common to all kinds are
 /// omitted, and kinds with the same fields share a row.
 fn fields_by_kind(table: &TableNode) -> Option<String> {
-    let (selector, _) = table.kinds.keys().next()?;
-    let is_common = |field: &str| table.kinds.values().all(|it| it.fields.contains(field));
+    let selector = table.fields.iter().find(|it| it.syntax.is_selector)?;
+    let is_common = |name| {
+        table
+            .kinds
+            .values()
+            .all(|kind| kind.iter().any(|it| it.name == name))
+    };
     let mut rows: Vec<[String; 3]> = Vec::new();
-    for word in table.fields.get(*selector)?.words() {
-        let kind = table.kind(word)?;
-        let own = kind.fields.iter().copied().filter(|it| !is_common(it));
-        let (required, other): (Vec<_>, Vec<_>) = own.partition(|it| kind.required.contains(it));
-        let new = [code(word), code_list(required), code_list(other)];
+    for word in Shape::words(&selector.syntax.shapes) {
+        let own = table.kind(word)?.iter().filter(|it| !is_common(it.name));
+        let list = |is_required| {
+            code_list(
+                own.clone()
+                    .filter(|it| it.is_required == is_required)
+                    .map(|it| it.name),
+            )
+        };
+        let new = [code(word), list(true), list(false)];
         match rows.iter_mut().find(|row| row[1..] == new[1..]) {
             Some(row) => row[0] = format!("{}, {}", row[0], new[0]),
             None => rows.push(new),
         }
     }
-    let selector = code(selector);
+    let selector = code(selector.name);
     if rows.iter().all(|[.., other]| other.is_empty()) {
         let rows = rows.into_iter().map(|[kinds, fields, _]| [kinds, fields]);
         return Some(grid([&selector, "required fields"], rows));
@@ -99,23 +83,27 @@ fn fields_by_kind(table: &TableNode) -> Option<String> {
     Some(grid([&selector, "required fields", "other fields"], rows))
 }
 
-fn row(field: &FieldDoc, values: &str, is_required: bool) -> [String; 3] {
-    let default = if is_required {
+fn row(field: &FieldDoc) -> [String; 3] {
+    let values = field
+        .values
+        .clone()
+        .unwrap_or_else(|| values(&field.syntax.shapes));
+    let default = if field.is_required {
         "*required*"
     } else {
         field.default.as_deref().unwrap_or("none")
     };
     let meaning = format!("{}<br><small>Values: {values}</small>", field.about);
-    [code(&field.name), default.to_owned(), meaning]
+    [code(field.name), default.to_owned(), meaning]
 }
 
 /// Describes the values that a field accepts.
-fn values(value: &ValueNode) -> String {
+fn values(shapes: &[Shape]) -> String {
     let mut forms = Vec::new();
-    for shape in value.known_shapes() {
+    for shape in shapes {
         let form = match shape {
             Shape::Words(words) => code_list(words.iter().copied()),
-            Shape::Text | Shape::OtherText => "text".to_owned(),
+            Shape::Text | Shape::Name(_) => "text".to_owned(),
             Shape::Duration => "duration".to_owned(),
             Shape::Integer(min, max) if *max < i64::MAX.into() => {
                 format!("{} to {}", with_commas(*min), with_commas(*max))
@@ -124,18 +112,13 @@ fn values(value: &ValueNode) -> String {
             Shape::Integer(..) => "integer".to_owned(),
             Shape::Number => "number".to_owned(),
             Shape::Flag => "`true`, `false`".to_owned(),
-            Shape::Table(_) | Shape::OtherTable => "table".to_owned(),
+            Shape::Table(_) | Shape::Entries(_) => "table".to_owned(),
+            Shape::Array(of) if matches!(of[..], [Shape::Table(_)]) => "array of tables".to_owned(),
+            Shape::Array(_) => "array".to_owned(),
         };
         if !forms.contains(&form) {
             forms.push(form);
         }
-    }
-    forms.sort_by_key(|form| form == "table");
-    if let Some(items) = &value.items {
-        forms.push(match items.known_shapes().next() {
-            Some(Shape::Table(_)) => "array of tables".to_owned(),
-            _ => "array".to_owned(),
-        });
     }
     forms.join(" or ")
 }

@@ -1,13 +1,15 @@
 //! Makes the implicit parts of a file explicit so that they can be edited. The scenario's meaning
 //! does not change.
 
+use seedbed_sim::Span;
 use toml_edit::{ArrayOfTables, DocumentMut, InlineTable, Item, Table, Value};
 
 use super::Place;
 use super::document::{entries, get, insert, text_of};
 use crate::families::Protocol;
-use crate::file::reference::descriptions::Descriptions;
+use crate::file::model::{Replica, Routing};
 use crate::file::{Protocols, REPLICAS_MAX};
+use crate::file::{disk, engine, fields, link, routing};
 
 /// Replaces `replicas = 3` with a `[[node]]` for each replica.
 pub(crate) fn list_nodes(protocols: Protocols, document: &mut DocumentMut) {
@@ -40,7 +42,7 @@ fn numbered_replicas(protocols: Protocols, document: &DocumentMut) -> Option<Vec
         return None;
     }
     let protocol = standard_protocol(protocols, document)?;
-    let names = (0..count).map(|index| protocol.family().numbered_name(index));
+    let names = (0..count).map(protocol.descriptor().numbered_name);
     Some(names.collect())
 }
 
@@ -91,23 +93,13 @@ pub(crate) fn expand(document: &DocumentMut, path: &[String], planned: &[Place])
     if kind.is_some_and(|kind| planned.contains(&Place([path, &[(*kind).to_owned()]].concat()))) {
         return InlineTable::new();
     }
-    expand_with(document, path, &|| Descriptions::load().default_of(field))
-}
-
-/// Like [`expand`], but for a caller that already knows the field's default.
-pub(crate) fn expand_with(
-    document: &DocumentMut,
-    path: &[String],
-    default: &dyn Fn() -> Option<Value>,
-) -> InlineTable {
-    let field = path.last().map_or("", String::as_str);
     let keys = shorthand_keys(field);
     if keys.is_empty() {
         return InlineTable::new();
     }
     let stated = get(document, path).or_else(|| inherited(document, path));
     let stated = stated.and_then(|item| item.clone().into_value().ok());
-    let mut table = match stated.or_else(default) {
+    let mut table = match stated.or_else(|| default_of(document, field)) {
         Some(Value::InlineTable(table)) => table,
         Some(shorthand) => keys
             .iter()
@@ -121,6 +113,24 @@ pub(crate) fn expand_with(
     };
     table.fmt();
     table
+}
+
+/// Returns the default of a field that has a shorthand, in the cluster, the network or a disk.
+pub(crate) fn default_of(document: &DocumentMut, field: &str) -> Option<Value> {
+    let protocol = standard_protocol(Protocols::BUILT_IN, document);
+    let mut replica = protocol.map_or_else(Replica::standard, |it| it.family().standard_replica());
+    let defaults = fields::written(|pass| {
+        let form = routing::routing(fields::Scope::new(Span::MAX));
+        pass.field(
+            fields::Field::new("routing", ""),
+            form,
+            &mut Routing::Leader,
+        );
+        engine::storage_fields(pass, &mut replica.storage);
+        link::link_fields(pass, &mut link::standard(), &link::standard());
+        disk::disk_fields(pass, &mut disk::Disk::of(&replica));
+    });
+    defaults.iter().find(|it| it.0 == field)?.1.parse().ok()
 }
 
 /// Returns the value that a node, client, load or link inherits from `[cluster]` or `[network]` if

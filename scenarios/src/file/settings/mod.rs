@@ -26,9 +26,9 @@ use std::ops::Range;
 use toml::de::{DeTable, DeValue};
 use toml_edit::{Key, Value};
 
-use super::diagnostic::Problems;
+use super::diagnostic::Grammar;
 use super::near::{nearest, quoted};
-use super::{Protocols, meant, read_text};
+use super::{Protocols, meant};
 use document::{Action, Editor};
 
 /// The path of a setting in a scenario file, which consists of the enclosing tables and the field.
@@ -119,25 +119,12 @@ impl Settings {
         } else {
             format!("{text}{network}")
         };
-        let problems = Problems::and_grammar();
-        let scenario = read_text(protocols, &text, &problems);
-        let derived = scenario.and_then(|it| it.cluster.protocol.family().derived_replicas());
-        let fields = problems.into_grammar().fields;
-        let mut paths = BTreeMap::new();
-        if let Ok(tree) = DeTable::parse(&text) {
-            walk(
-                tree.get_ref(),
-                0..0,
-                &mut Vec::new(),
-                &mut |path, span, _| {
-                    paths
-                        .entry((span.start, span.end))
-                        .or_insert_with(|| path.to_vec());
-                },
-            );
-        }
-        let known = fields.into_iter().filter_map(|(span, fields)| {
-            let path = paths.remove(&(span.start, span.end))?;
+        let (grammar, scenario) = Grammar::of(protocols, &text);
+        let derived = scenario.and_then(|it| it.family().derived_replicas());
+        let mut paths = table_paths(&text);
+        let known = grammar.tables.into_iter().filter_map(|table| {
+            let path = paths.remove(&(table.span.start, table.span.end))?;
+            let fields = table.fields.iter().map(|it| it.name).collect();
             Some(KnownTable { path, fields })
         });
         let mut tables: Vec<KnownTable> = known.collect();
@@ -281,21 +268,26 @@ impl KnownTable {
     }
 }
 
-/// A callback that receives a table of a file, with its path and its position in the text.
-pub(super) type TableVisitor<'a> = dyn FnMut(&[String], Range<usize>, &DeTable<'_>) + 'a;
+type Paths = BTreeMap<(usize, usize), Vec<String>>;
 
-/// Visits a table and all tables inside it.
-pub(super) fn walk(
-    table: &DeTable<'_>,
-    span: Range<usize>,
-    path: &mut Vec<String>,
-    visit: &mut TableVisitor<'_>,
-) {
-    visit(path, span, table);
+/// Returns the path of each table in a file, by the table's span.
+pub(super) fn table_paths(text: &str) -> Paths {
+    let mut paths = Paths::new();
+    if let Ok(tree) = DeTable::parse(text) {
+        walk(tree.get_ref(), 0..0, &mut Vec::new(), &mut paths);
+    }
+    paths
+}
+
+/// Adds the paths of a table and of all tables inside it.
+fn walk(table: &DeTable<'_>, span: Range<usize>, path: &mut Vec<String>, paths: &mut Paths) {
+    paths
+        .entry((span.start, span.end))
+        .or_insert_with(|| path.clone());
     for (key, value) in table {
         path.push(key.get_ref().to_string());
         match value.get_ref() {
-            DeValue::Table(inner) => walk(inner, value.span(), path, visit),
+            DeValue::Table(inner) => walk(inner, value.span(), path, paths),
             DeValue::Array(items) => {
                 for (index, item) in items.iter().enumerate() {
                     let Some(inner) = item.get_ref().as_table() else {
@@ -303,7 +295,7 @@ pub(super) fn walk(
                     };
                     let name = inner.get("name").and_then(|it| it.get_ref().as_str());
                     path.push(name.map_or_else(|| (index + 1).to_string(), str::to_owned));
-                    walk(inner, item.span(), path, visit);
+                    walk(inner, item.span(), path, paths);
                     path.pop();
                 }
             }

@@ -2,7 +2,7 @@
 //! table.
 //!
 //! This module has no list of tables, fields, keywords or required fields. They are discovered from
-//! the reader's requests ([`Grammar`]). The last test fails if the reader accepts anything that
+//! the declarations ([`Grammar`]). The last test fails if the reader accepts anything that
 //! does not appear in an example.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,6 +13,7 @@ use toml_edit::{DocumentMut, Item, TableLike, Value};
 
 use crate::catalog::CATALOG;
 use crate::file::diagnostic::{Diagnostic, Grammar, Problems};
+use crate::file::fields::FieldDoc;
 use crate::file::format::EXAMPLES;
 use crate::file::{Protocols, ScenarioErrors, parse, read_text};
 
@@ -26,9 +27,7 @@ pub(super) fn grammar_of(name: &str, text: &str) -> Grammar {
     if let Err(errors) = parse(name, text) {
         panic!("{errors}");
     }
-    let problems = Problems::and_grammar();
-    read_text(Protocols::BUILT_IN, text, &problems);
-    problems.into_grammar()
+    Grammar::of(Protocols::BUILT_IN, text).0
 }
 
 /// The path to a table or a field, made up of keys and array indexes.
@@ -132,11 +131,20 @@ pub(super) fn changed(
     document.to_string()
 }
 
-fn is_required(grammar: &Grammar, text: &str, path: &[String]) -> bool {
+/// Returns the declaration of the field at `path`.
+pub(super) fn declaration<'a>(
+    grammar: &'a Grammar,
+    text: &str,
+    path: &[String],
+) -> Option<&'a FieldDoc> {
     let (field, table) = path.split_last().expect("a field");
     let place = place_of(text, table);
-    let mut required = grammar.required.iter();
-    required.any(|(span, name)| *span == place && *name == field)
+    let table = grammar.tables.iter().find(|it| it.span == place)?;
+    table.fields.iter().find(|it| it.name == field)
+}
+
+fn is_required(grammar: &Grammar, text: &str, path: &[String]) -> bool {
+    declaration(grammar, text, path).is_some_and(|it| it.is_required)
 }
 
 /// Returns whether any error on the table at `place` names the given field.
@@ -275,10 +283,10 @@ fn examples_have_every_table_field_and_word_that_files_may_have() {
         );
         let by_place: BTreeMap<usize, Path> =
             tables.map(|it| (place_of(text, &it).start, it)).collect();
-        for (span, fields) in &grammar.fields {
-            let table = &by_place[&span.start];
+        for declared in &grammar.tables {
+            let table = &by_place[&declared.span.start];
             let path = |field: &&str| kind_of(&[table.as_slice(), &[field.to_string()]].concat());
-            asked.extend(fields.iter().map(path));
+            asked.extend(declared.fields.iter().map(|it| path(&it.name)));
         }
         note_words(&mut words, grammar);
     }

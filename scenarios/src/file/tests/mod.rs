@@ -4,6 +4,7 @@ mod any_bytes;
 mod bounds;
 mod chains;
 mod comments;
+mod declaration;
 mod disks;
 mod drawn;
 mod engines;

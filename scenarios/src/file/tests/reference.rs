@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use toml_edit::{Item, Value};
 
-use super::every_field::{changed, examples, fields_of, grammar_of, place_of};
-use crate::file::diagnostic::Shape;
+use super::every_field::{changed, declaration, examples, fields_of, grammar_of};
+use crate::file::fields::Shape;
 use crate::file::format::{Format, ROOT};
-use crate::file::reference::descriptions::Descriptions;
+
 use crate::file::reference::{markdown, render};
 use crate::file::{parse, schema};
 
@@ -38,9 +38,9 @@ fn included() -> impl Iterator<Item = &'static str> {
 
 /// Returns the text of the reference pages, followed by the tables that they include.
 pub(super) fn book() -> String {
-    let (format, descriptions) = (Format::infer(), Descriptions::load());
+    let format = Format::collect();
     let tables = included().map(|name| {
-        render(name, &format, &descriptions)
+        render(name, &format)
             .or_else(|| markdown(name))
             .unwrap_or_else(|| {
                 panic!("there is no table {name}, or one of its kinds has no example")
@@ -60,45 +60,42 @@ fn every_field_has_a_description_in_the_schema() {
             }
         }
     }
-    assert!(missing.is_empty(), "add to a fields.toml: {missing:#?}");
+    assert!(missing.is_empty(), " {missing:#?}");
 }
 
 #[test]
-fn descriptions_name_the_fields_and_words_that_the_reader_knows() {
-    let format = Format::infer();
-    for doc in Descriptions::load().0 {
-        let table = &format.tables[doc.table.as_str()];
-        for field in &doc.fields {
-            assert!(
-                table.fields.contains_key(&field.name),
-                "{}.{}",
-                doc.name,
-                field.name
-            );
-        }
-        for (field, words) in &doc.words {
-            let described: BTreeSet<&str> = words.iter().map(|it| it.name.as_str()).collect();
-            let known: BTreeSet<&str> = table.fields[field].words().collect();
-            assert_eq!(described, known, "{}.{field}", doc.name);
-        }
+fn a_list_of_meanings_has_the_keywords_that_its_field_accepts() {
+    let format = Format::collect();
+    let fields = format.tables.values().flat_map(|it| &it.fields);
+    let explained = Vec::from_iter(fields.filter(|it| !it.syntax.meanings.is_empty()));
+    assert!(explained.len() > 10);
+    for doc in explained {
+        let listed = doc.syntax.meanings.iter().map(|it| it.0);
+        let described = BTreeSet::from_iter(listed.chain(doc.choices().map(|it| it.0)));
+        let known = BTreeSet::from_iter(Shape::words(&doc.syntax.shapes).iter().copied());
+        assert_eq!(described, known, "{}.{}", doc.section, doc.name);
     }
 }
 
 #[test]
 fn the_book_includes_every_table_setting_check_and_measure() {
-    let (format, book) = (Format::infer(), book());
-    let is_included = |name: &str| included().any(|it| it == name);
-    for doc in Descriptions::load().0 {
-        let kinds = &format.tables[doc.table.as_str()].kinds;
-        // A table whose only field is `kind` is documented through the settings of each kind.
-        let is_only_kind = doc.fields.iter().all(|it| it.name == "kind");
-        assert!(is_only_kind || is_included(&doc.name), "{}", doc.name);
-        for (field, _) in &doc.words {
-            let name = format!("{}.{field}", doc.name);
-            assert!(is_included(&name), "{name}");
-        }
-        for setting in kinds.values().flat_map(|kind| &kind.settings) {
-            assert!(book.contains(&setting.about), "{}: {setting:?}", doc.name);
+    let (format, book) = (Format::collect(), book());
+    for (name, table) in &format.tables {
+        let settings = table.kinds.values().flatten().filter(|it| it.is_setting());
+        for doc in table
+            .fields
+            .iter()
+            .filter(|it| !it.is_setting())
+            .chain(settings)
+        {
+            // A table whose only field is `kind` is documented through the settings of each kind.
+            let is_only_kind = doc.name == "kind" && table.section(doc.section).count() == 1;
+            let is_shown = |text: &str| book.contains(&text.replace('|', "\\|"));
+            assert!(is_only_kind || is_shown(&doc.about), "{name}: {doc:?}");
+            assert!(
+                doc.syntax.meanings.iter().all(|it| is_shown(it.1)),
+                "{name}: {doc:?}"
+            );
         }
     }
     let checks = crate::checkers::CATALOG.iter().map(|it| it.name);
@@ -111,34 +108,24 @@ fn the_book_includes_every_table_setting_check_and_measure() {
 /// confirm a default, because nodes and links inherit from the cluster and the network.
 #[test]
 fn writing_out_a_documented_default_is_the_same_as_omitting_the_field() {
-    let descriptions = Descriptions::load();
+    let format = Format::collect();
     let mut confirmed: BTreeMap<String, bool> = BTreeMap::new();
     for (name, text) in examples() {
         let grammar = grammar_of(name, text);
         for path in fields_of(text) {
-            let (field, parent) = path.split_last().expect("a field");
-            let place = place_of(text, parent);
-            let table = grammar.shapes.iter().find_map(|(span, shape)| match shape {
-                Shape::Table(table) if *span == place => Some(*table),
-                _ => None,
-            });
-            let table = table.unwrap_or(ROOT);
-            let mut settings = grammar.settings.iter();
-            let setting = settings.find(|(span, it)| *span == place && it.name == *field);
-            let doc = setting
-                .map(|(_, it)| it)
-                .or_else(|| descriptions.field(table, field));
-            let Some(default) = doc.and_then(|it| literal(it.default.as_ref()?)) else {
+            let Some(own) = declaration(&grammar, text, &path).filter(|it| !it.is_required) else {
                 continue;
             };
-            if grammar
-                .required
-                .iter()
-                .any(|(span, it)| *span == place && it == field)
-            {
+            // The reference shows the first default of a field, whatever this table inherits.
+            let mut shown = format
+                .table_of(own.section)
+                .into_iter()
+                .flat_map(|it| &it.fields);
+            let doc = shown.find(|it| it.name == own.name).unwrap_or(own);
+            let Some(default) = doc.default.as_deref().and_then(literal) else {
                 continue;
-            }
-            let about = &doc.expect("it has a default").about;
+            };
+            let (field, about) = (doc.name, &doc.about);
             let is_confirmed = confirmed
                 .entry(format!("{field} = {default}: {about}"))
                 .or_default();
@@ -171,8 +158,8 @@ fn is_default(text: &str, path: &[String], value: Value) -> bool {
 
 #[test]
 fn a_row_has_the_default_and_the_values_of_its_own_kind() {
-    let (format, descriptions) = (Format::infer(), Descriptions::load());
-    let table = |name| render(name, &format, &descriptions);
+    let format = Format::collect();
+    let table = |name| render(name, &format);
     for (name, start, values) in [
         (
             "cluster/chain",

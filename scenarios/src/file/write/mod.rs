@@ -9,32 +9,30 @@
 //! original text, such as the number of a `[[link]]` or a default that nodes inherit, and may mean
 //! something else in the new one.
 //!
-//! [Declared fields](mod@super::fields) are written from their declarations. Other parts are
-//! destructured field by field, so adding a field or a fault causes a compile error until the
-//! writer handles it.
+//! Every table is written from its [declarations](mod@super::fields).
 
-pub(crate) mod bound;
 pub(crate) mod change;
 pub(crate) mod cluster;
 mod faults;
-mod nemesis;
+
 mod network;
-mod routing;
+
 pub(crate) mod text;
 mod work;
 
 use std::fmt::Write as _;
 
-use seedbed_sim::{MessageFate, NodeId, ScheduledMessage, Seed};
+use seedbed_sim::{NodeId, Seed};
 
-use super::SCHEMA;
-use super::model::{Expectation, ExpectedVerdict, Scenario, Suggestion, Switchover};
-use crate::checkers::{self, CatalogEntry, Term, Terms};
+use super::fields::{Pass, Scope};
+use super::model::Scenario;
+use super::root::{Head, root_fields};
+use super::{bound, expect, message, nemesis, suggestions, switchover};
 pub(crate) use faults::kind_in_files;
-pub(crate) use network::distribution;
-pub(super) use network::{link_differences, number};
+
+pub(super) use network::link_differences;
 pub(super) use text::quoted as basic_string;
-use text::{Table, comment, duration, instant};
+use text::{Table, comment};
 
 /// The comments to include in a scenario's file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -66,22 +64,20 @@ pub fn write(scenario: &Scenario) -> String {
 /// Returns the text of the scenario's file, with comments. If several parts are written as one
 /// table, that table gets the comments of all of them.
 pub fn write_with(scenario: &Scenario, comments: &Comments) -> String {
+    let groups = network::named_groups(scenario);
     let writer = Writer {
-        scenario,
-        comments,
-        groups: &network::named_groups(scenario),
-        omitted: None,
+        comments: Some(comments),
+        ..Writer::new(scenario, &groups)
     };
     writer.write(None)
 }
 
 /// Returns the text of a file that selects the scenario's run with `seed`.
 pub(crate) fn write_with_seed(scenario: &Scenario, comments: &Comments, seed: Seed) -> String {
+    let groups = network::named_groups(scenario);
     let writer = Writer {
-        groups: &network::named_groups(scenario),
-        scenario,
-        comments,
-        omitted: None,
+        comments: Some(comments),
+        ..Writer::new(scenario, &groups)
     };
     writer.write(Some(seed))
 }
@@ -89,11 +85,10 @@ pub(crate) fn write_with_seed(scenario: &Scenario, comments: &Comments, seed: Se
 /// Returns the text of the scenario's file without `node`. Nothing else in the scenario may refer
 /// to that node.
 pub(crate) fn write_without(scenario: &Scenario, node: NodeId) -> String {
+    let groups = network::named_groups(scenario);
     let writer = Writer {
-        scenario,
-        comments: &Comments::default(),
-        groups: &network::named_groups(scenario),
         omitted: Some(node),
+        ..Writer::new(scenario, &groups)
     };
     writer.write(None)
 }
@@ -102,96 +97,98 @@ pub(crate) fn write_without(scenario: &Scenario, node: NodeId) -> String {
 #[derive(Clone, Copy)]
 pub(crate) struct Writer<'a> {
     scenario: &'a Scenario,
-    comments: &'a Comments,
+    comments: Option<&'a Comments>,
     groups: &'a [network::NamedGroup],
     /// A node to omit from the file.
     omitted: Option<NodeId>,
 }
 
-impl Writer<'_> {
-    fn write(&self, seed: Option<Seed>) -> String {
-        let Scenario {
-            title,
-            chapter,
-            teaches,
-            try_next,
-            suggestions,
-            duration: runs_for,
-            settle,
-            cluster: _,
-            replicas: _,
-            services: _,
-            clients: _,
-            network: _,
-            steps: _,
-            loads: _,
-            switchovers,
-            faults: _,
-            nemeses: _,
-            messages,
-            changes,
-            expectations,
-            bounds,
-        } = self.scenario;
-        let mut out = String::new();
-        for line in &self.comments.head {
-            comment(&mut out, line);
+impl<'a> Writer<'a> {
+    fn new(scenario: &'a Scenario, groups: &'a [network::NamedGroup]) -> Self {
+        Self {
+            scenario,
+            comments: None,
+            groups,
+            omitted: None,
         }
-        let mut root = Table::root();
-        root.plain("schema", SCHEMA);
-        root.long_text("title", title);
-        for (field, said) in [
-            ("chapter", chapter),
-            ("teaches", teaches),
-            ("try", try_next),
-        ] {
-            if !said.is_empty() {
-                root.long_text(field, said);
-            }
-        }
-        root.plain("duration", duration(*runs_for));
-        if *settle != super::SETTLE_DEFAULT
-            || self.scenario.cluster.protocol.family().states_settle()
-        {
-            root.plain("settle", duration(*settle));
-        }
-        if let Some(seed) = seed {
-            root.plain("seed", super::seed::value(seed));
-        }
-        root.push_to(&mut out);
+    }
 
-        self.cluster(&mut out);
-        self.network(&mut out);
-        self.steps(&mut out);
-        self.loads(&mut out);
-        for Switchover { at, to } in switchovers {
-            let mut table = Table::item("switchover");
-            table.plain("at", duration(*at));
-            table.text("to", self.scenario.name(*to));
-            table.push_to(&mut out);
+    /// Returns the scope of tables in which a name may mean a group of nodes.
+    fn group_scope(self) -> Scope<'a> {
+        Scope {
+            protocol: Some(&self.scenario.cluster.protocol),
+            replicas: &self.scenario.replicas,
+            writer: Some(self),
+            ..Scope::new(self.scenario.duration)
         }
-        self.faults(&mut out);
-        self.nemeses(&mut out);
-        for (index, message) in messages.iter().enumerate() {
-            self.comment(&mut out, Part::Message(index));
-            self.message(message).push_to(&mut out);
+    }
+
+    /// Returns the scope of tables in which each name means one node.
+    fn scope(mut self) -> Scope<'a> {
+        self.groups = &[];
+        self.group_scope()
+    }
+
+    fn write(&self, seed: Option<Seed>) -> String {
+        let (scenario, scope, mut text) = (self.scenario, self.scope(), String::new());
+        let (out, group_scope) = (&mut text, self.group_scope());
+        for line in self.comments.iter().flat_map(|it| &it.head) {
+            comment(out, line);
         }
-        for timed in changes {
-            change::change_table(self.scenario, timed).push_to(&mut out);
+        let states_settle =
+            scenario.settle != super::SETTLE_DEFAULT || scenario.descriptor().states_settle;
+        let mut head = Head {
+            title: scenario.title.clone(),
+            chapter: scenario.chapter.clone(),
+            teaches: scenario.teaches.clone(),
+            try_next: scenario.try_next.clone(),
+            duration: scenario.duration,
+            settle: states_settle.then_some(scenario.settle),
+            seed,
+        };
+        Table::root()
+            .with(|pass| _ = root_fields(pass, &mut head))
+            .push_to(out);
+        self.cluster(out);
+        self.network(out);
+        self.steps(out);
+        self.loads(out);
+        for mut it in scenario.switchovers.clone() {
+            item(out, "switchover", &mut |pass| {
+                switchover::switchover_fields(pass, &mut it, scope)
+            });
         }
-        for expectation in expectations {
-            expect(expectation).push_to(&mut out);
+        self.faults(out);
+        for (index, mut it) in scenario.nemeses.iter().cloned().enumerate() {
+            item(out, "nemesis", &mut |pass| {
+                nemesis::nemesis_fields(pass, &mut it, index, group_scope)
+            });
         }
-        for bound in bounds {
-            bound::bound(bound).push_to(&mut out);
+        for (index, mut it) in scenario.messages.clone().into_iter().enumerate() {
+            self.comment(out, Part::Message(index));
+            item(out, "message", &mut |pass| {
+                message::message_fields(pass, &mut it.message, &mut it.fate, group_scope)
+            });
         }
-        for Suggestion { title, set } in suggestions {
-            let mut table = Table::item("suggestion");
-            table.text("title", title);
-            table.plain("set", text::names(set.iter().map(String::as_str)));
-            table.push_to(&mut out);
+        for timed in &scenario.changes {
+            change::change_table(scenario, timed).push_to(out);
         }
-        out
+        for mut it in scenario.expectations.clone() {
+            item(out, "expect", &mut |pass| {
+                expect::check_fields(pass, &mut it, &[])
+            });
+        }
+        for mut it in scenario.bounds.clone() {
+            item(out, "expect", &mut |pass| {
+                bound::bound_fields(pass, &mut it, scope, &[])
+            });
+        }
+        for mut it in scenario.suggestions.clone() {
+            item(out, "suggestion", &mut |pass| {
+                suggestions::suggestion_fields(pass, &mut it)
+            });
+        }
+        text
     }
 
     /// Returns the IDs of the nodes to write.
@@ -204,7 +201,11 @@ impl Writer<'_> {
     /// Writes the comments that precede a part. The blank line that separates tables goes before
     /// the comments.
     fn comment(&self, out: &mut String, part: Part) {
-        let about = self.comments.parts.iter().filter(|(it, _)| *it == part);
+        let about = self
+            .comments
+            .iter()
+            .flat_map(|it| &it.parts)
+            .filter(|(it, _)| *it == part);
         for (number, (_, text)) in about.enumerate() {
             if number == 0 {
                 out.push('\n');
@@ -212,89 +213,11 @@ impl Writer<'_> {
             comment(out, text);
         }
     }
-
-    fn message(&self, scheduled: &ScheduledMessage) -> Table {
-        let ScheduledMessage { message, fate } = scheduled;
-        let mut table = Table::item("message");
-        table.text("from", self.single_name(message.from));
-        table.text("to", self.single_name(message.to));
-        table.text("kind", message.kind.0);
-        table.unless("after", &message.after, &Default::default(), |it| {
-            instant(*it)
-        });
-        table.unless("number", &message.number, &1, u32::to_string);
-        let (name, field) = match fate {
-            MessageFate::Delay(by) => ("delay", Some(("by", duration(*by)))),
-            MessageFate::Lose => ("lose", None),
-            MessageFate::HoldUntil(at) => ("hold", Some(("until", instant(*at)))),
-            MessageFate::Duplicate(by) => ("duplicate", Some(("by", duration(*by)))),
-        };
-        table.text("fate", name);
-        if let Some((field, value)) = field {
-            table.plain(field, value);
-        }
-        table
-    }
 }
 
-fn expect(expectation: &Expectation) -> Table {
-    let Expectation {
-        check,
-        terms,
-        verdict,
-    } = expectation;
-    let mut table = Table::item("expect");
-    match checkers::find(check).and_then(CatalogEntry::restriction) {
-        Some((check, access)) => {
-            table.text("check", check);
-            table.text("operation", access.noun());
-        }
-        None => table.text("check", check),
-    }
-    let Terms {
-        versions,
-        time,
-        outage,
-        recovery,
-        failures,
-        siblings,
-        level,
-        model,
-        budget,
-    } = terms;
-    for (term, count) in [
-        (Term::Versions, versions),
-        (Term::Failures, failures),
-        (Term::Siblings, siblings),
-        (Term::Budget, budget),
-    ] {
-        if let Some(count) = count {
-            table.plain(term.name(), count);
-        }
-    }
-    for (term, span) in [
-        (Term::Time, time),
-        (Term::Outage, outage),
-        (Term::Recovery, recovery),
-    ] {
-        if let Some(span) = span {
-            table.plain(term.name(), duration(*span));
-        }
-    }
-    if let Some(level) = level {
-        table.text(Term::Level.name(), level.name());
-    }
-    if let Some(model) = model {
-        table.text(Term::Model.name(), model.name());
-    }
-    table.text(
-        "verdict",
-        match verdict {
-            ExpectedVerdict::Holds => "holds",
-            ExpectedVerdict::Violated => "violated",
-        },
-    );
-    table
+/// Appends a table of the array `[[name]]`.
+fn item(out: &mut String, name: &str, declare: &mut dyn FnMut(&mut Pass<'_>)) {
+    Table::item(name).with(declare).push_to(out);
 }
 
 /// Formats an inline table, such as `{ a = 1, b = 2 }`.

@@ -2,9 +2,9 @@
 
 use std::fmt::{Display, Write as _};
 
-use seedbed_sim::{Instant, Span};
+use seedbed_sim::Span;
 
-use crate::file::model::RequestLevel;
+use crate::file::fields::{Pass, written};
 use crate::visible;
 
 /// The column at which strings and comments are wrapped, where possible.
@@ -56,11 +56,10 @@ impl Table {
         }
     }
 
-    /// Adds a field whose value is an inline table of `fields`, unless `fields` is empty.
-    pub(crate) fn nested(&mut self, field: &str, fields: &[(&str, String)]) {
-        if !fields.is_empty() {
-            self.plain(field, super::inline(fields));
-        }
+    /// Adds the fields that `declare` [writes](written).
+    pub(crate) fn with(mut self, declare: impl FnOnce(&mut Pass<'_>)) -> Self {
+        self.extend(written(declare));
+        self
     }
 
     /// Adds a table that follows all fields of this one.
@@ -71,29 +70,6 @@ impl Table {
     /// Adds a string field.
     pub(crate) fn text(&mut self, field: &str, text: &str) {
         self.plain(field, quoted(text));
-    }
-
-    /// Adds a string field, folding it over several lines if it is long.
-    pub(crate) fn long_text(&mut self, field: &str, text: &str) {
-        let short = quoted(text);
-        if field.len() + 3 + short.chars().count() <= COLUMNS {
-            self.plain(field, short);
-        } else {
-            self.plain(field, folded(text));
-        }
-    }
-
-    /// Adds a field unless its value equals the default.
-    pub(crate) fn unless<T: PartialEq>(
-        &mut self,
-        field: &str,
-        value: &T,
-        default: &T,
-        write: impl FnOnce(&T) -> String,
-    ) {
-        if value != default {
-            self.plain(field, write(value));
-        }
     }
 
     /// Returns whether the table has no fields.
@@ -204,10 +180,24 @@ fn folded(text: &str) -> String {
     out + "\"\"\""
 }
 
+/// Formats the string of a field, folded over several lines if it is long.
+pub(crate) fn long(field: &str, text: &str) -> String {
+    let short = quoted(text);
+    if field.len() + 3 + short.chars().count() <= COLUMNS {
+        short
+    } else {
+        folded(text)
+    }
+}
+
+/// Formats an array of values that are already formatted.
+pub(crate) fn array(items: &mut dyn Iterator<Item = String>) -> String {
+    format!("[{}]", Vec::from_iter(items).join(", "))
+}
+
 /// Formats an array of names.
 pub(crate) fn names<'a>(names: impl IntoIterator<Item = &'a str>) -> String {
-    let quoted: Vec<String> = names.into_iter().map(quoted).collect();
-    format!("[{}]", quoted.join(", "))
+    array(&mut names.into_iter().map(quoted))
 }
 
 /// Formats a duration exactly, such as `"1.5ms"`.
@@ -215,23 +205,10 @@ pub(crate) fn duration(span: Span) -> String {
     format!("\"{}\"", bare(span.as_nanos()))
 }
 
-/// Formats a request level as a name or a number.
-pub(crate) fn level(level: RequestLevel) -> String {
-    match level {
-        RequestLevel::Count(count) if level != RequestLevel::LOCAL_ONE => count.to_string(),
-        level => quoted(&level.to_string()),
-    }
-}
-
 /// Formats a duration that may be negative.
 pub(crate) fn signed(nanos: i64) -> String {
     let sign = if nanos < 0 { "-" } else { "" };
     format!("\"{sign}{}\"", bare(nanos.unsigned_abs()))
-}
-
-/// Formats an instant as the time since the start of the run.
-pub(crate) fn instant(at: Instant) -> String {
-    duration(at.since(Instant::ZERO))
 }
 
 fn bare(nanos: u64) -> String {
@@ -257,16 +234,6 @@ fn bare(nanos: u64) -> String {
     let decimals = format!("{unit_nanos}").len() - 1;
     let fraction = format!("{rest:0decimals$}");
     format!("{whole}.{}{unit}", fraction.trim_end_matches('0'))
-}
-
-/// Returns the keyword that `catalog` assigns to `value`.
-pub(crate) fn word_for<T: Copy + PartialEq>(
-    catalog: &[(&'static str, T)],
-    value: T,
-) -> &'static str {
-    let mut entries = catalog.iter();
-    let entry = entries.find(|(_, known)| *known == value);
-    entry.expect("the catalog has all values").0
 }
 
 #[cfg(test)]

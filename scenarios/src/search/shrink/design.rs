@@ -23,10 +23,10 @@
 
 use seedbed_sim::Span;
 
-use crate::file::cluster::node_fields;
 use crate::file::model::{Apply, Partition, Protocol, Replica, Routing, Scenario, ServiceKind};
+use crate::file::node::own_fields;
 use crate::file::settings::{Settings, change};
-use crate::file::{Protocols, edit, parse_among, write};
+use crate::file::{Protocols, edit, fields, parse_among, write};
 
 /// The settings that determine a cluster's guarantees.
 #[derive(Clone, Debug, PartialEq)]
@@ -41,7 +41,7 @@ pub(super) struct Design {
 impl Design {
     pub(super) fn of(scenario: &Scenario) -> Self {
         let mut protocol = scenario.cluster.protocol.clone();
-        protocol.family_mut().leave_out_sizes();
+        protocol.settings_mut().leave_out_sizes();
         Self {
             protocol,
             partitions: scenario.cluster.partitions.clone(),
@@ -55,9 +55,8 @@ impl Design {
 /// Returns the replica with all incidental settings reset to their defaults.
 fn replica_design(replica: &Replica) -> Replica {
     let mut design = Replica::standard();
-    for field in node_fields().list {
-        (field.copy)(replica, &mut design);
-    }
+    let own = fields::written(|pass| own_fields(pass, &mut replica.clone()));
+    fields::assign(&own, &mut design, &own_fields);
     design.apply = Apply {
         takes: Span::ZERO,
         workers: 1,
@@ -67,35 +66,6 @@ fn replica_design(replica: &Replica) -> Replica {
     design.storage.options.on_corruption = replica.storage.options.on_corruption;
     design
 }
-
-/// Alternative values for cluster settings, as pairs of a name and a TOML value. From each group,
-/// the first alternative that makes the check hold is reported. To report an alternative for a new
-/// setting, add a line here.
-const OTHERS: &[&[(&str, &str)]] = &[
-    &[("acknowledgement.commit", "\"when-confirmed\"")],
-    &[
-        ("acknowledgement.level", "\"durable\""),
-        ("acknowledgement.level", "\"applied\""),
-    ],
-    &[
-        ("acknowledgement.wait", "\"majority\""),
-        ("acknowledgement.wait", "\"all\""),
-        ("acknowledgement", "\"majority\""),
-        ("acknowledgement", "\"all\""),
-    ],
-    &[("reads", "\"quorum\""), ("reads", "\"tail\"")],
-    &[("election.pre_vote", "true")],
-    &[("dependencies", "true")],
-    &[("log", "\"rows\"")],
-    &[("setup", "\"snapshot\"")],
-];
-
-/// Alternative values for the settings of each service.
-const OTHERS_OF_SERVICES: &[&[(&str, &str)]] = &[
-    &[("choose", "\"furthest\"")],
-    &[("stonith", "\"off\"")],
-    &[("fencing", "true")],
-];
 
 /// A variant of a scenario that differs in one setting.
 pub(crate) struct Other {
@@ -137,10 +107,14 @@ pub(crate) fn others(scenario: &Scenario, check: &str) -> Vec<Vec<Other>> {
         })
     };
     let services = scenario.services.iter();
-    let services = services.map(|it| (format!("service.{}", it.name), OTHERS_OF_SERVICES));
+    let services = services.map(|it| {
+        (
+            format!("service.{}", it.name),
+            scenario.descriptor().other_service_designs,
+        )
+    });
     let mut all: Vec<Vec<Other>> = Vec::new();
-    let of_family = scenario.cluster.protocol.family().other_designs();
-    let of_cluster = [OTHERS, of_family].map(|it| ("cluster".to_owned(), it));
+    let of_cluster = [("cluster".to_owned(), scenario.descriptor().other_designs)];
     for (table, settings) in of_cluster.into_iter().chain(services) {
         for values in settings {
             let values = values.iter();
@@ -160,7 +134,7 @@ pub(crate) fn others(scenario: &Scenario, check: &str) -> Vec<Vec<Other>> {
             }
         }
     }
-    let checks = scenario.cluster.protocol.family().checks();
+    let checks = scenario.family().checks();
     for cures in checks.map_or_else(Vec::new, |it| it.cures(check)) {
         let cure = |(name, value)| other(format!("cluster.{name}"), value);
         all.push(cures.into_iter().filter_map(cure).collect());

@@ -229,8 +229,8 @@ impl Explainer<'_> {
         // not name a replica.
         let is_usual = client.routing == Routing::Leader;
         at_leader.steps[step].replica = (!is_usual).then(|| self.scenario.leader());
-        let family = self.scenario.cluster.protocol.family();
-        let can_read_at_leader = family.refuses(Ability::Routing).is_none();
+        let family = self.scenario.family();
+        let can_read_at_leader = family.descriptor().refuses(Ability::Routing).is_none();
         self.holds(&at_leader)
             .then(|| match at_leader.steps[step].replica {
                 _ if can_read_at_leader => "if the read goes to the leader".to_owned(),

@@ -111,7 +111,7 @@ fn is_by_rule(scenario: &Scenario, step: &Step) -> bool {
 
 fn step(scenario: &Scenario, operation: &Operation, sent: &[MessageSent]) -> Step {
     let client = scenario.client_id(operation.session.0 as usize);
-    let family = scenario.cluster.protocol.family();
+    let family = scenario.family();
     let (function, is_routed) = match family.harness() {
         Some(harness) => (
             Function::Execute(harness.to_statement(operation).into()),
@@ -119,7 +119,8 @@ fn step(scenario: &Scenario, operation: &Operation, sent: &[MessageSent]) -> Ste
         ),
         None => (
             operation.function.clone(),
-            family.isolation().is_some() || (operation.is_update() && !operation.executes()),
+            family.descriptor().isolation.is_some()
+                || (operation.is_update() && !operation.executes()),
         ),
     };
     Step {

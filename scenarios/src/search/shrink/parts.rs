@@ -60,7 +60,7 @@ pub(super) fn fewer_steps(scenario: Scenario, goal: &Goal<'_>, sturdily: bool) -
 /// the last, because a statement may use the result of an earlier one.
 pub(super) fn fewer_statements(scenario: Scenario, goal: &Goal<'_>, sturdily: bool) -> Scenario {
     let mut least = scenario;
-    if least.cluster.protocol.family().isolation().is_none() {
+    if least.descriptor().isolation.is_none() {
         return least;
     }
     for step in 0..least.steps.len() {
@@ -83,12 +83,7 @@ pub(super) fn fewer_statements(scenario: Scenario, goal: &Goal<'_>, sturdily: bo
 
 /// Returns the scenario with another transaction in a step, or `None` if the text is invalid.
 fn with_statement(scenario: &Scenario, step: usize, text: &str) -> Option<Scenario> {
-    let keys = scenario
-        .cluster
-        .protocol
-        .family()
-        .transaction_keys(text)
-        .ok()?;
+    let keys = scenario.family().transaction_keys(text).ok()?;
     let mut with = scenario.clone();
     with.steps[step].key = keys.into_iter().next()?;
     with.steps[step].function = Function::Execute(text.into());
@@ -194,7 +189,7 @@ pub(super) fn without_node(scenario: &Scenario, id: NodeId) -> Option<Scenario> 
         timed.faults.retain_mut(|fault| survives(fault, id));
     }
     without.faults.retain(|timed| !timed.faults.is_empty());
-    without.cluster.protocol.family_mut().forget(id);
+    without.cluster.protocol.settings_mut().forget(id);
     parse_among(
         Protocols::of(&without),
         "shrunk.toml",

@@ -10,9 +10,9 @@ use super::design::Design;
 use super::lab::Goal;
 use super::times::rounder;
 use crate::families::services::simplify;
-use crate::file::cluster::{node_fields, replica_fields};
-use crate::file::fields::Field;
+use crate::file::fields::{self, Pass};
 use crate::file::model::{Replica, Routing, Scenario, Step};
+use crate::file::node::{own_fields, shared_fields};
 use crate::history::Function;
 
 /// A simplification of a scenario. It returns `false` if there is nothing to change.
@@ -30,8 +30,18 @@ macro_rules! reset {
     }};
 }
 
-fn reset_field(field: Field<Replica>, standard: Replica) -> Reset {
-    Rc::new(move |it| (field.copy)(&standard, it))
+/// Returns a reset for each of the fields that `declare` lists.
+fn reset_fields(declare: fn(&mut Pass<'_>, &mut Replica), standard: &Replica) -> Vec<Reset> {
+    let reset = |field| -> Reset {
+        let field = [field];
+        Rc::new(move |it| {
+            let before = it.clone();
+            fields::assign(&field, it, &declare);
+            *it != before
+        })
+    };
+    let defaults = fields::written(|pass| declare(pass, &mut standard.clone()));
+    defaults.into_iter().map(reset).collect()
 }
 
 /// Resets every setting that the violation does not require to its default, except the
@@ -72,10 +82,10 @@ fn changes(scenario: &Scenario) -> Vec<Change> {
         Box::new(|it| set(&mut it.cluster.client_timeout, Span::from_secs(1))),
     ];
     let protocol = &scenario.cluster.protocol;
-    let exists = |number: &usize| protocol.clone().family_mut().simplify(*number).is_some();
+    let exists = |number: &usize| protocol.clone().settings_mut().simplify(*number).is_some();
     for number in (0..).take_while(exists) {
         all.push(Box::new(move |it| {
-            it.cluster.protocol.family_mut().simplify(number) == Some(true)
+            it.cluster.protocol.settings_mut().simplify(number) == Some(true)
         }));
     }
     let rest: Vec<Change> = vec![
@@ -100,8 +110,8 @@ fn changes(scenario: &Scenario) -> Vec<Change> {
     ];
     all.extend(rest);
     let standard = protocol.family().standard_replica();
-    let reset = |field| reset_field(field, standard.clone());
-    let mut resets: Vec<Reset> = node_fields().list.into_iter().map(reset).collect();
+
+    let mut resets = reset_fields(own_fields, &standard);
     resets.push(reset!(standard.site));
     for reset in resets {
         all.push(Box::new(move |it| for_all(&mut it.replicas, &*reset)));
@@ -165,8 +175,8 @@ fn qualities(standard: &Replica) -> Vec<Reset> {
         reset!(standard.storage.options),
         reset!(standard.storage.maintenance),
     ];
-    let reset = |field| reset_field(field, standard.clone());
-    all.extend(replica_fields().list.into_iter().map(reset));
+
+    all.extend(reset_fields(shared_fields, &standard));
     all.push(reset!(standard.apply));
     all.push(reset!(standard.clock));
     all
@@ -355,7 +365,7 @@ fn reported(standard: &Replica) -> [(&'static str, Reset); 5] {
 /// Lists the replica properties that differ from their family's defaults, for use in explanations.
 /// Each comes with a scenario in which that property is reset.
 pub(super) fn unusual(scenario: &Scenario) -> Vec<(NodeId, &'static str, Scenario)> {
-    let standard = scenario.cluster.protocol.family().standard_replica();
+    let standard = scenario.family().standard_replica();
     let (mut all, reported) = (Vec::new(), reported(&standard));
     for id in scenario.node_ids().take(scenario.replicas.len()) {
         for (name, quality) in &reported {

@@ -143,7 +143,7 @@ pub(super) fn without_faults<'a>(
 fn without_planned_events(narrative: &Narrative<'_>) -> Vec<Candidate> {
     let original = narrative.run.scenario;
     let seen = narrative.seen_at();
-    let checks = original.cluster.protocol.family().checks();
+    let checks = original.family().checks();
     let events = checks.map_or_else(Vec::new, |it| it.without_events(seen));
     let candidate = |(name, protocol)| {
         let mut scenario = original.clone();

@@ -107,7 +107,7 @@ fn investigate<'a>(run: &'a Recording<'a>, incident: &'a IncidentView) -> Narrat
     }
     // A rule returns `None` when it runs out of evidence. The statements that it has already added
     // are kept.
-    let harness = run.scenario.cluster.protocol.family().harness();
+    let harness = run.scenario.family().harness();
     let needs_no_state = matches!(
         incident.kind,
         IncidentKind::IsolationAnomaly | IncidentKind::Outage

@@ -282,7 +282,7 @@ impl<'a> Narrative<'a> {
             notes: run.notes(),
             time,
         };
-        for (event, text) in scenario.cluster.protocol.family().mechanism(&facts) {
+        for (event, text) in scenario.family().mechanism(&facts) {
             self.because(event, text);
             event.into_iter().for_each(|it| self.step_from_trace(it));
         }

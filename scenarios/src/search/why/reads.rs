@@ -73,7 +73,7 @@ impl Narrative<'_> {
             return self.removed(&spread, removal);
         }
         // A key that moves between nodes has no replicas that an update could be on its way to.
-        if run.scenario.cluster.protocol.family().moves_keys() {
+        if run.scenario.descriptor().moves_keys {
             let writer = self.name(run.answer(update)?.node);
             let (reader, what) = (self.name(answer.node), the_update(update));
             let text = format!(

@@ -109,7 +109,7 @@ impl Narrative<'_> {
     fn mechanism(&self, anomaly: &IsolationAnomaly) -> Option<Mechanism> {
         let scenario = self.run.scenario.configuration_at(self.incident.at);
         let notes = Vec::from_iter(self.run.evidence.notes().into_iter().map(|it| it.1));
-        let checks = scenario.cluster.protocol.family().checks()?;
+        let checks = scenario.family().checks()?;
         checks.mechanism(anomaly, &self.run.history, &notes)
     }
 
@@ -174,7 +174,7 @@ impl Narrative<'_> {
     /// States whether the settings permit the anomaly. Reruns test which others would prevent it.
     fn settings(&mut self, forbids: &dyn Fn(IsolationLevel) -> bool) {
         let scenario = self.run.scenario;
-        let Some(promised) = scenario.cluster.protocol.family().isolation() else {
+        let Some(promised) = scenario.descriptor().isolation else {
             return;
         };
         let level = promised.name();

@@ -43,7 +43,7 @@ impl<'a> Narrative<'a> {
         if spread.was_never_stored() {
             return self.never_stored(&spread);
         }
-        if run.scenario.cluster.protocol.family().moves_keys() {
+        if run.scenario.descriptor().moves_keys {
             return None;
         }
         self.left_behind(&spread, run.last);

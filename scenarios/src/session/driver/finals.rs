@@ -27,7 +27,7 @@ impl Driver {
         scenario: &Scenario,
         now: Instant,
     ) -> Instant {
-        let harness = scenario.cluster.protocol.family().harness();
+        let harness = scenario.family().harness();
         let Some(rest) = harness
             .and_then(Harness::rest)
             .filter(|_| !self.clients.is_empty())
@@ -47,7 +47,7 @@ impl Driver {
         now: Instant,
     ) {
         self.finals = Finals::Queued;
-        let harness = scenario.cluster.protocol.family().harness();
+        let harness = scenario.family().harness();
         let Some(text) = harness.and_then(|it| it.final_statement(history)) else {
             return;
         };

@@ -230,7 +230,7 @@ impl<'a> Recording<'a> {
         time: fn(Instant) -> String,
     ) -> Option<Cause> {
         let scenario = self.scenario.configuration_at(finding.at);
-        let checks = scenario.cluster.protocol.family().checks()?;
+        let checks = scenario.family().checks()?;
         checks.cause(&Violation {
             scenario,
             check: super::checker_name(&finding.guarantee),

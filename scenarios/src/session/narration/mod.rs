@@ -63,7 +63,7 @@ pub(super) fn narrated_report(plan: &Plan, core: &Core) -> NarratedReport {
         let unit = measure.entry.unit;
         (measure.entry.name, Amount { number, unit })
     });
-    let has_keys = plan.scenario.cluster.protocol.family().replicates_keys();
+    let has_keys = plan.scenario.descriptor().replicates_keys;
     NarratedReport {
         measures: measures.collect(),
         evidence: report.evidence(history, &core.support),
@@ -78,14 +78,7 @@ pub(super) fn narrated_report(plan: &Plan, core: &Core) -> NarratedReport {
 }
 
 fn execution(plan: &Plan, core: &Core) -> Option<Execution> {
-    let tier = plan
-        .scenario
-        .cluster
-        .protocol
-        .family()
-        .harness()?
-        .record()?
-        .tier();
+    let tier = plan.scenario.family().harness()?.record()?.tier();
     let mut series = core.milestones.series.iter();
     let repeatable = tier == Tier::Exact && series.all(|it| it.kind.0 != UNREPEATABLE);
     Some(Execution { tier, repeatable })

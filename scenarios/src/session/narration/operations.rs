@@ -51,7 +51,7 @@ pub(super) fn lines(scenario: &Scenario, core: &Core) -> Vec<StoryLine> {
         scenario,
         history,
         labels,
-        has_keys: scenario.cluster.protocol.family().replicates_keys(),
+        has_keys: scenario.descriptor().replicates_keys,
         names_replicas: names_replicas(scenario, &*core.cluster),
         stale_reads,
         collections: collections(history),

@@ -170,11 +170,11 @@ pub(super) fn record(plan: &Plan, core: &mut Core, nodes: &[NodeId]) {
 pub(super) fn stored_values(plan: &Plan, core: &Core, key: &str) -> Vec<Option<String>> {
     let keys = [Bytes::copy_from_slice(key.as_bytes())];
     // A transaction's key can be the start of a range, or belong to another partition.
-    let family = plan.scenario.cluster.protocol.family();
-    let has_transactions = family.isolation().is_some();
+    let family = plan.scenario.family();
+    let has_transactions = family.descriptor().isolation.is_some();
     let replicas = plan.scenario.node_ids().take(plan.replica_count());
     replicas
-        .filter(|_| plan.replica_count() <= CARDS_MAX && family.replicates_keys())
+        .filter(|_| plan.replica_count() <= CARDS_MAX && family.descriptor().replicates_keys)
         .map(|it| {
             let value = &core.cluster.read_values(it, &keys)?[0];
             let is_shown = *value != StoredValue::Absent || !has_transactions;

@@ -12,6 +12,7 @@ use super::gauges::Sample;
 use crate::cluster::recorder::{self, Observed};
 use crate::families::Protocol;
 use crate::families::dataflow::policy_fields;
+use crate::file::fields::changes;
 use crate::file::model::{ChangeAction, Scenario, TimedChange};
 use crate::report::text::{list, plural};
 
@@ -188,7 +189,7 @@ fn unused_policy(settings: &Settings, part: Target) -> Option<String> {
         Target::Broker(it) => &settings.brokers[it].name,
         _ => return None,
     };
-    let fields = policy_fields().changes(settings.policy(part), &Policy::default());
+    let fields = changes(settings.policy(part), &Policy::default(), &policy_fields);
     let fields = Vec::from_iter(fields.iter().map(|(field, _)| format!("`{field}`")));
     (!fields.is_empty()).then(|| {
         format!(

@@ -1,0 +1,56 @@
+//! Tests that one declaration is all that a field needs.
+
+use crate::file::diagnostic::Grammar;
+use crate::file::fields::{self, Pass, fields, form};
+use crate::file::format::Format;
+use crate::file::reader::Table;
+use crate::file::{parse_with, reference, schema};
+
+fn kettle(pass: &mut Pass<'_>, litres: &mut u32) {
+    fields!(pass, "kettle" {
+        /// How much it holds.
+        litres: form::integer(1..=9) => *litres;
+    });
+}
+
+#[test]
+fn one_declaration_reads_validates_writes_and_documents_a_field() {
+    let read = |text| {
+        parse_with("k.toml", text, "a kettle", |it| {
+            fields::read(&it, 2, &kettle)
+        })
+    };
+    assert_eq!((read(""), read("litres = 5")), (Ok(2), Ok(5)));
+    for (text, expected) in [
+        ("litres = 10", "a whole number from 1 to 9"),
+        ("liters = 5", "did you mean `litres`?"),
+    ] {
+        let error = read(text).expect_err(text).to_string();
+        assert!(
+            error.starts_with("k.toml:1:") && error.contains(expected),
+            "{error}"
+        );
+    }
+
+    assert_eq!(
+        fields::changes(&5, &2, &kettle),
+        [("litres", "5".to_owned())]
+    );
+    assert_eq!(fields::changes(&2, &2, &kettle), []);
+
+    // No file has to contain the field for it to be documented.
+    let (grammar, _) = Grammar::record(|problems| {
+        fields::read(
+            &Table::new("a kettle", 0..0, &Default::default(), problems),
+            2,
+            &kettle,
+        )
+    });
+    let mut format = Format::default();
+    format.add(grammar);
+    let page = reference::render("kettle", &format).expect("it has a table");
+    let row = "| `litres` | `2` | How much it holds.<br><small>Values: 1 to 9</small> |";
+    assert!(page.contains(row), "{page}");
+    let schema = schema::table_schema(&format.tables["a kettle"]);
+    assert_eq!(schema["properties"]["litres"]["maximum"], 9);
+}
