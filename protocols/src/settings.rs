@@ -130,132 +130,69 @@ impl<O> Setting<O> {
     }
 }
 
-/// Declares an integer setting that is stored in a field of the options.
-macro_rules! number {
-    ($name:literal, $about:literal, $range:expr, $field:ident) => {
-        Setting {
-            name: $name,
-            about: $about,
-            form: Form::Number {
-                min: *$range.start(),
-                max: *$range.end(),
-                get: |options| Some(u64::from(options.$field)),
-                set: |options, value| {
-                    options.$field = value
-                        .expect("it has a value")
-                        .try_into()
-                        .expect("within bounds");
-                },
-            },
+/// Declares the settings of a built-in protocol.
+///
+/// An entry is `name: form(arguments);`, and its doc comment is its description. The value is stored
+/// in the field of the same name, or in the one that follows `=>`.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! __settings {
+    ($($(#[doc = $about:literal])+ $name:ident: $form:ident $with:tt $(=> $field:ident)?;)+) => {
+        &[$($crate::settings::Setting {
+            name: stringify!($name),
+            about: concat!($($about),+).trim_ascii_start(),
+            form: $crate::__settings!(@$form $with $($field)? $name),
+        }),+]
+    };
+    (@$form:ident $with:tt $field:ident $name:ident) => { $crate::__settings!(@$form $with $field) };
+    (@custom($form:expr) $field:ident) => { $form };
+    (@number($range:expr) $field:ident) => {
+        $crate::settings::Form::Number {
+            min: *$range.start(),
+            max: *$range.end(),
+            get: |it| Some(u64::from(it.$field)),
+            set: |it, new| it.$field = new.expect("a value").try_into().expect("within bounds"),
+        }
+    };
+    (@optional_number($range:expr) $field:ident) => {
+        $crate::settings::Form::Number {
+            min: *$range.start(),
+            max: *$range.end(),
+            get: |it| it.$field.map(u64::from),
+            set: |it, new| it.$field = new.map(|new| new.try_into().expect("within bounds")),
+        }
+    };
+    (@duration() $field:ident) => {
+        $crate::settings::Form::Duration {
+            get: |it| Some(it.$field),
+            set: |it, new| it.$field = new.expect("a value"),
+        }
+    };
+    (@optional_duration() $field:ident) => { $crate::__settings!(@plain(Duration) $field) };
+    (@flag() $field:ident) => { $crate::__settings!(@plain(Flag) $field) };
+    (@level() $field:ident) => { $crate::__settings!(@plain(Level) $field) };
+    (@plain($form:ident) $field:ident) => {
+        $crate::settings::Form::$form {
+            get: |it| it.$field,
+            set: |it, new| it.$field = new,
+        }
+    };
+    (@word($catalog:expr) $field:ident) => {
+        $crate::settings::Form::Word {
+            words: || $catalog.iter().map(|(word, _)| *word).collect(),
+            get: |it| $catalog.iter().position(|(_, value)| *value == it.$field),
+            set: |it, place| it.$field = $catalog[place.expect("a value")].1,
+            with: &[],
+        }
+    };
+    (@structured($default:literal) $field:ident) => {
+        $crate::settings::Form::Structured {
+            default: $default,
+            is_alike: |one, other| one.$field == other.$field,
+            take_over: |it, standard| it.$field = standard.$field.clone(),
         }
     };
 }
 
-/// Declares an optional integer setting that is stored in a field of the options.
-macro_rules! optional_number {
-    ($name:literal, $about:literal, $range:expr, $field:ident) => {
-        Setting {
-            name: $name,
-            about: $about,
-            form: Form::Number {
-                min: *$range.start(),
-                max: *$range.end(),
-                get: |options| options.$field.map(u64::from),
-                set: |options, value| {
-                    options.$field = value.map(|it| it.try_into().expect("within bounds"));
-                },
-            },
-        }
-    };
-}
-
-/// Declares a duration setting that is stored in a field of the options.
-macro_rules! duration {
-    ($name:literal, $about:literal, $field:ident) => {
-        Setting {
-            name: $name,
-            about: $about,
-            form: Form::Duration {
-                get: |options| Some(options.$field),
-                set: |options, value| options.$field = value.expect("it has a value"),
-            },
-        }
-    };
-}
-
-/// Declares an optional duration setting that is stored in a field of the options.
-macro_rules! optional_duration {
-    ($name:literal, $about:literal, $field:ident) => {
-        Setting {
-            name: $name,
-            about: $about,
-            form: Form::Duration {
-                get: |options| options.$field,
-                set: |options, value| options.$field = value,
-            },
-        }
-    };
-}
-
-/// Declares a boolean setting that is stored in a field of the options.
-macro_rules! flag {
-    ($name:literal, $about:literal, $field:ident) => {
-        Setting {
-            name: $name,
-            about: $about,
-            form: Form::Flag {
-                get: |options| options.$field,
-                set: |options, value| options.$field = value,
-            },
-        }
-    };
-}
-
-/// Declares a setting that selects a word from a catalogue and is stored in a field of the options.
-macro_rules! word {
-    ($name:literal, $about:literal, $catalog:expr, $field:ident) => {
-        Setting {
-            name: $name,
-            about: $about,
-            form: Form::Word {
-                words: || $catalog.iter().map(|(word, _)| *word).collect(),
-                get: |options| $catalog.iter().position(|(_, it)| *it == options.$field),
-                set: |options, place| options.$field = $catalog[place.expect("it has a value")].1,
-                with: &[],
-            },
-        }
-    };
-}
-
-/// Declares a consistency level setting that is stored in a field of the options.
-macro_rules! level {
-    ($name:literal, $about:literal, $field:ident) => {
-        Setting {
-            name: $name,
-            about: $about,
-            form: Form::Level {
-                get: |options| options.$field,
-                set: |options, value| options.$field = value,
-            },
-        }
-    };
-}
-
-/// Declares a compound setting that is stored in a field of the options.
-macro_rules! structured {
-    ($name:literal, $about:literal, $default:literal, $field:ident) => {
-        Setting {
-            name: $name,
-            about: $about,
-            form: Form::Structured {
-                default: $default,
-                is_alike: |one, other| one.$field == other.$field,
-                take_over: |options, standard| options.$field = standard.$field.clone(),
-            },
-        }
-    };
-}
-
-pub(crate) use {
-    duration, flag, level, number, optional_duration, optional_number, structured, word,
-};
+#[doc(hidden)]
+pub use __settings as settings;

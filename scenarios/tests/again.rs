@@ -1,11 +1,11 @@
 //! Tests that the histories of catalog runs can be exported and checked, and that the runs can be
 //! shrunk.
 
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::file;
 use seedbed_scenarios::search::shrink::{Lab, OneByOne, shrink};
 use seedbed_scenarios::session::{self, Keep};
+use seedbed_scenarios::{catalog, file};
 use seedbed_sim::Seed;
+use seedbed_test_size as size;
 
 use crate::runs::run;
 
@@ -14,7 +14,7 @@ fn an_exported_history_is_judged_as_the_run_was() {
     use seedbed_scenarios::check::{Asked, Case, Verdict, judge, model_of};
     use seedbed_scenarios::checkers::{self, Setting};
     use seedbed_scenarios::import::{Hints, read};
-    for entry in catalog::CATALOG {
+    for entry in size::sample(catalog::CATALOG, 0) {
         let scenario = file::parse("catalog.toml", entry.text).expect("it is sound");
         let mut session = session::open("catalog.toml", scenario, Seed(1), Keep::Digest);
         session.run_to_end();

@@ -2,19 +2,19 @@
 
 use std::collections::BTreeSet;
 
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::file;
 use seedbed_scenarios::report::Report;
 use seedbed_scenarios::session::{self, Keep, Session};
+use seedbed_scenarios::{catalog, file};
 use seedbed_sim::Seed;
+use seedbed_test_size as size;
 
 use crate::runs::{changed, finished, holds, run, text};
 
-pub(crate) const SEEDS: std::ops::RangeInclusive<u64> = 1..=200;
+pub(crate) const SEEDS: u64 = 200;
 /// The seeds for scenarios that have thousands of events.
-const LONG_SEEDS: std::ops::RangeInclusive<u64> = 1..=30;
+const LONG_SEEDS: u64 = 30;
 /// The seeds for scenarios that have tens of thousands of events.
-const HEAVY_SEEDS: std::ops::RangeInclusive<u64> = 1..=5;
+const HEAVY_SEEDS: u64 = 5;
 
 pub(crate) fn meets_its_expectations(name: &str) {
     let is_long = [
@@ -56,7 +56,7 @@ pub(crate) fn meets_its_expectations(name: &str) {
     } else {
         SEEDS
     };
-    for seed in seeds {
+    for seed in 1..=size::cases(seeds) {
         let report = run(text(name), seed);
         assert!(
             report.expectations_hold(),
@@ -274,7 +274,7 @@ fn a_number_that_was_lost_in_a_failover_is_given_again() {
 fn a_number_that_a_majority_knows_is_not_given_again() {
     let waits = "routing = \"leader\"\nacknowledgement = { wait = \"majority\" }";
     let text = text("failover/reused-keys").replace("routing = \"leader\"", waits);
-    for seed in LONG_SEEDS {
+    for seed in 1..=size::cases(LONG_SEEDS) {
         let report = run(&text, seed);
         assert_eq!(
             holds(&report, "no-reused-number"),
@@ -301,7 +301,7 @@ fn a_pair_whose_machines_come_back_outlives_its_arbiter() {
     let patient = changed(name, "timeout = \"200ms\"", "timeout = \"500ms\"");
     for (text, failovers) in [(comes_back, 2), (patient, 0)] {
         let available = text.replace("verdict = \"violated\"", "verdict = \"holds\"");
-        for seed in 1..=20 {
+        for seed in 1..=size::cases(20) {
             let report = run(&available, seed);
             assert!(report.expectations_hold(), "{}", report.to_text());
             assert_eq!(report.failovers.len(), failovers, "{}", report.to_text());
@@ -372,7 +372,7 @@ fn a_long_read_holds_a_follower_up_or_is_cancelled_and_with_a_snapshot_neither()
     let snapshots = text("lag/long-read")
         .replace("long_reads = \"hold-apply\"", "long_reads = \"snapshot\"")
         .replace("{ cancel_after = \"500ms\" }", "\"snapshot\"");
-    for seed in 1..=20 {
+    for seed in 1..=size::cases(20) {
         let report = run(&snapshots, seed);
         let stalest_us = report.staleness.map_or(0, |it| it.time_us.max);
         assert!(stalest_us < 50_000, "seed {seed}: {stalest_us}");
@@ -436,7 +436,7 @@ fn a_leader_that_was_paused_answers_with_the_past() {
 fn a_leader_that_asks_a_majority_or_its_lease_answers_with_the_present() {
     meets_its_expectations("failover/quorum-read");
     let leased = changed("failover/quorum-read", "\"quorum\"", "\"lease\"");
-    for seed in 1..=20 {
+    for seed in 1..=size::cases(20) {
         let report = run(&leased, seed);
         let is_linearizable = holds(&report, "linearizable");
         assert_eq!(is_linearizable, Some(true), "{}", report.to_text());
@@ -451,7 +451,7 @@ fn a_lease_on_a_slow_clock_answers_with_the_past_and_one_on_a_true_clock_does_no
         "drift_ppm = -900000",
         "drift_ppm = 0",
     );
-    for seed in 1..=20 {
+    for seed in 1..=size::cases(20) {
         let report = run(&true_clock, seed);
         let is_linearizable = holds(&report, "linearizable");
         assert_eq!(is_linearizable, Some(true), "{}", report.to_text());
@@ -461,7 +461,7 @@ fn a_lease_on_a_slow_clock_answers_with_the_past_and_one_on_a_true_clock_does_no
 #[test]
 fn both_edits_survive_if_the_second_is_made_from_the_first() {
     let late = changed("race/lost-update", "at = \"55ms\"", "at = \"115ms\"");
-    for seed in 1..=20 {
+    for seed in 1..=size::cases(20) {
         let report = run(&late, seed);
         assert_eq!(
             holds(&report, "no-lost-update"),

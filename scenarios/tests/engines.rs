@@ -1,11 +1,11 @@
 //! Checks that the behaviour seen by clients depends on the protocol, and not on the replicas'
 //! storage engine.
 
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::file;
 use seedbed_scenarios::history::Operation;
 use seedbed_scenarios::session::{self, Keep};
+use seedbed_scenarios::{catalog, file};
 use seedbed_sim::Seed;
+use seedbed_test_size as size;
 
 /// A disk with zero latency, so that engines that do more I/O are not slower.
 const INSTANT: &str = "disk = { read = \"0ns\", write = \"0ns\", sync = \"0ns\", read_per_kib = \"0ns\", \
@@ -37,7 +37,7 @@ fn history(scenario: &str, engine: &str, seed: u64) -> Vec<String> {
 #[test]
 fn clients_see_the_same_whatever_the_engine_where_disks_take_no_time() {
     for scenario in ["lag/generated-load", "lag/crash-catch-up"] {
-        for seed in 1..=10 {
+        for seed in 1..=size::cases(10) {
             // The memory engine loses its data in a crash, which clients can observe.
             let engines = match scenario {
                 "lag/crash-catch-up" => &ENGINES[1..],

@@ -418,3 +418,19 @@ fn every_suggestion_of_the_catalog_changes_the_run_and_flips_the_same_verdicts()
     }
     insta::assert_snapshot!("suggestions_at_seed_1", flips);
 }
+
+#[test]
+fn a_link_offers_the_delay_that_it_inherits() {
+    let settings = options(catalog::find("ddia/5-3").expect("a scenario").text);
+    let current = |path: &str| {
+        &settings
+            .iter()
+            .find(|it| it.path == path)
+            .expect(path)
+            .current
+    };
+    assert_eq!(
+        current("link.follower-1.follower-2.delay"),
+        current("network.delay")
+    );
+}

@@ -4,6 +4,7 @@
 mod architecture;
 mod browsers;
 mod catalog;
+mod components;
 mod ddia;
 mod default_checks;
 mod demands;
@@ -36,6 +37,7 @@ mod storage_planted;
 mod swarm;
 mod time_travel;
 mod transactions;
+mod users_names;
 mod views;
 mod why;
 mod why_causes;

@@ -2,6 +2,7 @@
 //! only the writes that their policy discards and reports.
 
 use seedbed_protocols::replication::multi_leader::Planted;
+use seedbed_test_size as size;
 use seedbed_tests::multi_leader::{Counts, POLICIES, Policy, scenario_file, storm};
 use seedbed_tests::promises::ten_thousand;
 
@@ -25,8 +26,10 @@ fn passes(policy: &Policy, seed: u64) -> Counts {
 #[test]
 fn every_policy_passes_the_audit_under_storms() {
     for policy in POLICIES {
-        let answers: u64 = (0..6).map(|seed| passes(policy, seed).answers).sum();
-        assert!(answers > 500, "{}: {answers}", policy.name);
+        let answers: u64 = (0..size::cases(6))
+            .map(|seed| passes(policy, seed).answers)
+            .sum();
+        assert!(answers > size::cases(500), "{}: {answers}", policy.name);
     }
 }
 

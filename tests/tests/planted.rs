@@ -6,6 +6,7 @@ use seedbed_protocols::replication::single_leader::Planted;
 use seedbed_scenarios::report::Report;
 use seedbed_scenarios::session::{Keep, open_planted};
 use seedbed_sim::Seed;
+use seedbed_test_size as size;
 use seedbed_tests::runs::parse;
 
 /// The common prefix of every scenario. It defines a leader and two followers, one of them slower,
@@ -72,7 +73,7 @@ impl Case {
     }
 
     fn holds_up(&self) {
-        for seed in 1..=HEALTHY_SEEDS {
+        for seed in 1..=size::cases(HEALTHY_SEEDS) {
             let report = self.run(seed, Planted::Nothing);
             for verdict in report.verdicts.iter().filter(|verdict| {
                 // A client that reads from a lagging follower does not always see its own writes.

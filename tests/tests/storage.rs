@@ -10,6 +10,7 @@
 use seedbed_protocols::storage::Planted;
 use seedbed_scenarios::store::crash::{TeeDisk, put_into};
 use seedbed_sim::{FileDisk, Seed, Stream, Syncs};
+use seedbed_test_size as size;
 use seedbed_tests::engines::agree::{self, Field};
 use seedbed_tests::engines::crash::{History, Plan, check_opened};
 use seedbed_tests::engines::errors::{self, Lasting, Trouble};
@@ -19,7 +20,7 @@ use seedbed_tests::engines::{Subject, caught, damage, durable, flips};
 #[test]
 fn every_engine_recovers_a_prefix_from_ten_thousand_crash_images() {
     for entry in durable() {
-        let (images, seeds) = Plan::of(entry.kind).check(0, 10_000).unwrap();
+        let (images, seeds) = Plan::of(entry.kind).check(0, size::cases(10_000)).unwrap();
         println!("{}: {images} images of {seeds} histories", entry.name);
     }
 }
@@ -57,7 +58,7 @@ const DAMAGES: usize = 20;
 fn a_damaged_store_gives_the_right_rows_or_is_refused_and_a_salvage_keeps_what_can_be_read() {
     let mut violations = Vec::new();
     for entry in durable() {
-        for seed in 0..DAMAGED_STORES {
+        for seed in 0..size::cases(DAMAGED_STORES) {
             match caught(|| damage::check_seed(entry.kind, Planted::Nothing, seed, DAMAGES)) {
                 Ok(tried) => println!("{}, seed {seed}: {tried:?}", entry.name),
                 Err(violation) => violations.push(violation.0),
@@ -73,14 +74,14 @@ fn an_error_or_a_full_disk_at_any_operation_harms_nothing() {
         let mut runs = 0;
         for trouble in [Trouble::Io, Trouble::NoSpace] {
             for lasting in [Lasting::Once, Lasting::ForGood] {
-                for seed in 0..4 {
+                for seed in 0..size::cases(4) {
                     let planted = Planted::Nothing;
                     runs +=
                         errors::check_seed(entry.kind, planted, seed, trouble, lasting).unwrap();
                 }
             }
         }
-        assert!(runs > 200, "{}: only {runs} runs", entry.name);
+        assert!(runs > size::cases(200), "{}: only {runs} runs", entry.name);
     }
 }
 
@@ -88,22 +89,29 @@ fn an_error_or_a_full_disk_at_any_operation_harms_nothing() {
 fn a_flipped_bit_in_any_byte_gives_the_right_answer_or_an_error() {
     for entry in durable() {
         let mut refused = 0;
-        for seed in 0..3 {
+        for seed in 0..size::cases(3) {
             let flips = flips::check_seed(entry.kind, Planted::Nothing, seed).unwrap();
             assert!(flips.flipped > 300, "{}: {flips:?}", entry.name);
             refused += flips.refused;
         }
-        assert!(refused > 100, "{}: only {refused} refused", entry.name);
+        assert!(
+            refused > size::cases(100),
+            "{}: only {refused} refused",
+            entry.name
+        );
     }
 }
 
 #[test]
 fn all_engines_agree_with_a_map() {
     let mut operations = 0;
-    for seed in 0..60 {
+    for seed in 0..size::cases(60) {
         operations += agree::round(Field::default(), seed, 400).unwrap();
     }
-    assert!(operations > 50_000, "only {operations} operations");
+    assert!(
+        operations > size::cases(50_000),
+        "only {operations} operations"
+    );
 }
 
 #[test]

@@ -12,9 +12,10 @@ use seedbed_protocols::replication::single_leader::Planted;
 use seedbed_scenarios::report::Report;
 use seedbed_scenarios::session::{self, Keep};
 use seedbed_sim::{Seed, Stream};
+use seedbed_test_size as size;
 use seedbed_tests::runs::parse;
 
-const SEEDS: std::ops::RangeInclusive<u64> = 1..=300;
+const SEEDS: u64 = 300;
 const REPLICAS: [&str; 3] = ["leader", "follower-1", "follower-2"];
 
 /// A source of random choices with its own named stream. A seed produces the same scenario as long
@@ -159,7 +160,7 @@ fn broken(text: &str, report: &Report) -> Vec<String> {
 #[test]
 fn whatever_is_drawn_the_protocol_keeps_its_promises() {
     let mut operations = 0;
-    for seed in SEEDS {
+    for seed in 1..=size::cases(SEEDS) {
         let text = scenario(seed);
         let report = run(&text, seed, Planted::Nothing);
         let broken = broken(&text, &report);
@@ -172,7 +173,10 @@ fn whatever_is_drawn_the_protocol_keeps_its_promises() {
         assert_eq!(report.ended, "healed and settled", "seed {seed}\n{text}");
         operations += report.operations.ok;
     }
-    assert!(operations > 10_000, "{operations} operations prove little");
+    assert!(
+        operations > size::cases(10_000),
+        "{operations} operations prove little"
+    );
 }
 
 /// A clean result from swarm testing is meaningful only if the same tests can find real bugs.
@@ -189,7 +193,7 @@ fn the_swarm_finds_every_planted_bug() {
             let text = scenario(*seed);
             broken(&text, &run(&text, *seed, planted)).contains(&check.to_owned())
         };
-        let found = SEEDS.filter(finds).count();
-        assert!(found > 0, "no seed finds {planted:?} by {check}");
+        let found = (1..=SEEDS).find(finds);
+        assert!(found.is_some(), "no seed finds {planted:?} by {check}");
     }
 }

@@ -13,12 +13,11 @@ use crossterm::execute;
 use crossterm::terminal::{LeaveAlternateScreen, disable_raw_mode};
 use seedbed_scenarios::experiment::Variant;
 use seedbed_scenarios::file::with_files_inlined;
-use seedbed_scenarios::report::run_command;
+use seedbed_scenarios::report::{PROGRAM, run_command};
 use seedbed_scenarios::visible;
 use seedbed_sim::Instant;
 
 use crate::actions::Key;
-use crate::cli::protocols;
 use crate::model::Lab;
 use crate::text;
 
@@ -30,6 +29,7 @@ static TAKEN: AtomicBool = AtomicBool::new(false);
 
 /// The context to include in a crash message.
 static WATCHED: Mutex<Watched> = Mutex::new(Watched {
+    program: PROGRAM,
     run: None,
     lab: None,
     keys: Vec::new(),
@@ -45,6 +45,8 @@ const BUG: u8 = 101;
 const KEYS_MAX: usize = 30;
 
 struct Watched {
+    /// The shell command that starts the program.
+    program: &'static str,
     run: Option<(String, u64)>,
     lab: Option<Replay>,
     keys: Vec<Key>,
@@ -55,6 +57,13 @@ enum Replay {
     Command(String),
     /// A branch with changes that can only be reproduced from a file.
     Unsaved(Variant, u64, Instant),
+}
+
+/// Records the start of the commands in a crash message.
+pub(crate) fn watch_program(program: &'static str) {
+    if let Ok(mut watched) = WATCHED.lock() {
+        watched.program = program;
+    }
 }
 
 /// Records which run is open, for use in a crash message.
@@ -207,9 +216,7 @@ fn replay(watched: &Watched) -> String {
     let of_lab = watched.lab.as_ref().and_then(|it| it.command().ok());
     let command = match (of_lab, &watched.run) {
         (Some(command), _) => command,
-        (None, Some((scenario, seed))) => {
-            run_command(protocols().program(), "run", scenario, *seed)
-        }
+        (None, Some((scenario, seed))) => run_command(watched.program, "run", scenario, *seed),
         (None, None) => return String::new(),
     };
     let mut text = format!("This replays the run:\n\n    {command}\n\n");
@@ -227,6 +234,7 @@ mod tests {
 
     fn told(lab: Option<&Lab>) -> String {
         replay(&Watched {
+            program: PROGRAM,
             run: Some(("my file's.toml".to_owned(), 7)),
             lab: lab.map(|it| Replay::of(it, it.branches.current)),
             keys: vec![Key::Char(' '), Key::Right],

@@ -6,44 +6,16 @@ use ratatui::text::{Line, Span as Piece};
 use seedbed_scenarios::report::{PROGRAM, run_command, shell_word};
 use seedbed_scenarios::visible;
 use seedbed_sim::Instant;
+use seedbed_text::layout::{pad, pad_start};
+use seedbed_text::wrap::{fill, split};
 
 mod pattern;
 mod time;
 
 pub use pattern::Pattern;
+pub use seedbed_text::layout::{fit, width};
 pub(crate) use time::moment;
 pub use time::{HOUR_NANOS, exact_millis, millis, parse_span, short};
-
-/// Returns the display width of a text, in columns.
-pub fn width(text: &str) -> usize {
-    if text.is_ascii() {
-        return text.len();
-    }
-    Piece::raw(text).width()
-}
-
-/// Truncates a text to at most `most` columns, marking the cut with `…`. Control characters are
-/// escaped, because keys and values may contain anything.
-pub fn fit(text: &str, most: usize) -> String {
-    let clean = visible::line(text).into_owned();
-    if width(&clean) <= most {
-        return clean;
-    }
-    let mut kept = String::new();
-    let mut taken = 0;
-    for c in clean.chars() {
-        let wide = width(c.encode_utf8(&mut [0; 4]));
-        if taken + wide + 1 > most {
-            break;
-        }
-        kept.push(c);
-        taken += wide;
-    }
-    if most > 0 {
-        kept.push('…');
-    }
-    kept
-}
 
 /// Returns the line with its control characters escaped.
 pub fn written_out<'a>(line: &'a Line<'_>) -> Line<'a> {
@@ -57,43 +29,21 @@ pub fn written_out<'a>(line: &'a Line<'_>) -> Line<'a> {
 
 /// Left-aligns a text in exactly `columns` columns, truncating it or padding it with spaces.
 pub fn left(text: &str, columns: usize) -> String {
-    let mut text = fit(text, columns);
-    text.push_str(&" ".repeat(columns.saturating_sub(width(&text))));
-    text
+    pad(&fit(text, columns), columns)
 }
 
 /// Right-aligns a text in exactly `columns` columns, truncating it or padding it with spaces.
 pub fn right(text: &str, columns: usize) -> String {
-    let text = fit(text, columns);
-    let spaces = columns.saturating_sub(width(&text));
-    format!("{}{text}", " ".repeat(spaces))
+    pad_start(&fit(text, columns), columns)
 }
 
 /// Wraps a text into lines of at most `columns` columns, breaking between words where possible.
 pub fn wrap(text: &str, columns: usize) -> Vec<String> {
     let columns = columns.max(1);
-    let mut lines = Vec::new();
-    for paragraph in text.lines() {
-        let (mut line, mut taken) = (String::new(), 0);
-        for word in paragraph.split_whitespace().map(visible::line) {
-            let needed = width(&word);
-            if taken + needed > columns && taken > 0 {
-                lines.push(std::mem::take(&mut line));
-                taken = 0;
-            }
-            if taken > 0 {
-                line.push(' ');
-            }
-            if needed > columns {
-                line.push_str(&fit(&word, columns));
-            } else {
-                line.push_str(&word);
-            }
-            taken += needed + 1;
-        }
-        lines.push(line);
-    }
-    lines
+    let words = |line: &str| Vec::from_iter(split(line).into_iter().map(|it| fit(it, columns)));
+    text.lines()
+        .flat_map(|it| fill(&words(it), columns))
+        .collect()
 }
 
 /// Formats a count with its noun, as in `1 anomaly` or `2 anomalies`.

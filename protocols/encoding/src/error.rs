@@ -29,6 +29,8 @@ pub struct Details {
     pub help: Option<String>,
     /// An unknown name and the names that exist, from which a caller can suggest one.
     pub unknown: Option<(String, Vec<String>)>,
+    /// Whether a schema has several types that could be its root, and none was named.
+    pub is_ambiguous: bool,
 }
 
 /// The location of a mistake.
@@ -53,6 +55,7 @@ impl Error {
             expected: None,
             help: None,
             unknown: None,
+            is_ambiguous: false,
         }))
     }
 
@@ -100,6 +103,11 @@ impl Error {
     #[must_use]
     pub fn help(mut self, help: impl Into<String>) -> Self {
         self.0.help = Some(help.into());
+        self
+    }
+
+    pub(crate) fn ambiguous(mut self) -> Self {
+        self.0.is_ambiguous = true;
         self
     }
 }

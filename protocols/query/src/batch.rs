@@ -42,7 +42,7 @@ pub(crate) struct Numbers<T> {
 
 impl Batch {
     pub(crate) fn new(columns: Vec<Vector>, len: usize) -> Self {
-        debug_assert!(columns.iter().all(|column| column.len() == len));
+        assert!(columns.iter().all(|column| column.len() == len));
         let columns = columns.into_iter().map(Arc::new).collect();
         Self { columns, len }
     }

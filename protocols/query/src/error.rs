@@ -30,6 +30,20 @@ pub struct Details {
     pub column: Option<usize>,
     /// The storage error that caused this one.
     pub cause: Option<EngineError>,
+    /// The limit that the statement exceeded, if a setting can raise it.
+    pub limit: Option<Limit>,
+}
+
+/// A configurable limit on the work of a statement.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Limit {
+    /// The rounds of a recursion.
+    Rounds,
+    /// The pairs of rows in a join without keys.
+    Pairs,
+    /// The memory that rows take.
+    Memory,
 }
 
 impl Error {
@@ -90,6 +104,12 @@ impl Error {
     #[must_use]
     pub(crate) fn in_column(mut self, column: usize) -> Self {
         self.0.column = Some(column);
+        self
+    }
+
+    #[must_use]
+    pub(crate) fn over(mut self, limit: Limit) -> Self {
+        self.0.limit = Some(limit);
         self
     }
 }

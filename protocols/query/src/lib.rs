@@ -39,7 +39,7 @@ mod views;
 
 pub use cost::{Cost, Footprint, Region, RegionKind, Step};
 pub use database::{Database, Report, Rows, Sink};
-pub use error::{Details, Error, Result};
+pub use error::{Details, Error, Limit, Result};
 pub use languages::cypher::GraphElement;
 pub use languages::{Language, Statement};
 pub use options::{Layout, Limits, Options, Planted, TableEngine};

@@ -56,43 +56,42 @@ pub enum SettingForm {
     },
 }
 
-/// Declares an integer setting that is stored in a field of the options.
-macro_rules! number {
-    ($name:literal, $about:literal, $range:expr, $($field:ident).+) => {
-        Setting {
-            name: $name,
-            about: $about,
-            goes_with: None,
-            form: SettingForm::Number {
-                min: *$range.start(),
-                max: *$range.end(),
-                get: |options| Some(options.$($field).+ as u64),
-                set: |options, value| options.$($field).+ = value as _,
-            },
+/// Declares an engine's settings, after one that it shares with other engines. The doc comment of an
+/// entry is its description.
+macro_rules! settings {
+    ($($shared:ident;)? $(
+        $(#[doc = $about:literal])+
+        $name:ident: $form:ident $arguments:tt $(if $other:ident = $word:literal)?;
+    )+) => {
+        &[$($shared,)? $(Setting {
+            name: stringify!($name),
+            about: concat!($($about),+).trim_ascii_start(),
+            goes_with: [$(Some((stringify!($other), $word)),)? None][0],
+            form: settings!(@$form $arguments),
+        }),+]
+    };
+    (@custom($form:expr)) => { $form };
+    (@number($range:expr, $($field:ident).+)) => {
+        SettingForm::Number {
+            min: *$range.start(),
+            max: *$range.end(),
+            get: |options| Some(options.$($field).+ as u64),
+            set: |options, value| options.$($field).+ = value as _,
         }
     };
-}
-
-/// Declares an integer setting that is stored in a field of one of the LSM tree's compaction
-/// policies.
-macro_rules! of_policy {
-    ($name:literal, $about:literal, $range:expr, $word:literal, $policy:ident, $field:ident) => {
-        Setting {
-            name: $name,
-            about: $about,
-            goes_with: Some(("compaction", $word)),
-            form: SettingForm::Number {
-                min: *$range.start(),
-                max: *$range.end(),
-                get: |options| match &options.lsm.policy {
-                    Policy::$policy(policy) => Some(policy.$field as u64),
-                    _ => None,
-                },
-                set: |options, value| {
-                    if let Policy::$policy(policy) = &mut options.lsm.policy {
-                        policy.$field = value as _;
-                    }
-                },
+    // A field of one of the LSM tree's compaction policies.
+    (@of_policy($range:expr, $policy:ident.$field:ident)) => {
+        SettingForm::Number {
+            min: *$range.start(),
+            max: *$range.end(),
+            get: |options| match &options.lsm.policy {
+                Policy::$policy(policy) => Some(policy.$field as u64),
+                _ => None,
+            },
+            set: |options, value| {
+                if let Policy::$policy(policy) = &mut options.lsm.policy {
+                    policy.$field = value as _;
+                }
             },
         }
     };
@@ -134,214 +133,103 @@ pub(super) const NONE: &[Setting] = &[];
 pub(super) const LOG: &[Setting] = &[DURABILITY];
 
 /// The settings of the hash-indexed log.
-pub(super) const HASH: &[Setting] = &[
-    DURABILITY,
-    number!(
-        "segment_bytes",
-        "the size at which a segment is frozen",
-        128..=GIB,
-        hash.segment_bytes
-    ),
-    number!(
-        "merge_dead_percent",
-        "the share of dead data at which segments are merged",
-        1..=100,
-        hash.merge_dead_percent
-    ),
-];
+pub(super) const HASH: &[Setting] = settings! {
+    DURABILITY;
+    /// the size at which a segment is frozen
+    segment_bytes: number(128..=GIB, hash.segment_bytes);
+    /// the share of dead data at which segments are merged
+    merge_dead_percent: number(1..=100, hash.merge_dead_percent);
+};
 
 /// The settings of the LSM tree. The setting that selects the compaction policy precedes those that
 /// depend on it.
-pub(super) const LSM: &[Setting] = &[
-    DURABILITY,
-    number!(
-        "memtable_bytes",
-        "the size at which a memtable is frozen, to be flushed to a table",
-        128..=GIB,
-        lsm.memtable_bytes
-    ),
-    number!(
-        "frozen_memtables_max",
-        "how many frozen memtables may wait to be flushed; one more stalls the writer",
-        1..=1000,
-        lsm.frozen_max
-    ),
-    number!(
-        "table_bytes",
-        "the size at which compaction starts a new table",
-        256..=GIB,
-        lsm.table_bytes
-    ),
-    number!(
-        "block_bytes",
-        "the size at which a table starts a new block",
-        64..=1024 * KIB,
-        lsm.block_bytes
-    ),
-    number!(
-        "restart_interval",
-        "the distance, in keys, between keys of a block that are stored in full",
-        1..=1000,
-        lsm.restart_interval
-    ),
-    number!(
-        "bloom_bits_per_key",
-        "the Bloom filter's bits per key; 0 disables filters",
-        0..=64,
-        lsm.bloom_bits_per_key
-    ),
-    Setting {
-        name: "compression",
-        about: "how blocks are compressed. `none`: not at all. `lz4`: with LZ4, which trades processor time for space",
-        goes_with: None,
-        form: SettingForm::Word {
-            words: &["none", "lz4"],
-            get: |options| place_of(&COMPRESSIONS, &options.lsm.compression),
-            set: |options, place| options.lsm.compression = COMPRESSIONS[place],
-        },
+pub(super) const LSM: &[Setting] = settings! {
+    DURABILITY;
+    /// the size at which a memtable is frozen, to be flushed to a table
+    memtable_bytes: number(128..=GIB, lsm.memtable_bytes);
+    /// how many frozen memtables may wait to be flushed; one more stalls the writer
+    frozen_memtables_max: number(1..=1000, lsm.frozen_max);
+    /// the size at which compaction starts a new table
+    table_bytes: number(256..=GIB, lsm.table_bytes);
+    /// the size at which a table starts a new block
+    block_bytes: number(64..=1024 * KIB, lsm.block_bytes);
+    /// the distance, in keys, between keys of a block that are stored in full
+    restart_interval: number(1..=1000, lsm.restart_interval);
+    /// the Bloom filter's bits per key; 0 disables filters
+    bloom_bits_per_key: number(0..=64, lsm.bloom_bits_per_key);
+    /// how blocks are compressed. `none`: not at all. `lz4`: with LZ4, which trades processor time
+    /// for space
+    compression: custom(COMPRESSION);
+    /// the first level whose tables are compressed
+    compression_from_level: number(0..=64, lsm.compression_from_level);
+    /// the size of the block cache
+    cache_bytes: number(0..=GIB, lsm.cache_bytes);
+    /// the approximate size of each read and write during compaction
+    transfer_bytes: number(256..=64 * 1024 * KIB, lsm.transfer_bytes);
+    /// the number of sorted runs at which the writer waits for compaction
+    stall_runs: number(2..=1_000_000, lsm.stall_runs);
+    /// how much log is kept for log shipping after its memtables are flushed
+    kept_log_bytes: number(0..=1024 * GIB, lsm.kept_log_bytes);
+    /// the policy that chooses which tables to merge. `levelled`: keeps one sorted run per level,
+    /// which favours reads. `size-tiered`: merges runs of similar size, which favours writes.
+    /// `never`: lets runs pile up
+    compaction: custom(COMPACTION);
+    /// the number of runs at which level 0 is merged into level 1
+    level0_runs: of_policy(1..=1000, Levelled.level0_runs) if compaction = "levelled";
+    /// the size limit of level 1
+    level1_bytes: of_policy(256..=1024 * GIB, Levelled.base_bytes) if compaction = "levelled";
+    /// the factor by which the size limit grows with each further level
+    level_growth: of_policy(2..=1000, Levelled.growth) if compaction = "levelled";
+    /// how many adjacent runs of similar size trigger a merge
+    tier_runs_min: of_policy(2..=1000, Tiered.runs_min) if compaction = "size-tiered";
+    /// how far a run may exceed the total size of the newer runs and still count as similar
+    tier_ratio_percent: of_policy(0..=1000, Tiered.ratio_percent) if compaction = "size-tiered";
+    /// the total size of the newer runs, relative to the oldest, at which all runs are merged
+    tier_space_percent: of_policy(1..=10_000, Tiered.space_percent) if compaction = "size-tiered";
+    /// the number of runs beyond which runs are merged regardless of size
+    tier_runs_max: of_policy(2..=1_000_000, Tiered.runs_max) if compaction = "size-tiered";
+};
+
+const COMPRESSION: SettingForm = SettingForm::Word {
+    words: &["none", "lz4"],
+    get: |options| place_of(&COMPRESSIONS, &options.lsm.compression),
+    set: |options, place| options.lsm.compression = COMPRESSIONS[place],
+};
+
+const COMPACTION: SettingForm = SettingForm::Word {
+    words: &["levelled", "size-tiered", "never"],
+    get: |options| match options.lsm.policy {
+        Policy::Levelled(_) => 0,
+        Policy::Tiered(_) => 1,
+        Policy::Never => 2,
     },
-    number!(
-        "compression_from_level",
-        "the first level whose tables are compressed",
-        0..=64,
-        lsm.compression_from_level
-    ),
-    number!(
-        "cache_bytes",
-        "the size of the block cache",
-        0..=GIB,
-        lsm.cache_bytes
-    ),
-    number!(
-        "transfer_bytes",
-        "the approximate size of each read and write during compaction",
-        256..=64 * 1024 * KIB,
-        lsm.transfer_bytes
-    ),
-    number!(
-        "stall_runs",
-        "the number of sorted runs at which the writer waits for compaction",
-        2..=1_000_000,
-        lsm.stall_runs
-    ),
-    number!(
-        "kept_log_bytes",
-        "how much log is kept for log shipping after its memtables are flushed",
-        0..=1024 * GIB,
-        lsm.kept_log_bytes
-    ),
-    Setting {
-        name: "compaction",
-        about: "the policy that chooses which tables to merge. `levelled`: keeps one sorted run per level, which favours reads. `size-tiered`: merges runs of similar size, which favours writes. `never`: lets runs pile up",
-        goes_with: None,
-        form: SettingForm::Word {
-            words: &["levelled", "size-tiered", "never"],
-            get: |options| match options.lsm.policy {
-                Policy::Levelled(_) => 0,
-                Policy::Tiered(_) => 1,
-                Policy::Never => 2,
-            },
-            set: |options, place| options.lsm.policy = POLICIES[place](),
-        },
-    },
-    of_policy!(
-        "level0_runs",
-        "the number of runs at which level 0 is merged into level 1",
-        1..=1000,
-        "levelled",
-        Levelled,
-        level0_runs
-    ),
-    of_policy!(
-        "level1_bytes",
-        "the size limit of level 1",
-        256..=1024 * GIB,
-        "levelled",
-        Levelled,
-        base_bytes
-    ),
-    of_policy!(
-        "level_growth",
-        "the factor by which the size limit grows with each further level",
-        2..=1000,
-        "levelled",
-        Levelled,
-        growth
-    ),
-    of_policy!(
-        "tier_runs_min",
-        "how many adjacent runs of similar size trigger a merge",
-        2..=1000,
-        "size-tiered",
-        Tiered,
-        runs_min
-    ),
-    of_policy!(
-        "tier_ratio_percent",
-        "how far a run may exceed the total size of the newer runs and still count as similar",
-        0..=1000,
-        "size-tiered",
-        Tiered,
-        ratio_percent
-    ),
-    of_policy!(
-        "tier_space_percent",
-        "the total size of the newer runs, relative to the oldest, at which all runs are merged",
-        1..=10_000,
-        "size-tiered",
-        Tiered,
-        space_percent
-    ),
-    of_policy!(
-        "tier_runs_max",
-        "the number of runs beyond which runs are merged regardless of size",
-        2..=1_000_000,
-        "size-tiered",
-        Tiered,
-        runs_max
-    ),
-];
+    set: |options, place| options.lsm.policy = POLICIES[place](),
+};
 
 /// The settings of the page B-tree.
-pub(super) const BTREE: &[Setting] = &[
-    DURABILITY,
-    number!(
-        "pool_pages",
-        "how many 4,096-byte pages are kept in memory",
-        1..=1024 * KIB,
-        btree.pool_pages
-    ),
-    number!(
-        "checkpoint_log_bytes",
-        "how much log triggers a checkpoint, in a tree of up to 16 MiB",
-        1..=1024 * GIB,
-        btree.checkpoint_log_bytes
-    ),
-    number!(
-        "log_kept_bytes",
-        "how much log is kept for log shipping once recovery no longer needs it",
-        0..=1024 * GIB,
-        btree.log_kept_bytes
-    ),
-    Setting {
-        name: "full_page_images",
-        about: "whether the first change to a page after a checkpoint logs the whole page",
-        goes_with: None,
-        form: SettingForm::Flag {
-            get: |options| options.btree.full_page_images,
-            set: |options, value| options.btree.full_page_images = value,
-        },
-    },
-];
+pub(super) const BTREE: &[Setting] = settings! {
+    DURABILITY;
+    /// how many 4,096-byte pages are kept in memory
+    pool_pages: number(1..=1024 * KIB, btree.pool_pages);
+    /// how much log triggers a checkpoint, in a tree of up to 16 MiB
+    checkpoint_log_bytes: number(1..=1024 * GIB, btree.checkpoint_log_bytes);
+    /// how much log is kept for log shipping once recovery no longer needs it
+    log_kept_bytes: number(0..=1024 * GIB, btree.log_kept_bytes);
+    /// whether the first change to a page after a checkpoint logs the whole page
+    full_page_images: custom(FULL_PAGE_IMAGES);
+};
+
+const FULL_PAGE_IMAGES: SettingForm = SettingForm::Flag {
+    get: |options| options.btree.full_page_images,
+    set: |options, value| options.btree.full_page_images = value,
+};
 
 /// The settings of the copy-on-write B-tree. In this engine, every sync is a commit, regardless of
 /// the durability mode.
-pub(super) const COW: &[Setting] = &[number!(
-    "pool_pages",
-    "how many 4,096-byte pages are kept in memory",
-    1..=1024 * KIB,
-    cow.pool_pages
-)];
+pub(super) const COW: &[Setting] = settings! {
+    /// how many 4,096-byte pages are kept in memory
+    pool_pages: number(1..=1024 * KIB, cow.pool_pages);
+};
 
 #[cfg(test)]
 mod tests {

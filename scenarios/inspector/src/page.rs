@@ -1,8 +1,9 @@
 //! Text for a terminal, with a width and optional colours.
 
-use seedbed_text::visible;
+pub(crate) use seedbed_text::layout::{fit as shorten, fit_end as shorten_start};
+pub(crate) use seedbed_text::words::counted as count;
 use seedbed_text::wrap::wrap;
-use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
+use seedbed_text::{layout, visible};
 
 /// How text is laid out.
 #[derive(Clone, Copy, Debug)]
@@ -82,7 +83,7 @@ impl Page {
     /// Adds text that is shortened or padded to `width`, and the gap before the next column.
     pub(crate) fn cell(&mut self, ink: Ink, text: &str, width: usize) -> &mut Self {
         let text = shorten(text, width);
-        let padding = " ".repeat(width.saturating_sub(text.width()) + 2);
+        let padding = " ".repeat(width.saturating_sub(layout::width(&text)) + 2);
         self.put(ink, &text).put(Ink::Plain, &padding)
     }
 
@@ -95,7 +96,7 @@ impl Page {
 
     /// Adds wrapped text after a label. Later lines are indented as far as the label reaches.
     pub(crate) fn paragraph(&mut self, ink: Ink, label: &str, text: &str) -> &mut Self {
-        let indent = " ".repeat(label.width());
+        let indent = " ".repeat(layout::width(label));
         let text = visible::line(text);
         let room = self.layout.width.saturating_sub(indent.len());
         for (index, line) in wrap(&text, room).into_iter().enumerate() {
@@ -129,34 +130,10 @@ impl Page {
     }
 }
 
-/// Escapes a text, and replaces its end with `…` if it is wider than `width`.
-pub(crate) fn shorten(text: &str, width: usize) -> String {
-    let text = visible::line(text);
-    if text.width() <= width {
-        return text.into_owned();
-    }
-    let mut used = 0;
-    let fitting = text.chars().take_while(|c| {
-        used += c.width().unwrap_or(0);
-        used < width
-    });
-    fitting.chain(['…']).collect()
-}
-
-/// Shortens a text at its start, for paths, whose end matters most.
-pub(crate) fn shorten_start(text: &str, width: usize) -> String {
-    let reversed: String = visible::line(text).chars().rev().collect();
-    shorten(&reversed, width).chars().rev().collect()
-}
-
-/// Writes a number with a noun whose plural ends in `s`.
-pub(crate) fn count(number: usize, noun: &str) -> String {
-    let ending = if number == 1 { "" } else { "s" };
-    format!("{number} {noun}{ending}")
-}
-
 /// Returns the width of the widest text, once it is escaped.
 pub(crate) fn widest<'a>(texts: impl IntoIterator<Item = &'a str>) -> usize {
-    let widths = texts.into_iter().map(|it| visible::line(it).width());
+    let widths = texts
+        .into_iter()
+        .map(|it| layout::width(&visible::line(it)));
     widths.max().unwrap_or(0)
 }

@@ -135,8 +135,8 @@ pub(crate) trait Cluster: Send + Sync {
     fn is_recording(&self) -> bool;
     /// Returns whether the protocol has a recorder that is not running.
     fn can_start_recorder(&self) -> bool;
-    /// Starts the protocol's recorder, if it has one. Call this before the first step.
-    fn start_recorder(&mut self);
+    /// Starts the protocol's recorder for each component, if it has one. Call this before any step.
+    fn start_recorder(&mut self, components: usize);
     /// Passes the last step, which involved `nodes`, to the recorder. Returns the step's
     /// highlights.
     fn record(&mut self, run: RunContext<'_>, nodes: &[NodeId]) -> Vec<(&'static str, String)>;

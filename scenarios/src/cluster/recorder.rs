@@ -1,4 +1,4 @@
-//! Recorders, which observe a run from outside its nodes and therefore lose nothing in a crash.
+//! Recorders, which observe a component from outside its nodes and so lose nothing in a crash.
 //!
 //! The trace records that a message was sent, but not what it contained. A recorder sees each
 //! step's messages and notes with their contents, keeps what its sections need, and is copied with
@@ -10,7 +10,7 @@ use seedbed_view::draw::scene::Annotations;
 use super::Cluster;
 use crate::checkers::Verdict;
 use crate::checkers::isolation::IsolationAnomaly;
-use crate::file::model::Scenario;
+use crate::file::model::{Component, Scenario};
 use crate::history::History;
 use crate::view::ProtocolSection;
 
@@ -79,6 +79,7 @@ pub struct Step<'a, P: Process> {
 }
 
 /// An event with its contents. Each message is identified by its send event.
+#[derive(Clone)]
 pub(crate) enum Observed<P: Process> {
     Sent {
         send: EventId,
@@ -102,9 +103,24 @@ pub(crate) enum Observed<P: Process> {
     },
 }
 
+impl<P: Process> Observed<P> {
+    /// Returns whether the event happened among the nodes that `includes` accepts. A loss counts
+    /// everywhere, because it refers to a send that a recorder has either seen or not.
+    pub(super) fn is_among(&self, includes: &dyn Fn(&NodeId) -> bool) -> bool {
+        match self {
+            Self::Sent { from, to, .. } | Self::Delivered { from, to, .. } => {
+                includes(from) && includes(to)
+            }
+            Self::Noted { node, .. } => includes(node),
+            Self::Lost { .. } => true,
+        }
+    }
+}
+
 /// The information about a run that a recorder needs but cannot get from the cluster.
 #[derive(Clone, Copy)]
 pub(crate) struct RunContext<'a> {
+    pub(crate) components: &'a [Component],
     pub(crate) scenario: &'a Scenario,
     pub(crate) names: &'a [String],
     pub(crate) history: &'a History,
@@ -118,7 +134,7 @@ pub(crate) struct RunContext<'a> {
 pub struct RunState<'a, P: Process> {
     pub(crate) now: Instant,
     pub(crate) scenario: &'a Scenario,
-    /// The first replica's configuration, which holds the settings that are in effect.
+    /// The configuration of the component's first replica, which holds the settings in effect.
     pub(crate) config: &'a P::Config,
     pub(crate) names: &'a [String],
     pub(crate) history: &'a History,
@@ -127,20 +143,27 @@ pub struct RunState<'a, P: Process> {
     /// The cycle of dependencies that the history is known to contain, if any.
     pub(crate) anomaly: Option<&'a IsolationAnomaly>,
     pub(crate) cluster: &'a dyn Cluster,
+    pub(crate) component: &'a Component,
     world: &'a World<P>,
 }
 
 impl<'a, P: Process> RunState<'a, P> {
-    pub(super) fn new(run: RunContext<'a>, cluster: &'a dyn Cluster, world: &'a World<P>) -> Self {
+    pub(super) fn new(
+        run: RunContext<'a>,
+        component: &'a Component,
+        cluster: &'a dyn Cluster,
+        world: &'a World<P>,
+    ) -> Self {
         Self {
             now: world.now(),
             scenario: run.scenario,
-            config: &world.node_spec(NodeId(0)).config,
+            config: &world.node_spec(component.replicas[0]).config,
             names: run.names,
             history: run.history,
             verdicts: run.verdicts,
             anomaly: run.anomaly,
             cluster,
+            component,
             world,
         }
     }
@@ -149,8 +172,8 @@ impl<'a, P: Process> RunState<'a, P> {
         &self.names[node.index()]
     }
 
-    pub(crate) fn replicas(&self) -> impl Iterator<Item = NodeId> + use<P> {
-        (0..self.scenario.replicas.len() as u32).map(NodeId)
+    pub(crate) fn replicas(&self) -> impl Iterator<Item = NodeId> + use<'a, P> {
+        self.component.replicas.iter().copied()
     }
 
     /// Returns a node's process, unless the node is down.

@@ -1,5 +1,9 @@
 //! The only implementation of [`Cluster`], which wraps a [`World`] of a protocol's nodes.
 
+use std::any::Any;
+use std::borrow::Cow;
+use std::sync::Arc;
+
 use seedbed_protocols::inspect::{Inspect, LogStatus};
 use seedbed_protocols::kv;
 use seedbed_sim::{
@@ -8,8 +12,6 @@ use seedbed_sim::{
     Observer, Outcome, Record, RecordKind, RequestId, Sent, SimDisk, Span, Trace, World, WorldSpec,
 };
 use seedbed_view::draw::scene::Annotations;
-use std::any::Any;
-use std::sync::Arc;
 
 use super::hosted::{Hosted, disk_times, node_specs};
 use super::recorder::{Contents, Observed, Recorder, RunContext, RunState, Step};
@@ -31,8 +33,11 @@ struct WorldCluster<P: Hosted> {
     recording: Option<Recording<P>>,
 }
 
+type Visitor<'a, P> = dyn FnMut(&dyn Recorder<P>, &RunState<'_, P>) + 'a;
+
 struct Recording<P: Hosted> {
-    recorder: Box<dyn Recorder<P>>,
+    /// One recorder for each component.
+    recorders: Vec<Box<dyn Recorder<P>>>,
     /// The events of the current step. The list is empty between steps.
     events: Vec<Observed<P>>,
 }
@@ -40,7 +45,7 @@ struct Recording<P: Hosted> {
 impl<P: Hosted> Clone for Recording<P> {
     fn clone(&self) -> Self {
         Self {
-            recorder: self.recorder.fork(),
+            recorders: self.recorders.iter().map(|it| it.fork()).collect(),
             events: Vec::new(),
         }
     }
@@ -85,8 +90,16 @@ impl<P: Hosted> WorldCluster<P> {
         &self.world.node_spec(NodeId(0)).config
     }
 
-    fn run_state<'a>(&'a self, run: RunContext<'a>) -> RunState<'a, P> {
-        RunState::new(run, self, &self.world)
+    /// Calls `visit` with each recorder and the state of its component.
+    fn each_recorder(&self, run: RunContext<'_>, visit: &mut Visitor<'_, P>) {
+        if let Some(recording) = &self.recording {
+            for (recorder, component) in recording.recorders.iter().zip(run.components) {
+                visit(
+                    &**recorder,
+                    &RunState::new(run, component, self, &self.world),
+                );
+            }
+        }
     }
 }
 
@@ -295,9 +308,9 @@ impl<P: Hosted> Cluster for WorldCluster<P> {
         self.recording.is_none() && P::recorder().is_some()
     }
 
-    fn start_recorder(&mut self) {
+    fn start_recorder(&mut self, components: usize) {
         self.recording = P::recorder().map(|recorder| Recording {
-            recorder,
+            recorders: (0..components).map(|_| recorder.fork()).collect(),
             events: Vec::new(),
         });
     }
@@ -306,34 +319,61 @@ impl<P: Hosted> Cluster for WorldCluster<P> {
         let Some(mut recording) = self.recording.take() else {
             return Vec::new();
         };
-        let events = &recording.events;
-        let step = Step { events, nodes };
-        let highlights = recording.recorder.record(&step, &self.run_state(run));
+        let mut highlights = Vec::new();
+        for (recorder, component) in recording.recorders.iter_mut().zip(run.components) {
+            let (mut events, mut nodes) = (Cow::from(&recording.events), Cow::from(nodes));
+            if run.components.len() > 1 {
+                let includes = |id: &NodeId| component.involves(*id, run.scenario);
+                events.to_mut().retain(|it| it.is_among(&includes));
+                nodes.to_mut().retain(includes);
+            }
+            let (events, nodes) = (&*events, &*nodes);
+            let state = RunState::new(run, component, self, &self.world);
+            highlights.append(&mut recorder.record(&Step { events, nodes }, &state));
+        }
         recording.events.clear();
         self.recording = Some(recording);
         highlights
     }
 
     fn annotations(&self, run: RunContext<'_>) -> Option<Annotations> {
-        self.recording
-            .as_ref()?
-            .recorder
-            .annotations(&self.run_state(run))
+        let mut all: Option<Annotations> = None;
+        self.each_recorder(
+            run,
+            &mut |it, state| match (&mut all, it.annotations(state)) {
+                (Some(all), Some(mut own)) => {
+                    all.operations.append(&mut own.operations);
+                    all.messages.append(&mut own.messages);
+                    all.periods.append(&mut own.periods);
+                    all.roles.append(&mut own.roles);
+                }
+                (None, own) => all = own,
+                (_, None) => {}
+            },
+        );
+        all
     }
 
     fn contents(&self, send: EventId) -> Option<&dyn Contents> {
-        self.recording.as_ref()?.recorder.contents(send)
+        let mut recorders = self.recording.as_ref()?.recorders.iter();
+        recorders.find_map(|it| it.contents(send))
     }
 
     fn recorded_warnings(&self, run: RunContext<'_>) -> Vec<String> {
-        let recording = self.recording.as_ref();
-        recording.map_or(Vec::new(), |it| it.recorder.warnings(&self.run_state(run)))
+        let mut all = Vec::new();
+        self.each_recorder(run, &mut |it, state| all.extend(it.warnings(state)));
+        all
     }
 
     fn recorded_sections(&self, run: RunContext<'_>, key: &str) -> Vec<ProtocolSection> {
-        self.recording.as_ref().map_or(Vec::new(), |recording| {
-            recording.recorder.sections(&self.run_state(run), key)
-        })
+        let mut all = Vec::new();
+        self.each_recorder(run, &mut |it, state| {
+            for mut section in it.sections(state, key) {
+                state.component.entitle(&mut section.title);
+                all.push(section);
+            }
+        });
+        all
     }
 }
 

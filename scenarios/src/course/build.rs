@@ -2,8 +2,10 @@
 //! compiles and runs the hidden tests. This module supplies their source and turns their output
 //! into a grade.
 
+use seedbed_text::layout::shorten;
+
 use super::{Exercise, Grade, Status};
-use crate::report::text::{paragraph, shorten};
+use crate::report::text::paragraph;
 
 /// The learner's `Cargo.toml`. The empty `[workspace]` lets the crate build inside another
 /// workspace.

@@ -1,7 +1,7 @@
 //! The exercises that are compiled into the program.
 
 use super::ProgramExercise;
-use super::exercise::{Exercise, Kind, Unlisted};
+use super::exercise::{Exercise, Kind};
 use crate::file::{nearest, quoted};
 
 macro_rules! embed {
@@ -11,8 +11,9 @@ macro_rules! embed {
 }
 
 macro_rules! exercise {
-    (Build, $topic:literal, $slug:literal) => {
+    ($number:literal, Build, $topic:literal, $slug:literal) => {
         exercise!(
+            $number,
             Build,
             $topic,
             $slug,
@@ -21,8 +22,9 @@ macro_rules! exercise {
             embed!("solutions", $slug, "checks.rs")
         )
     };
-    ($kind:ident, $topic:literal, $slug:literal) => {
+    ($number:literal, $kind:ident, $topic:literal, $slug:literal) => {
         exercise!(
+            $number,
             $kind,
             $topic,
             $slug,
@@ -31,7 +33,7 @@ macro_rules! exercise {
             embed!("exercises", $slug, "rules.toml")
         )
     };
-    ($kind:ident, $topic:literal, $slug:literal, $given:literal, $solution:literal, $rules:expr) => {
+    ($number:literal, $kind:ident, $topic:literal, $slug:literal, $given:literal, $solution:literal, $rules:expr) => {
         Exercise {
             slug: $slug,
             topic: $topic,
@@ -42,7 +44,8 @@ macro_rules! exercise {
             hints: embed!("exercises", $slug, "hints.md"),
             given: embed!("exercises", $slug, $given),
             rules: $rules,
-            unlisted: None,
+            number: $number,
+            rules_file: $slug,
         }
     };
 }
@@ -50,77 +53,77 @@ macro_rules! exercise {
 /// All exercises. An exercise's [number](Exercise::number) follows from its position in this list,
 /// and is part of the name of the learner's folder.
 pub static EXERCISES: &[Exercise] = &[
-    exercise!(Predict, "faults", "lost-reply"),
-    exercise!(Configure, "faults", "client-timeout"),
-    exercise!(Find, "faults", "early-acknowledgement"),
-    exercise!(Predict, "load", "open-and-closed"),
-    exercise!(Configure, "load", "enough-followers"),
-    exercise!(Configure, "load", "hedged-reads"),
-    exercise!(Predict, "storage", "write-amplification"),
-    exercise!(Configure, "storage", "recovery-time"),
-    exercise!(Predict, "hash-index", "index-memory"),
-    exercise!(Configure, "hash-index", "merge-threshold"),
-    exercise!(Configure, "lsm-tree", "filter-bits"),
-    exercise!(Configure, "lsm-tree", "compaction-slices"),
-    exercise!(Find, "lsm-tree", "dropped-tombstone"),
-    exercise!(Build, "lsm-tree", "bloom-filter"),
-    exercise!(Build, "lsm-tree", "compaction-policy"),
-    exercise!(Predict, "b-tree", "page-fill"),
-    exercise!(Configure, "b-tree", "checkpoint-interval"),
-    exercise!(Predict, "lag", "missing-comment"),
-    exercise!(Configure, "lag", "session-guarantees"),
-    exercise!(Find, "lag", "restarted-follower"),
-    exercise!(Build, "lag", "checker"),
-    exercise!(Predict, "followers", "catching-up"),
-    exercise!(Configure, "followers", "log-retention"),
-    exercise!(Find, "followers", "skipped-entry"),
-    exercise!(Predict, "replication-log", "statement-log"),
-    exercise!(Find, "replication-log", "mixed-log"),
-    exercise!(Predict, "failover", "lost-order"),
-    exercise!(Configure, "failover", "keep-every-write"),
-    exercise!(Configure, "failover", "failure-detector"),
-    exercise!(Find, "failover", "careless-vote"),
-    exercise!(Build, "failover", "sync-rule"),
-    exercise!(Build, "failover", "promotion-rule"),
-    exercise!(Predict, "chains", "chain-latency"),
-    exercise!(Configure, "chains", "chain-lease"),
-    exercise!(Find, "chains", "dirty-read"),
-    exercise!(Predict, "multi-leader", "broken-ring"),
-    exercise!(Configure, "multi-leader", "skewed-clock"),
-    exercise!(Find, "multi-leader", "overtaken-write"),
-    exercise!(Find, "multi-leader", "forgotten-delete"),
-    exercise!(Build, "multi-leader", "version-vector"),
-    exercise!(Build, "multi-leader", "or-set"),
-    exercise!(Predict, "editing", "same-edit"),
-    exercise!(Configure, "editing", "keep-every-word"),
-    exercise!(Predict, "leaderless", "sloppy-quorum"),
-    exercise!(Configure, "leaderless", "quorum-sizes"),
-    exercise!(Configure, "leaderless", "break-the-quorum"),
-    exercise!(Find, "leaderless", "half-quorum"),
-    exercise!(Find, "leaderless", "zombie-key"),
-    exercise!(Build, "leaderless", "read-repair"),
-    exercise!(Predict, "partitioning", "fourth-node"),
-    exercise!(Configure, "partitioning", "sensor-keys"),
-    exercise!(Find, "partitioning", "skipped-catch-up"),
-    exercise!(Predict, "partitioning", "repainted-cars"),
-    exercise!(Predict, "isolation", "five-levels"),
-    exercise!(Find, "isolation", "moving-snapshot"),
-    exercise!(Configure, "serializability", "joint-accounts"),
-    exercise!(Configure, "serializability", "ticket-numbers"),
-    exercise!(Find, "serializability", "late-auditor"),
-    exercise!(Predict, "atomic-commit", "in-doubt"),
-    exercise!(Find, "atomic-commit", "forgotten-decision"),
-    exercise!(Configure, "global-snapshots", "drifting-clocks"),
-    exercise!(Configure, "human-error", "canary-release"),
-    exercise!(Configure, "scaling", "worker-pool"),
-    exercise!(Configure, "overload", "after-the-outage"),
-    exercise!(Predict, "upgrades", "widened-field"),
-    exercise!(Configure, "upgrades", "replaced-column"),
-    exercise!(Predict, "rpc", "two-timeouts"),
-    exercise!(Configure, "rpc", "safe-retries"),
-    exercise!(Configure, "brokers", "slow-encoder"),
-    exercise!(Find, "brokers", "early-commit"),
-    exercise!(Configure, "brokers", "dead-letters"),
+    exercise!(1, Predict, "faults", "lost-reply"),
+    exercise!(2, Configure, "faults", "client-timeout"),
+    exercise!(3, Find, "faults", "early-acknowledgement"),
+    exercise!(4, Predict, "load", "open-and-closed"),
+    exercise!(5, Configure, "load", "enough-followers"),
+    exercise!(6, Configure, "load", "hedged-reads"),
+    exercise!(7, Predict, "storage", "write-amplification"),
+    exercise!(8, Configure, "storage", "recovery-time"),
+    exercise!(9, Predict, "hash-index", "index-memory"),
+    exercise!(10, Configure, "hash-index", "merge-threshold"),
+    exercise!(11, Configure, "lsm-tree", "filter-bits"),
+    exercise!(12, Configure, "lsm-tree", "compaction-slices"),
+    exercise!(13, Find, "lsm-tree", "dropped-tombstone"),
+    exercise!(14, Build, "lsm-tree", "bloom-filter"),
+    exercise!(15, Build, "lsm-tree", "compaction-policy"),
+    exercise!(16, Predict, "b-tree", "page-fill"),
+    exercise!(17, Configure, "b-tree", "checkpoint-interval"),
+    exercise!(18, Predict, "lag", "missing-comment"),
+    exercise!(19, Configure, "lag", "session-guarantees"),
+    exercise!(20, Find, "lag", "restarted-follower"),
+    exercise!(21, Build, "lag", "checker"),
+    exercise!(22, Predict, "followers", "catching-up"),
+    exercise!(23, Configure, "followers", "log-retention"),
+    exercise!(24, Find, "followers", "skipped-entry"),
+    exercise!(25, Predict, "replication-log", "statement-log"),
+    exercise!(26, Find, "replication-log", "mixed-log"),
+    exercise!(27, Predict, "failover", "lost-order"),
+    exercise!(28, Configure, "failover", "keep-every-write"),
+    exercise!(29, Configure, "failover", "failure-detector"),
+    exercise!(30, Find, "failover", "careless-vote"),
+    exercise!(31, Build, "failover", "sync-rule"),
+    exercise!(32, Build, "failover", "promotion-rule"),
+    exercise!(33, Predict, "chains", "chain-latency"),
+    exercise!(34, Configure, "chains", "chain-lease"),
+    exercise!(35, Find, "chains", "dirty-read"),
+    exercise!(36, Predict, "multi-leader", "broken-ring"),
+    exercise!(37, Configure, "multi-leader", "skewed-clock"),
+    exercise!(38, Find, "multi-leader", "overtaken-write"),
+    exercise!(39, Find, "multi-leader", "forgotten-delete"),
+    exercise!(40, Build, "multi-leader", "version-vector"),
+    exercise!(41, Build, "multi-leader", "or-set"),
+    exercise!(42, Predict, "editing", "same-edit"),
+    exercise!(43, Configure, "editing", "keep-every-word"),
+    exercise!(44, Predict, "leaderless", "sloppy-quorum"),
+    exercise!(45, Configure, "leaderless", "quorum-sizes"),
+    exercise!(46, Configure, "leaderless", "break-the-quorum"),
+    exercise!(47, Find, "leaderless", "half-quorum"),
+    exercise!(48, Find, "leaderless", "zombie-key"),
+    exercise!(49, Build, "leaderless", "read-repair"),
+    exercise!(67, Predict, "partitioning", "fourth-node"),
+    exercise!(68, Configure, "partitioning", "sensor-keys"),
+    exercise!(69, Find, "partitioning", "skipped-catch-up"),
+    exercise!(70, Predict, "partitioning", "repainted-cars"),
+    exercise!(71, Predict, "isolation", "five-levels"),
+    exercise!(72, Find, "isolation", "moving-snapshot"),
+    exercise!(73, Configure, "serializability", "joint-accounts"),
+    exercise!(74, Configure, "serializability", "ticket-numbers"),
+    exercise!(75, Find, "serializability", "late-auditor"),
+    exercise!(76, Predict, "atomic-commit", "in-doubt"),
+    exercise!(77, Find, "atomic-commit", "forgotten-decision"),
+    exercise!(78, Configure, "global-snapshots", "drifting-clocks"),
+    exercise!(85, Configure, "human-error", "canary-release"),
+    exercise!(86, Configure, "scaling", "worker-pool"),
+    exercise!(87, Configure, "overload", "after-the-outage"),
+    exercise!(88, Predict, "upgrades", "widened-field"),
+    exercise!(89, Configure, "upgrades", "replaced-column"),
+    exercise!(90, Predict, "rpc", "two-timeouts"),
+    exercise!(91, Configure, "rpc", "safe-retries"),
+    exercise!(92, Configure, "brokers", "slow-encoder"),
+    exercise!(93, Find, "brokers", "early-commit"),
+    exercise!(94, Configure, "brokers", "dead-letters"),
 ];
 
 macro_rules! program {
@@ -135,10 +138,8 @@ macro_rules! program {
             hints: embed!("exercises", $slug, "hints.md"),
             given: embed!("exercises", $slug, "scenario.toml"),
             rules: embed!("exercises", $slug, "rules.toml"),
-            unlisted: Some(Unlisted {
-                number: $number,
-                rules_file: $slug,
-            }),
+            number: $number,
+            rules_file: $slug,
         })
     };
 }

@@ -3,7 +3,6 @@
 
 use std::error::Error;
 
-use super::exercise::Unlisted;
 use super::{Answer, Exercise, Kind, ProgramExercise, configure, find, predict, program};
 use crate::file::diagnostic::{Origin, Problem};
 use crate::file::{self, Diagnostic};
@@ -123,10 +122,8 @@ impl Files {
             hints: self.optional("hints.md"),
             given: self.required(given)?.text,
             rules: rules.text,
-            unlisted: Some(Unlisted {
-                number: self.number,
-                rules_file: rules.file,
-            }),
+            number: self.number,
+            rules_file: rules.file,
         })
     }
 

@@ -3,7 +3,7 @@
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::simulation::{Simulation, Variant, with_settings};
-use super::{EXERCISES, Grade, build, configure, find, predict};
+use super::{Grade, build, configure, find, predict};
 use crate::file::{self, ScenarioErrors, reader::Table};
 
 /// An exercise in the course.
@@ -25,15 +25,9 @@ pub struct Exercise {
     pub(super) given: &'static str,
     /// The contents of `rules.toml` or, for a build exercise, the hidden tests.
     pub(super) rules: &'static str,
-    pub(super) unlisted: Option<Unlisted>,
-}
-
-/// The properties of an exercise that is not in [`EXERCISES`].
-#[derive(Debug, PartialEq, Eq)]
-pub(super) struct Unlisted {
-    pub(super) number: usize,
     /// The name of `rules.toml` in error messages.
     pub(super) rules_file: &'static str,
+    pub(super) number: usize,
 }
 
 /// The kind of task that an exercise sets.
@@ -97,18 +91,9 @@ impl Answer<'_> {
 }
 
 impl Exercise {
-    /// Returns the exercise's number, starting at 1. The numbers 50 to 66 are skipped, because they
-    /// belong to the exercises about SQL and encodings, and 79 to 84, which are outside programs.
+    /// Returns the exercise's number in the course, which never changes.
     pub fn number(&self) -> usize {
-        if let Some(unlisted) = &self.unlisted {
-            return unlisted.number;
-        }
-        let earlier = EXERCISES.iter().take_while(|it| it.slug != self.slug);
-        match earlier.count() {
-            index @ ..49 => 1 + index,
-            index @ ..61 => 67 + (index - 49),
-            index => 85 + (index - 61),
-        }
+        self.number
     }
 
     /// Returns the name of the exercise's folder, such as `01-lost-reply`.
@@ -240,16 +225,11 @@ impl Exercise {
         &self,
         read: impl FnOnce(&Table<'_>) -> Option<T>,
     ) -> Result<T, ScenarioErrors> {
-        file::parse_with(self.rules_file(), self.rules, "the rules", |table| {
+        file::parse_with(self.rules_file, self.rules, "the rules", |table| {
             let rules = read(&table);
             table.finish();
             rules
         })
-    }
-
-    /// Returns the name of `rules.toml` in error messages.
-    pub(super) fn rules_file(&self) -> &'static str {
-        self.unlisted.as_ref().map_or(self.slug, |it| it.rules_file)
     }
 }
 

@@ -16,8 +16,8 @@
 //!
 //! # Adding an exercise
 //!
-//! Add the following files under `scenarios/course/`. Then add a line to [`EXERCISES`], at the end
-//! so that existing numbers do not change.
+//! Add the following files under `scenarios/course/`. Then add a line to [`EXERCISES`], with a
+//! number that no other exercise has.
 //!
 //! ```text
 //! exercises/SLUG/task.md          "# Title", then the task

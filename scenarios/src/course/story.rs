@@ -1,11 +1,12 @@
 //! Describes what happened in a graded run, and picks the moment that is most worth examining.
 
 use seedbed_sim::{Instant, Span};
+use seedbed_text::layout::shorten;
 
 use crate::bounds::{self, Bound, Subject};
 use crate::checkers::isolation::describe_transaction;
 use crate::history::{Completion, Operation};
-use crate::report::text::{paragraph, shorten};
+use crate::report::text::paragraph;
 use crate::report::{FaultReport, VerdictReport};
 use crate::session::{NodeLabels, Session};
 

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use seedbed_sim::{EventId, Fault, Instant, NodeId};
+use seedbed_text::layout::excerpt;
 use seedbed_view::draw::scene::{
     Annotations, Bar, Down, End, FaultSpan, Labels, Lane, Message, Note, Part, Reign, Scene, Wait,
     Work,
@@ -470,12 +471,8 @@ fn quote(value: &str) -> String {
 
 /// Escapes a key or value, and truncates it if it is long.
 fn short(text: &str) -> String {
-    const CHARS_MAX: usize = 18;
-    let plain: String = text.chars().flat_map(char::escape_debug).collect();
-    let kept: String = plain.chars().take(CHARS_MAX).collect();
-    if kept.len() < plain.len() {
-        kept + "…"
-    } else {
-        kept
-    }
+    excerpt(
+        &String::from_iter(text.chars().flat_map(char::escape_debug)),
+        18,
+    )
 }

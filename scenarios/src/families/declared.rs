@@ -44,29 +44,39 @@ pub(crate) fn all<O: Clone>(
 
 fn one<O: Clone>(pass: &mut Pass<'_>, field: Field<'_>, setting: &Setting<O>, it: &mut O) {
     match setting.form {
-        Form::Number { min, max, get, set } => pass
-            .value(field, form::integer(min..=max), get(it))
-            .map(|new| set(it, Some(new))),
-        Form::Duration { get, set } => pass
-            .value(field, form::positive_duration(), get(it))
-            .map(|new| set(it, Some(new))),
-        Form::Flag { get, set } => pass
-            .value(field, form::flag(), Some(get(it)))
-            .map(|new| set(it, new)),
-        Form::Level { get, set } => pass
-            .value(field, level(), Some(get(it)))
-            .map(|new| set(it, new)),
+        Form::Number { min, max, get, set } => {
+            if let Some(new) = pass.value(field, form::integer(min..=max), get(it)) {
+                set(it, Some(new));
+            }
+        }
+        Form::Duration { get, set } => {
+            if let Some(new) = pass.value(field, form::positive_duration(), get(it)) {
+                set(it, Some(new));
+            }
+        }
+        Form::Flag { get, set } => {
+            if let Some(new) = pass.value(field, form::flag(), Some(get(it))) {
+                set(it, new);
+            }
+        }
+        Form::Level { get, set } => {
+            if let Some(new) = pass.value(field, level(), Some(get(it))) {
+                set(it, new);
+            }
+        }
         Form::Word {
             words,
             get,
             set,
             with: [],
-        } => pass
-            .value(field, form::index(words()), get(it))
-            .map(|new| set(it, Some(new))),
-        Form::Word { .. } => return pass.field(field, choice(setting, it.clone()), it),
-        Form::Structured { .. } => None,
-    };
+        } => {
+            if let Some(new) = pass.value(field, form::index(words()), get(it)) {
+                set(it, Some(new));
+            }
+        }
+        Form::Word { .. } => pass.field(field, choice(setting, it.clone()), it),
+        Form::Structured { .. } => {}
+    }
 }
 
 /// Returns the form of a keyword that has settings of its own. With any of those, it is a table.

@@ -13,9 +13,8 @@ use std::panic::{RefUnwindSafe, UnwindSafe};
 use seedbed_protocols::settings::Setting;
 use seedbed_sim::NodeId;
 
-use super::Configuration;
 use super::external::ErasedFamily;
-use super::{External, Family, Protocol};
+use super::{Configuration, External, Family, Protocol};
 use crate::file::cluster::Members;
 use crate::file::fields::Pass;
 use crate::file::model::Replica;

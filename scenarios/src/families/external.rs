@@ -13,8 +13,7 @@ use seedbed_protocols::settings::Setting;
 use seedbed_sim::Span;
 
 use super::wiring::Wiring;
-use super::{Ability, Family, Protocol, declared};
-use super::{Configuration, Descriptor};
+use super::{Ability, Configuration, Descriptor, Family, Protocol, declared};
 use crate::cluster::{Hosted, NodeType};
 use crate::file::cluster::Members;
 use crate::file::fields::Pass;

@@ -191,10 +191,7 @@ fn torn_write(bytes: u64) -> String {
 }
 
 fn log_entries(count: u64) -> String {
-    match count {
-        1 => "1 log entry".to_owned(),
-        _ => format!("{count} log entries"),
-    }
+    plural(count, "log entry")
 }
 
 fn text(key: &Bytes) -> String {

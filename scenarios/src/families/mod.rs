@@ -23,6 +23,8 @@
 //!   declarations are used to read and write the settings and to reset them to their defaults
 //!   ([`declared`]). A setting that consists of more than a single value has its form in the
 //!   family's folder.
+//! - **Components** ([`Component`]): a family divides its replicas into parts, each with its own
+//!   descriptor.
 //! - **Abilities** ([`Ability`]): a family lists the abilities that it has. A file that needs any
 //!   other ability is rejected, with a reason.
 //! - **Unused settings** ([`unused`]): a setting that is valid but has no effect gets a warning,
@@ -35,6 +37,7 @@
 mod ability;
 pub(crate) mod bugs;
 pub(crate) mod checks;
+mod component;
 pub(crate) mod declared;
 mod descriptor;
 mod extended;
@@ -57,17 +60,17 @@ use self::mechanisms::{Circumstances, Sentences};
 use self::unused::UnusedSettings;
 use self::wiring::Wiring;
 use crate::cluster::{Hosted, NodeType};
-use crate::file::Protocols;
 use crate::file::cluster::Members;
 use crate::file::diagnostic::Problem;
 use crate::file::fields::Pass;
 use crate::file::model::{Client, Replica, Scenario};
-use crate::file::reader;
 use crate::file::write::text;
+use crate::file::{Protocols, reader};
 use crate::history::History;
 
 pub(crate) use ability::{Ability, who_can};
 pub use chain::Settings as Chain;
+pub(crate) use component::Component;
 pub use dataflow::Settings as Services;
 pub use dataflow::upgrade_scenario;
 pub(crate) use descriptor::Descriptor;
@@ -322,6 +325,16 @@ pub(crate) trait Family {
 
     /// Tells the family that the file states the default value of `settle`.
     fn state_settle(&mut self) {}
+
+    /// Describes the followers that `leader` waits for, such as `a majority`.
+    fn awaited(&self, _: &Scenario, _leader: NodeId, _names: &[String]) -> Option<String> {
+        None
+    }
+
+    /// Returns the parts of the cluster. By default, each partition is one.
+    fn components(&self, scenario: &Scenario) -> Vec<Component> {
+        Component::of_partitions(scenario, self.descriptor())
+    }
 
     /// Returns the followers that replicate from other followers.
     fn upstreams(&self) -> &[Upstream] {

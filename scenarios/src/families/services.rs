@@ -115,7 +115,7 @@ pub(crate) fn read_services(
             .any(|other| discriminant(&other.kind) == discriminant(&it.kind));
         if let Some(cluster) = cluster {
             conflicts(&it, is_second, cluster, &|what, expected| {
-                pass.fail("kind", &format!("declares {what}"), expected)
+                pass.fail("kind", &format!("declares {what}"), expected);
             });
         }
         pass.finish();
@@ -265,7 +265,7 @@ fn conflicts(service: &Service, is_second: bool, cluster: &Cluster, refuse: &dyn
             refuse(
                 "an outside store, which may need any entry of the log",
                 "no `retention` in [cluster]",
-            )
+            );
         }
         (Arbiter(_) | Master(_), _) | (_, Protocol::SingleLeader(_)) => {}
         (OutsideStore { .. }, _) => refuse(

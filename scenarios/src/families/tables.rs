@@ -25,8 +25,7 @@ use seedbed_sim::{NodeId, Span, stable_hash};
 
 use super::checks::Support;
 use super::mechanisms::{self, Circumstances, Sentences};
-use super::{Ability, Family, Protocol, declared};
-use super::{Configuration, Descriptor};
+use super::{Ability, Configuration, Descriptor, Family, Protocol, declared};
 use crate::cluster::Hosted;
 use crate::file::cluster::Members;
 use crate::file::fields::Pass;

@@ -10,8 +10,7 @@ use super::names::{Named, Names};
 use super::near::quoted;
 use super::node::{declare_name, node_fields, replica_fields};
 use super::reader::{Table, Value};
-use super::{Protocols, REPLICAS_MAX, SITES_MAX};
-use super::{placement, routing};
+use super::{Protocols, REPLICAS_MAX, SITES_MAX, placement, routing};
 use crate::families::{Ability, Descriptor, Family};
 
 /// The fields of `[cluster]` that do not depend on its protocol.

@@ -153,12 +153,20 @@ impl Problems {
 
     /// Like [`report`](Self::report), but for an error in a part of a value.
     pub(super) fn report_at(&self, place: Place, describe: impl FnOnce() -> Problem) {
-        if self.list.borrow().len() < DIAGNOSTICS_MAX {
-            let problem = describe();
-            self.list.borrow_mut().push((problem, place));
-        } else {
-            self.untold.set(self.untold.get() + 1);
+        if self.admit() {
+            self.push(describe(), place);
         }
+    }
+
+    /// Returns whether there is room for another error, and counts it as untold if there is none.
+    fn admit(&self) -> bool {
+        let has_room = self.list.borrow().len() < DIAGNOSTICS_MAX;
+        self.untold.set(self.untold.get() + usize::from(!has_room));
+        has_room
+    }
+
+    fn push(&self, problem: Problem, place: Place) {
+        self.list.borrow_mut().push((problem, place));
     }
 
     pub(super) fn is_empty(&self) -> bool {

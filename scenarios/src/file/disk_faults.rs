@@ -1,8 +1,7 @@
 //! The fields of a `[[fault]]` table that describes a disk fault.
 
-use seedbed_sim::Span;
 use seedbed_sim::{
-    Chance, CrashPolicy, DiskFault, DiskFaultKind, Fault, FilePattern, NodeId, SlowOperations,
+    Chance, CrashPolicy, DiskFault, DiskFaultKind, Fault, FilePattern, NodeId, SlowOperations, Span,
 };
 
 use super::disk::crash_policy;

@@ -94,19 +94,10 @@ fn unit_nanos(number: &str, unit: &str) -> Result<u64, NotADuration> {
         });
     }
     let lower = unit.to_lowercase();
-    let meant = OTHER_NAMES
-        .iter()
-        .chain(
-            [
-                ("ms", "ms"),
-                ("s", "s"),
-                ("us", "us"),
-                ("ns", "ns"),
-                ("h", "h"),
-                ("d", "d"),
-            ]
-            .iter(),
-        )
+    // `M` could mean months.
+    let own = UNITS.iter().map(|it| (it.0, it.0)).filter(|it| it.0 != "m");
+    let meant = own
+        .chain(OTHER_NAMES.iter().copied())
         .find(|(name, _)| *name == lower);
     Err(NotADuration {
         suggestion: meant.map(|(_, unit)| format!("{number}{unit}")),

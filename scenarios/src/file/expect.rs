@@ -44,7 +44,7 @@ pub(super) fn read_expectations(
                 at_most: None,
             };
             bounds.extend(fields::read(&table, blank, &|pass, it| {
-                bound_fields(pass, it, scope, loads)
+                bound_fields(pass, it, scope, loads);
             }));
             continue;
         }
@@ -119,7 +119,7 @@ pub(super) fn terms_of(
     let text: String = lines.collect();
     parse_with("the terms", &text, "the guarantee", |table| {
         fields::read(&table, Terms::default(), &|pass, it| {
-            term_fields(pass, it, entry, &[])
+            term_fields(pass, it, entry, &[]);
         })
     })
 }

@@ -4,8 +4,9 @@ use seedbed_sim::{Span, Zipf};
 
 use super::fields::{Meanings, Pass, Scope, Shape, fields, form, meanings};
 use super::level::{copies_max, request_level};
-use super::model::Routing;
-use super::model::{Arrivals, Client, Keys, Load, Protocol, Spacing, Spelling, Writes, node_id};
+use super::model::{
+    Arrivals, Client, Keys, Load, Protocol, Routing, Spacing, Spelling, Writes, node_id,
+};
 use super::names::{Named, Names};
 use super::near::quoted;
 use super::node::standard_client;

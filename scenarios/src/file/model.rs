@@ -22,6 +22,7 @@ pub use super::change::{ChangeAction, FaultSelector, MessageSelector, TimedChang
 pub use super::placement::Partition;
 use crate::bounds::Bound;
 use crate::checkers::Terms;
+pub(crate) use crate::families::Component;
 #[allow(deprecated)]
 pub use crate::families::services::ChainReads;
 pub use crate::families::{

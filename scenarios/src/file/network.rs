@@ -1,7 +1,6 @@
 //! Reads `[network]` and `[[link]]`.
 
-use seedbed_sim::Direction;
-use seedbed_sim::{LinkRule, LinkSpec, NetworkSpec, NodeId};
+use seedbed_sim::{Direction, LinkRule, LinkSpec, NetworkSpec, NodeId};
 
 use super::fields::{Pass, Shape, fields, form};
 use super::names::Names;

@@ -636,8 +636,5 @@ fn describe(value: &DeValue<'_>) -> String {
 
 fn short_number(digits: &str) -> String {
     const SHOWN_MAX: usize = 24;
-    match digits.char_indices().nth(SHOWN_MAX) {
-        Some((cut, _)) => format!("{}…", &digits[..cut]),
-        None => digits.to_owned(),
-    }
+    seedbed_text::layout::excerpt(digits, SHOWN_MAX)
 }

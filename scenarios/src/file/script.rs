@@ -9,7 +9,6 @@ use super::model::{Load, Protocol, Step, When};
 use super::near::{nearest, quoted};
 use super::reader::{Table, Value};
 use super::step::{StatedStep, step_fields};
-use crate::families::Family;
 use crate::history::Function;
 
 /// The name that refers to the previous step in file order.

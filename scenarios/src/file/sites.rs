@@ -22,11 +22,10 @@ use std::collections::BTreeSet;
 
 use seedbed_sim::{Distribution, LinkRule, LinkSpec, Span};
 
-use super::SITES_MAX;
-use super::distribution;
 use super::fields::{Meanings, Pass, Shape, fields, form, meanings};
 use super::names::{Named, Names};
 use super::reader::{Table, Value};
+use super::{SITES_MAX, distribution};
 
 /// A set of sites with measured delays.
 pub(super) struct Preset {
@@ -185,7 +184,7 @@ const PRESET_SITES: Meanings = meanings! {
 pub(super) fn site_fields(pass: &mut Pass<'_>, names: &Names) -> Option<Matrix> {
     let presets = Shape::Words(PRESETS.iter().map(|it| it.name).collect());
     let table = form::table("a matrix of delays", Matrix::default(), |pass, it| {
-        matrix_fields(pass, it, names)
+        matrix_fields(pass, it, names);
     });
     let mut matrix = None;
     fields!(pass, "network" {

@@ -1,7 +1,6 @@
 //! Reads `[[switchover]]` tables, which schedule planned changes of leader.
 
-use seedbed_sim::NodeId;
-use seedbed_sim::Span;
+use seedbed_sim::{NodeId, Span};
 
 use super::SWITCHOVERS_MAX;
 use super::fields::{self, Pass, Scope, fields};

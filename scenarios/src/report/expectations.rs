@@ -4,10 +4,11 @@
 //! violated, and "not met" means that it held. To avoid confusion, each line states whether the
 //! guarantee itself held.
 
+use seedbed_text::layout::pad;
+
 use super::page::Page;
-use super::text::pad;
 use super::{ChangedRun, ExpectationReport, Report, VerdictReport};
-use crate::bounds;
+use crate::{bounds, checkers};
 
 /// The outcome of an expectation.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -23,39 +24,60 @@ pub(super) enum Outcome<'a> {
     NotJudged,
 }
 
+/// The parts of an expectation. JSON and sweep files identify it by its text alone, so that text is
+/// a stored format, and this is its only parser.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Expected<'a> {
+    Holds(&'a str),
+    Violated(&'a str),
+    /// A bound on a measure, with the subject and the limits if it has a subject.
+    Bound(&'a str, Option<&'a str>),
+    Other,
+}
+
+impl<'a> Expected<'a> {
+    pub(crate) fn parse(text: &'a str) -> Self {
+        let (first, rest) = text.split_once(' ').unwrap_or_default();
+        let verdict = (text.strip_suffix(" holds").map(Self::Holds))
+            .or_else(|| text.strip_suffix(" is violated").map(Self::Violated));
+        // A bound can end with the name of a replica, which may be any word.
+        match verdict.filter(|_| checkers::find(first).is_some()) {
+            Some(verdict) => verdict,
+            None if bounds::find(first).is_some() => Self::Bound(first, rest.strip_prefix("of ")),
+            None => verdict.unwrap_or(Self::Other),
+        }
+    }
+}
+
 impl ExpectationReport {
     /// Returns whether the expectation permits a run with changed settings. Expected violations and
     /// bounds on measures always do, because they describe the original settings.
     pub(crate) fn permits_change(&self) -> bool {
         match self.outcome() {
             Outcome::Failed => false,
-            // An expectation on a measure begins with the measure's name.
-            Outcome::NotJudged => self
-                .expect
-                .split(' ')
-                .next()
-                .and_then(bounds::find)
-                .is_some(),
+            Outcome::NotJudged => matches!(Expected::parse(&self.expect), Expected::Bound(..)),
             _ => true,
         }
     }
 
     /// Returns the verdict that the expectation names, if the run gave its check nothing to test.
     pub(super) fn untested<'a>(&self, report: &'a Report) -> Option<&'a VerdictReport> {
-        let check = (self.expect.strip_suffix(" holds"))
-            .or_else(|| self.expect.strip_suffix(" is violated"))?;
+        let (Expected::Holds(check) | Expected::Violated(check)) = Expected::parse(&self.expect)
+        else {
+            return None;
+        };
         let verdict = report.verdicts.iter().find(|it| it.check == check)?;
         (verdict.holds != verdict.outcome()).then_some(verdict)
     }
 
     pub(super) fn outcome(&self) -> Outcome<'_> {
-        match (self.met, self.expect.strip_suffix(" is violated")) {
+        match (self.met, Expected::parse(&self.expect)) {
             (None, _) => Outcome::NotJudged,
-            (Some(true), Some(guarantee)) => Outcome::Reproduced(guarantee),
-            (Some(false), Some(guarantee)) => Outcome::Cured(guarantee),
-            (Some(true), None) => Outcome::Met,
-            (Some(false), None) if self.measured.is_some() => Outcome::OutOfBounds,
-            (Some(false), None) => Outcome::Failed,
+            (Some(true), Expected::Violated(guarantee)) => Outcome::Reproduced(guarantee),
+            (Some(false), Expected::Violated(guarantee)) => Outcome::Cured(guarantee),
+            (Some(true), _) => Outcome::Met,
+            (Some(false), _) if self.measured.is_some() => Outcome::OutOfBounds,
+            (Some(false), _) => Outcome::Failed,
         }
     }
 
@@ -73,7 +95,7 @@ impl ExpectationReport {
 /// Rewords an expectation for display. The original wording can repeat a word, but JSON and sweep
 /// files still use it to identify the expectation.
 fn readable(expect: &str) -> String {
-    let Some((measure, subject)) = expect.split_once(" of ") else {
+    let Expected::Bound(measure, Some(subject)) = Expected::parse(expect) else {
         return expect.to_owned();
     };
     if measure == "operations" {

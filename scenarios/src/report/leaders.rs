@@ -3,12 +3,13 @@
 use std::fmt::Write as _;
 
 use seedbed_sim::{Instant, Span};
+use seedbed_text::layout::pad;
 use serde::Serialize;
 
 use super::latency::micros;
 use super::page::{Column, Page, Row};
 use super::roles::{NamedRole, label_in_role, label_when_deposed};
-use super::text::{micros_in_millis, nanos, pad, plural};
+use super::text::{micros_in_millis, nanos, plural};
 use super::{CommitFacts, Report, WriteWait};
 use crate::failovers::{Failover, Recoverable, Vacancy};
 use crate::history::{Value, without_padding};

@@ -23,7 +23,7 @@
 
 mod change;
 pub(crate) mod clients;
-mod expectations;
+pub(crate) mod expectations;
 mod facts;
 mod generated;
 pub(crate) mod latency;

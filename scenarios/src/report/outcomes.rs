@@ -6,9 +6,10 @@
 
 use std::collections::BTreeMap;
 
+use seedbed_text::words::{capital, list};
 use serde::{Serialize, Serializer};
 
-use super::text::{list, plural};
+use super::text::plural;
 use super::{Report, VerdictReport};
 use crate::checkers::{Coverage, NullRead, Support};
 use crate::history::History;
@@ -85,10 +86,7 @@ impl Report {
     /// Returns the sentences that conclude a run in which no check found a violation.
     pub(super) fn without_violation(&self) -> String {
         let mut text = match self.not_checked() {
-            Some(clause) if self.check_counts().is_nothing_checked() => {
-                let (initial, rest) = clause.split_at(1);
-                format!("{}{rest}.", initial.to_uppercase())
-            }
+            Some(clause) if self.check_counts().is_nothing_checked() => capital(&clause) + ".",
             Some(clause) => format!("No check found a violation, but {clause}."),
             None => "No check found a violation.".to_owned(),
         };

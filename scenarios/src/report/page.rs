@@ -1,8 +1,8 @@
 //! Lays out a report's headings, paragraphs and tables so that they never exceed a given width.
 
-use std::fmt::Write as _;
+use seedbed_text::layout::{pad, pad_start, shorten, width};
 
-use super::text::{line, pad, paragraph_within, shorten, width};
+use super::text::{line, paragraph_within};
 use super::{GeneratedValues, WIDTH_MIN};
 
 /// The minimum number of columns needed to place text beside its label. With fewer, the text starts
@@ -172,7 +172,7 @@ impl Page {
             for row in header.into_iter().chain(rows) {
                 let mut text = pad(&shorten(row.name.trim_end(), names), names);
                 for (cell, width) in row.cells.iter().zip(&widths).skip(first).take(count) {
-                    let _ = write!(text, "{cell:>width$}");
+                    text += &pad_start(cell, *width);
                 }
                 self.line(&text);
             }

@@ -1,11 +1,12 @@
 //! Renders the sections of a protocol family in a report, without depending on any particular
 //! section.
 
+use seedbed_text::layout::{pad, shorten, width};
 use serde::{Serialize, Serializer};
 
 use super::Report;
 use super::page::Page;
-use super::text::{COLUMNS, pad, plural, shorten, width};
+use super::text::{COLUMNS, plural};
 use crate::view::{
     FactView, GraphView, ProtocolSection, RowView, SectionKind, SectionView, SeriesView, TableView,
 };

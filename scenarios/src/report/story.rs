@@ -4,10 +4,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use seedbed_sim::Instant;
+use seedbed_text::layout::width;
+use seedbed_text::words::list;
 use serde::Serialize;
 
 use super::page::Page;
-use super::text::{list, nanos, plural, shown_time, split_time, width};
+use super::text::{nanos, plural, shown_time, split_time};
 use super::{NarratedReport, VerdictReport};
 use crate::history::Operation;
 

@@ -4,9 +4,10 @@
 use std::collections::BTreeMap;
 
 use seedbed_sim::Span;
+use seedbed_text::words::list;
 
 use super::Report;
-use super::text::{list, plural};
+use super::text::plural;
 use crate::history::{Function, History, Operation};
 use crate::measures::{Access, Outage, grouped, outages, outages_of};
 

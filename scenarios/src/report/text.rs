@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 
 use seedbed_sim::{Instant, Span};
+use seedbed_text::layout::{pad, shorten, width};
+use seedbed_text::wrap::{fill, is_time_unit, words};
 
 use super::page::{Column, Page, Row};
 use super::roles::{NamedRole, label_in_role};
@@ -164,10 +166,7 @@ fn nemeses(out: &mut Page, report: &Report) {
     let names = report.nemeses.iter().map(|it| width(&it.name)).max();
     for nemesis in &report.nemeses {
         let name = pad(&nemesis.name, names.unwrap_or(0));
-        let faults = match nemesis.faults {
-            1 => "1 fault".to_owned(),
-            count => format!("{count} faults"),
-        };
+        let faults = plural(nemesis.faults as u64, "fault");
         let kinds = nemesis.kinds.join(", ");
         let text = format!("{faults}, about {} per minute: {kinds}", nemesis.per_minute);
         out.paragraph(&format!("{name}  "), &text);
@@ -332,10 +331,7 @@ pub(super) fn lag(out: &mut Page, report: &Report) {
     // Not every protocol reports the size of its entries.
     let has_bytes = report.lag.iter().any(|lag| lag.bytes_max > 0);
     let rows = report.lag.iter().map(|lag| {
-        let entries = match lag.entries_max {
-            1 => "1 entry".to_owned(),
-            n => format!("{} entries", grouped(n)),
-        };
+        let entries = plural(lag.entries_max, "entry");
         let name = shorten(&lag.node, 32);
         Row {
             name: if report.failovers.is_empty() {
@@ -407,7 +403,8 @@ pub(super) fn storage(out: &mut Page, report: &Report) {
     let names = report.storage.iter().map(|it| width(&it.node).min(24));
     let names = names.max().unwrap_or(0);
     // The engine is text rather than a number, so it goes in the name column.
-    let named = |name: &str, engine: &str| format!("{name:<names$}  {engine:<engines$}");
+    let named =
+        |name: &str, engine: &str| format!("{}  {}", pad(name, names), pad(engine, engines));
     let rows = report.storage.iter().map(|it| {
         let numbers = match it.engine {
             None => Vec::new(),
@@ -434,15 +431,6 @@ pub(super) fn storage(out: &mut Page, report: &Report) {
         Column::new("stalls", 8),
     ];
     out.table(&named("", "engine"), &columns, &rows.collect::<Vec<_>>());
-}
-
-/// Joins items into an English list, as in `a`, `a and b` or `a, b and c`.
-pub(crate) fn list(items: &[String]) -> String {
-    match items {
-        [] => String::new(),
-        [only] => only.clone(),
-        [first @ .., last] => format!("{} and {last}", first.join(", ")),
-    }
 }
 
 pub(super) fn warnings(out: &mut Page, report: &Report) {
@@ -474,73 +462,18 @@ pub(crate) fn paragraph(out: &mut String, first: &str, text: &str) {
 
 /// Writes a paragraph wrapped at `columns` columns, with a hanging indent.
 pub(crate) fn paragraph_within(out: &mut String, columns: usize, first: &str, text: &str) {
-    let indent = width(first);
-    let mut current = first.to_owned();
-    let mut is_fresh = true;
-    for word in words(text).iter().flat_map(|w| pieces(w, columns - indent)) {
-        let gap = usize::from(!is_fresh);
-        if !is_fresh && width(&current) + gap + width(&word) > columns {
-            line(out, &current);
-            current = " ".repeat(indent);
-            is_fresh = true;
-        }
-        if !is_fresh {
-            current.push(' ');
-        }
-        current.push_str(&word);
-        is_fresh = false;
+    let indent = " ".repeat(width(first));
+    // A generated value is shown as `value 29`.
+    let words = words(text, |word, next| {
+        word == "value" && next.starts_with(|it: char| it.is_ascii_digit())
+    });
+    for (index, text) in fill(&words, columns.saturating_sub(indent.len()))
+        .iter()
+        .enumerate()
+    {
+        let margin = if index == 0 { first } else { &indent };
+        line(out, &format!("{margin}{text}"));
     }
-    line(out, &current);
-}
-
-/// Splits a text into words. A time and its unit count as one word, as does `value 29`, so that no
-/// line break separates them.
-fn words(text: &str) -> Vec<String> {
-    let mut words: Vec<String> = Vec::new();
-    for word in text.split_whitespace() {
-        let is_unit = is_time_unit(word.trim_end_matches(['.', ',', ';', ':', ')']));
-        let is_number = word.starts_with(|c: char| c.is_ascii_digit());
-        match words.last_mut() {
-            Some(last)
-                if (is_unit && last.ends_with(|c: char| c.is_ascii_digit()))
-                    || (is_number && last == "value") =>
-            {
-                last.push(' ');
-                last.push_str(word);
-            }
-            _ => words.push(word.to_owned()),
-        }
-    }
-    words
-}
-
-fn is_time_unit(word: &str) -> bool {
-    matches!(word, "d" | "h" | "min" | "s" | "ms" | "µs" | "ns")
-}
-
-/// Splits a word that is longer than a line into pieces that fit.
-fn pieces(word: &str, room: usize) -> Vec<String> {
-    let chars: Vec<char> = word.chars().collect();
-    chars
-        .chunks(room.max(1))
-        .map(|chunk| chunk.iter().collect())
-        .collect()
-}
-
-pub(crate) fn width(text: &str) -> usize {
-    text.chars().count()
-}
-
-pub(crate) fn pad(text: &str, columns: usize) -> String {
-    format!("{text:<columns$}")
-}
-
-pub(crate) fn shorten(text: &str, chars_max: usize) -> String {
-    if width(text) <= chars_max {
-        return text.to_owned();
-    }
-    let cut: String = text.chars().take(chars_max - 1).collect();
-    format!("{cut}…")
 }
 
 /// Returns an instant as reports show it. Hours into a run, fractions of a millisecond are dropped.

@@ -17,11 +17,19 @@ pub(super) struct ApartLog {
     /// The start and end of each completed period.
     over: ChunkedVec<(Instant, Instant)>,
     since: Option<Instant>,
+    /// The components whose replicas differ.
+    divided: Vec<usize>,
 }
 
 impl ApartLog {
     /// Records the hash of replica `number`'s contents from `at` onwards.
-    pub(super) fn observe(&mut self, number: usize, at: Instant, held: Option<u64>) {
+    pub(super) fn observe(
+        &mut self,
+        number: usize,
+        at: Instant,
+        held: Option<u64>,
+        component_of: &[usize],
+    ) {
         if held.is_none() && !self.is_told {
             return;
         }
@@ -32,9 +40,18 @@ impl ApartLog {
         if std::mem::replace(&mut self.held[number], held) == held {
             return;
         }
-        let mut all = self.held.iter().flatten();
-        let first = all.next();
-        let differ = all.any(|it| Some(it) != first);
+        let component = component_of[number];
+        let own = self
+            .held
+            .iter()
+            .zip(component_of)
+            .filter(|it| *it.1 == component);
+        let mut own = own.filter_map(|it| *it.0);
+        let first = own.next();
+        self.divided.retain(|it| *it != component);
+        self.divided
+            .extend(own.any(|it| Some(it) != first).then_some(component));
+        let differ = !self.divided.is_empty();
         match (self.since, differ) {
             (None, true) => self.since = Some(at),
             (Some(since), false) => {
@@ -80,7 +97,7 @@ mod tests {
     fn replicas_are_apart_from_a_write_until_all_have_it() {
         let at = Instant::from_millis;
         let mut log = ApartLog::default();
-        log.observe(0, at(1), None);
+        log.observe(0, at(1), None, &[0; 3]);
         assert_eq!(log.measured(at(2)), None, "nobody tells");
         for (replica, ms, held) in [
             (0, 10, Some(0)),
@@ -96,7 +113,7 @@ mod tests {
             (1, 75, Some(9)),
             (2, 90, Some(7)),
         ] {
-            log.observe(replica, at(ms), held);
+            log.observe(replica, at(ms), held, &[0; 3]);
         }
         let times = [(20, Some(50)), (70, Some(75)), (90, None)];
         let times = times.map(|(from, to)| (at(from), to.map(at)));

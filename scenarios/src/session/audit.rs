@@ -166,8 +166,7 @@ impl Audit {
         // and the cluster continues without the update.
         let is_running = |node: &NodeId| cluster.process(*node).is_some();
         let own_group = plan
-            .groups
-            .iter()
+            .groups()
             .find(|it| first.is_some_and(|node| it.contains(&node)));
         let must_spread =
             !is_always_at_risk && own_group.is_some_and(|it| it.iter().any(is_running));

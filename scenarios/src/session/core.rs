@@ -22,7 +22,6 @@ use super::engine_events::EngineEvents;
 use super::faults::{FaultEntry, follow_switches};
 use super::judgement::{final_findings, judge};
 use super::labels::NodeLabels;
-use super::latent_damage;
 use super::leadership::Leadership;
 use super::lifecycle::{Ending, HostControl, Lifecycle, Phase};
 use super::milestones::{Milestone, MilestoneLog};
@@ -31,9 +30,8 @@ use super::plan::Plan;
 use super::probe::probe;
 use super::promised::read_index;
 use super::rest::{busy, unfinished_repair};
-use super::sections;
 use super::storage::judge_bounds;
-use super::{Injection, event_text};
+use super::{Injection, event_text, latent_damage, sections};
 use crate::bounds::{BoundFact, Samples};
 use crate::checkers::{FinalState, News, Verdict, Witness};
 use crate::cluster::{Cluster, ClusterSpec, Details, RepairNote, StepLog};
@@ -120,7 +118,7 @@ impl Core {
         });
         let is_watched = plan.trace == TraceLevel::Full;
         if is_watched {
-            cluster.start_recorder();
+            cluster.start_recorder(plan.components.len());
         }
         Self {
             lifecycle: Lifecycle::new(scenario, plan.seed),
@@ -141,7 +139,7 @@ impl Core {
             bounds: Arc::default(),
             input_effects: None,
             samples: Samples::new(scenario.descriptor().measures),
-            labels: NodeLabels::new(&plan.names, &plan.groups),
+            labels: NodeLabels::new(&plan.names, &plan.component_of),
             leadership: Leadership::new(plan),
             apart: ApartLog::default(),
             clues: None,
@@ -403,13 +401,19 @@ impl Core {
     fn observe_replica(&mut self, plan: &Plan, node: NodeId, at: Instant) {
         let (index, process) = (node.index(), self.cluster.process(node));
         let state = self.cluster.replica_state(node);
-        self.apart.observe(index, at, state.held);
+        self.apart
+            .observe(index, at, state.held, &plan.component_of);
         let running = process.map(|_| state.positions);
         self.audit
             .observe(node, running, &self.lifecycle.history, at);
         if let Some(process) = process {
-            self.labels
-                .observe(node, at, state.progress.leads, &|| process.status().role);
+            self.labels.observe(
+                node,
+                at,
+                state.progress.leads,
+                &|| process.status().role,
+                &mut self.lifecycle.history,
+            );
         }
         let is_paused = || self.cluster.node_state(node) == NodeState::Paused;
         self.leadership
@@ -422,9 +426,7 @@ impl Core {
 
     fn take_news(&mut self, news: News, now: Instant) {
         match news {
-            News::Fell(mut anomaly) => {
-                self.labels
-                    .apply(&mut anomaly.witness, &self.lifecycle.history);
+            News::Fell(anomaly) => {
                 Arc::make_mut(&mut self.in_witness).extend(&anomaly.witness.operations);
                 let view = anomaly_view(
                     anomaly.terms.label(anomaly.check),

@@ -9,13 +9,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use seedbed_sim::{
     DiskFault, Effects, Fault, Impairment, Instant, LinkRule, LinkSpec, NodeId, ScheduledMessage,
 };
+use seedbed_text::words::list;
 use seedbed_view::draw::ordinal;
 
 use super::event_text;
 use super::faults::FaultEntry;
 use super::plan::Plan;
 use crate::file::model::Scenario;
-use crate::report::text::{list, plural};
+use crate::report::text::plural;
 
 /// The maximum number of warnings about parts that had no effect.
 const WARNINGS_MAX: usize = 10;

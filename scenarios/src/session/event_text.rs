@@ -31,15 +31,6 @@ pub(super) fn with_slots(doing: String, log: Option<Retained>, names: &[String])
     }
 }
 
-/// Appends the acknowledgement rule to the description of a leader whose writes are waiting, as in
-/// `waits for a confirmation: any 1 of a, c`.
-pub(super) fn with_mode(doing: String, mode: &str) -> String {
-    match mode.strip_prefix("waits for ") {
-        Some(whom) if doing.starts_with("waits for ") => format!("{doing}: {whom}"),
-        _ => doing,
-    }
-}
-
 /// Replaces the node numbers in a halt reason with node names. Nodes do not know their own names,
 /// and `n1` means nothing to a user who gave that node a different name.
 pub(super) fn with_names(text: &str, names: &[String]) -> String {

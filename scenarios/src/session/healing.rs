@@ -32,7 +32,7 @@ pub(super) fn heal(plan: &Plan, fork: &mut dyn Cluster, to_restart: &BTreeSet<No
     }
     loop {
         let rest = |id| fork.process(id).map(Inspect::rest);
-        if are_at_rest(&plan.groups, rest) && busy(plan, rest).is_none() {
+        if are_at_rest(plan.groups(), rest) && busy(plan, rest).is_none() {
             return true;
         }
         if !fork.step(until, &mut log()) || fork.time_stands_still() {

@@ -45,11 +45,6 @@ pub(super) fn told(plan: &Plan, core: &Core) -> Vec<Verdict> {
         };
         checkers::explain(&mut verdicts, &question);
     }
-    for verdict in &mut verdicts {
-        if let Judgement::Violated { first, .. } = &mut verdict.judgement {
-            core.labels.apply(first, &core.lifecycle.history);
-        }
-    }
     verdicts
 }
 

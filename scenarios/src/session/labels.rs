@@ -14,14 +14,14 @@ use std::sync::Arc;
 use seedbed_protocols::inspect::{Leading, Role};
 use seedbed_sim::{Instant, NodeId};
 
-use crate::checkers::Witness;
-use crate::history::{History, Operation};
+use crate::history::{History, Labels, Operation};
 use crate::report::roles::{NamedRole, label_in_role, label_when_deposed, suggested_role};
 
 /// The label of each node at each moment of a run so far. Cheap to clone and to query.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NodeLabels {
     nodes: Arc<Vec<Node>>,
+    texts: Labels,
     /// The latest label of each node, or `None` while they all equal the plain names.
     latest: Option<Arc<[String]>>,
     /// Whether the protocol has reported a leader through [`Leading`].
@@ -31,23 +31,16 @@ pub struct NodeLabels {
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Node {
     name: String,
-    /// The node's partition, or `None` for clients and services.
-    partition: Option<usize>,
+    /// The node's component, or `None` for clients and services.
+    component: Option<usize>,
     suggested: Option<NamedRole>,
     /// The node's last observed role. A node that is down keeps its role.
     role: Option<Role>,
     role_since: Instant,
     /// The last epoch in which the node was the leader.
     epoch: Option<u64>,
-    changes: Vec<Change>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct Change {
-    at: Instant,
-    label: String,
-    role: Role,
-    is_deposed: bool,
+    /// The role that the node's label shows, and whether it was deposed from it.
+    labelled_as: Option<(Role, bool)>,
 }
 
 impl NodeLabels {
@@ -56,71 +49,29 @@ impl NodeLabels {
     /// # Panics
     /// Panics if the run has no such node.
     pub fn label(&self, node: NodeId, at: Instant) -> &str {
-        self.nodes[node.index()].label(at)
+        self.label_of(&self.nodes[node.index()].name, at)
     }
 
     /// Returns the label of the node called `name` at the moment `at`. An unknown name is returned
     /// unchanged.
     pub fn label_of<'a>(&'a self, name: &'a str, at: Instant) -> &'a str {
-        self.find(name).map_or(name, |node| node.label(at))
+        self.texts.at(name, at)
     }
 
     /// Returns the label of the replica that answered an operation, or `None` if no replica did.
     pub fn answered_by<'a>(&'a self, operation: &'a Operation) -> Option<&'a str> {
-        let completed = operation.completed.as_ref()?;
-        let name = completed.replica.as_deref()?;
-        // A leader may step down while its acknowledgement is in flight.
-        let as_leader = self
-            .find(name)
-            .filter(|_| operation.is_update())
-            .and_then(|node| {
-                let first = node
-                    .changes_until(operation.invoked_at)
-                    .len()
-                    .saturating_sub(1);
-                node.changes_until(completed.at)[first..]
-                    .iter()
-                    .rfind(|change| change.role.takes_writes())
-            });
-        Some(as_leader.map_or_else(|| self.label_of(name, completed.at), |change| &change.label))
-    }
-
-    /// Adds a label to the first mention of each replica in a complete sentence, using the labels
-    /// at time `at`.
-    pub(crate) fn annotate(&self, mut sentence: String, at: Instant) -> String {
-        const LEADS_IN: [&str; 7] = [
-            " from ",
-            " to ",
-            " on ",
-            " but ",
-            " after ",
-            " reached ",
-            " reaches ",
-        ];
-        const SAYS_ROLE: [&str; 4] = [" (", " became ", " becomes ", " took over"];
-        for node in self.nodes.iter().filter(|node| node.label(at) != node.name) {
-            if let Some(start) = first_mention(&sentence, &node.name, &LEADS_IN) {
-                let end = start + node.name.len();
-                if !SAYS_ROLE
-                    .iter()
-                    .any(|words| sentence[end..].starts_with(words))
-                {
-                    sentence.replace_range(start..end, node.label(at));
-                }
-            }
-        }
-        sentence
+        self.texts.answered_by(operation)
     }
 
     /// Returns the labels of all nodes in order, or `None` if they all equal the plain names.
     pub(super) fn all(&self, at: Instant) -> Option<Vec<String>> {
         self.nodes
             .iter()
-            .any(|node| node.label(at).len() != node.name.len())
+            .any(|node| self.label_of(&node.name, at).len() != node.name.len())
             .then(|| {
                 self.nodes
                     .iter()
-                    .map(|node| node.label(at).to_owned())
+                    .map(|node| self.label_of(&node.name, at).to_owned())
                     .collect()
             })
     }
@@ -130,33 +81,33 @@ impl NodeLabels {
         self.latest.as_deref()
     }
 
-    pub(super) fn new(names: &[String], partitions: &[Vec<NodeId>]) -> Self {
+    pub(super) fn new(names: &[String], component_of: &[usize]) -> Self {
         let node = |(name, id): (&String, u32)| Node {
             name: name.clone(),
-            partition: partitions
-                .iter()
-                .position(|replicas| replicas.contains(&NodeId(id))),
+            component: component_of.get(id as usize).copied(),
             suggested: suggested_role(name),
             role: None,
             role_since: Instant::ZERO,
             epoch: None,
-            changes: Vec::new(),
+            labelled_as: None,
         };
         Self {
             nodes: Arc::new(names.iter().zip(0..).map(node).collect()),
+            texts: Labels::default(),
             latest: None,
             reports_leaders: false,
         }
     }
 
-    /// Observes a running replica after an event. Calling `role` is slow, so it is avoided where
-    /// possible.
+    /// Observes a running replica after an event, and passes new labels to the checkers through
+    /// `history`. Calling `role` is slow, so it is avoided where possible.
     pub(super) fn observe(
         &mut self,
         id: NodeId,
         at: Instant,
         leads: Option<Leading>,
         role: &dyn Fn() -> Role,
+        history: &mut History,
     ) {
         self.reports_leaders |= leads.is_some();
         let node = &self.nodes[id.index()];
@@ -173,65 +124,20 @@ impl NodeLabels {
             let node = &mut nodes[id.index()];
             (node.role, node.epoch) = (Some(role), epoch);
             node.role_since = at;
-            let partition = node.partition;
-            relabel(nodes, partition, at);
+            let component = node.component;
+            relabel(nodes, &mut self.texts, component, at);
+            history.set_labels(&self.texts);
             self.latest = self.all(at).map(Arc::from);
         }
     }
-
-    /// Labels the replicas that a witness mentions. Checkers cannot do this, because they see only
-    /// the history.
-    pub(super) fn apply(&self, witness: &mut Witness, history: &History) {
-        for node in self
-            .nodes
-            .iter()
-            .filter(|node| node.changes.iter().any(|change| change.label != node.name))
-        {
-            for line in std::iter::once(&mut witness.summary).chain(&mut witness.story) {
-                let Some(start) = first_mention(line, &node.name, &[]) else {
-                    continue;
-                };
-                let operation = witness
-                    .operations
-                    .iter()
-                    .map(|&id| history.operation(id))
-                    .find(|operation| {
-                        operation.completed.as_ref().is_some_and(|completed| {
-                            completed.replica.as_deref() == Some(&node.name)
-                                && line.ends_with(&format!(" at {}", completed.at))
-                        })
-                    });
-                let label = operation.and_then(|operation| self.answered_by(operation));
-                line.replace_range(
-                    start..start + node.name.len(),
-                    label.unwrap_or(node.label(witness.at)),
-                );
-            }
-        }
-    }
-
-    fn find(&self, name: &str) -> Option<&Node> {
-        self.nodes.iter().find(|node| node.name == name)
-    }
 }
 
-impl Node {
-    fn label(&self, at: Instant) -> &str {
-        self.changes_until(at)
-            .last()
-            .map_or(&self.name, |change| &change.label)
-    }
-
-    fn changes_until(&self, at: Instant) -> &[Change] {
-        &self.changes[..self.changes.partition_point(|change| change.at <= at)]
-    }
-}
-
-/// Updates the labels of a partition in which a replica has changed roles.
-fn relabel(nodes: &mut [Node], partition: Option<usize>, at: Instant) {
-    let replicas = || nodes.iter().filter(|node| node.partition == partition);
+/// Updates the labels of a component in which a replica has changed roles.
+fn relabel(nodes: &mut [Node], texts: &mut Labels, component: Option<usize>, at: Instant) {
+    let replicas = || nodes.iter().filter(|node| node.component == component);
     // While a cluster is starting up, no replica has a role yet, so the names are not misleading.
-    if !replicas().any(|node| !node.changes.is_empty() || node.role.is_some_and(Role::takes_writes))
+    if !replicas()
+        .any(|node| node.labelled_as.is_some() || node.role.is_some_and(Role::takes_writes))
     {
         return;
     }
@@ -242,7 +148,7 @@ fn relabel(nodes: &mut [Node], partition: Option<usize>, at: Instant) {
             .max()
     });
     let latest_epoch = replicas().filter_map(|node| node.epoch).max();
-    for node in nodes.iter_mut().filter(|node| node.partition == partition) {
+    for node in nodes.iter_mut().filter(|node| node.component == component) {
         let Some(role) = node.role else {
             continue;
         };
@@ -252,11 +158,8 @@ fn relabel(nodes: &mut [Node], partition: Option<usize>, at: Instant) {
             Role::Tail => Some(node.role_since) < latest_tail,
             _ => false,
         };
-        let is_current = node
-            .changes
-            .last()
-            .is_some_and(|last| (last.role, last.is_deposed) == (role, is_deposed));
-        let has_yet_to_join = role == Role::Spare && node.changes.is_empty();
+        let is_current = node.labelled_as == Some((role, is_deposed));
+        let has_yet_to_join = role == Role::Spare && node.labelled_as.is_none();
         if !is_current && !has_yet_to_join {
             let label = if is_deposed {
                 label_when_deposed(&node.name)
@@ -264,12 +167,8 @@ fn relabel(nodes: &mut [Node], partition: Option<usize>, at: Instant) {
                 named(role)
                     .map_or_else(|| node.name.clone(), |role| label_in_role(&node.name, role))
             };
-            node.changes.push(Change {
-                at,
-                role,
-                is_deposed,
-                label,
-            });
+            texts.add(&node.name, at, label, role.takes_writes());
+            node.labelled_as = Some((role, is_deposed));
         }
     }
 }
@@ -284,30 +183,4 @@ fn named(role: Role) -> Option<NamedRole> {
         Role::Spare => NamedRole::Spare,
         Role::Replica | Role::Client | Role::Service => return None,
     })
-}
-
-/// Finds the first mention of a replica in a line of an explanation. The replica's name could also
-/// occur as a key, as part of a value, or as an ordinary noun ("a single leader"). A match
-/// therefore counts only in a position where checkers put replica names, or after one of the
-/// phrases in `more_leads_in`.
-fn first_mention(line: &str, name: &str, more_leads_in: &[&str]) -> Option<usize> {
-    const LEADS_IN: [&str; 7] = ["  ", "; ", " at ", " by ", " and ", " which ", " later "];
-    line.match_indices(name)
-        .map(|(start, _)| start)
-        .find(|&start| {
-            let (before, after) = (&line[..start], &line[start + name.len()..]);
-            let after = after.strip_prefix(['.', ',', ':']).unwrap_or(after);
-            let quotes = before
-                .replace("\\\\", "")
-                .replace("\\\"", "")
-                .matches('"')
-                .count();
-            (before.is_empty()
-                || LEADS_IN
-                    .iter()
-                    .chain(more_leads_in)
-                    .any(|words| before.ends_with(words)))
-                && (after.is_empty() || after.starts_with(' '))
-                && quotes.is_multiple_of(2)
-        })
 }

@@ -304,6 +304,6 @@ impl Lifecycle {
     /// node has work left, and replicas of the same keys hold the same data. `rest` returns a
     /// node's state, or `None` if the node is down.
     pub(super) fn is_at_rest(&self, plan: &Plan, rest: impl Fn(NodeId) -> Option<Rest>) -> bool {
-        self.is_calm() && are_at_rest(&plan.groups, &rest) && busy(plan, &rest).is_none()
+        self.is_calm() && are_at_rest(plan.groups(), &rest) && busy(plan, &rest).is_none()
     }
 }

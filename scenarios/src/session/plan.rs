@@ -5,7 +5,7 @@ use std::sync::Arc;
 use seedbed_sim::{NodeId, Seed, TraceLevel};
 
 use crate::cluster::{NodeType, StepLog};
-use crate::families::Nodes;
+use crate::families::{Component, Nodes};
 use crate::file::model::{ChangeAction, Scenario, When};
 use crate::nemesis;
 
@@ -26,8 +26,9 @@ pub(super) struct Plan {
     pub(super) shared_names: Vec<Arc<str>>,
     /// The name of each client's user, indexed by client.
     pub(super) users: Vec<Arc<str>>,
-    /// The replicas of each partition.
-    pub(super) groups: Vec<Vec<NodeId>>,
+    pub(super) components: Vec<Component>,
+    /// The index of each replica's component.
+    pub(super) component_of: Vec<usize>,
     /// The path name that identifies each client's requests, such as `client/NAME`.
     pub(super) paths: Vec<String>,
     /// For each scripted step, the steps that wait for it.
@@ -49,6 +50,7 @@ impl Plan {
         let nemeses = nemesis::draw(&scenario, seed);
         let mut scenario = nemesis::made_explicit(scenario, &nemeses);
         begin_run(&mut scenario, seed);
+        let components = scenario.family().components(&scenario);
         let names: Vec<String> = scenario
             .node_ids()
             .map(|id| scenario.name(id).to_owned())
@@ -66,7 +68,8 @@ impl Plan {
                 .map(|client| format!("client/{}", client.name))
                 .collect(),
             successors: successors(&scenario),
-            groups: scenario.groups(),
+            component_of: component_of(&components, scenario.replicas.len()),
+            components,
             name,
             scenario,
             nemeses,
@@ -86,6 +89,27 @@ impl Plan {
     pub(super) fn replica_count(&self) -> usize {
         self.scenario.replicas.len()
     }
+
+    /// Returns the component of a node, if it is a replica.
+    pub(super) fn component(&self, node: NodeId) -> Option<&Component> {
+        Some(&self.components[*self.component_of.get(node.index())?])
+    }
+
+    /// Returns the replicas of each component.
+    pub(super) fn groups(&self) -> impl Iterator<Item = &Vec<NodeId>> {
+        self.components.iter().map(|it| &it.replicas)
+    }
+}
+
+fn component_of(components: &[Component], replica_count: usize) -> Vec<usize> {
+    let mut indexes = vec![None; replica_count];
+    for (index, component) in components.iter().enumerate() {
+        for id in &component.replicas {
+            let earlier = indexes[id.index()].replace(index);
+            assert_eq!(earlier, None, "{id} is in two components");
+        }
+    }
+    Option::from_iter(indexes).expect("every replica is in a component")
 }
 
 /// Prepares the protocol for a run. An outside program stays the same across timed changes.

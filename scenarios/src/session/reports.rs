@@ -3,15 +3,14 @@
 use seedbed_sim::Instant;
 
 use super::core::Core;
-use super::effects;
 use super::judgement::{FinalJudgement, answers, is_met, told, verdicts};
-use super::leadership;
 use super::lifecycle::Lifecycle;
 use super::plan::Plan;
 use super::sections::{charts, recorded_warnings};
 use super::storage::replicas_seen;
 use super::view_cache::ViewCache;
 use super::warnings::of_scenario;
+use super::{effects, leadership};
 use crate::bounds::BoundFact;
 use crate::checkers::Verdict;
 use crate::checkers::workloads::PROGRAM_ERROR;

@@ -9,10 +9,13 @@ use seedbed_sim::{Instant, NodeId};
 use super::plan::Plan;
 
 /// Returns whether all nodes are up and idle, and all replicas that are responsible for the same
-/// keys hold the same data. `groups` lists the replicas of each partition. `rest` returns a node's
+/// keys hold the same data. `groups` lists the replicas of each component. `rest` returns a node's
 /// state, or `None` if the node is down.
-pub(super) fn are_at_rest(groups: &[Vec<NodeId>], rest: impl Fn(NodeId) -> Option<Rest>) -> bool {
-    groups.iter().all(|group| {
+pub(super) fn are_at_rest<'a>(
+    groups: impl IntoIterator<Item = &'a Vec<NodeId>>,
+    rest: impl Fn(NodeId) -> Option<Rest>,
+) -> bool {
+    groups.into_iter().all(|group| {
         let mut held = BTreeMap::new();
         group.iter().all(|id| match rest(*id) {
             Some(Rest::Quiet(all)) => all

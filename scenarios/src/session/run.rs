@@ -20,10 +20,9 @@ use super::lifecycle::Ending;
 use super::narration::{names_replicas, narrated_report};
 use super::plan::Plan;
 use super::reports::{ProofDetail, report};
-use super::sections;
 use super::storage::look;
 use super::view_cache::ViewCache;
-use super::{Asked, Injection, Session, event_text, events, judgement, views};
+use super::{Asked, Injection, Session, event_text, events, judgement, sections, views};
 use crate::bounds::{self, RunSeen};
 use crate::cluster::StepLog;
 use crate::history::{History, Operation, OperationId};
@@ -156,7 +155,7 @@ impl Run {
             return None;
         }
         let mut core = Core::clone(self.checkpoints.last(|_, _| false).1);
-        core.cluster.start_recorder();
+        core.cluster.start_recorder(self.plan.components.len());
         let mut fork = Self {
             checkpoints: Checkpoints::only(core.clone()),
             core: Arc::new(core),

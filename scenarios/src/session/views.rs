@@ -132,12 +132,15 @@ fn node_view(plan: &Plan, core: &Core, id: NodeId) -> NodeView {
                 };
                 let leads = process.and_then(|it| it.progress().leads);
                 let is_waiting = leads.is_some_and(|it| it.acknowledged < durable);
-                let doing = if is_waiting {
-                    let configuration = plan.scenario.configuration_at(cluster.now());
-                    let mode = cluster.acknowledges(configuration, Some(id), &plan.names);
-                    event_text::with_mode(doing, &mode)
-                } else {
-                    doing
+                let configuration = plan.scenario.configuration_at(cluster.now());
+                let awaited = || {
+                    configuration
+                        .family()
+                        .awaited(configuration, id, &plan.names)
+                };
+                let doing = match is_waiting.then(awaited).flatten() {
+                    Some(whom) if !doing.is_empty() => format!("{doing}: {whom}"),
+                    _ => doing,
                 };
                 event_text::with_slots(doing, log, &plan.names)
             }
@@ -148,15 +151,11 @@ fn node_view(plan: &Plan, core: &Core, id: NodeId) -> NodeView {
 
 /// Returns the role to show for a node that is down and cannot be inspected, based on the scenario.
 fn expected_role(plan: &Plan, id: NodeId) -> Role {
-    let when_down = plan.scenario.descriptor().role_when_down;
-    if let Some(role) = when_down.filter(|_| plan.scenario.replica(id).is_some()) {
-        return role;
-    }
-    match (plan.scenario.replica(id), plan.scenario.leads_first(id)) {
-        (None, _) if plan.scenario.service(id).is_some() => Role::Service,
-        (None, _) => Role::Client,
-        (Some(_), true) => Role::Leader,
-        (Some(_), false) => Role::Follower,
+    match plan.component(id).map(|it| &it.descriptor) {
+        None if plan.scenario.service(id).is_some() => Role::Service,
+        None => Role::Client,
+        Some(it) if it.leader == id => it.role_when_down.unwrap_or(Role::Leader),
+        Some(it) => it.role_when_down.unwrap_or(Role::Follower),
     }
 }
 
@@ -177,11 +176,11 @@ fn role_name(role: Role) -> &'static str {
 /// Returns the replicas that are followers.
 pub(super) fn followers<'a>(plan: &'a Plan, core: &'a Core) -> impl Iterator<Item = NodeId> + 'a {
     // A read replica of transactions follows several partitions, so it has no single lag.
-    let has_log = plan.scenario.descriptor().isolation.is_none();
-    let replicas = plan
-        .scenario
-        .node_ids()
-        .filter(move |id| has_log && plan.scenario.replica(*id).is_some());
+    let has_log = |id: &NodeId| {
+        plan.component(*id)
+            .is_some_and(|it| it.descriptor.isolation.is_none())
+    };
+    let replicas = plan.scenario.node_ids().filter(has_log);
     replicas.filter(|id| {
         let status = core
             .cluster

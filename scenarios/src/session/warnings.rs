@@ -15,14 +15,13 @@ pub(super) fn of_scenario(plan: &Plan, faults: &[FaultEntry]) -> Vec<String> {
 /// Warns about absent replicas that still count as members, if the protocol requires a majority for
 /// anything.
 fn absent_members(plan: &Plan) -> Option<String> {
-    if !plan.scenario.descriptor().counts_replicas {
-        return None;
-    }
     let faults = plan.scenario.faults.iter().flat_map(|it| &it.faults);
     let mut absent: Vec<&str> = Vec::new();
     for fault in faults {
         if let Fault::Leave { node } = fault
-            && plan.scenario.replica(*node).is_some()
+            && plan
+                .component(*node)
+                .is_some_and(|it| it.descriptor.counts_replicas)
             && !absent.contains(&plan.scenario.name(*node))
         {
             absent.push(plan.scenario.name(*node));

@@ -3,15 +3,16 @@
 use std::collections::BTreeMap;
 
 use seedbed_sim::Span;
+use seedbed_text::layout::{pad, shorten, width};
 
 use super::tally::{READ_OUTAGE, Remarks, WRITE_OUTAGE};
 use super::{Rate, Shortest, SpreadRow, Summary, Until};
 use crate::checkers::{dataflow, workloads};
 use crate::measures::grouped;
+use crate::report::expectations::Expected;
 use crate::report::outcomes::were_not_checked;
 use crate::report::text::{
-    CLIENT_OUTAGES, COLUMNS, FAILOVER_OUTAGES, line, measure_title, pad, paragraph, plural,
-    section, shorten, width,
+    CLIENT_OUTAGES, COLUMNS, FAILOVER_OUTAGES, line, measure_title, paragraph, plural, section,
 };
 use crate::report::{run_command, with_settings};
 
@@ -272,9 +273,12 @@ fn expectations(out: &mut String, summary: &Summary) {
     }
     section(out, "Expectations");
     for row in &summary.expectations {
-        let untested = (row.expect.strip_suffix(" holds"))
-            .and_then(|check| summary.verdicts.iter().find(|it| it.check == check))
-            .map_or(0, |verdict| verdict.not_judged);
+        let verdict = |check| summary.verdicts.iter().find(|it| it.check == check);
+        let (untested, held) = match Expected::parse(&row.expect) {
+            Expected::Holds(check) => (verdict(check).map_or(0, |it| it.not_judged), 0),
+            Expected::Violated(check) => (0, verdict(check).map_or(0, |it| it.held)),
+            _ => (0, 0),
+        };
         let unmet = match row.unmet.count {
             0 if untested > 0 => format!(
                 "never violated, but UNTESTED in {}",
@@ -293,11 +297,6 @@ fn expectations(out: &mut String, summary: &Summary) {
                 interval(&row.unmet)
             ),
         };
-        let held = row
-            .expect
-            .strip_suffix(" is violated")
-            .and_then(|check| summary.verdicts.iter().find(|it| it.check == check))
-            .map_or(0, |verdict| verdict.held);
         let remark = match held {
             0 => String::new(),
             held => format!(

@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use proptest::prelude::*;
 use seedbed_sim::{Distribution, Seed, Span};
+use seedbed_test_size as size;
 
 use super::{all, find, report};
 use seedbed_scenarios::prediction::{Latencies, Latency, Model, Quorum, Quorums, Report, Tally};
@@ -47,7 +48,7 @@ fn never_falls(from: &[f64], to: &[f64]) -> bool {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(48))]
+    #![proptest_config(ProptestConfig::with_cases(size::cases(48)))]
 
     #[test]
     fn the_probability_never_falls_with_t_r_or_w(latencies in any_latencies(), n in 1_usize..6) {

@@ -5,6 +5,7 @@ use crate::runs::{changed, finished, holds, run, text};
 use seedbed_scenarios::report::Report;
 use seedbed_scenarios::trace::{TraceEvent, What};
 use seedbed_sim::Instant;
+use seedbed_test_size as size;
 
 #[test]
 fn a_write_is_lost_only_if_the_disk_lies_and_the_leader_crashes() {
@@ -24,7 +25,7 @@ fn a_write_is_lost_only_if_the_disk_lies_and_the_leader_crashes() {
 #[test]
 fn who_reads_at_the_leader_reads_their_own_writes() {
     let text = changed("ddia/5-3", "\"any-follower\"", "\"leader\"");
-    for seed in SEEDS {
+    for seed in 1..=size::cases(SEEDS) {
         assert_eq!(
             holds(&run(&text, seed), "read-your-writes-in-real-time"),
             Some(true)
@@ -35,7 +36,7 @@ fn who_reads_at_the_leader_reads_their_own_writes() {
 #[test]
 fn who_sticks_to_a_follower_never_goes_back_in_time() {
     let text = changed("ddia/5-4", "\"any-follower\"", "\"sticky-follower\"");
-    for seed in SEEDS {
+    for seed in 1..=size::cases(SEEDS) {
         assert_eq!(
             holds(&run(&text, seed), "monotonic-reads-in-real-time"),
             Some(true)

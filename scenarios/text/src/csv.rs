@@ -255,3 +255,32 @@ fn unescape(cell: &str, begin: usize) -> Result<Cow<'_, str>, Problem> {
     }
     Ok(Cow::Owned(text))
 }
+
+/// Appends a field as in RFC 4180. If it `is_protected`, an apostrophe makes spreadsheets show it as
+/// text.
+pub fn push_field(text: &str, is_protected: bool, out: &mut String) {
+    // Some spreadsheets split at semicolons or tabs, which would start a new cell within the text.
+    let is_quoted = text.is_empty()
+        || text.contains([',', ';', '\t', '"', '\n', '\r'])
+        || text.trim().len() < text.len();
+    if is_quoted {
+        out.push('"');
+    }
+    if is_protected {
+        out.push('\'');
+    }
+    if is_quoted {
+        out.push_str(&text.replace('"', "\"\""));
+        out.push('"');
+    } else {
+        out.push_str(text);
+    }
+}
+
+/// Returns whether a spreadsheet might evaluate the text. A negative number is harmless.
+pub fn is_formula(text: &str) -> bool {
+    let is_negative_number = text.starts_with('-') && text.trim().parse().is_ok_and(f64::is_finite);
+    let signs = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
+    text.starts_with(['\t', '\r', '\n'])
+        || text.trim_start().starts_with(signs) && !is_negative_number
+}

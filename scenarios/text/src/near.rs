@@ -29,12 +29,18 @@ const OPPOSITES: &[(&str, &str)] = &[
 /// three may differ. Case is ignored, and `-` and `_` are equivalent. A candidate with the opposite
 /// meaning is never returned.
 pub fn nearest<'a>(given: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+    nearest_among(given, &mut candidates.into_iter())
+}
+
+fn nearest_among<'a>(
+    given: &str,
+    candidates: &mut dyn Iterator<Item = &'a str>,
+) -> Option<&'a str> {
     if given.len() > COMPARED_BYTES_MAX {
         return None;
     }
     let plain = plain(given);
     candidates
-        .into_iter()
         .map(|candidate| (distance(&plain, candidate), candidate))
         .filter(|(distance, candidate)| *distance <= slips_max(given, candidate))
         .filter(|(_, candidate)| !is_opposite(&plain, candidate))

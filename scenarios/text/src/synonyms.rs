@@ -186,7 +186,10 @@ pub const SYNONYMS: &[(&str, &[&str])] = &[
 /// Returns the candidate that the user probably meant when typing an unknown word. A synonym is
 /// preferred to a similar spelling.
 pub fn meant<'a>(given: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
-    let candidates: Vec<&str> = candidates.into_iter().collect();
+    meant_among(given, candidates.into_iter().collect())
+}
+
+fn meant_among<'a>(given: &str, candidates: Vec<&'a str>) -> Option<&'a str> {
     let word = plain(given);
     let mut called_so = SYNONYMS
         .iter()

@@ -9,6 +9,8 @@
 use std::borrow::Cow;
 use std::fmt::Write as _;
 
+use unicode_segmentation::UnicodeSegmentation;
+
 /// Escapes unsafe characters, as in `\x1b`. Line breaks are preserved.
 pub fn text(text: &str) -> Cow<'_, str> {
     written_out(text, |c| acts(c) && !matches!(c, '\n' | '\t'))
@@ -17,6 +19,22 @@ pub fn text(text: &str) -> Cow<'_, str> {
 /// Escapes unsafe characters, including line breaks, for text that must stay on one line.
 pub fn line(text: &str) -> Cow<'_, str> {
     written_out(text, acts)
+}
+
+/// Puts a value in double quotes, with escapes for what a reader could not see. The marks that belong
+/// to a letter or an emoji stay as they are.
+#[doc(hidden)]
+pub fn quoted(text: &str) -> String {
+    let mut out = String::from('"');
+    for grapheme in text.graphemes(true) {
+        let is_visible = |it: char| !it.is_ascii() && it.escape_debug().len() == 1;
+        if matches!(grapheme, "'" | "\u{3000}") || grapheme.starts_with(is_visible) {
+            out.push_str(grapheme);
+        } else {
+            out.extend(grapheme.chars().flat_map(char::escape_debug));
+        }
+    }
+    out + "\""
 }
 
 /// Returns whether printing a character has a side effect, instead of just displaying it.

@@ -11,8 +11,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use seedbed_query::{Database, Error, Layout, Options, Result, Value};
 use seedbed_sim::{Seed, Stream};
+use seedbed_text::layout::Grid;
 
-use crate::render::grid::Grid;
 use crate::render::grouped;
 use crate::{DISK_BYTES_DEFAULT, simulated_disk};
 

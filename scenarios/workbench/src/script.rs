@@ -1,19 +1,12 @@
 //! Statements together with their source text, so that errors can quote it.
 
-use seedbed_query::{Database, Error, Language, Report, Sink, Statement};
+use seedbed_query::{Database, Error, Language, Limit, Report, Sink, Statement};
 use seedbed_sim::DiskError;
 use seedbed_storage::EngineError;
 use seedbed_text::diagnostic::{Diagnostic, Origin, Problem};
 use seedbed_text::near::{alternatives, nearest};
 
 use crate::load::in_sql;
-
-/// For each limit, a phrase that identifies its error message, and the option that raises it.
-const LIMIT_OPTIONS: [(&str, &str); 3] = [
-    (" rounds", "--round-limit"),
-    (" pairs", "--pair-limit"),
-    (" memory ", "--memory-limit"),
-];
 
 /// Parsed statements from one file or argument.
 #[derive(Clone, Debug)]
@@ -190,12 +183,10 @@ pub fn advice(error: &Error) -> Option<String> {
                 .to_owned(),
         ),
         _ => error.help.as_ref().map(|help| {
-            let mut limits = LIMIT_OPTIONS.iter();
-            match limits.find(|(word, _)| error.message.contains(word)) {
-                Some((_, option)) if help.ends_with("raise the limit") => {
-                    format!("{help} with {option}")
-                }
-                _ => help.clone(),
+            match error.limit {Some(Limit::Rounds) => format!("{help} with --round-limit"),
+Some(Limit::Pairs) => format!("{help} with --pair-limit"),
+Some(Limit::Memory) => format!("{help} with --memory-limit"),
+_ => help.clone(),
             }
         }),
     }

@@ -39,6 +39,7 @@ mod effects;
 mod faults;
 mod handler;
 mod node;
+mod order;
 mod power;
 mod queue;
 mod repeats;
@@ -616,7 +617,7 @@ impl<P: Process> World<P> {
             let cutoff = *keys.select_nth_unstable(limit).1;
             messages.retain(|message| key(message) <= cutoff);
         }
-        messages.sort_by_key(key);
+        order::by_arrival(&mut messages, key);
         messages.truncate(limit);
         messages
     }

@@ -6,24 +6,34 @@ use std::fs;
 use seedbed_tests::sources::{Source, all, production, read, root};
 
 use super::{
-    IMPORTS, INCLUDE_README, TOP_FOLDERS, crates, dependencies, page_says, sources, table,
+    INCLUDE_README, PAGE, TOP_FOLDERS, crates, libraries, page_says, rows, sources, table,
     top_folder,
 };
 
 #[test]
-fn imports_go_one_way_only() {
+fn the_page_lists_the_imports_of_each_manifest() {
     page_says("A crate imports only the crates that are listed beside it.");
-    for (crate_name, allowed) in IMPORTS {
-        let own: Vec<String> = dependencies(crate_name)
-            .iter()
-            .filter_map(|name| Some(name.strip_prefix("seedbed-")?.to_owned()))
-            .collect();
-        assert_eq!(own, allowed, "{crate_name}/Cargo.toml");
+    for (folder, listed) in rows().filter(|(_, imports)| *imports != "any") {
+        let own = |header: &str| {
+            let all = table(folder, header);
+            let names = all
+                .iter()
+                .filter_map(|(name, _)| name.strip_prefix("seedbed-"));
+            Vec::from_iter(names).join(", ")
+        };
+        let mut imports = own("[dependencies]");
+        let manifest = read(&format!("{folder}/Cargo.toml"));
+        for header in manifest.lines().filter(|it| it.ends_with(".dependencies]")) {
+            if !own(header).is_empty() {
+                imports += &format!("; natively also {}", own(header));
+            }
+        }
+        assert_eq!(listed, imports, "the page and {folder}/Cargo.toml");
     }
 }
 
 #[test]
-fn every_nested_crate_has_a_rule_for_its_imports() {
+fn the_page_lists_every_crate_of_the_workspace() {
     let manifest = read("Cargo.toml");
     let (_, members) = manifest
         .split_once("members = [")
@@ -33,15 +43,15 @@ fn every_nested_crate_has_a_rule_for_its_imports() {
         .split('"')
         .skip(1)
         .step_by(2)
-        .filter(|member| !["book", "tests"].contains(&top_folder(member)))
-        .filter(|member| !member.ends_with("/tests"))
+        .chain(["sim/madsim"])
         .collect();
-    assert_eq!(members, IMPORTS.map(|(name, _)| name).into());
+    assert_eq!(members, rows().map(|(folder, _)| folder).collect());
+    assert_eq!(libraries().count(), 17);
 }
 
 #[test]
 fn every_crate_starts_its_documentation_with_its_readme() {
-    for (crate_name, _) in IMPORTS {
+    for crate_name in libraries() {
         let lib = read(&format!("{crate_name}/src/lib.rs"));
         assert!(lib.starts_with(INCLUDE_README), "{crate_name}/src/lib.rs");
         let package = table(crate_name, "[package]");
@@ -78,18 +88,14 @@ fn the_root_holds_what_the_page_lists_and_nothing_else() {
             "{name} does not belong in the root"
         );
     }
-    for crate_name in crates() {
-        page_says(&format!("{crate_name}/ "));
-    }
 }
 
 #[test]
 fn the_architecture_page_is_short_and_names_only_paths_that_exist() {
-    let page = read("book/src/contributing/architecture.md");
-    let word_count = page.split_whitespace().count();
+    let word_count = PAGE.split_whitespace().count();
     assert!(word_count <= 1_200, "the page has {word_count} words");
     let is_path = |text: &&str| text.contains('/') && TOP_FOLDERS.contains(&top_folder(text));
-    for path in page.split('`').skip(1).step_by(2).filter(is_path) {
+    for path in PAGE.split('`').skip(1).step_by(2).filter(is_path) {
         assert!(root().join(path).exists(), "{path} does not exist");
     }
 }
@@ -168,6 +174,20 @@ fn no_unit_test_of_the_scenarios_opens_a_session() {
                 !tests.contains(name),
                 "{}: move the test that uses {name} to scenarios/tests/",
                 source.path
+            );
+        }
+    }
+}
+
+#[test]
+fn no_assertion_is_switched_off_in_tests() {
+    let manifest = read("Cargo.toml");
+    for folder in libraries() {
+        let name = folder.rsplit('/').next().expect("a name");
+        if !manifest.contains(&format!("seedbed-{name}.debug-assertions = true")) {
+            super::have_no_word(
+                &sources(folder),
+                &["debug_assert", "debug_assert_eq", "debug_assert_ne"],
             );
         }
     }

@@ -7,55 +7,33 @@ mod modules;
 
 use seedbed_tests::sources::{Source, production, read};
 
-/// Each crate's folder, and the crates that it imports, without their `seedbed-` prefix. `book` and
-/// `tests` may import any crate.
-const IMPORTS: [(&str, &[&str]); 17] = [
-    ("sim", &[]),
-    ("protocols/codec", &[]),
-    ("protocols/storage", &["codec", "sim"]),
-    ("protocols/crdt", &["codec", "sim"]),
-    ("protocols/encoding", &["codec"]),
-    ("protocols/query", &["codec", "sim", "storage"]),
-    (
-        "protocols",
-        &["codec", "crdt", "encoding", "sim", "storage"],
-    ),
-    ("scenarios/checkers", &["sim"]),
-    ("scenarios/text", &[]),
-    ("scenarios/import", &["checkers", "sim", "text"]),
-    ("scenarios/programs", &["sim"]),
-    ("scenarios/view", &["checkers", "sim", "text"]),
-    ("scenarios/inspector", &["encoding", "text", "view"]),
-    ("scenarios/store", &["sim", "storage", "text", "view"]),
-    (
-        "scenarios/workbench",
-        &["checkers", "query", "sim", "storage", "text", "view"],
-    ),
-    (
-        "scenarios",
-        &[
-            "checkers",
-            "encoding",
-            "import",
-            "programs",
-            "protocols",
-            "sim",
-            "store",
-            "text",
-            "view",
-        ],
-    ),
-    ("tui", &["scenarios", "sim"]),
-];
+const PAGE: &str = include_str!("../../../book/src/contributing/architecture.md");
 
 const TOP_FOLDERS: [&str; 6] = ["sim", "protocols", "scenarios", "tui", "book", "tests"];
 
 /// The first line of each crate's `lib.rs`.
 const INCLUDE_README: &str = r#"#![doc = include_str!("../README.md")]"#;
 
+/// Returns the folder and the imports in each row of the page's table of crates.
+fn rows() -> impl Iterator<Item = (&'static str, &'static str)> {
+    let mut lines = PAGE.lines().skip_while(|it| !it.starts_with("folder "));
+    let column = lines.next().and_then(|it| it.find("imports"));
+    let column = column.expect("the page has a table of crates");
+    lines.take_while(|it| *it != "```").map(move |line| {
+        let (folder, _) = line.split_once("/ ").expect("a folder");
+        (folder, line.get(column..).unwrap_or_default())
+    })
+}
+
+/// Returns the crates that users can depend on.
+fn libraries() -> impl Iterator<Item = &'static str> {
+    rows()
+        .filter(|(_, imports)| *imports != "any")
+        .map(|(folder, _)| folder)
+}
+
 fn crates() -> impl Iterator<Item = &'static str> {
-    let names = IMPORTS.into_iter().map(|(name, _)| name);
-    names.chain(["book", "tests"])
+    libraries().chain(["book", "tests"])
 }
 
 /// Returns the crates that must be deterministic and compile for WebAssembly.

@@ -8,6 +8,7 @@ use seedbed_scenarios::file::edit;
 use seedbed_scenarios::nemesis::all_kinds;
 use seedbed_scenarios::search::why;
 use seedbed_sim::{Seed, Span, Stream};
+use seedbed_test_size as size;
 
 use super::Branch;
 
@@ -18,7 +19,7 @@ const STEPS_MAX: u64 = 30_000;
 
 #[test]
 fn random_changes_can_be_explained_compared_and_saved() {
-    check_cases(0..24);
+    check_cases(0..size::cases(24));
 }
 
 /// Setting an environment variable such as `CASE=7` runs only that case.

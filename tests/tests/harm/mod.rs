@@ -11,6 +11,7 @@ use std::sync::Mutex;
 use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::{self, Keep};
 use seedbed_sim::Seed;
+use seedbed_test_size as size;
 use seedbed_tests::runs::parse;
 
 use oracle::Harm;
@@ -36,7 +37,7 @@ struct Counts {
 
 #[test]
 fn reports_agree_with_the_oracle() {
-    let total = run_matrix(6 * CELLS.len() as u64);
+    let total = run_matrix(size::cases(6) * CELLS.len() as u64);
     assert!(total.losses >= total.runs / 8, "{total:?}");
 }
 

@@ -8,6 +8,7 @@ use seedbed_scenarios::checkers::Budget;
 use seedbed_scenarios::checkers::isolation::{IsolationAnomaly, check_history};
 use seedbed_scenarios::session::{Keep, open_with_bug};
 use seedbed_sim::Seed;
+use seedbed_test_size as size;
 use seedbed_tests::runs::parse;
 
 use super::designs::{DESIGNS, Design};
@@ -78,7 +79,7 @@ fn sweep(design: &Design, seeds: RangeInclusive<u64>) -> (BTreeSet<String>, u64)
 #[test]
 fn each_design_keeps_its_guarantee_under_faults() {
     for design in DESIGNS {
-        sweep(design, 1..=40);
+        sweep(design, 1..=size::cases(40));
     }
 }
 

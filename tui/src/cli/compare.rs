@@ -15,7 +15,7 @@ use super::draw::PictureFile;
 use super::exit::Exit;
 use super::output::print_as;
 use super::source::Source;
-use super::{progress, workers};
+use super::{Environment, progress, workers};
 
 /// Usage examples for the help text.
 pub(super) const EXAMPLES: &str = "Examples:
@@ -55,7 +55,11 @@ pub struct Options {
 }
 
 /// Runs the comparison and prints the results.
-pub(super) fn compare(scenario: &str, options: &Options) -> anyhow::Result<Exit> {
+pub(super) fn compare(
+    env: &Environment,
+    scenario: &str,
+    options: &Options,
+) -> anyhow::Result<Exit> {
     let seeds = options.seeds;
     if seeds.count() > SEEDS_MAX {
         bail!(
@@ -64,11 +68,12 @@ pub(super) fn compare(scenario: &str, options: &Options) -> anyhow::Result<Exit>
         );
     }
     let svg = PictureFile::new(options.svg.as_deref(), options.force)?;
-    let source = Source::find(scenario)?;
+    let source = env.find(scenario)?;
     let name = source.name();
-    let text = source.read()?.0;
-    let designs = compare::designs_among(source.protocols(), &name, &text, &options.settings)
-        .map_err(told)?;
+    let text = env.read(&source)?.0;
+    let designs =
+        compare::designs_among(env.protocols_for(&source), &name, &text, &options.settings)
+            .map_err(told)?;
     let comparison = run(&name, &designs, seeds, options.jobs)?;
     if let Some(file) = svg {
         file.write(&comparison.to_picture())?;
@@ -110,9 +115,13 @@ fn run(
 }
 
 /// Returns the text of a scenario file with each of the given settings changed to a single value.
-pub(super) fn changed(source: &Source, settings: &[Setting]) -> anyhow::Result<String> {
-    let (text, _) = source.read()?;
-    let design = compare::changed_among(source.protocols(), &source.name(), &text, settings)
+pub(super) fn changed(
+    env: &Environment,
+    source: &Source,
+    settings: &[Setting],
+) -> anyhow::Result<String> {
+    let (text, _) = env.read(source)?;
+    let design = compare::changed_among(env.protocols_for(source), &source.name(), &text, settings)
         .map_err(told)?;
     Ok(design.text)
 }

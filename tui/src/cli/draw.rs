@@ -10,10 +10,11 @@ use seedbed_scenarios::draw::{self, Around, Frame, Picture, Theme};
 use seedbed_scenarios::session::{self, Keep, Session};
 use seedbed_sim::{Instant, Seed};
 
+use super::Environment;
 use super::arguments::{DrawOptions, ImageFormat};
 use super::exit::Exit;
 use super::output::OutputFile;
-use super::source::{self, Source};
+use super::source::{self};
 use crate::crash;
 use crate::model::Model;
 
@@ -22,6 +23,7 @@ mod png;
 
 /// Draws the picture that the options request.
 pub(super) fn draw(
+    env: &Environment,
     argument: &str,
     seed: Option<u64>,
     options: &DrawOptions,
@@ -38,10 +40,10 @@ pub(super) fn draw(
         bail!("a PNG can't be written to a terminal; name a file with --out");
     }
     let picture = match (options.timeline, options.logs, &options.versions) {
-        (true, ..) => timeline(argument, seed, options.around)?,
-        (_, Some(at), _) => logs(argument, seed, Instant::ZERO + at)?,
-        (.., Some(key)) => versions(argument, seed, key)?,
-        _ => picture_of_run(argument, seed, options.frame())?,
+        (true, ..) => timeline(env, argument, seed, options.around)?,
+        (_, Some(at), _) => logs(env, argument, seed, Instant::ZERO + at)?,
+        (.., Some(key)) => versions(env, argument, seed, key)?,
+        _ => picture_of_run(env, argument, seed, options.frame())?,
     };
     write_image(&encode(&picture, options.theme, format)?, out.as_ref())?;
     Ok(Exit::Done)
@@ -124,39 +126,55 @@ pub(super) fn by_name(path: Option<&Path>) -> ImageFormat {
 /// Returns an error if the scenario does not exist, its file is invalid, or the frame does not fit
 /// the run.
 pub fn diagram(argument: &str, seed: u64, frame: Frame, theme: Theme) -> anyhow::Result<String> {
-    Ok(picture_of_run(argument, Some(seed), frame)?.svg(theme))
+    Ok(picture_of_run(&Environment::default(), argument, Some(seed), frame)?.svg(theme))
 }
 
 /// Opens a run of the scenario `argument`, and returns it with a title for its pictures.
 fn open(
+    env: &Environment,
     argument: &str,
     given_seed: Option<u64>,
     keep: Keep,
 ) -> anyhow::Result<(Box<dyn Session>, String)> {
-    let source = Source::find(argument)?;
-    let (name, (text, scenario)) = (source.name(), source.read()?);
+    let source = env.find(argument)?;
+    let (name, (text, scenario)) = (source.name(), env.read(&source)?);
     let seed = source::seed(given_seed, &text);
     crash::watch(&name, seed);
     let session = session::open(&name, scenario, Seed(seed), keep);
     Ok((session, format!("{name}, seed {seed}")))
 }
 
-fn picture_of_run(argument: &str, seed: Option<u64>, frame: Frame) -> anyhow::Result<Picture> {
-    let (mut session, _) = open(argument, seed, Keep::Everything)?;
+fn picture_of_run(
+    env: &Environment,
+    argument: &str,
+    seed: Option<u64>,
+    frame: Frame,
+) -> anyhow::Result<Picture> {
+    let (mut session, _) = open(env, argument, seed, Keep::Everything)?;
     session.run_to_end();
     Ok(draw::picture_of_run(session.as_ref(), frame)?)
 }
 
 /// Draws the replicated logs of the scenario `argument` at the given time.
-fn logs(argument: &str, seed: Option<u64>, at: Instant) -> anyhow::Result<Picture> {
-    let (mut session, _) = open(argument, seed, Keep::Digest)?;
+fn logs(
+    env: &Environment,
+    argument: &str,
+    seed: Option<u64>,
+    at: Instant,
+) -> anyhow::Result<Picture> {
+    let (mut session, _) = open(env, argument, seed, Keep::Digest)?;
     session.run_until(at);
     Ok(draw::picture_of_sections(session.as_ref()))
 }
 
 /// Draws the versions of a key in the scenario `argument`, from its first write to its last.
-fn versions(argument: &str, seed: Option<u64>, key: &str) -> anyhow::Result<Picture> {
-    let (mut session, title) = open(argument, seed, Keep::Digest)?;
+fn versions(
+    env: &Environment,
+    argument: &str,
+    seed: Option<u64>,
+    key: &str,
+) -> anyhow::Result<Picture> {
+    let (mut session, title) = open(env, argument, seed, Keep::Digest)?;
     session.run_to_end();
     let title = format!("{title}: versions of {key}");
     let picture = draw::versions::picture(&session.history(), key, &title);
@@ -167,7 +185,12 @@ fn versions(argument: &str, seed: Option<u64>, key: &str) -> anyhow::Result<Pict
 
 /// Draws the history of the scenario `argument` as a timeline, centred on an anomaly if there is
 /// one.
-fn timeline(argument: &str, seed: Option<u64>, around: Option<Around>) -> anyhow::Result<Picture> {
+fn timeline(
+    env: &Environment,
+    argument: &str,
+    seed: Option<u64>,
+    around: Option<Around>,
+) -> anyhow::Result<Picture> {
     let wanted = match around {
         None => None,
         Some(Around::Anomaly(number)) => Some(number),
@@ -175,7 +198,7 @@ fn timeline(argument: &str, seed: Option<u64>, around: Option<Around>) -> anyhow
             bail!("a timeline is drawn around an anomaly, not around a fault")
         }
     };
-    let (mut session, title) = open(argument, seed, Keep::Digest)?;
+    let (mut session, title) = open(env, argument, seed, Keep::Digest)?;
     session.run_to_end();
     let picture = draw::timeline::picture_of_run(session.as_ref(), &title, wanted)?;
     Ok(picture)

@@ -27,23 +27,24 @@ const BEFORE_COMMAND: [&str; 4] = ["\n  ", "&& ", "| ", "`"];
 const DESCRIPTION_COLUMN: usize = 33;
 
 /// Parses the command line. A request for help is returned as an error, as clap does.
-pub(super) fn parse_arguments() -> Result<ArgMatches, clap::Error> {
+pub(super) fn parse_arguments(program: &str) -> Result<ArgMatches, clap::Error> {
     let command = grouped(Arguments::command());
-    let command = match super::protocols().program() {
+    let command = match program {
         PROGRAM => command,
         program => for_program(command, program),
     };
-    command.try_get_matches().map_err(pointing_to_the_catalog)
+    command
+        .try_get_matches()
+        .map_err(|it| pointing_to_the_catalog(it, program))
 }
 
 /// Adds a tip to the error for a missing scenario.
-fn pointing_to_the_catalog(mut error: clap::Error) -> clap::Error {
+fn pointing_to_the_catalog(mut error: clap::Error, program: &str) -> clap::Error {
     let names_scenario = matches!(
         error.get(ContextKind::InvalidArg),
         Some(ContextValue::Strings(names)) if names.iter().any(|it| it == "<SCENARIO|FILE>")
     );
     if error.kind() == ErrorKind::MissingRequiredArgument && names_scenario {
-        let program = super::protocols().program();
         let tip = format!("`{program} list` names the scenarios, and `{program}` browses them");
         error.insert(
             ContextKind::Suggested,

@@ -4,6 +4,7 @@ use std::io::{self, IsTerminal};
 
 use serde::Serialize;
 
+use super::Environment;
 use super::arguments::Format;
 use super::exit::Exit;
 use super::output::print_as;
@@ -19,10 +20,10 @@ struct List {
     scenarios: Vec<Entry>,
 }
 
-pub(super) fn list(format: Format) -> anyhow::Result<Exit> {
+pub(super) fn list(env: &Environment, format: Format) -> anyhow::Result<Exit> {
     let scenarios = Catalog::load().entries;
     let text = match format {
-        Format::Text if io::stdout().is_terminal() => under_headings(&scenarios),
+        Format::Text if io::stdout().is_terminal() => under_headings(env, &scenarios),
         Format::Text => one_per_line(&scenarios),
         Format::Json => {
             let list = List {
@@ -36,7 +37,7 @@ pub(super) fn list(format: Format) -> anyhow::Result<Exit> {
     Ok(Exit::Done)
 }
 
-fn under_headings(scenarios: &[Entry]) -> String {
+fn under_headings(env: &Environment, scenarios: &[Entry]) -> String {
     let mut text = String::new();
     for topic in scenarios.chunk_by(|a, b| a.topic == b.topic) {
         let width = name_width(topic);
@@ -46,7 +47,7 @@ fn under_headings(scenarios: &[Entry]) -> String {
         }
         text.push('\n');
     }
-    let program = super::protocols().program();
+    let program = env.program();
     text + &format!(
         "The chapters are those of DDIA. For chapter 2, see `{program} query --help`.\n\
          Begin with `{program} explore ddia/5-3`.\n"
@@ -71,7 +72,7 @@ mod tests {
     #[test]
     fn a_terminal_gets_headings_and_a_pipe_gets_only_scenarios() {
         let scenarios = Catalog::load().entries;
-        let headed = under_headings(&scenarios);
+        let headed = under_headings(&Environment::default(), &scenarios);
         assert!(headed.starts_with("Chapter 1: "), "{headed}");
         assert!(headed.contains("\n\nChapter 5: Replication lag\n  ddia/5-2 "));
         let piped = one_per_line(&scenarios);

@@ -8,6 +8,7 @@ mod console;
 pub mod course;
 mod draw;
 pub mod encoding;
+mod environment;
 pub mod exit;
 pub mod explore;
 mod help;
@@ -29,7 +30,6 @@ mod workers;
 
 use std::io::{self, IsTerminal, Write};
 use std::process::ExitCode;
-use std::sync::OnceLock;
 
 use anyhow::bail;
 use clap::parser::ValueSource;
@@ -46,43 +46,30 @@ use crate::crash;
 pub use draw::diagram;
 
 use arguments::{Arguments, Command, Enough, Format, ReportLayout, TraceFormat};
+use environment::Environment;
 use exit::Exit;
 use output::{OutputFile, is_closed_pipe, print, print_exactly, print_file};
 use run_settings::Configured;
-use source::Source;
-
-/// The protocols that were passed to [`main_with`]. The library crates receive them as an argument.
-static PROTOCOLS: OnceLock<Protocols> = OnceLock::new();
 
 /// Runs the program and returns its exit status.
 pub fn main() -> ExitCode {
-    seedbed_scenarios::programs::native::run_launcher_if_requested();
-    crash::guard(parse_and_perform)
+    run(Protocols::BUILT_IN)
 }
 
 /// Runs the whole program, with support for scenario files that name either `P` or a built-in
 /// protocol. Return the result from your own `main`.
-///
-/// # Panics
-/// Panics if called twice in one process.
 pub fn main_with<P: ExternalProtocol>() -> ExitCode {
-    PROTOCOLS
-        .set(Protocols::with::<P>())
-        .expect("`main_with` is called only once");
-    main()
+    run(Protocols::with::<P>())
 }
 
-/// Returns the protocols that this program supports.
-pub(crate) fn protocols() -> Protocols {
-    program::add_to(protocols_without_program())
+fn run(protocols: Protocols) -> ExitCode {
+    seedbed_scenarios::programs::native::run_launcher_if_requested();
+    crash::watch_program(protocols.program());
+    crash::guard(move || parse_and_perform(protocols))
 }
 
-fn protocols_without_program() -> Protocols {
-    PROTOCOLS.get().copied().unwrap_or(Protocols::BUILT_IN)
-}
-
-fn parse_and_perform() -> ExitCode {
-    let matches = match help::parse_arguments() {
+fn parse_and_perform(protocols: Protocols) -> ExitCode {
+    let matches = match help::parse_arguments(protocols.program()) {
         Ok(matches) => matches,
         Err(error) => {
             // Requests for help or the version are not errors. Nor is it an error if the output
@@ -96,7 +83,7 @@ fn parse_and_perform() -> ExitCode {
             return exit.into();
         }
     };
-    match perform(&matches) {
+    match perform(protocols.into(), &matches) {
         Ok(exit) => exit.into(),
         Err(error) if is_closed_pipe(&error) => Exit::Done.into(),
         Err(error) => {
@@ -136,10 +123,11 @@ fn colours_are_wanted() -> bool {
     std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
 }
 
-fn perform(matches: &ArgMatches) -> anyhow::Result<Exit> {
-    program::configure(matches)?;
+fn perform(mut env: Environment, matches: &ArgMatches) -> anyhow::Result<Exit> {
+    program::configure(&mut env, matches)?;
+    let env = &env;
     if let Some((test::NAME, matches)) = matches.subcommand() {
-        return test::test(matches);
+        return test::test(env, matches);
     }
     if let Some((query::NAME, matches)) = matches.subcommand() {
         return query::query(matches);
@@ -153,23 +141,25 @@ fn perform(matches: &ArgMatches) -> anyhow::Result<Exit> {
         (source == Some(ValueSource::CommandLine)).then_some(seed.seed)
     };
     match Arguments::from_arg_matches(matches)?.command {
-        None => explore::browse().map(|()| Exit::Done),
+        None => explore::browse(env).map(|()| Exit::Done),
         Some(Command::Explore {
             which,
             seed,
             options,
-        }) => explore::explore(&which.scenario, given(seed), &options).map(|()| Exit::Done),
-        Some(Command::List { format }) => list::list(format),
+        }) => explore::explore(env, &which.scenario, given(seed), &options).map(|()| Exit::Done),
+        Some(Command::List { format }) => list::list(env, format),
         Some(Command::Show { which, settings }) => {
-            let source = Source::find(&which.scenario)?;
+            let source = env.find(&which.scenario)?;
             print_file(&if settings.is_empty() {
                 source.text()?
             } else {
-                compare::changed(&source, &settings)?
+                compare::changed(env, &source, &settings)?
             })?;
             Ok(Exit::Done)
         }
-        Some(Command::Compare { which, options }) => compare::compare(&which.scenario, &options),
+        Some(Command::Compare { which, options }) => {
+            compare::compare(env, &which.scenario, &options)
+        }
         Some(Command::Run {
             which,
             seed,
@@ -192,7 +182,7 @@ fn perform(matches: &ArgMatches) -> anyhow::Result<Exit> {
                 .map(|path| OutputFile::new(&path, force))
                 .transpose()?
                 .map(|file| (file, trace_format));
-            let source = Configured::load(&Source::find(&which.scenario)?, settings)?;
+            let source = Configured::load(env, &env.find(&which.scenario)?, settings)?;
             let seed = source::seed(given(seed), &source.text);
             if check_determinism && !is_the_same_twice(&source, seed)? {
                 return Ok(Exit::NotAsExpected);
@@ -217,29 +207,32 @@ fn perform(matches: &ArgMatches) -> anyhow::Result<Exit> {
             force,
             check_determinism,
             format,
-        }) => sweep::sweep(&sweep::Request {
-            scenario: which.scenario,
-            seeds,
-            settings: sweep::settings(matches),
-            jobs,
-            until: match until {
-                Enough::First => Until::First,
-                Enough::All => Until::All,
+        }) => sweep::sweep(
+            env,
+            &sweep::Request {
+                scenario: which.scenario,
+                seeds,
+                settings: sweep::settings(matches),
+                jobs,
+                until: match until {
+                    Enough::First => Until::First,
+                    Enough::All => Until::All,
+                },
+                shard,
+                out,
+                existing: match (resume, force) {
+                    (true, _) => sweep::Existing::Resume,
+                    (false, true) => sweep::Existing::Replace,
+                    (false, false) => sweep::Existing::Keep,
+                },
+                repeat: if check_determinism {
+                    Repeat::Compare
+                } else {
+                    Repeat::Once
+                },
+                format,
             },
-            shard,
-            out,
-            existing: match (resume, force) {
-                (true, _) => sweep::Existing::Resume,
-                (false, true) => sweep::Existing::Replace,
-                (false, false) => sweep::Existing::Keep,
-            },
-            repeat: if check_determinism {
-                Repeat::Compare
-            } else {
-                Repeat::Once
-            },
-            format,
-        }),
+        ),
         Some(Command::Merge {
             files,
             out,
@@ -247,13 +240,13 @@ fn perform(matches: &ArgMatches) -> anyhow::Result<Exit> {
             format,
         }) => {
             let out = out.map(|path| OutputFile::new(&path, force)).transpose()?;
-            sweep::merge(&files, out.as_ref(), format)
+            sweep::merge(env, &files, out.as_ref(), format)
         }
         Some(Command::Shrink {
             which,
             seed,
             options,
-        }) => shrink::shrink(&which.scenario, given(seed), &options),
+        }) => shrink::shrink(env, &which.scenario, given(seed), &options),
         Some(Command::Picture {
             which,
             seed,
@@ -267,7 +260,8 @@ fn perform(matches: &ArgMatches) -> anyhow::Result<Exit> {
                 .as_ref()
                 .map(|path| OutputFile::new(path, force))
                 .transpose()?;
-            let model = explore::model_after_keys(&which.scenario, given(seed), at, size, &keys)?;
+            let model =
+                explore::model_after_keys(env, &which.scenario, given(seed), at, size, &keys)?;
             draw::write_image(&draw::screen(&model, out.as_deref())?, file.as_ref())?;
             Ok(Exit::Done)
         }
@@ -275,11 +269,11 @@ fn perform(matches: &ArgMatches) -> anyhow::Result<Exit> {
             which,
             seed,
             options,
-        }) => draw::draw(&which.scenario, given(seed), &options),
+        }) => draw::draw(env, &which.scenario, given(seed), &options),
         Some(Command::Check { options }) => check::check(&options, check::total(matches)),
         Some(Command::Predict { options }) => predict::predict(&options),
         Some(Command::Store { options, command }) => store::store(&options, &command),
-        Some(Command::Course { options }) => course::course(&options),
+        Some(Command::Course { options }) => course::course(env, &options),
         Some(Command::Schema) => {
             print_exactly(&file::schema())?;
             Ok(Exit::Done)

@@ -1,19 +1,19 @@
 //! The options that supply the outside program of a scenario, or a saved record in its place.
 //!
 //! A scenario file never names a program, so opening a file from a stranger starts nothing. The
-//! program is part of [`protocols`](super::protocols), from which every parsed scenario gets it.
+//! program is part of the [`Environment`], from which every parsed scenario gets it.
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::{Context, anyhow, bail};
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches};
-use seedbed_scenarios::file::{Protocols, Scenario};
+use seedbed_scenarios::file::Scenario;
 use seedbed_scenarios::programs::{Program, Record, Records, Tier, native};
-use seedbed_scenarios::report::shell_word;
 
+use super::Environment;
 use super::output::tell;
 use super::source::Source;
 
@@ -43,20 +43,11 @@ pub(super) struct ProgramOptions {
 }
 
 /// The state of a command that runs a scenario.
-struct Invocation {
+pub(super) struct Invocation {
     name: String,
     has_program: bool,
     record: Option<PathBuf>,
 }
-
-/// The records, and the start of printed commands that use the same source.
-struct Supply {
-    records: Records,
-    prefix: String,
-}
-
-static INVOCATION: OnceLock<Invocation> = OnceLock::new();
-static SUPPLY: OnceLock<Supply> = OnceLock::new();
 
 fn tier_parser() -> impl TypedValueParser<Value = Tier> {
     PossibleValuesParser::new(["exact", "recorded"]).map(|name| match name.as_str() {
@@ -94,7 +85,7 @@ pub(super) fn add_options(command: Command) -> Command {
 }
 
 /// Reads the options of the command line, and checks that the program can be started.
-pub(super) fn configure(root: &ArgMatches) -> anyhow::Result<()> {
+pub(super) fn configure(env: &mut Environment, root: &ArgMatches) -> anyhow::Result<()> {
     let record = |it: &ArgMatches| it.try_get_one::<PathBuf>("record").ok()?.cloned();
     let leading = ProgramOptions::from_arg_matches(root)?;
     let runs_scenario = |name: &str| REPLAYING.contains(&name) || SEARCHING.contains(&name);
@@ -114,10 +105,13 @@ pub(super) fn configure(root: &ArgMatches) -> anyhow::Result<()> {
     } else {
         Records::running
     };
-    if options.bin.is_some() && supply(&options, records)? == Tier::Recorded && name == "shrink" {
+    if options.bin.is_some()
+        && supply(env, &options, records)? == Tier::Recorded
+        && name == "shrink"
+    {
         bail!("shrinking needs the exact tier, because it must repeat runs");
     }
-    INVOCATION.get_or_init(|| Invocation {
+    env.invocation = Some(Invocation {
         name: name.to_owned(),
         has_program: options.bin.is_some(),
         record: record(matches).or_else(|| record(root)),
@@ -127,6 +121,7 @@ pub(super) fn configure(root: &ArgMatches) -> anyhow::Result<()> {
 
 /// Makes the program available to all scenarios, and returns its tier.
 pub(super) fn supply(
+    env: &Environment,
     options: &ProgramOptions,
     records: fn(Arc<dyn Program>) -> Records,
 ) -> anyhow::Result<Tier> {
@@ -147,26 +142,8 @@ pub(super) fn supply(
             .map(|it| format!("--bin-arg={it}")),
     );
     words.extend(options.tier.map(|it| format!("--tier={it}")));
-    install(records(program), &words);
+    env.install(records(program), &words);
     Ok(tier)
-}
-
-fn install(records: Records, words: &[String]) {
-    let words = words.iter().map(|it| format!(" {}", shell_word(it)));
-    let prefix = super::protocols().program().to_owned() + &String::from_iter(words);
-    SUPPLY.get_or_init(|| Supply { records, prefix });
-}
-
-/// Adds the program or the record to `protocols`, once there is one.
-pub(super) fn add_to(protocols: Protocols) -> Protocols {
-    SUPPLY.get().map_or(protocols, |it| {
-        protocols.with_records(&it.records).with_program(&it.prefix)
-    })
-}
-
-/// Returns the records of the supplied program.
-pub(super) fn records() -> Option<&'static Records> {
-    SUPPLY.get().map(|it| &it.records)
 }
 
 /// Keeps the record of one seed between the runs of a search, so that a node whose inputs are
@@ -179,8 +156,8 @@ impl RecordCache {
     const STEPS_MAX: usize = 200_000;
 
     /// Call this before each run.
-    pub(super) fn keep(&self, seed: u64) {
-        let record = records().map(|it| it.for_seed(seed));
+    pub(super) fn keep(&self, env: &Environment, seed: u64) {
+        let record = env.records().map(|it| it.for_seed(seed));
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) =
             record.filter(|it| it.step_count() < Self::STEPS_MAX);
     }
@@ -188,8 +165,12 @@ impl RecordCache {
 
 /// Checks that a scenario has a program if and only if it needs one, and loads a record in its
 /// place if possible. Returns whether it did, in which case the scenario must be parsed again.
-pub(super) fn provide_for(source: &Source, scenario: &Scenario) -> anyhow::Result<bool> {
-    let Some(invocation) = INVOCATION.get() else {
+pub(super) fn provide_for(
+    env: &Environment,
+    source: &Source,
+    scenario: &Scenario,
+) -> anyhow::Result<bool> {
+    let Some(invocation) = &env.invocation else {
         return Ok(false);
     };
     let (name, protocol) = (source.name(), &scenario.cluster.protocol);
@@ -197,7 +178,7 @@ pub(super) fn provide_for(source: &Source, scenario: &Scenario) -> anyhow::Resul
         let protocol = protocol.name();
         bail!("{name} has the built-in protocol `{protocol}`, so it takes no --bin or --record");
     }
-    if !protocol.needs_program() || SUPPLY.get().is_some() {
+    if !protocol.needs_program() || env.records().is_some() {
         return Ok(false);
     }
     let beside = Some(Path::new(&name).with_file_name(RECORD_FILE)).filter(|it| it.is_file());
@@ -212,7 +193,7 @@ pub(super) fn provide_for(source: &Source, scenario: &Scenario) -> anyhow::Resul
         .record
         .as_ref()
         .map(|_| ["--record".to_owned(), shown]);
-    install(
+    env.install(
         Records::replaying(record),
         words.as_ref().map_or(&[], |it| it),
     );

@@ -7,6 +7,7 @@ use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::{self, Keep};
 use seedbed_sim::Seed;
 
+use super::Environment;
 use super::arguments::{Format, ReportLayout};
 use super::exit::Exit;
 use super::output::{self, print_as};
@@ -23,22 +24,28 @@ pub(super) struct Configured {
     settings: Vec<String>,
     /// Warnings about settings, in the file or on the command line, that have no effect.
     warnings: Vec<String>,
+    program: &'static str,
 }
 
 impl Configured {
     /// Loads the scenario and applies the settings. The source is read only once, because it may be
     /// a pipe.
-    pub(super) fn load(source: &Source, settings: Vec<String>) -> anyhow::Result<Self> {
-        let (name, (text, original)) = (source.name(), source.read()?);
+    pub(super) fn load(
+        env: &Environment,
+        source: &Source,
+        settings: Vec<String>,
+    ) -> anyhow::Result<Self> {
+        let (name, (text, original)) = (source.name(), env.read(source)?);
         let ((text, scenario), original) = if settings.is_empty() {
             ((text, original), None)
         } else {
             (
-                edit::apply_among(source.protocols(), &name, &text, &settings)?,
+                edit::apply_among(env.protocols_for(source), &name, &text, &settings)?,
                 Some(original),
             )
         };
         Ok(Self {
+            program: env.program(),
             warnings: file::warnings(&text, &scenario),
             name,
             text,
@@ -65,7 +72,7 @@ impl Configured {
                 Keep::Everything,
             )
         };
-        report.program = super::protocols().program();
+        report.program = self.program;
         let lab = explore_command_for(report.program, &self.name, &self.settings, seed, None);
         report.cause = why::causes(&report, &self.scenario, &open, &lab);
         let warnings = &mut report.report.warnings;

@@ -22,9 +22,9 @@ use super::arguments::Format;
 use super::exit::Exit;
 use super::output::{OutputFile, print_as};
 use super::program::RecordCache;
-use super::progress;
-use super::source::{self, Source};
+use super::source::{self};
 use super::workers::{self, Many};
+use super::{Environment, progress};
 use crate::crash;
 
 /// The options of `seedbed shrink`.
@@ -60,6 +60,7 @@ pub struct Options {
 }
 
 pub(super) fn shrink(
+    env: &Environment,
     scenario: &str,
     given_seed: Option<u64>,
     options: &Options,
@@ -68,13 +69,13 @@ pub(super) fn shrink(
     let out = out
         .map(|path| OutputFile::new(path, options.force))
         .transpose()?;
-    let source = Source::find(scenario)?;
-    let (name, (text, scenario)) = (source.name(), source.read()?);
+    let source = env.find(scenario)?;
+    let (name, (text, scenario)) = (source.name(), env.read(&source)?);
     let seed = source::seed(given_seed, &text);
     crash::watch(&name, seed);
     let cache = RecordCache::default();
     let open = |scenario, run_seed, keep| {
-        cache.keep(seed);
+        cache.keep(env, seed);
         session::open(&name, scenario, run_seed, keep)
     };
     let onlooker = SearchMonitor::new(options.seconds.map(Duration::from_secs))?;
@@ -104,7 +105,7 @@ pub(super) fn shrink(
         }
         Err(error) => return Err(error.into()),
     };
-    shrunk.program = super::protocols().program();
+    shrunk.program = env.program();
     if options.regression {
         shrunk = shrunk.into_regression_test();
     }

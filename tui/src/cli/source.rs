@@ -5,9 +5,10 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::encoding;
-use seedbed_scenarios::file::{self, FILE_BYTES_MAX, Protocols, Scenario};
+use seedbed_scenarios::file::{self, FILE_BYTES_MAX, Scenario};
+use seedbed_scenarios::{catalog, encoding};
+
+use super::Environment;
 
 /// The origin of a scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,6 +28,11 @@ impl Source {
     /// Returns an error if the argument is neither a catalog name nor a file. The error explains
     /// how the argument was interpreted, and suggests a similar scenario name.
     pub fn find(argument: &str) -> anyhow::Result<Self> {
+        Environment::default().find(argument)
+    }
+
+    /// Like [`find`](Self::find), with hints for the program that the command `program` starts.
+    pub(super) fn find_for(program: &str, argument: &str) -> anyhow::Result<Self> {
         if let Ok(entry) = catalog::find(argument) {
             return Ok(Self::Catalog(entry));
         }
@@ -37,7 +43,7 @@ impl Source {
         }
         let hint = match suggestion(argument) {
             Some(name) => format!("Did you mean {name}?"),
-            None => format!("`{} list` shows the catalog.", super::protocols().program()),
+            None => format!("`{program} list` shows the catalog."),
         };
         if looks_like_a_file {
             bail!(
@@ -57,15 +63,6 @@ impl Source {
         match self {
             Self::Catalog(entry) => entry.name.to_owned(),
             Self::File(path) => path.display().to_string(),
-        }
-    }
-
-    /// Returns the protocols that the scenario's text may name. A catalog scenario always uses the
-    /// built-in protocols, never an external replacement.
-    pub(super) fn protocols(&self) -> Protocols {
-        match self {
-            Self::Catalog(_) => Protocols::BUILT_IN.with_program(super::protocols().program()),
-            Self::File(path) => protocols_beside(path),
         }
     }
 
@@ -95,16 +92,7 @@ impl Source {
     /// # Errors
     /// Returns the same errors as [`load`](Self::load).
     pub fn read(&self) -> anyhow::Result<(String, Scenario)> {
-        let text = self.text()?;
-        let parse = || match self {
-            Self::Catalog(entry) => Ok(entry.load()),
-            Self::File(_) => file::parse_among(self.protocols(), &self.name(), &text),
-        };
-        let mut scenario = parse()?;
-        if super::program::provide_for(self, &scenario)? {
-            scenario = parse()?;
-        }
-        Ok((text, scenario))
+        Environment::default().read(self)
     }
 }
 
@@ -114,38 +102,7 @@ pub(super) fn seed(given: Option<u64>, text: &str) -> u64 {
     given.unwrap_or_else(|| file::seed_of(text).0)
 }
 
-/// Returns the `text` of the file at `path`, with the files that it refers to if it is a scenario.
-///
-/// # Errors
-/// Returns the errors of a scenario that refers to files. Any other error is left to the caller.
-pub(super) fn standalone(path: &Path, text: String) -> anyhow::Result<String> {
-    let parse = |protocols| file::parse_among(protocols, &path.display().to_string(), &text);
-    let Err(without_files) = parse(super::protocols()) else {
-        return Ok(text);
-    };
-    match parse(protocols_beside(path)) {
-        Ok(scenario) => Ok(file::with_files_inlined(&text, &scenario)),
-        Err(errors) if errors == without_files => Ok(text),
-        Err(errors) => Err(errors.into()),
-    }
-}
-
-/// Returns the protocols for the scenario file at `path`, which can refer to the files beside it.
-fn protocols_beside(path: &Path) -> Protocols {
-    let folder = path.parent().unwrap_or(path).display().to_string();
-    super::protocols().with_folder(folder.leak(), |path| {
-        let path = Path::new(path);
-        let text = path.is_file().then(|| read_text(path)).transpose();
-        text.map_err(
-            |error| match error.downcast_ref::<Box<file::Diagnostic>>() {
-                Some(it) => format!("{}:{}:{}: {}", it.file, it.line, it.column, it.message),
-                None => format!("{error:#}"),
-            },
-        )
-    })
-}
-
-fn read_text(path: &Path) -> anyhow::Result<String> {
+pub(super) fn read_text(path: &Path) -> anyhow::Result<String> {
     let told = || format!("can't read {}", path.display());
     let mut bytes = Vec::new();
     // Stop one byte past the limit. That is enough to detect an oversized file, and a device file

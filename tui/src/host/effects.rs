@@ -88,7 +88,7 @@ impl Host {
     fn open_from_catalog(&mut self, name: String) {
         let entry = catalog::find(&name).expect("the interface lists only the catalog");
         if let Some(variant) = Variant::from_catalog(entry, self.nodes()) {
-            return self.open_variant(variant.with_program(self.platform.program()), 1);
+            return self.open_variant(variant.with_program(self.program), 1);
         }
         // The remaining effects were meant for the new run.
         let suggestion = self.effects.drain(..).find_map(|effect| match effect {

@@ -49,6 +49,8 @@ pub enum Flow {
 pub struct Host {
     /// The state that the screen shows.
     pub model: Model,
+    /// The shell command that starts the program.
+    pub(crate) program: &'static str,
     platform: Box<dyn Platform>,
     opener: Opener,
     session: Option<Box<dyn Session>>,
@@ -69,6 +71,7 @@ impl Host {
     pub fn new(model: Model, platform: Box<dyn Platform>) -> Self {
         Self {
             model,
+            program: platform.program(),
             platform,
             opener: Opener::default(),
             session: None,

@@ -84,7 +84,11 @@ fn list_lines(
         } else {
             Tint::Plain
         };
-        let mut title = format!("{}{:column$}  ", marker(index == menu.selected), item.title);
+        let mut title = format!(
+            "{}{}  ",
+            marker(index == menu.selected),
+            seedbed_text::layout::pad(&item.title, column)
+        );
         for note in notes {
             let title = std::mem::replace(&mut title, " ".repeat(column + 4));
             lines.push((index, theme.line([(title, tint), (note, Tint::Dim)])));

@@ -15,7 +15,7 @@ pub fn axis(columns: u16, fill: char, labels: [Option<&str>; 3], mark: u16) -> S
     let mark = usize::from(mark);
     let mut cells = vec![fill; columns];
     let [begin, middle, end] = labels;
-    let length = |label: &str| label.chars().count();
+    let length = crate::text::width;
     let places = [
         begin.map(|label| (if mark < length(label) { mark + 2 } else { 0 }, label)),
         middle.map(|label| (columns / 2, label)),

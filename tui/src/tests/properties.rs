@@ -6,6 +6,7 @@ use std::time::Duration;
 use proptest::prelude::*;
 use proptest::sample::select;
 use ratatui::layout::Position;
+use seedbed_test_size as size;
 
 use super::{LARGE, TestDriver};
 use crate::actions::{Key, REGISTRY};
@@ -98,7 +99,7 @@ fn panel() -> impl Strategy<Value = PanelId> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, max_shrink_iters: 200, ..ProptestConfig::with_cases(40) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, max_shrink_iters: 200, ..ProptestConfig::with_cases(size::cases(40)) })]
 
     #[test]
     fn no_sequence_of_inputs_panics(scenario in select(SCENARIOS), size in size(), steps in prop::collection::vec(step(), 0..80)) {

@@ -5,6 +5,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Stdio;
 
+use seedbed_test_size as size;
 use serde_json::Value;
 
 use crate::bench::{Bench, text};
@@ -43,7 +44,7 @@ fn the_list_names_scenarios_that_can_be_shown_and_run() {
     let plain = bench.prints(&["list"]);
     let scenarios = listed["scenarios"].as_array().expect("a list");
     assert!(scenarios.len() >= 5);
-    for scenario in scenarios {
+    for scenario in size::sample(scenarios, 0) {
         let name = scenario["name"].as_str().expect("a name");
         assert!(plain.contains(name), "{name}");
         assert!(

@@ -84,7 +84,7 @@ fn a_recorded_run_is_saved_and_replayed_without_the_program() {
 }
 
 #[test]
-fn the_printed_commands_repeat_and_shrink_an_exact_run() {
+fn a_failure_is_reported_with_the_nodes_logs() {
     let bench = bench();
     let output = bench.ends(&*format!("{TEST} --seeds 4..7 --log-stderr"), 1);
     let (report, log) = (text(&output.stdout), text(&output.stderr));
@@ -96,9 +96,14 @@ fn the_printed_commands_repeat_and_shrink_an_exact_run() {
         report.contains("was generated twice") && report.ends_with("failed.\n"),
         "{report}"
     );
-    if log.contains("runs in real time") {
-        return;
-    }
+}
+
+#[test]
+#[ignore = "needs the exact tier"]
+fn the_printed_commands_repeat_and_shrink_an_exact_run() {
+    let bench = bench();
+    let output = bench.ends(&*format!("{TEST} --seeds 4..7 --tier exact"), 1);
+    let report = text(&output.stdout);
     let printed = |label: &str| {
         let line = report
             .lines()

@@ -13,7 +13,7 @@ use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_with_limit};
 use super::canonical::{self, Form};
 use super::decode::{Decoder, blocks, length, long, with_zigzag};
 use super::encode::{encode, push_bytes, push_count};
-use super::{fingerprint, load, snappy};
+use super::{fingerprint, load};
 use crate::error::{Error, Place, Result};
 use crate::input::{Annotations, Input, Role};
 use crate::schema::{Schema, Typed};
@@ -139,9 +139,13 @@ impl Compression {
             Self::Snappy => {
                 let (data, checksum) =
                     (data.split_last_chunk()).ok_or_else(|| damaged("it has no checksum"))?;
-                let data = snappy::decompress(data, BLOCK_BYTES_MAX)
-                    .map_err(|error| damaged(&error.message))?
-                    .ok_or_else(block_too_large)?;
+                let invalid = |_| damaged("it is not valid Snappy data");
+                if snap::raw::decompress_len(data).map_err(invalid)? > BLOCK_BYTES_MAX {
+                    return Err(block_too_large());
+                }
+                let data = snap::raw::Decoder::new()
+                    .decompress_vec(data)
+                    .map_err(invalid)?;
                 if crc32fast::hash(&data) != u32::from_be_bytes(*checksum) {
                     return Err(damaged("its checksum is wrong"));
                 }

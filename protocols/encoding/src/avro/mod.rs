@@ -27,7 +27,6 @@ mod header;
 mod idl;
 mod load;
 pub(crate) mod resolution;
-mod snappy;
 
 pub use canonical::{canonical_form, fingerprint};
 pub use container::{BLOCK_BYTES_MAX, Compression, Container, Records, write_container};

@@ -287,7 +287,8 @@ impl Schema {
             ([], None) => Err(Error::new("the schema defines no record")),
             (several, _) => {
                 let names: Vec<_> = several.iter().take(10).map(|it| it.0.as_str()).collect();
-                let error = Error::new(format!("{} types could be meant", several.len()));
+                let error =
+                    Error::new(format!("{} types could be meant", several.len())).ambiguous();
                 Err(error.expected(format!("the name of one, such as {}", names.join(", "))))
             }
         }

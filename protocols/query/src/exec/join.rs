@@ -245,9 +245,9 @@ impl<'p, 'd> Executor<'p, 'd> {
         let limit = self.store.options.limits.unkeyed_pairs;
         if self.unkeyed_pairs > limit {
             let message = format!("{what} exceeds the limit of {limit} pairs of rows");
-            return Err(
-                Error::new(message).help("join on columns that are equal, or raise the limit")
-            );
+            return Err(Error::new(message)
+                .help("join on columns that are equal, or raise the limit")
+                .over(crate::Limit::Pairs));
         }
         Ok(())
     }

@@ -123,6 +123,7 @@ pub(crate) fn out_of_memory(what: &str, limit_bytes: usize) -> Error {
     };
     Error::new(format!("{what} exceeds the memory limit of {limit}"))
         .help("select fewer rows or columns, or raise the limit")
+        .over(crate::Limit::Memory)
 }
 
 impl<'p, 'd> Executor<'p, 'd> {

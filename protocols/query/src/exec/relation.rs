@@ -184,7 +184,7 @@ impl<'p, 'd> Executor<'p, 'd> {
         let (name, limit) = (&relation.name, self.store.options.limits.recursion_rounds);
         if rounds > limit {
             let message = format!("the recursion `{name}` exceeds the limit of {limit} rounds");
-            return Err(Error::new(message).help(HELP));
+            return Err(Error::new(message).help(HELP).over(crate::Limit::Rounds));
         }
         Ok(())
     }

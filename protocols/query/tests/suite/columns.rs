@@ -7,6 +7,7 @@ use seedbed_query::{
     Database, Error, Layout, Options, Planted, RegionKind, Report, Rows, Type, Value, sql,
 };
 use seedbed_sim::{DiskConfig, SimDisk};
+use seedbed_test_size as size;
 
 fn disk() -> SimDisk {
     SimDisk::new(DiskConfig::default())
@@ -330,7 +331,7 @@ fn change() -> impl Strategy<Value = String> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(24))]
+    #![proptest_config(ProptestConfig::with_cases(size::cases(24)))]
 
     #[test]
     fn blocks_copies_and_indexes_agree_with_a_plain_heap_through_any_changes(

@@ -3,6 +3,7 @@
 use proptest::prelude::*;
 use seedbed_query::{Database, Layout, Options, Planted, Rows, Value, sql};
 use seedbed_sim::{DiskConfig, SimDisk};
+use seedbed_test_size as size;
 
 const TABLES: &str = "
     CREATE TABLE sales (day INTEGER, product INTEGER, quantity INTEGER, price REAL);
@@ -187,7 +188,7 @@ fn change() -> impl Strategy<Value = String> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(24))]
+    #![proptest_config(ProptestConfig::with_cases(size::cases(24)))]
 
     #[test]
     fn views_that_are_kept_on_write_equal_their_queries_exactly(

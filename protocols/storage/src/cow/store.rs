@@ -303,7 +303,7 @@ impl WritePages for Store {
         let index = self.fetch(disk, no)?;
         self.batch.undo.touch(&mut self.pool, index, touch, false);
         let page = PageRef::make_mut(&mut self.pool.frame_mut(index).page);
-        debug_assert_eq!(page.lsn(), self.epoch, "page {} is not owned", no.0);
+        assert_eq!(page.lsn(), self.epoch, "page {} is not owned", no.0);
         Ok(page)
     }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use proptest::prelude::*;
 use seedbed_sim::{DiskConfig, FileDisk, OpenMode, SimDisk};
+use seedbed_test_size as size;
 
 use super::*;
 use crate::lsm::policy::{Levelled, Policy, Tiered};
@@ -402,7 +403,7 @@ impl<'a> Pair<'a> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(200) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(size::cases(200)) })]
 
     #[test]
     fn every_engine_does_what_a_map_does(
@@ -422,7 +423,7 @@ proptest! {
 
 proptest! {
     // Few cases are run, because syncing a real directory is slow.
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(10) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(size::cases(10)) })]
 
     #[test]
     fn every_engine_does_what_a_map_does_in_a_real_directory(

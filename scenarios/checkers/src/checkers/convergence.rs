@@ -27,7 +27,7 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
 }
 
 fn diverged(history: &History, state: &FinalState, key: &str, at: Instant) -> Witness {
-    let held = Holding::all(state, key);
+    let held = Holding::all(history, state, key);
     let mut operations: Vec<OperationId> = history
         .find_key(key)
         .into_iter()

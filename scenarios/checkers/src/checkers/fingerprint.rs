@@ -9,6 +9,7 @@
 
 use std::ops::Range;
 
+use seedbed_text::visible;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::story::{abbreviate, is_long, quote, values};
@@ -20,14 +21,13 @@ const ABBREVIATION_DIGITS: usize = 4;
 
 /// Returns `abbreviation` followed by the fingerprint of the full `text`.
 pub(super) fn append(abbreviation: &str, text: &str) -> String {
-    let (id, hash) = (
-        abbreviation_id(abbreviation),
-        xxh3_64(text.as_bytes()) as u32,
-    );
-    format!(
-        "{abbreviation} ({}{BEFORE_DIGITS}{id}{hash:08x})",
-        text.len()
-    )
+    let digits = digits(abbreviation, text);
+    format!("{abbreviation} ({}{BEFORE_DIGITS}{digits})", text.len())
+}
+
+fn digits(abbreviation: &str, text: &str) -> String {
+    let hash = xxh3_64(text.as_bytes()) as u32;
+    format!("{}{hash:08x}", abbreviation_id(abbreviation))
 }
 
 fn abbreviation_id(abbreviation: &str) -> String {
@@ -58,19 +58,13 @@ impl Fingerprints {
         for operation in operations.iter().map(|&id| history.operation(id)) {
             for value in values(operation) {
                 let (quoted, abbreviation) = (quote(value), abbreviate(value));
-                let is_held = |line: &String| {
-                    line.strip_suffix(" in the end")
-                        .is_some_and(|held| held.ends_with(&abbreviation))
-                };
-                // A value that is shown in full, whether for a client or a replica, can look like
-                // the abbreviation of another value.
-                if quoted == abbreviation || lines.iter().any(is_held) {
-                    seen.push(abbreviation_id(&abbreviation));
+                if quoted == abbreviation {
+                    seen.push(digits(&abbreviation, &value.to_string()));
                 } else if let Value::Text(text) = value
                     && !is_long(text)
                     && operation.show(value) == **text
                 {
-                    this.restored.push((quoted, format!("{text:?}")));
+                    this.restored.push((quoted, visible::quoted(text)));
                 }
             }
         }
@@ -113,9 +107,10 @@ fn find(line: &str) -> impl Iterator<Item = (Range<usize>, &str)> {
             .strip_suffix(" (")?;
         let end = hash + DIGITS + "#)".len();
         let digits = line.get(hash + 1..end)?.strip_suffix(')')?;
-        digits
-            .bytes()
-            .all(|byte| byte.is_ascii_hexdigit())
+        // Text that only looks like a fingerprint does not follow the abbreviation that it names.
+        let mut starts = before.rmatch_indices(['"', '[']);
+        starts
+            .any(|(at, _)| digits.starts_with(&abbreviation_id(&before[at..])))
             .then_some((before.len()..end, digits))
     })
 }

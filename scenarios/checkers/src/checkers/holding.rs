@@ -4,10 +4,11 @@
 //! replicas is a single violation, whose description names all three.
 
 use seedbed_sim::Instant;
+use seedbed_text::words::list;
 
-use super::FinalState;
-use super::story::{clock, quote, shorten};
-use crate::history::Value;
+use super::story::{abbreviate, clock, labelled, quote, shorten};
+use super::{FinalState, fingerprint};
+use crate::history::{History, Value};
 
 /// The maximum number of replicas that are listed by name. Larger groups are given as a count.
 const NAMED_MAX: usize = 3;
@@ -15,6 +16,7 @@ const NAMED_MAX: usize = 3;
 /// The replicas that hold a particular final value of a key.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Holding<'a> {
+    history: &'a History,
     state: &'a FinalState,
     pub(super) key: &'a str,
     /// The value, or `None` if these replicas do not have the key.
@@ -23,11 +25,16 @@ pub(super) struct Holding<'a> {
 
 impl<'a> Holding<'a> {
     /// Returns the distinct values of a key, ordered by the first replica that holds each.
-    pub(super) fn all(state: &'a FinalState, key: &'a str) -> Vec<Self> {
+    pub(super) fn all(history: &'a History, state: &'a FinalState, key: &'a str) -> Vec<Self> {
         let mut all: Vec<Self> = Vec::new();
         for value in state.values_of(key) {
             if all.iter().all(|known| known.value != value) {
-                all.push(Self { state, key, value });
+                all.push(Self {
+                    history,
+                    state,
+                    key,
+                    value,
+                });
             }
         }
         all
@@ -35,9 +42,18 @@ impl<'a> Holding<'a> {
 
     /// Returns the value of a key on which all replicas are known to agree. This needs only one
     /// lookup.
-    pub(super) fn agreed(state: &'a FinalState, key: &'a str) -> Option<Self> {
+    pub(super) fn agreed(
+        history: &'a History,
+        state: &'a FinalState,
+        key: &'a str,
+    ) -> Option<Self> {
         let value = state.values_of(key).next()?;
-        Some(Self { state, key, value })
+        Some(Self {
+            history,
+            state,
+            key,
+            value,
+        })
     }
 
     /// Returns the number of replicas that hold the value.
@@ -53,9 +69,7 @@ impl<'a> Holding<'a> {
             [only] => only.clone(),
             [_, _] if total == 2 => "both replicas".to_owned(),
             _ if names.len() == total => format!("all {total} replicas"),
-            [first @ .., last] if names.len() <= NAMED_MAX => {
-                format!("{} and {last}", first.join(", "))
-            }
+            _ if names.len() <= NAMED_MAX => list(&names),
             _ => format!("{} of {total} replicas", names.len()),
         }
     }
@@ -76,7 +90,14 @@ impl<'a> Holding<'a> {
         let key = self.key_name();
         let count = self.count();
         let fact = match self.value {
-            Some(value) => format!("{} {key} = {}", self.replicas_hold(), quote(value)),
+            Some(value) => {
+                // No operation need have this value, so only a fingerprint tells the witness of it.
+                let quoted = match value {
+                    Value::Text(text) => fingerprint::append(&abbreviate(value), text),
+                    _ => quote(value),
+                };
+                format!("{} {key} = {quoted}", self.replicas_hold())
+            }
             None if count == 1 => format!("{} does not hold {key}", self.replicas()),
             None if count == self.state.replicas_of(self.key).count() => {
                 format!("no replica holds {key}")
@@ -98,7 +119,12 @@ impl<'a> Holding<'a> {
         self.state
             .replicas_of(self.key)
             .filter(|replica| replica.get(self.key) == self.value)
-            .map(|replica| shorten(&replica.name))
+            .map(|replica| {
+                labelled(
+                    &replica.name,
+                    self.history.labels().at(&replica.name, Instant::NEVER),
+                )
+            })
             .collect()
     }
 }

@@ -17,19 +17,21 @@ pub(super) fn abbreviate(list: &[Value], from: usize) -> String {
     if from > 0 {
         parts.push(format!("… {from} more"));
     }
-    let mut chars = 0;
-    for (shown, element) in list[from..].iter().enumerate() {
-        let text = story::abbreviate(element);
-        chars += text.chars().count() + ", ".len();
-        let left = list.len() - from - shown;
-        // Replacing only the last element with a count would save no space.
-        if chars > CHARS_MAX && shown >= SHOWN_MIN && left > 1 {
-            parts.push(format!("… {left} more"));
-            break;
-        }
-        parts.push(text);
-    }
+    let (shown, omitted) = list[from..].split_at(fitting(&list[from..]));
+    parts.extend(shown.iter().map(story::abbreviate));
+    parts.extend((!omitted.is_empty()).then(|| format!("… {} more", omitted.len())));
     format!("[{}]", parts.join(", "))
+}
+
+/// Returns the number of elements that are shown from the start of a list.
+fn fitting(list: &[Value]) -> usize {
+    let mut chars = 0;
+    let first_omitted = list.iter().enumerate().position(|(shown, element)| {
+        chars += story::abbreviate(element).chars().count() + ", ".len();
+        // Replacing only the last element with a count would save no space.
+        chars > CHARS_MAX && shown >= SHOWN_MIN && list.len() - shown > 1
+    });
+    first_omitted.unwrap_or(list.len())
 }
 
 /// Finds the lists whose abbreviations would hide a difference from another list, and maps each
@@ -42,16 +44,7 @@ pub(super) fn first_differences(mut lists: Vec<&Value>) -> BTreeMap<Value, usize
     for pair in lists.windows(2) {
         let [one, other] = [pair[0], pair[1]].map(|it| it.as_list().unwrap_or_default());
         let equal = one.iter().zip(other).take_while(|(a, b)| a == b).count();
-        let common: usize = one[..equal]
-            .iter()
-            .map(|it| story::abbreviate(it).chars().count() + ", ".len())
-            .sum();
-        let is_shown = |list: &[Value]| {
-            let next = list.get(equal).map(story::abbreviate).unwrap_or_default();
-            equal < SHOWN_MIN
-                || common + next.chars().count() + ", ".len() <= CHARS_MAX
-                || !abbreviate(list, 0).ends_with(" more]")
-        };
+        let is_shown = |list: &[Value]| equal < fitting(list) || fitting(list) == list.len();
         if is_shown(one) && is_shown(other) {
             continue;
         }

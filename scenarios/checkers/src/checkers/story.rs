@@ -3,6 +3,9 @@
 use std::collections::BTreeMap;
 
 use seedbed_sim::{Instant, Span};
+use seedbed_text::visible;
+pub(super) use seedbed_text::words::capital;
+pub use seedbed_text::words::counted;
 
 use super::{fingerprint, long_lists};
 use crate::history::{
@@ -111,7 +114,7 @@ impl<'a> StoryFormat<'a> {
         if rest.next().is_some() {
             part.push('…');
         }
-        format!("{part:?}")
+        visible::quoted(&part)
     }
 
     /// Returns a value in quotes, or `nothing`.
@@ -167,7 +170,7 @@ pub(super) fn describe_in_story(
         "{began:>14}  {} {}{}",
         user(operation),
         asks(operation, format),
-        ends(operation, &ended.unwrap_or_default(), format)
+        ends(history, operation, &ended.unwrap_or_default(), format)
     )
 }
 
@@ -203,12 +206,6 @@ pub(super) fn noun(operation: &Operation) -> &'static str {
     }
 }
 
-/// Formats a count with its noun, such as `1 addition` or `2 additions`.
-pub fn counted(count: usize, noun: &str) -> String {
-    let plural = if count == 1 { "" } else { "s" };
-    format!("{count} {noun}{plural}")
-}
-
 /// Returns the line that follows a story's operations if some are omitted, such as
 /// `(48 earlier additions are not shown.)`.
 pub(super) fn omitted(count: usize, noun: &str) -> Option<String> {
@@ -240,7 +237,7 @@ pub fn object(operation: &Operation) -> String {
 /// Formats a value as JSON without its padding, truncating it if it is long.
 pub(super) fn abbreviate(value: &Value) -> String {
     match value {
-        Value::Text(text) => format!("{:?}", shorten(&without_padding(text))),
+        Value::Text(text) => visible::quoted(&shorten(&without_padding(text))),
         Value::List(list) => long_lists::abbreviate(list, 0),
         other => other.to_string(),
     }
@@ -368,37 +365,44 @@ fn asks(operation: &Operation, format: &StoryFormat<'_>) -> String {
 }
 
 /// Describes the outcome of an operation that ended at the time `at`.
-fn ends(operation: &Operation, at: &str, format: &StoryFormat<'_>) -> String {
+fn ends(history: &History, operation: &Operation, at: &str, format: &StoryFormat<'_>) -> String {
     let Some(completed) = &operation.completed else {
         return "; no answer yet".to_owned();
     };
-    let replica = completed.replica.as_deref();
+    let replica = answerer(history, operation);
     match (&completed.completion, &operation.function) {
         (Completion::Ok(value), Function::Read | Function::Contains(_) | Function::Dequeue) => {
             format!(
                 "{} and gets {} at {at}",
-                replica.map_or_else(String::new, |r| format!(" at {}", shorten(r))),
+                replica.map_or_else(String::new, |r| format!(" at {r}")),
                 format.quote_or_nothing(value.as_ref()),
             )
         }
         (Completion::Ok(number), Function::Create(_)) => format!(
             " as number {}; {} acknowledges at {at}",
             quote_or_nothing(number.as_ref()),
-            replica.map_or_else(|| "the store".to_owned(), shorten),
+            replica.as_deref().unwrap_or("the store"),
         ),
         (Completion::Ok(_), _) => format!(
             "; {} acknowledges at {at}",
-            replica.map_or_else(|| "the store".to_owned(), shorten),
+            replica.as_deref().unwrap_or("the store"),
         ),
         (Completion::Fail(reason), _) => format!("; fails at {at}: {reason}"),
         (Completion::Info(reason), _) => format!("; outcome unknown at {at}: {reason}"),
     }
 }
 
-/// Capitalises the first letter of `text`.
-pub(super) fn capital(text: &str) -> String {
-    let mut chars = text.chars();
-    chars
-        .next()
-        .map_or_else(String::new, |c| c.to_uppercase().chain(chars).collect())
+/// Names the replica that answered an operation.
+pub(super) fn answerer(history: &History, operation: &Operation) -> Option<String> {
+    let name = operation.completed.as_ref()?.replica.as_deref()?;
+    Some(labelled(name, history.labels().answered_by(operation)?))
+}
+
+/// Returns a replica's label, unless its name alone is too long.
+pub(super) fn labelled(name: &str, label: &str) -> String {
+    if is_long(name) {
+        shorten(name)
+    } else {
+        label.to_owned()
+    }
 }

@@ -24,6 +24,7 @@
 
 mod index;
 mod json;
+mod labels;
 mod operation;
 mod padding;
 pub(crate) mod pages;
@@ -32,6 +33,8 @@ pub mod sketch;
 mod tests;
 mod value;
 
+#[doc(hidden)]
+pub use labels::Labels;
 pub use operation::{
     Completed, Completion, Function, Invocation, Operation, OperationId, ProcessId, Reason,
     SessionId,
@@ -151,6 +154,7 @@ pub struct History {
     set_merge: Option<SetMerge>,
     /// Whether the store's statements are queries, which change nothing.
     statements_only_read: bool,
+    labels: Labels,
     /// The planned and the actual accesses of each operation that is a transaction.
     accesses: Pages<[Option<Value>; 2]>,
 }
@@ -188,6 +192,16 @@ impl History {
         self.statements_only_read && self.operation(id).executes()
     }
 
+    /// Sets the labels with which witnesses name the replicas.
+    #[doc(hidden)]
+    pub fn set_labels(&mut self, labels: &Labels) {
+        self.labels.clone_from(labels);
+    }
+
+    pub(crate) fn labels(&self) -> &Labels {
+        &self.labels
+    }
+
     /// Returns the history in which each [query](Self::with_read_only_statements) is a failed read,
     /// which constrains nothing. All identifiers and positions stay the same.
     pub fn without_queries(&self) -> Cow<'_, Self> {
@@ -196,6 +210,7 @@ impl History {
         }
         let mut history = Self::new().with_set_merge(self.set_merge);
         history.mismatches.clone_from(&self.mismatches);
+        history.set_labels(&self.labels);
         for &event in self.events.iter() {
             match event {
                 HistoryEvent::Invoke(id) => {

@@ -37,29 +37,8 @@ pub use divergence::{Divergence, divergence};
 pub(crate) use loss::written;
 pub use loss::{Loss, loss, loss_with};
 pub use percentiles::Percentiles;
+pub use seedbed_text::words::{grouped, plural};
 pub use stale_reads::StaleReads;
 pub(crate) use staleness::instant_of;
 pub use staleness::{Behind, Staleness, StalenessSpread, each_read, staleness};
 pub use typing::{Typing, lost_words, typing};
-
-/// Formats a number with thousands separators, as in `1,234,567`.
-pub fn grouped(number: u64) -> String {
-    let digits = number.to_string();
-    let mut out = String::new();
-    for (index, digit) in digits.chars().enumerate() {
-        if index > 0 && (digits.len() - index).is_multiple_of(3) {
-            out.push(',');
-        }
-        out.push(digit);
-    }
-    out
-}
-
-/// Formats a count with a noun, as in `1 version` or `2,000 versions`.
-pub fn plural(count: u64, what: &str) -> String {
-    match count {
-        1 => format!("1 {what}"),
-        n if what == "query" => format!("{} queries", grouped(n)),
-        n => format!("{} {what}s", grouped(n)),
-    }
-}

@@ -4,6 +4,7 @@ use proptest::prelude::*;
 use seedbed_checkers::checkers::Budget;
 use seedbed_checkers::checkers::isolation::IsolationLevel;
 use seedbed_import::{Contents, Hints, Reader};
+use seedbed_test_size as size;
 
 use crate::{check, read, try_read, verdicts};
 
@@ -142,7 +143,7 @@ fn outcome(bytes: &[u8]) -> Result<Option<String>, usize> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(2_000))]
+    #![proptest_config(ProptestConfig::with_cases(size::cases(2_000)))]
 
     /// A space before the closing brace makes the fast path give up.
     #[test]

@@ -23,6 +23,8 @@ const WIDTH: usize = 80;
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Exercise {
+    /// The number in the course, which never changes.
+    pub number: usize,
     /// The exercise's short name, such as `read-protobuf`.
     pub slug: &'static str,
     /// The chapter that the exercise belongs to.

@@ -200,7 +200,7 @@ fn observe(
     let unanswerable = |why: &str| {
         let message = format!("the exercise has a question without an answer: {why}");
         let problem = Problem::new(question.span.clone(), message);
-        Grade::from(problem.locate_in(exercise.rules_file(), exercise.rules, Origin::START))
+        Grade::from(problem.locate_in(exercise.rules_file, exercise.rules, Origin::START))
     };
     match target {
         Target::Verdict(check) => {

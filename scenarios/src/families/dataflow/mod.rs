@@ -41,8 +41,7 @@ mod write;
 pub use upgrade::upgrade_scenario;
 
 use seedbed_protocols::inspect::Role;
-use seedbed_protocols::services::Target;
-use seedbed_protocols::services::{Message, Note, Statement};
+use seedbed_protocols::services::{Message, Note, Statement, Target};
 use seedbed_protocols::storage::EngineKind;
 use seedbed_sim::{NodeId, Span};
 
@@ -50,8 +49,7 @@ use super::checks::Checks;
 use super::mechanisms::{Circumstances, Sentences};
 use super::unused::{UnusedSettings, initial_data_returns};
 use super::wiring::Wiring;
-use super::{Ability, Family, NodeGroup, Protocol};
-use super::{Configuration, Descriptor};
+use super::{Ability, Configuration, Descriptor, Family, NodeGroup, Protocol};
 use crate::bounds::DATAFLOW_MEASURES;
 use crate::file::Protocols;
 use crate::file::cluster::Members;

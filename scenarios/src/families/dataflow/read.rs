@@ -132,14 +132,14 @@ fn read_service<'a>(
 ) -> (Service, Vec<Value<'a>>) {
     let mut service = Service::default();
     name.clone_into(&mut service.name);
-    fields::service(&mut Pass::reading(&table), &mut service, schemas);
+    fields::service(&mut Pass::reading(table), &mut service, schemas);
     let format = service.schema.map(|it| schemas[it].format);
     if let Some(format) = format.filter(|it| it.language().is_some() && it.name() != "protobuf")
         && service.keeps_unknown_fields == Some(true)
     {
         let message = format!("is `keep`, but {} cannot keep them", format.title());
         contradict(
-            &table,
+            table,
             "unknown_fields",
             &message,
             "`drop`, or another format",
@@ -208,7 +208,7 @@ pub(super) fn parse<T>(
 fn read_store(table: &Table<'_>, name: &str, schemas: &[Schema]) -> Store {
     let mut store = Store::default();
     name.clone_into(&mut store.name);
-    fields::store(&mut Pass::reading(&table), &mut store, schemas);
+    fields::store(&mut Pass::reading(table), &mut store, schemas);
     let schema = store.schema.map(|it| &schemas[it]);
     let converts = store.jobs.iter().any(|it| it.kind != JobKind::Dump);
     let needs_schema = ["columns"].into_iter().chain(converts.then_some("jobs"));
@@ -261,7 +261,7 @@ fn read_record(value: &Value<'_>, schema: Option<&Schema>) -> Option<seedbed_enc
 fn read_broker(table: &Table<'_>, name: &str) -> Broker {
     let mut broker = Broker::default();
     name.clone_into(&mut broker.name);
-    fields::broker(&mut Pass::reading(&table), &mut broker);
+    fields::broker(&mut Pass::reading(table), &mut broker);
     table.finish();
     broker
 }
@@ -279,7 +279,7 @@ pub(super) fn read_topics(value: &Value<'_>) -> Option<Vec<String>> {
 fn read_consumer(table: &Table<'_>, name: &str, settings: &Settings) -> Option<Consumer> {
     let mut consumer = Consumer::default();
     name.clone_into(&mut consumer.name);
-    let pass = &mut Pass::reading(&table);
+    let pass = &mut Pass::reading(table);
     fields::consumer(pass, &mut consumer, settings);
     if let Some(service) = pass
         .given("handler")
@@ -289,7 +289,7 @@ fn read_consumer(table: &Table<'_>, name: &str, settings: &Settings) -> Option<C
         let (name, interval) = (quoted(&service.name), service.health_interval);
         let expected = format!("more than the `health_interval` of {name}, which is {interval}");
         contradict(
-            &table,
+            table,
             "session_timeout",
             &format!("is {}", consumer.session_timeout),
             &expected,

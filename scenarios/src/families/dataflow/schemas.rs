@@ -254,8 +254,12 @@ fn read_version(
         let seedbed_encoding::Place::Source(source, span) = error.place.clone() else {
             let is_type = error.unknown.is_some();
             let value = root.filter(|_| is_type).map_or(main, |(value, _)| value);
-            let has_several = error.message.ends_with("types could be meant");
-            let help = || has_several.then(|| "the schema's `type` selects one".to_owned());
+
+            let help = || {
+                error
+                    .is_ambiguous
+                    .then(|| "the schema's `type` selects one".to_owned())
+            };
             return value.wrong_at(Place::Whole, problem.or_help(help));
         };
         match inlined.iter().find(|(path, _)| *path == source.path) {

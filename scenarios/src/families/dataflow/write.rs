@@ -36,7 +36,7 @@ pub(super) fn write(settings: &Settings, cluster: &mut Table, clients: &[Client]
     for consumer in &settings.consumers {
         let mut table = part("consumers", &consumer.name);
         table.extend(changes(consumer, &Consumer::default(), &|pass, it| {
-            fields::consumer(pass, it, settings)
+            fields::consumer(pass, it, settings);
         }));
         cluster.child(table);
     }
@@ -49,7 +49,7 @@ fn part(kind: &str, name: &str) -> Table {
 fn service(service: &Service, settings: &Settings) -> Table {
     let mut table = part("services", &service.name);
     table.extend(changes(service, &Service::default(), &|pass, it| {
-        fields::service(pass, it, &settings.schemas)
+        fields::service(pass, it, &settings.schemas);
     }));
     for handler in &service.handlers {
         let steps = Vec::from_iter(handler.steps.iter().map(Step::text).map(text::block));
@@ -62,7 +62,7 @@ fn service(service: &Service, settings: &Settings) -> Table {
 fn store(store: &Store, settings: &Settings) -> Table {
     let mut table = part("stores", &store.name);
     table.extend(changes(store, &Store::default(), &|pass, it| {
-        fields::store(pass, it, &settings.schemas)
+        fields::store(pass, it, &settings.schemas);
     }));
     let record = |it: &Value| text::block(&notation::write(it));
     let (prefix, count) = generated(&store.initial).unwrap_or_default();

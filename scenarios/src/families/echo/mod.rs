@@ -11,21 +11,17 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use seedbed_protocols::inspect::{Held, Inspect, Rest, Role, Status};
 use seedbed_protocols::kv::{CausalContext, Content, Operation, Reply, Request};
-use seedbed_protocols::settings::{Form, Setting};
+use seedbed_protocols::settings::{Setting, settings};
 use seedbed_sim::{
     Context, Datum, Disk, Halt, Kind, NodeId, Outcome, Payload, Process, Reason, RequestId, Span,
     SyncTicket, stable_hash,
 };
 
-use super::{Ability, Family, Protocol, declared};
-use super::{Configuration, Descriptor};
+use super::{Ability, Configuration, Descriptor, Family, Protocol, declared};
 use crate::cluster::Hosted;
 use crate::file::cluster::Members;
-use crate::file::fields::{
-    self, Field, Form, KEYWORD, Meanings, Pass, Scope, Shape, fields, form, meanings,
-};
+use crate::file::fields::Pass;
 use crate::file::model::Scenario;
-use crate::file::{reader, write::text};
 
 /// The settings of the echo protocol, which determine how many other replicas receive updates.
 #[derive(Clone, Debug, PartialEq)]
@@ -34,26 +30,12 @@ pub struct Settings {
     partial: bool,
 }
 
-const SETTINGS: &[Setting<Settings>] = &[
-    Setting {
-        name: "copies",
-        about: "how many of the other replicas are told of a write",
-        form: Form::Number {
-            min: 0,
-            max: 1_000,
-            get: |settings| Some(settings.copies),
-            set: |settings, value| settings.copies = value.expect("it has a value"),
-        },
-    },
-    Setting {
-        name: "partial",
-        about: "whether a replica that is not told need not know",
-        form: Form::Flag {
-            get: |settings| settings.partial,
-            set: |settings, value| settings.partial = value,
-        },
-    },
-];
+const SETTINGS: &[Setting<Settings>] = settings! {
+    /// how many of the other replicas are told of a write
+    copies: number(0..=1_000);
+    /// whether a replica that is not told need not know
+    partial: flag();
+};
 
 pub(super) fn standard() -> Settings {
     Settings {

@@ -118,8 +118,5 @@ fn visit(json: &Json, field: &str, add: &mut dyn FnMut(Option<&str>, i64)) {
 
 /// Returns the start of a program's text, with control characters written out.
 pub(super) fn shortened(text: &str, chars_max: usize) -> String {
-    match text.char_indices().nth(chars_max) {
-        Some((end, _)) => format!("{}…", visible::line(&text[..end])),
-        None => visible::line(text).into_owned(),
-    }
+    visible::line(&seedbed_text::layout::excerpt(text, chars_max)).into_owned()
 }

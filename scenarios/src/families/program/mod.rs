@@ -51,8 +51,9 @@ use seedbed_sim::{Seed, Span};
 use super::checks::Checks;
 use super::unused::UnusedSettings;
 use super::wiring::Wiring;
-use super::{Ability, Family, Harness, Protocol, UNREPEATABLE, declared};
-use super::{Configuration, Descriptor};
+use super::{
+    Ability, Configuration, Descriptor, Family, Harness, Protocol, UNREPEATABLE, declared,
+};
 use crate::bounds::PROGRAM_MEASURES;
 use crate::file::Protocols;
 use crate::file::cluster::Members;

@@ -11,6 +11,7 @@ use imbl::{OrdSet, Vector};
 use seedbed_programs::{Event, Input, Output, Position, Problem, intern};
 use seedbed_sim::disk::OpenMode;
 use seedbed_sim::{FileHandle, Halt, Kind, Span, TimerHandle};
+use seedbed_text::words::list;
 use serde_json::{Value as Json, json};
 
 use super::message::{self, Envelope, Message, SETUP_CLIENT, error};
@@ -18,7 +19,6 @@ use super::node::{Config, Cx, Note, Timer};
 use super::settings::Workload;
 use super::{Settings, reply};
 use crate::cluster::Abort;
-use crate::report::text::list;
 use crate::visible;
 
 /// The time that a program has to answer `init` or `topology`.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use seedbed_programs::Record;
-use seedbed_protocols::settings::{Form, Setting};
+use seedbed_protocols::settings::{Form, Setting, settings};
 use seedbed_sim::Span;
 
 use super::topology::Topology;
@@ -108,75 +108,22 @@ impl Default for Settings {
     }
 }
 
-macro_rules! word {
-    ($field:ident, $about:literal, $words:expr) => {
-        Setting {
-            name: stringify!($field),
-            about: $about,
-            form: Form::Word {
-                words: || $words.map(|(word, _)| word).collect(),
-                get: |it| $words.position(|(_, value)| value == it.$field),
-                set: |it, place| {
-                    let chosen = place.and_then(|place| $words.nth(place));
-                    it.$field = chosen.expect("it is one of the words").1;
-                },
-                with: &[],
-            },
-        }
-    };
-}
-
-macro_rules! number {
-    ($field:ident, $about:literal, $max:literal) => {
-        Setting {
-            name: stringify!($field),
-            about: $about,
-            form: Form::Number {
-                min: 1,
-                max: $max,
-                get: |it| Some(it.$field),
-                set: |it, value| it.$field = value.expect("it has a value"),
-            },
-        }
-    };
-}
-
 /// The number of settings at the start of [`SETTINGS`] that define the test. Shrinking keeps them.
 pub(super) const DESIGN_COUNT: usize = 4;
 
-pub(super) const SETTINGS: &[Setting<Settings>] = &[
-    word!(
-        workload,
-        "the requests that the program serves, and the guarantee that is checked",
-        WORKLOADS.iter().copied()
-    ),
-    word!(
-        topology,
-        "the neighbours that `broadcast` suggests to each node",
-        Topology::ALL.iter().copied()
-    ),
-    word!(
-        isolation,
-        "the level against which transactions are checked",
-        IsolationLevel::ALL.iter().map(|it| (it.name(), *it))
-    ),
-    Setting {
-        name: "rest",
-        about: "the time from the end of the faults until the final reads",
-        form: Form::Duration {
-            get: |it| Some(it.rest),
-            set: |it, value| it.rest = value.expect("it has a value"),
-        },
-    },
-    number!(key_count, "how many keys a load uses at a time", 10_000),
-    number!(
-        transaction_length_max,
-        "the most reads and writes in a generated transaction",
-        100
-    ),
-    number!(
-        writes_per_key_max,
-        "the number of writes after which a transaction or `kafka` load replaces a key",
-        1_000_000
-    ),
-];
+pub(super) const SETTINGS: &[Setting<Settings>] = settings! {
+    /// the requests that the program serves, and the guarantee that is checked
+    workload: word(WORKLOADS);
+    /// the neighbours that `broadcast` suggests to each node
+    topology: word(Topology::ALL);
+    /// the level against which transactions are checked
+    isolation: word(Vec::from_iter(IsolationLevel::ALL.iter().map(|it| (it.name(), *it))));
+    /// the time from the end of the faults until the final reads
+    rest: duration();
+    /// how many keys a load uses at a time
+    key_count: number(1..=10_000);
+    /// the most reads and writes in a generated transaction
+    transaction_length_max: number(1..=100);
+    /// the number of writes after which a transaction or `kafka` load replaces a key
+    writes_per_key_max: number(1..=1_000_000);
+};

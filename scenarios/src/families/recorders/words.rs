@@ -82,11 +82,7 @@ pub(crate) fn list<T: ToString>(items: impl IntoIterator<Item = T>) -> String {
         let others = items.split_off(3).len();
         items.push(format!("{others} others"));
     }
-    match items.pop() {
-        Some(last) if items.is_empty() => last,
-        Some(last) => format!("{} and {last}", items.join(", ")),
-        None => String::new(),
-    }
+    seedbed_text::words::list(&items)
 }
 
 #[cfg(test)]

@@ -16,8 +16,9 @@ use seedbed_sim::{NodeId, Span};
 use super::checks::Promise;
 use super::mechanisms::{self, Circumstances, Sentences};
 use super::unused::UnusedSettings;
-use super::{Ability, Apply, Family, Keep, Order, Protocol, Upstream, declared};
-use super::{Configuration, Descriptor};
+use super::{
+    Ability, Apply, Configuration, Descriptor, Family, Keep, Order, Protocol, Upstream, declared,
+};
 use crate::file::PHI_MAX;
 use crate::file::cluster::Members;
 use crate::file::fields::{Form, Meanings, Pass, fields, form, meanings};
@@ -110,6 +111,10 @@ impl Family for Settings {
 
     fn mechanism(&self, facts: &Circumstances<'_>) -> Sentences {
         mechanisms::of_single_leader(facts)
+    }
+
+    fn awaited(&self, scenario: &Scenario, leader: NodeId, names: &[String]) -> Option<String> {
+        Some(nodes::awaited(scenario, leader, names))
     }
 
     fn upstreams(&self) -> &[Upstream] {

@@ -71,14 +71,14 @@ fn outside(scenario: &Scenario) -> Option<Outside> {
 }
 
 /// Describes an acknowledgement rule, as in
-/// `waits for any 1 of f1, f2, until they have applied it`.
+/// `any 1 of f1, f2, until they have applied it`.
 fn waits_for(acknowledgement: &Acknowledgement, names: &[String]) -> String {
     let list = |nodes: &[NodeId]| {
         let names = nodes.iter().map(|node| names[node.index()].as_str());
         names.collect::<Vec<_>>().join(", ")
     };
     let whom = match &acknowledgement.wait {
-        Wait::Nobody => return "waits for no follower".to_owned(),
+        Wait::Nobody => return "no follower".to_owned(),
         Wait::First(count, of) => format!("the first {count} connected of {}", list(of)),
         Wait::Any(count, of) => format!("any {count} of {}", list(of)),
         Wait::Majority => "a majority".to_owned(),
@@ -93,7 +93,16 @@ fn waits_for(acknowledgement: &Acknowledgement, names: &[String]) -> String {
     let patience = acknowledgement
         .fall_back_after
         .map_or_else(String::new, |patience| format!(", for at most {patience}"));
-    format!("waits for {whom}{level}{patience}")
+    format!("{whom}{level}{patience}")
+}
+
+/// Describes the followers that `leader` waits for.
+pub(super) fn awaited(scenario: &Scenario, leader: NodeId, names: &[String]) -> String {
+    let partitions = partitions(scenario, Planted::Nothing);
+    let mut settings = partitions.iter().map(|(_, settings)| settings);
+    let own = settings.find(|it| it.replicas.contains(&leader));
+    let own = own.expect("each replica is in a partition");
+    waits_for(&own.acknowledgement_under(leader), names)
 }
 
 impl Hosted for Node {
@@ -159,11 +168,7 @@ impl Hosted for Node {
     }
 
     fn acknowledges_under(scenario: &Scenario, leader: NodeId, names: &[String]) -> String {
-        let partitions = partitions(scenario, Planted::Nothing);
-        let mut settings = partitions.iter().map(|(_, settings)| settings);
-        let own = settings.find(|it| it.replicas.contains(&leader));
-        let own = own.expect("each replica is in a partition");
-        waits_for(&own.acknowledgement_under(leader), names)
+        format!("waits for {}", awaited(scenario, leader, names))
     }
 
     fn is_same_config(a: &Config, b: &Config) -> bool {

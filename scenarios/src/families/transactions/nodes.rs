@@ -8,6 +8,7 @@ use seedbed_protocols::transactions::{
     self, Cause, Config, Keys, Node, Note, Planted, Row, TransactionId,
 };
 use seedbed_sim::{NodeId, Reason, RequestId, Span};
+use seedbed_text::words::list;
 
 use crate::checkers::isolation::{Access, tagged};
 use crate::cluster::recorder::Recorder;
@@ -16,7 +17,7 @@ use crate::families::Protocol;
 use crate::families::recorders::TransactionLogs;
 use crate::file::model::Scenario;
 use crate::history::Value;
-use crate::report::text::{list, plural};
+use crate::report::text::plural;
 
 impl Hosted for Node {
     type Planted = Planted;

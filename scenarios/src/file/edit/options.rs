@@ -208,9 +208,14 @@ fn applicable_fields(protocols: Protocols, document: &DocumentMut) -> Tables {
             || path
                 .first()
                 .is_none_or(|it| WITH_ALTERNATIVES.contains(&it.as_str()));
-        let is_stated = |name| get(document, &child(path, name)).is_some();
+        let has_value = |name| {
+            let path = child(path, name);
+            get(document, &path)
+                .or(implicit::inherited(document, &path))
+                .is_some()
+        };
         table.fields.retain(|it| {
-            !it.is_refused && (!needs_default || it.default.is_some() || is_stated(it.name))
+            !it.is_refused && (!needs_default || it.default.is_some() || has_value(it.name))
         });
         tables.insert(path.clone(), table.fields);
     }
@@ -333,6 +338,7 @@ impl Lister<'_> {
             (None, _) => matches!(name, "duration" | "settle"),
             (_, "name") | (Some("link"), "between" | "from" | "to") => false,
             (_, "apply") => can(Ability::LateApply),
+            (_, "upstream") => get(&self.stated, &child(table, name)).is_some(),
             (_, "may_lead") => can(Ability::MayLead),
             (_, "site") => !values::names(scenario, "site").is_empty(),
             // A table's kind cannot be changed without also changing the fields that depend on it,

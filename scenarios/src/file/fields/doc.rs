@@ -129,9 +129,5 @@ impl FieldDoc {
 
 /// Turns a phrase into a sentence by capitalising it and adding a full stop.
 pub(crate) fn sentence(phrase: &str) -> String {
-    let mut sentence = format!("{phrase}.");
-    if let Some(first) = sentence.get_mut(..1) {
-        first.make_ascii_uppercase();
-    }
-    sentence
+    seedbed_text::words::capital(phrase) + "."
 }

@@ -3,6 +3,8 @@
 
 mod catalogs;
 
+use seedbed_text::words::grouped;
+
 use super::fields::{FieldDoc, Shape};
 use super::format::{Format, TableNode};
 
@@ -124,10 +126,8 @@ fn values(shapes: &[Shape]) -> String {
 }
 
 pub(super) fn with_commas(number: i128) -> String {
-    match number / 1_000 {
-        0 => number.to_string(),
-        thousands => format!("{},{:03}", with_commas(thousands), number.abs() % 1_000),
-    }
+    let sign = if number < 0 { "-" } else { "" };
+    format!("{sign}{}", grouped(number.unsigned_abs() as u64))
 }
 
 /// Formats text as inline Markdown code.

@@ -8,8 +8,7 @@ use super::Place;
 use super::document::{entries, get, insert, text_of};
 use crate::families::Protocol;
 use crate::file::model::{Replica, Routing};
-use crate::file::{Protocols, REPLICAS_MAX};
-use crate::file::{disk, engine, fields, link, routing};
+use crate::file::{Protocols, REPLICAS_MAX, disk, engine, fields, link, routing};
 
 /// Replaces `replicas = 3` with a `[[node]]` for each replica.
 pub(crate) fn list_nodes(protocols: Protocols, document: &mut DocumentMut) {

@@ -1,6 +1,7 @@
 //! Tests that reading any input produces either a scenario or errors with positions.
 
 use proptest::prelude::*;
+use seedbed_test_size as size;
 
 use crate::catalog::CATALOG;
 use crate::file::parse;
@@ -70,7 +71,7 @@ fn check(text: &str) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(1_000))]
+    #![proptest_config(ProptestConfig::with_cases(size::cases(1_000)))]
 
     #[test]
     fn edited_files_are_read_or_told_what_is_wrong(
@@ -100,7 +101,7 @@ proptest! {
 #[test]
 fn a_file_cut_off_anywhere_is_told_what_is_wrong() {
     for entry in CATALOG {
-        for end in (0..entry.text.len()).step_by(7) {
+        for end in size::sample((0..entry.text.len()).step_by(7), 0) {
             if let Some(text) = entry.text.get(..end) {
                 check(text);
             }

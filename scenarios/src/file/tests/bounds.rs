@@ -78,7 +78,7 @@ fn a_measure_of_a_replica_without_one_and_without_bounds() {
     small.toml:57:1: error: an expectation has no field `nod`
        |
     57 | nod = "l"
-       | ^^^ expected `measure`, `check`, `verdict`, `node`, `times_that_of`, `at_least` or `at_most`
+       | ^^^ expected `measure`, `node`, `at_least`, `at_most` or `times_that_of`
        |
        = help: did you mean `node`?
     "#);
@@ -91,7 +91,7 @@ fn a_measure_of_the_run_with_a_replica() {
     small.toml:57:1: error: an expectation has no field `node`
        |
     57 | node = "l"
-       | ^^^^ expected `measure`, `check`, `verdict`, `operation`, `at_least` or `at_most`
+       | ^^^^ expected `measure`, `operation`, `at_least` or `at_most`
     "#);
 }
 

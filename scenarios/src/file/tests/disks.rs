@@ -173,7 +173,7 @@ fn mistakes_about_disks_are_told_in_their_places() {
     small.toml:60:1: error: a fault has no field `bites`
        |
     60 | bites = 3
-       | ^^^^^ expected `at`, `until`, `kind`, `node`, `bits`, `offset`, `files` or `keep_draws`
+       | ^^^^^ expected `at`, `until`, `kind`, `node`, `files`, `bits`, `offset` or `keep_draws`
        |
        = help: did you mean `bits`?
 
@@ -181,6 +181,11 @@ fn mistakes_about_disks_are_told_in_their_places() {
        |
     62 | [[fault]]
        | ^^^^^^^^^ expected `percent`, how long it takes: 1000 is ten times as long
+
+    small.toml:66:1: error: a fault has no field `files`
+       |
+    66 | files = "*"
+       | ^^^^^ expected `at`, `until`, `kind`, `node`, `percent` or `keep_draws`
 
     small.toml:72:9: error: `crash` is `torn`, which is unknown
        |

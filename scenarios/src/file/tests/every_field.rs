@@ -8,14 +8,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use seedbed_test_size as size;
 use toml::de::{DeTable, DeValue};
 use toml_edit::{DocumentMut, Item, TableLike, Value};
 
 use crate::catalog::CATALOG;
-use crate::file::diagnostic::{Diagnostic, Grammar, Problems};
+use crate::file::diagnostic::{Diagnostic, Grammar};
 use crate::file::fields::FieldDoc;
 use crate::file::format::EXAMPLES;
-use crate::file::{Protocols, ScenarioErrors, parse, read_text};
+use crate::file::{Protocols, ScenarioErrors, parse};
 
 pub(super) fn examples() -> impl Iterator<Item = (&'static str, &'static str)> {
     let catalog = CATALOG.iter().map(|entry| (entry.name, entry.text));
@@ -77,10 +78,14 @@ pub(super) fn fields_of(text: &str) -> Vec<Path> {
 /// Returns the span of a table or a value in a text.
 pub(super) fn place_of(text: &str, path: &[String]) -> Range<usize> {
     let tree = DeTable::parse(text).expect("a changed example is TOML");
+    place_in(tree.get_ref(), path)
+}
+
+fn place_in(tree: &DeTable<'_>, path: &[String]) -> Range<usize> {
     let Some((first, rest)) = path.split_first() else {
         return 0..0;
     };
-    let mut at = tree.get_ref().get(first.as_str()).expect("it is there");
+    let mut at = tree.get(first.as_str()).expect("it is there");
     for part in rest {
         at = match at.get_ref() {
             DeValue::Table(table) => table.get(part.as_str()).expect("it is there"),
@@ -159,7 +164,7 @@ fn a_file_without_one_of_its_fields_reads_with_a_default_or_is_told_which() {
     let mut wrong = Vec::new();
     for (name, text) in examples() {
         let grammar = grammar_of(name, text);
-        for path in fields_of(text) {
+        for path in size::sample(fields_of(text), 1) {
             let (field, table) = path.split_last().expect("a field");
             let without = changed(text, &path, |table, field| {
                 table.remove(field);
@@ -212,7 +217,7 @@ fn a_misspelt_field_that_must_be_there_is_one_mistake() {
     let mut wrong = Vec::new();
     for (name, text) in examples() {
         let grammar = grammar_of(name, text);
-        for path in fields_of(text) {
+        for path in size::sample(fields_of(text), 0) {
             if !is_required(&grammar, text, &path) {
                 continue;
             }
@@ -240,7 +245,7 @@ fn a_misspelt_field_that_must_be_there_is_one_mistake() {
 fn a_value_that_is_nonsense_is_told_in_its_place_and_blames_no_other_field() {
     let mut wrong = Vec::new();
     for (name, text) in examples() {
-        for path in fields_of(text) {
+        for path in size::sample(fields_of(text), 2) {
             let nonsense = changed(text, &path, |table, field| {
                 let date: Value = "1979-05-27".parse().expect("a date");
                 table.insert(field, Item::Value(date));
@@ -281,8 +286,12 @@ fn examples_have_every_table_field_and_word_that_files_may_have() {
                 .iter()
                 .flat_map(|path| (1..=path.len()).map(|depth| path[..depth].to_vec())),
         );
-        let by_place: BTreeMap<usize, Path> =
-            tables.map(|it| (place_of(text, &it).start, it)).collect();
+        let tables: BTreeSet<Path> = tables.collect();
+        let tree = DeTable::parse(text).expect("an example is TOML");
+        let by_place: BTreeMap<usize, Path> = tables
+            .into_iter()
+            .map(|it| (place_in(tree.get_ref(), &it).start, it))
+            .collect();
         for declared in &grammar.tables {
             let table = &by_place[&declared.span.start];
             let path = |field: &&str| kind_of(&[table.as_slice(), &[field.to_string()]].concat());
@@ -294,18 +303,24 @@ fn examples_have_every_table_field_and_word_that_files_may_have() {
     assert!(lacking.is_empty(), "no example has {}", lacking.join(", "));
 
     // A keyword that affects no other field can be tested by substituting it for another keyword.
-    let missing = |words: &Words| -> Vec<(&'static str, &'static str)> {
+    let missing = |words: &Words, among: &Words| -> Vec<(&'static str, &'static str)> {
         let lacks =
             |((field, catalog), there): (&(&'static str, Vec<&'static str>), &BTreeSet<String>)| {
                 let missing = catalog.iter().filter(|word| !there.contains(**word));
                 let field = *field;
                 missing.map(|word| (field, *word)).collect::<Vec<_>>()
             };
-        words.iter().flat_map(lacks).collect()
+        words
+            .iter()
+            .filter(|it| among.contains_key(it.0))
+            .flat_map(lacks)
+            .collect()
     };
     for (name, text) in examples() {
         let paths = fields_of(text);
-        for (field, word) in missing(&words) {
+        let mut own = Words::new();
+        note_words(&mut own, grammar_of(name, text));
+        for (field, word) in missing(&words, &own) {
             for path in &paths {
                 if path.last().is_none_or(|it| it != field) {
                     continue;
@@ -325,6 +340,6 @@ fn examples_have_every_table_field_and_word_that_files_may_have() {
             }
         }
     }
-    let lacking = missing(&words);
+    let lacking = missing(&words, &words);
     assert!(lacking.is_empty(), "no example has {lacking:?}");
 }

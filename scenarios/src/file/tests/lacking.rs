@@ -32,7 +32,7 @@ fn an_expectation_without_its_check_is_not_left_out() {
     small.toml:51:1: error: an expectation lacks the field `check`
        |
     51 | [[expect]]
-       | ^^^^^^^^^^ expected `check = "durability"`, or another check; or a `measure` with its bounds
+       | ^^^^^^^^^^ expected `check`, such as "durability"; or a `measure` with its bounds
     "#);
 }
 
@@ -93,7 +93,7 @@ fn fields_of_which_one_must_be_there_are_one_mistake_where_one_is_misspelt() {
     small.toml:56:1: error: a step has no field `aftr`
        |
     56 | aftr = "write"
-       | ^^^^ expected `at`, `after`, `delay`, `client`, `borrow`, `do`, `key`, `value`, `replica`, `level`, `takes`, `times`, `every` or `name`
+       | ^^^^ expected `name`, `at`, `after`, `delay`, `borrow`, `client`, `do`, `key`, `value`, `replica`, `level`, `takes`, `times` or `every`
        |
        = help: did you mean `after`?
     "#);

@@ -7,7 +7,7 @@ use toml_edit::{Item, Value};
 
 use super::every_field::{changed, declaration, examples, fields_of, grammar_of};
 use crate::file::fields::Shape;
-use crate::file::format::{Format, ROOT};
+use crate::file::format::Format;
 
 use crate::file::reference::{markdown, render};
 use crate::file::{parse, schema};

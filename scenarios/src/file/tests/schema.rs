@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use boon::{Compiler, SchemaIndex, Schemas};
 use seedbed_sim::{Seed, Stream};
+use seedbed_test_size as size;
 use serde_json::{Map, Value as Json, json};
 use toml::de::{DeTable, DeValue};
 
@@ -74,7 +75,7 @@ fn what_the_reader_reads_is_valid() {
         let scenario = Draw(Stream::named(Seed(seed), "schema")).scenario();
         validator.mistakes(&write(&scenario))
     };
-    let wrong: BTreeSet<String> = (0..300).filter_map(mistakes).collect();
+    let wrong: BTreeSet<String> = (0..size::cases(300)).filter_map(mistakes).collect();
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 

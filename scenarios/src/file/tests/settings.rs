@@ -1,6 +1,7 @@
 //! Tests of looking up settings by name and changing them in files.
 
 use seedbed_sim::Span;
+use seedbed_test_size as size;
 
 use super::{SMALL, read};
 use crate::catalog::CATALOG;
@@ -128,7 +129,7 @@ fn a_bare_word_is_a_text_and_the_rest_is_toml() {
 /// Checks that every field that the reader requests can be named and written into the file.
 #[test]
 fn every_setting_of_the_catalog_can_be_changed() {
-    for entry in CATALOG {
+    for entry in size::sample(CATALOG, 0) {
         let settings = Settings::of(entry.text);
         assert!(settings.places().count() > 40, "{}", entry.name);
         for place in settings.places() {

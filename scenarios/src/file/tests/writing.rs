@@ -7,6 +7,7 @@ use seedbed_sim::{
     LinkKind, LinkRule, LinkSpec, LinkTarget, MessageFate, MessageName, NetworkSpec, NodeId,
     PartitionShape, Rate, ScheduledMessage, Seed, Span, Stream,
 };
+use seedbed_test_size as size;
 
 use super::{SMALL, read};
 use crate::catalog::CATALOG;
@@ -94,7 +95,7 @@ fn a_file_is_written_as_a_person_would() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(400))]
+    #![proptest_config(ProptestConfig::with_cases(size::cases(400)))]
     #[test]
     fn what_is_written_is_read_as_the_same(seed: u64) {
         check(&Draw(Stream::named(Seed(seed), "scenario")).scenario());

@@ -98,7 +98,7 @@ fn a_message_that_says_nothing() {
     small.toml:56:1: error: a message has no field `fat`
        |
     56 | fat = "lose"
-       | ^^^ expected `from`, `to`, `kind`, `number`, `after`, `by`, `until` or `fate`
+       | ^^^ expected `from`, `to`, `kind`, `after`, `number`, `fate`, `by` or `until`
        |
        = help: did you mean `fate`?
     "#);

@@ -367,7 +367,7 @@ fn a_bound_that_the_check_does_not_know() {
     small.toml:53:1: error: an expectation has no field `version`
        |
     53 | version = 2
-       | ^^^^^^^ expected `measure`, `check`, `verdict`, `versions` or `time`
+       | ^^^^^^^ expected `check`, `versions`, `time` or `verdict`
        |
        = help: did you mean `versions`?
     "#);

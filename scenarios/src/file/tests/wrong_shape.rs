@@ -9,7 +9,7 @@ fn an_unknown_field() {
     small.toml:2:1: error: the scenario has no field `titel`
       |
     2 | titel = "Small"
-      | ^^^^^ expected `schema`, `title`, `chapter`, `teaches`, `try`, `duration`, `settle`, `seed`, `network`, `cluster`, `node`, `partition`, `service`, `client`, `load`, `switchover`, `link`, `step`, `fault`, `nemesis`, `message`, `change`, `expect` or `suggestion`
+      | ^^^^^ expected `schema`, `title`, `chapter`, `teaches`, `try`, `duration`, `settle`, `seed`, `cluster`, `node`, `partition`, `service`, `switchover`, `network`, `link`, `message`, `client`, `step`, `load`, `fault`, `change`, `nemesis`, `expect` or `suggestion`
       |
       = help: did you mean `title`?
     "#);
@@ -22,7 +22,7 @@ fn an_unknown_field_of_an_optional_kind() {
     small.toml:43:1: error: a load has no field `ratio`
        |
     43 | ratio = 3
-       | ^^^^^ expected `kind`, `name`, `site`, `routing`, `clients`, `start`, `end`, `statements`, `reads_percent`, `deletes_percent`, `missing_percent`, `level`, `writes`, `keys`, `value_bytes`, `operations`, `rate_per_second` or `arrivals`
+       | ^^^^^ expected `name`, `kind`, `clients`, `site`, `routing`, `rate_per_second`, `arrivals`, `start`, `end`, `statements`, `keys`, `reads_percent`, `deletes_percent`, `missing_percent`, `level`, `writes`, `value_bytes` or `operations`
     "#);
 }
 

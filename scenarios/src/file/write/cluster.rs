@@ -42,25 +42,25 @@ impl Writer<'_> {
         });
         let standard = family.standard_replica();
         table.extend(fields::changes(&template, &standard, &|pass, it| {
-            replica_fields(pass, it, &standard)
+            replica_fields(pass, it, &standard);
         }));
         table.push_to(out);
         nodes.into_iter().for_each(|node| node.push_to(out));
         for (index, mut it) in partitions.iter().cloned().enumerate() {
             it.replicas.retain(|id| Some(*id) != self.omitted);
             item(out, "partition", &mut |pass| {
-                partition_fields(pass, &mut it, &partitions[..index], scope)
+                partition_fields(pass, &mut it, &partitions[..index], scope);
             });
         }
         for it in self.node_ids().filter_map(|id| scenario.service(id)) {
             item(out, "service", &mut |pass| {
-                services::service_fields(pass, &mut it.clone(), scope)
+                services::service_fields(pass, &mut it.clone(), scope);
             });
         }
         let clients = self.node_ids().filter_map(|id| scenario.client(id));
         for it in clients.filter(|it| it.load.is_none()) {
             item(out, "client", &mut |pass| {
-                client_fields(pass, &mut it.clone(), routing, scope)
+                client_fields(pass, &mut it.clone(), routing, scope);
             });
         }
     }
@@ -87,7 +87,7 @@ impl Writer<'_> {
             let upstream = upstreams.iter().find(|it| it.follower == id);
             let mut table = Table::item("node");
             table.extend(fields::changes(replica, template, &|pass, it| {
-                node_fields(pass, it, template, upstream, self.scope())
+                node_fields(pass, it, template, upstream, self.scope());
             }));
             table
         };

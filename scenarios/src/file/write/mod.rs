@@ -64,22 +64,21 @@ pub fn write(scenario: &Scenario) -> String {
 /// Returns the text of the scenario's file, with comments. If several parts are written as one
 /// table, that table gets the comments of all of them.
 pub fn write_with(scenario: &Scenario, comments: &Comments) -> String {
-    let groups = network::named_groups(scenario);
-    let writer = Writer {
-        comments: Some(comments),
-        ..Writer::new(scenario, &groups)
-    };
-    writer.write(None)
+    write_with_seed(scenario, comments, None)
 }
 
 /// Returns the text of a file that selects the scenario's run with `seed`.
-pub(crate) fn write_with_seed(scenario: &Scenario, comments: &Comments, seed: Seed) -> String {
+pub(crate) fn write_with_seed(
+    scenario: &Scenario,
+    comments: &Comments,
+    seed: impl Into<Option<Seed>>,
+) -> String {
     let groups = network::named_groups(scenario);
     let writer = Writer {
         comments: Some(comments),
         ..Writer::new(scenario, &groups)
     };
-    writer.write(Some(seed))
+    writer.write(seed.into())
 }
 
 /// Returns the text of the scenario's file without `node`. Nothing else in the scenario may refer
@@ -155,19 +154,19 @@ impl<'a> Writer<'a> {
         self.loads(out);
         for mut it in scenario.switchovers.clone() {
             item(out, "switchover", &mut |pass| {
-                switchover::switchover_fields(pass, &mut it, scope)
+                switchover::switchover_fields(pass, &mut it, scope);
             });
         }
         self.faults(out);
         for (index, mut it) in scenario.nemeses.iter().cloned().enumerate() {
             item(out, "nemesis", &mut |pass| {
-                nemesis::nemesis_fields(pass, &mut it, index, group_scope)
+                nemesis::nemesis_fields(pass, &mut it, index, group_scope);
             });
         }
         for (index, mut it) in scenario.messages.clone().into_iter().enumerate() {
             self.comment(out, Part::Message(index));
             item(out, "message", &mut |pass| {
-                message::message_fields(pass, &mut it.message, &mut it.fate, group_scope)
+                message::message_fields(pass, &mut it.message, &mut it.fate, group_scope);
             });
         }
         for timed in &scenario.changes {
@@ -175,17 +174,17 @@ impl<'a> Writer<'a> {
         }
         for mut it in scenario.expectations.clone() {
             item(out, "expect", &mut |pass| {
-                expect::check_fields(pass, &mut it, &[])
+                expect::check_fields(pass, &mut it, &[]);
             });
         }
         for mut it in scenario.bounds.clone() {
             item(out, "expect", &mut |pass| {
-                bound::bound_fields(pass, &mut it, scope, &[])
+                bound::bound_fields(pass, &mut it, scope, &[]);
             });
         }
         for mut it in scenario.suggestions.clone() {
             item(out, "suggestion", &mut |pass| {
-                suggestions::suggestion_fields(pass, &mut it)
+                suggestions::suggestion_fields(pass, &mut it);
             });
         }
         text

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use seedbed_sim::Direction;
-use seedbed_sim::{LinkRule, LinkSpec, NetworkSpec, NodeId};
+use seedbed_sim::{Direction, LinkRule, LinkSpec, NetworkSpec, NodeId};
 
-use super::super::link::{self};
+use super::super::link;
 use super::super::model::Scenario;
 use super::super::network::end_fields;
 use super::text::Table;

@@ -34,7 +34,7 @@ impl Writer<'_> {
                 every,
             };
             item(out, "step", &mut |pass| {
-                step_fields(pass, &mut it, 0, self.scope())
+                step_fields(pass, &mut it, 0, self.scope());
             });
             index += times;
         }
@@ -99,7 +99,7 @@ impl Writer<'_> {
                 self.scenario.clients[load.clients.start].clone(),
             );
             item(out, "load", &mut |pass| {
-                load_fields(pass, &mut it, &mut client, self.routing(), self.scope())
+                load_fields(pass, &mut it, &mut client, self.routing(), self.scope());
             });
         }
     }

@@ -8,8 +8,7 @@ use seedbed_sim::{
 };
 
 use super::lab::Goal;
-use super::{ShrinkError, Size, size, verdict_of};
-use super::{jumps, messages};
+use super::{ShrinkError, Size, jumps, messages, size, verdict_of};
 use crate::checkers::workloads::FINAL;
 use crate::file::model::{
     ChangeAction, Guard, Guarded, RequestLevel, Routing, Scenario, Step, TimedFault, When,

@@ -176,7 +176,7 @@ fn qualities(standard: &Replica) -> Vec<Reset> {
         reset!(standard.storage.maintenance),
     ];
 
-    all.extend(reset_fields(shared_fields, &standard));
+    all.extend(reset_fields(shared_fields, standard));
     all.push(reset!(standard.apply));
     all.push(reset!(standard.clock));
     all

@@ -207,5 +207,5 @@ impl Shrunk {
 
 /// Formats a count with its noun, such as `1 fault` or `2 faults`.
 pub(crate) fn counted(count: u64, noun: &str) -> String {
-    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+    seedbed_text::words::counted(count as usize, noun)
 }

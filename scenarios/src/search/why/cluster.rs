@@ -1,9 +1,11 @@
 //! Explains why the cluster had two leaders, diverged, or stopped serving requests.
 
 use seedbed_sim::NodeId;
+use seedbed_text::visible;
 
 use super::narrative::{Narrative, elapsed, time};
 use super::propagation::Propagation;
+use super::text::{Text, text};
 use crate::checkers::story::{quote_or_nothing, the_update};
 use crate::file::model::is_clock_fault;
 use crate::history::{Completion, without_padding};
@@ -21,11 +23,14 @@ impl Narrative<'_> {
                 self.stale_read()
             };
         };
-        let (old, new) = (&leaders.old.leader, &leaders.new.leader);
+        let (old, new) = (
+            Text::node(run.node(&leaders.old.leader)?),
+            &leaders.new.leader,
+        );
         let length = elapsed(leaders.new.from, leaders.old.to.unwrap_or(run.last.at));
         self.because(
             Some(run.promotion(leaders.new)),
-            format!("{new} became leader, but {old} did not step down for another {length}."),
+            text!("{new} became leader, but {old} did not step down for another {length}."; old),
         );
         let answer = run.answer(victim)?;
         let (verb, harm) = if victim.is_update() {
@@ -36,9 +41,9 @@ impl Narrative<'_> {
         let what = self.by_client(victim);
         self.because(
             Some(answer),
-            format!("{old} went on to {verb} {what}{harm}."),
+            text!("{old} went on to {verb} {what}{harm}."; old),
         );
-        self.step(answer, format!("{old} {verb}s {what}"));
+        self.step(answer, text!("{old} {verb}s {what}"; old));
         self.unnoticed_promotion(leaders, answer)
     }
 
@@ -58,7 +63,7 @@ impl Narrative<'_> {
         self.mention_slow_clock(answer.node, promotion.at, answer.at);
         self.step(
             self.run.demotion(old)?,
-            format!("{} stops leading", old.leader),
+            text!("{} stops leading", Text::node(self.run.node(&old.leader)?)),
         );
         Some(())
     }
@@ -67,7 +72,7 @@ impl Narrative<'_> {
         let run = self.run;
         let key = KeyHistory::of_divergence(run, self.subject())?;
         let pair = key.differing()?;
-        let [a, b] = pair.map(|it| self.name(it));
+        let [a, b] = pair.map(Text::node);
         let [value_a, value_b] = pair.map(|it| quote_or_nothing(key.latest(it)));
         let last_changes = pair.map(|it| key.changes_at(it).next_back());
         for node in pair {
@@ -89,9 +94,9 @@ impl Narrative<'_> {
             self.step_invocation(write);
         }
         if once_held(pair[0], pair[1]) && once_held(pair[1], pair[0]) {
-            self.because(moment, format!(
+            self.because(moment, text!(
                 "{a} and {b} applied two writes to {} in opposite orders, and each kept the one it applied last: {value_a} on {a}, {value_b} on {b}.",
-                key.key
+                key.key; a, b
             ));
             for change in last_changes.into_iter().flatten() {
                 self.quote_notes(change.handler);
@@ -124,7 +129,7 @@ impl Narrative<'_> {
         } else {
             let [full_a, full_b] = pair.map(|it| {
                 key.latest(it).map_or("nothing".to_owned(), |value| {
-                    format!("{:?}", value.to_string())
+                    visible::quoted(&value.to_string())
                 })
             });
             let (short_a, short_b) = (without_padding(&full_a), without_padding(&full_b));
@@ -134,7 +139,7 @@ impl Narrative<'_> {
                 (&*short_a, &*short_b)
             };
             let input = self.last_statement().unwrap_or_default();
-            self.because(moment, format!("{a} and {b} arrived at different values of {}{input}. It ends as {full_a} on {a} and {full_b} on {b}.", key.key));
+            self.because(moment, text!("{a} and {b} arrived at different values of {}{input}. It ends as {full_a} on {a} and {full_b} on {b}.", key.key; a, b));
         }
         for change in last_changes.into_iter().flatten() {
             self.quote_notes(change.handler);
@@ -198,17 +203,17 @@ impl Narrative<'_> {
                 .collect();
             let (client, what) = (self.client(request), the_update(request));
             let (names, wait) = (
-                self.names(&contacted),
+                self.nodes(&contacted),
                 elapsed(request.invoked_at, reply.at),
             );
             let text = if contacted.is_empty() {
-                format!("{client} could not send {what} to any replica.")
+                format!("{client} could not send {what} to any replica.").into()
             } else if request.is_ok() {
-                format!("{client} sent {what} to {names}, and had to wait {wait} for the answer.")
+                text!("{client} sent {what} to {names}, and had to wait {wait} for the answer."; names)
             } else if let Some(Completion::Fail(reason)) = request.completion() {
-                format!("{client} sent {what} to {names}, but it failed after {wait} ({reason}).")
+                text!("{client} sent {what} to {names}, but it failed after {wait} ({reason})."; names)
             } else {
-                format!("{client} sent {what} to {names}, but it had not succeeded after {wait}.")
+                text!("{client} sent {what} to {names}, but it had not succeeded after {wait}."; names)
             };
             self.because(Some(reply), text);
         }

@@ -4,6 +4,7 @@ use seedbed_sim::EventId;
 
 use super::narrative::{Narrative, elapsed, time};
 use super::propagation::{Deadline, Propagation, delivery_behind};
+use super::text::{Text, text};
 use crate::checkers::story::{object, quote_or_nothing, the_update};
 use crate::history::{Function, Operation};
 use crate::session::evidence::{KeyHistory, ValueChange, shows};
@@ -42,8 +43,9 @@ impl<'a> Narrative<'a> {
         let (name, client) = (self.name(node), self.client(second));
         self.because(
             Some(arrival),
-            format!(
-                "{name} had not applied {} when it received {}.",
+            text!(
+                "{} had not applied {} when it received {}.",
+                Text::node(node),
                 self.by_client(first),
                 self.by_client(second)
             ),

@@ -4,6 +4,7 @@
 //! one symptom of a loss.
 
 use seedbed_sim::{DiskFaultKind, Fault, Seed, Syncs};
+use seedbed_text::words::list;
 
 use super::candidates::with_explicit_faults;
 use super::narrative::Narrative;
@@ -12,7 +13,6 @@ use crate::families::checks::LOSS_CHECKS;
 use crate::file::model::{Scenario, leaves_wrong_bytes};
 use crate::measures::grouped;
 use crate::report::Report;
-use crate::report::text::list;
 use crate::view::IncidentKind;
 
 /// The number of successful operations from which a run's amount of work is compared.

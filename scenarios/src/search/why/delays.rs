@@ -4,6 +4,7 @@ use seedbed_sim::{Direction, DropReason, Fault, Instant, NodeId, Span};
 
 use super::narrative::{Narrative, elapsed, noun, time};
 use super::propagation::{Deadline, Propagation, stops};
+use super::text::{Text, text};
 use crate::checkers::story::the_update;
 use crate::file::model::is_clock_fault;
 use crate::history::Operation;
@@ -49,10 +50,10 @@ impl Narrative<'_> {
         } else if let Some(origin) = spread.origin().filter(|it| it.handler.event > needed.event) {
             self.because(
                 Some(origin.handler),
-                format!(
+                text!(
                     "No replica had applied {} yet. {} was the first, {} later.",
                     the_update(spread.update),
-                    self.name(origin.handler.node),
+                    Text::node(origin.handler.node),
                     elapsed(needed.at, origin.handler.at)
                 ),
             );
@@ -61,20 +62,23 @@ impl Narrative<'_> {
             self.not_sent(spread, blocked, deadline);
         }
         if let Some(arrival) = route.first() {
-            let (name, what) = (self.name(node), noun(spread.update));
+            let (name, what) = (Text::node(node), noun(spread.update));
             if target != node && dropped.or(in_flight).is_none_or(|it| it.node != node) {
                 self.because(
                     Some(*arrival),
-                    format!(
+                    text!(
                         "{name} got {what} by way of {}, {} after it had {}.",
-                        self.name(target),
+                        Text::node(target),
                         elapsed(needed.at, arrival.at),
-                        deadline.action
+                        deadline.action; name
                     ),
                 );
             }
-            let sender = self.name(self.run.event(arrival.cause).node);
-            self.step(*arrival, format!("{what} reaches {name} from {sender}"));
+            let sender = Text::node(self.run.event(arrival.cause).node);
+            self.step(
+                *arrival,
+                text!("{what} reaches {name} from {sender}"; name, sender),
+            );
         }
         self.not_an_owner(spread, node, needed.at);
         self.hint(spread, node, Some(deadline));
@@ -88,35 +92,35 @@ impl Narrative<'_> {
         deadline: Deadline<'_>,
     ) -> Option<()> {
         let applied = spread.applied(received.node)?;
-        let (name, what) = (self.name(received.node), noun(spread.update));
+        let (name, what) = (Text::node(received.node), noun(spread.update));
         self.because(
             Some(applied),
-            format!(
+            text!(
                 "{name} had received {} at {}, but did not apply it until {} after it had {}.",
                 the_update(spread.update),
                 time(received.at),
                 elapsed(deadline.event.at, applied.at),
-                deadline.action
+                deadline.action; name
             ),
         );
-        self.step(received, format!("{what} reaches {name}"));
-        self.step(applied, format!("{name} applies {what}"));
+        self.step(received, text!("{what} reaches {name}"; name));
+        self.step(applied, text!("{name} applies {what}"; name));
         self.quote_notes(applied);
         let apply = self.run.scenario.replica(received.node)?.apply;
         if apply.delay > Span::ZERO {
             self.because(
                 None,
-                format!(
+                text!(
                     "{name} is set to wait {} before it applies anything.",
-                    apply.delay
+                    apply.delay; name
                 ),
             );
         } else if apply.workers > 1 {
             self.because(
                 None,
-                format!(
+                text!(
                     "{name} applies its log with {} workers in parallel.",
-                    apply.workers
+                    apply.workers; name
                 ),
             );
         }
@@ -127,34 +131,35 @@ impl Narrative<'_> {
     }
 
     pub(super) fn dropped(&mut self, update: &Operation, drop: TraceEvent) {
-        let sender = self.name(self.run.event(drop.cause).node);
-        let (what, receiver) = (the_update(update), self.name(drop.node));
-        let loss = format!("The message from {sender} with {what} never reached {receiver}");
-        self.explain_drop(drop, &loss);
+        let sender = Text::node(self.run.event(drop.cause).node);
+        let (what, receiver) = (the_update(update), Text::node(drop.node));
+        let loss = text!("The message from {sender} with {what} never reached {receiver}"; sender, receiver);
+        self.explain_drop(drop, loss);
     }
 
     /// Adds the reason to the sentence `loss`, and mentions the faults that caused it.
-    pub(super) fn explain_drop(&mut self, drop: TraceEvent, loss: &str) {
+    pub(super) fn explain_drop(&mut self, drop: TraceEvent, loss: impl Into<Text>) {
+        let loss = loss.into();
         let What::Drop { from, reason } = drop.what else {
             return;
         };
-        let (sender, receiver) = (self.name(from), self.name(drop.node));
+        let (sender, receiver) = (Text::node(from), Text::node(drop.node));
         let why = match reason {
-            DropReason::Cut => "the link was cut".to_owned(),
-            DropReason::Loss => "the network lost it".to_owned(),
-            DropReason::Corrupted => "it was damaged in transit".to_owned(),
-            DropReason::QueueFull => "the link's queue was full".to_owned(),
-            DropReason::InboxFull => format!("{receiver}'s inbox was full"),
-            DropReason::ReceiverDown => format!("{receiver} was down"),
-            DropReason::Unsent => format!("{sender} crashed before it left"),
+            DropReason::Cut => text!("the link was cut"),
+            DropReason::Loss => text!("the network lost it"),
+            DropReason::Corrupted => text!("it was damaged in transit"),
+            DropReason::QueueFull => text!("the link's queue was full"),
+            DropReason::InboxFull => text!("{}'s inbox was full", self.name(drop.node)),
+            DropReason::ReceiverDown => text!("{receiver} was down"; receiver),
+            DropReason::Unsent => text!("{sender} crashed before it left"; sender),
             DropReason::ConnectionReset | DropReason::Unhandled => {
-                format!("{receiver} crashed first")
+                text!("{receiver} crashed first"; receiver)
             }
         };
-        self.because(Some(drop), format!("{loss}: {why}."));
+        self.because(Some(drop), text!("{loss}: {why}."; loss, why));
         self.step(
             drop,
-            format!("the message from {sender} to {receiver} is lost"),
+            text!("the message from {sender} to {receiver} is lost"; sender, receiver),
         );
         let send = self.run.event(drop.cause);
         if reason == DropReason::Loss {
@@ -183,7 +188,7 @@ impl Narrative<'_> {
             return;
         };
         let send = self.run.event(delivery.cause);
-        let (sender, receiver) = (self.name(from), self.name(delivery.node));
+        let (sender, receiver) = (Text::node(from), Text::node(delivery.node));
         let verb = if arrived_at < deadline.event.at {
             "waited in the inbox of"
         } else {
@@ -196,12 +201,12 @@ impl Narrative<'_> {
         };
         self.because(
             Some(delivery),
-            format!(
+            text!(
                 "The message from {sender} with {} {verb} {receiver}{until} {} after {} had {}.",
                 the_update(update),
                 elapsed(deadline.event.at, delivery.at),
-                self.name(deadline.event.node),
-                deadline.action
+                Text::node(deadline.event.node),
+                deadline.action; sender, receiver
             ),
         );
         let reply = self.run.reply(update);
@@ -215,11 +220,11 @@ impl Narrative<'_> {
         self.because(Some(send), text + ".");
         self.step(
             delivery,
-            format!("{} reaches {receiver} from {sender}", noun(update)),
+            text!("{} reaches {receiver} from {sender}", noun(update); sender, receiver),
         );
         self.step(
             send,
-            format!("{sender} sends {} to {receiver}", noun(update)),
+            text!("{sender} sends {} to {receiver}", noun(update); sender, receiver),
         );
         self.held_up(send, delivery);
     }
@@ -243,16 +248,16 @@ impl Narrative<'_> {
             self.dropped(earlier, attempt);
         } else if attempt.event > handler.event {
             let send = run.event(attempt.cause);
-            let (name, sender) = (self.name(node), self.name(send.node));
-            self.because(Some(handler), format!(
+            let (name, sender) = (Text::node(node), Text::node(send.node));
+            self.because(Some(handler), text!(
                 "{name} got {} at {}, while {}, which came first, was still on its way from {sender}.",
-                the_update(later), time(handler.at), the_update(earlier)
+                the_update(later), time(handler.at), the_update(earlier); name, sender
             ));
             self.step(
                 send,
-                format!("{sender} sends {} to {name}", the_update(earlier)),
+                text!("{sender} sends {} to {name}", the_update(earlier); name, sender),
             );
-            self.step(handler, format!("{name} applies {}", the_update(later)));
+            self.step(handler, text!("{name} applies {}", the_update(later); name));
             self.held_up(send, attempt);
         }
         Some(())
@@ -276,20 +281,20 @@ impl Narrative<'_> {
         if (faster.is_some() || is_slower(network.default.delay.mean()))
             && own.saturating_mul(2) >= delivery.at.since(send.at)
         {
-            let comparison = faster.map_or(String::new(), |it| {
-                format!(
+            let comparison = faster.map_or(Text::default(), |it| {
+                text!(
                     ", compared with {} to {}",
                     rounded(delay(it)),
-                    self.name(it)
+                    Text::node(it)
                 )
             });
             self.because(
                 None,
-                format!(
+                text!(
                     "The link from {} to {} is slow: a message takes about {}{comparison}.",
-                    self.name(from),
-                    self.name(to),
-                    rounded(own)
+                    Text::node(from),
+                    Text::node(to),
+                    rounded(own); comparison
                 ),
             );
         }
@@ -306,17 +311,17 @@ impl Narrative<'_> {
         deadline: Deadline<'_>,
     ) {
         let needed = deadline.event;
-        let (name, what) = (self.name(needed.node), the_update(spread.update));
+        let (name, what) = (Text::node(needed.node), the_update(spread.update));
         let source = if let Some(delivery) = blocked {
             let send = self.run.event(delivery.cause);
-            let (sender, receiver) = (self.name(send.node), self.name(delivery.node));
-            self.because(Some(send), format!(
+            let (sender, receiver) = (Text::node(send.node), Text::node(delivery.node));
+            self.because(Some(send), text!(
                 "The message that brought {what} to {receiver} did not leave {sender} until {} after {name} had {}.",
-                elapsed(needed.at, send.at), deadline.action
+                elapsed(needed.at, send.at), deadline.action; name, sender, receiver
             ));
             self.step(
                 send,
-                format!("{sender} sends {} to {receiver}", noun(spread.update)),
+                text!("{sender} sends {} to {receiver}", noun(spread.update); sender, receiver),
             );
             Some(send.node)
         } else if self
@@ -325,18 +330,18 @@ impl Narrative<'_> {
             .is_some_and(|it| it.node == needed.node && it.event < needed.event)
             && spread.update.is_ok()
         {
-            let text = format!(
+            let text = text!(
                 "{name} had acknowledged {what}, but its data did not show that when it had {}.",
-                deadline.action
+                deadline.action; name
             );
             self.because(Some(needed), text);
             None
         } else {
             self.because(
                 Some(needed),
-                format!(
+                text!(
                     "{name} had {} without having applied {what}.",
-                    deadline.action
+                    deadline.action; name
                 ),
             );
             None
@@ -348,10 +353,10 @@ impl Narrative<'_> {
         {
             self.because(
                 Some(answer),
-                format!(
+                text!(
                     "{} had acknowledged {} without waiting for {name}.",
-                    self.name(answer.node),
-                    noun(spread.update)
+                    Text::node(answer.node),
+                    noun(spread.update); name
                 ),
             );
         }

@@ -202,7 +202,7 @@ impl<'a> Narrative<'a> {
             self.name(send.node),
             time(drop.at)
         );
-        self.explain_drop(drop, &text);
+        self.explain_drop(drop, text);
     }
 
     fn forgot(&mut self, crash: TraceEvent, value: i64) {

@@ -60,6 +60,7 @@ mod recovery;
 mod repairs;
 mod report;
 mod reruns;
+mod text;
 mod transactions;
 mod writes;
 

@@ -2,9 +2,11 @@
 
 use seedbed_sim::{Instant, NodeId, Span};
 
+use super::text::{Text, text};
 use crate::checkers::story::{object, quote_or_nothing, the_update, update_noun};
 use crate::families::checks::Cause;
 use crate::families::mechanisms::Circumstances;
+use crate::families::recorders::words;
 use crate::history::{Completion, Function, Operation, OperationId};
 use crate::session::evidence::{Recording, ValueChange, is_counter, missed_update};
 use crate::trace::{TraceEvent, What};
@@ -53,23 +55,22 @@ impl<'a> Narrative<'a> {
         }
     }
 
+    /// Returns a node's name without a label. [`Text::node`] gives it one.
     pub(super) fn name(&self, node: NodeId) -> &'a str {
         self.run.scenario.name(node)
     }
 
     /// Lists node names as `a`, `a and b`, `a, b and c`, or `a, b, c and 5 others`.
     pub(super) fn names(&self, nodes: &[NodeId]) -> String {
-        let names: Vec<&str> = self
-            .run
-            .scenario
-            .node_ids()
-            .filter(|it| nodes.contains(it))
-            .map(|it| self.name(it))
-            .collect();
-        match names.as_slice() {
-            all if all.len() > 4 => format!("{} and {} others", all[..3].join(", "), all.len() - 3),
-            [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),
-            one => one.concat(),
+        let sorted = self.run.scenario.node_ids().filter(|it| nodes.contains(it));
+        words::list(sorted.map(|it| self.name(it)))
+    }
+
+    /// Like [`names`](Self::names), but a single node has its label.
+    pub(super) fn nodes(&self, nodes: &[NodeId]) -> Text {
+        match nodes {
+            [node] => Text::node(*node),
+            _ => self.names(nodes).into(),
         }
     }
 
@@ -100,17 +101,13 @@ impl<'a> Narrative<'a> {
     }
 
     /// Adds a sentence to the cause.
-    pub(super) fn because(&mut self, event: Option<TraceEvent>, text: String) {
-        self.add_cause(event, text);
+    pub(super) fn because(&mut self, event: Option<TraceEvent>, text: impl Into<Text>) {
+        self.add_cause(event, &text.into());
     }
 
     /// Adds a sentence to the cause unless it is already there, and returns its index.
-    fn add_cause(&mut self, event: Option<TraceEvent>, text: String) -> usize {
-        let text = self
-            .run
-            .session
-            .labels()
-            .annotate(text, event.map_or(self.incident.at, |it| it.at));
+    fn add_cause(&mut self, event: Option<TraceEvent>, text: &Text) -> usize {
+        let text = self.render(text, event.map_or(self.incident.at, |it| it.at));
         let known = self.cause.iter().position(|it| it.text == text);
         known.unwrap_or_else(|| {
             self.cause.push(StatementView {
@@ -121,15 +118,19 @@ impl<'a> Narrative<'a> {
         })
     }
 
+    fn render(&self, text: &Text, at: Instant) -> String {
+        text.render(self.run.scenario, &self.run.session.labels(), at)
+    }
+
     /// Returns the sentence at the given index in the cause.
     pub(super) fn cause_text(&self, statement: usize) -> &str {
         &self.cause[statement].text
     }
 
     /// Adds an event to the story, unless it is already there.
-    pub(super) fn step(&mut self, event: TraceEvent, text: String) {
+    pub(super) fn step(&mut self, event: TraceEvent, text: impl Into<Text>) {
         if self.story.iter().all(|(it, _)| it.event != event.event) {
-            let text = self.run.session.labels().annotate(text, event.at);
+            let text = self.render(&text.into(), event.at);
             self.story.push((event, text));
         }
     }
@@ -192,17 +193,17 @@ impl<'a> Narrative<'a> {
     }
 
     pub(super) fn step_change(&mut self, key: &str, change: &ValueChange) {
-        let node = self.name(change.handler.node);
+        let node = Text::node(change.handler.node);
         let (before, after) = (
             quote_or_nothing(change.before.as_ref()),
             quote_or_nothing(change.after.as_ref()),
         );
         let text = match (change.handler.what, &change.before, &change.after) {
-            (What::Boot { .. }, _, None) => format!("{node} restarts without {key}"),
-            (What::Boot { .. }, ..) => format!("{node} restarts with {key} = {after}"),
-            (_, None, _) => format!("{node} stores {key} = {after}"),
-            (_, _, None) => format!("{node} removes {key}"),
-            _ => format!("{node} changes {key} from {before} to {after}"),
+            (What::Boot { .. }, _, None) => text!("{node} restarts without {key}"; node),
+            (What::Boot { .. }, ..) => text!("{node} restarts with {key} = {after}"; node),
+            (_, None, _) => text!("{node} stores {key} = {after}"; node),
+            (_, _, None) => text!("{node} removes {key}"; node),
+            _ => text!("{node} changes {key} from {before} to {after}"; node),
         };
         self.step(change.handler, text);
     }
@@ -239,7 +240,7 @@ impl<'a> Narrative<'a> {
             .collect();
         for fault in &faults[faults.len().saturating_sub(2)..] {
             let start = self.run.fault_start(fault);
-            let statement = self.add_cause(Some(start), fault_statement(fault));
+            let statement = self.add_cause(Some(start), &fault_statement(fault).into());
             self.step_from_trace(start);
             self.suspects.push(Suspect { fault, statement });
         }

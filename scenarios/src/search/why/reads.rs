@@ -4,6 +4,7 @@ use seedbed_sim::{EventId, NodeId};
 
 use super::narrative::{Narrative, elapsed, noun};
 use super::propagation::{Deadline, Propagation};
+use super::text::{Text, text};
 use crate::checkers::story::{object, quote_or_nothing, the_update};
 use crate::history::Operation;
 use crate::session::evidence::{missed_update, shows};
@@ -23,14 +24,17 @@ impl Narrative<'_> {
                 .answer(update)
                 .filter(|it| it.node != answer.node && it.at >= leaders.new.from)
         {
-            let (old, new) = (&leaders.old.leader, &leaders.new.leader);
-            self.because(Some(answer), format!(
+            let (old, new) = (
+                Text::node(answer.node),
+                Text::node(run.node(&leaders.new.leader)?),
+            );
+            self.because(Some(answer), text!(
                 "{old} answered the read as leader {} after {new} had replaced it, and {} had gone to {}.",
-                elapsed(leaders.new.from, answer.at), the_update(update), self.name(accepted.node)
+                elapsed(leaders.new.from, answer.at), the_update(update), Text::node(accepted.node); old, new
             ));
             self.step(
                 answer,
-                format!("{old} answers the read, still acting as leader"),
+                text!("{old} answers the read, still acting as leader"; old),
             );
             return self.unnoticed_promotion(leaders, answer);
         }
@@ -61,11 +65,11 @@ impl Narrative<'_> {
         if nodes.len() > 1 && !holders.is_empty() && !is_undone {
             self.because(
                 Some(answer),
-                format!(
+                text!(
                     "The read used the answers of {}, but {} was only on {}.",
-                    self.names(&nodes),
+                    self.nodes(&nodes),
                     the_update(update),
-                    self.names(&holders)
+                    self.nodes(&holders)
                 ),
             );
         }
@@ -74,10 +78,10 @@ impl Narrative<'_> {
         }
         // A key that moves between nodes has no replicas that an update could be on its way to.
         if run.scenario.descriptor().moves_keys {
-            let writer = self.name(run.answer(update)?.node);
-            let (reader, what) = (self.name(answer.node), the_update(update));
-            let text = format!(
-                "{reader} answered the read without {what}, which {writer} had acknowledged."
+            let writer = Text::node(run.answer(update)?.node);
+            let (reader, what) = (Text::node(answer.node), the_update(update));
+            let text = text!(
+                "{reader} answered the read without {what}, which {writer} had acknowledged."; reader, writer
             );
             self.because(Some(answer), text);
             return Some(());
@@ -87,9 +91,9 @@ impl Narrative<'_> {
         }
         self.step(
             answer,
-            format!(
+            text!(
                 "{} answers the read without {}",
-                self.name(answer.node),
+                Text::node(answer.node),
                 noun(update)
             ),
         );
@@ -126,12 +130,12 @@ impl Narrative<'_> {
             .collect();
         let index = handlers.partition_point(|it| run.epoch(accepted.node, *it) < Some(new));
         let entry = run.event(*handlers.get(index)?);
-        let (name, other) = (self.name(answer.node), self.name(accepted.node));
-        self.because(Some(answer), format!(
+        let (name, other) = (Text::node(answer.node), Text::node(accepted.node));
+        self.because(Some(answer), text!(
             "{name} answered the read while it was still in epoch {old}. {other} had been in epoch {new} for {}, and had acknowledged {} without it.",
-            elapsed(entry.at, answer.at), the_update(update)
+            elapsed(entry.at, answer.at), the_update(update); name, other
         ));
-        self.step(entry, format!("{other} enters epoch {new}"));
+        self.step(entry, text!("{other} enters epoch {new}"; other));
         // A service that announces an epoch records its reason in a note.
         let decision = run
             .ancestors(entry.event)
@@ -174,19 +178,19 @@ impl Narrative<'_> {
             .map(|id| run.history.operation(*id))
             .rfind(|it| !it.is_update() && it.id < read.id)?;
         let nodes: Vec<NodeId> = run.responses(earlier).iter().map(|it| it.node).collect();
-        let (client, sources) = (self.client(earlier), self.names(&nodes));
+        let (client, sources) = (self.client(earlier), self.nodes(&nodes));
         let text = if nodes.is_empty() {
             return None;
         } else if earlier.key != read.key {
-            format!(
+            text!(
                 "{client} had already read {} = {} from {sources}.",
                 object(earlier),
-                quote_or_nothing(earlier.returned())
+                quote_or_nothing(earlier.returned()); sources
             )
         } else if nodes != asked && shows(earlier.returned(), update) {
-            format!(
+            text!(
                 "An earlier read by {client}, answered by {sources}, had already seen {}.",
-                noun(update)
+                noun(update); sources
             )
         } else {
             return None;
@@ -210,7 +214,7 @@ impl Narrative<'_> {
             .find(|it| it.node == answer.node && it.took().is_some())?;
         self.step(
             arrival,
-            format!("the read reaches {}", self.name(arrival.node)),
+            text!("the read reaches {}", Text::node(arrival.node)),
         );
         self.not_arrived(
             spread,

@@ -8,6 +8,7 @@ use seedbed_sim::{DiskFaultKind, EventId, Fault, Instant, NodeId, Span};
 
 use super::narrative::{Narrative, elapsed, time};
 use super::propagation::{delivery_behind, stops};
+use super::text::{Text, text};
 use crate::trace::{TraceEvent, What};
 
 /// The minimum loss rate that is reported. Retransmission masks lower rates, so reporting them
@@ -36,19 +37,19 @@ impl Narrative<'_> {
         let run = self.run;
         let handler = run.event(halt.cause);
         let trigger = match (handler.what, delivery_behind(run, handler)) {
-            (What::Boot { .. }, _) => " while recovering from its disk".to_owned(),
-            (_, Some(delivery)) => format!(
+            (What::Boot { .. }, _) => text!(" while recovering from its disk"),
+            (_, Some(delivery)) => text!(
                 " on a message from {}",
-                self.name(run.event(delivery.cause).node)
+                Text::node(run.event(delivery.cause).node)
             ),
-            _ => String::new(),
+            _ => Text::default(),
         };
         self.because(
             Some(halt),
-            format!(
+            text!(
                 "{} stopped itself at {}{trigger}, and was down at the end.",
-                self.name(halt.node),
-                time(halt.at)
+                Text::node(halt.node),
+                time(halt.at); trigger
             ),
         );
         self.because(None, format!("As a result, {}.", self.incident.summary));
@@ -80,9 +81,9 @@ impl Narrative<'_> {
         let first = run.faults.iter().find(|it| damages(&it.fault, node))?;
         self.because(
             Some(run.fault_start(first)),
-            format!(
+            text!(
                 "{} had a disk fault{consequence}. Lifting such a fault does not repair the files.",
-                self.name(node)
+                Text::node(node)
             ),
         );
         self.mention_faults(Instant::ZERO, run.last.at, &|it| damages(&it.fault, node));
@@ -101,9 +102,9 @@ impl Narrative<'_> {
                 (delay, Span::ZERO) => format!("wait {delay} before it applies an entry"),
                 (delay, takes) => format!("wait {delay}, and then to take {takes} per entry"),
             };
-            Some(format!(
+            Some(text!(
                 "{} had received the log up to entry {}, but had applied only {}. It is set to {reason}.",
-                self.name(node), log.durable, log.applied
+                Text::node(node), log.durable, log.applied
             ))
         })?;
         self.because(None, text);
@@ -124,9 +125,9 @@ impl Narrative<'_> {
                 .map(|(per_million, verb)| (per_million / 10_000, verb, ends))
             })
             .min_by_key(|(percent, ..)| Reverse(*percent))?;
-        (percent >= HEAVY_LOSS_PERCENT).then(|| self.because(None, format!(
+        (percent >= HEAVY_LOSS_PERCENT).then(|| self.because(None, text!(
             "The link from {} to {} is set to {verb} {percent}% of its messages. Unlike a fault, a setting is never lifted.",
-            self.name(from), self.name(to)
+            Text::node(from), Text::node(to)
         )))
     }
 
@@ -139,9 +140,9 @@ impl Narrative<'_> {
             .copied()
             .min_by_key(|it| Reverse(round_trip(it)))?;
         let timeout = scenario.cluster.client_timeout;
-        (round_trip(&ends) >= timeout).then(|| self.because(None, format!(
+        (round_trip(&ends) >= timeout).then(|| self.because(None, text!(
             "A round trip between {} and {} takes about {}, but clients give up after {timeout}.",
-            self.name(ends.0), self.name(ends.1), elapsed(Instant::ZERO, Instant::ZERO + round_trip(&ends))
+            Text::node(ends.0), Text::node(ends.1), elapsed(Instant::ZERO, Instant::ZERO + round_trip(&ends))
         )))
     }
 

@@ -1,6 +1,7 @@
 //! The causes of a run's incidents, for its report.
 
 use seedbed_sim::Seed;
+use seedbed_text::words::capital;
 
 use super::confirmation::{confirmed_cause, unconfirmed};
 use super::investigate;
@@ -99,8 +100,7 @@ fn paragraphs(report: &Report, run: &Recording<'_>) -> Option<Vec<String>> {
         let last = statements.pop();
         statements.retain(|it| !stated.contains(it) && !account.contains(it));
         statements.extend(last);
-        let mut title = incident.title.clone();
-        title[..1].make_ascii_uppercase();
+        let title = capital(&incident.title);
         paragraphs.push(format!(
             "{title} at {}. {}",
             time(incident.at),

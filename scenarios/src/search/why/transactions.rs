@@ -1,6 +1,7 @@
 //! Rules for isolation anomalies and for transactions that were not atomic.
 
 use seedbed_sim::{ClockConfig, Instant};
+use seedbed_text::words::list;
 
 use super::narrative::{Narrative, time};
 use crate::checkers::isolation::{
@@ -9,7 +10,6 @@ use crate::checkers::isolation::{
 use crate::checkers::{Budget, Order};
 use crate::families::checks::Mechanism;
 use crate::history::{History, Operation, OperationId};
-use crate::report::text::list;
 use crate::session::checker_name;
 use crate::trace::What;
 use crate::view::IncidentView;

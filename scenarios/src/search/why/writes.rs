@@ -4,6 +4,7 @@ use seedbed_sim::{Fault, Instant, NodeId, Span};
 
 use super::narrative::{Narrative, elapsed, noun, time};
 use super::propagation::{Deadline, Propagation, delivery_behind, stops};
+use super::text::{Text, text};
 use crate::checkers::story::{quote_or_nothing, the_update};
 use crate::file::model::is_clock_fault;
 use crate::history::{Function, Operation, Value};
@@ -62,9 +63,9 @@ impl<'a> Narrative<'a> {
         boot: TraceEvent,
     ) {
         let node = crash.node;
-        let text = format!(
+        let text = text!(
             "{} had committed {}, but went down at {} and restarted without it.",
-            self.name(node),
+            Text::node(node),
             the_update(update),
             time(crash.at)
         );
@@ -94,16 +95,18 @@ impl<'a> Narrative<'a> {
         failover: Succession<'_>,
     ) -> Option<()> {
         let (run, update) = (self.run, spread.update);
+        let old_node = run.node(&failover.old.leader)?;
         let (old, new, what) = (
-            &failover.old.leader,
+            Text::node(old_node),
             &failover.new.leader,
             the_update(update),
         );
         let promotion = run.promotion(failover.new);
+        let successor = Text::node(promotion.node);
         if let Some(answer) = run.answer(update).filter(|it| it.at > promotion.at) {
-            self.because(Some(answer), format!(
-                "{old} acknowledged {what} {} after {new} had replaced it as leader. The cluster kept {new}'s log, which does not contain it.",
-                elapsed(promotion.at, answer.at)
+            self.because(Some(answer), text!(
+                "{old} acknowledged {what} {} after {successor} had replaced it as leader. The cluster kept {new}'s log, which does not contain it.",
+                elapsed(promotion.at, answer.at); old, successor
             ));
             self.unnoticed_promotion(failover, answer);
         } else {
@@ -114,13 +117,13 @@ impl<'a> Narrative<'a> {
             };
             self.because(
                 Some(promotion),
-                format!("{new} became leader without {what}, which {old} had already {exposed}."),
+                text!("{new} became leader without {what}, which {old} had already {exposed}."; old),
             );
             self.step(
                 promotion,
                 format!("{new} becomes leader without {}", noun(update)),
             );
-            let old_node = run.node(old)?;
+
             if spread
                 .first_attempts()
                 .iter()
@@ -151,15 +154,15 @@ impl<'a> Narrative<'a> {
         removal: &ValueChange,
     ) -> Option<()> {
         let (run, update, handler) = (self.run, spread.update, removal.handler);
-        let (name, what) = (self.name(handler.node), the_update(update));
+        let (name, what) = (Text::node(handler.node), the_update(update));
         self.step_change(&spread.key.key, removal);
         if matches!(handler.what, What::Boot { .. }) {
             return self.lost_in_restart(spread, handler);
         }
         let after = quote_or_nothing(removal.after.as_ref());
         let sender = delivery_behind(run, handler).map(|it| run.event(it.cause));
-        let source = sender.map_or(String::new(), |it| {
-            format!(" on a message from {}", self.name(it.node))
+        let source = sender.map_or(Text::default(), |it| {
+            text!(" on a message from {}", Text::node(it.node))
         });
         // In a set, only updates to the same element conflict.
         let is_of_set = matches!(update.function, Function::Insert(_) | Function::Remove(_));
@@ -181,7 +184,7 @@ impl<'a> Narrative<'a> {
         };
         self.because(
             Some(handler),
-            format!("{name} had applied {what}, but {replacement}{source}."),
+            text!("{name} had applied {what}, but {replacement}{source}."; name, source),
         );
         self.quote_notes(handler);
         let tombstone = self.tombstone_removal(spread, handler.node, handler.event);
@@ -213,9 +216,9 @@ impl<'a> Narrative<'a> {
                 (run.coordination(winner), run.coordination(update))
             && !run.happens_before(first, second)
         {
-            self.because(Some(second), format!(
+            self.because(Some(second), text!(
                 "To the replicas, the two updates were concurrent: when {} accepted {}, no message could have told it of {} at {}.",
-                self.name(second.node), noun(update), the_update(winner), self.name(first.node)
+                Text::node(second.node), noun(update), the_update(winner), Text::node(first.node)
             ));
         }
         self.compare_clocks(winner, update);
@@ -228,7 +231,7 @@ impl<'a> Narrative<'a> {
             self.dropped(update, *drop);
         }
         if !spread.has(sender.node, sender.event) {
-            let sent = format!("{} sends its value to {name}", self.name(sender.node));
+            let sent = text!("{} sends its value to {name}", Text::node(sender.node); name);
             self.step(sender, sent);
         }
         self.mention_obstacles(sender.node, handler.node, winner.invoked_at, sender.at);
@@ -248,9 +251,9 @@ impl<'a> Narrative<'a> {
         };
         self.because(
             Some(crash),
-            format!(
+            text!(
                 "{} had applied {}, but went down at {} and {outcome}.",
-                self.name(node),
+                Text::node(node),
                 the_update(spread.update),
                 time(crash.at)
             ),
@@ -301,7 +304,7 @@ impl<'a> Narrative<'a> {
         let responses = run.responses(update);
         let answer = *responses.last()?;
         let nodes: Vec<NodeId> = responses.iter().map(|it| it.node).collect();
-        let (names, what, key) = (self.names(&nodes), the_update(update), &spread.key.key);
+        let (names, what, key) = (self.nodes(&nodes), the_update(update), &spread.key.key);
         let owners = run.replicas_at(key, update.invoked_at);
         let later_owners = run.replicas_at(key, answer.at);
         if nodes
@@ -310,9 +313,9 @@ impl<'a> Narrative<'a> {
         {
             self.because(
                 Some(answer),
-                format!(
+                text!(
                     "{names} acknowledged {what} in place of the replicas of {key}, which are {}.",
-                    self.names(&owners)
+                    self.nodes(&owners); names
                 ),
             );
             let wiped =
@@ -342,16 +345,16 @@ impl<'a> Narrative<'a> {
         let kept = quote_or_nothing(winner.written());
         self.because(
             Some(answer),
-            format!(
+            text!(
                 "{names} acknowledged {what}, but kept {}'s value {kept}.",
-                self.client(winner)
+                self.client(winner); names
             ),
         );
         self.step(
             answer,
-            format!(
+            text!(
                 "{} acknowledges {} and keeps {kept}",
-                self.name(answer.node),
+                Text::node(answer.node),
                 noun(update)
             ),
         );
@@ -366,30 +369,34 @@ impl<'a> Narrative<'a> {
         if !spread.key.is_complete || spread.applied(node).is_some() {
             return None;
         }
-        let (name, what) = (self.name(node), the_update(spread.update));
+        let (name, what) = (Text::node(node), the_update(spread.update));
         let kept = quote_or_nothing(spread.key.latest(node));
         let attempt = spread
             .first_attempts()
             .into_iter()
             .find(|it| it.node == node);
         if let Some(skip) = spread.key.appends.iter().find(|it| it.node == node) {
-            self.because(Some(*skip), format!("{name}'s log position moved past {what}, but its data never got it: it kept {kept}."));
+            let plain = self.run.scenario.name(node);
+            self.because(Some(*skip), format!("{plain}'s log position moved past {what}, but its data never got it: it kept {kept}."));
             self.step(
                 *skip,
-                format!("{name}'s log position passes {}", noun(spread.update)),
+                format!("{plain}'s log position passes {}", noun(spread.update)),
             );
             self.quote_notes(*skip);
         } else if let Some(delivery) = attempt.filter(|it| it.took().is_some()) {
             self.because(
                 Some(delivery),
-                format!("{name} received {what}, but did not store it. It ends with {kept}."),
+                text!("{name} received {what}, but did not store it. It ends with {kept}."; name),
             );
-            self.step(delivery, format!("{} reaches {name}", noun(spread.update)));
+            self.step(
+                delivery,
+                text!("{} reaches {name}", noun(spread.update); name),
+            );
             self.quote_notes(delivery);
         } else {
             self.because(
                 None,
-                format!("{name} never applied {what}, and ends with {kept}."),
+                text!("{name} never applied {what}, and ends with {kept}."; name),
             );
             if let Some(drop) = attempt {
                 self.dropped(spread.update, drop);

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use seedbed_sim::{ChunkedVec, DropReason, EventId, Instant, NodeId, RecordKind};
+use seedbed_text::layout::excerpt;
 
 use super::filter::Filter;
 use super::{Source, Story};
@@ -402,13 +403,13 @@ fn dropped(detail: u64) -> Delivery {
 
 fn labels(operation: &Operation) -> [String; 3] {
     let function = &operation.function;
-    let (name, key) = (function.name(), shortened(&operation.key, 16));
+    let (name, key) = (function.name(), excerpt(&operation.key, 16));
     let value = |length| match (operation.completion(), function.argument()) {
         (Some(Completion::Ok(None)), _) if !function.is_update() => " → ∅".to_owned(),
         (Some(Completion::Ok(Some(value))), _) if !function.is_update() => {
-            format!(" → {}", shortened(&operation.show(value), length))
+            format!(" → {}", excerpt(&operation.show(value), length))
         }
-        (_, Some(argument)) => format!(" = {}", shortened(&operation.show(&argument), length)),
+        (_, Some(argument)) => format!(" = {}", excerpt(&operation.show(&argument), length)),
         _ => String::new(),
     };
     let full = format!("{name} {key}{}", value(20));
@@ -424,9 +425,9 @@ fn request_labels(endpoint: &str, operation: &Operation) -> [String; 3] {
     let statement = operation.function.argument().map(|it| operation.show(&it));
     let statement = statement.unwrap_or_default();
     [
-        shortened(&statement, 56),
-        shortened(&statement, 24),
-        shortened(endpoint, 16),
+        excerpt(&statement, 56),
+        excerpt(&statement, 24),
+        excerpt(endpoint, 16),
     ]
 }
 
@@ -434,13 +435,6 @@ fn transaction_labels(operation: &Operation) -> [String; 3] {
     let name = format!("T{}", operation.id.0);
     let statements = operation.function.argument().map(|it| operation.show(&it));
     let statements = statements.unwrap_or_default();
-    let label = |length| format!("{name}: {}", shortened(&statements, length));
+    let label = |length| format!("{name}: {}", excerpt(&statements, length));
     [label(40), label(16), name.clone()]
-}
-
-fn shortened(text: &str, length: usize) -> String {
-    match text.char_indices().nth(length) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
-    }
 }

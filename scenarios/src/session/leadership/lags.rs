@@ -1,5 +1,5 @@
-//! Tracks the lag of all replicas. Each partition has its own log, so a replica's lag is relative
-//! to its own partition.
+//! Tracks the lag of all replicas. Each component has its own log, so a replica's lag is relative
+//! to its own component.
 
 use std::sync::Arc;
 
@@ -8,28 +8,28 @@ use seedbed_sim::{Instant, NodeId};
 
 use super::lag::{Lag, LagLog};
 
-/// The positions of all replicas over time, grouped by partition.
+/// The positions of all replicas over time, grouped by component.
 #[derive(Clone, Debug)]
 pub(in crate::session) struct Lags {
-    partitions: Vec<LagLog>,
-    /// For each replica, its partition and its index within that partition.
+    components: Vec<LagLog>,
+    /// For each replica, its component and its index within that component.
     places: Arc<[(usize, usize)]>,
 }
 
 impl Lags {
-    /// Creates a tracker for the given partitions, which must contain each replica exactly once.
-    pub(in crate::session) fn new(partitions: &[Vec<NodeId>]) -> Self {
-        let mut places = vec![(0, 0); partitions.iter().map(Vec::len).sum()];
-        for (partition, replicas) in partitions.iter().enumerate() {
+    /// Creates a tracker for the given components, which must contain each replica exactly once.
+    pub(in crate::session) fn new(components: &[Vec<NodeId>]) -> Self {
+        let mut places = vec![(0, 0); components.iter().map(Vec::len).sum()];
+        for (component, replicas) in components.iter().enumerate() {
             for (number, id) in replicas.iter().enumerate() {
-                places[id.index()] = (partition, number);
+                places[id.index()] = (component, number);
             }
         }
-        let logs = partitions
+        let logs = components
             .iter()
             .map(|replicas| LagLog::new(replicas.len()));
         Self {
-            partitions: logs.collect(),
+            components: logs.collect(),
             places: places.into(),
         }
     }
@@ -43,25 +43,25 @@ impl Lags {
         positions: Option<Positions>,
         appended_bytes: u64,
     ) {
-        let (partition, number) = self.places[replica];
-        self.partitions[partition].observe(number, at, positions, appended_bytes);
+        let (component, number) = self.places[replica];
+        self.components[component].observe(number, at, positions, appended_bytes);
     }
 
-    /// Records that a replica is the leader of its partition in `epoch`.
+    /// Records that a replica is the leader of its component in `epoch`.
     pub(in crate::session) fn observe_leader(&mut self, replica: usize, epoch: u64) {
-        let (partition, number) = self.places[replica];
-        self.partitions[partition].observe_leader(number, epoch);
+        let (component, number) = self.places[replica];
+        self.components[component].observe_leader(number, epoch);
     }
 
-    /// Returns the index of the partition to which a replica belongs.
-    pub(in crate::session) fn partition(&self, replica: usize) -> usize {
+    /// Returns the index of the component to which a replica belongs.
+    pub(in crate::session) fn component(&self, replica: usize) -> usize {
         self.places[replica].0
     }
 
     /// Returns a replica's lag at `at`, or `None` if it was down.
     pub(in crate::session) fn at(&self, replica: usize, at: Instant) -> Option<Lag> {
-        let (partition, number) = self.places[replica];
-        self.partitions[partition].at(number, at)
+        let (component, number) = self.places[replica];
+        self.components[component].at(number, at)
     }
 
     /// Returns a replica's worst lag between `from` and `to`, or `None` if it was down throughout.
@@ -71,8 +71,8 @@ impl Lags {
         from: Instant,
         to: Instant,
     ) -> Option<Lag> {
-        let (partition, number) = self.places[replica];
-        self.partitions[partition].worst(number, from, to)
+        let (component, number) = self.places[replica];
+        self.components[component].worst(number, from, to)
     }
 }
 
@@ -81,9 +81,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_replica_is_behind_its_own_partition_only() {
-        let partitions = [vec![NodeId(0), NodeId(3)], vec![NodeId(2), NodeId(1)]];
-        let mut lags = Lags::new(&partitions);
+    fn a_replica_is_behind_its_own_component_only() {
+        let components = [vec![NodeId(0), NodeId(3)], vec![NodeId(2), NodeId(1)]];
+        let mut lags = Lags::new(&components);
         let has = |entries| {
             Some(Positions {
                 written: entries,

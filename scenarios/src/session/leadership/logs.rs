@@ -22,13 +22,15 @@ use crate::view::{
 pub(in crate::session) fn section(
     plan: &Plan,
     core: &Core,
+    includes: &dyn Fn(NodeId) -> bool,
     cache: &mut ViewCache,
 ) -> Option<SectionView> {
     let mut parts_after = None;
     let mut all: Vec<ReplicaLog> = Vec::new();
-    for (group, reigns) in plan.groups.iter().zip(&core.leadership.reigns) {
+    for (group, reigns) in plan.groups().zip(&core.leadership.reigns) {
         let logs = group
             .iter()
+            .filter(|id| includes(**id))
             .filter_map(|id| replica_log(plan, core, *id, cache));
         let mut logs: Vec<ReplicaLog> = logs.collect();
         let leader = reigns.all().iter().filter(|it| it.to.is_none());

@@ -6,7 +6,7 @@
 //!
 //! | result | source |
 //! |---|---|
-//! | replication lag | [`lags`], one [`lag`] log for each partition |
+//! | replication lag | [`lags`], one [`lag`] log for each component |
 //! | leadership terms and failovers | [`reigns`], [`failovers()`] |
 //! | periods without a leader | [`vacancies`] |
 //! | the time that writes waited for disks and followers | [`commit_waits`] |
@@ -43,7 +43,7 @@ use crate::view::ReignView;
 #[derive(Clone)]
 pub(super) struct Leadership {
     pub(super) lag: Lags,
-    /// The leadership terms of each partition, in clusters whose leader can change.
+    /// The leadership terms of each component, in clusters whose leader can change.
     reigns: Vec<Reigns>,
     vacancies: Vacancies,
     commit_waits: Option<CommitWaits>,
@@ -54,8 +54,8 @@ pub(super) struct Leadership {
 impl Leadership {
     pub(super) fn new(plan: &Plan) -> Self {
         Self {
-            lag: Lags::new(&plan.groups),
-            reigns: vec![Reigns::new(plan.replica_count()); plan.groups.len()],
+            lag: Lags::new(&Vec::from_iter(plan.groups().cloned())),
+            reigns: vec![Reigns::new(plan.replica_count()); plan.components.len()],
             vacancies: Vacancies::default(),
             commit_waits: Some(CommitWaits::new(plan.replica_count())),
             observed: vec![None; plan.replica_count()],
@@ -66,9 +66,9 @@ impl Leadership {
         self.commit_waits = None;
     }
 
-    /// Records that a failure detector suspects the leader of the partition of `replica`.
+    /// Records that a failure detector suspects the leader of the component of `replica`.
     pub(super) fn suspect(&mut self, replica: NodeId, at: Instant) {
-        self.reigns[self.lag.partition(replica.index())].suspect(at);
+        self.reigns[self.lag.component(replica.index())].suspect(at);
     }
 
     /// Records the state of a replica after an event. Its process is `None` while it is down.
@@ -116,7 +116,7 @@ impl Leadership {
         };
         let log = || process.and_then(Inspect::log).unwrap_or_default().holds;
         let name = &plan.shared_names[index];
-        self.reigns[self.lag.partition(index)].observe((index, name), seen, log);
+        self.reigns[self.lag.component(index)].observe((index, name), seen, log);
     }
 
     /// Records whether a service is trying to appoint a leader after an event.
@@ -132,12 +132,12 @@ impl Leadership {
         self.vacancies.observe(at, arbiter, process.seeking(&name));
     }
 
-    /// Returns the leadership terms of each partition.
+    /// Returns the leadership terms of each component.
     pub(super) fn reigns(&self) -> impl Iterator<Item = &[Reign]> {
         self.reigns.iter().map(Reigns::all)
     }
 
-    /// Returns all leadership terms as views, partition by partition.
+    /// Returns all leadership terms as views, component by component.
     pub(super) fn reign_views(&self, plan: &Plan) -> Vec<ReignView> {
         self.reigns()
             .flat_map(|all| all.iter().map(|it| reign_view(plan, it, all)))
@@ -168,10 +168,10 @@ pub(super) fn report(plan: &Plan, core: &Core, facts: RunFacts) -> Report {
         .with_vacancies(leadership.vacancies.all())
 }
 
-/// Returns the cost of each change of leader, partition by partition.
+/// Returns the cost of each change of leader, component by component.
 pub(super) fn failovers(plan: &Plan, core: &Core) -> Vec<Failover> {
-    let partitions = plan.groups.iter().zip(core.leadership.reigns());
-    partitions
+    let components = plan.groups().zip(core.leadership.reigns());
+    components
         .flat_map(|(replicas, reigns)| {
             // With a single term, no replica has had to truncate its log.
             let replicas = replicas.iter().filter(|_| reigns.len() > 1);

@@ -34,7 +34,7 @@ struct TrackedLeader {
     stuck_since: Option<Instant>,
 }
 
-/// All leadership terms of one partition in a run. Each partition has its own leader.
+/// All leadership terms of one component in a run. Each component has its own leader.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reigns {
     all: Vec<Reign>,

@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 
 use seedbed_sim::{Direction, DiskFault, DiskFaultKind, Fault, LinkTarget, NodeId, Span};
+use seedbed_text::words::list;
 
 use crate::file::write::kind_in_files;
 use crate::report::StoryLine;
-use crate::report::text::{list, plural};
+use crate::report::text::plural;
 use crate::session::event_text;
 use crate::session::faults::FaultEntry;
 

@@ -12,6 +12,7 @@ pub(super) use operations::names_replicas;
 use std::collections::BTreeSet;
 
 use seedbed_sim::{Instant, Span};
+use seedbed_text::words::list;
 
 use super::changes::{describe_assignments, describe_interception};
 use super::core::Core;
@@ -27,7 +28,7 @@ use crate::file::model::{ChangeAction, Client, Load, Scenario};
 use crate::history::{Operation, without_padding};
 use crate::measures::grouped;
 use crate::programs::Tier;
-use crate::report::text::{list, nanos};
+use crate::report::text::nanos;
 use crate::report::{Execution, FailoverReport, GeneratedValues, NarratedReport, StoryLine};
 
 /// The interval within which milestones can share a line.

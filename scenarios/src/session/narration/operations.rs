@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 use seedbed_sim::{Instant, Span};
+use seedbed_text::layout::shorten;
 use seedbed_text::visible;
+use seedbed_text::words::list;
 
 use super::{is_generated, user_name};
 use crate::checkers::isolation::describe_transaction;
@@ -14,7 +16,7 @@ use crate::cluster::Cluster;
 use crate::file::model::Scenario;
 use crate::history::{Completion, Function, History, Operation, OperationId, Value};
 use crate::measures::each_read;
-use crate::report::text::{list, nanos, plural, shorten};
+use crate::report::text::{nanos, plural};
 use crate::report::{Report, StoryLine};
 use crate::session::NodeLabels;
 use crate::session::core::Core;
@@ -178,7 +180,8 @@ impl Narrator<'_> {
             Function::Create(value) => format!("inserts {} into {key}", show(Some(value))),
             Function::Execute(text) if !self.has_keys => format!("calls {}", unquoted(text)),
             Function::Execute(text) => {
-                format!("runs {:?}", shorten(&text.to_string(), STATEMENT_CHARS_MAX))
+                let text = shorten(&text.to_string(), STATEMENT_CHARS_MAX);
+                format!("runs {}", visible::quoted(&text))
             }
             other => format!("{}s {key}", other.name()),
         }
@@ -252,7 +255,7 @@ fn unquoted(value: &Value) -> String {
 /// Formats a value of the operation's key.
 fn show(operation: &Operation, value: Option<&Value>, collections: &BTreeSet<&str>) -> String {
     let quote = |value: &Value| match value {
-        Value::Text(_) => format!("{:?}", shorten(&operation.show(value), VALUE_CHARS_MAX)),
+        Value::Text(_) => visible::quoted(&shorten(&operation.show(value), VALUE_CHARS_MAX)),
         other => other.to_string(),
     };
     let Some(value) = value else {

@@ -11,6 +11,7 @@
 
 use seedbed_protocols::inspect::{Extent, Places, Section, State};
 use seedbed_sim::NodeId;
+use seedbed_text::words::plural;
 
 use crate::history::{History, without_padding};
 use crate::measures::{Behind, StaleReads};
@@ -22,15 +23,25 @@ use crate::view::{BarsView, FactView, PartKind, PartView, PlacesView, RowView, S
 
 /// Returns the sections for the logs and the stale reads, and a chart for each title that a node
 /// reports.
-pub(super) fn sections(plan: &Plan, core: &Core, cache: &mut ViewCache) -> Vec<SectionView> {
+pub(super) fn sections(
+    plan: &Plan,
+    core: &Core,
+    includes: &dyn Fn(NodeId) -> bool,
+    cache: &mut ViewCache,
+) -> Vec<SectionView> {
     let name = |id: NodeId| plan.names[id.index()].clone();
     let node = |id: NodeId| NodeSections {
         name: name(id),
         is_replica: plan.scenario.replica(id).is_some(),
         sections: core.cluster.process(id).map(|it| it.sections(&name)),
     };
-    let nodes: Vec<NodeSections> = plan.scenario.node_ids().map(node).collect();
-    let logs = leadership::log_section(plan, core, cache).into_iter();
+    let nodes: Vec<NodeSections> = plan
+        .scenario
+        .node_ids()
+        .filter(|id| includes(*id))
+        .map(node)
+        .collect();
+    let logs = leadership::log_section(plan, core, includes, cache).into_iter();
     let mut sections: Vec<SectionView> = logs.chain(combine_by_title(&nodes)).collect();
     if core.cluster.places_keys() {
         let stale_reads = stale_reads(&core.lifecycle.history, core.stale_reads.as_ref());
@@ -47,10 +58,7 @@ fn stale_reads(history: &History, known: Option<&StaleReads>) -> Option<SectionV
     let stale = reads.latest();
     let fact = |it: &Behind| {
         let read = history.operation(it.read);
-        let versions = match it.versions {
-            1 => "1 version".to_owned(),
-            more => format!("{more} versions"),
-        };
+        let versions = plural(it.versions, "version");
         FactView {
             label: read.user.to_string(),
             text: format!(

@@ -46,7 +46,15 @@ pub(super) fn sections(
     cache: &mut ViewCache,
 ) -> Vec<ProtocolSection> {
     let mut sections = recorded(plan, core, key, cache);
-    for chart in by_node::sections(plan, core, cache) {
+    let charts = plan.components.iter().flat_map(|component| {
+        let includes = |id| component.involves(id, &plan.scenario);
+        let mut charts = by_node::sections(plan, core, &includes, cache);
+        charts
+            .iter_mut()
+            .for_each(|it| component.entitle(&mut it.title));
+        charts
+    });
+    for chart in charts {
         match sections.iter_mut().find(|it| it.title == chart.title) {
             Some(same) => same.is_reported |= chart.is_reported,
             // A chart that has facts but no rows describes past events, such as stale reads.
@@ -60,9 +68,10 @@ pub(super) fn sections(
 }
 
 /// Returns all sections as charts, the only kind of section that [`View`](crate::view::View) and
-/// [`Report`](crate::report::Report) can hold. The rows of a table become facts.
+/// [`Report`](crate::report::Report) can hold. The rows of a table become facts, and the
+/// components share their charts.
 pub(super) fn charts(plan: &Plan, core: &Core, cache: &mut ViewCache) -> Vec<SectionView> {
-    let by_node = by_node::sections(plan, core, cache);
+    let by_node = by_node::sections(plan, core, &|_| true, cache);
     let mut recorded = recorded(plan, core, None, cache);
     recorded.retain(|it| by_node.iter().all(|chart| chart.title != it.title));
     let (first, last): (Vec<_>, Vec<_>) = recorded
@@ -169,13 +178,14 @@ pub(super) fn record(plan: &Plan, core: &mut Core, nodes: &[NodeId]) {
 /// Describes what each replica stores under a key. An element is `None` if the value is unknown.
 pub(super) fn stored_values(plan: &Plan, core: &Core, key: &str) -> Vec<Option<String>> {
     let keys = [Bytes::copy_from_slice(key.as_bytes())];
-    // A transaction's key can be the start of a range, or belong to another partition.
-    let family = plan.scenario.family();
-    let has_transactions = family.descriptor().isolation.is_some();
     let replicas = plan.scenario.node_ids().take(plan.replica_count());
     replicas
-        .filter(|_| plan.replica_count() <= CARDS_MAX && family.descriptor().replicates_keys)
+        .filter(|_| plan.replica_count() <= CARDS_MAX)
         .map(|it| {
+            let descriptor =
+                Some(&plan.component(it)?.descriptor).filter(|it| it.replicates_keys)?;
+            // A transaction's key can be the start of a range, or belong to another partition.
+            let has_transactions = descriptor.isolation.is_some();
             let value = &core.cluster.read_values(it, &keys)?[0];
             let is_shown = *value != StoredValue::Absent || !has_transactions;
             is_shown.then(|| words::stored(value, words::VALUE_CHARS_MAX))
@@ -186,6 +196,7 @@ pub(super) fn stored_values(plan: &Plan, core: &Core, key: &str) -> Vec<Option<S
 pub(super) fn run_context<'a>(plan: &'a Plan, history: &'a History) -> RunContext<'a> {
     RunContext {
         scenario: &plan.scenario,
+        components: &plan.components,
         names: &plan.names,
         history,
         verdicts: None,

@@ -57,7 +57,9 @@ impl PartKind {
 impl SectionView {
     /// Maps the section's positions to at most `room` columns.
     pub fn columns(&self, room: usize) -> Columns {
-        let labels = self.parts().map(|part| part.label.chars().count());
+        let labels = self
+            .parts()
+            .map(|part| seedbed_text::layout::width(&part.label));
         let longest = labels.max().unwrap_or(0);
         // Single-character labels may touch, but longer ones need a gap.
         let wide = longest + usize::from(longest > 1);

@@ -6,6 +6,7 @@
 //! each row becomes a paragraph.
 
 use seedbed_text::visible;
+use seedbed_text::wrap::words;
 
 use super::table::{ColumnStyle, TableCell, TableColumn, TableLines, TableRow, TableView, Tone};
 
@@ -25,6 +26,8 @@ const SPACINGS: [Spacing; 3] = [
     },
 ];
 
+/// The marks that stay on the line of the word after them.
+const MARKS: [&str; 5] = ["✓", "✗", "→", "≠", "="];
 /// The indentation of every line of a paragraph after the first.
 const INDENT: usize = 2;
 
@@ -274,7 +277,9 @@ impl GridCell {
             ColumnStyle::Drawing => cell.text.lines().map(str::to_owned).collect(),
             ColumnStyle::Number if cell.text.is_empty() => Vec::new(),
             ColumnStyle::Number => vec![visible::line(&cell.text).into_owned()],
-            ColumnStyle::Text | ColumnStyle::Optional => words(&visible::line(&cell.text)),
+            ColumnStyle::Text | ColumnStyle::Optional => {
+                words(&visible::line(&cell.text), |word, _| MARKS.contains(&word))
+            }
         };
         let measured = |word: String| {
             let width = measure(&word);
@@ -289,27 +294,6 @@ impl GridCell {
     fn longest_word(&self) -> usize {
         self.words.iter().map(|it| it.1).max().unwrap_or(0)
     }
-}
-
-/// Splits text into parts that must not be broken across lines. A mark stays with the next word,
-/// and a unit stays with its number.
-fn words(text: &str) -> Vec<String> {
-    let mut words: Vec<String> = Vec::new();
-    for word in text.split(' ').filter(|it| !it.is_empty()) {
-        let is_unit = ["ns", "µs", "ms", "s", "min", "h", "d"]
-            .contains(&word.trim_end_matches([',', ';', ':', ')']));
-        match words.last_mut() {
-            Some(last)
-                if ["✓", "✗", "→", "≠", "="].contains(&last.as_str())
-                    || is_unit && last.ends_with(|it: char| it.is_ascii_digit()) =>
-            {
-                last.push(' ');
-                last.push_str(word);
-            }
-            _ => words.push(word.to_owned()),
-        }
-    }
-    words
 }
 
 fn wrap(words: &[(String, usize)], width: usize, measure: Measure<'_>) -> Vec<String> {

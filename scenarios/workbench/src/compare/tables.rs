@@ -1,11 +1,12 @@
 //! A comparison as text, CSV or JSON.
 
 use seedbed_query::{Cost, Value};
+use seedbed_text::layout::Grid;
 use seedbed_text::visible;
+use seedbed_text::wrap::wrap;
 use serde_json::json;
 
 use super::{Agreement, Comparison, Measurement, Outcome};
-use crate::render::grid::{Grid, wrap};
 use crate::render::{self, Format, counted, csv, grouped, json, size, time};
 
 const CSV_HEADINGS: &str = "design,layout,engine,indexes,statement,rows,same_rows,rows_examined,\

@@ -6,11 +6,11 @@ use seedbed_query::catalog::Table;
 use seedbed_query::{Database, Language, Report, Rows, Sink, TableEngine, Value, sql};
 use seedbed_sim::{Seed, stable_hash};
 use seedbed_text::diagnostic::Diagnostic;
+use seedbed_text::layout::Grid;
 use seedbed_text::visible;
 
 use super::{Budget, Exercise, Source, Step, WIDTH};
 use crate::compare::{Digest, scalars};
-use crate::render::grid::Grid;
 use crate::render::{self, counted};
 use crate::{Script, simulated_disk};
 

@@ -39,6 +39,8 @@ const WORKLOAD_FILE: &str = "workload.sql";
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Exercise {
+    /// The number in the course, which never changes.
+    pub number: usize,
     /// The exercise's short name, such as `covering-index`.
     pub slug: &'static str,
     /// The chapter that the exercise belongs to.
@@ -276,8 +278,7 @@ impl Step {
     }
 
     fn title(&self) -> String {
-        let (first, rest) = self.name.split_at(1);
-        first.to_uppercase() + rest
+        seedbed_text::words::capital(self.name)
     }
 }
 
@@ -321,6 +322,6 @@ const WIDTH: usize = 80;
 /// Wraps each line of a task, a hint or an explanation for a terminal.
 pub fn wrapped(text: &str) -> String {
     let lines = text.lines();
-    let lines = lines.flat_map(|line| crate::render::grid::wrap(line, WIDTH));
+    let lines = lines.flat_map(|line| seedbed_text::wrap::wrap(line, WIDTH));
     lines.collect::<Vec<_>>().join("\n")
 }

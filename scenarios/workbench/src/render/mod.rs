@@ -5,7 +5,6 @@
 //! that a spreadsheet would run as a formula, which CSV protects unless it is raw.
 
 pub(crate) mod csv;
-pub(crate) mod grid;
 pub(crate) mod json;
 mod plan;
 mod writer;
@@ -16,10 +15,10 @@ use seedbed_query::{Cost, Language, Rows, Sink, Value};
 use seedbed_sim::Span;
 use seedbed_text::visible;
 
-pub use grid::wrap;
 pub(crate) use plan::outline;
 pub use plan::{plan, region};
 pub use seedbed_checkers::measures::{grouped, plural as counted};
+pub use seedbed_text::wrap::wrap;
 pub use seedbed_view::view::bytes;
 pub use writer::ResultWriter;
 

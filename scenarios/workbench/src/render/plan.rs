@@ -10,10 +10,11 @@
 //! ```
 
 use seedbed_query::{Cost, Region, RegionKind, Report, Step};
+use seedbed_text::layout::{GAP, Grid};
 use seedbed_text::visible;
+use seedbed_text::wrap::wrap;
 use unicode_width::UnicodeWidthStr;
 
-use super::grid::{GAP, Grid, wrap};
 use super::{bytes, counted, grouped, size, time};
 
 const HEADINGS: [&str; 5] = ["rows", "examined", "reads", "bytes", "time"];

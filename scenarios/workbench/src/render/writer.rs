@@ -3,9 +3,9 @@
 use std::ops::ControlFlow;
 
 use seedbed_query::{Language, Report, Sink, Value};
+use seedbed_text::layout::Grid;
 use seedbed_text::visible;
 
-use super::grid::Grid;
 use super::{Format, counted, csv, json};
 
 /// The amount of text that is collected before it is passed on. A query that fails before its

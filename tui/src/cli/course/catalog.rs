@@ -8,9 +8,9 @@ use anyhow::{Context, anyhow, bail, ensure};
 use seedbed_scenarios::course::{Answer, Files};
 use seedbed_workbench::near::{nearest, quoted};
 
-use super::exercise::{Exercise, Source, built_in};
+use super::exercise::{Exercise, built_in};
 use super::folder::read_text;
-use crate::cli::source::standalone;
+use crate::cli::environment::{keep, standalone};
 
 /// The numbers of a teacher's exercises. Lower numbers are reserved for built-in exercises.
 pub(super) const CUSTOM_NUMBERS: RangeInclusive<usize> = 201..=999;
@@ -20,10 +20,12 @@ pub(super) struct Catalog {
     pub(super) exercises: Vec<Exercise>,
     /// The teacher's folder.
     pub(super) from: Option<PathBuf>,
+    /// The start of printed commands.
+    pub(super) program: &'static str,
 }
 
 impl Catalog {
-    pub(super) fn load(from: Option<&Path>) -> anyhow::Result<Self> {
+    pub(super) fn load(from: Option<&Path>, program: &'static str) -> anyhow::Result<Self> {
         let mut exercises = built_in();
         if let Some(root) = from {
             let custom = load_folder(root);
@@ -43,6 +45,7 @@ impl Catalog {
         Ok(Self {
             exercises,
             from: from.map(Path::to_owned),
+            program,
         })
     }
 
@@ -118,13 +121,13 @@ fn load_folder(root: &Path) -> anyhow::Result<Vec<Exercise>> {
     names.sort_unstable();
     let absolute = root.canonicalize()?;
     let topic = absolute.file_name().unwrap_or_default().to_string_lossy();
-    let topic = &*topic.into_owned().leak();
-    (names.into_iter())
-        .map(|name| load_exercise(root, name.leak(), topic))
+    let (topic, names) = keep((topic.into_owned(), names));
+    names
+        .iter()
+        .map(|name| load_exercise(root, name, topic))
         .collect()
 }
 
-/// Loads one exercise. Its text is leaked, because the command needs it until the process ends.
 fn load_exercise(root: &Path, name: &'static str, topic: &'static str) -> anyhow::Result<Exercise> {
     let (number, slug) = parse_name(name).with_context(|| {
         format!(
@@ -138,20 +141,17 @@ fn load_exercise(root: &Path, name: &'static str, topic: &'static str) -> anyhow
     for (parent, file_name) in Files::NAMES {
         let path = root.join(parent).join(name).join(file_name);
         if path.symlink_metadata().is_ok() {
-            let file = path.display().to_string().leak();
-            let text = standalone(&path, read_text(&path)?)?.leak();
+            let text = standalone(&path, read_text(&path)?)?;
+            let (file, text) = keep((path.display().to_string(), text));
             files.add(file_name, Answer { file, text });
         }
     }
-    let source = if files.is_program() {
-        (files.program_exercise()).map(|it| Source::Program(Box::leak(Box::new(it))))
+    let exercise = if files.is_program() {
+        files.program_exercise().map(|it| keep(it).into())
     } else {
-        (files.exercise()).map(|it| Source::Scenario(Box::leak(Box::new(it))))
+        files.exercise().map(|it| keep(it).into())
     };
-    Ok(Exercise::new((
-        number,
-        source.map_err(anyhow::Error::from_boxed)?,
-    )))
+    exercise.map_err(anyhow::Error::from_boxed)
 }
 
 fn parse_name(name: &str) -> Option<(usize, &str)> {

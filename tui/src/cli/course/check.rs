@@ -4,19 +4,18 @@
 use anyhow::ensure;
 use seedbed_scenarios::course::{Grade, RunCount, Status};
 
-use super::chapters;
-use super::exercise::{Exercise, Source};
+use super::exercise::Exercise;
 use super::folder::Folder;
 use super::limits::Limits;
 use super::progress_file::Progress;
-use super::{compile, replay};
+use super::{chapters, compile, replay};
 use crate::cli::exit::Exit;
 use crate::cli::output::{print, tell};
 use crate::cli::progress;
 
 pub(super) fn check(
-    folder: &Folder,
-    exercise: Option<&'static Exercise>,
+    folder: &Folder<'_>,
+    exercise: Option<&Exercise>,
     limits: Limits,
 ) -> anyhow::Result<Exit> {
     let exercises = match exercise.or_else(|| folder.current_exercise()) {
@@ -65,7 +64,11 @@ pub(super) fn check(
     Ok(exit)
 }
 
-fn grade_and_record(folder: &Folder, exercise: &Exercise, limits: Limits) -> anyhow::Result<Grade> {
+fn grade_and_record(
+    folder: &Folder<'_>,
+    exercise: &Exercise,
+    limits: Limits,
+) -> anyhow::Result<Grade> {
     let file = match folder.read_answer(exercise) {
         Ok(file) => file,
         Err(error) => return Ok(Grade::invalid(&format!("{error:#}"))),
@@ -75,14 +78,14 @@ fn grade_and_record(folder: &Folder, exercise: &Exercise, limits: Limits) -> any
         bar.set_length(count.total as u64);
         bar.set_position(count.done as u64);
     };
-    let grade = match exercise.as_build() {
+    let grade = match exercise.grader.as_build() {
         Some(build) => compile::grade(build, &file.text, limits, &advance),
-        None => Ok(exercise.grade(file.answer(), &advance)),
+        None => Ok(exercise.grader.grade(file.answer(), &advance)),
     };
     bar.finish_and_clear();
     let grade = grade?;
     Progress::update(folder, exercise, |record| {
-        let digest = Some(exercise.digest(file.answer()));
+        let digest = Some(exercise.grader.digest(file.answer()));
         if record.checked != digest {
             record.attempts = record.attempts.saturating_add(1);
         }
@@ -93,7 +96,7 @@ fn grade_and_record(folder: &Folder, exercise: &Exercise, limits: Limits) -> any
     Ok(grade)
 }
 
-fn next_steps(folder: &Folder, exercise: &Exercise, grade: &Grade) -> String {
+fn next_steps(folder: &Folder<'_>, exercise: &Exercise, grade: &Grade) -> String {
     let mut commands = Vec::new();
     if let Some(moment) = &grade.replay {
         let command = |verb| replay::command(folder, verb, exercise, moment.variant, moment.seed);
@@ -103,9 +106,10 @@ fn next_steps(folder: &Folder, exercise: &Exercise, grade: &Grade) -> String {
             format!("{} --at {}ms", command("lab"), moment.at_ms),
         ));
     }
-    if let Source::Sql(source) = exercise.source {
-        commands.push(("Plans:", replay::explain_command(folder, exercise, source)));
-    }
+    let plans = exercise
+        .grader
+        .plans_command(&folder.exercise_path(exercise));
+    commands.extend(plans.map(|it| ("Plans:", it)));
     if grade.status == Status::Passed {
         commands.push(("Explanation:", folder.command("solution", exercise)));
         commands.extend(

@@ -12,14 +12,14 @@ use seedbed_scenarios::report::shell_word;
 
 use super::catalog::Catalog;
 use super::exercise::Exercise;
-use crate::cli::source::standalone;
+use crate::cli::environment::standalone;
 
 pub(super) const DEFAULT_NAME: &str = "seedbed-course";
 const PROGRESS_FILE: &str = "seedbed-progress.json";
 const FILE_BYTES_MAX: u64 = 256 * 1024;
 
-pub(super) struct Folder {
-    pub(super) catalog: &'static Catalog,
+pub(super) struct Folder<'a> {
+    pub(super) catalog: &'a Catalog,
     /// The path of the folder. It is empty for the current directory, so that paths print without
     /// `./`.
     root: PathBuf,
@@ -42,8 +42,8 @@ impl AnswerFile {
     }
 }
 
-impl Folder {
-    pub(super) fn at(catalog: &'static Catalog, root: &Path) -> Self {
+impl<'a> Folder<'a> {
+    pub(super) fn at(catalog: &'a Catalog, root: &Path) -> Self {
         Self {
             catalog,
             root: root.to_owned(),
@@ -53,7 +53,7 @@ impl Folder {
 
     /// Returns the folder given by `--dir`. Without that option, returns the course folder that
     /// contains the current directory, or else the default folder.
-    pub(super) fn locate(catalog: &'static Catalog, dir: Option<&Path>) -> Self {
+    pub(super) fn locate(catalog: &'a Catalog, dir: Option<&Path>) -> Self {
         if let Some(dir) = dir {
             return Self::at(catalog, dir);
         }
@@ -113,7 +113,7 @@ impl Folder {
     }
 
     /// Returns the exercise whose folder contains the current directory.
-    pub(super) fn current_exercise(&self) -> Option<&'static Exercise> {
+    pub(super) fn current_exercise(&self) -> Option<&'a Exercise> {
         let current = fs::canonicalize(".").ok()?;
         self.catalog.exercises.iter().find(|it| {
             fs::canonicalize(self.exercise_path(it)).is_ok_and(|path| current.starts_with(path))
@@ -130,7 +130,7 @@ impl Folder {
 
     /// Returns a command for an exercise in this folder, ready to paste into a shell.
     pub(super) fn command(&self, verb: &str, exercise: &Exercise) -> String {
-        let program = crate::cli::protocols().program();
+        let program = self.catalog.program;
         let mut command = format!("{program} course {verb} {}", exercise.number);
         let dir = self.is_explicit.then(|| self.root());
         for (option, path) in [("dir", dir), ("from", self.catalog.from.as_deref())] {

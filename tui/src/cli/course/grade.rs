@@ -9,11 +9,12 @@ use anyhow::{Context, ensure};
 use clap::{Args, ValueEnum};
 use seedbed_scenarios::course::{Grade, Status};
 use seedbed_scenarios::visible;
+use seedbed_text::csv::{is_formula, push_field};
 use serde::Serialize;
 
 use super::catalog::Catalog;
 use super::compile;
-use super::exercise::{Exercise, Source};
+use super::exercise::Exercise;
 use super::folder::{DEFAULT_NAME, Folder};
 use super::limits::{Ending, Limits};
 use crate::cli::arguments::wildcards;
@@ -67,7 +68,7 @@ struct Row {
     reason: String,
 }
 
-pub(super) fn grade(catalog: &'static Catalog, options: &Options) -> anyhow::Result<()> {
+pub(super) fn grade(catalog: &Catalog, options: &Options) -> anyhow::Result<()> {
     let paths = wildcards::expand(&options.folders);
     let folders = paths
         .iter()
@@ -112,19 +113,19 @@ pub(super) fn grade(catalog: &'static Catalog, options: &Options) -> anyhow::Res
 }
 
 /// Grades one answer in the child process that [`grade_isolated`] starts.
-pub(super) fn grade_one(folder: &Folder, exercise: &Exercise) -> anyhow::Result<()> {
+pub(super) fn grade_one(folder: &Folder<'_>, exercise: &Exercise) -> anyhow::Result<()> {
     let file = folder.read_answer(exercise)?;
     ensure!(
-        exercise.as_build().is_none(),
+        exercise.grader.as_build().is_none(),
         "a build exercise is not graded by simulation"
     );
-    let grade = exercise.grade(file.answer(), &|_| {});
+    let grade = exercise.grader.grade(file.answer(), &|_| {});
     print_exactly(&serde_json::to_string(&grade)?)
 }
 
 /// Finds the course folder of a submission. A learner may hand in either the course folder itself
 /// or the folder that contains it.
-fn submission(catalog: &'static Catalog, path: &Path) -> anyhow::Result<Folder> {
+fn submission<'a>(catalog: &'a Catalog, path: &Path) -> anyhow::Result<Folder<'a>> {
     ensure!(
         path.symlink_metadata().is_ok(),
         "there is no folder {}",
@@ -143,7 +144,11 @@ fn submission(catalog: &'static Catalog, path: &Path) -> anyhow::Result<Folder> 
         }))
 }
 
-fn grade_isolated(folder: &Folder, exercise: &Exercise, limits: Limits) -> anyhow::Result<Grade> {
+fn grade_isolated(
+    folder: &Folder<'_>,
+    exercise: &Exercise,
+    limits: Limits,
+) -> anyhow::Result<Grade> {
     if !folder.has_started(exercise) {
         return Ok(Grade::new(Status::Missing, ""));
     }
@@ -151,13 +156,10 @@ fn grade_isolated(folder: &Folder, exercise: &Exercise, limits: Limits) -> anyho
         Ok(file) => file,
         Err(error) => return Ok(Grade::invalid(&format!("{error:#}"))),
     };
-    if let Some(build) = exercise.as_build() {
+    if let Some(build) = exercise.grader.as_build() {
         return compile::grade(build, &file.text, limits, &|_| {});
     }
-    let limits = match exercise.source {
-        Source::Program(it) => limits.for_runs(it.seed_count()),
-        _ => limits,
-    };
+    let limits = exercise.grader.limits(limits);
     let mut command = limits.command(env::current_exe().context("can't find the seedbed program")?);
     command
         .current_dir(folder.root())
@@ -201,13 +203,9 @@ fn csv(learners: &[Learner<'_>]) -> String {
 /// Quotes a field as specified by RFC 4180, and prevents spreadsheets from interpreting it as a
 /// formula.
 fn csv_field(text: &str) -> String {
-    let mut field = visible::line(text).into_owned();
-    if field.starts_with(['=', '+', '-', '@']) {
-        field.insert(0, '\'');
+    let (text, mut field) = (visible::line(text), String::new());
+    if !text.is_empty() {
+        push_field(&text, is_formula(&text), &mut field);
     }
-    if field.contains([',', '"']) {
-        format!("\"{}\"", field.replace('"', "\"\""))
-    } else {
-        field
-    }
+    field
 }

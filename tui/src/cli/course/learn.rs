@@ -6,6 +6,7 @@ use std::fs;
 use anyhow::Context;
 use serde_json::json;
 
+use super::catalog::Catalog;
 use super::chapters;
 use super::exercise::Exercise;
 use super::folder::Folder;
@@ -13,8 +14,8 @@ use super::progress_file::{Progress, Record};
 use crate::cli::arguments::Format;
 use crate::cli::output::{OutputFile, print, print_exactly};
 
-pub(super) fn list(all: &[Exercise], format: Format) -> anyhow::Result<()> {
-    let ordered = chapters::in_order(all);
+pub(super) fn list(catalog: &Catalog, format: Format) -> anyhow::Result<()> {
+    let ordered = chapters::in_order(&catalog.exercises);
     if format == Format::Json {
         let exercises: Vec<_> = ordered
             .iter()
@@ -48,16 +49,17 @@ pub(super) fn list(all: &[Exercise], format: Format) -> anyhow::Result<()> {
         }
         text.push('\n');
     }
-    let program = crate::cli::protocols().program();
+    let program = catalog.program;
     print(&format!(
         "{text}The chapters are those of DDIA. Work from the top, or begin at any chapter.\n\
          Begin with `{program} course start 1`.\n"
     ))
 }
 
-pub(super) fn start(folder: &Folder, exercise: &Exercise) -> anyhow::Result<()> {
-    let mut text = format!("{}\n", exercise.instructions());
-    for (name, contents) in exercise.files() {
+pub(super) fn start(folder: &Folder<'_>, exercise: &Exercise) -> anyhow::Result<()> {
+    let (instructions, files) = exercise.grader.task();
+    let mut text = instructions + "\n";
+    for (name, contents) in files {
         let path = folder.exercise_path(exercise).join(name);
         if path.symlink_metadata().is_ok() {
             text += &format!("Kept     {}\n", path.display());
@@ -78,15 +80,15 @@ pub(super) fn start(folder: &Folder, exercise: &Exercise) -> anyhow::Result<()> 
         "{text}\nEdit {}, then run `{}`.\n",
         folder
             .exercise_path(exercise)
-            .join(exercise.edited_file())
+            .join(exercise.edited_file)
             .display(),
         folder.command("check", exercise)
     ))
 }
 
-pub(super) fn hint(folder: &Folder, exercise: &Exercise) -> anyhow::Result<()> {
+pub(super) fn hint(folder: &Folder<'_>, exercise: &Exercise) -> anyhow::Result<()> {
     folder.require_started(exercise)?;
-    let hints = exercise.hints();
+    let hints = &exercise.hints;
     let total = hints.len();
     if total == 0 {
         return print("This exercise comes without hints.\n");
@@ -108,14 +110,14 @@ pub(super) fn hint(folder: &Folder, exercise: &Exercise) -> anyhow::Result<()> {
     }
 }
 
-pub(super) fn solution(folder: &Folder, exercise: &Exercise) -> anyhow::Result<()> {
+pub(super) fn solution(folder: &Folder<'_>, exercise: &Exercise) -> anyhow::Result<()> {
     if folder.exists() {
         Progress::update(folder, exercise, |it| it.saw_solution = true)?;
     }
-    print(&exercise.solution())
+    print(&exercise.solution)
 }
 
-pub(super) fn progress(folder: &Folder) -> anyhow::Result<()> {
+pub(super) fn progress(folder: &Folder<'_>) -> anyhow::Result<()> {
     let (all, progress) = (&folder.catalog.exercises, Progress::load(folder)?);
     let mut text = String::new();
     let mut remaining = Vec::new();
@@ -125,7 +127,7 @@ pub(super) fn progress(folder: &Folder) -> anyhow::Result<()> {
         let record = progress.of(exercise);
         let is_current = folder
             .read_answer(exercise)
-            .is_ok_and(|it| Some(exercise.digest(it.answer())) == record.checked);
+            .is_ok_and(|it| Some(exercise.grader.digest(it.answer())) == record.checked);
         if is_current && record.passed {
             skipped_count = remaining.len();
         } else {

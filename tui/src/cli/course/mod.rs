@@ -17,6 +17,7 @@ mod compile;
 mod exercise;
 mod folder;
 mod grade;
+mod grader;
 mod learn;
 mod limits;
 mod program;
@@ -33,6 +34,7 @@ use self::catalog::Catalog;
 pub use self::exercise::markdown;
 use self::folder::Folder;
 use self::limits::Limits;
+use super::Environment;
 use super::arguments::{Format, ReportLayout};
 use super::exit::Exit;
 use crate::text::parse_span;
@@ -114,8 +116,8 @@ struct Selected {
     exercise: String,
 }
 
-pub(super) fn course(options: &Options) -> anyhow::Result<Exit> {
-    let catalog = &*Box::leak(Box::new(Catalog::load(options.from.as_deref())?));
+pub(super) fn course(env: &Environment, options: &Options) -> anyhow::Result<Exit> {
+    let catalog = &Catalog::load(options.from.as_deref(), env.program())?;
     let folder = Folder::locate(catalog, options.dir.as_deref());
     match &options.command {
         Command::Check { exercise, limits } => {
@@ -123,12 +125,12 @@ pub(super) fn course(options: &Options) -> anyhow::Result<Exit> {
             return check::check(&folder, exercise.transpose()?, *limits);
         }
         Command::Replay { run, layout } => return replay::report(&folder, run, *layout),
-        Command::List { format } => learn::list(&catalog.exercises, *format),
+        Command::List { format } => learn::list(catalog, *format),
         Command::Start(it) => learn::start(&folder, catalog.lookup(&it.exercise)?),
         Command::Hint(it) => learn::hint(&folder, catalog.lookup(&it.exercise)?),
         Command::Solution(it) => learn::solution(&folder, catalog.lookup(&it.exercise)?),
         Command::Progress => learn::progress(&folder),
-        Command::Lab { run, at } => replay::lab(&folder, run, *at),
+        Command::Lab { run, at } => replay::lab(env, &folder, run, *at),
         Command::Grade(grading) => {
             ensure!(
                 options.dir.is_none(),

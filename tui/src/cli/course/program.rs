@@ -7,6 +7,7 @@ use seedbed_scenarios::course::{Answer, Grade, ProgramExercise, RunCount};
 use seedbed_scenarios::programs::{Records, native};
 use seedbed_scenarios::report::shell_word;
 
+use crate::cli::environment::keep;
 use crate::cli::output::tell;
 
 pub(super) fn grade(
@@ -22,14 +23,13 @@ pub(super) fn grade(
             "note: the program runs in real time, because {reason}"
         ));
     }
-    Ok(exercise.grade(Box::leak(Box::new(Records::running(program))), progress))
+    Ok(exercise.grade(keep(Records::running(program)), progress))
 }
 
-/// Returns a command such as `seedbed run` for the exercise's scenario and the learner's program.
-pub(super) fn scenario_command(verb: &str, answer: Answer<'_>) -> String {
+/// Returns the arguments of `seedbed run` for the exercise's scenario and the learner's program.
+pub(super) fn run_arguments(answer: Answer<'_>) -> String {
     let scenario = Path::new(answer.file).with_file_name("scenario.toml");
-    let scenario = shell_word(&scenario.display().to_string()).to_string();
-    let mut line = format!("{} {verb} {scenario}", crate::cli::protocols().program());
+    let mut line = shell_word(&scenario.display().to_string());
     for (index, word) in command(answer).unwrap_or_default().iter().enumerate() {
         let option = if index == 0 { "bin" } else { "bin-arg" };
         line += &format!(" --{option}={}", shell_word(word));

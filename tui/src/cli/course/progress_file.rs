@@ -32,7 +32,7 @@ pub(super) struct Record {
 }
 
 impl Progress {
-    pub(super) fn load(folder: &Folder) -> anyhow::Result<Self> {
+    pub(super) fn load(folder: &Folder<'_>) -> anyhow::Result<Self> {
         let path = folder.progress_path();
         if !path.exists() {
             return Ok(Self {
@@ -41,7 +41,7 @@ impl Progress {
             });
         }
         let progress: Self = serde_json::from_str(&read_text(&path)?).map_err(|error| {
-            anyhow!("{}: {error}\nRepair or delete this file. Your answers are not in it, and `{} course check` records their results again.", path.display(), crate::cli::protocols().program())
+            anyhow!("{}: {error}\nRepair or delete this file. Your answers are not in it, and `{} course check` records their results again.", path.display(), folder.catalog.program)
         })?;
         ensure!(
             progress.schema == SCHEMA,
@@ -62,7 +62,7 @@ impl Progress {
     /// Changes one record and returns it. The file is reloaded first, because another command may
     /// have run during a long check.
     pub(super) fn update(
-        folder: &Folder,
+        folder: &Folder<'_>,
         exercise: &Exercise,
         change: impl FnOnce(&mut Record),
     ) -> anyhow::Result<Record> {

@@ -7,20 +7,17 @@ use anyhow::{bail, ensure};
 use clap::Args;
 use seedbed_scenarios::course::{self, Simulation, Variant};
 use seedbed_scenarios::file::ScenarioErrors;
-use seedbed_scenarios::report::shell_word;
 use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::Keep;
 use seedbed_scenarios::sweep::replay_command;
 use seedbed_sim::Span;
-use seedbed_workbench::exercises as sql;
 
-use super::exercise::{Exercise, Source};
+use super::exercise::Exercise;
 use super::folder::Folder;
-use super::program;
 use crate::cli::arguments::{ReportLayout, Seed};
 use crate::cli::exit::Exit;
-use crate::cli::explore;
 use crate::cli::output::{self, print};
+use crate::cli::{Environment, explore};
 
 #[derive(Args, Debug)]
 pub(super) struct Run {
@@ -48,18 +45,17 @@ impl Run {
 
 /// Returns the `replay` or `lab` command that reproduces a particular run.
 pub(super) fn command(
-    folder: &Folder,
+    folder: &Folder<'_>,
     verb: &str,
     exercise: &Exercise,
     variant: Variant,
     seed: u64,
 ) -> String {
-    let command = match (exercise.source, folder.read_answer(exercise)) {
-        (Source::Program(_), Ok(file)) => {
-            let verb = if verb == "lab" { "explore" } else { "run" };
-            program::scenario_command(verb, file.answer())
-        }
-        _ => folder.command(verb, exercise),
+    let (file, program) = (folder.read_answer(exercise).ok(), folder.catalog.program);
+    let command = match file.and_then(|it| exercise.grader.run_arguments(it.answer())) {
+        Some(arguments) if verb == "lab" => format!("{program} explore {arguments}"),
+        Some(arguments) => format!("{program} run {arguments}"),
+        None => folder.command(verb, exercise),
     };
     match variant {
         Variant::Main => format!("{command} --seed {seed}"),
@@ -68,18 +64,7 @@ pub(super) fn command(
     }
 }
 
-/// Returns the command that shows the plans and costs of a query exercise, which has no scenario to
-/// replay.
-pub(super) fn explain_command(
-    folder: &Folder,
-    exercise: &Exercise,
-    source: &sql::Exercise,
-) -> String {
-    let path = folder.exercise_path(exercise);
-    source.explain_command(&|name| shell_word(&path.join(name).display().to_string()))
-}
-
-pub(super) fn report(folder: &Folder, run: &Run, layout: ReportLayout) -> anyhow::Result<Exit> {
+pub(super) fn report(folder: &Folder<'_>, run: &Run, layout: ReportLayout) -> anyhow::Result<Exit> {
     let exercise = folder.catalog.lookup(&run.exercise)?;
     let (simulation, seed) = (simulation(folder, exercise, run)?, run.seed.seed);
     let mut report = simulation.open(seed, Keep::Digest).narrated_report();
@@ -102,15 +87,21 @@ pub(super) fn report(folder: &Folder, run: &Run, layout: ReportLayout) -> anyhow
     })
 }
 
-pub(super) fn lab(folder: &Folder, run: &Run, at: Option<Span>) -> anyhow::Result<()> {
+pub(super) fn lab(
+    env: &Environment,
+    folder: &Folder<'_>,
+    run: &Run,
+    at: Option<Span>,
+) -> anyhow::Result<()> {
     let exercise = folder.catalog.lookup(&run.exercise)?;
     let simulation = simulation(folder, exercise, run)?;
     ensure!(
         io::stdin().is_terminal() && io::stdout().is_terminal(),
         "the lab needs a terminal; `{} course replay` works without one",
-        crate::cli::protocols().program()
+        folder.catalog.program
     );
     explore::explore_exercise(
+        env,
         scenario_exercise(folder, exercise)?,
         simulation,
         run.seed.seed,
@@ -119,27 +110,28 @@ pub(super) fn lab(folder: &Folder, run: &Run, at: Option<Span>) -> anyhow::Resul
 }
 
 fn scenario_exercise(
-    folder: &Folder,
+    folder: &Folder<'_>,
     exercise: &Exercise,
 ) -> anyhow::Result<&'static course::Exercise> {
-    match exercise.source {
-        Source::Scenario(source) => Ok(source),
-        Source::Sql(source) => bail!(
-            "an exercise about queries has no scenario; to see its plans, run `{}`",
-            explain_command(folder, exercise, source)
-        ),
-        Source::Program(_) => bail!(
-            "a program exercise has an ordinary scenario; run `{}`",
-            command(folder, "replay", exercise, Variant::Main, 1)
-        ),
-        Source::Encoding(_) => bail!(
-            "an exercise about encodings has no scenario; run `{}`",
-            folder.command("check", exercise)
-        ),
+    let grader = exercise.grader;
+    if let Some(source) = grader.as_scenario() {
+        return Ok(source);
     }
+    if let Some(command) = grader.plans_command(&folder.exercise_path(exercise)) {
+        bail!("an exercise about queries has no scenario; to see its plans, run `{command}`");
+    }
+    if grader
+        .run_arguments(folder.read_answer(exercise)?.answer())
+        .is_some()
+    {
+        let command = command(folder, "replay", exercise, Variant::Main, 1);
+        bail!("a program exercise has an ordinary scenario; run `{command}`");
+    }
+    let command = folder.command("check", exercise);
+    bail!("an exercise about encodings has no scenario; run `{command}`")
 }
 
-fn simulation(folder: &Folder, exercise: &Exercise, run: &Run) -> anyhow::Result<Simulation> {
+fn simulation(folder: &Folder<'_>, exercise: &Exercise, run: &Run) -> anyhow::Result<Simulation> {
     folder.require_started(exercise)?;
     let file = folder.read_answer(exercise)?;
     scenario_exercise(folder, exercise)?

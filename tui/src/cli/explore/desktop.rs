@@ -33,10 +33,6 @@ impl Platform for Desktop {
         &[why::confirm, why::minimise]
     }
 
-    fn program(&self) -> &'static str {
-        crate::cli::protocols().program()
-    }
-
     fn save(&self, file: &str, contents: &[u8]) -> Result<(), String> {
         let path = Path::new(file);
         if path.exists() {

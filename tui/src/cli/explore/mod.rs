@@ -19,8 +19,8 @@ use seedbed_scenarios::file;
 use seedbed_sim::{Instant, Span};
 
 use self::preferences_file::PreferencesFile;
-use super::colours_are_wanted;
-use super::source::{self, Source};
+use super::source::{self};
+use super::{Environment, colours_are_wanted};
 use crate::actions::Action;
 use crate::host::{Headless, Host};
 use crate::layout::{SMALLEST, Size};
@@ -48,8 +48,8 @@ pub struct Options {
 }
 
 /// Opens the catalog, as `seedbed` does without a command. The first launch starts with the tour.
-pub(super) fn browse() -> anyhow::Result<()> {
-    let (mut host, file) = start(None, Parent::Catalog)?;
+pub(super) fn browse(env: &Environment) -> anyhow::Result<()> {
+    let (mut host, file) = start(env, None, Parent::Catalog)?;
     host.model.catalog = Catalog::load();
     if !host.model.preferences.tour_seen {
         let _ = host.send(Input::Do(Action::Tour));
@@ -58,11 +58,12 @@ pub(super) fn browse() -> anyhow::Result<()> {
 }
 
 pub(super) fn explore(
+    env: &Environment,
     argument: &str,
     given_seed: Option<u64>,
     options: &Options,
 ) -> anyhow::Result<()> {
-    let variant = read(argument)?;
+    let variant = read(env, argument)?;
     // Apply the settings here so that an invalid one is reported in full. The lab has only one line
     // for errors.
     let changed = variant.with_settings(&options.settings)?;
@@ -70,7 +71,7 @@ pub(super) fn explore(
     if options.plain {
         return plain::print_story(&changed, &options.settings, seed);
     }
-    let (mut host, file) = start(options.theme, Parent::Shell)?;
+    let (mut host, file) = start(env, options.theme, Parent::Shell)?;
     host.open(variant, seed, None);
     host.set(&options.settings).map_err(Error::msg)?;
     if let Some(at) = options.at {
@@ -92,13 +93,14 @@ pub(super) fn explore(
 
 /// Opens an exercise in the lab, for `seedbed course lab`.
 pub(super) fn explore_exercise(
+    env: &Environment,
     exercise: &Exercise,
     simulation: Simulation,
     seed: u64,
     at: Option<Span>,
 ) -> anyhow::Result<()> {
     let variant = variant_of(exercise, &simulation)?;
-    let (mut host, file) = start(None, Parent::Shell)?;
+    let (mut host, file) = start(env, None, Parent::Shell)?;
     host.open(variant, seed, Some(simulation));
     if let Some(at) = at {
         host.seek(Goal::Time(Instant::ZERO + at));
@@ -119,15 +121,20 @@ fn variant_of(exercise: &Exercise, simulation: &Simulation) -> anyhow::Result<Va
 /// # Errors
 /// Returns an error if the scenario does not exist or its file is invalid.
 pub fn open_headless(argument: &str, seed: u64, size: Size) -> anyhow::Result<Host> {
-    headless(argument, Some(seed), size)
+    headless(&Environment::default(), argument, Some(seed), size)
 }
 
-fn headless(argument: &str, given_seed: Option<u64>, size: Size) -> anyhow::Result<Host> {
+fn headless(
+    env: &Environment,
+    argument: &str,
+    given_seed: Option<u64>,
+    size: Size,
+) -> anyhow::Result<Host> {
     let mut host = Host::new(
         Model::new(size, Theme::Dark, Parent::Shell),
         Box::new(Headless),
     );
-    let variant = read(argument)?;
+    let variant = read(env, argument)?;
     let seed = watched_seed(given_seed, &variant);
     host.open(variant, seed, None);
     Ok(host)
@@ -145,19 +152,27 @@ pub fn draw_picture(
     size: Size,
     keys: &str,
 ) -> anyhow::Result<String> {
-    let model = model_after_keys(argument, Some(seed), at, size, keys)?;
+    let model = model_after_keys(
+        &Environment::default(),
+        argument,
+        Some(seed),
+        at,
+        size,
+        keys,
+    )?;
     Ok(picture::svg(&draw::screen(&model), &draw::title(&model)))
 }
 
 /// Returns the lab's state after seeking to virtual time `at` (or to the end) and pressing `keys`.
 pub(super) fn model_after_keys(
+    env: &Environment,
     argument: &str,
     given_seed: Option<u64>,
     at: Option<Span>,
     size: Size,
     keys: &str,
 ) -> anyhow::Result<Model> {
-    let mut host = headless(argument, given_seed, size)?;
+    let mut host = headless(env, argument, given_seed, size)?;
     host.seek(at.map_or(Goal::End, |at| Goal::Time(Instant::ZERO + at)));
     host.model.notice = None;
     host.press(keys).map_err(Error::msg)?;
@@ -172,28 +187,34 @@ fn watched_seed(given: Option<u64>, variant: &Variant) -> u64 {
     seed
 }
 
-fn read(argument: &str) -> anyhow::Result<Variant> {
-    let source = Source::find(argument)?;
-    let (text, _) = source.read()?;
+fn read(env: &Environment, argument: &str) -> anyhow::Result<Variant> {
+    let source = env.find(argument)?;
+    let (text, _) = env.read(&source)?;
     Ok(Variant::parse_among(
-        source.protocols(),
+        env.protocols_for(&source),
         &source.name(),
         &text,
     )?)
 }
 
 /// Creates a host for the terminal, with the user's preferences.
-fn start(theme: Option<Theme>, parent: Parent) -> anyhow::Result<(Host, PreferencesFile)> {
+fn start(
+    env: &Environment,
+    theme: Option<Theme>,
+    parent: Parent,
+) -> anyhow::Result<(Host, PreferencesFile)> {
     ensure!(
         io::stdin().is_terminal() && io::stdout().is_terminal(),
         "this needs a terminal; `{0} list`, `{0} run SCENARIO` and `{0} explore SCENARIO --plain` work without one",
-        super::protocols().program()
+        env.program()
     );
     let file = PreferencesFile::read(preferences_file::default_path())?;
     let theme = theme.unwrap_or_else(|| default_theme(&file));
     let mut model = Model::new(SMALLEST, theme, parent);
     model.preferences = file.preferences().clone();
-    Ok((Host::new(model, Box::new(Desktop)), file))
+    let mut host = Host::new(model, Box::new(Desktop));
+    host.program = env.program();
+    Ok((host, file))
 }
 
 /// Returns the theme in which the lab would open.

@@ -14,7 +14,6 @@ use seedbed_sim::{Instant, Seed};
 
 use super::Desktop;
 use crate::cli::output::print;
-use crate::cli::protocols;
 use crate::host::Platform;
 use crate::text;
 
@@ -24,6 +23,7 @@ const OPERATIONS_MAX: usize = 50;
 const ANOMALIES_MAX: usize = 20;
 
 pub(super) fn print_story(variant: &Variant, settings: &[String], seed: u64) -> anyhow::Result<()> {
+    let program = variant.protocols().program();
     let (name, scenario) = (variant.name(), variant.scenario());
     say(&format!("{name}, seed {seed}: {}", scenario.title))?;
     say(&scenario.teaches.replace('\n', " "))?;
@@ -36,7 +36,7 @@ pub(super) fn print_story(variant: &Variant, settings: &[String], seed: u64) -> 
     let mut run = variant.open(Seed(seed), Keep::Everything);
     run.run_to_end();
     let incidents = run.incidents();
-    print_timeline(&*run, &incidents)?;
+    print_timeline(program, &*run, &incidents)?;
     for (index, incident) in incidents.iter().enumerate() {
         if incidents[..index]
             .iter()
@@ -63,14 +63,17 @@ pub(super) fn print_story(variant: &Variant, settings: &[String], seed: u64) -> 
         say(&advice.replace('\n', " "))?;
     }
     for suggestion in suggestions {
-        let command =
-            text::explore_command_for(protocols().program(), name, &suggestion.set, seed, None);
+        let command = text::explore_command_for(program, name, &suggestion.set, seed, None);
         say(&format!("{}: {command} --plain", suggestion.title))?;
     }
     Ok(())
 }
 
-fn print_timeline(run: &dyn Session, incidents: &[Arc<IncidentView>]) -> anyhow::Result<()> {
+fn print_timeline(
+    program: &str,
+    run: &dyn Session,
+    incidents: &[Arc<IncidentView>],
+) -> anyhow::Result<()> {
     let operations = run.operation_count();
     let rows = if operations <= OPERATIONS_MAX {
         operations as u16
@@ -84,8 +87,7 @@ fn print_timeline(run: &dyn Session, incidents: &[Arc<IncidentView>]) -> anyhow:
     print("\nWhat happens.\n")?;
     if operations > OPERATIONS_MAX {
         say(&format!(
-            "There are {operations} operations; `{} run --history` lists them.",
-            protocols().program()
+            "There are {operations} operations; `{program} run --history` lists them."
         ))?;
     }
     let mut events = events(&view);

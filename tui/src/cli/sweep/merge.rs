@@ -11,7 +11,7 @@ use super::file::Lines;
 use super::runner::Runner;
 use crate::cli::output::OutputFile;
 use crate::cli::source::Source;
-use crate::cli::workers;
+use crate::cli::{Environment, workers};
 
 /// An input file whose header has been read.
 struct Shard {
@@ -25,7 +25,11 @@ struct Shard {
 /// # Errors
 /// Returns an error with the file and line if the files do not belong together, a file is
 /// incomplete, or a line is invalid. Nothing is written in that case.
-pub(super) fn merge_files(paths: &[PathBuf], out: Option<&OutputFile>) -> anyhow::Result<Tally> {
+pub(super) fn merge_files(
+    env: &Environment,
+    paths: &[PathBuf],
+    out: Option<&OutputFile>,
+) -> anyhow::Result<Tally> {
     let mut parts = Vec::new();
     for path in paths {
         let mut lines = Lines::open(path)?;
@@ -43,7 +47,7 @@ pub(super) fn merge_files(paths: &[PathBuf], out: Option<&OutputFile>) -> anyhow
     let plan = match plan(&parts) {
         Ok(plan) => plan,
         Err(refused) if has_several_versions(&parts) => {
-            update(&mut parts).context(refused)?;
+            update(env, &mut parts).context(refused)?;
             plan(&parts)?
         }
         Err(refused) => return Err(refused.into()),
@@ -98,9 +102,9 @@ fn has_several_versions(parts: &[Shard]) -> bool {
 
 /// Reruns the seeds of each file whose hash differs from the current scenario's, and replaces that
 /// file's lines with the new results.
-fn update(parts: &mut [Shard]) -> anyhow::Result<()> {
+fn update(env: &Environment, parts: &mut [Shard]) -> anyhow::Result<()> {
     let first = &parts[0].header;
-    let (text, scenario) = find_scenario(parts).with_context(|| {
+    let (text, scenario) = find_scenario(env, parts).with_context(|| {
         format!(
             "their runs can't be compared, because {} can't be read here",
             first.scenario
@@ -135,18 +139,18 @@ fn update(parts: &mut [Shard]) -> anyhow::Result<()> {
 
 /// Finds the scenario that the files name, and returns it with its text. Searches the catalog, the
 /// working directory and the folders that contain the files.
-fn find_scenario(parts: &[Shard]) -> Option<(String, Scenario)> {
+fn find_scenario(env: &Environment, parts: &[Shard]) -> Option<(String, Scenario)> {
     let name = &parts[0].header.scenario;
     let beside = parts
         .iter()
         .map(|it| Source::File(it.lines.path().with_file_name("").join(name)));
-    Source::find(name)
+    env.find(name)
         .into_iter()
         .chain(beside)
         // The name comes from a file and could refer to a pipe or a device, which might never reach
         // end of file.
         .filter(|source| !matches!(source, Source::File(path) if !path.is_file()))
-        .find_map(|source| super::read_changed(&source, &parts[0].header.settings).ok())
+        .find_map(|source| super::read_changed(env, &source, &parts[0].header.settings).ok())
 }
 
 fn copy(

@@ -23,7 +23,7 @@ use super::arguments::{Format, wildcards};
 use super::exit::Exit;
 use super::output::{OutputFile, print_as, tell};
 use super::source::Source;
-use super::{progress, workers};
+use super::{Environment, progress, workers};
 use file::LineFile;
 use runner::Runner;
 
@@ -74,13 +74,13 @@ pub(super) fn settings(matches: &ArgMatches) -> Vec<String> {
 }
 
 /// Runs the sweep and prints the results.
-pub(super) fn sweep(request: &Request) -> anyhow::Result<Exit> {
+pub(super) fn sweep(env: &Environment, request: &Request) -> anyhow::Result<Exit> {
     if request.out.is_none() && request.existing != Existing::Keep {
         bail!("--resume and --force need a file: name it with --out");
     }
-    let source = Source::find(&request.scenario)?;
+    let source = env.find(&request.scenario)?;
     let name = source.name();
-    let (text, scenario) = read_changed(&source, &request.settings)?;
+    let (text, scenario) = read_changed(env, &source, &request.settings)?;
     let mut header = Header::new(&name, &text, &scenario, request.seeds, request.until);
     header.shard = request.shard.unwrap_or(Shard::WHOLE);
     let header = FileHeader::new(header, &scenario, request.settings.clone());
@@ -135,17 +135,21 @@ pub(super) fn sweep(request: &Request) -> anyhow::Result<Exit> {
     if let Some((seed, found)) = difference {
         tell(format!("seed {seed} gave two different runs.\n{found}").trim_end());
     }
-    finish(&tally, request.format)
+    finish(env, &tally, request.format)
 }
 
 /// Returns the text and the scenario of a source, with the settings applied.
-fn read_changed(source: &Source, settings: &[String]) -> anyhow::Result<(String, Scenario)> {
-    let (text, scenario) = source.read()?;
+fn read_changed(
+    env: &Environment,
+    source: &Source,
+    settings: &[String],
+) -> anyhow::Result<(String, Scenario)> {
+    let (text, scenario) = env.read(source)?;
     if settings.is_empty() {
         return Ok((text, scenario));
     }
     Ok(edit::apply_among(
-        source.protocols(),
+        env.protocols_for(source),
         &source.name(),
         &text,
         settings,
@@ -225,16 +229,21 @@ fn begin(
 
 /// Merges sweep files and prints their summary.
 pub(super) fn merge(
+    env: &Environment,
     paths: &[PathBuf],
     out: Option<&OutputFile>,
     format: Format,
 ) -> anyhow::Result<Exit> {
-    finish(&merge::merge_files(&wildcards::expand(paths), out)?, format)
+    finish(
+        env,
+        &merge::merge_files(env, &wildcards::expand(paths), out)?,
+        format,
+    )
 }
 
-fn finish(tally: &Tally, format: Format) -> anyhow::Result<Exit> {
+fn finish(env: &Environment, tally: &Tally, format: Format) -> anyhow::Result<Exit> {
     let answer = match format {
-        Format::Text => tally.to_text_for(super::protocols().program()),
+        Format::Text => tally.to_text_for(env.program()),
         Format::Json => tally.to_json() + "\n",
     };
     print_as(format, &answer)?;

@@ -31,7 +31,7 @@ pub(super) use arguments::{NAME, command};
 use super::arguments::Format;
 use super::exit::Exit;
 use super::output::{self, print_as, tell};
-use super::{program, progress, workers};
+use super::{Environment, program, progress, workers};
 use crate::crash;
 use arguments::Arguments;
 use folder::{Contents, HISTORY_FILE, SCENARIO_FILE};
@@ -43,26 +43,26 @@ struct Run {
     record: Arc<Record>,
 }
 
-pub(super) fn test(matches: &ArgMatches) -> anyhow::Result<Exit> {
+pub(super) fn test(env: &Environment, matches: &ArgMatches) -> anyhow::Result<Exit> {
     let mut arguments = Arguments::from_arg_matches(matches)?;
     arguments
         .program
         .bin_arguments
         .append(&mut arguments.trailing);
     let text = scenario::text(&arguments)?;
-    let tier = program::supply(&arguments.program, Records::running)?;
-    let scenario = file::parse_among(super::protocols(), SCENARIO_FILE, &text)?;
+    let tier = program::supply(env, &arguments.program, Records::running)?;
+    let scenario = file::parse_among(env.protocols(), SCENARIO_FILE, &text)?;
     let parent = folder::prepare(&arguments.store, &arguments.workload)?;
 
     let seeds = arguments.seed_range();
     let swept = seeds
-        .map(|it| sweep(&scenario, it, &arguments))
+        .map(|it| sweep(env, &scenario, it, &arguments))
         .transpose()?;
     let seed = swept
         .as_ref()
         .map_or(arguments.seed.seed, |(_, worst)| worst.seed);
     crash::watch(SCENARIO_FILE, seed);
-    let (session, run) = run(&scenario, seed);
+    let (session, run) = run(env, &scenario, seed);
     let mut report = session.narrated_report();
     // A run without any verdict could not start its program.
     ensure!(
@@ -83,7 +83,7 @@ pub(super) fn test(matches: &ArgMatches) -> anyhow::Result<Exit> {
     }
     if tier == Tier::Recorded {
         // Without the program, commands replay the record that lies beside the scenario.
-        report.program = super::protocols_without_program().program();
+        report.program = env.base.program();
     }
     let open = || {
         session::open(
@@ -120,9 +120,9 @@ pub(super) fn test(matches: &ArgMatches) -> anyhow::Result<Exit> {
         (Format::Json, None) => results,
         (Format::Json, Some(summary)) => results_json(&summary.to_json(), run.exit, &path),
         (Format::Text, summary) => {
-            let summary = summary.map(|it| it.to_text_for(super::protocols().program()) + "\n");
+            let summary = summary.map(|it| it.to_text_for(env.program()) + "\n");
             let shows_run = summary.is_none() || run.exit != Exit::Done;
-            let run_text = shows_run.then(|| report_text(&report, &path, &arguments));
+            let run_text = shows_run.then(|| report_text(env, &report, &path, &arguments));
             String::from_iter(summary.into_iter().chain(run_text)) + conclusion(run.exit)
         }
     };
@@ -130,8 +130,8 @@ pub(super) fn test(matches: &ArgMatches) -> anyhow::Result<Exit> {
     Ok(run.exit)
 }
 
-fn run(scenario: &Scenario, seed: u64) -> (Box<dyn Session>, Run) {
-    let record = program::records().expect("it was supplied").for_seed(seed);
+fn run(env: &Environment, scenario: &Scenario, seed: u64) -> (Box<dyn Session>, Run) {
+    let record = env.records().expect("it was supplied").for_seed(seed);
     let mut session = session::open(SCENARIO_FILE, scenario.clone(), Seed(seed), Keep::Digest);
     session.run_to_end();
     record.stop();
@@ -141,6 +141,7 @@ fn run(scenario: &Scenario, seed: u64) -> (Box<dyn Session>, Run) {
 
 /// Runs every seed. Returns their results, and the first of the runs with the worst outcome.
 fn sweep(
+    env: &Environment,
     scenario: &Scenario,
     seeds: Seeds,
     arguments: &Arguments,
@@ -154,7 +155,7 @@ fn sweep(
     };
     let worst: Mutex<Option<Run>> = Mutex::default();
     let run_seed = |seed| {
-        let (session, run) = run(scenario, seed);
+        let (session, run) = run(env, scenario, seed);
         let line = Line::new(&session.outcome());
         let mut worst = worst.lock().unwrap_or_else(PoisonError::into_inner);
         *worst = worst.take().into_iter().chain([run]).min_by_key(rank);
@@ -210,7 +211,12 @@ fn results_json(object: &str, exit: Exit, path: &Path) -> String {
 }
 
 /// Returns the report of a run, followed by the commands that examine it.
-fn report_text(report: &NarratedReport, path: &Path, arguments: &Arguments) -> String {
+fn report_text(
+    env: &Environment,
+    report: &NarratedReport,
+    path: &Path,
+    arguments: &Arguments,
+) -> String {
     let width = arguments.layout.width.unwrap_or_else(output::width);
     let mut text = if arguments.layout.details {
         report.to_detailed_text(width) + "\n"
@@ -237,7 +243,7 @@ fn report_text(report: &NarratedReport, path: &Path, arguments: &Arguments) -> S
     let has_model = |check: &str| check == "linearizable" || IsolationLevel::find(check).is_some();
     if let Some(verdict) = report.verdicts.iter().find(|it| has_model(&it.check)) {
         let history = shell_word(&path.join(HISTORY_FILE).display().to_string());
-        let program = super::protocols_without_program().program();
+        let program = env.base.program();
         add(
             "check",
             &format!("{program} check {history} --guarantee {}", verdict.check),

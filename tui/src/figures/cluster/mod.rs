@@ -226,7 +226,7 @@ fn status(node: &NodeView, member: &MemberView, value: Option<&str>) -> Vec<(Str
     let keys = || {
         node.keys
             .filter(|_| value.is_none())
-            .map(|it| format!("{it} key{}", if it == 1 { "" } else { "s" }))
+            .map(|it| seedbed_text::words::counted(it as usize, "key"))
     };
     pieces.extend(
         member

@@ -2,6 +2,7 @@
 
 use proptest::prelude::*;
 use proptest::sample::Index;
+use seedbed_test_size as size;
 
 use super::execution::{Execution, executions};
 use super::{A, B, at, bytes};
@@ -44,7 +45,7 @@ fn check_garbage<T: Encode>(bytes: &[u8]) -> Result<(), TestCaseError> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(256) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(size::cases(256)) })]
 
     #[test]
     fn encodings_round_trip_and_damaged_ones_are_refused_or_other_values(

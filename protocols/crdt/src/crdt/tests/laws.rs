@@ -4,6 +4,7 @@
 use bytes::Bytes;
 use proptest::prelude::*;
 use proptest::sample::Index;
+use seedbed_test_size as size;
 
 use super::execution::{Execution, REPLICAS, Replica, executions};
 use super::{at, model};
@@ -39,7 +40,7 @@ fn check(
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(1024) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(size::cases(1024)) })]
 
     #[test]
     fn replicas_hold_what_the_updates_that_they_know_say((data_type, steps) in executions()) {

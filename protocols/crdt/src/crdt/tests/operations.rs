@@ -3,6 +3,7 @@
 
 use proptest::prelude::*;
 use proptest::sample::Index;
+use seedbed_test_size as size;
 
 use super::{A, B, bytes};
 use crate::crdt::{
@@ -19,7 +20,7 @@ struct Replica {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(256) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(size::cases(256)) })]
 
     #[test]
     fn operations_give_the_same_elements_as_states(

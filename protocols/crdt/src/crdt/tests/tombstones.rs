@@ -2,6 +2,7 @@
 //! early.
 
 use proptest::prelude::*;
+use seedbed_test_size as size;
 
 use super::execution::{Execution, REPLICAS, Step, steps};
 use super::{A, B, bytes};
@@ -11,7 +12,7 @@ use crate::crdt::{
 use crate::versioning::{ActorId, VersionVector};
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(256) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(size::cases(256)) })]
 
     #[test]
     fn both_observed_remove_sets_have_the_same_elements(steps in steps(DataType::AddWinsSet)) {

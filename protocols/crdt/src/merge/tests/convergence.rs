@@ -7,6 +7,7 @@ use imbl::OrdMap;
 use proptest::prelude::*;
 use proptest::sample::Index;
 use ropey::Rope;
+use seedbed_test_size as size;
 
 use crate::merge::{Counter, Replica, ThreeWayMerge, Update};
 use crate::ot::TextEdit;
@@ -95,7 +96,7 @@ fn run<V: ThreeWayMerge>(
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(128) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(size::cases(128)) })]
 
     /// Counts must stay exact even when replicas merge each other's merges, and so have several
     /// latest common ancestors.

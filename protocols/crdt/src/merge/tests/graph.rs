@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use proptest::prelude::*;
+use seedbed_test_size as size;
 
 use crate::merge::{Counter, VersionGraph};
 use crate::versioning::{ActorId, Dot};
@@ -10,7 +11,7 @@ use crate::versioning::{ActorId, Dot};
 const AUTHORS: usize = 4;
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(256) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(size::cases(256)) })]
 
     #[test]
     fn merge_bases_are_the_latest_common_ancestors(

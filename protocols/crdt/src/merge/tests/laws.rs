@@ -5,6 +5,7 @@ use bytes::Bytes;
 use imbl::{OrdMap, OrdSet};
 use proptest::prelude::*;
 use ropey::Rope;
+use seedbed_test_size as size;
 
 use crate::merge::{Counter, ThreeWayMerge};
 
@@ -39,7 +40,7 @@ fn check<V: ThreeWayMerge>([base, left, right]: &[V; 3]) -> Result<(), TestCaseE
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(512) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(size::cases(512)) })]
 
     #[test]
     fn texts_merge_symmetrically(texts in [text(), text(), text()]) {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use proptest::prelude::*;
+use seedbed_test_size as size;
 
 use super::network::{CLIENTS, Network, Step, steps};
 
@@ -25,7 +26,7 @@ fn reordered(views: &[String]) -> Option<(char, char)> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(128) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(size::cases(128)) })]
 
     /// Checks that once a user has seen text between two characters, the text stays between them
     /// for all users and at all times. This is the weak list specification of Attiya et al.,

@@ -1,6 +1,7 @@
 //! Tests that encodings round-trip and that decoding rejects all other input.
 
 use proptest::prelude::*;
+use seedbed_test_size as size;
 
 use super::laws::components;
 use crate::ot::{CommittedOperation, Component, DecodeError, Revision, TextEdit, TextOperation};
@@ -27,7 +28,7 @@ fn check(bytes: &[u8]) -> Result<(), TestCaseError> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(256) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(size::cases(256)) })]
 
     #[test]
     fn encodings_round_trip_and_damaged_ones_are_refused_or_other_operations(

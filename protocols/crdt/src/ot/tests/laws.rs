@@ -3,6 +3,7 @@
 
 use proptest::prelude::*;
 use ropey::Rope;
+use seedbed_test_size as size;
 
 use crate::ot::{Component, Side, TextEdit, TextOperation};
 
@@ -93,7 +94,7 @@ fn merged(text: &str, left: &TextOperation, right: &TextOperation) -> String {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(512) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(size::cases(512)) })]
 
     #[test]
     fn operations_do_what_their_components_say(text in text(12), components in components()) {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use proptest::prelude::*;
 use seedbed_sim::{Span, WallTime};
+use seedbed_test_size as size;
 
 use crate::versioning::{ActorId, ClockAheadError, HybridClock, HybridTimestamp, LamportClock};
 
@@ -37,7 +38,7 @@ fn received() -> impl Strategy<Value = Option<(u64, u32)>> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(256) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(size::cases(256)) })]
 
     #[test]
     fn timestamps_grow_from_cause_to_effect(

@@ -5,6 +5,7 @@ use std::fmt::Debug;
 use bytes::Bytes;
 use proptest::prelude::*;
 use seedbed_sim::stable_hash;
+use seedbed_test_size as size;
 
 use crate::versioning::{
     ActorId, DecodeError, DottedVersions, EncodedVersions, SharedVectorVersions, UpdateTimes,
@@ -112,7 +113,7 @@ fn garbage() -> impl Strategy<Value = Vec<u8>> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(256) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(size::cases(256)) })]
 
     #[test]
     fn encodings_round_trip_and_damaged_ones_are_refused_or_other_values(

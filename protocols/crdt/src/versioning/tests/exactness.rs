@@ -3,6 +3,7 @@
 
 use proptest::prelude::*;
 use seedbed_sim::{Span, WallTime};
+use seedbed_test_size as size;
 
 use super::execution::{Actors, Execution, Mismatch, REPLICAS, Step, inclusion, steps};
 use crate::versioning::{
@@ -11,7 +12,7 @@ use crate::versioning::{
 };
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(512) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(size::cases(512)) })]
 
     #[test]
     fn dotted_versions_keep_exactly_the_writes_that_nobody_replaced(steps in steps()) {

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use proptest::prelude::*;
+use seedbed_test_size as size;
 
 use crate::versioning::{HistoryGraph, VersionId};
 
@@ -19,7 +20,7 @@ fn replaced() -> impl Strategy<Value = Vec<Vec<usize>>> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(256) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(size::cases(256)) })]
 
     #[test]
     fn ancestors_roots_and_heads_are_as_defined(replaced in replaced()) {

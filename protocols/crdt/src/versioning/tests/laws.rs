@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use proptest::prelude::*;
+use seedbed_test_size as size;
 
 use super::execution::{Actors, Execution, REPLICAS, Step, inclusion, steps};
 use crate::versioning::{ActorId, Causality, Dot, DottedVersions, VersionVector};
@@ -26,7 +27,7 @@ fn events(vector: &VersionVector) -> BTreeSet<Dot> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(512) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(size::cases(512)) })]
 
     #[test]
     fn vectors_join_to_their_least_upper_bound(a in vector(), b in vector(), c in vector()) {

@@ -2,6 +2,7 @@
 //! executions.
 
 use proptest::prelude::*;
+use seedbed_test_size as size;
 
 use super::execution::{Actors, Execution, Step, inclusion, steps};
 use crate::versioning::{ActorId, Causality, DottedVersions, VersionVector};
@@ -24,7 +25,7 @@ fn sets() -> impl Strategy<Value = Versions> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(512) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(size::cases(512)) })]
 
     #[test]
     fn sets_are_ordered_by_their_histories(steps in steps()) {

@@ -6,6 +6,7 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 use seedbed_sim::{DiskConfig, RecordingDisk, SimDisk};
 use seedbed_storage::EngineKind;
+use seedbed_test_size as size;
 
 use super::{KeyRange, Kv, Records, Scan, Space};
 use crate::{Options, Planted, TableEngine};
@@ -55,7 +56,7 @@ fn assert_no_journal(kv: &mut Kv<'_>, engine: TableEngine) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(48))]
+    #![proptest_config(ProptestConfig::with_cases(size::cases(48)))]
 
     #[test]
     fn statements_behave_like_a_map(

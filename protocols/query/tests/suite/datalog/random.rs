@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use proptest::prelude::*;
 use proptest::sample::select;
 use seedbed_query::{Layout, Value};
+use seedbed_test_size as size;
 
 use super::solve;
 use crate::store::{disk, open};
@@ -94,6 +95,8 @@ fn derive(rules: &[Vec<Atom>], facts: &mut BTreeSet<Atom>) {
 }
 
 proptest! {
+    #![proptest_config(ProptestConfig::with_cases(size::cases(256)))]
+
     #[test]
     fn programs_agree_with_naive_evaluation(
         edges in prop::collection::vec((0..VALUES, 0..VALUES), 1..9),

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use proptest::prelude::*;
 use proptest::sample::select;
 use seedbed_query::{Database, Error, Language, Layout, Rows};
+use seedbed_test_size as size;
 
 use crate::store::{disk, open};
 
@@ -169,6 +170,8 @@ fn ends() -> impl Strategy<Value = [Option<&'static str>; 2]> {
 }
 
 proptest! {
+    #![proptest_config(ProptestConfig::with_cases(size::cases(256)))]
+
     #[test]
     fn four_languages_agree_on_reachability(graph in graphs(20), min in 0..2_usize, [from, to] in ends()) {
         let mut expected = Vec::new();

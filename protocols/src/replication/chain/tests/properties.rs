@@ -8,6 +8,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use proptest::prelude::*;
 use seedbed_sim::{CrashPolicy, NodeId, Outcome, Span};
+use seedbed_test_size as size;
 
 use super::super::{Chain, Message, Planted, Reads, Settings};
 use super::cluster::Cluster;
@@ -324,7 +325,7 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 256, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: size::cases(256), ..ProptestConfig::default() })]
 
     #[test]
     fn a_chain_is_linearizable_and_loses_nothing(setup in setup(), steps in steps()) {

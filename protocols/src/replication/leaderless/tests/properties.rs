@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 use proptest::prelude::*;
 use seedbed_sim::{CrashPolicy, NodeId, Outcome, RequestId, Span};
+use seedbed_test_size as size;
 
 use super::super::{Change, Hints, Message, Planted, ReadRepair, ReadsAsk, Settings, Speculation};
 use super::cluster::{Cluster, delete, get, put, texts};
@@ -420,7 +421,7 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 256, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: size::cases(256), ..ProptestConfig::default() })]
 
     #[test]
     fn replicas_converge_quorums_overlap_and_nothing_acknowledged_is_lost(setup in setup(), steps in steps()) {
@@ -429,7 +430,7 @@ proptest! {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 64, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: size::cases(64), ..ProptestConfig::default() })]
 
     #[test]
     fn two_clusters_come_to_the_same(setup in two_clusters(), steps in steps()) {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use proptest::prelude::*;
 use seedbed_sim::{CrashPolicy, NodeId, Outcome, Reason, Span};
+use seedbed_test_size as size;
 
 use super::super::topology::Shape;
 use super::super::{Conflicts, Detection, Message, Node, Note, Planted, Settings, Update};
@@ -266,7 +267,7 @@ fn is_safe_and_live(run: &Run, planted: Planted) -> Result<(), TestCaseError> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(100))]
+    #![proptest_config(ProptestConfig::with_cases(size::cases(100)))]
 
     #[test]
     fn no_two_writes_conflict_under_partitions_and_crashes(run in runs()) {

@@ -12,6 +12,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use proptest::prelude::*;
 use seedbed_sim::{CrashPolicy, NodeId, Outcome, RequestId};
+use seedbed_test_size as size;
 
 use super::super::topology::Shape;
 use super::super::{
@@ -327,7 +328,7 @@ fn holds((setup, steps): (Setup, Vec<Step>), planted: Planted) -> Result<(), Tes
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(150))]
+    #![proptest_config(ProptestConfig::with_cases(size::cases(150)))]
 
     #[test]
     fn all_replicas_come_to_what_the_rule_makes_of_the_writes(run in runs()) {

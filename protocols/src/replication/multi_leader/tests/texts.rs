@@ -2,6 +2,7 @@
 
 use proptest::prelude::*;
 use seedbed_sim::{CrashPolicy, NodeId, Outcome, RequestId};
+use seedbed_test_size as size;
 
 use super::super::topology::Shape;
 use super::super::transform::{Shared, encoded};
@@ -262,7 +263,7 @@ fn users_type_while_the_first_leader_is_down_and_see_each_other_when_it_is_back(
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(100))]
+    #![proptest_config(ProptestConfig::with_cases(size::cases(100)))]
 
     #[test]
     fn all_replicas_come_to_one_text_with_every_character_that_was_typed(run in runs()) {

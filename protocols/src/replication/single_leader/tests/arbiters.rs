@@ -7,6 +7,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use proptest::prelude::*;
 use seedbed_sim::{NodeId, Outcome, Power};
+use seedbed_test_size as size;
 
 use super::super::{Acknowledgement, Choose, Message, Note, Planted, Timer, Wait};
 use super::elections::{
@@ -47,7 +48,7 @@ fn waiting() -> impl Strategy<Value = Setup> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 256, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: size::cases(256), ..ProptestConfig::default() })]
 
     #[test]
     fn an_arbiter_appoints_one_leader_in_an_epoch_and_loses_nothing_that_was_confirmed(
@@ -84,7 +85,7 @@ fn shooting() -> impl Strategy<Value = Setup> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 256, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: size::cases(256), ..ProptestConfig::default() })]
 
     #[test]
     fn where_an_arbiter_shoots_no_two_replicas_lead_at_one_time(

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use proptest::prelude::*;
 use seedbed_sim::{CrashPolicy, NodeId, Outcome, RequestId, Span};
+use seedbed_test_size as size;
 
 use super::super::{Keep, Planted, Retention, Settings, Timer, Upstream};
 use super::cluster::{Cluster, LEADER};
@@ -256,7 +257,7 @@ fn holds(setup: &Setup, planted: Planted, steps: &[Step]) -> Result<(), TestCase
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 192, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: size::cases(192), ..ProptestConfig::default() })]
 
     #[test]
     fn replicas_with_cut_logs_end_alike_and_nothing_acknowledged_is_lost(

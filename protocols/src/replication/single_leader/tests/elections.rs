@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 use proptest::prelude::*;
 use seedbed_sim::{CrashPolicy, NodeId, Outcome, Power, RequestId, Span};
+use seedbed_test_size as size;
 
 use super::super::{
     Acknowledgement, Arbitration, Choose, CommitPoint, Election, Level, Message, Note, Outside,
@@ -614,7 +615,7 @@ pub(super) fn holds(setup: &Setup, planted: Planted, steps: &[Step]) -> Result<(
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 256, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: size::cases(256), ..ProptestConfig::default() })]
 
     #[test]
     fn an_epoch_has_one_leader_and_what_a_majority_has_acknowledged_stays(

@@ -3,6 +3,7 @@
 
 use proptest::prelude::*;
 use seedbed_sim::{NodeId, Outcome};
+use seedbed_test_size as size;
 
 use super::super::{
     Acknowledgement, Choose, Level, Message, Outside, Planted, Routing, Settings, Timer, Wait,
@@ -32,7 +33,7 @@ fn ends_alike(setup: &Setup, steps: &[super::elections::Step]) -> Result<(), Tes
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 256, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: size::cases(256), ..ProptestConfig::default() })]
 
     #[test]
     fn an_outside_store_ends_like_the_replicas_where_a_majority_acknowledges(

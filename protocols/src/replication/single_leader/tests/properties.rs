@@ -7,6 +7,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use proptest::prelude::*;
 use seedbed_sim::{CrashPolicy, NodeId, Outcome, RequestId, Span};
+use seedbed_test_size as size;
 
 use super::super::{
     Acknowledgement, Apply, CommitPoint, Level, LongReads, Message, Planted, Routing, Settings,
@@ -460,7 +461,7 @@ fn holds(setup: &Setup, planted: Planted, steps: &[Step]) -> Result<(), TestCase
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 256, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: size::cases(256), ..ProptestConfig::default() })]
 
     #[test]
     fn logs_are_prefixes_and_nothing_acknowledged_is_lost(

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use proptest::prelude::*;
 use seedbed_sim::{CrashPolicy, NodeId, Outcome, RequestId, Span};
+use seedbed_test_size as size;
 
 use super::super::{LogKind, Settings};
 use super::cluster::{Cluster, LEADER};
@@ -254,7 +255,7 @@ impl Run {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 192, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: size::cases(192), ..ProptestConfig::default() })]
 
     #[test]
     fn replicas_hold_the_same_wherever_the_log_says_enough(

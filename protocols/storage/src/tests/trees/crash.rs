@@ -12,6 +12,7 @@ use seedbed_sim::{
     Chance, CrashImages, CrashPolicy, DiskConfig, DiskFault, DiskFaultKind, FaultId, FilePattern,
     NodeId, RecordingDisk, Seed, SimDisk, Span, Stream, Syncs,
 };
+use seedbed_test_size as size;
 
 use super::*;
 
@@ -230,18 +231,20 @@ pub(super) fn some_options() -> [EngineOptions; 3] {
 fn the_page_tree_recovers_a_prefix_from_every_image_of_every_operation() {
     let mut images = 0;
     for (options, seeds) in some_options().into_iter().zip([0..3, 3..6, 6..9]) {
+        let seeds = seeds.start..seeds.start + size::cases(seeds.end - seeds.start);
         images += Run::of(EngineKind::BTree, options).check(seeds).unwrap();
     }
-    assert!(images > 10_000, "only {images} images");
+    assert!(images > size::cases(10_000), "only {images} images");
 }
 
 #[test]
 fn the_copy_on_write_tree_recovers_a_prefix_from_every_image_of_every_operation() {
     let mut images = 0;
     for (options, seeds) in some_options().into_iter().zip([0..9, 9..18, 18..27]) {
+        let seeds = seeds.start..seeds.start + size::cases(seeds.end - seeds.start);
         images += Run::of(EngineKind::Cow, options).check(seeds).unwrap();
     }
-    assert!(images > 10_000, "only {images} images");
+    assert!(images > size::cases(10_000), "only {images} images");
 }
 
 #[test]

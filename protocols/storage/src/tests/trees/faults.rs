@@ -4,6 +4,7 @@
 use seedbed_sim::{
     Chance, CrashImages, CrashPolicy, DiskFault, DiskFaultKind, FaultId, FilePattern, NodeId, Seed,
 };
+use seedbed_test_size as size;
 
 use super::*;
 
@@ -178,12 +179,12 @@ fn writes_that_are_durable_one_by_one_and_fail_now_and_then_leave_everything_as_
     };
     for kind in TREES {
         let mut refused = 0;
-        for seed in 0..60 {
+        for seed in 0..size::cases(60) {
             let fault = DiskFaultKind::WriteErrors(sometimes);
             refused +=
                 run_with_fault(kind, Planted::Nothing, EACH_WRITE_FROM + seed, fault).unwrap();
         }
-        assert!(refused > 100, "{kind}: only {refused} refused");
+        assert!(refused > size::cases(100), "{kind}: only {refused} refused");
     }
 }
 

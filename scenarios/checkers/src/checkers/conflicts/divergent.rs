@@ -45,7 +45,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
         conflicts = true;
         let key = KeyId(index as u32);
         let name = history.key_name(key);
-        let held = Holding::all(state, name);
+        let held = Holding::all(history, state, name);
         let mut held = held.into_iter().filter_map(|it| Some((it, it.value?)));
         let Some((one, value)) = held.next() else {
             continue;

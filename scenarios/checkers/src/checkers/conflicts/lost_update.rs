@@ -353,7 +353,7 @@ fn of_list(
     let state = question.contents()?;
     let key = appends.first().map_or("", |it| &it.key);
     let mut reported = BTreeSet::new();
-    for holding in Holding::all(state, key) {
+    for holding in Holding::all(history, state, key) {
         let held = elements(holding.value, &known)?;
         let is_there = |it: &&Operation| appended(it).is_some_and(|e| held.contains_key(e));
         let missing = appends
@@ -406,7 +406,7 @@ fn of_counter(
     let sum = Sum::new(question, additions)?;
     let state = question.contents()?;
     let key = additions.first().map_or("", |it| &it.key);
-    for holding in Holding::all(state, key) {
+    for holding in Holding::all(history, state, key) {
         let held = Sum::held(holding.value)?;
         if !sum.is_short(held) {
             continue;

@@ -119,7 +119,7 @@ pub(in crate::checkers) fn looks<'a>(question: &Question<'a>) -> Vec<Vec<Observa
     let end = history.end();
     if let Ok(state) = question.contents() {
         for (index, looks) in looks.iter_mut().enumerate() {
-            let holdings = Holding::all(state, history.key_name(KeyId(index as u32)));
+            let holdings = Holding::all(history, state, history.key_name(KeyId(index as u32)));
             looks.extend(holdings.into_iter().map(|holding| Observation {
                 eye: ObservedBy::End(holding),
                 value: holding.value,

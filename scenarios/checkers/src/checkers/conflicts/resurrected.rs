@@ -57,7 +57,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
         let Some(first) = updates.first() else {
             continue;
         };
-        for holding in Holding::all(state, &first.key) {
+        for holding in Holding::all(history, state, &first.key) {
             let Some(value) = holding.value else {
                 continue;
             };

@@ -19,7 +19,7 @@ use std::sync::Arc;
 
 use crate::history::{Function, History, HistoryEvent, KeyId, OperationId, Place, Source};
 
-use super::super::story::{between, capital, object, quote_update, shorten, tell, user};
+use super::super::story::{answerer, between, capital, object, quote_update, tell, user};
 use super::super::{NullRead, Question, Ruling, Unsupported, Witness};
 use super::lost_update::{Base, ReadModifyWrite, from_one_version, read_modify_writes};
 use super::objects::kinds;
@@ -81,7 +81,8 @@ fn two_accepted(history: &History, one: ReadModifyWrite, other: ReadModifyWrite)
     let operations = from_one_version(one, other);
     let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
     let name = |it: ReadModifyWrite| {
-        shorten(replica_of(history, it.update).expect("only those with a name are compared"))
+        answerer(history, history.operation(it.update))
+            .expect("only those with a name are compared")
     };
     story.push(format!(
         "{} and {} concurrently accepted two updates of the same version; a single leader would have refused one: \
@@ -206,7 +207,8 @@ fn rules_on(history: &History, read: &Read, missed: OperationId) -> Witness {
     operations.push(read.read);
     let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
     let (update, own) = (history.operation(missed), history.operation(read.ruled));
-    let name = |id| shorten(replica_of(history, id).expect("only those with a name are compared"));
+    let name =
+        |id| answerer(history, history.operation(id)).expect("only those with a name are compared");
     let (here, there) = (name(read.read), name(missed));
     let acknowledged = update.completed.as_ref().expect("it was acknowledged").at;
     story.push(format!(

@@ -292,8 +292,5 @@ fn statement(operation: &Operation) -> &str {
 
 /// Returns the start of a statement or a record, for a story.
 pub fn excerpt(text: &str) -> String {
-    match text.char_indices().nth(QUOTED_CHARS_MAX) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
-    }
+    seedbed_text::layout::excerpt(text, QUOTED_CHARS_MAX)
 }

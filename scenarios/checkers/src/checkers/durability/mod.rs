@@ -90,9 +90,9 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
             kind => elements::judge(question, kind, updates, held),
         };
         let all = if is_alike {
-            Holding::agreed(state, key).into_iter().collect()
+            Holding::agreed(history, state, key).into_iter().collect()
         } else {
-            Holding::all(state, key)
+            Holding::all(history, state, key)
         };
         let (mut lost, mut lacking) = (Vec::<Witness>::new(), 0);
         for &holding in &all {

@@ -248,7 +248,12 @@ impl IsolationAnomaly {
 
     /// Returns the name together with the common name, such as `G2-item (write skew)`.
     pub fn title(&self) -> String {
-        let ([plain, common, _], name) = (self.kind.texts(), self.name());
+        self.title_as(self.kind.texts()[1])
+    }
+
+    /// Like [`title`](Self::title), with another common name for the kind.
+    pub(super) fn title_as(&self, common: &str) -> String {
+        let ([plain, ..], name) = (self.kind.texts(), self.name());
         if name == plain && !common.is_empty() {
             format!("{name} ({})", self.special_name().unwrap_or(common))
         } else if self.kind == AnomalyKind::GSingle && self.cycle.len() == 2 {

@@ -118,10 +118,12 @@ fn witness(history: &History, anomaly: &IsolationAnomaly) -> Witness {
     let may_be_uncommitted = |edge: &Dependency| {
         edge.kind == DependencyKind::WriteRead && end(&edge.to) < end(&edge.from)
     };
-    let mut title = anomaly.title();
-    if anomaly.cycle.iter().any(may_be_uncommitted) {
-        title = title.replace("(read skew)", "(dirty read or read skew)");
-    }
+    let title =
+        if anomaly.kind == AnomalyKind::GSingle && anomaly.cycle.iter().any(may_be_uncommitted) {
+            anomaly.title_as("dirty read or read skew")
+        } else {
+            anomaly.title()
+        };
     let summary = format!("{title} in {}", names.join(", "));
     let readers = anomaly.evidence().split_off(operations.len());
     operations.splice(0..0, readers);

@@ -4,6 +4,7 @@
 use std::sync::OnceLock;
 
 use proptest::prelude::*;
+use seedbed_test_size as size;
 
 use super::registers::{repetitive_history, small, small_history};
 use super::{asked, finding, holds};
@@ -343,7 +344,7 @@ fn agrees(history: &History) -> Result<(), TestCaseError> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(4_000))]
+    #![proptest_config(ProptestConfig::with_cases(size::cases(4_000)))]
 
     #[test]
     fn judges_agree_with_the_definition(history in small_history(5)) {
@@ -352,7 +353,7 @@ proptest! {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(250))]
+    #![proptest_config(ProptestConfig::with_cases(size::cases(250)))]
 
     #[test]
     fn judges_agree_with_the_definition_on_larger_histories(history in small_history(6)) {

@@ -2,6 +2,7 @@
 //! histories.
 
 use proptest::prelude::*;
+use seedbed_test_size as size;
 
 use super::registers::{repetitive_history, small, small_history};
 use super::{finding, holds};
@@ -124,7 +125,7 @@ fn agrees(history: &History) -> Result<(), TestCaseError> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(6_000))]
+    #![proptest_config(ProptestConfig::with_cases(size::cases(6_000)))]
 
     #[test]
     fn the_judge_agrees_with_the_definition(history in small_history(7)) {

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::TestRunner;
+use seedbed_test_size as size;
 
 use super::registers::{small, small_history};
 use super::{asked, setting_of};
@@ -54,7 +55,7 @@ fn the_lattice_names_guarantees_of_the_catalog_and_has_no_circle() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(4_000))]
+    #![proptest_config(ProptestConfig::with_cases(size::cases(4_000)))]
 
     #[test]
     fn no_verdict_contradicts_the_lattice(history in small_history(7)) {

@@ -3,6 +3,7 @@
 
 use proptest::prelude::*;
 use seedbed_sim::{Instant, Span};
+use seedbed_test_size as size;
 
 use crate::checkers::{
     CATALOG, CatalogEntry, Finding, JudgeKind, Judgement, Ladder, News, Question, Setting, Terms,
@@ -175,7 +176,7 @@ fn draws() -> impl Strategy<Value = Vec<Draw>> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 48, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: size::cases(48), ..ProptestConfig::default() })]
 
     #[test]
     fn every_beginning_is_judged_as_the_judge_of_the_whole_judges_it(draws in draws()) {

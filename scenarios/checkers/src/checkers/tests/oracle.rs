@@ -1,6 +1,7 @@
 //! Checks small histories against the definitions, by trying all orders of the updates.
 
 use proptest::prelude::*;
+use seedbed_test_size as size;
 
 use super::judge;
 use crate::history::sketch::{Sketch, write};
@@ -275,7 +276,7 @@ fn holds(check: &str, history: &History) -> bool {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(4_000))]
+    #![proptest_config(ProptestConfig::with_cases(size::cases(4_000)))]
 
     #[test]
     fn checkers_agree_with_the_definition(history in history(true)) {

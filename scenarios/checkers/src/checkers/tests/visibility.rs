@@ -2,6 +2,7 @@
 //! and arbitrations of small histories.
 
 use proptest::prelude::*;
+use seedbed_test_size as size;
 
 use super::registers::{Reads, repetitive_history, small, small_history};
 use super::{finding, holds};
@@ -204,7 +205,7 @@ fn small_lists() -> impl Strategy<Value = History> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(4_000))]
+    #![proptest_config(ProptestConfig::with_cases(size::cases(4_000)))]
 
     #[test]
     fn judges_agree_with_the_formulas(history in small_history(6)) {

@@ -7,6 +7,7 @@ use crate::exercises::{Exercise, Requirements, SchemaFile, Task};
 const TOPIC: &str = "binary-formats";
 
 pub(super) const READ_PROTOBUF: Exercise = Exercise {
+    number: 60,
     slug: "read-protobuf",
     topic: TOPIC,
     title: "Decode Protobuf by hand",
@@ -47,6 +48,7 @@ message Parcel {
 };
 
 pub(super) const WRITE_THRIFT: Exercise = Exercise {
+    number: 61,
     slug: "write-thrift",
     topic: TOPIC,
     title: "Encode Thrift by hand",
@@ -91,6 +93,7 @@ pub(super) const WRITE_THRIFT: Exercise = Exercise {
 };
 
 pub(super) const SMALLER_MESSAGE: Exercise = Exercise {
+    number: 62,
     slug: "smaller-message",
     topic: TOPIC,
     title: "Shrink a message",

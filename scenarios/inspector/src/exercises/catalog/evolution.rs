@@ -7,6 +7,7 @@ use crate::exercises::{Exercise, Requirements, SchemaFile, Task};
 const TOPIC: &str = "evolution";
 
 pub(super) const READ_OLD_AVRO: Exercise = Exercise {
+    number: 63,
     slug: "read-old-avro",
     topic: TOPIC,
     title: "Read old Avro data by hand",
@@ -58,6 +59,7 @@ record Parcel {
 };
 
 pub(super) const REPAIR_PROTOBUF: Exercise = Exercise {
+    number: 64,
     slug: "repair-protobuf",
     topic: TOPIC,
     title: "Repair a Protobuf change",
@@ -121,6 +123,7 @@ message Account {
 };
 
 pub(super) const REPAIR_THRIFT: Exercise = Exercise {
+    number: 65,
     slug: "repair-thrift",
     topic: TOPIC,
     title: "Repair a Thrift change",
@@ -184,6 +187,7 @@ const SUPPLIER_V1: &str = r#"{"type": "record", "name": "Supplier", "fields": [
 "#;
 
 pub(super) const TWO_STEPS: Exercise = Exercise {
+    number: 66,
     slug: "two-steps",
     topic: TOPIC,
     title: "Make a change in two safe steps",

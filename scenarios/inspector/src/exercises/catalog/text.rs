@@ -5,6 +5,7 @@ use seedbed_encoding::Format;
 use crate::exercises::{Exercise, Task};
 
 pub(super) const WRITE_CSV: Exercise = Exercise {
+    number: 59,
     slug: "write-csv",
     topic: "text-formats",
     title: "Repair a CSV export",

@@ -238,7 +238,7 @@ impl Contents for Sent {
             let table =
                 reading
                     .table()
-                    .lines(TABLE_COLUMNS, usize::MAX, &crate::report::text::width);
+                    .lines(TABLE_COLUMNS, usize::MAX, &seedbed_text::layout::width);
             lines.extend(
                 table
                     .lines

@@ -6,6 +6,7 @@ use seedbed_protocols::services::{
     Endpoint, Message, Node, Operation, Place, Policy, Service, Settings, Step, StepUsage, Target,
     Usage, Version,
 };
+use seedbed_text::words::list;
 
 use super::State;
 use super::gauges::Sample;
@@ -14,7 +15,7 @@ use crate::families::Protocol;
 use crate::families::dataflow::policy_fields;
 use crate::file::fields::changes;
 use crate::file::model::{ChangeAction, Scenario, TimedChange};
-use crate::report::text::{list, plural};
+use crate::report::text::plural;
 
 /// The use that a run has made of steps, call policies and topics.
 #[derive(Clone, Default)]

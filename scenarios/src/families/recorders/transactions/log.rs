@@ -30,6 +30,8 @@ pub(super) struct Log {
     statements: Vec<String>,
     /// The statement whose result the client is waiting for, if the client sends its statements.
     pending: Option<String>,
+    /// The latest wait: its line, and the words before and after its length.
+    wait: Option<(usize, String, String)>,
     /// The outcome of the latest attempt, in a few words.
     outcome: String,
     messages: Vec<(EventId, Option<String>)>,
@@ -62,6 +64,7 @@ impl Log {
             has_read_old_version: false,
             statements,
             pending: None,
+            wait: None,
             outcome: String::new(),
             messages: Vec::new(),
             last_result: None,
@@ -164,23 +167,21 @@ impl Log {
                 (format!("{} → {holds}", plain(condition)), Tone::Plain)
             }
             Note::Waits { lock, blockers, .. } => {
-                let text = wait_text(lock.as_ref(), blockers);
-                self.begin_period(self.client, text.clone(), state.now);
-                let statement = self.pending.take();
-                let brief = statement.map(|it| format!("{it} waits for {}", words::list(blockers)));
-                (brief.unwrap_or(text), Tone::Warning)
+                let awaited = awaited(lock.as_ref(), blockers);
+                self.begin_period(self.client, format!("waits for {awaited}"), state.now);
+                let (verb, awaited) = match self.pending.take() {
+                    Some(statement) => (format!("{statement} waits"), words::list(blockers)),
+                    None => ("waits".to_owned(), awaited),
+                };
+                let text = format!("{verb} for {awaited}");
+                self.wait = Some((self.lines.len(), verb, awaited));
+                (text, Tone::Warning)
             }
             Note::Waited { span, .. } => {
                 self.end_period(self.client, state.now);
-                let mut cells = self.lines.iter_mut().map(|it| &mut it.cell.text);
-                let wait = cells.rfind(|it| it.contains("waits for "))?;
-                if span.as_nanos() > 0 {
-                    *wait = wait.replacen(
-                        "waits for",
-                        &format!("waits {} for", words::delay(*span)),
-                        1,
-                    );
-                }
+                let (line, verb, awaited) = self.wait.take().filter(|_| span.as_nanos() > 0)?;
+                self.lines[line].cell.text =
+                    format!("{verb} {} for {awaited}", words::delay(*span));
                 return None;
             }
             Note::Ended { outcome, .. } => self.attempt_ended(*outcome, state.now),
@@ -372,11 +373,11 @@ impl Log {
     }
 }
 
-/// Describes a wait for a lock, or a snapshot read's wait for a commit.
-pub(super) fn wait_text(lock: Option<&Lock>, blockers: &[TransactionId]) -> String {
+/// Describes what a transaction waits for: a lock or, in a snapshot read, a commit.
+pub(super) fn awaited(lock: Option<&Lock>, blockers: &[TransactionId]) -> String {
     let blockers = words::list(blockers);
     match lock {
-        Some(lock) => format!("waits for {blockers}: needs {lock}"),
-        None => format!("waits for the outcome of {blockers}"),
+        Some(lock) => format!("{blockers}: needs {lock}"),
+        None => format!("the outcome of {blockers}"),
     }
 }

@@ -190,7 +190,10 @@ fn lock_row(id: TransactionId, node: NodeId, session: &Session, state: &State<'_
     }
     let (status, tone) = match (&session.wait, session.prepared) {
         (Some(wait), _) => (
-            super::log::wait_text(wait.lock.as_ref(), &wait.blockers),
+            format!(
+                "waits for {}",
+                super::log::awaited(wait.lock.as_ref(), &wait.blockers)
+            ),
             Tone::Warning,
         ),
         (None, Some(vote)) => (

@@ -59,10 +59,7 @@ pub(super) fn of_log(log: &LogFile) -> BarsView {
 }
 
 fn batches(number: u64) -> String {
-    match number {
-        1 => "1 batch".to_owned(),
-        _ => format!("{number} batches"),
-    }
+    count(number, "batch")
 }
 
 pub(super) fn of_segments(segments: &[SegmentView]) -> BarsView {
@@ -245,10 +242,7 @@ fn table_part(shape: &LsmShape, it: &LsmTable, axis: &Axis<'_>, key_words: KeyWo
             "{}: {}, {}, {} deletes, {} of filter, keys {} to {last}",
             it.file,
             bytes(it.bytes),
-            match it.entries {
-                1 => "1 entry".to_owned(),
-                entries => format!("{entries} entries"),
-            },
+            count(it.entries, "entry"),
             it.tombstones + it.range_deletes,
             bytes(it.filter_bytes),
             words(&it.range.smallest),

@@ -11,6 +11,7 @@ use seedbed_storage::lsm::LsmShape;
 use seedbed_storage::{
     Durability, EngineStats, Inspection, LogFile, SegmentView, Structure, TreeShape,
 };
+use seedbed_text::words::counted;
 
 pub(super) use bars::segment_role;
 
@@ -349,9 +350,5 @@ fn share(part: u64, whole: u64) -> Option<String> {
 
 /// Formats a count followed by a singular or plural noun.
 fn count(number: u64, one: &str) -> String {
-    match (number, one) {
-        (1, _) => format!("1 {one}"),
-        (_, "flush") => format!("{number} flushes"),
-        _ => format!("{number} {one}s"),
-    }
+    counted(number as usize, one)
 }

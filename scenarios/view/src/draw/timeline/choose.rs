@@ -260,12 +260,8 @@ fn label(operation: &Operation, is_one_key: bool) -> String {
 
 /// Truncates a name or value if it is long.
 fn short(text: &str) -> String {
-    const CHARS_MAX: usize = 16;
-    if text.chars().count() <= CHARS_MAX {
-        return text.to_owned();
-    }
-    let start: String = text.chars().take(CHARS_MAX - 1).collect();
-    start + "…"
+    const COLUMNS_MAX: usize = 16;
+    seedbed_text::layout::shorten(text, COLUMNS_MAX)
 }
 
 /// Returns the axis label for a position.

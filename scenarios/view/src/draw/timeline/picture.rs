@@ -2,6 +2,7 @@
 
 use seedbed_checkers::checkers::Clock;
 use seedbed_checkers::history::Place;
+use seedbed_text::layout::shorten;
 
 use super::axis::Axis;
 use super::choose::{Bar, Shown, tick};
@@ -177,7 +178,7 @@ impl Drawing<'_> {
     }
 
     fn fault_name(&mut self, what: &str, left: f64, top: f64) {
-        let words = cut(what, 40);
+        let words = shorten(what, 40);
         let long = width(&words, 11.0);
         let rows = [0.0, 12.0].map(|down| Area {
             x: (left + 4.0).min(self.axis.right - long),
@@ -531,13 +532,4 @@ fn left_out(timeline: &Timeline<'_>, shown: &Shown, labels: usize) -> Vec<String
         );
     }
     lines
-}
-
-/// Truncates a text to at most `chars_max` characters.
-fn cut(text: &str, chars_max: usize) -> String {
-    if text.chars().count() <= chars_max {
-        return text.to_owned();
-    }
-    let start: String = text.chars().take(chars_max - 1).collect();
-    format!("{start}…")
 }

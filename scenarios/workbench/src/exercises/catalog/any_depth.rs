@@ -3,6 +3,7 @@ use seedbed_query::Language;
 use crate::exercises::{Data, Exercise, Step};
 
 pub(super) const EXERCISE: Exercise = Exercise {
+    number: 99,
     slug: "any-depth",
     topic: "graphs",
     title: "A path of any length",

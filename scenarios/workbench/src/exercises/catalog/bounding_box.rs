@@ -1,6 +1,7 @@
 use crate::exercises::{Data, Exercise, Step};
 
 pub(super) const EXERCISE: Exercise = Exercise {
+    number: 53,
     slug: "bounding-box",
     topic: "search",
     title: "Index a map",

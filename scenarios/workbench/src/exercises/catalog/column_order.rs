@@ -1,6 +1,7 @@
 use crate::exercises::{Data, Exercise, Step};
 
 pub(super) const EXERCISE: Exercise = Exercise {
+    number: 50,
     slug: "column-order",
     topic: "indexes",
     title: "Order the columns of an index",

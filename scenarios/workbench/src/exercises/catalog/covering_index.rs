@@ -1,6 +1,7 @@
 use crate::exercises::{Data, Exercise, Step};
 
 pub(super) const EXERCISE: Exercise = Exercise {
+    number: 51,
     slug: "covering-index",
     topic: "indexes",
     title: "Cover a query",

@@ -3,6 +3,7 @@ use seedbed_query::Language;
 use crate::exercises::{Data, Exercise, Step};
 
 pub(super) const EXERCISE: Exercise = Exercise {
+    number: 97,
     slug: "employers",
     topic: "documents",
     title: "Turn the tree around",

@@ -1,6 +1,7 @@
 use crate::exercises::{Data, Exercise, Step};
 
 pub(super) const EXERCISE: Exercise = Exercise {
+    number: 55,
     slug: "etl",
     topic: "warehouse",
     title: "Load a warehouse",

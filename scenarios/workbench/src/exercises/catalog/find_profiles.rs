@@ -3,6 +3,7 @@ use seedbed_query::Language;
 use crate::exercises::{Data, Exercise, Step};
 
 pub(super) const EXERCISE: Exercise = Exercise {
+    number: 95,
     slug: "find-profiles",
     topic: "documents",
     title: "Look inside documents",

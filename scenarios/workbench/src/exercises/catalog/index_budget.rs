@@ -1,6 +1,7 @@
 use crate::exercises::{Data, Exercise, Step};
 
 pub(super) const EXERCISE: Exercise = Exercise {
+    number: 52,
     slug: "index-budget",
     topic: "indexes",
     title: "Choose indexes for a workload",

@@ -3,6 +3,7 @@ use seedbed_query::Language;
 use crate::exercises::{Data, Exercise, Step};
 
 pub(super) const EXERCISE: Exercise = Exercise {
+    number: 96,
     slug: "join-fan-out",
     topic: "documents",
     title: "Reassemble a profile",

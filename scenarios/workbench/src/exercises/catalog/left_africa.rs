@@ -3,6 +3,7 @@ use seedbed_query::Language;
 use crate::exercises::{Data, Exercise, Step};
 
 pub(super) const EXERCISE: Exercise = Exercise {
+    number: 102,
     slug: "left-africa",
     topic: "datalog",
     title: "Recursion and negation",

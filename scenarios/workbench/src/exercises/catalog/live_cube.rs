@@ -1,6 +1,7 @@
 use crate::exercises::{Data, Exercise, Step};
 
 pub(super) const EXERCISE: Exercise = Exercise {
+    number: 58,
     slug: "live-cube",
     topic: "cubes",
     title: "Keep a cube up to date",

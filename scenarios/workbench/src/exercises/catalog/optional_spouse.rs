@@ -3,6 +3,7 @@ use seedbed_query::Language;
 use crate::exercises::{Data, Exercise, Step};
 
 pub(super) const EXERCISE: Exercise = Exercise {
+    number: 101,
     slug: "optional-spouse",
     topic: "triples",
     title: "A fact that may be missing",

@@ -3,6 +3,7 @@ use seedbed_query::Language;
 use crate::exercises::{Data, Exercise, Step};
 
 pub(super) const EXERCISE: Exercise = Exercise {
+    number: 100,
     slug: "recursive-sql",
     topic: "graphs",
     title: "Walk a graph in SQL",

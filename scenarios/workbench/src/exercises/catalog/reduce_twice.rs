@@ -3,6 +3,7 @@ use seedbed_query::Language;
 use crate::exercises::{Data, Exercise, Step};
 
 pub(super) const EXERCISE: Exercise = Exercise {
+    number: 98,
     slug: "reduce-twice",
     topic: "mapreduce",
     title: "A reduce that can run twice",

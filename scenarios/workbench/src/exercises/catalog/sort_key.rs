@@ -3,6 +3,7 @@ use seedbed_query::Layout;
 use crate::exercises::{Data, Exercise, Step};
 
 pub(super) const EXERCISE: Exercise = Exercise {
+    number: 57,
     slug: "sort-key",
     topic: "columns",
     title: "Sort a column store",

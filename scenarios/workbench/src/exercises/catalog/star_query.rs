@@ -1,6 +1,7 @@
 use crate::exercises::{Data, Exercise, Step};
 
 pub(super) const EXERCISE: Exercise = Exercise {
+    number: 56,
     slug: "star-query",
     topic: "stars",
     title: "Query a star",

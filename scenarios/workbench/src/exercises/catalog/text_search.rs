@@ -1,6 +1,7 @@
 use crate::exercises::{Data, Exercise, Step};
 
 pub(super) const EXERCISE: Exercise = Exercise {
+    number: 54,
     slug: "text-search",
     topic: "search",
     title: "Search misspelled reviews",

@@ -3,6 +3,7 @@
 use proptest::prelude::*;
 use seedbed_scenarios::visible;
 use seedbed_sim::Seed;
+use seedbed_test_size as size;
 use seedbed_workbench::query::{self, Layout};
 use seedbed_workbench::{DISK_BYTES_DEFAULT, sample, simulated_disk};
 
@@ -244,7 +245,7 @@ fn any_input() -> impl Strategy<Value = Input> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(24))]
+    #![proptest_config(ProptestConfig::with_cases(size::cases(24)))]
 
     #[test]
     fn no_input_or_size_panics_or_lets_text_act_on_the_terminal(

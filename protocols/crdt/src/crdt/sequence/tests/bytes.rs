@@ -1,6 +1,7 @@
 //! Checks that encodings round-trip exactly and that corrupt encodings are rejected safely.
 
 use proptest::prelude::*;
+use seedbed_test_size as size;
 
 use super::execution::{Execution, encoding, orders, steps};
 use super::{ActorId, DecodeError, Document, InsertionOrder, Operation};
@@ -22,7 +23,7 @@ fn damage(bytes: &[u8], changes: &[(prop::sample::Index, Option<u8>)]) -> Vec<u8
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(128) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(size::cases(128)) })]
 
     #[test]
     fn what_is_encoded_is_decoded(

@@ -1,12 +1,13 @@
 //! Checks that discarding history known to every replica never changes the text.
 
 use proptest::prelude::*;
+use seedbed_test_size as size;
 
 use super::execution::{Execution, REPLICAS, Step, encoding, orders, steps};
 use super::{ActorId, Document, Dot, InsertionOrder, SequenceError};
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(128) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(size::cases(128)) })]
 
     #[test]
     fn collecting_stable_history_changes_no_text(

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use proptest::prelude::*;
+use seedbed_test_size as size;
 
 use super::InsertionOrder;
 use super::execution::{Execution, REPLICAS, Step, steps};
@@ -99,7 +100,7 @@ impl Model {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(256) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(size::cases(256)) })]
 
     #[test]
     fn fugue_order_is_that_of_its_tree(steps in steps()) {

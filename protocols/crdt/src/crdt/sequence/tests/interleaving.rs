@@ -1,6 +1,7 @@
 //! Tests of how text is interleaved when two users type at the same position concurrently.
 
 use proptest::prelude::*;
+use seedbed_test_size as size;
 
 use super::{ActorId, Document, InsertionOrder};
 
@@ -66,7 +67,7 @@ fn writing(characters: &'static str) -> impl Strategy<Value = Vec<(usize, char)>
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(128) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(size::cases(128)) })]
 
     #[test]
     fn fugue_never_interleaves_what_two_users_write(

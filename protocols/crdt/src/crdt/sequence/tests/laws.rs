@@ -2,6 +2,7 @@
 //! the user made it.
 
 use proptest::prelude::*;
+use seedbed_test_size as size;
 
 use super::execution::{Execution, Step, encoding, orders, spliced, steps};
 use super::{Document, InsertionOrder, Operation, SequenceError};
@@ -38,7 +39,7 @@ fn deliver(
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(128) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(size::cases(128)) })]
 
     #[test]
     fn every_causal_order_of_delivery_converges(

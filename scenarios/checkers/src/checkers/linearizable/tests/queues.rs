@@ -3,6 +3,7 @@
 
 use proptest::prelude::*;
 use proptest::test_runner::TestCaseError;
+use seedbed_test_size as size;
 
 use super::oracle::Oracle;
 use super::{Kind, Simulation, on_kinds, question, setting, show};
@@ -107,7 +108,7 @@ fn queues_of_unique_elements_are_judged_as_by_trying_all_orders() {
 fn longer_queues_of_unique_elements_are_judged_as_by_searching() {
     let mut tally = Tally::default();
     let mut out_of_budget = 0;
-    on_kinds(500, kinds(24), |_, history| {
+    on_kinds(size::cases(500), kinds(24), |_, history| {
         let mut judge = judge(history);
         judge.budget.states = 10_000;
         let kept = judge.everything();
@@ -118,10 +119,13 @@ fn longer_queues_of_unique_elements_are_judged_as_by_searching() {
         }
         Ok(())
     });
-    assert!(tally.held > 500, "{tally:?}");
-    assert!(tally.fell > 500, "{tally:?}");
+    assert!(tally.held > size::cases(500), "{tally:?}");
+    assert!(tally.fell > size::cases(500), "{tally:?}");
     assert_eq!(tally.unclear, 0);
-    assert!(out_of_budget < 500, "{out_of_budget} were not compared");
+    assert!(
+        out_of_budget < size::cases(500),
+        "{out_of_budget} were not compared"
+    );
 }
 
 /// An element that was enqueued twice does not prevent the other elements from being checked.

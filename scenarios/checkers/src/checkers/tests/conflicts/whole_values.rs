@@ -1,6 +1,7 @@
 //! Tests of conflicts on whole values.
 
 use proptest::prelude::*;
+use seedbed_test_size as size;
 
 use super::{alone, ask, holding, judged, list, operations, why};
 use crate::checkers::{NullRead, Setting, Terms};
@@ -446,7 +447,7 @@ fn loses_nothing(history: &History, order: &[OperationId]) -> bool {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 2_000, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: size::cases(2_000), failure_persistence: None, ..ProptestConfig::default() })]
 
     /// If the checker reports a lost update, no legal order of the updates avoids it.
     #[test]

@@ -1,0 +1,132 @@
+//! The inputs of a command that are not in its scenario: the protocols, and any outside program.
+
+use std::path::Path;
+use std::sync::OnceLock;
+
+use seedbed_scenarios::file::{self, Protocols, Scenario};
+use seedbed_scenarios::programs::Records;
+use seedbed_scenarios::report::shell_word;
+
+use super::program::{Invocation, provide_for};
+use super::source::{Source, read_text};
+use crate::crash;
+
+/// What one invocation of the program can run. Commands receive it as an argument.
+pub(super) struct Environment {
+    /// The protocols, without an outside program.
+    pub(super) base: Protocols,
+    /// The command, if it runs a scenario.
+    pub(super) invocation: Option<Invocation>,
+    /// The outside program or its record, and the protocols that include it.
+    supply: OnceLock<(&'static Records, Protocols)>,
+}
+
+impl From<Protocols> for Environment {
+    fn from(base: Protocols) -> Self {
+        Self {
+            base,
+            invocation: None,
+            supply: OnceLock::new(),
+        }
+    }
+}
+
+impl Default for Environment {
+    fn default() -> Self {
+        Protocols::BUILT_IN.into()
+    }
+}
+
+/// Keeps a value until the process ends.
+///
+/// The public types `Protocols` and `course::Exercise` hold static references, and released code
+/// depends on that. Use this only to fill them, with the inputs of a command.
+pub(super) fn keep<T>(value: T) -> &'static T {
+    Box::leak(Box::new(value))
+}
+
+impl Environment {
+    pub(super) fn protocols(&self) -> Protocols {
+        self.supply.get().map_or(self.base, |it| it.1)
+    }
+
+    /// Returns the start of printed commands, with the options that name any outside program.
+    pub(super) fn program(&self) -> &'static str {
+        self.protocols().program()
+    }
+
+    pub(super) fn records(&self) -> Option<&'static Records> {
+        self.supply.get().map(|it| it.0)
+    }
+
+    /// Gives all scenarios an outside program or a record. `words` select it on a command line.
+    pub(super) fn install(&self, records: Records, words: &[String]) {
+        let words = words.iter().map(|it| format!(" {}", shell_word(it)));
+        let (records, program) = keep((
+            records,
+            self.program().to_owned() + &String::from_iter(words),
+        ));
+        let protocols = self.base.with_records(records).with_program(program);
+        (self.supply.set((records, protocols))).expect("a command has one outside program");
+        crash::watch_program(program);
+    }
+
+    /// See [`Source::find`].
+    pub(super) fn find(&self, argument: &str) -> anyhow::Result<Source> {
+        Source::find_for(self.program(), argument)
+    }
+
+    /// Returns the protocols that a scenario may name. A catalog scenario always uses the built-in
+    /// ones, never an external replacement.
+    pub(super) fn protocols_for(&self, source: &Source) -> Protocols {
+        match source {
+            Source::Catalog(_) => Protocols::BUILT_IN.with_program(self.program()),
+            Source::File(path) => protocols_beside(self.protocols(), path),
+        }
+    }
+
+    /// See [`Source::read`].
+    pub(super) fn read(&self, source: &Source) -> anyhow::Result<(String, Scenario)> {
+        let text = source.text()?;
+        let parse = || match source {
+            Source::Catalog(entry) => Ok(entry.load()),
+            Source::File(_) => file::parse_among(self.protocols_for(source), &source.name(), &text),
+        };
+        let mut scenario = parse()?;
+        if provide_for(self, source, &scenario)? {
+            scenario = parse()?;
+        }
+        Ok((text, scenario))
+    }
+}
+
+/// Returns the `text` of the file at `path`, with the files that it refers to if it is a scenario.
+///
+/// # Errors
+/// Returns the errors of a scenario that refers to files. Any other error is left to the caller.
+pub(super) fn standalone(path: &Path, text: String) -> anyhow::Result<String> {
+    let parse = |protocols| file::parse_among(protocols, &path.display().to_string(), &text);
+    let Err(without_files) = parse(Protocols::BUILT_IN) else {
+        return Ok(text);
+    };
+    match parse(protocols_beside(Protocols::BUILT_IN, path)) {
+        Ok(scenario) => Ok(file::with_files_inlined(&text, &scenario)),
+        Err(errors) if errors == without_files => Ok(text),
+        Err(errors) => Err(errors.into()),
+    }
+}
+
+/// Returns the protocols for the scenario file at `path`, which can refer to the files beside it.
+fn protocols_beside(protocols: Protocols, path: &Path) -> Protocols {
+    let folder = path.parent().unwrap_or(path).display().to_string();
+    protocols.with_folder(keep(folder).as_str(), |path| {
+        let path = Path::new(path);
+        let text = path.is_file().then(|| read_text(path)).transpose();
+        text.map_err(
+            |error| match error.downcast_ref::<Box<file::Diagnostic>>() {
+                Some(it) => format!("{}:{}:{}: {}", it.file, it.line, it.column, it.message),
+                None => format!("{error:#}"),
+            },
+        )
+    })
+}
