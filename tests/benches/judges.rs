@@ -5,21 +5,25 @@
 //! $ cargo benches --bench judges
 //! ```
 
+mod goals;
+
 use std::ffi::OsStr;
 use std::hint::black_box;
 use std::path::PathBuf;
+use std::process::ExitCode;
 use std::sync::Arc;
 
-use criterion::{Criterion, criterion_group, criterion_main};
+use criterion::Criterion;
+use goals::{Goals, best_seconds};
 
-use seedbed_scenarios::checkers::{
+use seedbed_checkers::checkers::{
     Check, Finding, Model, Question, Setting, linearizable, sequential,
 };
-use seedbed_scenarios::history::{
+use seedbed_checkers::history::{
     Completed, Completion, Function, History, HistoryEvent, Invocation, OperationId, Place,
     ProcessId, SessionId, Value,
 };
-use seedbed_scenarios::import::{self, Hints};
+use seedbed_import::{self as import, Hints};
 use seedbed_sim::{EventId, Instant};
 
 /// A linear congruential generator, which gives the same numbers on every platform.
@@ -279,50 +283,38 @@ fn published(data: &OsStr) -> Vec<(String, History)> {
         .collect()
 }
 
-fn benches(c: &mut Criterion) {
+/// Measures linearizability on valid histories, and on the same histories with a violation.
+fn generated(goals: &mut Goals) {
+    for (name, valid, model, baselines_max) in [
+        (
+            "register",
+            registers(100, 100_000, 1),
+            Model::Register,
+            0.8,
+        ),
+        ("queue", queues(100, 100_000), Model::Queue, 10.0),
+        ("texts, one key", texts(50, 2_000, 1), Model::AppendKv, 0.8),
+        (
+            "texts, ten keys",
+            texts(50, 2_000, 10),
+            Model::AppendKv,
+            0.25,
+        ),
+    ] {
+        let stale = with_a_stale_read(&valid);
+        let check = |history| judge(linearizable::check, black_box(history), model);
+        let accepting = best_seconds(|| assert_eq!(check(&valid), Finding::Holds));
+        let rejecting = best_seconds(|| assert!(matches!(check(&stale), Finding::Violated { .. })));
+        println!("{name}: {accepting:.4} s if valid, {rejecting:.4} s with a violation");
+        let baselines = accepting / goals::baseline_seconds();
+        goals.at_most("  valid : baseline", baselines, baselines_max);
+        goals.at_most("  violated : valid", rejecting / accepting, 10.0);
+    }
+}
+
+fn others(c: &mut Criterion) {
     let mut group = c.benchmark_group("judges");
     group.sample_size(10);
-    let holds = |check: Check, history: &History, model: Model| {
-        assert_eq!(judge(check, black_box(history), model), Finding::Holds);
-    };
-    let falls = |check: Check, history: &History, model: Model| {
-        let finding = judge(check, black_box(history), model);
-        assert!(matches!(finding, Finding::Violated { .. }), "{finding:?}");
-    };
-
-    let many = registers(100, 100_000, 1);
-    group.bench_function("linearizable, register, 100,000 by 100", |b| {
-        b.iter(|| holds(linearizable::check, &many, Model::Register));
-    });
-    let stale = with_a_stale_read(&many);
-    group.bench_function(
-        "linearizable, register, 100,000 by 100, a stale read",
-        |b| {
-            b.iter(|| falls(linearizable::check, &stale, Model::Register));
-        },
-    );
-    let many = queues(100, 100_000);
-    group.bench_function("linearizable, queue, 100,000 by 100", |b| {
-        b.iter(|| holds(linearizable::check, &many, Model::Queue));
-    });
-    let stale = with_a_stale_read(&many);
-    group.bench_function("linearizable, queue, 100,000 by 100, taken twice", |b| {
-        b.iter(|| falls(linearizable::check, &stale, Model::Queue));
-    });
-    for keys in [1, 10] {
-        let grown = texts(50, 2_000, keys);
-        group.bench_function(
-            format!("linearizable, append-kv, 2,000 by 50 on {keys}"),
-            |b| {
-                b.iter(|| holds(linearizable::check, &grown, Model::AppendKv));
-            },
-        );
-        let stale = with_a_stale_read(&grown);
-        let name = format!("linearizable, append-kv, 2,000 by 50 on {keys}, a stale read");
-        group.bench_function(name, |b| {
-            b.iter(|| falls(linearizable::check, &stale, Model::AppendKv));
-        });
-    }
     let stale = with_a_stale_read(&registers(20, 2_000, 10));
     group.bench_function(
         "sequential, register, 2,000 by 20 on 10, a stale read",
@@ -370,5 +362,11 @@ fn benches(c: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(judges, benches);
-criterion_main!(judges);
+fn main() -> ExitCode {
+    let mut criterion = Criterion::default().configure_from_args();
+    let mut goals = Goals::default();
+    generated(&mut goals);
+    others(&mut criterion);
+    criterion.final_summary();
+    goals.status()
+}

@@ -11,12 +11,15 @@
 
 #![allow(clippy::print_stdout, reason = "a bench program prints its table")]
 
+mod goals;
 mod workloads;
 
 use std::hint::black_box;
+use std::process::ExitCode;
 use std::time::Duration;
 
 use cpu_time::ThreadTime;
+use goals::Goals;
 use seedbed_protocols::storage::EngineKind;
 use seedbed_scenarios::session::{self, Keep};
 use seedbed_sim::{EventId, Instant, Process, RecordKind, Seed, Span, TraceLevel, World};
@@ -27,7 +30,15 @@ use workloads::{Visit, Workload, gossip, quorum, visit_all};
 const ROUNDS: usize = 7;
 const LEVELS: [TraceLevel; 3] = [TraceLevel::Off, TraceLevel::Digest, TraceLevel::Full];
 
-fn main() {
+/// The most that a delivery with a digest may cost, relative to one of the bare quorum.
+const GOALS: [(&str, f64); 4] = [
+    ("ping-pong", 0.5),
+    ("durable quorum", 2.0),
+    ("replicated store, log", 2.0),
+    ("gossip", 1.0),
+];
+
+fn main() -> ExitCode {
     // Skip the flags that Cargo adds.
     let filter = std::env::args().skip(1).find(|word| !word.starts_with('-'));
     let filter = filter.unwrap_or_default();
@@ -43,6 +54,7 @@ fn main() {
     if "scenario".contains(&filter) {
         scenarios();
     }
+    deliveries.check().status()
 }
 
 /// A scenario with ten thousand operations on five replicas, half of which are reads at the leader.
@@ -93,6 +105,31 @@ struct Deliveries<'a> {
 }
 
 impl Deliveries<'_> {
+    fn check(&self) -> Goals {
+        let mut goals = Goals::default();
+        for (name, [off, _, full]) in &self.rows {
+            goals.at_most(&format!("{name}, full : off"), full / off, 2.0);
+        }
+        // A filter may leave out the baseline.
+        if self.filter.is_empty() {
+            let digest = |name: &str| {
+                self.rows
+                    .iter()
+                    .find(|it| it.0.starts_with(name))
+                    .expect(name)
+                    .1[1]
+            };
+            for (name, limit) in GOALS {
+                goals.at_most(
+                    &format!("{name} : bare quorum"),
+                    digest(name) / digest("bare"),
+                    limit,
+                );
+            }
+        }
+        goals
+    }
+
     fn print(&self) {
         println!("CPU time of a delivery, best of {ROUNDS} rounds\n");
         println!(

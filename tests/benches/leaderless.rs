@@ -7,12 +7,16 @@
 
 #![allow(clippy::print_stdout, reason = "a bench says what it has measured")]
 
+mod goals;
 #[path = "workloads/quorum.rs"]
 #[allow(dead_code, reason = "the durable variant is for the kernel's bench")]
 mod quorum;
 
+use std::process::ExitCode;
+
 use bytes::Bytes;
 use cpu_time::ThreadTime;
+use goals::Goals;
 use seedbed_protocols::kv;
 use seedbed_protocols::replication::leaderless::{
     Config, Conflicts, Message, Node, ReadRepair, Settings,
@@ -171,7 +175,7 @@ fn leaderless_rate(engine: EngineKind) -> f64 {
 }
 
 /// Compares the leaderless protocol with the bare quorum, in the best of several interleaved rounds.
-fn deliveries() {
+fn deliveries(goals: &mut Goals) {
     let mut bare = 0.0_f64;
     let mut rates = [EngineKind::Memory, EngineKind::Hash, EngineKind::Lsm].map(|it| (it, 0.0));
     for _ in 0..ROUNDS {
@@ -187,6 +191,11 @@ fn deliveries() {
         let (millions, ratio) = (rate / 1e6, rate / bare);
         println!("| leaderless, {engine} engine | {millions:.2} | {ratio:.2} |");
     }
+    goals.at_most(
+        "a delivery, memory engine : bare quorum",
+        bare / rates[0].1,
+        2.0,
+    );
 }
 
 /// Measures how much it costs anti-entropy to find the writes that a replica missed.
@@ -241,8 +250,10 @@ fn large() {
     );
 }
 
-fn main() {
-    deliveries();
+fn main() -> ExitCode {
+    let mut goals = Goals::default();
+    deliveries(&mut goals);
     anti_entropy();
     large();
+    goals.status()
 }

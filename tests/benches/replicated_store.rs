@@ -1,9 +1,15 @@
 //! Benchmarks of a replicated store in the simulator. They measure forks, seeks, and deliveries per
 //! second at each trace level, on both the log engine and the in-memory engine.
 
-use std::hint::black_box;
+mod goals;
+#[path = "workloads/whole_run.rs"]
+mod whole_run;
 
-use criterion::{BatchSize, BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
+use std::hint::black_box;
+use std::process::ExitCode;
+
+use criterion::{BatchSize, BenchmarkId, Criterion, Throughput};
+use goals::{Goals, best_seconds};
 use seedbed_protocols::replication::single_leader::Node;
 use seedbed_protocols::storage::EngineKind;
 use seedbed_scenarios::catalog;
@@ -66,7 +72,7 @@ fn store(c: &mut Criterion) {
     }
 }
 
-fn sessions(c: &mut Criterion) {
+fn sessions(c: &mut Criterion, goals: &mut Goals) {
     let scenario = catalog::load("lag/generated-load").expect("it is in the catalog");
     let mut session = open("lag/generated-load", scenario, Seed(1), Keep::Everything);
     session.run_to_end();
@@ -74,6 +80,14 @@ fn sessions(c: &mut Criterion) {
     c.bench_function("fork a session of generated load at its end", |b| {
         b.iter(|| black_box(session.fork()));
     });
+    let run = whole_run::seconds();
+    goals.at_most(
+        "a fork : a run",
+        best_seconds(|| session.fork()) / run,
+        0.02,
+    );
+    let seeks = best_seconds(|| (1..=100).for_each(|it| session.seek(it * 7_919 % last)));
+    goals.at_most("a seek : a run", seeks / 100.0 / run, 0.1);
     let mut target = 0;
     c.bench_function("seek to any step of generated load", |b| {
         b.iter(|| {
@@ -83,5 +97,11 @@ fn sessions(c: &mut Criterion) {
     });
 }
 
-criterion_group!(benches, store, sessions);
-criterion_main!(benches);
+fn main() -> ExitCode {
+    let mut criterion = Criterion::default().configure_from_args();
+    let mut goals = Goals::default();
+    store(&mut criterion);
+    sessions(&mut criterion, &mut goals);
+    criterion.final_summary();
+    goals.status()
+}

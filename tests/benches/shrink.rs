@@ -8,9 +8,15 @@
 //! wiped. Running that scenario once takes many times longer than the budget for all candidates
 //! together.
 
-use std::hint::black_box;
+mod goals;
+#[path = "workloads/whole_run.rs"]
+mod whole_run;
 
-use criterion::{Criterion, criterion_group, criterion_main};
+use std::hint::black_box;
+use std::process::ExitCode;
+
+use criterion::Criterion;
+use goals::{Goals, best_seconds};
 use seedbed_protocols::replication::single_leader::Planted;
 use seedbed_scenarios::file::Scenario;
 use seedbed_scenarios::search::shrink::{Lab, OneByOne, Shrunk, shrink};
@@ -35,7 +41,7 @@ fn fits(scenario: &Scenario, seed: Seed, planted: Planted, check: &str) -> bool 
     falls && count.ok + count.fail + count.info == OPERATIONS
 }
 
-fn shrinking(c: &mut Criterion) {
+fn shrinking(c: &mut Criterion, goals: &mut Goals) {
     let scenario = faulty::cluster(Work::Operations(OPERATIONS));
     let bugs = [
         (Planted::AckBeforeSync, "durability"),
@@ -52,6 +58,12 @@ fn shrinking(c: &mut Criterion) {
         let small = shrunk(&scenario, seed, planted, check).expect("it falls");
         assert_eq!(small.before.operations, OPERATIONS);
         assert!(small.after.operations + small.after.faults <= 10);
+        let seconds = best_seconds(|| shrunk(&scenario, seed, planted, check));
+        goals.at_most(
+            &format!("{check} : a run"),
+            seconds / whole_run::seconds(),
+            100.0,
+        );
         group.bench_function(check, |b| {
             b.iter(|| shrunk(black_box(&scenario), seed, planted, check));
         });
@@ -85,5 +97,11 @@ fn a_long_run(c: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, shrinking, a_long_run);
-criterion_main!(benches);
+fn main() -> ExitCode {
+    let mut criterion = Criterion::default().configure_from_args();
+    let mut goals = Goals::default();
+    shrinking(&mut criterion, &mut goals);
+    a_long_run(&mut criterion);
+    criterion.final_summary();
+    goals.status()
+}

@@ -35,8 +35,9 @@ struct Case {
     size: u32,
     unit: &'static str,
     job: Job,
-    /// Whether the job's own input, output or simulated work grows with the square of its size.
-    is_quadratic: bool,
+    /// The limit on growth. It exceeds [`RATIO_MAX`] only where the job's own input, output or
+    /// simulated work grows with the square of its size.
+    ratio_max: f64,
 }
 
 enum Job {
@@ -102,16 +103,16 @@ fn cases() -> Vec<Case> {
             rate_per_second,
             load,
         },
-        is_quadratic: false,
+        ratio_max: RATIO_MAX,
     };
     let family = |name, cluster, load| case(name, 10_000, cluster, 200, load);
-    let text = |name, cluster| Case {
+    let text = |name, ratio_max, cluster| Case {
         unit: "words",
-        is_quadratic: true,
+        ratio_max,
         ..case(name, 400, cluster, 10, WORDS)
     };
-    let set = |name, cluster| Case {
-        is_quadratic: true,
+    let set = |name, ratio_max, cluster| Case {
+        ratio_max,
         ..case(name, 400, cluster, 200, ELEMENTS)
     };
     let other = |name, size, unit, job| Case {
@@ -119,7 +120,7 @@ fn cases() -> Vec<Case> {
         size,
         unit,
         job,
-        is_quadratic: false,
+        ratio_max: RATIO_MAX,
     };
     let multi_leader = "protocol = 'multi-leader'";
     let leaderless = "protocol = 'leaderless'";
@@ -137,23 +138,26 @@ fn cases() -> Vec<Case> {
         family("multi-leader", multi_leader, REGISTERS),
         family("leaderless", leaderless, REGISTERS),
         Case {
-            is_quadratic: true,
+            ratio_max: 22.0,
             ..case("many-keys", 3_000, multi_leader, 50, MANY_KEYS)
         },
         text(
             "text-fugue",
+            15.0,
             "protocol = 'multi-leader'\nconflicts = 'edits'",
         ),
         text(
             "text-transform",
+            17.0,
             "protocol = 'multi-leader'\nconflicts = 'edits'\ntexts = 'transform'",
         ),
         text(
             "text-three-way",
+            24.0,
             "protocol = 'multi-leader'\nconflicts = 'edits'\ntexts = 'three-way'",
         ),
-        set("sets-multi-leader", multi_leader),
-        set("sets-leaderless", leaderless),
+        set("sets-multi-leader", 18.0, multi_leader),
+        set("sets-leaderless", 34.0, leaderless),
         case("services", 100_000, SERVICES, 1_000, REQUESTS),
         case("services-queue", 100_000, BROKER, 1_000, REQUESTS),
         other("ring", 100, "replicas", Job::Ring),
@@ -219,7 +223,7 @@ impl Bench<'_> {
         let ratio = cpu_ratio.max(memory_ratio);
         let (remark, passes) = if ratio <= RATIO_MAX {
             ("", true)
-        } else if case.is_quadratic && ratio <= 10.0 * RATIO_MAX {
+        } else if ratio <= case.ratio_max {
             ("quadratic job ", true)
         } else {
             ("GROWS TOO FAST ", false)
