@@ -84,7 +84,7 @@ pub(crate) struct Descriptor {
     /// duration, if it has settled by that time.
     pub(crate) is_silent_when_idle: bool,
     /// Whether the file must state `settle` even if it has the default value, because the family
-    /// would otherwise [wait longer](Checks::extra_settle).
+    /// would otherwise [wait longer](super::Checks::extra_settle).
     pub(crate) states_settle: bool,
 }
 

@@ -19,7 +19,7 @@ use crate::file::cluster::Members;
 use crate::file::fields::Pass;
 use crate::file::model::Replica;
 
-/// Plain data that a [`Scenario`] can hold.
+/// Plain data that a scenario can hold.
 pub(super) trait Data: Clone + Debug + PartialEq + Send + Sync + 'static {}
 
 impl<T: Clone + Debug + PartialEq + Send + Sync + 'static> Data for T {}
