@@ -286,12 +286,7 @@ fn published(data: &OsStr) -> Vec<(String, History)> {
 /// Measures linearizability on valid histories, and on the same histories with a violation.
 fn generated(goals: &mut Goals) {
     for (name, valid, model, baselines_max) in [
-        (
-            "register",
-            registers(100, 100_000, 1),
-            Model::Register,
-            0.8,
-        ),
+        ("register", registers(100, 100_000, 1), Model::Register, 0.8),
         ("queue", queues(100, 100_000), Model::Queue, 10.0),
         ("texts, one key", texts(50, 2_000, 1), Model::AppendKv, 0.8),
         (
