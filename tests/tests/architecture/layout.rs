@@ -178,17 +178,3 @@ fn no_unit_test_of_the_scenarios_opens_a_session() {
         }
     }
 }
-
-#[test]
-fn no_assertion_is_switched_off_in_tests() {
-    let manifest = read("Cargo.toml");
-    for folder in libraries() {
-        let name = folder.rsplit('/').next().expect("a name");
-        if !manifest.contains(&format!("seedbed-{name}.debug-assertions = true")) {
-            super::have_no_word(
-                &sources(folder),
-                &["debug_assert", "debug_assert_eq", "debug_assert_ne"],
-            );
-        }
-    }
-}

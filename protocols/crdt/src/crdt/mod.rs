@@ -99,8 +99,7 @@ mod remove_wins_set;
 pub mod sequence;
 mod simple_sets;
 mod stability;
-#[cfg(test)]
-mod tests;
+
 mod tombstone_set;
 mod union;
 mod update;

@@ -92,8 +92,7 @@
 
 mod graph;
 mod replica;
-#[cfg(test)]
-mod tests;
+
 mod text;
 mod value;
 

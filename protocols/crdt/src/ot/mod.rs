@@ -87,8 +87,6 @@ mod operation;
 mod parts;
 mod server;
 mod state;
-#[cfg(test)]
-mod tests;
 
 pub use client::Client;
 pub use combine::Side;

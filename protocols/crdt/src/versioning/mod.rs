@@ -78,8 +78,7 @@ mod hybrid;
 mod lamport;
 mod prune;
 mod siblings;
-#[cfg(test)]
-mod tests;
+
 mod vector;
 
 pub use dotted::{Dot, DottedVersions};

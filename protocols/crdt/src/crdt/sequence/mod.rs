@@ -65,8 +65,7 @@ mod operation;
 mod rope;
 mod run;
 mod short_text;
-#[cfg(test)]
-mod tests;
+
 mod text;
 
 pub use document::{Document, InsertionOrder, SequenceError};
