@@ -5,6 +5,7 @@ use base64::prelude::*;
 use seedbed::text::explore_command;
 use seedbed::web::{Link, Screen};
 use seedbed_lab::Module;
+use seedbed_scenarios::visible::markup;
 
 /// Returns the lab's HTML as a single block without blank lines, which would end the block in
 /// Markdown.
@@ -15,11 +16,11 @@ pub(crate) fn html(link: &Link, module: Module, screen: &Screen) -> String {
          <div class=\"lab-screen\">\n{}</div>\n\
          <figcaption><span class=\"lab-status\" role=\"status\">A recorded picture of the lab.</span> \
          In a terminal: <code>{}</code></figcaption>\n</figure>\n",
-        escape(&parameters),
+        markup(&parameters),
         module.name,
         screen.digest,
         screen.svg,
-        escape(&explore_command(
+        markup(&explore_command(
             &link.scenario,
             &link.settings,
             link.seed,
@@ -36,14 +37,7 @@ pub(crate) fn image(png: &[u8], text: &str) -> String {
         .collect();
     format!(
         "<img class=\"screen\" alt=\"{}\" src=\"data:image/png;base64,{}\">\n",
-        escape(&words.join(" ")),
+        markup(&words.join(" ")),
         BASE64_STANDARD.encode(png)
     )
-}
-
-fn escape(text: &str) -> String {
-    text.replace('&', "&amp;")
-        .replace('<', "&lt;")
-        .replace('>', "&gt;")
-        .replace('"', "&quot;")
 }

@@ -471,8 +471,6 @@ fn quote(value: &str) -> String {
 
 /// Escapes a key or value, and truncates it if it is long.
 fn short(text: &str) -> String {
-    excerpt(
-        &String::from_iter(text.chars().flat_map(char::escape_debug)),
-        18,
-    )
+    let quoted = crate::visible::quoted(text);
+    excerpt(&quoted[1..quoted.len() - 1], 18)
 }

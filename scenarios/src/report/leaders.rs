@@ -354,9 +354,9 @@ fn parked(failover: &FailoverReport) -> String {
         let _ = match &update.value {
             Some(value) => write!(
                 words,
-                "{} = {:?}",
+                "{} = {}",
                 update.key,
-                without_padding(&value.to_string())
+                crate::visible::quoted(&without_padding(&value.to_string()))
             ),
             None => write!(words, "{} deleted", update.key),
         };

@@ -117,8 +117,8 @@ impl Page {
     pub(super) fn paragraph(&mut self, label: &str, text: &str) {
         let text = &self.generated_values.rename(text);
         // A word is split only if it would not fit even on a line below the label.
-        let needed = text
-            .split_whitespace()
+        let needed = seedbed_text::wrap::split(text)
+            .into_iter()
             .map(width)
             .filter(|word| word + INDENT.len() <= self.columns)
             .fold(width(text).clamp(1, BESIDE_LABEL_MIN), usize::max);

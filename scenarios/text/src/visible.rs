@@ -37,6 +37,13 @@ pub fn quoted(text: &str) -> String {
     out + "\""
 }
 
+/// Escapes the characters that have a meaning in XML and HTML.
+#[doc(hidden)]
+pub fn markup(text: &str) -> String {
+    let text = text.replace('&', "&amp;").replace('"', "&quot;");
+    text.replace('<', "&lt;").replace('>', "&gt;")
+}
+
 /// Returns whether printing a character has a side effect, instead of just displaying it.
 #[doc(hidden)]
 pub fn acts(c: char) -> bool {

@@ -249,7 +249,7 @@ pub(super) fn width(text: &str, size: f64) -> f64 {
 /// Wraps a text at spaces into lines no wider than `width_max`.
 pub fn wrap(text: &str, size: f64, width_max: f64) -> Vec<String> {
     let mut lines = vec![String::new()];
-    for word in text.split_whitespace() {
+    for word in seedbed_text::wrap::split(text) {
         let line = lines.last_mut().expect("there is a line");
         if line.is_empty() {
             line.push_str(word);

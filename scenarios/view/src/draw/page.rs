@@ -167,8 +167,14 @@ fn write_shape(out: &mut String, class: &str, shape: &Shape, theme: Theme) -> st
                 Anchor::Middle => " text-anchor=\"middle\"",
                 Anchor::End => " text-anchor=\"end\"",
             };
+            // Two values may differ only in their spaces.
+            let space = if words.contains("  ") {
+                " xml:space=\"preserve\""
+            } else {
+                ""
+            };
             let text = format!(
-                "x=\"{}\" y=\"{}\"{anchor}>{}</text>",
+                "x=\"{}\" y=\"{}\"{anchor}{space}>{}</text>",
                 number(at.x),
                 number(at.y),
                 escape(words)
@@ -287,17 +293,7 @@ fn number(value: f64) -> String {
 
 /// Escapes text for XML.
 fn escape(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    for c in readable(text).chars() {
-        match c {
-            '&' => out.push_str("&amp;"),
-            '<' => out.push_str("&lt;"),
-            '>' => out.push_str("&gt;"),
-            '"' => out.push_str("&quot;"),
-            c => out.push(c),
-        }
-    }
-    out
+    seedbed_text::visible::markup(&readable(text))
 }
 
 #[cfg(test)]
