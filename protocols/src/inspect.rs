@@ -174,6 +174,12 @@ pub struct Status {
 }
 
 impl Status {
+    /// Returns the status of a replica that does not count its keys.
+    pub(crate) fn replica(doing: String) -> Self {
+        let (role, keys) = (Role::Replica, None);
+        Self { role, keys, doing }
+    }
+
     /// Returns the status of a service with the given activity.
     pub fn service(doing: String) -> Self {
         Self {

@@ -85,6 +85,20 @@ pub struct Index {
     pub(crate) id: u32,
 }
 
+impl Index {
+    /// Returns a sorted index that allows duplicates, and has no ID yet.
+    pub(crate) fn sorted(name: String, parts: Vec<KeyPart>) -> Self {
+        Self {
+            name,
+            kind: IndexKind::Sorted,
+            parts,
+            included: Vec::new(),
+            is_unique: false,
+            id: 0,
+        }
+    }
+}
+
 /// The data structure of an index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]

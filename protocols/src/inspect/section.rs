@@ -76,6 +76,19 @@ pub struct Fact {
 }
 
 impl Section {
+    /// Returns a section that lists facts, and has no picture.
+    pub(crate) fn of_facts(title: &'static str, summary: String, facts: Vec<Fact>) -> Self {
+        Self {
+            title,
+            places: Places::Thousandths,
+            legend: Vec::new(),
+            extents: Vec::new(),
+            summary,
+            facts,
+            is_reported: false,
+        }
+    }
+
     /// Creates a section for a log whose only known details are a replica's written, durable and
     /// applied positions.
     pub fn progress(title: &'static str, positions: Positions) -> Self {

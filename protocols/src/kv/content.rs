@@ -23,6 +23,18 @@ pub enum Content {
 }
 
 impl Content {
+    /// Describes the content for a panel.
+    pub(crate) fn in_words(&self) -> String {
+        let quoted = |bytes: &Bytes| format!("{:?}", String::from_utf8_lossy(bytes));
+        let list = |all: &[Bytes]| Vec::from_iter(all.iter().map(quoted)).join(", ");
+        match self {
+            Self::Value(value) => quoted(value),
+            Self::Siblings(values) => format!("siblings {}", list(values)),
+            Self::Number(number) => number.to_string(),
+            Self::Elements(elements) => format!("[{}]", list(elements)),
+        }
+    }
+
     /// Encodes the content as replicas store it and as clients receive it.
     pub fn into_bytes(self) -> Bytes {
         let (kind, parts) = match self {

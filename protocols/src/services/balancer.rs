@@ -10,7 +10,7 @@ use super::fleet::Fleet;
 use super::node::{Cx, Handled, Node};
 use super::system::{Server, slot};
 use super::{Balance, Failure, Message, Note, Phase, Request, Service, System, Timer};
-use crate::inspect::{Inspect, Role, Status};
+use crate::inspect::{Inspect, Status};
 use crate::replication::node_role::NodeRole;
 use crate::storage::Change;
 
@@ -126,11 +126,7 @@ fn instance(number: usize, cx: &Cx<'_>) -> NodeId {
 
 impl Inspect for Balancer {
     fn status(&self) -> Status {
-        Status {
-            role: Role::Replica,
-            keys: None,
-            doing: self.fleet.doing(),
-        }
+        Status::replica(self.fleet.doing())
     }
 
     fn contents(&mut self, _: &mut dyn Disk) -> Option<Vec<(Bytes, Bytes)>> {

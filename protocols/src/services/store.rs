@@ -19,7 +19,7 @@ use super::{
     Activity, Body, Encoded, Failure, Gauges, Message, Note, Operation, Planted, Request, Store,
     System, Target, Timer, Version,
 };
-use crate::inspect::{Inspect, Rest, Role, Status, StorageStatus};
+use crate::inspect::{Inspect, Rest, Status, StorageStatus};
 use crate::replication::node_role::NodeRole;
 use crate::storage::{Change, Milestones};
 
@@ -296,11 +296,7 @@ impl StoreNode {
 
 impl Inspect for StoreNode {
     fn status(&self) -> Status {
-        Status {
-            role: Role::Replica,
-            keys: None,
-            doing: self.job_in_progress().unwrap_or_default().to_owned(),
-        }
+        Status::replica(self.job_in_progress().unwrap_or_default().to_owned())
     }
 
     fn rest(&self) -> Rest {

@@ -266,6 +266,11 @@ pub enum EngineError {
 }
 
 impl EngineError {
+    fn corrupt(file: &str, offset: u64, what: &str) -> Self {
+        let (file, what) = (file.to_owned(), what.to_owned());
+        Self::Corrupt { file, offset, what }
+    }
+
     /// Returns whether the error leaves the disk in an unknown state, so that the engine must be
     /// reopened.
     fn poisons(&self) -> bool {

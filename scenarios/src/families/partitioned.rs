@@ -186,9 +186,10 @@ fn read_split_at(value: &Value<'_>) -> Option<Vec<Bytes>> {
     for item in value.items("keys", PARTITIONS_MAX - 1)? {
         let key = Bytes::from(item.text(TEXT_BYTES_MAX)?.to_owned());
         if key <= keys.last().cloned().unwrap_or_default() {
-            item.wrong("is out of order", |problem| {
-                problem.expected("keys that are not empty, in ascending order")
-            });
+            item.fail(
+                "is out of order",
+                "keys that are not empty, in ascending order",
+            );
         }
         keys.push(key);
     }

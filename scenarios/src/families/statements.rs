@@ -88,13 +88,9 @@ pub(crate) fn check_key_count(table: &Table<'_>, load: &Load) {
         && let Some(value) = table.optional("statements")
     {
         let (last, count) = (KEYS[needed - 1], load.keys.count);
-        value.wrong(
+        value.fail(
             &format!("uses `{last}`, but `keys.count` is {count}"),
-            |problem| {
-                problem.expected(format!(
-                    "at least {needed} keys, because the placeholders are distinct"
-                ))
-            },
+            &format!("at least {needed} keys, because the placeholders are distinct"),
         );
     }
 }

@@ -185,9 +185,10 @@ fn read_ratio(value: &Value<'_>) -> Option<u64> {
     let thousandths = (number * 1000.0).round();
     let is_exact = (number * 1000.0 - thousandths).abs() < 1e-6;
     if !(0.0..=1e12).contains(&thousandths) || !is_exact {
-        value.wrong(&format!("is {number}"), |problem| {
-            problem.expected("a number from 0 to 1000000000, with at most three decimals")
-        });
+        value.fail(
+            &format!("is {number}"),
+            "a number from 0 to 1000000000, with at most three decimals",
+        );
         return None;
     }
     Some(thousandths as u64)

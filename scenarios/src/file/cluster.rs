@@ -298,9 +298,10 @@ fn derived_replicas<'a>(
             continue;
         };
         if described.insert(id, table).is_some() {
-            value.wrong("names a replica that already has a [[node]]", |problem| {
-                problem.expected("one [[node]] for each replica at most")
-            });
+            value.fail(
+                "names a replica that already has a [[node]]",
+                "one [[node]] for each replica at most",
+            );
         }
     }
     // The members of a site are listed in the order of their IDs.

@@ -210,18 +210,16 @@ fn read_points(value: &Value<'_>) -> Option<Vec<(u32, Span)>> {
 fn read_point(value: &Value<'_>) -> Option<(u32, Span)> {
     let pair = value.items("a percentage and a duration", usize::MAX)?;
     let [percent, span] = pair.as_slice() else {
-        value.wrong(
+        value.fail(
             &format!("has a point of {} values", pair.len()),
-            |problem| problem.expected("a percentage and a duration, such as [99.9, \"80ms\"]"),
+            "a percentage and a duration, such as [99.9, \"80ms\"]",
         );
         return None;
     };
     let (share, span) = (percent.number(), span.duration());
     let share = share?;
     if !(0.0..=100.0).contains(&share) {
-        percent.wrong(&format!("is {share}"), |problem| {
-            problem.expected("a percentage from 0 to 100")
-        });
+        percent.fail(&format!("is {share}"), "a percentage from 0 to 100");
         return None;
     }
     // Round to the nearest millionth. The value being cast is between 0 and a million.

@@ -1,5 +1,7 @@
 //! The `[[expect]]` tables, which state a scenario's expected results.
 
+use toml_edit::Key;
+
 use super::bound::{bound_fields, catalog_name, operation_field};
 use super::fields::{self, KEYWORD, Pass, Scope, fields, form};
 
@@ -113,8 +115,8 @@ pub(super) fn terms_of(
     let lines = given
         .iter()
         .map(|(name, value)| match value.parse::<i64>() {
-            Ok(number) => format!("{} = {number}\n", key(name)),
-            Err(_) => format!("{} = {}\n", key(name), basic_string(value)),
+            Ok(number) => format!("{} = {number}\n", Key::new(name)),
+            Err(_) => format!("{} = {}\n", Key::new(name), basic_string(value)),
         });
     let text: String = lines.collect();
     parse_with("the terms", &text, "the guarantee", |table| {
@@ -122,16 +124,6 @@ pub(super) fn terms_of(
             term_fields(pass, it, entry, &[]);
         })
     })
-}
-
-/// Formats a name as a TOML key, quoting it only if necessary.
-fn key(name: &str) -> String {
-    let is_bare = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
-    if !name.is_empty() && name.chars().all(is_bare) {
-        name.to_owned()
-    } else {
-        basic_string(name)
-    }
 }
 
 /// Declares the parameters that a check supports.
@@ -234,7 +226,7 @@ fn read_model(value: &Value<'_>, doings: &[FunctionUse]) -> Option<Model> {
             doing.function,
             doing.who
         );
-        value.wrong(&message, |problem| problem.expected(expected));
+        value.fail(&message, &expected);
         return None;
     }
     Some(entry.model)

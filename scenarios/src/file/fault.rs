@@ -329,9 +329,9 @@ fn joins_at(table: &Table<'_>, at: Span, until: Option<Span>) -> (Span, Option<S
 fn read_until(value: &Value<'_>, at: Span, duration: Span) -> Option<Span> {
     let until = value.duration()?;
     if until <= at {
-        value.wrong(
+        value.fail(
             &format!("is {until}, but the fault begins at {at}"),
-            |problem| problem.expected("a later time"),
+            "a later time",
         );
     } else if until > duration {
         let message = format!("is {until}, after the scenario has ended");

@@ -345,9 +345,9 @@ fn standard() -> Load {
 fn read_exponent(value: &Value<'_>) -> Option<f64> {
     let exponent = value.number()?;
     if let Err(error) = Zipf::new(1, exponent) {
-        value.wrong(
+        value.fail(
             &format!("is not a valid Zipf distribution: {error}"),
-            |problem| problem.expected(format!("a number from 0 to {}", Zipf::EXPONENT_MAX)),
+            &format!("a number from 0 to {}", Zipf::EXPONENT_MAX),
         );
     }
     Some(exponent)

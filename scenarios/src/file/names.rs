@@ -84,7 +84,7 @@ impl Names {
                 quoted(name),
                 earlier.kind()
             );
-            value.wrong(&message, |problem| problem.expected("a unique name"));
+            value.fail(&message, "a unique name");
             self.incomplete = true;
             return;
         }
@@ -267,9 +267,9 @@ impl Names {
         let site = value.name()?;
         let members = self.members.get(site);
         if members.is_none() && !self.incomplete && !self.strays.get() {
-            value.wrong(
+            value.fail(
                 &format!("is {}, a site without nodes", quoted(site)),
-                |problem| problem.expected("a node, or a site with at least one node"),
+                "a node, or a site with at least one node",
             );
         }
         members.cloned()

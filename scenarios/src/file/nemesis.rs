@@ -159,9 +159,7 @@ fn read_kinds(value: &Value<'_>) -> Option<Vec<&'static Kind>> {
     }
     let items = value.items("kinds of fault, by name", catalog.len())?;
     if items.is_empty() {
-        value.wrong("is empty", |problem| {
-            problem.expected("at least one kind of fault, or \"all\"")
-        });
+        value.fail("is empty", "at least one kind of fault, or \"all\"");
         return None;
     }
     let mut kinds: Vec<&'static Kind> = Vec::new();
@@ -169,7 +167,7 @@ fn read_kinds(value: &Value<'_>) -> Option<Vec<&'static Kind>> {
         let kind = item.one_of(&catalog)?;
         if kinds.contains(&kind) {
             let message = format!("has `{}` twice", kind.name);
-            item.wrong(&message, |problem| problem.expected("each kind once"));
+            item.fail(&message, "each kind once");
         } else {
             kinds.push(kind);
         }
@@ -180,9 +178,7 @@ fn read_kinds(value: &Value<'_>) -> Option<Vec<&'static Kind>> {
 fn read_targets(value: &Value<'_>, names: &Names) -> Option<Vec<NodeId>> {
     let items = value.items("nodes or sites", usize::MAX)?;
     if items.is_empty() {
-        value.wrong("is empty", |problem| {
-            problem.expected("at least one node or site")
-        });
+        value.fail("is empty", "at least one node or site");
         return None;
     }
     let mut targets = BTreeSet::new();

@@ -101,9 +101,7 @@ fn read_ends(table: &Table<'_>, names: &Names) -> Option<Ends> {
         (None, Some(from), Some(to)) => {
             let [from_nodes, to_nodes] = names.ends([&from, &to])?;
             if is_one_node(&from_nodes, &to_nodes) {
-                to.wrong("is the same node as `from`", |problem| {
-                    problem.expected("another node")
-                });
+                to.fail("is the same node as `from`", "another node");
             }
             Some(Ends::FromTo(from_nodes, to_nodes))
         }
@@ -131,16 +129,18 @@ fn read_ends(table: &Table<'_>, names: &Names) -> Option<Ends> {
 fn read_between(between: &Value<'_>, names: &Names) -> Option<Ends> {
     let items = between.items("two names of nodes or sites", usize::MAX)?;
     let [one, other] = items.as_slice() else {
-        between.wrong(&format!("names {} ends", items.len()), |problem| {
-            problem.expected("two names of nodes or sites")
-        });
+        between.fail(
+            &format!("names {} ends", items.len()),
+            "two names of nodes or sites",
+        );
         return None;
     };
     let [one, other] = names.ends([one, other])?;
     if is_one_node(&one, &other) {
-        between.wrong("names one node twice", |problem| {
-            problem.expected("two nodes; a node reaches itself without a link")
-        });
+        between.fail(
+            "names one node twice",
+            "two nodes; a node reaches itself without a link",
+        );
     }
     Some(Ends::Between(one, other))
 }

@@ -263,7 +263,7 @@ fn read_places(value: &Value<'_>, names: &Names) -> Option<Vec<NodeId>> {
         );
     }
     if nodes.is_empty() {
-        value.wrong("names no node", |problem| problem.expected("at least one"));
+        value.fail("names no node", "at least one");
         return None;
     }
     Some(nodes)
@@ -287,9 +287,7 @@ fn read_sides(value: &Value<'_>, names: &Names) -> Option<Vec<Vec<NodeId>>> {
         } else {
             "one side only"
         };
-        value.wrong(&format!("has {count}"), |problem| {
-            problem.expected("at least two")
-        });
+        value.fail(&format!("has {count}"), "at least two");
         return None;
     }
     let mut listed = Vec::new();
@@ -311,16 +309,12 @@ fn read_sides(value: &Value<'_>, names: &Names) -> Option<Vec<Vec<NodeId>>> {
                 match side_of.insert(node, side) {
                     None => nodes.push(node),
                     Some(earlier) if earlier == side => {}
-                    Some(_) => member.wrong(&on_two_sides(member), |problem| {
-                        problem.expected("each node on at most one side")
-                    }),
+                    Some(_) => member.fail(&on_two_sides(member), "each node on at most one side"),
                 }
             }
         }
         if nodes.is_empty() {
-            item.wrong("has a side without nodes", |problem| {
-                problem.expected("at least one node on each side")
-            });
+            item.fail("has a side without nodes", "at least one node on each side");
         }
         sides.push(nodes);
     }

@@ -45,9 +45,10 @@ pub(super) fn read(root: &Table<'_>, scope: Scope<'_>) -> Vec<Partition> {
         let left_out = names.replicas().into_iter().find(|id| !is_placed(id));
         let left_out = left_out.and_then(|id| names.name_of(id));
         if let (Some(name), Some(value)) = (left_out, root.optional("partition")) {
-            value.wrong(&format!("leaves {} out", quoted(name)), |problem| {
-                problem.expected("each replica in one [[partition]]")
-            });
+            value.fail(
+                &format!("leaves {} out", quoted(name)),
+                "each replica in one [[partition]]",
+            );
         }
     }
     partitions
@@ -91,18 +92,16 @@ fn read_replicas(value: &Value<'_>, before: &[Partition], names: &Names) -> Opti
         let is_placed = before.iter().any(|it| it.replicas.contains(&id)) || replicas.contains(&id);
         if is_placed {
             let name = quoted(item.name().unwrap_or_default());
-            item.wrong(
+            item.fail(
                 &format!("names {name}, which is already in a partition"),
-                |problem| problem.expected("each replica once"),
+                "each replica once",
             );
             return None;
         }
         replicas.push(id);
     }
     if replicas.is_empty() {
-        value.wrong("is empty", |problem| {
-            problem.expected("at least one replica, the leader")
-        });
+        value.fail("is empty", "at least one replica, the leader");
         return None;
     }
     Some(replicas)

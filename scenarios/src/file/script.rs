@@ -144,9 +144,10 @@ impl<'a> Script<'a, '_> {
         let name = value.name()?;
         if name == PREVIOUS {
             if self.steps.is_empty() {
-                value.wrong("is `previous`, but this is the first step", |problem| {
-                    problem.expected("`at` for the first step")
-                });
+                value.fail(
+                    "is `previous`, but this is the first step",
+                    "`at` for the first step",
+                );
             }
             return self.steps.len().checked_sub(1);
         }

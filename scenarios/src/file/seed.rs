@@ -36,9 +36,10 @@ fn read_number(value: &Value<'_>) -> Option<u64> {
     }
     let number = value.text(super::KEY_BYTES_MAX)?.parse().ok();
     if number.is_none() {
-        value.wrong("is not a seed", |problem| {
-            problem.expected(format!("a whole number from 0 to {}", u64::MAX))
-        });
+        value.fail(
+            "is not a seed",
+            &format!("a whole number from 0 to {}", u64::MAX),
+        );
     }
     number
 }

@@ -220,9 +220,7 @@ fn read_sites(value: &Value<'_>, names: &Names) -> Option<Vec<String>> {
     for item in value.items("sites", SITES_MAX)? {
         let site = names.site(&item)?;
         if !seen.insert(site.clone()) {
-            item.wrong("names a site twice", |problem| {
-                problem.expected("each site once")
-            });
+            item.fail("names a site twice", "each site once");
             return None;
         }
         sites.push(site);
@@ -234,17 +232,15 @@ fn read_rows(value: &Value<'_>, count: usize) -> Option<Vec<Vec<Distribution>>> 
     let expected = || format!("{count}, one for each site");
     let rows = value.items("rows", SITES_MAX)?;
     if rows.len() != count {
-        value.wrong(&format!("has {} rows", rows.len()), |problem| {
-            problem.expected(expected())
-        });
+        value.fail(&format!("has {} rows", rows.len()), &expected());
         return None;
     }
     let read_row = |row: &Value<'_>| {
         let delays = row.items("delays", SITES_MAX)?;
         if delays.len() != count {
-            row.wrong(
+            row.fail(
                 &format!("has a row of {} delays", delays.len()),
-                |problem| problem.expected(expected()),
+                &expected(),
             );
             return None;
         }

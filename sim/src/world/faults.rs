@@ -267,7 +267,7 @@ impl<P: Process> World<P> {
             .partition(|envelope| fault.cuts(envelope.from, envelope.to) == Some(InFlight::Lost));
         self.held = held_elsewhere;
         let mut all: Vec<Envelope<P>> = held_here.into_iter().chain(messages).collect();
-        super::order::by_sending(&mut all, |envelope| envelope.cause);
+        all.sort_by_cached_key(|envelope| envelope.cause);
         for mut envelope in all {
             let cut = fault.cuts(envelope.from, envelope.to);
             self.record_cuts(&envelope);
@@ -280,7 +280,7 @@ impl<P: Process> World<P> {
     /// sent.
     fn release_held(&mut self, observer: &mut impl Observer<P>) {
         let mut held = std::mem::take(&mut self.held);
-        super::order::by_sending(&mut held, |envelope| envelope.cause);
+        held.sort_by_cached_key(|envelope| envelope.cause);
         for envelope in held {
             self.record_cuts(&envelope);
             let cut = self.link_effect(envelope.from, envelope.to).cut;

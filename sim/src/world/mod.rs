@@ -39,7 +39,7 @@ mod effects;
 mod faults;
 mod handler;
 mod node;
-mod order;
+
 mod power;
 mod queue;
 mod repeats;
@@ -617,7 +617,7 @@ impl<P: Process> World<P> {
             let cutoff = *keys.select_nth_unstable(limit).1;
             messages.retain(|message| key(message) <= cutoff);
         }
-        order::by_arrival(&mut messages, key);
+        messages.sort_by_cached_key(key);
         messages.truncate(limit);
         messages
     }

@@ -122,7 +122,7 @@ impl<P: Process> World<P> {
             Pending::Message(it) => (it.from, it.to) == link && it.connection.is_some(),
             _ => false,
         });
-        super::order::by_sending(&mut on_link, |(_, pending)| match pending {
+        on_link.sort_by_cached_key(|(_, pending)| match pending {
             Pending::Message(it) => it.cause,
             _ => unreachable!("only messages were taken"),
         });

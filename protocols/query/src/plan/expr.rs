@@ -114,6 +114,17 @@ pub(crate) struct Aggregate {
     pub(crate) is_distinct: bool,
 }
 
+impl Aggregate {
+    /// Returns an aggregate that counts repeated values too.
+    pub(crate) fn of_all(kind: AggregateKind, argument: Expr) -> Self {
+        Self {
+            kind,
+            argument,
+            is_distinct: false,
+        }
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum AggregateKind {
     Count,

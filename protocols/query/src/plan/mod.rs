@@ -235,6 +235,12 @@ impl Variables {
 }
 
 impl Plan {
+    /// Returns one row without columns.
+    pub(crate) fn one_row() -> Self {
+        let (columns, rows) = (Vec::new(), vec![Vec::new()]);
+        Self::Values { columns, rows }
+    }
+
     pub(crate) fn scan(table: Arc<Table>, columns: Vec<(Variable, usize)>) -> Self {
         Self::Scan(Box::new(Scan {
             table,

@@ -61,10 +61,7 @@ impl Planner<'_, '_> {
             return input.filter(predicates);
         }
         let rows = input.rows / self.distinct_values(&keys[0].1, input.rows);
-        let one_row = Plan::Values {
-            columns: Vec::new(),
-            rows: vec![Vec::new()],
-        };
+        let one_row = Plan::one_row();
         Planned::new(
             hash_join(JoinKind::Inner, [one_row, input.plan], keys, others),
             rows,

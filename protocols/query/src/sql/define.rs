@@ -125,12 +125,11 @@ impl<'a> Binder<'a> {
                 };
                 let parts: Vec<KeyPart> = columns.into_iter().map(part).collect();
                 table.indexes.push(Index {
-                    name: self.index_name(table, constraint.name.as_ref(), &parts)?,
-                    kind: IndexKind::Sorted,
-                    parts,
-                    included: Vec::new(),
                     is_unique: true,
-                    id: 0,
+                    ..Index::sorted(
+                        self.index_name(table, constraint.name.as_ref(), &parts)?,
+                        parts,
+                    )
                 });
             }
             ConstraintKind::References(parent, key) => {

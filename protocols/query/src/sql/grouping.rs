@@ -280,11 +280,10 @@ impl<'a> Binder<'a> {
                 let error = Error::new("this argument of GROUPING is not a key");
                 return Err(error.expected("a key of GROUP BY").at(self.locate(key)));
             };
-            let aggregate = Aggregate {
-                kind: AggregateKind::Grouping(position),
-                argument: Expr::Constant(Value::Integer(1)),
-                is_distinct: false,
-            };
+            let aggregate = Aggregate::of_all(
+                AggregateKind::Grouping(position),
+                Expr::Constant(Value::Integer(1)),
+            );
             let bit = self.aggregate(aggregate, None, call)?;
             bits = Some(match bits {
                 None => bit,

@@ -9,7 +9,7 @@ use super::kv::{Records, Space};
 use super::ranges::ascending_parts;
 use super::statistics::Statistics;
 use super::{Store, index, records};
-use crate::catalog::{Column, Definition, ForeignKey, Index, IndexKind, Table, View, is_same_name};
+use crate::catalog::{Column, Definition, ForeignKey, Index, Table, View, is_same_name};
 use crate::{Error, Result, TableEngine, Type};
 
 const VOLATILE: TableEngine = TableEngine::Plain(EngineKind::Memory);
@@ -258,12 +258,8 @@ impl Store<'_> {
             name = format!("{}_pkey{number}", table.name);
         }
         Index {
-            name,
-            kind: IndexKind::Sorted,
-            parts: ascending_parts(&table.primary_key),
-            included: Vec::new(),
             is_unique: true,
-            id: 0,
+            ..Index::sorted(name, ascending_parts(&table.primary_key))
         }
     }
 

@@ -30,9 +30,7 @@ use std::sync::Arc;
 use self::delta::Delta;
 use self::grouped::GroupedQuery;
 use crate::batch::BATCH_ROWS;
-use crate::catalog::{
-    Catalog, Column, Definition, Field, Index, IndexKind, KeyPart, Table, is_same_name,
-};
+use crate::catalog::{Catalog, Column, Definition, Field, Index, KeyPart, Table, is_same_name};
 use crate::plan::{Plan, Query, Variables};
 use crate::store::Store;
 use crate::{Error, Planted, Result, Step, Type, Value, exec, sql};
@@ -146,14 +144,7 @@ fn group_index(view: &Table, catalog: &Catalog) -> Index {
         field: Field::column(view.columns.len()),
         is_descending: false,
     };
-    Index {
-        name,
-        kind: IndexKind::Sorted,
-        parts: vec![part],
-        included: Vec::new(),
-        is_unique: false,
-        id: 0,
-    }
+    Index::sorted(name, vec![part])
 }
 
 /// Returns the views that are kept on write and name a table, directly or through virtual views.

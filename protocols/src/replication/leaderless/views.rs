@@ -7,23 +7,11 @@ use seedbed_sim::{Disk, NodeId};
 use super::record::Record;
 use super::replica::Replica;
 use crate::inspect::{
-    Fact, Held, Inspect, Places, Rest, Role, Section, Status, StorageStatus, StoredValue,
+    Fact, Held, Inspect, Rest, Role, Section, Status, StorageStatus, StoredValue,
 };
 use crate::kv::Content;
 use crate::replication::vocabulary::amount;
 use crate::storage::Milestones;
-
-fn words_section(title: &'static str, facts: Vec<Fact>) -> Section {
-    Section {
-        title,
-        places: Places::Thousandths,
-        legend: Vec::new(),
-        extents: Vec::new(),
-        summary: String::new(),
-        facts,
-        is_reported: false,
-    }
-}
 
 impl Inspect for Replica {
     fn status(&self) -> Status {
@@ -69,7 +57,9 @@ impl Inspect for Replica {
     fn sections(&self, name: &dyn Fn(NodeId) -> String) -> Vec<Section> {
         let versions = self.store.latest.iter().map(|(key, record)| Fact {
             name: String::from_utf8_lossy(key).into_owned(),
-            value: in_words(record),
+            value: record
+                .content()
+                .map_or("deleted".to_owned(), |it| it.in_words()),
         });
         let hints = self.store.hints.iter().map(|(key, replicas)| Fact {
             name: String::from_utf8_lossy(key).into_owned(),
@@ -89,12 +79,12 @@ impl Inspect for Replica {
         sections.push(Section {
             summary: amount(self.store.tree.key_count(), "key"),
             is_reported: latest.any(|(_, record)| has_siblings(record)),
-            ..words_section("Versions", versions.collect())
+            ..Section::of_facts("Versions", String::new(), versions.collect())
         });
         if !hints.is_empty() {
             sections.push(Section {
                 is_reported: true,
-                ..words_section("Hints", hints)
+                ..Section::of_facts("Hints", String::new(), hints)
             });
         }
         let forwards = self.forwards.open.iter().map(|((_, key), it)| Fact {
@@ -105,7 +95,7 @@ impl Inspect for Replica {
         if !forwards.is_empty() {
             sections.push(Section {
                 is_reported: true,
-                ..words_section("Not confirmed by other clusters", forwards)
+                ..Section::of_facts("Not confirmed by other clusters", String::new(), forwards)
             });
         }
         sections
@@ -126,18 +116,5 @@ impl Inspect for Replica {
 
     fn contents(&mut self, disk: &mut dyn Disk) -> Option<Vec<(Bytes, Bytes)>> {
         self.store.contents(disk)
-    }
-}
-
-/// Describes the content that a client would read from a record.
-fn in_words(record: &Record) -> String {
-    let text = |bytes: &Bytes| format!("{:?}", String::from_utf8_lossy(bytes));
-    let list = |all: &[Bytes]| all.iter().map(text).collect::<Vec<_>>().join(", ");
-    match record.content() {
-        None => "deleted".to_owned(),
-        Some(Content::Value(value)) => text(&value),
-        Some(Content::Siblings(values)) => format!("siblings {}", list(&values)),
-        Some(Content::Number(number)) => number.to_string(),
-        Some(Content::Elements(elements)) => format!("[{}]", list(&elements)),
     }
 }

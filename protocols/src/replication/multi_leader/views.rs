@@ -8,23 +8,11 @@ use xxhash_rust::xxh3::xxh3_128;
 use super::record::Record;
 use super::replica::Replica;
 use crate::inspect::{
-    Fact, Held, Inspect, Places, Rest, Role, Section, Status, StorageStatus, StoredValue,
+    Fact, Held, Inspect, Rest, Role, Section, Status, StorageStatus, StoredValue,
 };
 use crate::kv::Content;
 use crate::replication::vocabulary::amount;
 use crate::storage::Milestones;
-
-fn section(title: &'static str, summary: String, facts: Vec<Fact>) -> Section {
-    Section {
-        title,
-        places: Places::Thousandths,
-        legend: Vec::new(),
-        extents: Vec::new(),
-        summary,
-        facts,
-        is_reported: false,
-    }
-}
 
 fn text(bytes: &Bytes) -> String {
     String::from_utf8_lossy(bytes).into_owned()
@@ -40,7 +28,7 @@ impl Replica {
         let summary = amount(self.conflict_count, "conflict");
         Section {
             is_reported: true,
-            ..section("Conflicts", summary, facts.collect())
+            ..Section::of_facts("Conflicts", summary, facts.collect())
         }
     }
 }
@@ -105,7 +93,7 @@ impl Inspect for Replica {
         let versions_are_told = self.store.latest.iter().any(|it| is_merged(&it.record));
         let versions = Section {
             is_reported: versions_are_told,
-            ..section("Versions", keys, versions.collect())
+            ..Section::of_facts("Versions", keys, versions.collect())
         };
         let conflicts = (self.conflict_count > 0).then(|| self.conflicts_section(name));
         conflicts.into_iter().chain([versions]).collect()
@@ -132,14 +120,9 @@ impl Inspect for Replica {
 
 /// Returns a human-readable description of a record's client-visible content.
 fn in_words(record: &Record, content: Option<Content>) -> String {
-    let quoted = |bytes: &Bytes| format!("{:?}", String::from_utf8_lossy(bytes));
-    let list = |all: &[Bytes]| all.iter().map(quoted).collect::<Vec<_>>().join(", ");
     match content {
         None if record.versions().is_empty() && record.text().is_none() => "empty".to_owned(),
         None => "deleted".to_owned(),
-        Some(Content::Value(value)) => quoted(&value),
-        Some(Content::Siblings(values)) => format!("siblings {}", list(&values)),
-        Some(Content::Number(number)) => number.to_string(),
-        Some(Content::Elements(elements)) => format!("[{}]", list(&elements)),
+        Some(content) => content.in_words(),
     }
 }

@@ -29,7 +29,7 @@ use super::durable::{Durable, key_number, unpack};
 use super::node::{Cx, Handled, Node};
 use super::system::{Server, slot};
 use super::{Broker, Failure, Gauges, Message, Note, Operation, Planted, Request, System, Timer};
-use crate::inspect::{Inspect, Rest, Role, Status, StorageStatus};
+use crate::inspect::{Inspect, Rest, Status, StorageStatus};
 use crate::replication::node_role::NodeRole;
 use crate::replication::vocabulary::amount;
 use crate::storage::{Change, Milestones};
@@ -236,11 +236,7 @@ impl Inspect for BrokerNode {
             0 => String::new(),
             lag => format!("{} to deliver", amount(lag, "message")),
         };
-        Status {
-            role: Role::Replica,
-            keys: None,
-            doing,
-        }
+        Status::replica(doing)
     }
 
     fn rest(&self) -> Rest {

@@ -27,7 +27,7 @@ use super::{
     Activity, Body, Encoded, Failure, Gauges, Message, Note, Operation, Planted, Service, System,
     Timer, Usage,
 };
-use crate::inspect::{Inspect, Rest, Role, Status};
+use crate::inspect::{Inspect, Rest, Status};
 use crate::replication::node_role::NodeRole;
 
 pub use lifecycle::Phase;
@@ -407,11 +407,7 @@ impl Inspect for Instance {
             (_, 0) => format!("{}, {running} running", self.phase),
             _ => format!("{}, {running} running, {waiting} waiting", self.phase),
         };
-        Status {
-            role: Role::Replica,
-            keys: None,
-            doing,
-        }
+        Status::replica(doing)
     }
 
     fn rest(&self) -> Rest {

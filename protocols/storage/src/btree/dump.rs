@@ -9,9 +9,7 @@ use super::redo::{Payload, Record, records};
 use super::store::{Store, list_entry};
 use crate::batch;
 use crate::inspection::{LogShape, PageShape, PoolShape, Structure, TreeShape};
-use crate::pages::check::{
-    Census, VisitedPages, check, count_by_scan, describe, dump_page, same_in_file,
-};
+use crate::pages::check::{Census, VisitedPages, check, count_by_scan, dump_page, same_in_file};
 use crate::pages::meta::{self, META_PAGES};
 use crate::pages::{Kind, PAGE_BYTES, PageNo, PageRef, ReadPages};
 use crate::{Engine, EngineError, Inspection};
@@ -111,9 +109,7 @@ pub(super) fn dump(
         if free.has(no) {
             line(&format!("page {}: free", no.0));
         } else {
-            let page = PageRef::clone(store.page(disk, no)?);
-            line(&format!("page {}: {}", no.0, describe(&page)));
-            dump_page(&page, line);
+            dump_page(no, store.page(disk, no)?, line);
         }
     }
     // Collecting the statistics reads every page, so it is done last to avoid delaying the start of

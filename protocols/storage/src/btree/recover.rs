@@ -106,11 +106,11 @@ fn create(
     let mut frames = Vec::new();
     let log = Segments::open(disk, options, numbers, 0, &mut frames, &mut recovery)?;
     if log.oldest() > 0 || !frames.is_empty() {
-        return Err(EngineError::Corrupt {
-            file: name.to_owned(),
-            offset: 0,
-            what: "the file is missing, although its redo log exists".to_owned(),
-        });
+        return Err(EngineError::corrupt(
+            name,
+            0,
+            "the file is missing, although its redo log exists",
+        ));
     }
     let root = Root {
         page: PageNo(META_PAGES),

@@ -10,10 +10,8 @@ use super::list::FreeListPage;
 use super::meta::{COW_KIND, FIRST_PAGES, read_seal};
 use super::store::{OtherMeta, Store};
 use crate::inspection::{PageShape, PoolShape, Structure, TreeShape};
-use crate::pages::check::{
-    Census, VisitedPages, check, count_by_scan, describe, dump_page, same_in_file,
-};
-use crate::pages::{PAGE_BYTES, PageNo, PageRef, ReadPages, Root, meta};
+use crate::pages::check::{Census, VisitedPages, check, count_by_scan, dump_page, same_in_file};
+use crate::pages::{PAGE_BYTES, PageNo, ReadPages, Root, meta};
 use crate::{Engine, EngineError, Inspection};
 
 /// Reads and verifies every page in the current tree and in the trees of both meta pages and all
@@ -140,9 +138,7 @@ pub(super) fn dump(
                 no.0
             ));
         } else {
-            let page = PageRef::clone(store.page(disk, no)?);
-            line(&format!("page {}: {}", no.0, describe(&page)));
-            dump_page(&page, line);
+            dump_page(no, store.page(disk, no)?, line);
         }
     }
     // Collecting the statistics reads every page, so it is done last to avoid delaying the start of

@@ -504,11 +504,7 @@ impl FrameLog {
 
     /// Returns the error that reports corruption at `offset` in this file.
     pub fn corrupt(&self, offset: u64, what: &str) -> EngineError {
-        EngineError::Corrupt {
-            file: self.name.to_string(),
-            offset,
-            what: what.to_owned(),
-        }
+        EngineError::corrupt(&self.name, offset, what)
     }
 
     fn check_poison(&self) -> Result<(), EngineError> {

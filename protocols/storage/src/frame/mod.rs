@@ -214,11 +214,11 @@ pub(crate) fn check_file_header(
     if header.len() < FILE_HEADER_BYTES as usize
         || u32_at(header, 12) != crc32fast::hash(&header[..12])
     {
-        return Err(EngineError::Corrupt {
-            file: file.to_owned(),
-            offset: 0,
-            what: "the file header fails its checksum".to_owned(),
-        });
+        return Err(EngineError::corrupt(
+            file,
+            0,
+            "the file header fails its checksum",
+        ));
     }
     let version = u32_at(header, 8);
     if version != kind.version {

@@ -243,11 +243,7 @@ impl Recoverer<'_> {
     }
 
     fn corrupt(&self, offset: u64, what: &str) -> EngineError {
-        EngineError::Corrupt {
-            file: self.name.to_owned(),
-            offset,
-            what: what.to_owned(),
-        }
+        EngineError::corrupt(self.name, offset, what)
     }
 }
 

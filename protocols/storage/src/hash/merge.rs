@@ -482,20 +482,16 @@ impl HashEngine {
                 Some(_) => !expected.contains(&name),
             };
             if is_foreign {
-                return Err(EngineError::Corrupt {
-                    file: name,
-                    offset: 0,
-                    what: "this file does not belong to the store".to_owned(),
-                });
+                return Err(EngineError::corrupt(
+                    &name,
+                    0,
+                    "this file does not belong to the store",
+                ));
             }
         }
         match missing.pop_first() {
             None => Ok(()),
-            Some(file) => Err(EngineError::Corrupt {
-                file,
-                offset: 0,
-                what: "the file is missing".to_owned(),
-            }),
+            Some(file) => Err(EngineError::corrupt(&file, 0, "the file is missing")),
         }
     }
 }

@@ -188,11 +188,7 @@ impl Opening<'_> {
         if self.salvages() {
             return Ok(());
         }
-        Err(EngineError::Corrupt {
-            file: name.segment(),
-            offset,
-            what: what.to_owned(),
-        })
+        Err(EngineError::corrupt(&name.segment(), offset, what))
     }
 
     fn read_segment(&mut self, name: &FileName, is_last: bool) -> Result<(), EngineError> {

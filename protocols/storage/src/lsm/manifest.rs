@@ -80,7 +80,7 @@ impl Manifest {
         };
         let len = disk.len(file)?;
         if len > MANIFEST_BYTES_MAX {
-            return Err(corrupt(name, 0, "the manifest is too long"));
+            return Err(EngineError::corrupt(name, 0, "the manifest is too long"));
         }
         let mut bytes = vec![0; len as usize];
         let got = disk.read_at(file, 0, &mut bytes)?;
@@ -89,7 +89,7 @@ impl Manifest {
         check_file_header(&MANIFEST_KIND, name, header)?;
         let bytes = Bytes::from(bytes);
         let manifest = Self::decode(&bytes, planted)
-            .ok_or_else(|| corrupt(name, FILE_HEADER_BYTES, "the body is damaged"))?;
+            .ok_or_else(|| EngineError::corrupt(name, FILE_HEADER_BYTES, "the body is damaged"))?;
         // Sync the manifest, because a process may have crashed while it was still only in the
         // operating system's cache.
         disk.sync(file)?;
@@ -234,14 +234,6 @@ fn make(disk: &mut dyn Disk, name: &str, bytes: &[u8]) -> Result<(), DiskError> 
     let closed = disk.close(file);
     // A failed sync must remain distinguishable from other errors.
     written.and(closed)
-}
-
-fn corrupt(file: &str, offset: u64, what: &str) -> EngineError {
-    EngineError::Corrupt {
-        file: file.to_owned(),
-        offset,
-        what: what.to_owned(),
-    }
 }
 
 #[cfg(test)]

@@ -179,7 +179,7 @@ impl Opening<'_> {
             return Ok(manifest);
         }
         if !files.logs.is_empty() || !files.tables.is_empty() {
-            return Err(corrupt(
+            return Err(EngineError::corrupt(
                 &name,
                 0,
                 "the manifest is missing, although there are tables or logs",
@@ -231,7 +231,7 @@ impl Opening<'_> {
         match version.disorder() {
             Some(what) => {
                 let name = LsmEngine::manifest_name(&self.options.file_prefix);
-                Err(corrupt(&name, 0, &what))
+                Err(EngineError::corrupt(&name, 0, &what))
             }
             None => Ok(version),
         }
@@ -251,7 +251,7 @@ impl Opening<'_> {
             for named in [manifest.oldest_log, manifest.newest_log] {
                 if !needed.contains(&named) {
                     let name = LsmEngine::log_name(prefix, named);
-                    return Err(corrupt(
+                    return Err(EngineError::corrupt(
                         &name,
                         0,
                         "this log is in the manifest, but the file is missing",
@@ -313,7 +313,7 @@ impl Opening<'_> {
         };
         let follows = before.map_or(manifest.flushed_lsn, |before| before.wal.end());
         if wal.begin.lsn != follows && !self.is_salvage() {
-            return Err(corrupt(
+            return Err(EngineError::corrupt(
                 &name,
                 16,
                 "the log does not continue from the previous one",
@@ -434,13 +434,5 @@ fn written(outcome: Result<u64, ManifestError>) -> Result<(), EngineError> {
     match outcome {
         Ok(_) => Ok(()),
         Err(ManifestError::Unchanged(error) | ManifestError::Unknown(error)) => Err(error.into()),
-    }
-}
-
-fn corrupt(file: &str, offset: u64, what: &str) -> EngineError {
-    EngineError::Corrupt {
-        file: file.to_owned(),
-        offset,
-        what: what.to_owned(),
     }
 }

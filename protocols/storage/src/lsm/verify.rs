@@ -47,11 +47,11 @@ impl LsmEngine {
         let name = Self::manifest_name(&self.prefix);
         let read = Manifest::read(disk, &name, Planted::Nothing)?;
         if read.map(|(manifest, _)| manifest).as_ref() != Some(&self.manifest) {
-            return Err(EngineError::Corrupt {
-                file: name,
-                offset: 0,
-                what: "the manifest differs from the one that was written".to_owned(),
-            });
+            return Err(EngineError::corrupt(
+                &name,
+                0,
+                "the manifest differs from the one that was written",
+            ));
         }
         assert_eq!(
             self.version.records(),
@@ -77,11 +77,7 @@ impl LsmEngine {
             .collect();
         let there: BTreeSet<String> = disk.list()?.into_iter().collect();
         if let Some(missing) = expected.iter().find(|name| !there.contains(*name)) {
-            return Err(EngineError::Corrupt {
-                file: missing.clone(),
-                offset: 0,
-                what: "the file is missing".to_owned(),
-            });
+            return Err(EngineError::corrupt(missing, 0, "the file is missing"));
         }
         Ok(())
     }

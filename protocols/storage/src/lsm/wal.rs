@@ -268,12 +268,11 @@ fn cut_off(
     options: FrameOptions,
 ) -> Result<RecoveredWal, EngineError> {
     if claimed_durable(disk, name, options)? > FILE_HEADER_BYTES {
-        return Err(EngineError::Corrupt {
-            file: name.to_owned(),
-            offset: FILE_HEADER_BYTES,
-            what: "the previous log has lost its end, although this one shows that it was durable"
-                .to_owned(),
-        });
+        return Err(EngineError::corrupt(
+            name,
+            FILE_HEADER_BYTES,
+            "the previous log has lost its end, although this one shows that it was durable",
+        ));
     }
     let file = disk.open(name, OpenMode::Existing)?;
     let torn_bytes = disk.len(file)? - FILE_HEADER_BYTES;

@@ -332,8 +332,9 @@ pub(crate) fn count_by_scan<S: ReadPages>(
     Ok(())
 }
 
-/// Dumps the cells of a page as text.
-pub(crate) fn dump_page(page: &Page, line: &mut dyn FnMut(&str)) {
+/// Dumps a page and its cells as text.
+pub(crate) fn dump_page(no: PageNo, page: &Page, line: &mut dyn FnMut(&str)) {
+    line(&format!("page {}: {}", no.0, describe(page)));
     match page.kind() {
         Some(Kind::Leaf) => {
             for index in 0..page.count() {

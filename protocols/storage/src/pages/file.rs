@@ -68,11 +68,7 @@ impl PageFile {
     }
 
     pub(crate) fn corrupt(&self, no: PageNo, what: &str) -> EngineError {
-        EngineError::Corrupt {
-            file: self.name.to_string(),
-            offset: no.offset(),
-            what: what.to_owned(),
-        }
+        EngineError::corrupt(&self.name, no.offset(), what)
     }
 
     /// Reads and validates a page.

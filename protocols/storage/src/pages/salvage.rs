@@ -115,11 +115,7 @@ impl ReadPages for Damaged {
     }
 
     fn corrupt(&self, no: PageNo, what: &str) -> EngineError {
-        EngineError::Corrupt {
-            file: self.name.clone(),
-            offset: no.offset(),
-            what: what.to_owned(),
-        }
+        EngineError::corrupt(&self.name, no.offset(), what)
     }
 }
 

@@ -269,9 +269,10 @@ fn read_broker(table: &Table<'_>, name: &str) -> Broker {
 pub(super) fn read_topics(value: &Value<'_>) -> Option<Vec<String>> {
     let topics = read_names(value, LIST_MAX, &|it| it.text(KEY_BYTES_MAX))?;
     if topics.is_empty() || !topics.iter().all(|it| is_name(it)) {
-        value.wrong("is not a list of valid names", |problem| {
-            problem.expected(format!("at least one name, of {}", name_shape()))
-        });
+        value.fail(
+            "is not a list of valid names",
+            &format!("at least one name, of {}", name_shape()),
+        );
     }
     Some(topics)
 }

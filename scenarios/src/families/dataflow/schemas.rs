@@ -236,9 +236,10 @@ fn read_version(
         folder: folder.filter(|_| text.is_none()),
     };
     if text.is_none() && folder.is_none() {
-        main.wrong("names a file, but files cannot be read here", |problem| {
-            problem.expected("the schema as `text`")
-        });
+        main.fail(
+            "names a file, but files cannot be read here",
+            "the schema as `text`",
+        );
         return None;
     }
     // Imports may be relative to any folder from the file's own up to the scenario's.

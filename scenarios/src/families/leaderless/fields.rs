@@ -121,9 +121,10 @@ fn read_speculation(value: &Value<'_>) -> Option<Speculation> {
         }
         _ => {
             let message = format!("is {}, which is not a valid value", quoted(text));
-            value.wrong(&message, |problem| {
-                problem.expected("`never`, `always`, a duration such as \"20ms\", or a percentile such as \"p99\"")
-            });
+            value.fail(
+                &message,
+                "`never`, `always`, a duration such as \"20ms\", or a percentile such as \"p99\"",
+            );
             None
         }
     }
@@ -180,9 +181,7 @@ fn check_changes(value: &Value<'_>, all: &[Change], cluster_per_site: bool, repl
         !all_members.iter().all(has_member)
     };
     if replicas.iter().any(|it| is_empty(&it.site)) {
-        value.wrong("leaves the ring empty", |problem| {
-            problem.expected("at least one member at all times")
-        });
+        value.fail("leaves the ring empty", "at least one member at all times");
     }
 }
 
@@ -261,14 +260,14 @@ fn check_factors(value: &Value<'_>, factors: &[Replication]) {
     }
     let has_sites = factors.iter().any(|it| it.site.is_some());
     if has_sites && factors.iter().any(|it| it.site.is_none()) {
-        value.wrong(
+        value.fail(
             "mixes copies for a site with copies for the whole cluster",
-            |problem| problem.expected("a `site` in every entry, or in none"),
+            "a `site` in every entry, or in none",
         );
     } else if has_sites && factors.iter().all(|it| it.at > Span::ZERO) {
-        value.wrong(
+        value.fail(
             "does not say which sites have copies at the start",
-            |problem| problem.expected("an entry without `at` for each of those sites"),
+            "an entry without `at` for each of those sites",
         );
     }
 }
@@ -282,9 +281,9 @@ fn read_site(value: &Value<'_>, settings: &Settings, scope: Scope<'_>) -> Option
     }
     let number = site_names(scope.replicas).iter().position(|it| *it == name);
     if number.is_none() {
-        value.wrong(
+        value.fail(
             &format!("is {}, which has no replicas", quoted(&name)),
-            |problem| problem.expected("the `site` of a [[node]]"),
+            "the `site` of a [[node]]",
         );
     }
     number.map(|it| it as u32)

@@ -248,9 +248,10 @@ impl<'a> Leaders<'a> {
     fn read(&self, value: &Value<'_>) -> Option<NodeId> {
         let node = self.scope.names().replica(value)?;
         if self.follows.get(node.index())?.is_some() {
-            value.wrong("names a follower", |problem| {
-                problem.expected("a leader: the first replica of its site")
-            });
+            value.fail(
+                "names a follower",
+                "a leader: the first replica of its site",
+            );
             return None;
         }
         Some(node)
@@ -260,17 +261,13 @@ impl<'a> Leaders<'a> {
     fn read_pair(&self, value: &Value<'_>) -> Option<(NodeId, NodeId)> {
         let items = value.items("two leaders", 2)?;
         let [one, other] = &items[..] else {
-            value.wrong("is not a pair", |problem| {
-                problem.expected("the names of two leaders")
-            });
+            value.fail("is not a pair", "the names of two leaders");
             return None;
         };
         let (a, b) = (self.read(one), self.read(other));
         let (a, b) = (a?, b?);
         if a == b {
-            other.wrong("names the same leader twice", |problem| {
-                problem.expected("two different leaders")
-            });
+            other.fail("names the same leader twice", "two different leaders");
             return None;
         }
         Some((a, b))
@@ -350,9 +347,10 @@ fn read_handler(value: &Value<'_>) -> Option<Handler> {
     match Handler::parse(text) {
         Ok(handler) => Some(handler),
         Err(error) => {
-            value.wrong(&format!("is not an expression: {error}"), |problem| {
-                problem.expected("an expression such as \"max(values)\" or \"join(values, ', ')\"")
-            });
+            value.fail(
+                &format!("is not an expression: {error}"),
+                "an expression such as \"max(values)\" or \"join(values, ', ')\"",
+            );
             None
         }
     }

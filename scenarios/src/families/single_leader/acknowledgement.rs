@@ -140,9 +140,7 @@ fn read_list(
         let id = names.replica(&item)?;
         let name = || quoted(item.name().unwrap_or_default());
         if id == leader {
-            item.wrong(&format!("names {}, the leader", name()), |problem| {
-                problem.expected("a follower")
-            });
+            item.fail(&format!("names {}, the leader", name()), "a follower");
             return None;
         }
         if !followers.contains(&id) {
@@ -150,17 +148,13 @@ fn read_list(
             return None;
         }
         if of.contains(&id) {
-            item.wrong(&format!("names {} twice", name()), |problem| {
-                problem.expected("each follower once")
-            });
+            item.fail(&format!("names {} twice", name()), "each follower once");
             return None;
         }
         of.push(id);
     }
     if of.is_empty() {
-        value.wrong("is empty", |problem| {
-            problem.expected("at least one follower")
-        });
+        value.fail("is empty", "at least one follower");
         return None;
     }
     Some(of)

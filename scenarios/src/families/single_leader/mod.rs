@@ -303,14 +303,12 @@ fn check_first_leaders(members: &Members<'_>, leader: NodeId) {
     let never_lead = members.places.never_lead.iter();
     for (id, value) in never_lead.filter(|(id, _)| leads_first(id)) {
         let name = quoted(&members.scope.replicas[id.index()].name);
-        value.wrong(
+        value.fail(
             &format!("is false, but {name} is the initial leader"),
-            |problem| {
-                problem.expected(if partitions.is_empty() {
-                    "another `leader` in [cluster]"
-                } else {
-                    "another replica listed first in its [[partition]]"
-                })
+            &if partitions.is_empty() {
+                "another `leader` in [cluster]"
+            } else {
+                "another replica listed first in its [[partition]]"
             },
         );
     }

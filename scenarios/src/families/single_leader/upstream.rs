@@ -27,9 +27,10 @@ pub(super) fn read(
         {
             upstreams.push(upstream);
             if is_ring(&upstreams, *follower) {
-                value.wrong("forms a cycle that does not reach the leader", |problem| {
-                    problem.expected("a follower that gets the log from elsewhere")
-                });
+                value.fail(
+                    "forms a cycle that does not reach the leader",
+                    "a follower that gets the log from elsewhere",
+                );
                 upstreams.pop();
             }
         }
@@ -55,8 +56,8 @@ fn is_ring(upstreams: &[Upstream], first: NodeId) -> bool {
 /// Reports that a leader cannot wait for a replica that follows another follower.
 pub(super) fn refuse_to_wait(value: &Value<'_>) {
     let name = quoted(value.name().unwrap_or_default());
-    value.wrong(
+    value.fail(
         &format!("names {name}, which follows another follower"),
-        |problem| problem.expected("a direct follower, because the leader can wait only for those"),
+        "a direct follower, because the leader can wait only for those",
     );
 }

@@ -78,9 +78,10 @@ fn read_initial(value: &Value<'_>) -> Option<Vec<(Bytes, Bytes)>> {
     let mut initial = Vec::new();
     for (key, value) in value.entries("keys and values", INITIAL_KEYS_MAX)? {
         if key.is_empty() || key.len() > KEY_BYTES_MAX {
-            value.wrong(&format!("has a key of {} bytes", key.len()), |problem| {
-                problem.expected(format!("from 1 to {KEY_BYTES_MAX} bytes"))
-            });
+            value.fail(
+                &format!("has a key of {} bytes", key.len()),
+                &format!("from 1 to {KEY_BYTES_MAX} bytes"),
+            );
         }
         let text = value.integer_or_text(TEXT_BYTES_MAX)?;
         initial.push((Bytes::from(key.to_owned()), Bytes::from(text)));
@@ -94,9 +95,10 @@ fn read_splits(value: &Value<'_>, replica_count: usize) -> Option<Vec<Bytes>> {
     for item in value.items("keys", REPLICAS_MAX - 1)? {
         let key = Bytes::from(item.text(KEY_BYTES_MAX)?.to_owned());
         if key <= splits.last().cloned().unwrap_or_default() {
-            item.wrong("has a key that would leave a partition empty", |problem| {
-                problem.expected("keys that are not empty, in increasing order as text")
-            });
+            item.fail(
+                "has a key that would leave a partition empty",
+                "keys that are not empty, in increasing order as text",
+            );
             return None;
         }
         splits.push(key);
@@ -104,13 +106,9 @@ fn read_splits(value: &Value<'_>, replica_count: usize) -> Option<Vec<Bytes>> {
     // A cluster without replicas has already been reported as an error.
     if (1..=splits.len()).contains(&replica_count) {
         let (partitions, replicas) = (splits.len() + 1, plural(replica_count as u64, "replica"));
-        value.wrong(
+        value.fail(
             &format!("makes {partitions} partitions, but the cluster has {replicas}"),
-            |problem| {
-                problem.expected(format!(
-                    "at least {partitions} replicas, one for each partition"
-                ))
-            },
+            &format!("at least {partitions} replicas, one for each partition"),
         );
     }
     Some(splits)

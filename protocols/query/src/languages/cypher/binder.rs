@@ -192,10 +192,7 @@ impl<'a> Binder<'a> {
     }
 
     pub(super) fn take_plan(&mut self) -> Plan {
-        self.plan.take().unwrap_or(Plan::Values {
-            columns: Vec::new(),
-            rows: vec![Vec::new()],
-        })
+        self.plan.take().unwrap_or(Plan::one_row())
     }
 
     /// Adds computed columns to a plan, and returns their variables.

@@ -281,11 +281,7 @@ impl Writer {
             let mut binder = Binder::new(session.catalog());
             let mut source = binder.scan(self.entity, name, &|_| true)?;
             let (largest, argument) = (binder.variables.add("largest"), source.columns.remove(0));
-            let aggregate = Aggregate {
-                kind: AggregateKind::Max,
-                argument,
-                is_distinct: false,
-            };
+            let aggregate = Aggregate::of_all(AggregateKind::Max, argument);
             binder.plan = Some(source.plan.group(Vec::new(), vec![(largest, aggregate)]));
             let rows = session.rows(binder.query(Vec::new(), vec![Expr::Variable(largest)]))?;
             self.largest_id = Some(rows[0][0].as_integer().unwrap_or(0));

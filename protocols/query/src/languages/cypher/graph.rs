@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::binder::Binder;
 use super::syntax::{Direction, EdgePattern};
-use crate::catalog::{Column, Field, Index, IndexKind, KeyPart, Table};
+use crate::catalog::{Column, Field, Index, KeyPart, Table};
 use crate::plan::{Comparison, Expr, Plan, SetOperation, Variable};
 use crate::{Error, Options, Result, Type, Value};
 
@@ -96,12 +96,8 @@ impl Entity {
                 is_descending: false,
             };
             let index = |name: &str, near, far| Index {
-                name: name.to_owned(),
-                kind: IndexKind::Sorted,
-                parts: vec![part(near), part(label)],
                 included: vec![far, id],
-                is_unique: false,
-                id: 0,
+                ..Index::sorted(name.to_owned(), vec![part(near), part(label)])
             };
             table.indexes = vec![
                 index("edges_tails", tail, head),

@@ -126,14 +126,7 @@ impl Binder<'_> {
     ) -> Vec<Binding> {
         // Any row's value can stand for its group. The planner drops those that are not used.
         let mut any = |variable, argument| {
-            aggregates.push((
-                variable,
-                Aggregate {
-                    kind: AggregateKind::Min,
-                    argument,
-                    is_distinct: false,
-                },
-            ));
+            aggregates.push((variable, Aggregate::of_all(AggregateKind::Min, argument)));
             Expr::Variable(variable)
         };
         let (mut keys, mut results) = (Vec::new(), Vec::new());

@@ -85,10 +85,7 @@ impl Binder<'_> {
             let columns = [("row number", number), ("found", document(table, &rows))];
             let columns = columns.map(|(name, it)| (self.variables.add(name), it));
             let local = self.variables.add("local value");
-            let one_row = Plan::Values {
-                columns: Vec::new(),
-                rows: vec![Vec::new()],
-            };
+            let one_row = Plan::one_row();
             let condition = foreign.compare(Equal, Expr::Variable(local));
             let join =
                 one_row
@@ -108,11 +105,7 @@ impl Binder<'_> {
             [number, found].into_iter().zip(distinct).collect(),
             Vec::new(),
         );
-        let collect = Aggregate {
-            kind: AggregateKind::Collect,
-            argument: Expr::Variable(found),
-            is_distinct: false,
-        };
+        let collect = Aggregate::of_all(AggregateKind::Collect, Expr::Variable(found));
         Ok(distinct.group(Vec::new(), vec![(self.variables.add("found"), collect)]))
     }
 }

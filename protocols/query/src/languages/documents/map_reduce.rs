@@ -86,11 +86,7 @@ impl Binder<'_> {
                 vec![Expr::Variable(pair), Expr::Constant(position.into())],
             )
         };
-        let collect = Aggregate {
-            kind: AggregateKind::Collect,
-            argument: part(1),
-            is_distinct: false,
-        };
+        let collect = Aggregate::of_all(AggregateKind::Collect, part(1));
         let plan = input
             .plan
             .unnest(pairs, pair)

@@ -153,11 +153,10 @@ impl Binder<'_> {
         if matches!(operand.kind, Kind::Array(_)) {
             return Err(operand.expected("one expression that is not an array"));
         }
-        Ok(Aggregate {
+        Ok(Aggregate::of_all(
             kind,
-            argument: self.argument(input, operand, convert)?,
-            is_distinct: false,
-        })
+            self.argument(input, operand, convert)?,
+        ))
     }
 
     /// Evaluates an expression in each document, and converts the result for the plan.
@@ -220,11 +219,7 @@ fn as_json(value: &Value) -> Result<Value> {
 }
 
 fn count_of_rows() -> Aggregate {
-    Aggregate {
-        kind: AggregateKind::Count,
-        argument: Expr::Constant(1.into()),
-        is_distinct: false,
-    }
+    Aggregate::of_all(AggregateKind::Count, Expr::Constant(1.into()))
 }
 
 /// A path by which documents are sorted or indexed.

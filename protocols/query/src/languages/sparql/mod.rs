@@ -107,10 +107,7 @@ fn selected(pattern: &GraphPattern) -> Vec<String> {
 }
 
 fn one_row() -> Plan {
-    Plan::Values {
-        columns: Vec::new(),
-        rows: vec![Vec::new()],
-    }
+    Plan::one_row()
 }
 
 /// Creates the error for a feature that is not supported. `what` is a singular noun phrase.

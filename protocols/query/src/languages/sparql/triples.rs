@@ -14,7 +14,7 @@ use oxttl::{TurtleParser, TurtleSyntaxError};
 use spargebra::term::{self, Triple};
 
 use super::term::Term;
-use crate::catalog::{Catalog, Column, Index, IndexKind, Table, is_same_name};
+use crate::catalog::{Catalog, Column, Index, Table, is_same_name};
 use crate::database::Duplicates;
 use crate::store::ascending_parts;
 use crate::{Database, Error, Layout, Options, Report, Result, Type, Value};
@@ -50,14 +50,8 @@ fn table(options: &Options) -> Table {
         is_nullable: false,
         ..Column::new(name, Type::Text)
     };
-    let index = |name: &str, columns: [usize; 3]| Index {
-        name: name.to_owned(),
-        kind: IndexKind::Sorted,
-        parts: ascending_parts(&columns),
-        included: Vec::new(),
-        is_unique: false,
-        id: 0,
-    };
+    let index =
+        |name: &str, columns: [usize; 3]| Index::sorted(name.to_owned(), ascending_parts(&columns));
     Table {
         primary_key: vec![0, 1, 2],
         indexes: vec![

@@ -245,7 +245,7 @@ impl TableBuilder {
     fn flush(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         let at = disk.append(self.file, &self.buffer)?;
         if at != self.written {
-            return Err(super::corrupt(
+            return Err(EngineError::corrupt(
                 &self.name,
                 at,
                 "another program has written to the file",

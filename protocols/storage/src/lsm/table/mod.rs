@@ -148,7 +148,7 @@ impl Expected {
         disk.read_at(file, footer_at, &mut bytes)?;
         disk.close(file)?;
         let footer = Footer::decode(&bytes, file_bytes, true)
-            .ok_or_else(|| corrupt(name, footer_at, "the footer is damaged"))?;
+            .ok_or_else(|| EngineError::corrupt(name, footer_at, "the footer is damaged"))?;
         Ok(Self {
             id: footer.id,
             file_bytes,
@@ -168,7 +168,7 @@ impl Table {
         let file = disk
             .open(name, OpenMode::Existing)
             .map_err(|error| match error {
-                seedbed_sim::DiskError::NotFound(_) => corrupt(
+                seedbed_sim::DiskError::NotFound(_) => EngineError::corrupt(
                     name,
                     0,
                     "this table is in the manifest, but the file is missing",
@@ -184,20 +184,24 @@ impl Table {
                 "the table has {file_bytes} bytes, but the manifest says {}",
                 expected.file_bytes
             );
-            return Err(corrupt(name, file_bytes.min(expected.file_bytes), &what));
+            return Err(EngineError::corrupt(
+                name,
+                file_bytes.min(expected.file_bytes),
+                &what,
+            ));
         }
         let ignores_checksums = planted == Planted::IgnoresChecksums;
         let footer_at = file_bytes
             .checked_sub(FOOTER_BYTES as u64)
             .filter(|&at| at >= FILE_HEADER_BYTES)
-            .ok_or_else(|| corrupt(name, file_bytes, "the table is truncated"))?;
+            .ok_or_else(|| EngineError::corrupt(name, file_bytes, "the table is truncated"))?;
         let mut bytes = [0; FOOTER_BYTES];
         disk.read_at(file, footer_at, &mut bytes)?;
         let crc = u32::from_le_bytes(bytes[44..48].try_into().expect("four bytes"));
         let footer = Footer::decode(&bytes, file_bytes, !ignores_checksums)
             .filter(|footer| footer.id == expected.id && crc == expected.footer_crc)
             .ok_or_else(|| {
-                corrupt(
+                EngineError::corrupt(
                     name,
                     footer_at,
                     "the footer differs from the one that was written",
@@ -206,7 +210,7 @@ impl Table {
         let mut tail = vec![0; (footer_at - footer.filter_at) as usize];
         disk.read_at(file, footer.filter_at, &mut tail)?;
         let parts = TableMetadata::unseal(&tail.into(), &footer, ignores_checksums)
-            .map_err(|(at, what)| corrupt(name, at, what))?;
+            .map_err(|(at, what)| EngineError::corrupt(name, at, what))?;
         Ok(Self {
             id: footer.id,
             name: name.into(),
@@ -313,14 +317,14 @@ impl Table {
         };
         let content = seal
             .open(sealed)
-            .map_err(|what| corrupt(&self.name, offset, what))?;
+            .map_err(|what| EngineError::corrupt(&self.name, offset, what))?;
         Block::new(content).map_err(|_| self.malformed(index))
     }
 
     /// Returns the error for a block that has a valid checksum but is malformed.
     pub(super) fn malformed(&self, index: usize) -> EngineError {
         let (offset, _) = self.index.extent(index);
-        corrupt(&self.name, offset, "a block is malformed")
+        EngineError::corrupt(&self.name, offset, "a block is malformed")
     }
 
     /// Returns the separator key that follows a data block.
@@ -335,7 +339,7 @@ impl Table {
 
     /// Returns the error that reports corruption in this table.
     pub(super) fn corrupt(&self, at: u64, what: &str) -> EngineError {
-        corrupt(&self.name, at, what)
+        EngineError::corrupt(&self.name, at, what)
     }
 }
 
@@ -390,12 +394,4 @@ impl TableMetadata {
 /// Returns whether `bytes` is at least the minimum size of a sealed block.
 fn can_be_sealed(bytes: u64) -> bool {
     bytes >= SEAL_BYTES as u64
-}
-
-fn corrupt(file: &str, offset: u64, what: &str) -> EngineError {
-    EngineError::Corrupt {
-        file: file.to_owned(),
-        offset,
-        what: what.to_owned(),
-    }
 }
