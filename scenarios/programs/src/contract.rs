@@ -1,12 +1,13 @@
 //! The interface between a simulated node and the program that it stands for.
 
 use std::fmt;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use seedbed_sim::{Span, WallTime};
 use serde::{Deserialize, Serialize};
 
-use crate::Problem;
+use crate::{DiskRules, Problem, Remark};
 
 /// An event that a node receives, with the readings of its clocks.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,6 +31,8 @@ pub enum Event {
         /// The source of the program's randomness and of the order of its threads.
         seed: u64,
     },
+    /// Starts the program like [`Start`](Self::Start), by the rules of the second edition.
+    Boot(Boot),
     /// Writes a line, given without its line ending, to the program's standard input.
     Line(Arc<str>),
     /// Lets the program run because [`Output::wake_at`] has been reached.
@@ -37,6 +40,29 @@ pub enum Event {
     /// Closes standard input, gives the program a second to exit, and then kills it. Most programs
     /// flush their buffers when they exit, so the lines of this step were probably never flushed.
     Close,
+}
+
+impl Event {
+    /// Returns the node's name and seed, if this event starts the program.
+    pub(crate) fn start(&self) -> Option<(&str, u64)> {
+        match self {
+            Self::Start { node, seed } => Some((node, *seed)),
+            Self::Boot(boot) => Some((&boot.node, boot.seed)),
+            _ => None,
+        }
+    }
+}
+
+/// The parameters of [`Event::Boot`].
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Boot {
+    /// The node's name.
+    pub node: String,
+    /// The source of the program's randomness and of the order of its threads.
+    pub seed: u64,
+    /// The rules for the node's folder. Without them, a file operation does not end a step.
+    pub disk: Option<DiskRules>,
 }
 
 /// The result of one step.
@@ -85,7 +111,7 @@ impl fmt::Display for Tier {
 
 /// A program that can be run any number of times.
 pub trait Program: Send + Sync + fmt::Debug {
-    /// Returns an instance whose first input must be [`Event::Start`].
+    /// Returns an instance whose first input must be [`Event::Start`] or [`Event::Boot`].
     fn instance(&self) -> Box<dyn Instance>;
 
     /// Returns the tier in which instances run.
@@ -101,4 +127,14 @@ pub trait Program: Send + Sync + fmt::Debug {
 pub trait Instance: Send {
     /// Delivers an input, and runs the program until it waits or has used its share of time.
     fn step(&mut self, input: &Input) -> Output;
+
+    /// Returns the remarks about the last step.
+    fn take_remarks(&mut self) -> Vec<Remark> {
+        Vec::new()
+    }
+
+    /// Returns the relative path and the contents of each regular file in the node's folder.
+    fn files(&self) -> Vec<(PathBuf, Vec<u8>)> {
+        Vec::new()
+    }
 }

@@ -5,11 +5,13 @@ mod contract;
 pub mod native;
 mod problem;
 mod record;
+mod remark;
 mod runs;
 mod saved;
 
-pub use contract::{Event, Input, Instance, Output, Program, Tier};
+pub use contract::{Boot, Event, Input, Instance, Output, Program, Tier};
 pub use problem::Problem;
 pub use record::{Position, Record};
+pub use remark::{DiskRules, FileOperation, FileVerb, LostChange, Remark};
 pub use runs::{Records, intern};
 pub use saved::LoadError;

@@ -29,6 +29,8 @@ pub enum Problem {
     LongLine,
     /// More than [`Self::UNREAD_BYTES`] of input were unread, or any input when it was closed.
     NotReading,
+    /// The program had written a part of a line when its input was closed.
+    UnfinishedLine,
     /// The program made a system call whose result the seed does not determine.
     Nondeterministic {
         /// The name of the system call.
@@ -109,6 +111,7 @@ impl fmt::Display for Problem {
                 "does not read its standard input. Read it line by line in a loop, and keep \
                  reading while a handler waits.",
             ),
+            Self::UnfinishedLine => f.write_str("wrote a message without a newline at its end."),
             Self::Nondeterministic { call } => write!(
                 f,
                 "made the system call {call}, which Seedbed does not simulate, so this run may not \

@@ -7,11 +7,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use xxhash_rust::xxh3::xxh3_128;
 
-use crate::{Event, Input, Instance, Output, Problem, Program, Tier};
+use crate::{Event, Input, Instance, Output, Problem, Program, Remark, Tier};
 
 /// The number of instances of one node that stay alive. It starts at enough to alternate between
 /// two forks, and grows if more forks run at once.
@@ -37,11 +38,16 @@ impl Position {
     }
 
     pub(crate) fn after(self, input: &Input) -> Self {
+        let json;
         let (kind, number, text): (u8, u64, &str) = match &input.event {
             Event::Start { node, seed } => (0, *seed, node),
             Event::Line(line) => (1, 0, line),
             Event::Wake => (2, 0, ""),
             Event::Close => (3, 0, ""),
+            Event::Boot(boot) => {
+                json = serde_json::to_string(boot).expect("it has only numbers and strings");
+                (4, 0, &json)
+            }
         };
         let parts: [&[u8]; 6] = [
             &self.to_bytes(),
@@ -79,8 +85,11 @@ pub(crate) struct Tree {
 #[derive(Clone)]
 pub(crate) struct Step {
     pub(crate) from: Position,
+    /// The index of the step that leads to `from`.
+    pub(crate) parent: Option<usize>,
     pub(crate) input: Input,
     pub(crate) output: Arc<Output>,
+    pub(crate) remarks: Vec<Remark>,
 }
 
 struct Live {
@@ -127,16 +136,27 @@ impl Record {
 
     /// Gives an input to the node at `from`, and returns its new position and its output.
     pub fn step(&self, from: Position, input: Input) -> (Position, Arc<Output>) {
+        let (to, output, _) = self.step_with_remarks(from, input);
+        (to, output)
+    }
+
+    /// Works like [`step`](Self::step), and also returns the remarks about the step.
+    pub fn step_with_remarks(
+        &self,
+        from: Position,
+        input: Input,
+    ) -> (Position, Arc<Output>, Vec<Remark>) {
         let to = from.after(&input);
         if let Some(step) = self.tree().step_to(to) {
-            return (to, Arc::clone(&step.output));
+            return (to, Arc::clone(&step.output), step.remarks.clone());
         }
         let Some((mut live, past)) = self.instance_before(from, &input) else {
-            return (to, Arc::new(Problem::NotRecorded.into()));
+            return (to, Arc::new(Problem::NotRecorded.into()), Vec::new());
         };
         let mut has_diverged = false;
         for step in &past {
             has_diverged |= live.instance.step(&step.input) != *step.output;
+            live.instance.take_remarks();
         }
         let mut output = live.instance.step(&input);
         if has_diverged && !output.problem.as_ref().is_some_and(Problem::is_fatal) {
@@ -144,12 +164,35 @@ impl Record {
         }
         live.position = to;
         let mut tree = self.tree();
-        let output = tree.insert(from, input, output).1;
+        let (output, remarks) = (Arc::new(output), live.instance.take_remarks());
+        let step = tree.insert(
+            to,
+            Step {
+                from,
+                parent: None,
+                input,
+                output,
+                remarks,
+            },
+        );
+        let result = (to, Arc::clone(&step.output), step.remarks.clone());
         let evicted = tree.keep(live);
         // Killing a process takes time, during which other threads may use the tree.
         drop(tree);
         drop(evicted);
-        (to, output)
+        result
+    }
+
+    /// Returns the files of the nodes that are running. Each path begins with a node's name.
+    pub fn files(&self) -> Vec<(PathBuf, Vec<u8>)> {
+        let tree = self.tree();
+        let latest = BTreeMap::from_iter(tree.live.iter().map(|it| (&*it.node, it)));
+        let mut all = Vec::new();
+        for (node, live) in latest {
+            let files = live.instance.files().into_iter();
+            all.extend(files.map(|(path, bytes)| (PathBuf::from(node).join(path), bytes)));
+        }
+        all
     }
 
     /// Kills all instances. In the exact tier, a later step starts its node again.
@@ -180,11 +223,9 @@ impl Record {
             past.push(step.clone());
         }
         past.reverse();
-        let Event::Start { node, .. } = &past.first().map_or(input, |it| &it.input).event else {
-            return None;
-        };
+        let (node, _) = past.first().map_or(input, |it| &it.input).event.start()?;
         let live = Live {
-            node: Arc::clone(node),
+            node: node.into(),
             position,
             instance: program.instance(),
         };
@@ -203,23 +244,14 @@ impl Tree {
         Some(&self.steps[*self.indexes.get(&position)?])
     }
 
-    /// Adds a step. If another thread has added it first, that thread's output stands.
-    pub(crate) fn insert(
-        &mut self,
-        from: Position,
-        input: Input,
-        output: Output,
-    ) -> (Position, Arc<Output>) {
-        let to = from.after(&input);
+    /// Adds the step to `to`. If another thread has added it first, that thread's output stands.
+    pub(crate) fn insert(&mut self, to: Position, step: Step) -> &Step {
         let index = *self.indexes.entry(to).or_insert(self.steps.len());
         if index == self.steps.len() {
-            self.steps.push(Step {
-                from,
-                input,
-                output: Arc::new(output),
-            });
+            let parent = self.indexes.get(&step.from).copied();
+            self.steps.push(Step { parent, ..step });
         }
-        (to, Arc::clone(&self.steps[index].output))
+        &self.steps[index]
     }
 
     /// Stores an idle instance, and returns the one that it displaces.

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::panic::RefUnwindSafe;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
-use crate::{Event, Input, Output, Position, Program, Record};
+use crate::{Input, Output, Program, Record};
 
 /// The source of a [`Record`] for each run.
 ///
@@ -67,13 +67,11 @@ impl Record {
     /// Passes each step to `visit` with the name of its node, in the order in which they were taken.
     pub fn for_each_step(&self, visit: &mut dyn FnMut(&str, &Input, &Output)) {
         let steps = self.tree().steps.clone();
-        let mut nodes: BTreeMap<Position, &str> = BTreeMap::new();
+        let mut nodes = Vec::new();
         for step in &steps {
-            let node = match &step.input.event {
-                Event::Start { node, .. } => node,
-                _ => nodes.get(&step.from).copied().unwrap_or_default(),
-            };
-            nodes.insert(step.from.after(&step.input), node);
+            let own = step.input.event.start().map(|it| it.0);
+            let node = own.or(step.parent.map(|it| nodes[it])).unwrap_or_default();
+            nodes.push(node);
             visit(node, &step.input, &step.output);
         }
     }

@@ -9,13 +9,15 @@
 //! Steps are numbered from 1, and `from` is the number of the preceding step, or 0. Times are in
 //! nanoseconds.
 
+use std::borrow::Cow;
+use std::io::{self, Write};
 use std::sync::Arc;
 
 use seedbed_sim::{Span, WallTime};
 use serde::{Deserialize, Serialize};
 
 use crate::record::Step;
-use crate::{Event, Input, Output, Position, Problem, Record, Tier};
+use crate::{Boot, Event, Input, Output, Position, Problem, Record, Remark, Tier};
 
 const VERSION: u32 = 1;
 
@@ -39,28 +41,31 @@ struct Header {
 }
 
 #[derive(Serialize, Deserialize)]
-struct Row {
+struct Row<'a> {
     from: usize,
     at: u64,
     wall: u64,
-    event: SavedEvent,
+    event: SavedEvent<'a>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    lines: Vec<String>,
+    lines: Vec<Cow<'a, str>>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    log: Vec<String>,
+    log: Vec<Cow<'a, str>>,
     #[serde(default)]
     elapsed: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     wake_at: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     problem: Option<Problem>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    remarks: Vec<Remark>,
 }
 
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-enum SavedEvent {
+enum SavedEvent<'a> {
     Start { node: String, seed: u64 },
-    Line(String),
+    Boot(Boot),
+    Line(Cow<'a, str>),
     Wake,
     Close,
 }
@@ -68,18 +73,29 @@ enum SavedEvent {
 impl Record {
     /// Returns all known steps as JSON Lines.
     pub fn save(&self) -> String {
-        let header = Header {
-            seedbed_record: VERSION,
-            tier: self.tier(),
-        };
-        let mut text = serde_json::to_string(&header).expect("a header is JSON") + "\n";
-        let tree = self.tree();
-        for step in &tree.steps {
-            let from = tree.indexes.get(&step.from).map_or(0, |index| index + 1);
-            text += &serde_json::to_string(&Row::new(from, step)).expect("a step is JSON");
-            text.push('\n');
+        let mut bytes = Vec::new();
+        self.save_to(&mut bytes).expect("a vector takes all bytes");
+        String::from_utf8(bytes).expect("JSON is text")
+    }
+
+    /// Writes the text of [`save`](Self::save).
+    pub fn save_to(&self, out: &mut dyn Write) -> io::Result<()> {
+        let mut out = io::BufWriter::with_capacity(1 << 18, out);
+        serde_json::to_writer(
+            &mut out,
+            &Header {
+                seedbed_record: VERSION,
+                tier: self.tier(),
+            },
+        )?;
+        for step in &self.tree().steps {
+            out.write_all(b"\n")?;
+            serde_json::to_writer(
+                &mut out,
+                &Row::new(step.parent.map_or(0, |it| it + 1), step),
+            )?;
         }
-        text
+        out.write_all(b"\n").and_then(|()| out.flush())
     }
 
     /// Reads the text of [`Self::save`]. The record has no program, so it only replays.
@@ -96,13 +112,15 @@ impl Record {
         let record = Self::without_program(header.tier);
         let mut positions = vec![Position::ROOT];
         for (number, line) in (2..).zip(lines) {
-            let row: Row = parse(number, line)?;
+            let row: Row<'_> = parse(number, line)?;
             let from = positions.get(row.from).ok_or_else(|| {
                 let message = format!("expected an earlier step in `from`, found {}", row.from);
                 error(number, message)
             })?;
-            let (input, output) = row.into_step();
-            positions.push(record.tree().insert(*from, input, output).0);
+            let step = row.into_step(*from);
+            let to = from.after(&step.input);
+            record.tree().insert(to, step);
+            positions.push(to);
         }
         Ok(record)
     }
@@ -129,9 +147,17 @@ fn error(line: usize, message: String) -> LoadError {
     }
 }
 
-impl Row {
-    fn new(from: usize, Step { input, output, .. }: &Step) -> Self {
-        let strings = |lines: &[Arc<str>]| lines.iter().map(ToString::to_string).collect();
+impl<'a> Row<'a> {
+    fn new(
+        from: usize,
+        Step {
+            input,
+            output,
+            remarks,
+            ..
+        }: &'a Step,
+    ) -> Self {
+        let strings = |lines: &'a [Arc<str>]| lines.iter().map(|it| Cow::from(&**it)).collect();
         Self {
             from,
             at: input.at.as_nanos(),
@@ -141,7 +167,8 @@ impl Row {
                     node: node.to_string(),
                     seed: *seed,
                 },
-                Event::Line(line) => SavedEvent::Line(line.to_string()),
+                Event::Line(line) => SavedEvent::Line(Cow::from(&**line)),
+                Event::Boot(boot) => SavedEvent::Boot(boot.clone()),
                 Event::Wake => SavedEvent::Wake,
                 Event::Close => SavedEvent::Close,
             },
@@ -150,11 +177,12 @@ impl Row {
             elapsed: output.elapsed.as_nanos(),
             wake_at: output.wake_at.map(Span::as_nanos),
             problem: output.problem.clone(),
+            remarks: remarks.clone(),
         }
     }
 
-    fn into_step(self) -> (Input, Output) {
-        let shared = |lines: Vec<String>| lines.into_iter().map(Arc::from).collect();
+    fn into_step(self, from: Position) -> Step {
+        let shared = |lines: Vec<Cow<'_, str>>| lines.into_iter().map(Arc::from).collect();
         let input = Input {
             at: Span::from_nanos(self.at),
             wall: WallTime::from_nanos(self.wall),
@@ -164,6 +192,7 @@ impl Row {
                     seed,
                 },
                 SavedEvent::Line(line) => Event::Line(line.into()),
+                SavedEvent::Boot(boot) => Event::Boot(boot),
                 SavedEvent::Wake => Event::Wake,
                 SavedEvent::Close => Event::Close,
             },
@@ -175,6 +204,12 @@ impl Row {
             wake_at: self.wake_at.map(Span::from_nanos),
             problem: self.problem,
         };
-        (input, output)
+        Step {
+            from,
+            parent: None,
+            input,
+            output: Arc::new(output),
+            remarks: self.remarks,
+        }
     }
 }

@@ -13,9 +13,10 @@ use super::LAUNCHER_FLAG;
 /// logs.
 const INHERITED: &str = "PATH HOME USER LD_LIBRARY_PATH DYLD_ NIX_ XDG_ ASDF_ MISE_ PYENV_ \
     VIRTUAL_ENV CONDA_ PYTHONPATH PYTHONHOME NODE_PATH NODENV_ NVM_ VOLTA_ RBENV_ RUBYLIB GEM_ \
-    BUNDLE_ JAVA_HOME CLASSPATH DOTNET_ROOT RUST_LOG RUST_BACKTRACE";
+    BUNDLE_ JAVA_HOME CLASSPATH DOTNET_ROOT ERL_LIBS DENO_DIR RUST_LOG RUST_BACKTRACE \
+    PYTHONUNBUFFERED";
 
-const FIXED: [(&str, &str); 5] = [
+const FIXED: [(&str, &str); 7] = [
     ("LANG", "C.UTF-8"),
     ("TZ", "UTC"),
     // Python's bytecode and the JVM's counters are files that all nodes would share.
@@ -23,6 +24,10 @@ const FIXED: [(&str, &str); 5] = [
     ("JAVA_TOOL_OPTIONS", "-XX:-UsePerfData"),
     // With one processor, a goroutine can wait 20 ms behind a blocking read.
     ("GOMAXPROCS", "2"),
+    // Otherwise a thread of .NET waits at a named pipe for a debugger.
+    ("DOTNET_EnableDiagnostics", "0"),
+    // Erlang's schedulers would poll for work, which takes simulated time.
+    ("ERL_AFLAGS", "+sbwt none +sbwtdcpu none +sbwtdio none"),
 ];
 
 /// A command whose paths are absolute, so that it works in any folder.
@@ -30,6 +35,8 @@ const FIXED: [(&str, &str); 5] = [
 pub(super) struct Launch {
     pub(super) program: PathBuf,
     pub(super) arguments: Vec<OsString>,
+    /// The variables that the user has set, which override all others.
+    pub(super) variables: Vec<(OsString, OsString)>,
 }
 
 impl Launch {
@@ -41,7 +48,10 @@ impl Launch {
             .ok_or_else(|| {
                 if command.is_dir() {
                     format!("{name} is a folder. Name the executable file in it.")
-                } else {
+                } else if let Some((first, rest)) = name.to_string().split_once(' ') && (Path::new(first).is_file() || search_path(first.as_ref()).is_some()) {
+let options = String::from_iter(rest.split_whitespace().map(|it| format!(" --bin-arg {it}")));
+format!("{name} does not exist. Give the arguments separately: --bin {first}{options}")
+} else {
                     format!("{name} does not exist. Check the path, and build the program first.")
                 }
             })?;
@@ -52,14 +62,47 @@ impl Launch {
             Some(interpreter) => (interpreter, Some(file.into())),
             None => (behind_shim(&file).unwrap_or(file), None),
         };
-        let arguments = arguments.iter().map(|argument| match Path::new(argument) {
-            file if file.is_file() => absolute(file).into(),
-            _ => argument.into(),
-        });
-        Ok(Self {
+        let mut launch = Self {
             program,
-            arguments: script.into_iter().chain(arguments).collect(),
-        })
+            arguments: Vec::from_iter(script),
+            variables: Vec::new(),
+        };
+        let is_installed =
+            !command.is_file() || command.parent().is_some_and(|it| it.ends_with("bin"));
+        launch.add_arguments(arguments, is_installed);
+        Ok(launch)
+    }
+
+    /// Adds arguments with absolute paths. Folders count only while an interpreter `seeks_code`,
+    /// because a program's own argument, such as `data`, may mean a folder that each node creates.
+    fn add_arguments(&mut self, arguments: &[String], mut seeks_code: bool) {
+        let mut previous = "";
+        for argument in arguments {
+            let path = Path::new(argument);
+            let changed = match previous {
+                "-m" if seeks_code => {
+                    // Python looks for a module in its working folder.
+                    let others = env::var_os("PYTHONPATH").unwrap_or_default();
+                    let folders = iter::once(".".into()).chain(env::split_paths(&others));
+                    self.variables
+                        .extend(absolute_list(folders).map(|it| ("PYTHONPATH".into(), it)));
+                    seeks_code = false;
+                    None
+                }
+                "-cp" | "-classpath" | "--class-path" if seeks_code => {
+                    seeks_code = false;
+                    absolute_list(env::split_paths(argument))
+                }
+                _ if path.is_file() || seeks_code && path.is_dir() => {
+                    seeks_code &= path.is_dir() && previous.starts_with('-');
+                    Some(absolute(path).into())
+                }
+                _ => None,
+            };
+            self.arguments
+                .push(changed.unwrap_or_else(|| argument.into()));
+            previous = argument;
+        }
     }
 
     /// Returns the command that runs the program in `folder`, through `launcher` if there is one.
@@ -73,9 +116,8 @@ impl Launch {
         if cfg!(unix) {
             command.env_clear().envs(inherited_variables());
         }
-        // A traced node must not see the folder's random name.
-        let temporary = launcher.map_or(folder, |_| Path::new("/proc/self/cwd"));
-        command.envs(FIXED).env("TMPDIR", temporary);
+        command.envs(FIXED).env("TMPDIR", folder);
+        command.envs(self.variables.iter().cloned());
         command
     }
 }
@@ -83,6 +125,10 @@ impl Launch {
 fn absolute(file: &Path) -> PathBuf {
     // Links stay as they are, because a virtual environment's interpreter is one.
     path::absolute(file).unwrap_or_else(|_| file.to_owned())
+}
+
+fn absolute_list(paths: impl Iterator<Item = PathBuf>) -> Option<OsString> {
+    env::join_paths(paths.map(|it| absolute(&it))).ok()
 }
 
 fn search_path(name: &Path) -> Option<PathBuf> {

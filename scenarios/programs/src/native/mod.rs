@@ -14,11 +14,13 @@
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod exact;
+mod files;
 mod keeper;
 mod launch;
 mod recorded;
 mod streams;
 
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::ExitStatus;
 use std::sync::{Arc, OnceLock};
@@ -26,7 +28,7 @@ use std::{env, io};
 
 use tempfile::TempDir;
 
-use crate::{Event, Input, Instance, Output, Problem, Program, Tier};
+use crate::{Event, Input, Instance, Output, Problem, Program, Remark, Tier};
 use keeper::Keeper;
 use launch::Launch;
 
@@ -47,6 +49,12 @@ pub fn run_launcher_if_requested() {
     LAUNCHER.get_or_init(|| "/proc/self/exe".into());
 }
 
+/// Does work that takes many steps in the exact tier, a little faster. The calling thread stays on
+/// the processor of its nodes, and so would any thread that the work starts.
+pub fn beside_nodes<T>(work: impl FnOnce() -> T) -> T {
+    exact::beside_nodes(work)
+}
+
 /// Checks that a command can be started, and returns it as a program.
 ///
 /// Without a `tier`, it chooses the exact tier if that works on this system, and otherwise the
@@ -56,8 +64,19 @@ pub fn open(
     arguments: &[String],
     tier: Option<Tier>,
 ) -> Result<Arc<dyn Program>, Problem> {
-    let launcher = LAUNCHER.get().map(PathBuf::as_path);
-    open_with_launcher(launcher, command, arguments, tier)
+    open_with_variables(command, arguments, Vec::new(), tier)
+}
+
+/// Works like [`open`], and adds variables to the program's environment.
+pub fn open_with_variables(
+    command: &Path,
+    arguments: &[String],
+    variables: Vec<(OsString, OsString)>,
+    tier: Option<Tier>,
+) -> Result<Arc<dyn Program>, Problem> {
+    let mut launch = Launch::find(command, arguments).map_err(Problem::CannotStart)?;
+    launch.variables.extend(variables);
+    prepare(LAUNCHER.get().map(PathBuf::as_path), launch, tier)
 }
 
 /// Works like [`open`] for callers without their own `main`, such as tests. `launcher` is an
@@ -69,6 +88,14 @@ pub fn open_with_launcher(
     tier: Option<Tier>,
 ) -> Result<Arc<dyn Program>, Problem> {
     let launch = Launch::find(command, arguments).map_err(Problem::CannotStart)?;
+    prepare(launcher, launch, tier)
+}
+
+fn prepare(
+    launcher: Option<&Path>,
+    launch: Launch,
+    tier: Option<Tier>,
+) -> Result<Arc<dyn Program>, Problem> {
     let folder = tempfile::Builder::new().prefix("seedbed-nodes-").tempdir();
     let folder = folder.map_err(|it| cannot("create a temporary folder", &it))?;
     let probed = (tier != Some(Tier::Recorded)).then(|| {
@@ -112,6 +139,8 @@ impl Program for Native {
         Box::new(Node {
             running: None,
             folder: None,
+            machine: exact::Machine::default(),
+            remarks: Vec::new(),
             setup: Arc::clone(&self.0),
         })
     }
@@ -132,14 +161,16 @@ impl Program for Native {
 struct Node {
     running: Option<Box<dyn Instance>>,
     folder: Option<TempDir>,
+    machine: exact::Machine,
+    remarks: Vec<Remark>,
     setup: Arc<Setup>,
 }
 
 impl Instance for Node {
     fn step(&mut self, input: &Input) -> Output {
-        if matches!(input.event, Event::Start { .. }) {
+        if input.event.start().is_some() {
             self.running = None;
-            match self.start() {
+            match self.start(input) {
                 Ok(running) => self.running = Some(running),
                 Err(error) => return cannot("start a process", &error).into(),
             }
@@ -148,16 +179,27 @@ impl Instance for Node {
             return Output::default();
         };
         let mut output = running.step(input);
+        self.remarks.append(&mut running.take_remarks());
         if input.event == Event::Close || output.problem.as_ref().is_some_and(Problem::is_fatal) {
             self.running = None;
             output.wake_at = None;
         }
         output
     }
+
+    fn take_remarks(&mut self) -> Vec<Remark> {
+        std::mem::take(&mut self.remarks)
+    }
+
+    fn files(&self) -> Vec<(PathBuf, Vec<u8>)> {
+        self.folder
+            .as_ref()
+            .map_or_else(Vec::new, |it| files::read_all(it.path()))
+    }
 }
 
 impl Node {
-    fn start(&mut self) -> io::Result<Box<dyn Instance>> {
+    fn start(&mut self, input: &Input) -> io::Result<Box<dyn Instance>> {
         let Setup {
             launch, launcher, ..
         } = &*self.setup;
@@ -166,10 +208,13 @@ impl Node {
             none => none.insert(tempfile::tempdir_in(&self.setup.folder)?),
         };
         let command = launch.command(launcher.as_deref(), folder.path());
-        match launcher {
-            Some(_) => exact::start(command),
-            None => recorded::start(command),
+        if launcher.is_some() {
+            return self.machine.start(command, folder.path(), input);
         }
+        if matches!(&input.event, Event::Boot(it) if it.disk.is_some_and(|it| it.can_lose_power)) {
+            return Err(io::Error::other("power cuts need the exact tier"));
+        }
+        recorded::start(command)
     }
 }
 
@@ -195,11 +240,25 @@ mod exact {
 
     pub(super) fn launch(_: impl Iterator<Item = OsString>) {}
 
+    pub(super) fn beside_nodes<T>(work: impl FnOnce() -> T) -> T {
+        work()
+    }
+
     pub(super) fn probe(_: &Path, _: &Path) -> Result<(), String> {
         Err(REASON.to_owned())
     }
 
-    pub(super) fn start(_: Command) -> io::Result<Box<dyn crate::Instance>> {
-        Err(io::Error::other(REASON))
+    #[derive(Default)]
+    pub(super) struct Machine {}
+
+    impl Machine {
+        pub(super) fn start(
+            &mut self,
+            _: Command,
+            _: &Path,
+            _: &crate::Input,
+        ) -> io::Result<Box<dyn crate::Instance>> {
+            Err(io::Error::other(REASON))
+        }
     }
 }

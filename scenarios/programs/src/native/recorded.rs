@@ -136,6 +136,10 @@ impl Recorded {
 
     fn close(&mut self) -> Option<Problem> {
         self.input = None;
+        if self.streams.has_unfinished_message() {
+            self.finish();
+            return Some(Problem::UnfinishedLine);
+        }
         let deadline = Instant::now() + GRACE;
         while matches!(self.child.try_wait(), Ok(None)) && Instant::now() < deadline {
             thread::sleep(Duration::from_millis(2));

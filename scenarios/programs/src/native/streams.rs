@@ -1,5 +1,6 @@
 //! Splits a program's output into lines, and enforces the limits on it.
 
+use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::mem;
 use std::sync::Arc;
@@ -52,11 +53,15 @@ impl Streams {
         self.excess.is_some()
     }
 
-    pub(super) fn push(&mut self, stream: Stream, bytes: &[u8]) {
-        for piece in bytes.split_inclusive(|byte| *byte == b'\n') {
-            if self.is_over_limit() {
-                return;
-            }
+    pub(super) fn has_unfinished_message(&self) -> bool {
+        !self.partial[Stream::Out as usize].is_empty()
+    }
+
+    pub(super) fn push(&mut self, stream: Stream, mut bytes: &[u8]) {
+        while !bytes.is_empty() && !self.is_over_limit() {
+            let piece;
+            (piece, bytes) =
+                bytes.split_at(memchr::memchr(b'\n', bytes).map_or(bytes.len(), |it| it + 1));
             self.second.size_bytes += piece.len();
             let partial = &mut self.partial[stream as usize];
             partial.extend_from_slice(piece);
@@ -74,7 +79,14 @@ impl Streams {
 
     fn end_line(&mut self, stream: Stream) {
         let partial = &mut self.partial[stream as usize];
-        let line = Arc::from(String::from_utf8_lossy(partial).trim_end_matches(['\n', '\r']));
+        // Checking for valid text is much faster than replacing invalid bytes.
+        let text =
+            str::from_utf8(partial).map_or_else(|_| String::from_utf8_lossy(partial), Cow::from);
+        let text = text.trim_end_matches(['\n', '\r']);
+        let line = match stream {
+            Stream::Log if text.contains('\x1b') => without_colours(text).into(),
+            _ => Arc::from(text),
+        };
         partial.clear();
         self.second.line_count += 1;
         if matches!(stream, Stream::Log) {
@@ -110,4 +122,18 @@ impl Streams {
             },
         }
     }
+}
+
+/// Removes the escape sequences that set a terminal's colours and styles.
+fn without_colours(text: &str) -> String {
+    let mut parts = text.split("\x1b[");
+    let mut plain = String::from_iter(parts.next());
+    for part in parts {
+        let rest = part.trim_start_matches(|it| matches!(it, '0'..='9' | ';' | ':'));
+        match rest.strip_prefix('m') {
+            Some(rest) => plain += rest,
+            None => plain.extend(["\x1b[", part]),
+        }
+    }
+    plain
 }

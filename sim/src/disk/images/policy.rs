@@ -50,6 +50,11 @@ impl CrashPolicy {
         ("drawn", Self::Drawn),
     ];
 
+    /// Samples which of `count` unsynced changes to names survive a crash.
+    pub fn surviving_names(self, count: usize, random: &mut crate::Stream) -> Vec<bool> {
+        super::draw::names(count, self, random)
+    }
+
     /// Returns the policy's name in scenario files.
     pub fn name(self) -> &'static str {
         let entry = Self::CATALOG.iter().find(|(_, policy)| *policy == self);

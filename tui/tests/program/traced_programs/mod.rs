@@ -5,7 +5,9 @@
 
 #![cfg(unix)]
 
+mod kernel;
 mod lifetime;
+mod power;
 mod problems;
 mod record;
 mod repeatability;
@@ -17,7 +19,7 @@ use std::process::Command;
 use std::sync::Arc;
 
 use seedbed_scenarios::programs::{
-    Event, Input, Output, Position, Problem, Program, Record, Tier, native,
+    Boot, DiskRules, Event, Input, Output, Position, Problem, Program, Record, Remark, Tier, native,
 };
 use seedbed_sim::{Span, WallTime};
 use tempfile::TempDir;
@@ -59,6 +61,14 @@ impl Script {
         Node::start(open(&self.path, Some(tier)).expect("a program"), 1)
     }
 
+    fn boot(&self, disk: Option<DiskRules>) -> Node {
+        let mut node = Node::new(Record::new(
+            open(&self.path, Some(Tier::Exact)).expect("a program"),
+        ));
+        node.boot(1, disk);
+        node
+    }
+
     /// Starts the script in the best tier of this system, and then in the recorded tier.
     fn in_both_tiers(&self) -> impl Iterator<Item = Node> {
         let start = |tier| Node::start(open(&self.path, tier).expect("a program"), 1);
@@ -75,6 +85,7 @@ struct Node {
     wake_at: Option<Span>,
     lines: Vec<String>,
     problems: Vec<Problem>,
+    remarks: Vec<Remark>,
 }
 
 impl Node {
@@ -83,16 +94,28 @@ impl Node {
     }
 
     fn start_in(record: Record, seed: u64) -> Self {
-        let mut node = Self {
+        let mut node = Self::new(record);
+        node.restart(seed);
+        node
+    }
+
+    fn new(record: Record) -> Self {
+        Self {
             record: Arc::new(record),
             position: Position::ROOT,
             now: Span::ZERO,
             wake_at: None,
             lines: Vec::new(),
             problems: Vec::new(),
-        };
-        node.restart(seed);
-        node
+            remarks: Vec::new(),
+        }
+    }
+
+    /// Starts or restarts the node by the rules of the second edition.
+    fn boot(&mut self, seed: u64, disk: Option<DiskRules>) {
+        let mut boot = Boot::default();
+        (boot.node, boot.seed, boot.disk) = ("n0".to_owned(), seed, disk);
+        self.step(Event::Boot(boot));
     }
 
     fn restart(&mut self, seed: u64) {
@@ -102,7 +125,10 @@ impl Node {
 
     fn step(&mut self, event: Event) -> Arc<Output> {
         let (at, wall) = (self.now, WallTime::AT_WORLD_START + self.now);
-        let (position, output) = self.record.step(self.position, Input { at, wall, event });
+        let (position, output, remarks) = self
+            .record
+            .step_with_remarks(self.position, Input { at, wall, event });
+        self.remarks.extend(remarks);
         self.position = position;
         self.wake_at = output.wake_at;
         self.lines

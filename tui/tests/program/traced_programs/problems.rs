@@ -115,7 +115,10 @@ fn a_spin_is_interrupted_so_that_other_threads_can_end_it() {
 #[ignore = "needs the exact tier and Python"]
 fn a_call_that_is_not_simulated_is_named() {
     for (body, name) in [
-        ("import signal; signal.alarm(100)", "alarm"),
+        (
+            "import os, signal; signal.signal(40, print); os.kill(os.getpid(), 40)",
+            "tgkill with a real-time signal",
+        ),
         (
             "import fcntl, threading; a, b = open('f', 'w'), open('f'); fcntl.flock(a, 2)\n\
              threading.Timer(1, a.close).start(); fcntl.flock(b, 2)",

@@ -7,7 +7,9 @@ use nix::libc::*;
 use nix::sys::ptrace;
 use nix::unistd::Pid;
 
+use super::file_calls::CHANGING;
 use super::process::Process;
+use super::timers::TIMER_CALLS;
 use super::tracer::{ALIAS_MIN, Tracer};
 use super::vdso::TICK;
 use super::waits::Wait;
@@ -21,26 +23,17 @@ pub(super) const SIMULATED: &[i64] = &[
     SYS_nanosleep, SYS_clock_nanosleep, SYS_sched_yield, SYS_pause, SYS_rt_sigsuspend,
     SYS_clock_gettime, SYS_gettimeofday, SYS_time, SYS_times, SYS_getrusage, SYS_getrandom,
     SYS_getpid, SYS_getppid, SYS_gettid, SYS_kill, SYS_tkill, SYS_tgkill,
-    SYS_wait4, SYS_waitid, SYS_exit, SYS_sched_getaffinity, SYS_getcpu, SYS_sysinfo,
+    SYS_wait4, SYS_waitid, SYS_exit, SYS_sched_getaffinity, SYS_getcpu, SYS_sysinfo, SYS_rt_sigtimedwait, SYS_socket,
 ];
 
 /// The calls that depend on real time. They run, and are reported.
-pub(super) const UNSIMULATED: [(i64, &str); 7] = [
-    (SYS_alarm, "alarm"),
-    (SYS_setitimer, "setitimer"),
-    (SYS_timer_settime, "timer_settime"),
-    (SYS_timerfd_settime, "timerfd_settime"),
-    (SYS_rt_sigtimedwait, "rt_sigtimedwait"),
-    (SYS_inotify_add_watch, "inotify_add_watch"),
-    (SYS_futex_waitv, "futex_waitv"),
-];
+pub(super) const UNSIMULATED: [(i64, &str); 1] = [(SYS_futex_waitv, "futex_waitv")];
 
-/// The calls that fail, with their errors. Runtimes do without all of them.
-pub(super) const REFUSED: [(i64, i32); 4] = [
+/// The calls that do nothing, with their errors or zero. Runtimes do without all of them.
+pub(super) const REFUSED: [(i64, i32); 3] = [
     (SYS_rseq, ENOSYS),
     (SYS_io_uring_setup, ENOSYS),
-    (SYS_sched_setaffinity, EPERM),
-    (SYS_socket, EACCES),
+    (SYS_sched_setaffinity, 0),
 ];
 
 /// The calls that are not trapped although they can block.
@@ -107,7 +100,16 @@ impl Call {
 
 impl Tracer {
     pub(super) fn answer(&mut self, call: &mut Call) -> Reply {
+        self.fire_timers();
         let reply = match call.number {
+            SYS_socket => {
+                self.wants_network |= matches!(call.arguments[0] as i32, AF_INET | AF_INET6);
+                Err(Errno::EACCES)
+            }
+            SYS_timer_create | SYS_timer_delete => self.timer_call(call).map(Reply::Return),
+            number if matches!(number, SYS_open | SYS_openat) || CHANGING.contains(&number) => {
+                self.begin_file_call(call)
+            }
             SYS_read | SYS_readv | SYS_recvfrom | SYS_recvmsg => self.read(call),
             _ => {
                 self.clock.now += TICK;
@@ -142,8 +144,7 @@ impl Tracer {
                 (info[10], info[13]) = (1, 1);
                 self.process(call)?.write_words(first, &info).map(|()| 0)?
             }
-            // This call only cancels an alarm.
-            SYS_alarm if first == 0 => return Ok(Reply::Allow),
+            number if TIMER_CALLS.contains(&number) => self.timer_call(call)?,
             number if UNSIMULATED.iter().any(|it| it.0 == number) => {
                 self.report_call(&call_name(number));
                 return Ok(Reply::Allow);
@@ -165,7 +166,14 @@ impl Tracer {
     /// Advances the clock for a trap that did nothing but look at the time or at a file.
     pub(super) fn charge_poll(&mut self) {
         self.poll_count = self.poll_count.saturating_add(1);
-        self.clock.now += TICK << (self.poll_count.saturating_sub(CHEAP_POLLS) / 4).min(10);
+        // While a runtime starts, its threads poll because they wait for each other and not for time.
+        let doublings_max = if self.has_written || self.is_first_edition {
+            10
+        } else {
+            5
+        };
+        self.clock.now +=
+            TICK << (self.poll_count.saturating_sub(CHEAP_POLLS) / 4).min(doublings_max);
     }
 
     /// Returns the difference between a clock and the monotonic clock, modulo 2^64. Clocks of CPU
@@ -224,7 +232,7 @@ impl Tracer {
         Ok(bytes.len() as i64)
     }
 
-    fn alias(&mut self, id: Pid) -> i64 {
+    pub(super) fn alias(&mut self, id: Pid) -> i64 {
         self.thread(id).map_or(ALIAS_MIN, |it| it.alias).into()
     }
 

@@ -20,24 +20,35 @@ use rustix::process::{
 use seccompiler::sock_filter;
 
 use super::calls::{REFUSED, SIMULATED, UNSIMULATED};
+use super::file_calls::{CHANGING, CHANGING_FLAGS, OPENING};
+use super::timers::TIMER_CALLS;
 
 /// The value of `AUDIT_ARCH_X86_64`.
 const ARCHITECTURE: u32 = 0xC000_003E;
 
+/// The calls that are trapped. The launcher receives this as the byte that lets it continue.
+#[derive(Clone, Copy)]
+pub(super) enum Traps {
+    FirstEdition,
+    Usual,
+    /// The usual calls, and all that change files.
+    Files,
+}
+
 /// Starts the launcher as a traced process, which runs until it makes its first trapped call.
-pub(super) fn spawn(mut command: Command) -> Result<Child, String> {
+pub(super) fn spawn(mut command: Command, traps: Traps) -> Result<Child, String> {
     // In a group of its own, the node does not receive the terminal's Ctrl-C.
     command.process_group(0).stdin(Stdio::piped());
     command.stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = (command.spawn()).map_err(|it| format!("cannot start a process: {it}"))?;
-    attach(&mut child).inspect_err(|_| {
+    attach(&mut child, traps).inspect_err(|_| {
         let _ = child.kill();
         let _ = child.wait();
     })?;
     Ok(child)
 }
 
-fn attach(child: &mut Child) -> Result<(), String> {
+fn attach(child: &mut Child, traps: Traps) -> Result<(), String> {
     let silent = |error| format!("the launcher did not answer: {error}");
     let out = child.stdout.as_mut().expect("a pipe");
     out.read_exact(&mut [0]).map_err(silent)?;
@@ -50,16 +61,17 @@ fn attach(child: &mut Child) -> Result<(), String> {
     ptrace::seize(Pid::from_raw(child.id().cast_signed()), options)
         .map_err(|error| format!("ptrace is not allowed ({error})"))?;
     let input = child.stdin.as_mut().expect("a pipe");
-    input.write_all(&[0]).map_err(silent)
+    input.write_all(&[traps as u8]).map_err(silent)
 }
 
 /// Runs in the launcher. `arguments` are the program and its arguments.
 pub(in crate::native) fn launch(mut arguments: impl Iterator<Item = OsString>) -> ! {
     let program = arguments.next().unwrap_or_default();
     // The allocator may read the clock, so nothing is allocated or freed once that is trapped.
-    let (mut command, filter) = (Command::new(&program), filter());
+    let filters = [Traps::FirstEdition, Traps::Usual, Traps::Files].map(filter);
+    let mut command = Command::new(&program);
     command.args(arguments);
-    let reason = prepare(&filter).err().unwrap_or_else(|| {
+    let reason = prepare(&filters).err().unwrap_or_else(|| {
         let error = command.exec();
         format!("cannot execute {}: {error}", program.display())
     });
@@ -67,13 +79,16 @@ pub(in crate::native) fn launch(mut arguments: impl Iterator<Item = OsString>) -
     process::exit(127)
 }
 
-fn prepare(filter: &[sock_filter]) -> Result<(), String> {
+fn prepare(filters: &[Vec<sock_filter>]) -> Result<(), String> {
+    let mut traps = [0];
+
     // The standard library's buffer would consume the node's first line too.
     let handshake =
-        rustix::io::write(io::stdout(), &[0]).and(rustix::io::read(io::stdin(), &mut [0]));
-    if handshake != Ok(1) {
-        return Err("no tracer has attached".to_owned());
-    }
+        rustix::io::write(io::stdout(), &[0]).and(rustix::io::read(io::stdin(), &mut traps));
+    let filter = filters
+        .get(usize::from(traps[0]))
+        .filter(|_| handshake == Ok(1))
+        .ok_or("no tracer has attached")?;
     set_soft_limit(Resource::Core, 0);
     set_soft_limit(Resource::Nofile, 1024);
     personality::set(Persona::ADDR_NO_RANDOMIZE)
@@ -95,7 +110,7 @@ fn set_soft_limit(resource: Resource, value: u64) {
     let _ = setrlimit(resource, Rlimit { current, maximum });
 }
 
-fn filter() -> Vec<sock_filter> {
+fn filter(traps: Traps) -> Vec<sock_filter> {
     let instruction = |code: u32, k, jt, jf| sock_filter {
         code: code as u16,
         jt,
@@ -107,14 +122,33 @@ fn filter() -> Vec<sock_filter> {
         |value, equal, other| instruction(libc::BPF_JMP | libc::BPF_JEQ, value, equal, other);
     let answer = |action| instruction(libc::BPF_RET, action, 0, 0);
     let unavailable = libc::SECCOMP_RET_ERRNO | libc::ENOSYS as u32;
-    // The offsets are those of `arch` and `nr` in `seccomp_data`.
+    // The offsets are those of `arch`, `nr` and `args` in `seccomp_data`.
     let mut program = vec![
         load(4),
         compare(ARCHITECTURE, 1, 0),
         answer(unavailable),
         load(0),
     ];
-    for call in SIMULATED.iter().chain(UNSIMULATED.iter().map(|it| &it.0)) {
+    let (opening, changing): (&[_], &[_]) = match traps {
+        Traps::FirstEdition => (&[], &[]),
+        Traps::Usual => (&OPENING, &[]),
+        Traps::Files => (&OPENING, CHANGING),
+    };
+    if !matches!(traps, Traps::FirstEdition) {
+        let wake = compare((libc::FUTEX_WAKE | libc::FUTEX_PRIVATE_FLAG) as u32, 0, 1);
+        program.extend([compare(libc::SYS_futex as u32, 0, 4), load(16 + 8), wake]);
+        program.extend([libc::SECCOMP_RET_ERRNO, libc::SECCOMP_RET_TRACE].map(answer));
+    }
+    for (call, index) in opening {
+        let test = instruction(libc::BPF_JMP | libc::BPF_JSET, CHANGING_FLAGS as u32, 0, 1);
+        program.extend([compare(*call as u32, 0, 4), load(16 + 8 * index), test]);
+        program.extend([libc::SECCOMP_RET_TRACE, libc::SECCOMP_RET_ALLOW].map(answer));
+    }
+    for call in [SIMULATED, TIMER_CALLS, changing]
+        .concat()
+        .iter()
+        .chain(UNSIMULATED.iter().map(|it| &it.0))
+    {
         program.extend([compare(*call as u32, 0, 1), answer(libc::SECCOMP_RET_TRACE)]);
     }
     for (call, error) in REFUSED {

@@ -6,7 +6,7 @@
 use std::sync::{Condvar, Mutex};
 use std::time::Duration;
 
-use crate::{Input, Output};
+use crate::{Input, Output, Remark};
 
 const UNPOISONED: &str = "no thread panics while it holds the mailbox";
 
@@ -18,7 +18,7 @@ pub(super) struct Mailbox {
 
 pub(super) enum Letter {
     Input(Input),
-    Output(Output),
+    Output(Output, Vec<Remark>),
     Quit,
 }
 
@@ -31,7 +31,7 @@ impl Mailbox {
     /// Waits for the next input. There is none if the tracer is to quit.
     pub(super) fn take_input(&self) -> Option<Input> {
         let letter = self.letter.lock().expect(UNPOISONED);
-        let is_absent = |it: &mut Option<Letter>| matches!(it, None | Some(Letter::Output(_)));
+        let is_absent = |it: &mut Option<Letter>| matches!(it, None | Some(Letter::Output(..)));
         let letter = self.changed.wait_while(letter, is_absent);
         match letter.expect(UNPOISONED).take()? {
             Letter::Input(input) => Some(input),
@@ -39,12 +39,12 @@ impl Mailbox {
         }
     }
 
-    pub(super) fn take_output(&self, timeout: Duration) -> Option<Output> {
+    pub(super) fn take_output(&self, timeout: Duration) -> Option<(Output, Vec<Remark>)> {
         let letter = self.letter.lock().expect(UNPOISONED);
-        let is_absent = |it: &mut Option<Letter>| !matches!(it, Some(Letter::Output(_)));
+        let is_absent = |it: &mut Option<Letter>| !matches!(it, Some(Letter::Output(..)));
         let letter = self.changed.wait_timeout_while(letter, timeout, is_absent);
-        match (letter.expect(UNPOISONED).0).take_if(|it| matches!(it, Letter::Output(_)))? {
-            Letter::Output(output) => Some(output),
+        match (letter.expect(UNPOISONED).0).take_if(|it| matches!(it, Letter::Output(..)))? {
+            Letter::Output(output, remarks) => Some((output, remarks)),
             _ => None,
         }
     }

@@ -14,6 +14,9 @@
 //! would block is parked (`waits.rs`), so the kernel never decides when a thread wakes. Computation
 //! takes no virtual time, but each trap and each reading of the clock takes about a microsecond.
 //!
+//! `timers.rs` and `futexes.rs` replace those parts of the kernel. In a crash test, `disk.rs` ends a
+//! step before each file operation, and `folder/` knows what a power cut may undo.
+//!
 //! The kernel accepts ptrace requests only from the thread that attached, so each node has a tracer
 //! thread. If that thread or Seedbed ends, the kernel kills every traced process.
 //!
@@ -21,34 +24,50 @@
 //! only at traps, and `watchdog.rs` interrupts a thread that never reaches one.
 
 mod calls;
+mod disk;
+mod file_calls;
+mod folder;
+mod futexes;
 mod launcher;
 mod mailbox;
+mod naps;
 mod pipes;
 mod process;
+mod signals;
 mod stops;
+mod timers;
 mod tracer;
 mod vdso;
 mod waits;
 mod watchdog;
 
+use std::cell::Cell;
 use std::path::Path;
 use std::process::Command;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::thread::{self, JoinHandle};
-use std::{io, iter};
+use std::{io, iter, mem};
 
 use rustix::thread::{CpuSet, sched_getaffinity, sched_getcpu, sched_setaffinity};
 use seedbed_sim::{Span, WallTime};
 
 use super::launch::Launch;
-use crate::{Event, Input, Instance, Output, Problem};
+use crate::{Event, Input, Instance, Output, Problem, Remark};
+use disk::Disk;
 pub(super) use launcher::launch;
 use mailbox::{Letter, Mailbox};
 use tracer::Tracer;
 use watchdog::{Watchdog, Watched};
 
+/// The state of a node that outlasts its processes.
+#[derive(Default)]
+pub(super) struct Machine {
+    disk: Arc<Mutex<Disk>>,
+}
+
 struct Exact {
+    remarks: Vec<Remark>,
     mailbox: Arc<Mailbox>,
     watched: Arc<Watched>,
     processor: CpuSet,
@@ -61,16 +80,18 @@ pub(super) fn probe(launcher: &Path, folder: &Path) -> Result<(), String> {
     let shell = Launch {
         program: "/bin/sh".into(),
         arguments: vec!["-c".into(), "read -r _".into()],
+        variables: Vec::new(),
     };
-    let mut instance = start(shell.command(Some(launcher), folder)).map_err(|it| it.to_string())?;
-    let output = instance.step(&Input {
+    let input = Input {
         at: Span::ZERO,
         wall: WallTime::AT_WORLD_START,
         event: Event::Start {
             node: "probe".into(),
             seed: 0,
         },
-    });
+    };
+    let instance = Machine::default().start(shell.command(Some(launcher), folder), folder, &input);
+    let output = instance.map_err(|it| it.to_string())?.step(&input);
     match output.problem {
         None => Ok(()),
         Some(Problem::CannotStart(reason)) => Err(reason),
@@ -78,27 +99,60 @@ pub(super) fn probe(launcher: &Path, folder: &Path) -> Result<(), String> {
     }
 }
 
-/// Starts the tracer thread, which runs the launcher's `command` when it receives its first input.
-pub(super) fn start(command: Command) -> io::Result<Box<dyn Instance>> {
-    let (mailbox, watched) = (Arc::<Mailbox>::default(), Arc::<Watched>::default());
-    let (own_mailbox, own_watched) = (Arc::clone(&mailbox), Arc::clone(&watched));
-    let processor = PROCESSOR.with(|it| *it);
-    let thread = thread::Builder::new().spawn(move || {
-        let _ = sched_setaffinity(None, &processor);
-        trace(command, &own_mailbox, own_watched);
-    })?;
-    Ok(Box::new(Exact {
-        mailbox,
-        watched,
-        processor,
-        thread: Some(thread),
-    }))
+impl Machine {
+    /// Starts the tracer thread, which runs the launcher's `command` when it receives `first`.
+    pub(super) fn start(
+        &mut self,
+        command: Command,
+        folder: &Path,
+        first: &Input,
+    ) -> io::Result<Box<dyn Instance>> {
+        let (mailbox, watched) = (Arc::<Mailbox>::default(), Arc::<Watched>::default());
+        let (own_mailbox, own_watched) = (Arc::clone(&mailbox), Arc::clone(&watched));
+        let (processor, disk) = (PROCESSOR.with(|it| *it), Arc::clone(&self.disk));
+        let remarks = disk
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .boot(folder, first);
+        let thread = thread::Builder::new().spawn(move || {
+            let _ = sched_setaffinity(None, &processor);
+            let mut disk = disk.lock().unwrap_or_else(PoisonError::into_inner);
+            trace(command, &own_mailbox, own_watched, &mut disk);
+        })?;
+        Ok(Box::new(Exact {
+            remarks,
+            mailbox,
+            watched,
+            processor,
+            thread: Some(thread),
+        }))
+    }
 }
 
 thread_local! {
     /// The processor for the tracers and nodes that this thread starts. They take turns anyway, and
     /// a trap costs much more when it has to wake another processor.
     static PROCESSOR: CpuSet = next_processor();
+    /// The processor to which this thread is bound at the moment.
+    static BOUND: Cell<Option<CpuSet>> = const { Cell::new(None) };
+}
+
+pub(super) fn beside_nodes<T>(work: impl FnOnce() -> T) -> T {
+    on_processor(PROCESSOR.with(|it| *it), work)
+}
+
+/// Binds the caller to a processor, but only for this work: the threads and processes that it
+/// starts later would inherit the restriction.
+fn on_processor<T>(processor: CpuSet, work: impl FnOnce() -> T) -> T {
+    if BOUND.get() == Some(processor) {
+        return work();
+    }
+    let (own, before) = (sched_getaffinity(None), BOUND.replace(Some(processor)));
+    let _ = own.and_then(|_| sched_setaffinity(None, &processor));
+    let result = work();
+    let _ = own.and_then(|own| sched_setaffinity(None, &own));
+    BOUND.set(before);
+    result
 }
 
 /// Returns each allowed processor in turn, beginning with the one that the first caller runs on.
@@ -117,39 +171,46 @@ fn next_processor() -> CpuSet {
     chosen
 }
 
-fn trace(command: Command, mailbox: &Mailbox, watched: Arc<Watched>) {
+fn trace(command: Command, mailbox: &Mailbox, watched: Arc<Watched>, disk: &mut Disk) {
     let Some(first) = mailbox.take_input() else {
         return;
     };
     match Tracer::start(command, &first, watched) {
         Ok(mut tracer) => {
+            tracer.disk = mem::take(disk);
             for input in iter::once(first).chain(iter::from_fn(|| mailbox.take_input())) {
-                mailbox.put(Letter::Output(tracer.step(&input)));
+                mailbox.put(Letter::Output(
+                    tracer.step(&input),
+                    mem::take(&mut tracer.remarks),
+                ));
             }
+            *disk = mem::take(&mut tracer.disk);
         }
-        Err(reason) => mailbox.put(Letter::Output(Problem::CannotStart(reason).into())),
+        Err(reason) => mailbox.put(Letter::Output(
+            Problem::CannotStart(reason).into(),
+            Vec::new(),
+        )),
     }
 }
 
 impl Instance for Exact {
     fn step(&mut self, input: &Input) -> Output {
-        // The caller joins the node on its processor, but only for the step: the threads and
-        // processes that it starts later would inherit the restriction.
-        let own = sched_getaffinity(None);
-        let _ = own.and_then(|_| sched_setaffinity(None, &self.processor));
-        let output = self.exchange(input);
-        let _ = own.and_then(|own| sched_setaffinity(None, &own));
-        output
+        on_processor(self.processor, || self.exchange(input))
+    }
+
+    fn take_remarks(&mut self) -> Vec<Remark> {
+        mem::take(&mut self.remarks)
     }
 }
 
 impl Exact {
-    fn exchange(&self, input: &Input) -> Output {
+    fn exchange(&mut self, input: &Input) -> Output {
         self.mailbox.put(Letter::Input(input.clone()));
         let mut watchdog = Watchdog::default();
         loop {
             let has_ended = self.thread.as_ref().is_none_or(JoinHandle::is_finished);
-            if let Some(output) = self.mailbox.take_output(watchdog::PERIOD) {
+            if let Some((output, remarks)) = self.mailbox.take_output(watchdog::PERIOD) {
+                self.remarks.extend(remarks);
                 return output;
             }
             assert!(!has_ended, "the tracer thread has panicked");

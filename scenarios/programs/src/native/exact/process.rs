@@ -1,11 +1,15 @@
 //! Access to a traced process: its memory, its file descriptors and its copy of the clock.
 
+use std::ffi::OsString;
 use std::fs::File;
+use std::io::{IoSlice, IoSliceMut};
 use std::os::fd::OwnedFd;
+use std::os::unix::ffi::OsStringExt;
 use std::os::unix::fs::FileExt;
 
 use nix::errno::Errno;
 use nix::libc::{self, user_regs_struct};
+use nix::sys::uio::{RemoteIoVec, process_vm_readv, process_vm_writev};
 use nix::unistd::Pid;
 use rustix::process::{PidfdFlags, PidfdGetfdFlags, pidfd_getfd, pidfd_open};
 
@@ -22,6 +26,8 @@ pub(super) struct Clock {
 pub(super) struct Process {
     /// The processes that this one has started, including those that have ended.
     pub(super) children: Vec<Pid>,
+    pid: Pid,
+    /// The slower way to its memory, which also reaches pages that are read-only.
     memory: File,
     pidfd: OwnedFd,
     /// The address of the [`Clock`] that the process reads and advances through its vDSO.
@@ -37,6 +43,7 @@ impl Process {
             .map_err(|error| format!("pidfd_open is not available ({error})"))?;
         Ok(Self {
             children: Vec::new(),
+            pid,
             memory: open_memory(pid)?,
             pidfd,
             clock_address: None,
@@ -51,6 +58,10 @@ impl Process {
     }
 
     pub(super) fn read(&self, address: u64, bytes: &mut [u8]) -> Result<(), Errno> {
+        let remote = [place(address, bytes.len())];
+        if process_vm_readv(self.pid, &mut [IoSliceMut::new(bytes)], &remote) == Ok(bytes.len()) {
+            return Ok(());
+        }
         (self.memory.read_exact_at(bytes, address)).map_err(|_| Errno::EFAULT)
     }
 
@@ -66,10 +77,40 @@ impl Process {
         Ok(u32::from_le_bytes(bytes))
     }
 
+    /// Reads several words at once. One that cannot be read is zero.
+    pub(super) fn read_u32s(&self, addresses: &[u64]) -> Vec<u32> {
+        let (mut words, remote) = (
+            vec![[0; 4]; addresses.len()],
+            Vec::from_iter(addresses.iter().map(|it| place(*it, 4))),
+        );
+        let local = &mut [IoSliceMut::new(words.as_flattened_mut())];
+        if remote.is_empty() || process_vm_readv(self.pid, local, &remote) == Ok(4 * remote.len()) {
+            return words.into_iter().map(u32::from_le_bytes).collect();
+        }
+        addresses
+            .iter()
+            .map(|it| self.read_u32(*it).unwrap_or(0))
+            .collect()
+    }
+
+    /// Reads a string that ends with a zero byte, and is no longer than a path may be.
+    pub(super) fn read_text(&self, address: u64) -> Option<OsString> {
+        let mut bytes = vec![0; libc::PATH_MAX as usize];
+        let count = self.memory.read_at(&mut bytes, address).ok()?;
+        bytes.truncate(memchr::memchr(0, &bytes[..count])?);
+        Some(OsString::from_vec(bytes))
+    }
+
     /// Writes to memory, unless `address` is null, which callers pass for a result they do not
     /// want.
     pub(super) fn write(&self, address: u64, bytes: &[u8]) -> Result<(), Errno> {
-        if address == 0 {
+        if address == 0
+            || process_vm_writev(
+                self.pid,
+                &[IoSlice::new(bytes)],
+                &[place(address, bytes.len())],
+            ) == Ok(bytes.len())
+        {
             return Ok(());
         }
         (self.memory.write_all_at(bytes, address)).map_err(|_| Errno::EFAULT)
@@ -152,4 +193,11 @@ fn open_memory(pid: Pid) -> Result<File, String> {
     let path = format!("/proc/{pid}/mem");
     (File::options().read(true).write(true).open(path))
         .map_err(|error| format!("a traced process's memory cannot be opened ({error})"))
+}
+
+fn place(address: u64, len: usize) -> RemoteIoVec {
+    RemoteIoVec {
+        base: address as usize,
+        len,
+    }
 }

@@ -44,6 +44,19 @@ impl Tracer {
         self.watched.lock().running = None;
     }
 
+    /// Lets the kernel run the call at which a thread is stopped, and returns its result.
+    pub(super) fn run_to_exit(&mut self, id: Pid) -> Option<i64> {
+        ptrace::syscall(id, None).ok()?;
+        Some(self.await_registers(id)?.rax.cast_signed())
+    }
+
+    /// Waits for a stop that the tracer has asked for, and that therefore needs no interpretation.
+    pub(super) fn await_registers(&mut self, id: Pid) -> Option<user_regs_struct> {
+        self.await_stop(id);
+        self.set_state(id, State::Loose);
+        ptrace::getregs(id).ok()
+    }
+
     pub(super) fn collect_strays(&mut self) {
         while self.has_strays && self.receive(WaitOptions::NOHANG) {}
     }
@@ -128,6 +141,7 @@ impl Tracer {
 
     fn on_exec(&mut self, id: Pid, mut registers: user_regs_struct) -> State {
         self.has_launched = true;
+        self.timers.on_exec(id);
         self.release_vfork_parent(id);
         let random = [self.random.next_u64(), self.random.next_u64()];
         let process = self.processes.get_mut(&id);

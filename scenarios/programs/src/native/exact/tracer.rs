@@ -13,20 +13,23 @@ use rustix::process::WaitStatus;
 use seedbed_sim::{Seed, Span, Stream};
 
 use super::calls::{Call, Reply};
-use super::launcher;
+use super::disk::Disk;
+use super::launcher::{self, Traps};
+use super::naps::Naps;
 use super::pipes::Pipes;
 use super::process::{Clock, Process};
+use super::timers::Timers;
 use super::waits::{Wait, Wakeup};
 use super::watchdog::Watched;
 use crate::native::describe_exit;
-use crate::{Event, Input, Output, Problem};
+use crate::{Event, Input, Output, Problem, Remark};
 
 /// The virtual time after which a step ends although threads are ready, so that input can arrive.
 const STEP: Span = Span::from_millis(1);
 /// The number of traps after which another thread may run.
 const SLICE_TRAPS: u32 = 50;
 /// The monotonic clock's reading at the node's time zero. Some runtimes reject a reading of zero.
-const UPTIME: u64 = Span::from_secs(1_000).as_nanos();
+pub(super) const UPTIME: u64 = Span::from_secs(1_000).as_nanos();
 /// The kernel's `PID_MAX_LIMIT`. Aliases are above it, so they never name a real process.
 pub(super) const ALIAS_MIN: i32 = 1 << 22;
 
@@ -52,7 +55,22 @@ pub(super) struct Tracer {
     pub(super) has_strays: bool,
     /// Whether the launcher has been replaced by the program.
     pub(super) has_launched: bool,
+    /// Whether the program has written a line to standard output.
+    pub(super) has_written: bool,
     pub(super) exit: Option<ExitStatus>,
+    pub(super) is_first_edition: bool,
+    /// The inode of the pipe to standard input, and the number of writes to it.
+    pub(super) input_inode: u64,
+    pub(super) input_count: u64,
+    pub(super) timers: Timers,
+    /// The signals that any thread has waited for with `rt_sigtimedwait`.
+    pub(super) awaited_signals: u64,
+    pub(super) disk: Disk,
+    /// The number of times that threads were run until all waited. A step has one such round.
+    pub(super) round: u64,
+    /// Whether the program was refused a network socket since its last line of output.
+    pub(super) wants_network: bool,
+    pub(super) remarks: Vec<Remark>,
     /// The distinct problems so far. Each step reports at most one.
     problems: Vec<Problem>,
     reported_count: usize,
@@ -64,8 +82,7 @@ pub(super) struct Thread {
     /// The ID that `gettid` returns.
     pub(super) alias: i32,
     pub(super) state: State,
-    /// The number of short sleeps since the thread last waited in another way.
-    pub(super) nap_count: u32,
+    pub(super) naps: Naps,
     /// Whether the thread is ending without the rest of its process.
     pub(super) is_exiting: bool,
 }
@@ -90,13 +107,21 @@ impl Tracer {
         first: &Input,
         watched: Arc<Watched>,
     ) -> Result<Self, String> {
-        let Event::Start { node, seed } = &first.event else {
-            panic!("the first input is {first:?}");
+        let (node, seed) = first
+            .event
+            .start()
+            .expect("the first input starts the program");
+        let traps = match &first.event {
+            Event::Boot(boot) if boot.disk.is_some() => Traps::Files,
+            Event::Boot(_) => Traps::Usual,
+            _ => Traps::FirstEdition,
         };
         // A restarted node must not draw the same numbers again.
         let at = first.at.as_nanos();
-        let stream = |name| Stream::named(Seed(*seed), &format!("{name}/{node}/{at}"));
-        let mut child = launcher::spawn(command)?;
+        let stream = |name| Stream::named(Seed(seed), &format!("{name}/{node}/{at}"));
+        let mut child = launcher::spawn(command, traps)?;
+        let input = rustix::fs::fstat(child.stdin.as_ref().expect("a pipe"));
+        let input_inode = input.map_or(0, |it| it.st_ino);
         watched.lock().pipes = Pipes::take_from(&mut child);
         let root = Pid::from_raw(child.id().cast_signed());
         let mut tracer = Self {
@@ -114,7 +139,17 @@ impl Tracer {
             may_have_signals: false,
             has_strays: false,
             has_launched: false,
+            has_written: false,
             exit: None,
+            is_first_edition: matches!(traps, Traps::FirstEdition),
+            input_inode,
+            input_count: 0,
+            timers: Timers::default(),
+            awaited_signals: 0,
+            disk: Disk::default(),
+            round: 0,
+            wants_network: false,
+            remarks: Vec::new(),
             problems: Vec::new(),
             reported_count: 0,
         };
@@ -139,6 +174,13 @@ impl Tracer {
         };
         self.deliver(input);
         let is_closing = input.event == Event::Close;
+        let sleeper = self
+            .threads
+            .iter()
+            .find(|it| {
+                input.event == Event::Wake && it.deadline().is_some_and(|it| it <= self.clock.now)
+            })
+            .map(|it| it.id);
         let wake_at = if is_closing {
             self.close();
             None
@@ -151,6 +193,9 @@ impl Tracer {
             streams.finish();
         } else if let Some(status) = self.exit {
             let (how, log) = (describe_exit(status), streams.finish());
+            if self.wants_network {
+                self.remarks.push(Remark::Unsimulated(format!("{how} after it asked for a network socket, which is not simulated. Run it with --tier recorded.")));
+            }
             self.report(if self.has_launched {
                 Problem::Exited { how, log }
             } else {
@@ -163,8 +208,15 @@ impl Tracer {
             problem: self.next_problem(),
             ..Output::default()
         });
-        if !output.lines.is_empty() {
-            self.spun = Span::ZERO;
+        if let Some(line) = output.lines.first() {
+            if let Some(thread) = sleeper.and_then(|it| self.thread(it)) {
+                thread.naps.prove_useful();
+            }
+            (self.spun, self.wants_network) = (Span::ZERO, false);
+            self.has_written = true;
+            if let Some(folder) = &mut self.disk.folder {
+                folder.note_line(self.clock.now - UPTIME, line);
+            }
         }
         output
     }
@@ -178,7 +230,7 @@ impl Tracer {
             pipes.queued.push_back(b'\n');
             self.poll_count = 0;
         }
-        pipes.feed();
+        self.input_count += u64::from(pipes.feed());
         let is_full = pipes.queued.len() > Problem::UNREAD_BYTES;
         drop(shared);
         if is_full {
@@ -187,29 +239,42 @@ impl Tracer {
     }
 
     fn close(&mut self) {
+        self.input_count += 1;
+        if self.watched.lock().pipes.streams.has_unfinished_message() {
+            self.report(Problem::UnfinishedLine);
+        }
         if self.watched.lock().pipes.close_input() {
             self.report(Problem::NotReading);
         }
         let end = self.clock.now + Span::from_secs(1).as_nanos();
         while let Some(next) = self.run_until(end).filter(|it| *it < end) {
-            self.clock.now = next;
+            self.clock.now = self.clock.now.max(next);
         }
     }
 
     /// Runs threads until all of them wait or the clock reaches `end`. Returns the time at which
     /// one of them can next run without input.
     fn run_until(&mut self, end: u64) -> Option<u64> {
+        self.round += 1;
         while self.exit.is_none() && self.clock.now < end {
             if let Some((index, wakeup)) = self.pick() {
+                let process = self.threads[index].process;
                 self.run_slice(index, wakeup, end);
+                self.wake_changed(process);
                 continue;
             }
             let pipes = &mut self.watched.lock().pipes;
             // A pipe that held less than a page was not full, so draining it wakes no thread.
             if pipes.drain() < 4096 && !pipes.feed() || pipes.streams.is_over_limit() {
                 self.poll_count = 0;
-                return self.threads.iter().filter_map(Thread::deadline).min();
+                return self
+                    .threads
+                    .iter()
+                    .filter_map(Thread::deadline)
+                    .chain(self.timers.next_due())
+                    .min();
             }
+            self.input_count += 1;
         }
         self.watched.lock().pipes.drain();
         self.exit.is_none().then_some(self.clock.now)
@@ -217,8 +282,9 @@ impl Tracer {
 
     fn pick(&mut self) -> Option<(usize, Wakeup)> {
         self.collect_strays();
+        self.fire_timers();
         if self.may_have_signals {
-            match self.threads.iter().position(Thread::has_signal) {
+            match self.threads.iter().position(|it| self.has_signal(it)) {
                 Some(index) => return Some((index, Wakeup::Signal)),
                 None => self.may_have_signals = false,
             }
@@ -251,7 +317,9 @@ impl Tracer {
                 state if trap_count >= SLICE_TRAPS || self.clock.now >= end => {
                     return self.set_state(id, state);
                 }
-                State::Ready(pending) => signal = pending,
+                State::Ready(pending) => {
+                    signal = pending.and_then(|it| self.enter_handler(id, process, it))
+                }
                 State::Trapped(registers) => {
                     let mut call = Call::new(id, process, registers);
                     let before = self.clock.now;
@@ -296,7 +364,7 @@ impl Tracer {
             process,
             alias: self.next_alias,
             state,
-            nap_count: 0,
+            naps: Naps::default(),
             is_exiting: false,
         });
         self.next_alias += 1;

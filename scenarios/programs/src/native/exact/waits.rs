@@ -6,7 +6,6 @@
 
 #![allow(non_upper_case_globals, reason = "the names of libc's constants")]
 
-use std::fs;
 use std::os::fd::OwnedFd;
 
 use nix::errno::Errno;
@@ -16,6 +15,7 @@ use rustix::event::{PollFd, PollFlags, Timespec};
 use rustix::fs::{FileType, OFlags};
 
 use super::calls::{Call, NANOS_PER_SEC, Reply};
+use super::futexes::Futex;
 use super::tracer::{State, Thread, Tracer};
 use super::vdso::TICK;
 
@@ -23,20 +23,19 @@ use super::vdso::TICK;
 const RANDOM_DEVICES: [u64; 2] = [0x108, 0x109];
 /// The most descriptors that a process can have, as the launcher sets it.
 const DESCRIPTORS_MAX: u64 = 1024;
-/// The nanoseconds below which a sleep is short, and to which repeated short sleeps are stretched.
-const NAP_MAX: u64 = 900_000;
-const STRETCHED_NAP_MAX: u64 = 4_000_000;
 
 pub(super) struct Wait {
-    condition: Condition,
+    pub(super) condition: Condition,
     /// The virtual time at which the call times out.
     deadline: Option<u64>,
 }
 
-enum Condition {
+pub(super) enum Condition {
     /// Only the deadline or a signal ends the wait.
     Sleep,
     Files(Vec<(OwnedFd, PollFlags)>),
+    /// Standard input can be read. It could not when the tracer had written to it so many times.
+    Input(Vec<(OwnedFd, PollFlags)>, u64),
     Futex(Futex),
     /// Another thread has woken this one from a futex.
     Woken,
@@ -44,15 +43,16 @@ enum Condition {
     Child(Option<Pid>),
     /// A signal outside this mask is pending.
     Signal(u64),
+    /// A signal in this set is pending.
+    OneOf(u64),
+    /// The deadline has come, and the `round` in which a file operation began is over. It began after
+    /// `sequence` changes.
+    Disk {
+        round: u64,
+        sequence: u64,
+    },
     /// The other threads of the process have ended.
     LastThread,
-}
-
-struct Futex {
-    address: u64,
-    expected: u32,
-    bitset: u32,
-    since: u64,
 }
 
 /// The reason why a parked thread continues.
@@ -89,13 +89,30 @@ impl Tracer {
             || rustix::fs::fcntl_getfl(&file).is_ok_and(|it| it.contains(OFlags::NONBLOCK));
         let files = vec![(file, PollFlags::IN)];
         if is_any_ready(&files) {
-            return Ok(Reply::Allow);
+            return Ok(self
+                .read_timer(call, &files[0].0)
+                .map_or(Reply::Allow, Reply::Return));
         }
         if is_nonblocking {
             self.charge_poll();
             return Err(Errno::EAGAIN);
         }
+        if kind == FileType::Fifo && stat.st_ino == self.input_inode {
+            return Ok(park(Condition::Input(files, self.input_count), None));
+        }
         Ok(park(Condition::Files(files), None))
+    }
+
+    /// Returns the result of a call, if it reads an expired `timerfd`.
+    fn read_timer(&mut self, call: &Call, file: &OwnedFd) -> Option<i64> {
+        let [_, buffer, (8..), ..] = call.arguments else {
+            return None;
+        };
+        let count = (call.number == SYS_read).then(|| self.timers.take_expirations(file))??;
+        let written = self
+            .process(call)
+            .and_then(|it| it.write_words(buffer, &[count]));
+        Some(written.map_or_else(|error| -(error as i64), |()| 8))
     }
 
     pub(super) fn begin_wait(&mut self, call: &Call) -> Result<Reply, Errno> {
@@ -109,7 +126,7 @@ impl Tracer {
             SYS_epoll_wait | SYS_epoll_pwait => millis(fourth),
             SYS_epoll_pwait2 => self.deadline(call, fourth, 1, None)?,
             SYS_poll => millis(third),
-            SYS_ppoll => self.deadline(call, third, 1, None)?,
+            SYS_ppoll | SYS_rt_sigtimedwait => self.deadline(call, third, 1, None)?,
             SYS_select => self.deadline(call, fifth, 1_000, None)?,
             SYS_pselect6 => self.deadline(call, fifth, 1, None)?,
             SYS_nanosleep => self.deadline(call, first, 1, None)?,
@@ -125,6 +142,12 @@ impl Tracer {
             SYS_rt_sigsuspend => {
                 self.may_have_signals = true;
                 Condition::Signal(self.process(call)?.read_word(first)?)
+            }
+            SYS_rt_sigtimedwait => {
+                let set = self.process(call)?.read_word(first)?;
+                self.may_have_signals = true;
+                self.awaited_signals |= set;
+                Condition::OneOf(set)
             }
             SYS_wait4 if third as i32 & WNOHANG == 0 => child(first),
             SYS_waitid if fourth as i32 & WNOHANG == 0 => {
@@ -150,7 +173,7 @@ impl Tracer {
     }
 
     /// Reads seconds and a fraction of a second, as a time on `clock` or else as a duration.
-    fn deadline(
+    pub(super) fn deadline(
         &self,
         call: &Call,
         address: u64,
@@ -210,109 +233,37 @@ impl Tracer {
         Ok(files)
     }
 
-    pub(super) fn futex(&mut self, call: &Call) -> Result<Reply, Errno> {
-        let [address, operation, value, fourth, target, last] = call.arguments;
-        let (operation, value) = (operation as i32, value as u32);
-        let command = operation & !(FUTEX_PRIVATE_FLAG | FUTEX_CLOCK_REALTIME);
-        let has_bitset = matches!(command, FUTEX_WAIT_BITSET | FUTEX_WAKE_BITSET);
-        let bitset = if has_bitset { last as u32 } else { u32::MAX };
-        let expect = |expected: u32| {
-            let is_equal = self.process(call)?.read_u32(address)? == expected;
-            is_equal.then_some(()).ok_or(Errno::EAGAIN)
-        };
-        let mut moved_max = 0;
-        match command {
-            FUTEX_WAIT | FUTEX_WAIT_BITSET => {
-                expect(value)?;
-                let clock = match operation & FUTEX_CLOCK_REALTIME {
-                    0 => CLOCK_MONOTONIC,
-                    _ => CLOCK_REALTIME,
-                };
-                let deadline = self.deadline(call, fourth, 1, has_bitset.then_some(clock))?;
-                let futex = Futex {
-                    address,
-                    expected: value,
-                    bitset,
-                    since: self.clock.now,
-                };
-                return Ok(park(Condition::Futex(futex), deadline));
-            }
-            FUTEX_WAKE | FUTEX_WAKE_BITSET => {}
-            FUTEX_REQUEUE => moved_max = fourth as u32,
-            FUTEX_CMP_REQUEUE => moved_max = expect(last as u32).map(|()| fourth as u32)?,
-            _ => {
-                self.report_call(&format!("futex (operation {command})"));
-                return Err(Errno::ENOSYS);
-            }
-        }
-        let mut count = 0;
-        while count < value.saturating_add(moved_max)
-            && let Some(condition) = self.longest_waiter(call.process, address, bitset)
-        {
-            match condition {
-                Condition::Futex(futex) if count >= value => futex.address = target,
-                _ => *condition = Condition::Woken,
-            }
-            count += 1;
-        }
-        Ok(Reply::Return(count.into()))
-    }
-
-    fn longest_waiter(
-        &mut self,
-        process: Pid,
-        address: u64,
-        bitset: u32,
-    ) -> Option<&mut Condition> {
-        let threads = self.threads.iter_mut().filter(|it| it.process == process);
-        let waiters = threads.filter_map(|thread| match thread.condition()? {
-            Condition::Futex(it) if it.address == address && it.bitset & bitset != 0 => {
-                Some((it.since, thread.condition()?))
-            }
-            _ => None,
-        });
-        Some(waiters.min_by_key(|it| it.0)?.1)
-    }
-
-    /// Parks a call. A thread that keeps taking short sleeps is polling, as Go's monitor thread
-    /// does every 20 µs. Each further sleep lasts twice as long, up to a limit.
     pub(super) fn park(&mut self, call: Call, mut wait: Wait) {
-        let now = self.clock.now;
+        let (now, may_be_monitor) = (
+            self.clock.now,
+            !self.is_first_edition && call.thread != call.process,
+        );
         let Some(thread) = self.thread(call.thread) else {
             return;
         };
-        match (&wait.condition, &mut wait.deadline) {
-            (Condition::Sleep, Some(deadline)) if (now + 1..now + NAP_MAX).contains(deadline) => {
-                let doublings = thread.nap_count.min(20);
-                *deadline = now + ((*deadline - now) << doublings).min(STRETCHED_NAP_MAX);
-                thread.nap_count = thread.nap_count.saturating_add(1);
-            }
-            _ => thread.nap_count = 0,
-        }
+        let sleep = wait
+            .deadline
+            .filter(|_| matches!(wait.condition, Condition::Sleep))
+            .and_then(|it| it.checked_sub(now));
+        wait.deadline = thread
+            .naps
+            .stretch(sleep, may_be_monitor)
+            .map(|it| now + it)
+            .or(wait.deadline);
         thread.state = State::Parked(call, wait);
-    }
-
-    /// Wakes the threads whose futex words have changed. When a thread ends, the kernel clears the
-    /// word that its joiner waits on, without a call that could be trapped.
-    pub(super) fn wake_joiners(&mut self) {
-        for thread in &mut self.threads {
-            if let Some(process) = self.processes.get(&thread.process)
-                && let Some(condition) = thread.condition()
-                && let Condition::Futex(futex) = condition
-                && futex.expected != 0
-                && process.read_u32(futex.address) == Ok(0)
-            {
-                *condition = Condition::Woken;
-            }
-        }
     }
 
     /// Returns the reason why a parked call can end now, apart from signals.
     pub(super) fn wakeup(&self, call: &Call, wait: &Wait) -> Option<Wakeup> {
         let is_ready = match &wait.condition {
-            Condition::Sleep | Condition::Futex(_) | Condition::Signal(_) => false,
+            Condition::Sleep | Condition::Futex(_) | Condition::Signal(_) | Condition::OneOf(_) => {
+                false
+            }
+            Condition::Disk { round, .. } if *round == self.round => return None,
+            Condition::Disk { .. } => false,
             Condition::Woken => true,
             Condition::Files(files) => is_any_ready(files),
+            Condition::Input(files, count) => *count != self.input_count && is_any_ready(files),
             Condition::Child(wanted) => {
                 let children = self.process(call).ok()?.children.iter();
                 // A child that has ended exists until its parent has waited for it.
@@ -331,7 +282,7 @@ impl Tracer {
     }
 
     /// Returns the result of a parked call, or nothing if the kernel is to run it.
-    pub(super) fn end_wait(&self, call: &Call, wait: &Wait, wakeup: Wakeup) -> Option<i64> {
+    pub(super) fn end_wait(&mut self, call: &Call, wait: &Wait, wakeup: Wakeup) -> Option<i64> {
         let (process, [first, second, third, fourth, fifth, _]) =
             (self.process(call).ok()?, call.arguments);
         let left = wait.deadline.unwrap_or(0).saturating_sub(self.clock.now);
@@ -351,6 +302,12 @@ impl Tracer {
         };
         match (&wait.condition, wakeup) {
             (Condition::Woken, _) => Some(0),
+            (Condition::Disk { sequence, .. }, _) => self.end_file_call(call, *sequence),
+            (Condition::OneOf(_), Wakeup::Timeout) => Some((-EAGAIN).into()),
+            (Condition::OneOf(set), _) => self.accept_signal(call, *set),
+            (Condition::Files(files), Wakeup::Ready) if call.number == SYS_read => {
+                self.read_timer(call, &files[0].0)
+            }
             (Condition::Futex(_), Wakeup::Timeout) => Some((-ETIMEDOUT).into()),
             (_, Wakeup::Timeout) => Some(0),
             (Condition::Futex(_), _) => Some((-EINTR).into()),
@@ -363,43 +320,15 @@ impl Tracer {
 }
 
 impl Thread {
-    fn condition(&mut self) -> Option<&mut Condition> {
-        match &mut self.state {
-            State::Parked(_, wait) => Some(&mut wait.condition),
-            _ => None,
-        }
-    }
-
     pub(super) fn deadline(&self) -> Option<u64> {
         match &self.state {
             State::Parked(_, wait) => wait.deadline,
             _ => None,
         }
     }
-
-    /// Returns whether a pending signal would interrupt the thread's parked call.
-    pub(super) fn has_signal(&self) -> bool {
-        let State::Parked(call, wait) = &self.state else {
-            return false;
-        };
-        let status = fs::read(format!("/proc/{0}/task/{0}/status", self.id)).unwrap_or_default();
-        let status = String::from_utf8_lossy(&status);
-        let mask = |name: &str| {
-            let digits = status.lines().find_map(|line| line.strip_prefix(name));
-            u64::from_str_radix(digits.unwrap_or_default().trim(), 16).unwrap_or(0)
-        };
-        let blocked = match wait.condition {
-            Condition::Signal(blocked) => blocked,
-            _ if matches!(call.number, SYS_exit | SYS_sched_yield) => u64::MAX,
-            _ => mask("SigBlk:"),
-        };
-        let harmless = [SIGCHLD, SIGCONT, SIGURG, SIGWINCH, SIGSTOP].map(|it| 1 << (it - 1));
-        let ignored = mask("SigIgn:") | harmless.iter().sum::<u64>() & !mask("SigCgt:");
-        (mask("SigPnd:") | mask("ShdPnd:")) & !blocked & !ignored != 0
-    }
 }
 
-fn park(condition: Condition, deadline: Option<u64>) -> Reply {
+pub(super) fn park(condition: Condition, deadline: Option<u64>) -> Reply {
     Reply::Park(Wait {
         condition,
         deadline,

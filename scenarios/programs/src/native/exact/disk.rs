@@ -1,0 +1,199 @@
+//! The operations on a node's own files.
+//!
+//! In a crash test, each one waits for the next step. A crash can therefore come between any two of
+//! them, and between any of them and a message. Other system calls leave nothing behind.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use nix::errno::Errno;
+use nix::libc::{O_TMPFILE, SYS_sync, SYS_syncfs};
+use seedbed_sim::{Seed, Stream};
+
+use super::calls::{Call, Reply};
+use super::file_calls::Target;
+use super::folder::Folder;
+use super::tracer::{Tracer, UPTIME};
+use super::waits::{Condition, park};
+use crate::{DiskRules, Event, FileOperation, FileVerb, Input, Remark};
+
+/// The starts of the paths that no power cut preserves, and that no later run relies on.
+const VOLATILE: [&str; 3] = ["/dev/", "/proc/", "/memfd:"];
+
+/// A node's folder, across its restarts.
+#[derive(Default)]
+pub(super) struct Disk {
+    root: PathBuf,
+    pub(super) rules: Option<DiskRules>,
+    /// The model, if the power can fail.
+    pub(super) folder: Option<Folder>,
+    /// The operations that wait for the next step, by the aliases of their threads.
+    waiting: BTreeMap<i64, FileOperation>,
+    has_left_folder: bool,
+}
+
+impl Disk {
+    /// Prepares the folder for a start, and reports the effects of the crash before it.
+    pub(super) fn boot(&mut self, root: &Path, input: &Input) -> Vec<Remark> {
+        let waiting = std::mem::take(&mut self.waiting).into_values();
+        // A missing sync does no harm by itself, and a power cut reports what it loses.
+        let changes = waiting.filter(|it| it.verb != FileVerb::Sync);
+        let mut remarks = Vec::from_iter(changes.map(Remark::Interrupted));
+        remarks.extend(
+            self.restore(root, input)
+                .unwrap_or_else(|it| vec![failure(&it)]),
+        );
+        remarks
+    }
+
+    fn restore(&mut self, root: &Path, input: &Input) -> io::Result<Vec<Remark>> {
+        let Event::Boot(boot) = &input.event else {
+            return Ok(Vec::new());
+        };
+        // Later, the path could be a link that the node has made.
+        if self.root.as_os_str().is_empty() {
+            self.root = root.canonicalize()?;
+        }
+        self.rules = boot.disk;
+        match (&mut self.folder, boot.disk) {
+            (None, Some(rules)) if rules.can_lose_power => {
+                self.folder = Some(Folder::scan(&self.root)?)
+            }
+            (Some(folder), Some(rules)) if rules.has_lost_power => {
+                let mut random = Stream::named(Seed(boot.seed), "power");
+                return folder.cut_power(&self.root, rules.policy, &mut random);
+            }
+            _ => {}
+        }
+        Ok(Vec::new())
+    }
+
+    /// Describes an operation, if it is inside the folder.
+    fn operation(&self, target: &Target) -> Option<FileOperation> {
+        let path = target
+            .paths
+            .iter()
+            .rev()
+            .find_map(|it| it.strip_prefix(&self.root).ok())?;
+        let path = if path.as_os_str().is_empty() {
+            Path::new(".")
+        } else {
+            path
+        };
+        Some(FileOperation {
+            verb: target.verb,
+            path: path.display().to_string(),
+        })
+    }
+
+    fn outside_remark(&mut self, target: &Target) -> Option<Remark> {
+        let path = target.paths.last()?.display().to_string();
+        match target.verb {
+            _ if VOLATILE.iter().any(|it| path.starts_with(it)) => None,
+            FileVerb::Write if self.folder.is_some() => Some(Remark::Unsimulated(format!(
+                "wrote to `{path}`, where power cuts are not simulated. Keep all files in the \
+                 folder in which the node starts, and log to standard error."
+            ))),
+            FileVerb::Create if !std::mem::replace(&mut self.has_left_folder, true) => {
+                Some(Remark::OutsideFile(path))
+            }
+            _ => None,
+        }
+    }
+}
+
+impl Tracer {
+    pub(super) fn begin_file_call(&mut self, call: &Call) -> Result<Reply, Errno> {
+        // Programs fall back to a named file, because many file systems refuse this flag.
+        let flags = call.open_flags(self.process(call)?).unwrap_or(0);
+        if self.disk.folder.is_some() && flags & O_TMPFILE == O_TMPFILE {
+            return Err(Errno::EOPNOTSUPP);
+        }
+        let Some(target) = self.target(call) else {
+            return Ok(Reply::Allow);
+        };
+        let Some(operation) = self.disk.operation(&target) else {
+            self.remarks.extend(self.disk.outside_remark(&target));
+            return Ok(Reply::Allow);
+        };
+        let nanos = match self.disk.rules {
+            Some(rules) if target.verb == FileVerb::Sync => rules.sync_nanos,
+            Some(rules) => rules.change_nanos,
+            None => return Ok(Reply::Allow),
+        };
+        let alias = self.alias(call.thread);
+        self.disk.waiting.insert(alias, operation);
+        let sequence = self.disk.folder.as_ref().map_or(0, |it| it.sequence);
+        let condition = Condition::Disk {
+            round: self.round,
+            sequence,
+        };
+        Ok(park(condition, Some(self.clock.now.saturating_add(nanos))))
+    }
+
+    /// Performs a parked call. A sync covers the `sequence` changes that preceded its start. Returns
+    /// the result, if the call is to be skipped.
+    pub(super) fn end_file_call(&mut self, call: &Call, sequence: u64) -> Option<i64> {
+        let alias = self.alias(call.thread);
+        self.disk.waiting.remove(&alias);
+        // Another thread may have changed the files or descriptors in the meantime.
+        let mut target = self.target(call)?;
+        let operation = self.disk.operation(&target)?;
+        target.paths.retain(|it| it.starts_with(&self.disk.root));
+        let is_sync = target.verb == FileVerb::Sync;
+        let count = if is_sync {
+            0
+        } else {
+            u64::try_from(self.run_to_exit(call.thread)?).ok()?
+        };
+        self.remarks.push(Remark::Done(operation.clone()));
+        if let Some(folder) = &mut self.disk.folder {
+            let (stamp, file) = (
+                folder.stamp(operation, self.clock.now - UPTIME),
+                &target.handle,
+            );
+            let result = match target.verb {
+                _ if syncs_everything(call) => {
+                    folder.sync_all(sequence);
+                    Ok(())
+                }
+                FileVerb::Sync => folder.sync(file, sequence),
+                FileVerb::Write => {
+                    let (offset, syncs) =
+                        call.written(self.processes.get(&call.process)?, count)?;
+                    let covered = if syncs { u64::MAX } else { 0 };
+                    folder
+                        .note_write(file, offset, count, stamp)
+                        .and_then(|()| folder.sync(file, covered))
+                }
+                FileVerb::Resize | FileVerb::Truncate => folder.note_length(file, stamp),
+                _ => folder.note_names(&target.paths, stamp),
+            };
+            self.remarks.extend(result.err().map(|it| failure(&it)));
+        }
+        is_sync.then_some(0)
+    }
+
+    fn target(&self, call: &Call) -> Option<Target> {
+        if syncs_everything(call) {
+            let handle = self.disk.root.clone();
+            return Some(Target {
+                verb: FileVerb::Sync,
+                paths: vec![handle.clone()],
+                handle,
+            });
+        }
+        call.target(self.process(call).ok()?)
+    }
+}
+
+fn syncs_everything(call: &Call) -> bool {
+    [SYS_sync, SYS_syncfs].contains(&call.number)
+}
+
+fn failure(error: &io::Error) -> Remark {
+    Remark::Unsimulated(format!(
+        "has files for which a power cut is not simulated: {error}. Test with kills only."
+    ))
+}

@@ -1,0 +1,106 @@
+//! A power cut, which replaces a node's folder. The node's processes must have ended.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
+use std::fs::{self, File, Permissions};
+use std::io::{self, Write};
+use std::os::unix::fs::{PermissionsExt, symlink};
+use std::path::{Path, PathBuf};
+
+use seedbed_sim::{CrashPolicy, Stream};
+
+use super::names::Entries;
+use super::{FileId, Folder, Kind, ROOT};
+use crate::Remark;
+
+/// The most lost changes that are reported for one power cut.
+const REPORTED_MAX: usize = 8;
+
+impl Folder {
+    /// Builds the folder at `root` again from what survives, and reports what does not.
+    pub(in crate::native::exact) fn cut_power(
+        &mut self,
+        root: &Path,
+        policy: CrashPolicy,
+        random: &mut Stream,
+    ) -> io::Result<Vec<Remark>> {
+        if let Some(path) = self.unseen_change(&Self::scan(root)?) {
+            return Ok(vec![Remark::Unsimulated(format!(
+                "changed `{}` through `mmap` or another call that is not simulated in a power cut. \
+                 Use `write` or `pwrite`, or test with kills only.",
+                path.display()
+            ))]);
+        }
+        let (entries, mut lost) = self.names.after_cut(policy, random);
+        fs::remove_dir_all(root)?;
+        fs::create_dir(root)?;
+        let mut written: BTreeMap<FileId, PathBuf> = BTreeMap::new();
+        for (path, id) in paths(&entries) {
+            let (path, node) = (root.join(path), &self.files[&id]);
+            match (&node.kind, written.get(&id)) {
+                (Kind::File(_), Some(first)) => fs::hard_link(first, &path)?,
+                (Kind::File(contents), None) => {
+                    let (bytes, stamp) = contents
+                        .after_cut(policy, random)
+                        .map_err(io::Error::other)?;
+                    lost.extend(stamp);
+                    let mut file = File::create_new(&path)?;
+                    file.write_all(&bytes)?;
+                    file.set_permissions(Permissions::from_mode(node.mode))?;
+                    written.insert(id, path);
+                }
+                (Kind::Folder, _) => fs::create_dir(&path)?,
+                (Kind::Link(target), _) => symlink(target, &path)?,
+                (Kind::Other, _) => {}
+            }
+        }
+        lost.sort_by_key(|it| it.sequence);
+        let mut seen = BTreeSet::new();
+        lost.retain(|it| seen.insert((&it.operation.path, it.operation.verb.changes_names())));
+        let remarks = lost
+            .iter()
+            .take(REPORTED_MAX)
+            .map(|it| Remark::Lost(it.lost()))
+            .collect();
+        *self = Self::scan(root)?;
+        Ok(remarks)
+    }
+
+    /// Takes over the permissions of the `real` files. Returns one whose bytes the model lacks.
+    fn unseen_change(&mut self, real: &Self) -> Option<PathBuf> {
+        let known = paths(&self.names.current);
+        for (path, id) in paths(&real.names.current) {
+            let Kind::File(actual) = &real.files[&id].kind else {
+                continue;
+            };
+            let Some(node) = known.get(&path).map(|it| self.node(*it)) else {
+                return Some(path);
+            };
+            node.mode = real.files[&id].mode;
+            // SQLite maps an index of its log into memory, and rebuilds it after any crash.
+            let is_scratch = path.to_string_lossy().ends_with("-shm");
+            if !is_scratch
+                && !matches!(&node.kind, Kind::File(it) if it.current() == actual.current())
+            {
+                return Some(path);
+            }
+        }
+        None
+    }
+}
+
+/// Returns the paths that can be reached from the root. A folder precedes its entries.
+fn paths(entries: &Entries) -> BTreeMap<PathBuf, FileId> {
+    let (mut found, mut visited) = (BTreeMap::new(), BTreeSet::new());
+    let mut open = vec![(PathBuf::new(), ROOT)];
+    while let Some((path, folder)) = open.pop() {
+        let own = entries.range((folder, OsString::new())..);
+        for ((_, name), id) in own.take_while(|(entry, _)| entry.0 == folder) {
+            found.insert(path.join(name), *id);
+            if visited.insert(*id) {
+                open.push((path.join(name), *id));
+            }
+        }
+    }
+    found
+}

@@ -1,0 +1,163 @@
+//! Futexes, which never reach the kernel. See futex(2).
+//!
+//! After the first edition, the usual call that wakes a thread is not trapped, and does nothing. A
+//! waiter wakes when its word has changed instead. A program cannot tell that from a real thread
+//! that was delayed just before its call.
+
+use nix::errno::Errno;
+use nix::libc::*;
+use nix::unistd::Pid;
+
+use super::calls::{Call, Reply};
+use super::tracer::{State, Thread, Tracer};
+use super::waits::{Condition, park};
+
+pub(super) struct Futex {
+    address: u64,
+    expected: u32,
+    bitset: u32,
+    since: u64,
+    /// Whether other processes may use it.
+    is_shared: bool,
+}
+
+impl Tracer {
+    pub(super) fn futex(&mut self, call: &Call) -> Result<Reply, Errno> {
+        let [address, operation, value, fourth, target, last] = call.arguments;
+        let (operation, value) = (operation as i32, value as u32);
+        let command = operation & !(FUTEX_PRIVATE_FLAG | FUTEX_CLOCK_REALTIME);
+        let has_bitset = matches!(command, FUTEX_WAIT_BITSET | FUTEX_WAKE_BITSET);
+        let bitset = if has_bitset { last as u32 } else { u32::MAX };
+        let expect = |expected: u32| {
+            let is_equal = self.process(call)?.read_u32(address)? == expected;
+            is_equal.then_some(()).ok_or(Errno::EAGAIN)
+        };
+        let is_shared = operation & FUTEX_PRIVATE_FLAG == 0;
+        let mut moved_max = 0;
+        match command {
+            FUTEX_WAIT | FUTEX_WAIT_BITSET => {
+                expect(value)?;
+                let clock = match operation & FUTEX_CLOCK_REALTIME {
+                    0 => CLOCK_MONOTONIC,
+                    _ => CLOCK_REALTIME,
+                };
+                let deadline = self.deadline(call, fourth, 1, has_bitset.then_some(clock))?;
+                let futex = Futex {
+                    address,
+                    expected: value,
+                    bitset,
+                    since: self.clock.now,
+                    is_shared,
+                };
+                return Ok(park(Condition::Futex(futex), deadline));
+            }
+            FUTEX_WAKE | FUTEX_WAKE_BITSET => {}
+            FUTEX_REQUEUE => moved_max = fourth as u32,
+            FUTEX_CMP_REQUEUE => moved_max = expect(last as u32).map(|()| fourth as u32)?,
+            _ => {
+                self.report_call(&format!("futex (operation {command})"));
+                return Err(Errno::ENOSYS);
+            }
+        }
+        // A waiter that was moved would expect the wrong value. Waking it is allowed too.
+        let (mut count, may_move) = (0, self.is_first_edition);
+        while count < value.saturating_add(moved_max)
+            && let Some(condition) = self.longest_waiter(call.process, address, bitset, is_shared)
+        {
+            match condition {
+                Condition::Futex(futex) if count >= value && may_move => futex.address = target,
+                _ => *condition = Condition::Woken,
+            }
+            count += 1;
+        }
+        Ok(Reply::Return(count.into()))
+    }
+
+    fn longest_waiter(
+        &mut self,
+        process: Pid,
+        address: u64,
+        bitset: u32,
+        is_shared: bool,
+    ) -> Option<&mut Condition> {
+        let is_same = |other: Pid, it: &Futex| {
+            if other == process {
+                return it.address == address;
+            }
+            is_shared
+                && it.is_shared
+                && shared_place(other, it.address)
+                    .is_some_and(|it| Some(it) == shared_place(process, address))
+        };
+        let waiters = self.threads.iter_mut().filter_map(|thread| {
+            match (thread.process, thread.condition()?) {
+                (other, Condition::Futex(it)) if it.bitset & bitset != 0 && is_same(other, it) => {
+                    Some((it.since, thread.condition()?))
+                }
+                _ => None,
+            }
+        });
+        Some(waiters.min_by_key(|it| it.0)?.1)
+    }
+
+    /// Wakes the threads of a process whose futex words have changed.
+    pub(super) fn wake_changed(&mut self, pid: Pid) {
+        let Some(process) = self.processes.get(&pid).filter(|_| !self.is_first_edition) else {
+            return;
+        };
+        let threads = self.threads.iter_mut().filter(|it| it.process == pid);
+        let waiters = Vec::from_iter(threads.filter_map(|thread| match thread.condition()? {
+            Condition::Futex(it) if !it.is_shared => {
+                Some((it.address, it.expected, thread.condition()?))
+            }
+            _ => None,
+        }));
+        let words = process.read_u32s(&Vec::from_iter(waiters.iter().map(|it| it.0)));
+        for ((_, expected, condition), word) in waiters.into_iter().zip(words) {
+            if word != expected {
+                *condition = Condition::Woken;
+            }
+        }
+    }
+
+    /// Wakes the threads whose futex words have been cleared. When a thread ends, the kernel clears the
+    /// word that its joiner waits on, without a call that could be trapped.
+    pub(super) fn wake_joiners(&mut self) {
+        for thread in &mut self.threads {
+            if let Some(process) = self.processes.get(&thread.process)
+                && let Some(condition) = thread.condition()
+                && let Condition::Futex(futex) = condition
+                && futex.expected != 0
+                && process.read_u32(futex.address) == Ok(0)
+            {
+                *condition = Condition::Woken;
+            }
+        }
+    }
+}
+
+impl Thread {
+    fn condition(&mut self) -> Option<&mut Condition> {
+        match &mut self.state {
+            State::Parked(_, wait) => Some(&mut wait.condition),
+            _ => None,
+        }
+    }
+}
+
+/// Returns the device, the inode and the offset behind an address in shared memory. They are the
+/// same in every process. See proc_pid_maps(5).
+fn shared_place(process: Pid, address: u64) -> Option<(String, u64)> {
+    let maps = std::fs::read(format!("/proc/{process}/maps")).ok()?;
+    String::from_utf8_lossy(&maps).lines().find_map(|line| {
+        let [range, access, offset, device, inode] = Vec::from_iter(line.split(' ').take(5))[..]
+        else {
+            return None;
+        };
+        let hex = |digits| u64::from_str_radix(digits, 16).ok();
+        let (start, end) = range.split_once('-')?;
+        let (range, offset) = (hex(start)?..hex(end)?, hex(offset)?);
+        (access.ends_with('s') && range.contains(&address))
+            .then(|| (format!("{device} {inode}"), offset + address - range.start))
+    })
+}
