@@ -75,6 +75,12 @@ pub trait Hosted: Process<Request = kv::Request, Reply = kv::Reply> + Inspect {
         None
     }
 
+    /// Returns the reason that the history gives for the failure that follows this note.
+    #[doc(hidden)]
+    fn failure_reason(_: &Self::Note) -> Option<&'static str> {
+        None
+    }
+
     /// Returns the configuration that each node receives when it boots, ordered by node ID.
     fn configs(scenario: &Scenario, planted: Self::Planted) -> Vec<Self::Config>;
 

@@ -43,6 +43,8 @@ pub(crate) struct Invoked {
 pub(crate) struct Answer {
     pub(crate) request: RequestId,
     pub(crate) outcome: Outcome<Response>,
+    /// A more exact reason for a failure than the outcome has.
+    pub(crate) failure_reason: Option<&'static str>,
     pub(crate) at: Instant,
     /// The event that records the reply.
     pub(crate) by: EventId,
@@ -77,6 +79,7 @@ struct OpenRequest {
     client: NodeId,
     key: Arc<str>,
     result: ResultSource,
+    failure_reason: Option<&'static str>,
     /// The operation, which is kept only if the protocol lists accesses.
     transaction: Option<kv::Operation>,
 }
@@ -124,6 +127,7 @@ impl Requests {
         let planned = self.accesses(transaction.as_ref(), id, None);
         self.open.push(OpenRequest {
             transaction,
+            failure_reason: None,
             id,
             client: call.client,
             key: Arc::clone(call.key),
@@ -137,6 +141,13 @@ impl Requests {
         planned
     }
 
+    /// Records why a client's open request is about to fail.
+    pub(crate) fn explain_failure(&mut self, client: NodeId, reason: &'static str) {
+        if let Some(open) = self.open.iter_mut().find(|it| it.client == client) {
+            open.failure_reason = Some(reason);
+        }
+    }
+
     /// Translates a reply. The reply to an unregistered request, such as a probe, has no value.
     pub(crate) fn decode(
         &mut self,
@@ -147,6 +158,7 @@ impl Requests {
     ) -> Answer {
         let index = self.open.iter().position(|it| it.id == request);
         let open = index.map(|index| self.open.swap_remove(index));
+        let failure_reason = open.as_ref().and_then(|it| it.failure_reason);
         let outcome = match outcome {
             Outcome::Ok(reply) => Outcome::Ok(Response {
                 replica: reply.by,
@@ -162,6 +174,7 @@ impl Requests {
         Answer {
             request,
             outcome,
+            failure_reason,
             at,
             by,
         }

@@ -461,6 +461,9 @@ impl<P: Hosted> Observer<P> for LogObserver<'_, P> {
         if let Some(replica) = P::suspects(node, note) {
             self.log.suspected.get_or_insert((replica, at));
         }
+        if let Some(reason) = P::failure_reason(note) {
+            self.requests.explain_failure(node, reason);
+        }
         if let Some(abort) = P::abort(note) {
             self.log.abort.get_or_insert(abort);
         }

@@ -152,6 +152,7 @@ pub static PROGRAM_EXERCISES: &[ProgramExercise] = &[
     program!(82, "gossip", "efficient-broadcast", "broadcast_batched.py"),
     program!(83, "gossip", "replicated-counter", "counter.py"),
     program!(84, "consensus", "raft", "raft.py"),
+    program!(103, "consensus", "power-cuts", "raft_durable.py"),
 ];
 
 /// The error returned when no exercise has the given number or name.

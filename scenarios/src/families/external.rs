@@ -98,7 +98,7 @@ impl Protocol {
     pub fn program_checks(&self) -> Vec<&'static str> {
         self.family()
             .harness()
-            .map_or(Vec::new(), |it| it.check_names().into())
+            .map_or(Vec::new(), super::Harness::check_names)
     }
 }
 

@@ -1,7 +1,9 @@
 //! The interface of a family whose nodes are an outside program.
 
+use std::any::Any;
+
 use seedbed_programs::Record;
-use seedbed_sim::{Span, Stream};
+use seedbed_sim::{Fault, Instant, NodeId, Span, Stream};
 
 use crate::history::{Function, History, Operation};
 
@@ -32,8 +34,31 @@ pub(crate) trait Harness {
     fn final_statement(&self, history: &History) -> Option<String>;
 
     /// Returns the names of the checks that every run makes.
-    fn check_names(&self) -> [&'static str; 3];
+    fn check_names(&self) -> Vec<&'static str>;
+
+    /// Returns whether the run keeps the rules of the first edition, in which loads do not wait for
+    /// the nodes to start, and JSON gives ratios in thousandths.
+    fn is_first_edition(&self) -> bool;
+
+    /// Returns the time until a load's next request, given one from an exponential distribution.
+    fn gap(&self, drawn: Span, random: &mut Stream) -> Span;
+
+    /// Fits a fault that a nemesis has drawn among `replicas` to outside programs.
+    fn aim(&self, fault: &mut Fault, replicas: &[NodeId], random: &mut Stream);
+
+    /// Returns what a note that is [evidence](crate::cluster::Hosted::is_evidence) says about files.
+    fn file_fact(&self, note: &dyn Any) -> Option<FileFact>;
 
     /// Returns the record of the run that has [begun](super::Family::begin_run).
     fn record(&self) -> Option<&Record>;
+}
+
+/// A change to a file that a crash prevented or undid.
+pub(crate) struct FileFact {
+    /// The time of a change that was made but not synced.
+    pub(crate) changed_at: Option<Instant>,
+    /// The words that follow the node's name, such as ``had not synced `log` ``.
+    pub(crate) omission: String,
+    /// The same, with the message that followed the change.
+    pub(crate) sentence: String,
 }

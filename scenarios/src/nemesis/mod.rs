@@ -33,7 +33,7 @@ mod kinds;
 
 use std::ops::RangeInclusive;
 
-use seedbed_sim::{Distribution, Fault, InFlight, NodeId, Seed, Span, Stream};
+use seedbed_sim::{Distribution, Fault, NodeId, Seed, Span, Stream};
 
 pub use kinds::{Kind, all as all_kinds, find as find_kind};
 
@@ -128,22 +128,31 @@ fn draw_one(scenario: &Scenario, nemesis: &Nemesis, seed: Seed) -> Drawn {
     let mut holding: Vec<Span> = Vec::new();
     let mut occurrences = 0_u64;
     let mut at = nemesis.start + stream.sample(&gaps);
+    // A test of an outside program is often one short run, which must not pass for lack of a fault.
+    // Its first fault therefore comes early, and is of the first kind.
+    let harness = scenario.family().harness();
+    let opens_early = harness.is_some_and(|it| !it.is_first_edition());
+    if opens_early {
+        let tenth = (nemesis.end.saturating_sub(nemesis.start).as_nanos() / 10).min(between);
+        at = nemesis.start + Span::from_nanos(tenth + stream.below(tenth + 1));
+    }
     while at < nemesis.end && drawn.faults.len() < FAULTS_MAX {
         // Each fault has its own random stream, so that sampling it does not affect the values
         // sampled for other faults.
         occurrences += 1;
         let mut of_this = Stream::named(seed, &format!("nemesis/{}/{occurrences}", nemesis.name));
         holding.retain(|until| *until > at);
+        let kinds = if opens_early && occurrences == 1 {
+            &drawn.kinds[..1]
+        } else {
+            &drawn.kinds
+        };
         if holding.len() < nemesis.at_most as usize
-            && let Some(kind) = of_this.pick(&drawn.kinds).copied()
+            && let Some(kind) = of_this.pick(kinds).copied()
             && let Some(mut fault) = kind.draw(&ground, &mut of_this)
         {
-            // Outside programs are written for a network in which partitions lose messages.
-            if scenario.cluster.protocol.needs_program()
-                && let Fault::Partition { in_flight, .. } | Fault::PartitionShape { in_flight, .. } =
-                    &mut fault
-            {
-                *in_flight = InFlight::Lost;
+            if let Some(harness) = harness {
+                harness.aim(&mut fault, &ground.replicas, &mut of_this);
             }
             let (low, high) = (
                 nemesis.lasts.start().as_nanos(),

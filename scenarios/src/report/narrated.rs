@@ -9,7 +9,7 @@ use serde::Serialize;
 use super::{
     CheckCounts, GeneratedValues, Report, StoryLine, WIDTH_DEFAULT, sections, short, summary, text,
 };
-use crate::bounds::Amount;
+use crate::bounds::{Amount, Unit};
 use crate::history::{History, Operation};
 use crate::measures::{Access, Availability, availability_of};
 use crate::view::ProtocolSection;
@@ -58,6 +58,9 @@ pub struct Execution {
     pub tier: Tier,
     /// Whether the same seed, program and machine give the same run again.
     pub repeatable: bool,
+    /// Whether JSON gives ratios as they are, and not in thousandths.
+    #[serde(skip)]
+    pub(crate) has_plain_ratios: bool,
 }
 
 /// The JSON keys that are added to those of [`Report`].
@@ -69,9 +72,9 @@ struct Additions<'a> {
     cause: &'a [String],
     #[serde(skip_serializing_if = "Vec::is_empty")]
     tables: Vec<sections::TableJson<'a>>,
-    /// The protocol's own measures. Durations are in nanoseconds, and ratios in thousandths.
+    /// The protocol's own measures. Durations are in nanoseconds, and ratios usually in thousandths.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    measures: BTreeMap<&'static str, u64>,
+    measures: BTreeMap<&'static str, serde_json::Value>,
     checks: CheckCounts,
     evidence: &'a BTreeMap<String, String>,
     #[serde(flatten)]
@@ -157,7 +160,12 @@ impl NarratedReport {
             measures: self
                 .measures
                 .iter()
-                .map(|(name, it)| (*name, it.number))
+                .map(|(name, it)| match it.unit {
+                    Unit::Ratio if self.execution.is_some_and(|it| it.has_plain_ratios) => {
+                        (*name, (it.number as f64 / 1e3).into())
+                    }
+                    _ => (*name, it.number.into()),
+                })
                 .collect(),
             tables: sections::tables(&self.protocol_sections),
         };

@@ -130,7 +130,10 @@ pub(super) fn identity(out: &mut Page, report: &NarratedReport) {
     field(out, "scenario", &report.scenario);
     field(out, "seed", &report.seed.to_string());
     field(out, "digest", &report.digest);
-    if let Some(Execution { tier, repeatable }) = report.execution {
+    if let Some(Execution {
+        tier, repeatable, ..
+    }) = report.execution
+    {
         let outlook = if repeatable {
             "the seed repeats this run"
         } else {

@@ -1,5 +1,6 @@
 //! Lets the [lifecycle](super::lifecycle) of a run act on a [`Cluster`].
 
+use seedbed_protocols::inspect::Rest;
 use seedbed_sim::{Fault, FaultId, NodeId, PartitionShape};
 
 use super::audit::Audit;
@@ -83,6 +84,12 @@ impl HostControl for ClusterControl<'_> {
         self.cluster
             .lift(fault, self.log)
             .map_err(|error| error.to_string())
+    }
+
+    fn is_busy(&self, node: NodeId) -> bool {
+        self.cluster
+            .process(node)
+            .is_some_and(|it| matches!(it.rest(), Rest::Busy(_)))
     }
 
     fn has_halted(&self, node: NodeId) -> bool {

@@ -203,7 +203,9 @@ impl Driver {
         }
         for (index, load) in scenario.loads.iter().enumerate() {
             match load.arrivals {
-                Arrivals::Open { .. } => self.plan_arrival(index, load, Instant::ZERO + load.start),
+                Arrivals::Open { .. } => {
+                    self.plan_arrival(scenario, index, Instant::ZERO + load.start)
+                }
                 Arrivals::Closed { .. } => {
                     for client in load.clients.clone() {
                         self.clients[client].next_due_at = Instant::ZERO + load.start;
@@ -307,7 +309,7 @@ impl Driver {
     ) -> Option<(usize, Intent)> {
         let load = &scenario.loads[index];
         let intent = self.draw(scenario, index, now);
-        self.plan_arrival(index, load, now);
+        self.plan_arrival(scenario, index, now);
         let state = &mut self.loads[index];
         if let Some(client) = self.free.pick(&load.clients, &mut state.clients) {
             return Some((client, intent));
@@ -504,7 +506,8 @@ impl Driver {
         at < Instant::ZERO + load.end && self.loads[index].count < load.operations
     }
 
-    fn plan_arrival(&mut self, index: usize, load: &Load, after: Instant) {
+    fn plan_arrival(&mut self, scenario: &Scenario, index: usize, after: Instant) {
+        let load = &scenario.loads[index];
         let Arrivals::Open {
             rate_per_second,
             spacing,
@@ -526,11 +529,16 @@ impl Driver {
             Spacing::Exponential => {
                 let gaps = Distribution::exponential(gap)
                     .expect("a rate of at least 1 and at most a billion");
-                after + state.arrivals.sample(&gaps)
+                let gap = state.arrivals.sample(&gaps);
+                after
+                    + scenario
+                        .family()
+                        .harness()
+                        .map_or(gap, |it| it.gap(gap, &mut state.arrivals))
             }
         };
         if self.may_go_on(index, load, at) {
-            self.plan(at, Planned::Arrival(index));
+            self.plan(at.max(after), Planned::Arrival(index));
         }
     }
 

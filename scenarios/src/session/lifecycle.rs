@@ -27,6 +27,9 @@ use crate::cluster::{Abort, Answer, Call, Invoked, Journal};
 use crate::file::model::Scenario;
 use crate::history::History;
 
+/// How often a load looks whether the replicas of an outside program have started.
+const START_POLL: Span = Span::from_millis(1);
+
 /// The phase of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Phase {
@@ -82,6 +85,11 @@ pub(super) trait HostControl {
     fn inject(&mut self, entry: &FaultEntry) -> Result<(FaultId, Fault), String>;
     /// Ends a fault, or returns the reason why it cannot be ended.
     fn lift(&mut self, fault: FaultId) -> Result<(), String>;
+    /// Returns whether a node is up and has work left.
+    fn is_busy(&self, _: NodeId) -> bool {
+        false
+    }
+
     /// Returns whether a node has halted itself.
     fn has_halted(&self, node: NodeId) -> bool;
     /// Restarts a node that has halted itself.
@@ -109,6 +117,8 @@ pub(super) struct Lifecycle {
     pub(super) journal: Journal,
     /// The time that the run may take to settle, beyond the scenario's `settle`.
     extra_settle: Span,
+    /// Whether loads still wait for the replicas to start.
+    awaits_start: bool,
     /// See [`Session::omit_details`](super::Session::omit_details).
     pub(super) omits_details: bool,
 }
@@ -139,6 +149,7 @@ impl Lifecycle {
             index: None,
             journal: Journal::default(),
             extra_settle: Span::ZERO,
+            awaits_start: family.harness().is_some_and(|it| !it.is_first_edition()),
             omits_details: false,
         }
     }
@@ -175,6 +186,14 @@ impl Lifecycle {
         now: Instant,
         host: &mut impl HostControl,
     ) -> bool {
+        if self.awaits_start && matches!(planned, Planned::Arrival(_) | Planned::Turn(_)) {
+            let mut replicas = plan.scenario.node_ids().take(plan.scenario.replicas.len());
+            self.awaits_start = now == Instant::ZERO || replicas.any(|it| host.is_busy(it));
+            if self.awaits_start {
+                self.driver.plan(now + START_POLL, planned);
+                return false;
+            }
+        }
         match planned {
             Planned::Step(_) | Planned::Arrival(_) | Planned::Turn(_) | Planned::FinalRequests => {
                 if planned == Planned::FinalRequests {

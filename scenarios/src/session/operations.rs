@@ -144,6 +144,7 @@ impl Operations {
         let Answer {
             request,
             outcome,
+            failure_reason,
             at,
             by,
         } = answer;
@@ -187,7 +188,10 @@ impl Operations {
                 completed.replica = Some(Arc::clone(&plan.shared_names[replica.index()]));
                 completed.position = position;
             }
-            Outcome::Fail(reason) => completed.completion = Completion::Fail(reason.name().into()),
+            Outcome::Fail(reason) => {
+                completed.completion =
+                    Completion::Fail(failure_reason.unwrap_or(reason.name()).into())
+            }
             Outcome::Info(reason) => completed.completion = Completion::Info(reason.name().into()),
         }
         history.complete(operation, completed);

@@ -115,7 +115,10 @@ pub(super) fn report(plan: &Plan, core: &Core, telling: ProofDetail) -> Report {
         divergence: core.divergence.as_deref().cloned(),
     };
     let mut storage = replicas_seen(plan, core);
-    if !plan.scenario.descriptor().replicates_keys {
+    let harness = plan.scenario.family().harness();
+    if !plan.scenario.descriptor().replicates_keys
+        || harness.is_some_and(|it| !it.is_first_edition())
+    {
         // The other nodes have no engine, which a report would take to mean that they are down.
         storage.retain(|it| it.storage.is_some());
     }

@@ -3,6 +3,7 @@
 //! A scenario file never names a program, so opening a file from a stranger starts nothing. The
 //! program is part of the [`Environment`], from which every parsed scenario gets it.
 
+use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -37,6 +38,9 @@ pub(super) struct ProgramOptions {
     /// An argument for the program; can be repeated
     #[arg(long = "bin-arg", value_name = "ARGUMENT", allow_hyphen_values = true, requires = "bin", help_heading = HEADING)]
     pub(super) bin_arguments: Vec<String>,
+    /// A variable for the program's environment; without a value, it has its current one
+    #[arg(long = "env", value_name = "NAME[=VALUE]", requires = "bin", help_heading = HEADING)]
+    pub(super) variables: Vec<String>,
     /// Run the program in simulated time or in real time [default: exact where it is available]
     #[arg(long, value_parser = tier_parser(), requires = "bin", help_heading = HEADING)]
     pub(super) tier: Option<Tier>,
@@ -126,8 +130,14 @@ pub(super) fn supply(
     records: fn(Arc<dyn Program>) -> Records,
 ) -> anyhow::Result<Tier> {
     let path = options.bin.as_ref().context("--bin is required")?;
-    let program = native::open(path, &options.bin_arguments, options.tier)
-        .map_err(|problem| anyhow!("the program {problem}"))?;
+    let variables = options
+        .variables
+        .iter()
+        .map(|it| variable(it))
+        .collect::<anyhow::Result<_>>()?;
+    let program =
+        native::open_with_variables(path, &options.bin_arguments, variables, options.tier)
+            .map_err(|problem| anyhow!("the program {problem}"))?;
     if let Some(reason) = program.fallback_reason() {
         tell(&format!(
             "note: the program runs in real time, because {reason}"
@@ -141,9 +151,21 @@ pub(super) fn supply(
             .iter()
             .map(|it| format!("--bin-arg={it}")),
     );
+    words.extend(options.variables.iter().map(|it| format!("--env={it}")));
     words.extend(options.tier.map(|it| format!("--tier={it}")));
     env.install(records(program), &words);
     Ok(tier)
+}
+
+fn variable(text: &str) -> anyhow::Result<(OsString, OsString)> {
+    let (name, value) = match text.split_once('=') {
+        Some((name, value)) => (name, Some(value.into())),
+        None => (text, std::env::var_os(text)),
+    };
+    let value = value.filter(|_| !name.is_empty()).with_context(|| {
+        format!("--env {text}: expected NAME=VALUE, or the name of a variable that is set")
+    })?;
+    Ok((name.into(), value))
 }
 
 /// Keeps the record of one seed between the runs of a search, so that a node whose inputs are

@@ -45,12 +45,13 @@ mod exact {
     fn solutions_pass_and_starters_and_wrong_nodes_fail() {
         let bench = Bench::of(&["course"]);
         let wrong = [
-            ("echo_whole_body", "echo holds"),
-            ("unique_ids_clock", "unique-ids holds"),
-            ("broadcast_once", "no-lost-element holds"),
-            ("broadcast", "msgs-per-op"),
-            ("counter_one_total", "counter-sum holds"),
-            ("raft_local_reads", "linearizable holds"),
+            ("echo_whole_body", "NOT MET  echo holds"),
+            ("unique_ids_clock", "NOT MET  unique-ids holds"),
+            ("broadcast_once", "NOT MET  no-lost-element holds"),
+            ("broadcast", "NOT MET  msgs-per-op"),
+            ("counter_one_total", "NOT MET  counter-sum holds"),
+            ("raft_local_reads", "NOT MET  linearizable holds"),
+            ("raft", "(Raft under power cuts): failed"),
         ];
         assert_eq!(wrong.len(), PROGRAM_EXERCISES.len());
         for (it, (node, requirement)) in PROGRAM_EXERCISES.iter().zip(wrong) {
@@ -66,14 +67,11 @@ mod exact {
             }
             put("main", &example(node));
             let output = text(&bench.ends(&check, 1).stdout);
-            assert!(
-                output.contains(&format!("NOT MET  {requirement}")),
-                "{output}"
-            );
+            assert!(output.contains(requirement), "{output}");
             put("main", it.solution);
         }
-        let csv = bench.prints("grade . --exercises 79-84");
-        assert_eq!(csv.matches(",program,passed,").count(), 6, "{csv}");
+        let csv = bench.prints("grade . --exercises 79-84,103");
+        assert_eq!(csv.matches(",program,passed,").count(), 7, "{csv}");
     }
 
     #[test]

@@ -141,8 +141,9 @@ fn the_printed_commands_repeat_and_shrink_an_exact_run() {
 
 #[test]
 fn a_pass_without_any_fault_gets_a_warning() {
-    let command =
-        format!("{TEST} --tier recorded --nemesis partition --nemesis-interval 1000 -- unique");
+    let command = format!(
+        "{TEST} --tier recorded --nemesis partition --nemesis-interval 1000 --edition 1 -- unique"
+    );
     let report = text(&bench().ends(&*command, 0).stdout);
     assert!(report.contains("`partition` injected no fault"), "{report}");
     assert!(report.contains("--seeds 1..101"), "{report}");

@@ -1,12 +1,13 @@
 //! The default checks of a run of an outside program.
 
-use super::settings::Settings;
+use super::settings::{Settings, Workload};
 use crate::bounds::Samples;
 use crate::checkers::workloads::PROGRAM_ERROR;
 use crate::checkers::{self, Judgement, Terms, Verdict, Witness};
 use crate::cluster::Abort;
 use crate::families::Harness;
 use crate::families::checks::{Checks, FinishedRun};
+use crate::history::{History, Value};
 
 impl Checks for Settings {
     /// After an error of the program, nothing else is checked, because the history is cut short.
@@ -16,7 +17,17 @@ impl Checks for Settings {
             terms: Terms::default(),
             judgement: judgement(check, run),
         };
-        self.check_names().map(verdict).into()
+        let mut verdicts = Vec::from_iter(self.check_names().into_iter().map(verdict));
+        if self.workload == Workload::RwRegister
+            && let Judgement::Violated { first, .. } = &mut verdicts[1].judgement
+            && reads_unwritten_zero(run.question.history)
+        {
+            first.story.push(
+                "No transaction writes 0. A key that has not been written must read as null."
+                    .to_owned(),
+            );
+        }
+        verdicts
     }
 }
 
@@ -42,4 +53,16 @@ fn judgement(check: &str, run: &FinishedRun<'_>) -> Judgement {
             entry.verdict(&run.question, Terms::default()).judgement
         }
     }
+}
+
+/// Returns whether a read returned 0 although nothing wrote it, as a map in Go does.
+fn reads_unwritten_zero(history: &History) -> bool {
+    let has_zero = |accesses: Option<&Value>| {
+        let mut accesses = accesses.and_then(Value::as_list).into_iter().flatten();
+        accesses.any(|it| matches!(it.as_list(), Some([_, _, Value::Int(0)])))
+    };
+    history.operations().any(|it| has_zero(it.returned()))
+        && !history
+            .operations()
+            .any(|it| has_zero(it.function.argument().as_ref()))
 }

@@ -1,12 +1,20 @@
 //! Messages, and the validation of the lines that a program writes.
 
+use std::hash::{Hash, Hasher};
+
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use seedbed_sim::{Datum, Kind, NodeId, Payload};
-use serde_json::{Value as Json, json};
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+use serde_json::Value as Json;
+use serde_json::value::RawValue;
 
 use super::contents::shortened;
+use super::loops::Chain;
+use super::node::{Config, Cx};
 
 /// The sender of `init` and `topology`, which is not a node of the simulation.
 pub(super) const SETUP_CLIENT: &str = "c0";
@@ -18,13 +26,20 @@ const FORMAT: &str =
     r#"Write each message on one line, as {"src": "n1", "dest": "c1", "body": {"type": …}}."#;
 
 /// A line of JSON on its way to another node.
-#[derive(Clone, Debug, Hash)]
+#[derive(Clone, Debug)]
 pub(crate) struct Message {
     /// The `type` of the body.
     pub(super) kind: Kind,
     pub(super) line: Arc<str>,
     /// Whether it is between servers or services.
     pub(super) is_internal: bool,
+    pub(super) chain: Chain,
+}
+
+impl Hash for Message {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (self.kind, &self.line, self.is_internal).hash(state);
+    }
 }
 
 impl Datum for Message {
@@ -83,14 +98,108 @@ impl Envelope {
     }
 }
 
-/// Formats a message.
-pub(super) fn line(src: &str, dest: &str, body: &Json) -> Arc<str> {
-    format!(
-        r#"{{"src":{},"dest":{},"body":{body}}}"#,
-        json!(src),
-        json!(dest)
-    )
-    .into()
+/// A message whose body stays text, which is all that it takes to route it.
+pub(super) struct Header<'a> {
+    pub(super) src: Cow<'a, str>,
+    pub(super) dest: Cow<'a, str>,
+    pub(super) kind: Cow<'a, str>,
+    pub(super) body: &'a str,
+    /// A field beside the body that the protocol does not have.
+    pub(super) unknown_field: Option<String>,
+}
+
+impl<'a> Header<'a> {
+    /// Works like [`Envelope::parse`].
+    pub(super) fn parse(line: &'a str) -> Result<Self, String> {
+        if let Some(header) = Self::parse_usual(line) {
+            return Ok(header);
+        }
+        let envelope = Envelope::parse(line)?;
+        let mut fields: BTreeMap<String, &RawValue> =
+            serde_json::from_str(line).expect("it is an object");
+        Ok(Self {
+            kind: envelope.kind().to_owned().into(),
+            src: envelope.src.into(),
+            dest: envelope.dest.into(),
+            body: fields.remove("body").expect("it has a body").get(),
+            unknown_field: fields
+                .into_keys()
+                .find(|it| !["id", "src", "dest"].contains(&&**it)),
+        })
+    }
+
+    fn parse_usual(line: &'a str) -> Option<Self> {
+        #[derive(Deserialize)]
+        #[serde(deny_unknown_fields)]
+        struct Outer<'a> {
+            src: &'a str,
+            dest: &'a str,
+            #[serde(borrow)]
+            body: &'a RawValue,
+            #[serde(default, rename = "id")]
+            _id: IgnoredAny,
+        }
+        #[derive(Deserialize)]
+        struct Inner<'a> {
+            r#type: &'a str,
+        }
+
+        // A derived reader would also take an array.
+        let object = |text: &'a str| text.starts_with('{').then_some(text);
+        let outer: Outer<'a> = serde_json::from_str(object(line)?).ok()?;
+        let inner: Inner<'a> = serde_json::from_str(object(outer.body.get())?).ok()?;
+        Some(Self {
+            src: outer.src.into(),
+            dest: outer.dest.into(),
+            kind: inner.r#type.into(),
+            body: outer.body.get(),
+            unknown_field: None,
+        })
+    }
+}
+
+/// Formats the messages of one node, and gives each an `id` that no other message has.
+#[derive(Clone)]
+pub(super) struct Outbox {
+    count: u64,
+}
+
+impl Outbox {
+    pub(super) fn new(cx: &Cx<'_>) -> Self {
+        // A node may not send 20 messages per millisecond for long, so a restart repeats no number.
+        Self {
+            count: cx.clock().as_nanos() / 50_000,
+        }
+    }
+
+    /// Formats a message. The names of nodes need no escapes.
+    pub(super) fn line(
+        &mut self,
+        config: &Config,
+        [src, dest]: [&str; 2],
+        body: &str,
+        cx: &Cx<'_>,
+    ) -> Arc<str> {
+        let id = self.count * config.addresses.names.len() as u64 + u64::from(cx.node().0);
+        self.count += 1;
+        let start = if config.settings.is_first_edition() {
+            "{".to_owned()
+        } else {
+            format!(r#"{{"id":{id},"#)
+        };
+        [
+            &start,
+            r#""src":""#,
+            src,
+            r#"","dest":""#,
+            dest,
+            r#"","body":"#,
+            body,
+            "}",
+        ]
+        .concat()
+        .into()
+    }
 }
 
 /// Formats a program error. It follows the node's name, shows the offending line, and gives advice.

@@ -18,14 +18,18 @@
 //!   Cloning it at a checkpoint copies no process.
 //! - **Requests are statements**, such as `write 0 7`. The history records them as reads, writes and
 //!   transactions wherever it can, so that the existing checkers apply.
+//! - **A recording fixes every input of its program.** Whatever changes an input therefore needs a
+//!   new `edition`. A check changes none, so all editions get the stricter ones.
 //! - **A program error ends the run**, and violates `no-program-error`. Its message says what to fix.
 //!
 //! | file | job |
 //! |---|---|
 //! | `settings.rs`, `topology.rs` | the settings, and the neighbours for `broadcast` |
-//! | `request.rs`, `workload.rs` | the syntax of statements; their generation and their form in histories |
+//! | `request.rs`, `generator.rs`, `workload.rs` | the syntax of statements, their generation, and their form in histories |
 //! | `message.rs`, `reply.rs` | the validation of a program's lines, and of its replies to clients |
 //! | `node.rs` | the process, which is a `server.rs`, a `client.rs` or a `service.rs` |
+//! | `setup.rs`, `loops.rs`, `consumer.rs` | a server's start, its limits on messages, and a client's offsets in `kafka` |
+//! | `crashes.rs` | the aim of crashes, and the words for what they did to files |
 //! | `transcript.rs`, `contents.rs` | the messages and standard error that views and explanations use |
 //!
 //! Maelstrom sends `init` and `topology` over its network before the workload starts. Here each
@@ -33,7 +37,11 @@
 
 mod checks;
 mod client;
+mod consumer;
 mod contents;
+mod crashes;
+mod generator;
+mod loops;
 mod message;
 mod node;
 mod reply;
@@ -41,6 +49,7 @@ mod request;
 mod server;
 mod service;
 mod settings;
+mod setup;
 mod topology;
 mod transcript;
 mod workload;
@@ -62,6 +71,7 @@ use crate::file::model::Scenario;
 use settings::{SETTINGS, Workload};
 
 pub(super) use node::Node;
+
 pub use settings::Settings;
 
 /// Returns the default settings.
@@ -77,7 +87,15 @@ impl Family for Settings {
             main_settings: &["workload", "topology"],
             measures: PROGRAM_MEASURES,
             message_kinds: &[],
-            note_kinds: &["log", "rejected", "error", UNREPEATABLE],
+            note_kinds: &[
+                "log",
+                "rejected",
+                "error",
+                UNREPEATABLE,
+                crashes::FILE,
+                crashes::LOSS,
+                "failure",
+            ],
             periodic_kinds: &[],
             numbered_name: |index| format!("n{index}"),
             role_when_down: Some(Role::Replica),
@@ -120,7 +138,10 @@ impl Family for Settings {
             ("isolation", workload.has_transactions()),
             ("transaction_length_max", workload.has_transactions()),
             ("key_count", has_logs || workload == Workload::LinKv),
-            ("writes_per_key_max", has_logs),
+            (
+                "writes_per_key_max",
+                has_logs || workload == Workload::LinKv && !self.is_first_edition(),
+            ),
             ("rest", self.rest().is_some()),
         ] {
             if !is_used {
@@ -133,6 +154,9 @@ impl Family for Settings {
 impl Configuration for Settings {
     fn fields(&mut self, pass: &mut Pass<'_>, _: &Members<'_>) {
         declared::plain(pass, SETTINGS, self, &standard());
+        if self.is_first_edition() && self.crashes != settings::Crashes::Simple {
+            pass.fail("crashes", "needs the second edition", "`edition = 2`");
+        }
     }
 
     fn fixed_setting(&self, new: &Protocol) -> Option<&'static str> {

@@ -4,6 +4,7 @@ use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use bytes::Bytes;
+use seedbed_programs::Remark;
 use seedbed_protocols::inspect::{Inspect, Rest, Role, Status};
 use seedbed_protocols::kv;
 use seedbed_sim::{
@@ -12,13 +13,13 @@ use seedbed_sim::{
 };
 use serde_json::Value as Json;
 
-use super::Settings;
 use super::client::Client;
 use super::contents::shortened;
-use super::message::{Addresses, Message};
+use super::message::{Addresses, Message, Outbox};
 use super::server::Server;
 use super::service::Service;
 use super::transcript::Transcript;
+use super::{Settings, crashes};
 use crate::cluster::recorder::Recorder;
 use crate::cluster::{Abort, DecodeResult, Hosted};
 use crate::families::{Protocol, UNREPEATABLE};
@@ -34,6 +35,8 @@ pub(crate) struct Config {
     pub(super) settings: Settings,
     pub(super) addresses: Addresses,
     pub(super) client_timeout: Span,
+    /// The disks that the servers' programs see.
+    pub(super) disks: Vec<DiskConfig>,
 }
 
 #[derive(Clone)]
@@ -45,7 +48,7 @@ pub(crate) struct Node {
 #[derive(Clone)]
 enum NodeRole {
     Server(Server),
-    Service(Service),
+    Service(Service, Outbox),
     Client(Client),
 }
 
@@ -57,6 +60,8 @@ pub(crate) enum Timer {
     Setup,
     /// A client's request has timed out.
     Timeout,
+    /// A server has another event for its program, or a client polls again.
+    Next,
 }
 
 impl Datum for Timer {
@@ -65,6 +70,7 @@ impl Datum for Timer {
             Self::Wake => "wake",
             Self::Setup => "setup-due",
             Self::Timeout => "timeout",
+            Self::Next => "next",
         })
     }
 }
@@ -75,8 +81,12 @@ pub(crate) enum Note {
     Log(Arc<str>),
     /// The program did something that the seed does not determine.
     Unrepeatable(String),
-    /// A client was told that its request is unsupported or malformed.
+    /// A client was told that its request is unsupported or malformed, or got a dubious reply.
     Rejected(String),
+    /// A file operation was completed, or spoiled by a crash.
+    File(Arc<Remark>),
+    /// The client's request is about to fail with the error of this name.
+    Failure(&'static str),
     /// The run cannot continue.
     Abort(Abort),
 }
@@ -101,6 +111,9 @@ impl Datum for Note {
             Self::Log(_) => "log",
             Self::Unrepeatable(_) => UNREPEATABLE,
             Self::Rejected(_) => "rejected",
+            Self::File(it) if matches!(**it, Remark::Done(_)) => crashes::FILE,
+            Self::File(_) => crashes::LOSS,
+            Self::Failure(_) => "failure",
             Self::Abort(_) => "error",
         })
     }
@@ -121,7 +134,7 @@ impl Process for Node {
         let role = if addresses.is_client(id) {
             NodeRole::Client(Client::new(cx))
         } else if id.index() >= addresses.server_count {
-            NodeRole::Service(Service::new(addresses.name(id)))
+            NodeRole::Service(Service::new(addresses.name(id)), Outbox::new(cx))
         } else {
             NodeRole::Server(Server::boot(config, cx)?)
         };
@@ -133,7 +146,9 @@ impl Process for Node {
         let config = &*self.config;
         match &mut self.role {
             NodeRole::Server(server) => server.on_message(config, message, cx)?,
-            NodeRole::Service(service) => service.on_message(config, from, &message, cx),
+            NodeRole::Service(service, outbox) => {
+                service.on_message(config, outbox, from, &message, cx)
+            }
             NodeRole::Client(client) => client.on_message(config, from, &message, cx),
         }
         Ok(())
@@ -143,6 +158,8 @@ impl Process for Node {
         match (&mut self.role, timer) {
             (NodeRole::Server(server), Timer::Wake) => server.wake(&self.config, cx)?,
             (NodeRole::Server(server), Timer::Setup) => server.await_setup(&self.config, cx),
+            (NodeRole::Server(server), Timer::Next) => server.run(&self.config, cx)?,
+            (NodeRole::Client(client), Timer::Next) => client.send(&self.config, cx),
             (NodeRole::Client(client), Timer::Timeout) => client.time_out(cx),
             (_, timer) => unreachable!("this node sets no {timer:?} timer"),
         }
@@ -172,7 +189,7 @@ impl Inspect for Node {
                     .setup_step()
                     .map_or(String::new(), |it| format!("handling {it}")),
             },
-            NodeRole::Service(_) => Status::service(String::new()),
+            NodeRole::Service(..) => Status::service(String::new()),
             NodeRole::Client(client) => Status::client(usize::from(client.is_waiting())),
         }
     }
@@ -198,6 +215,7 @@ impl Hosted for Node {
             settings: settings.clone(),
             addresses: Addresses::new(scenario),
             client_timeout: scenario.cluster.client_timeout,
+            disks: scenario.replicas.iter().map(|it| it.disk).collect(),
         };
         let config = Arc::new(config);
         vec![config; scenario.node_count()]
@@ -231,10 +249,24 @@ impl Hosted for Node {
         }
     }
 
+    fn failure_reason(note: &Note) -> Option<&'static str> {
+        match note {
+            Note::Failure(name) => Some(name),
+            _ => None,
+        }
+    }
+
+    fn is_evidence(note: &Note) -> bool {
+        note.kind().0 == crashes::LOSS
+    }
+
     fn milestone(note: &Note, _: &dyn Fn(NodeId) -> String) -> Option<String> {
         match note {
             Note::Unrepeatable(text) | Note::Rejected(text) => {
                 Some(text.trim_end_matches('.').to_owned())
+            }
+            Note::File(it) if matches!(&**it, Remark::Lost(it) if it.next_line.is_some()) => {
+                Some(crashes::describe(it))
             }
             _ => None,
         }
@@ -244,6 +276,8 @@ impl Hosted for Node {
         match note {
             Note::Log(line) => format!("logs: {}", shortened(line, LOG_CHARS_MAX)),
             Note::Unrepeatable(text) | Note::Rejected(text) => text.clone(),
+            Note::File(it) => crashes::describe(it),
+            Note::Failure(name) => format!("gets the error {name}"),
             Note::Abort(abort) => format!("ends the run: {}", abort.summary()),
         }
     }

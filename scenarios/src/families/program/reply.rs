@@ -8,6 +8,7 @@ use super::contents::shortened;
 use super::message::{EXCERPT_CHARS_MAX, Envelope, error};
 use super::request::Request;
 use super::settings::Workload;
+use crate::checkers::workloads::{ABSENT_KEY, OTHER_VALUE};
 
 pub(super) const KEY_DOES_NOT_EXIST: i64 = 20;
 
@@ -53,6 +54,27 @@ pub(super) fn rejection(reply: &Envelope, request: &str, code: i64) -> Option<St
     })
 }
 
+/// Describes a field that is left in a reply once its result has been taken.
+pub(super) fn unknown_field(reply: &Envelope) -> Option<String> {
+    let mut fields = reply.body.as_object()?.keys();
+    let field = fields.find(|it| !["type", "in_reply_to", "msg_id"].contains(&it.as_str()))?;
+    Some(format!(
+        "gets `{}` with the extra field `{}`, which Maelstrom would reject",
+        reply.kind(),
+        shortened(field, EXCERPT_CHARS_MAX)
+    ))
+}
+
+/// Returns the name under which histories record an error, if `refused` would be ambiguous.
+pub(super) fn error_name(code: i64) -> Option<&'static str> {
+    match code {
+        KEY_DOES_NOT_EXIST => Some(ABSENT_KEY),
+        22 => Some(OTHER_VALUE),
+        10 | 12 | 14 | 21 => Some("rejected"),
+        _ => None,
+    }
+}
+
 /// Returns the outcome for an error code. Unknown codes leave the outcome open.
 pub(super) fn failure<R>(code: i64) -> Outcome<R> {
     match code {
@@ -82,13 +104,13 @@ pub(super) fn result(
         (Workload::LinKv, "read") => ("value", "the integer that was written", &is_register),
         (_, "read") => ("value", "an integer", &Json::is_i64),
         (_, "send") => ("offset", "an integer from 0", &is_offset),
-        (_, "poll" | "drain") => (
+        (_, "poll" | "drain" | "drain_to") => (
             "msgs",
             r#"an object such as {"3": [[offset, message], …]}, with integers in the pairs"#,
             &|it| all_values(it, &|entries| all_items(entries, &is_entry)),
         ),
         (_, "list_committed_offsets") => ("offsets", r#"an object such as {"3": 17}"#, &|it| {
-            all_values(it, &|offset| offset.is_null() || is_offset(offset))
+            all_values(it, &is_register)
         }),
         (Workload::ListAppend, _) => (
             "txn",
@@ -102,7 +124,7 @@ pub(super) fn result(
         ),
         _ => return Ok(None),
     };
-    let value = reply.body.get_mut(field).map(Json::take);
+    let value = reply.body.as_object_mut().and_then(|it| it.remove(field));
     let what = match value {
         Some(value) if fits(&value) => return Ok(normalized(workload, value, line)),
         Some(_) => format!("sent `{}` with an invalid `{field}`", reply.kind()),

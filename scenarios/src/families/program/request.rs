@@ -12,7 +12,7 @@ pub(super) struct Request {
     pub(super) arguments: Vec<i64>,
 }
 
-/// The suffix of an argument that may be repeated.
+/// The suffix of a form whose arguments may be repeated.
 const REPEATED: &str = "...";
 
 /// Returns the forms of a workload's requests. The verb is the `type` of the message, and the
@@ -31,6 +31,7 @@ const fn forms(workload: Workload) -> &'static [&'static str] {
             "commit_offsets KEY...",
             "list_committed_offsets KEY...",
             "drain KEY...",
+            "drain_to KEY OFFSET...",
         ],
         Workload::ListAppend => &["r KEY", "append KEY VALUE"],
         Workload::RwRegister => &["r KEY", "w KEY VALUE"],
@@ -72,7 +73,8 @@ fn parse_one(workload: Workload, text: &str) -> Result<Request, String> {
     let form = forms(workload).iter().find(|it| verb_of(it) == verb);
     let fits = |(form, arguments): &(&&str, Vec<i64>)| {
         let count = form.matches(' ').count();
-        arguments.len() == count || (arguments.len() > count && form.ends_with(REPEATED))
+        let repeats = form.ends_with(REPEATED) && arguments.len().is_multiple_of(count);
+        arguments.len() == count || repeats && (!arguments.is_empty() || verb == "poll")
     };
     match form.zip(arguments).filter(fits) {
         Some((form, arguments)) => Ok(Request { form, arguments }),

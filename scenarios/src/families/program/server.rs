@@ -7,56 +7,41 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use imbl::{OrdSet, Vector};
-use seedbed_programs::{Event, Input, Output, Position, Problem, intern};
+use imbl::OrdSet;
+use seedbed_programs::{Boot, Event, Input, Output, Position, Problem, Remark, intern};
 use seedbed_sim::disk::OpenMode;
 use seedbed_sim::{FileHandle, Halt, Kind, Span, TimerHandle};
 use seedbed_text::words::list;
-use serde_json::{Value as Json, json};
 
-use super::message::{self, Envelope, Message, SETUP_CLIENT, error};
+use super::contents::shortened;
+use super::loops::{Chain, Rate};
+use super::message::{EXCERPT_CHARS_MAX, Envelope, Header, Message, Outbox, SETUP_CLIENT, error};
 use super::node::{Config, Cx, Note, Timer};
-use super::settings::Workload;
+use super::setup::{self, Setup};
 use super::{Settings, reply};
 use crate::cluster::Abort;
 use crate::visible;
 
-/// The time that a program has to answer `init` or `topology`.
-const SETUP_SECS_MAX: u32 = 10;
-/// The most messages that wait for the setup to end. Further ones are dropped.
-const HELD_MAX: usize = 16_384;
 /// The most message types that one node can name, and their greatest length. Others are `message`.
 const KINDS_MAX: usize = 48;
 const KIND_BYTES_MAX: usize = 40;
-/// A program that sends more than this many messages within [`STORM_SPAN`] is stopped.
-const STORM_MESSAGES: u32 = 100_000;
-const STORM_SPAN: Span = Span::from_secs(5);
+
+/// Each node starts within its own period of this length, and as much lies between two periods.
+/// Otherwise random generators that are seeded from the clock would agree.
+const START_PERIOD: Span = Span::from_millis(1);
 
 #[derive(Clone)]
 pub(super) struct Server {
     position: Position,
     file: FileHandle,
+    /// The events that the program has yet to get. Unless it is empty, a timer takes the next.
+    queue: VecDeque<(Event, Chain)>,
     /// The timer for the program's deadline, and that deadline.
     wake: Option<(TimerHandle, Span)>,
     setup: Option<Setup>,
     kinds: OrdSet<&'static str>,
-    /// The start of the current [`STORM_SPAN`], and the number of messages since then.
-    sent_since: Span,
-    sent_count: u32,
-}
-
-/// The state of a program that has not yet answered `init` or `topology`.
-#[derive(Clone)]
-struct Setup {
-    /// The type of the unanswered request, and its `msg_id`.
-    kind: &'static str,
-    msg_id: u64,
-    timer: TimerHandle,
-    /// Time is counted in single seconds, so that a pause does not use it up.
-    waited_secs: u32,
-    /// Whether the program has sent a message. It then knows its name and may need answers.
-    has_sent: bool,
-    held: Vector<Message>,
+    outbox: Outbox,
+    rate: Rate,
 }
 
 impl Server {
@@ -69,28 +54,21 @@ impl Server {
         let mut server = Self {
             position: Position::from_bytes(position),
             file,
+            queue: [(start(config, cx), Chain::default())].into(),
             wake: None,
-            setup: Some(Setup {
-                kind: "init",
-                msg_id: 1,
-                timer: cx.set_timer(Span::from_secs(1), Timer::Setup),
-                waited_secs: 0,
-                has_sent: false,
-                held: Vector::new(),
-            }),
+            setup: Some(Setup::new(cx)),
             kinds: OrdSet::new(),
-            sent_since: Span::ZERO,
-            sent_count: 0,
+            outbox: Outbox::new(cx),
+            rate: Rate::default(),
         };
-        let name = config.addresses.name(cx.node());
-        let start = Event::Start {
-            node: name.into(),
-            seed: cx.random().next_u64(),
-        };
-        let nodes = config.addresses.servers();
-        let init = json!({"type": "init", "msg_id": 1, "node_id": name, "node_ids": nodes});
-        let init = Event::Line(message::line(SETUP_CLIENT, name, &init));
-        server.run(config, [start, init].into(), cx)?;
+        server.queue_setup_request(config, cx);
+        if config.settings.is_first_edition() {
+            server.run(config, cx)?;
+        } else {
+            let period = START_PERIOD.as_nanos();
+            let delay = 2 * period * u64::from(cx.node().0) + cx.random().below(period);
+            cx.set_timer(Span::from_nanos(delay), Timer::Next);
+        }
         Ok(server)
     }
 
@@ -105,97 +83,209 @@ impl Server {
         message: Message,
         cx: &mut Cx<'_>,
     ) -> Result<(), Halt> {
-        match &mut self.setup {
-            Some(setup) if !(setup.has_sent && message.is_internal) => {
-                if setup.held.len() < HELD_MAX {
-                    setup.held.push_back(message);
-                }
-                Ok(())
-            }
-            _ => self.run(config, [Event::Line(message.line)].into(), cx),
-        }
+        let message = match &mut self.setup {
+            Some(setup) => setup.hold(message),
+            None => Some(message),
+        };
+        message.map_or(Ok(()), |it| self.give(config, queued(it), cx))
     }
 
     pub(super) fn wake(&mut self, config: &Config, cx: &mut Cx<'_>) -> Result<(), Halt> {
         self.wake = None;
-        self.run(config, [Event::Wake].into(), cx)
+        self.give(config, (Event::Wake, Chain::default()), cx)
     }
 
     pub(super) fn await_setup(&mut self, config: &Config, cx: &mut Cx<'_>) {
         let setup = self.setup.as_mut().expect("the timer ends with the setup");
-        setup.waited_secs += 1;
-        if setup.waited_secs < SETUP_SECS_MAX {
-            setup.timer = cx.set_timer(Span::from_secs(1), Timer::Setup);
-            return;
+        if !setup.tick(cx) {
+            // Most programs flush their output when they exit.
+            let text = setup::timeout_error(setup.kind, &self.step(config, Event::Close, cx).0);
+            cx.note(Note::error(config.addresses.name(cx.node()), &text));
         }
-        let kind = setup.kind;
-        let what = format!("did not answer `{kind}` within {SETUP_SECS_MAX} s");
-        // Most programs flush their output when they exit.
-        let output = self.step(config, Event::Close, cx);
-        let text = match output.lines.first() {
-            Some(line) => error(
-                &format!("{what}, and wrote this only when its input was closed"),
-                line,
-                "Read one line at a time, and flush standard output after each message. In Python, use print(…, flush=True).",
-            ),
-            None if output.problem == Some(Problem::NotReading) => {
-                format!("{what}\nThe program {}", Problem::NotReading)
-            }
-            None => format!(
-                "{what}\nReply with the type `{kind}_ok` and `in_reply_to`, end the line with a newline, and flush standard output."
-            ),
-        };
-        cx.note(Note::error(config.addresses.name(cx.node()), &text));
     }
 
-    /// Gives events to the program, followed by those that its answers release.
-    fn run(
+    fn give(
         &mut self,
         config: &Config,
-        mut events: VecDeque<Event>,
+        event: (Event, Chain),
         cx: &mut Cx<'_>,
     ) -> Result<(), Halt> {
-        let name = config.addresses.name(cx.node());
-        while let Some(event) = events.pop_front() {
-            let output = self.step(config, event, cx);
+        self.queue.push_back(event);
+        if self.queue.len() == 1 {
+            self.run(config, cx)
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Gives the queued events to the program, followed by those that its answers release.
+    pub(super) fn run(&mut self, config: &Config, cx: &mut Cx<'_>) -> Result<(), Halt> {
+        while let Some((event, chain)) = self.queue.pop_front() {
+            let (output, remarks) = self.step(config, event, cx);
             cx.disk()
                 .write_at(self.file, 0, &self.position.to_bytes())?;
             cx.disk().sync(self.file)?;
             cx.spend(output.elapsed);
-            for line in &output.log {
-                cx.note(Note::Log(Arc::clone(line)));
-            }
-            if let Some(problem) = output
-                .problem
-                .as_ref()
-                .filter(|it| it.voids_repeatability())
-            {
-                cx.note(Note::Unrepeatable(problem.to_string()));
-            }
-            for line in output.lines.iter().filter(|it| !it.trim().is_empty()) {
-                if let Err(text) = self.send(config, line, &mut events, cx) {
-                    cx.note(Note::error(name, &text));
-                    return Ok(());
-                }
-            }
-            if let Some(problem) = output.problem.as_ref().filter(|it| it.is_fatal()) {
-                cx.note(Note::Abort(abort(name, problem)));
-                return Ok(());
+            if let Err(note) = self.publish(config, (&output, remarks), chain, cx) {
+                cx.note(Note::Abort(note));
+                break;
             }
             self.set_wake(output.wake_at, cx);
+            // A crash within a handler would undo its later steps, which only a replay can do.
+            if !self.queue.is_empty() && !config.settings.is_first_edition() {
+                cx.set_timer(Span::ZERO, Timer::Next);
+                break;
+            }
         }
         Ok(())
     }
 
-    fn step(&mut self, config: &Config, event: Event, cx: &Cx<'_>) -> Arc<Output> {
+    /// Turns the results of a step into notes and messages, or returns why the run must end.
+    fn publish(
+        &mut self,
+        config: &Config,
+        (output, remarks): (&Output, Vec<Remark>),
+        chain: Chain,
+        cx: &mut Cx<'_>,
+    ) -> Result<(), Abort> {
+        let (name, is_first) = (
+            config.addresses.name(cx.node()),
+            config.settings.is_first_edition(),
+        );
+        let undecided =
+            |text: &str| Abort::CannotRun(visible::line(&format!("{name} {text}")).into_owned());
+        for line in &output.log {
+            cx.note(Note::Log(Arc::clone(line)));
+        }
+        if let Some(problem) = output
+            .problem
+            .as_ref()
+            .filter(|it| it.voids_repeatability())
+        {
+            cx.note(Note::Unrepeatable(problem.to_string()));
+            if let (Problem::Nondeterministic { call }, false) = (problem, is_first) {
+                return Err(undecided(&format!(
+                    "relies on the system call {call}, which is not simulated. Avoid that call, or run the program with --tier recorded."
+                )));
+            }
+        }
+        for remark in remarks.into_iter().filter(|_| !is_first) {
+            cx.note(match remark {
+                Remark::Unsimulated(text) => return Err(undecided(&text)),
+                Remark::OutsideFile(path) => Note::Unrepeatable(format!(
+                    "created `{}` outside its folder, so the next run may differ.",
+                    shortened(&path, EXCERPT_CHARS_MAX)
+                )),
+                _ => Note::File(Arc::new(remark)),
+            });
+        }
+        for line in output.lines.iter().filter(|it| !it.trim().is_empty()) {
+            self.send(config, line, chain, cx)
+                .map_err(|text| Abort::ProgramError(format!("{name} {text}")))?;
+        }
+        let fatal = output.problem.as_ref().filter(|it| it.is_fatal());
+        fatal.map_or(Ok(()), |it| Err(abort(name, it)))
+    }
+
+    fn step(&mut self, config: &Config, event: Event, cx: &Cx<'_>) -> (Arc<Output>, Vec<Remark>) {
         let Some(record) = &config.settings.host.record else {
             let reason = "the scenario was read without a program".to_owned();
-            return Arc::new(Problem::CannotStart(reason).into());
+            return (Arc::new(Problem::CannotStart(reason).into()), Vec::new());
         };
         let (at, wall) = (now(cx), cx.wall_clock());
-        let (position, output) = record.step(self.position, Input { at, wall, event });
+        let (position, output, remarks) =
+            record.step_with_remarks(self.position, Input { at, wall, event });
         self.position = position;
-        output
+        (output, remarks)
+    }
+
+    /// Sends a line of the program's output, or returns the program's error.
+    fn send(
+        &mut self,
+        config: &Config,
+        line: &Arc<str>,
+        chain: Chain,
+        cx: &mut Cx<'_>,
+    ) -> Result<(), String> {
+        let (addresses, header) = (&config.addresses, Header::parse(line)?);
+        let (name, is_first) = (
+            addresses.name(cx.node()),
+            config.settings.is_first_edition(),
+        );
+        // A program may forward a request unchanged, so that another node answers the client.
+        if header.src != name && !(self.setup.is_none() && addresses.find(&header.src).is_some()) {
+            let advice = format!("Set `src` to the `node_id` of `init`, which is \"{name}\" here.");
+            return Err(error("sent a message with a wrong `src`", line, &advice));
+        }
+        if let Some(field) = header.unknown_field.filter(|_| !is_first) {
+            let advice = format!(
+                "Move `{}` into the body.",
+                shortened(&field, KIND_BYTES_MAX)
+            );
+            return Err(error(
+                "sent a message with a field besides `src`, `dest` and `body`",
+                line,
+                &advice,
+            ));
+        }
+        if header.dest == SETUP_CLIENT {
+            return self.on_setup_reply(config, line, cx);
+        }
+        let Some(to) = addresses.find(&header.dest) else {
+            return Err(unknown_destination(&header.dest, line));
+        };
+        self.rate.count_message(line, now(cx))?;
+        if let Some(setup) = &mut self.setup {
+            self.queue.extend(setup.on_send().into_iter().map(queued));
+        }
+        let mut message = Message {
+            kind: self.kind(&header.kind),
+            line: Arc::clone(line),
+            is_internal: !addresses.is_client(to),
+            chain,
+        };
+        if !is_first {
+            message.line = self
+                .outbox
+                .line(config, [&header.src, &header.dest], header.body, cx);
+            message.chain = chain.extended(line, now(cx))?;
+        }
+        cx.send(to, message);
+        Ok(())
+    }
+
+    fn on_setup_reply(
+        &mut self,
+        config: &Config,
+        line: &str,
+        cx: &mut Cx<'_>,
+    ) -> Result<(), String> {
+        let (Some(setup), reply) = (&mut self.setup, Envelope::parse(line)?) else {
+            return Ok(());
+        };
+        if !reply::answers(&reply, setup.msg_id, line)? {
+            return Ok(());
+        }
+        reply::check_type(&reply, setup.kind, line)?;
+        if setup.advance(config) {
+            self.queue_setup_request(config, cx);
+        } else if let Some(setup) = self.setup.take() {
+            self.queue.extend(setup.finish(cx).into_iter().map(queued));
+        }
+        Ok(())
+    }
+
+    fn queue_setup_request(&mut self, config: &Config, cx: &Cx<'_>) {
+        let name = config.addresses.name(cx.node());
+        let body = self
+            .setup
+            .as_ref()
+            .expect("it is starting")
+            .request(config, name);
+        let line = self
+            .outbox
+            .line(config, [SETUP_CLIENT, name], &body.to_string(), cx);
+        self.queue.push_back((Event::Line(line), Chain::default()));
     }
 
     fn set_wake(&mut self, due: Option<Span>, cx: &mut Cx<'_>) {
@@ -206,85 +296,6 @@ impl Server {
             cx.cancel_timer(timer);
         }
         self.wake = due.map(|due| (cx.set_timer(due.saturating_sub(now(cx)), Timer::Wake), due));
-    }
-
-    /// Sends a line of the program's output, or returns the program's error.
-    fn send(
-        &mut self,
-        config: &Config,
-        line: &Arc<str>,
-        events: &mut VecDeque<Event>,
-        cx: &mut Cx<'_>,
-    ) -> Result<(), String> {
-        let (addresses, envelope) = (&config.addresses, Envelope::parse(line)?);
-        let name = addresses.name(cx.node());
-        // A program may forward a request unchanged, so that another node answers the client.
-        let may_forward = self.setup.is_none() && addresses.find(&envelope.src).is_some();
-        if envelope.src != name && !may_forward {
-            let advice = format!("Set `src` to the `node_id` of `init`, which is \"{name}\" here.");
-            return Err(error("sent a message with a wrong `src`", line, &advice));
-        }
-        if envelope.dest == SETUP_CLIENT {
-            return self.on_setup_reply(config, &envelope, line, events, cx);
-        }
-        let Some(to) = addresses.find(&envelope.dest) else {
-            return Err(unknown_destination(&envelope.dest, line));
-        };
-        self.count_message(line, cx)?;
-        if let Some(setup) = self.setup.as_mut().filter(|it| !it.has_sent) {
-            setup.has_sent = true;
-            let internal = setup.held.iter().filter(|it| it.is_internal);
-            events.extend(internal.map(|it| Event::Line(Arc::clone(&it.line))));
-            setup.held.retain(|it| !it.is_internal);
-        }
-        let message = Message {
-            kind: self.kind(envelope.kind()),
-            line: Arc::clone(line),
-            is_internal: !addresses.is_client(to),
-        };
-        cx.send(to, message);
-        Ok(())
-    }
-
-    fn on_setup_reply(
-        &mut self,
-        config: &Config,
-        reply: &Envelope,
-        line: &str,
-        events: &mut VecDeque<Event>,
-        cx: &mut Cx<'_>,
-    ) -> Result<(), String> {
-        let Some(setup) = &mut self.setup else {
-            return Ok(());
-        };
-        if !reply::answers(reply, setup.msg_id, line)? {
-            return Ok(());
-        }
-        reply::check_type(reply, setup.kind, line)?;
-        if setup.kind == "init" && config.settings.workload == Workload::Broadcast {
-            (setup.kind, setup.msg_id, setup.waited_secs) = ("topology", 2, 0);
-            let body = json!({"type": "topology", "msg_id": 2, "topology": topology(config)});
-            events.push_back(Event::Line(message::line(SETUP_CLIENT, &reply.src, &body)));
-        } else if let Some(Setup { timer, held, .. }) = self.setup.take() {
-            cx.cancel_timer(timer);
-            events.extend(held.into_iter().map(|it| Event::Line(it.line)));
-        }
-        Ok(())
-    }
-
-    fn count_message(&mut self, line: &str, cx: &Cx<'_>) -> Result<(), String> {
-        if now(cx) > self.sent_since + STORM_SPAN {
-            (self.sent_since, self.sent_count) = (now(cx), 0);
-        }
-        self.sent_count += 1;
-        if self.sent_count <= STORM_MESSAGES {
-            return Ok(());
-        }
-        Err(error(
-            &format!("sent more than {STORM_MESSAGES} messages within {STORM_SPAN}"),
-            line,
-            "Look for messages that travel in a circle. A node should forward only what is new to it, and should not reply to replies.",
-        ))
     }
 
     fn kind(&mut self, name: &str) -> Kind {
@@ -302,6 +313,27 @@ impl Server {
         self.kinds.insert(name);
         Kind(name)
     }
+}
+
+fn start(config: &Config, cx: &mut Cx<'_>) -> Event {
+    let (name, seed) = (config.addresses.name(cx.node()), cx.random().next_u64());
+    if config.settings.is_first_edition() {
+        return Event::Start {
+            node: name.into(),
+            seed,
+        };
+    }
+    let mut boot = Boot::default();
+    (boot.node, boot.seed) = (name.to_owned(), seed);
+    boot.disk = config
+        .settings
+        .crashes
+        .rules(&config.disks[cx.node().index()], cx.random());
+    Event::Boot(boot)
+}
+
+fn queued(message: Message) -> (Event, Chain) {
+    (Event::Line(message.line), message.chain)
 }
 
 fn now(cx: &Cx<'_>) -> Span {
@@ -329,16 +361,4 @@ fn unknown_destination(dest: &str, line: &str) -> String {
         )
     };
     error("sent a message to an unknown `dest`", line, &advice)
-}
-
-fn topology(config: &Config) -> Json {
-    let names = config.addresses.servers();
-    let entry = |(index, name): (usize, &String)| {
-        let neighbours = config.settings.topology.neighbours(index, names.len());
-        (
-            name.clone(),
-            neighbours.map(|it| &*names[it]).collect::<Json>(),
-        )
-    };
-    names.iter().enumerate().map(entry).collect()
 }

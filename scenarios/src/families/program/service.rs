@@ -8,8 +8,9 @@ use seedbed_programs::intern;
 use seedbed_sim::{Kind, NodeId, Stream};
 use serde_json::{Value as Json, json};
 
-use super::message::{self, Envelope, Message};
-use super::node::{Config, Cx};
+use super::loops::Chain;
+use super::message::{Envelope, Message, Outbox};
+use super::node::{Config, Cx, Note};
 use super::reply::KEY_DOES_NOT_EXIST;
 
 /// The number of states that a request to `seq-kv` may see, including the latest.
@@ -27,6 +28,11 @@ pub(super) enum Service {
     Sequential(Sequential),
     LastWriteWins(LastWriteWins),
     Timestamps(u64),
+}
+
+struct Request {
+    envelope: Envelope,
+    is_first_edition: bool,
 }
 
 /// A store in which a request that changes nothing may see an earlier state.
@@ -64,11 +70,18 @@ impl Service {
     pub(super) fn on_message(
         &mut self,
         config: &Config,
+        outbox: &mut Outbox,
         from: NodeId,
         it: &Message,
         cx: &mut Cx<'_>,
     ) {
-        let request = Envelope::parse(&it.line).expect("its sender has validated it");
+        let request = match Envelope::parse(&it.line) {
+            Ok(envelope) => Request {
+                envelope,
+                is_first_edition: config.settings.is_first_edition(),
+            },
+            Err(text) => return cx.note(Note::error(config.addresses.name(from), &text)),
+        };
         let mut body = match self {
             Self::Linearizable(store) => {
                 let (reply, write) = evaluate(store, &request);
@@ -77,19 +90,21 @@ impl Service {
             }
             Self::Sequential(store) => store.serve(from, &request, cx.random()),
             Self::LastWriteWins(store) => store.serve(&request, cx.random()),
-            Self::Timestamps(next) if request.kind() == "ts" => {
+            Self::Timestamps(next) if request.envelope.kind() == "ts" => {
                 *next += 1;
                 json!({"type": "ts_ok", "ts": *next - 1})
             }
             Self::Timestamps(_) => error(10, "this service supports only ts"),
         };
+        let request = request.envelope;
         if let Some(id) = request.body.get("msg_id") {
             body["in_reply_to"] = id.clone();
         }
         let to = config.addresses.find(&request.src).unwrap_or(from);
         let message = Message {
             kind: Kind(intern(body["type"].as_str().expect("a reply has a type"))),
-            line: message::line(&request.dest, &request.src, &body),
+            line: outbox.line(config, [&request.dest, &request.src], &body.to_string(), cx),
+            chain: Chain::default(),
             is_internal: !config.addresses.is_client(to),
         };
         cx.send(to, message);
@@ -97,7 +112,7 @@ impl Service {
 }
 
 impl Sequential {
-    fn serve(&mut self, caller: NodeId, request: &Envelope, random: &mut Stream) -> Json {
+    fn serve(&mut self, caller: NodeId, request: &Request, random: &mut Stream) -> Json {
         let latest = self.states.len() - 1;
         let oldest = self
             .seen
@@ -105,6 +120,10 @@ impl Sequential {
             .map_or(0, |it| it.saturating_sub(self.dropped));
         let mut index = oldest + random.below((latest - oldest + 1) as u64) as usize;
         let (mut reply, mut write) = evaluate(&self.states[index], request);
+        // A write of the value that this state holds changes nothing either.
+        write.take_if(|(key, value)| {
+            !request.is_first_edition && self.states[index].get(key) == Some(value)
+        });
         if write.is_some() {
             index = latest;
             (reply, write) = evaluate(&self.states[index], request);
@@ -124,7 +143,7 @@ impl Sequential {
 }
 
 impl LastWriteWins {
-    fn serve(&mut self, request: &Envelope, random: &mut Stream) -> Json {
+    fn serve(&mut self, request: &Request, random: &mut Stream) -> Json {
         if random.below(8) == 0 || self.unshared.len() >= UNSHARED_MAX {
             let writes = std::mem::take(&mut self.unshared);
             for replica in &mut self.replicas {
@@ -140,15 +159,18 @@ impl LastWriteWins {
 }
 
 /// Returns the reply to a request in the given state, and the write that it makes.
-fn evaluate(store: &Store, request: &Envelope) -> (Json, Option<Write>) {
-    let (kind, body) = (request.kind(), &request.body);
+fn evaluate(store: &Store, request: &Request) -> (Json, Option<Write>) {
+    let (kind, body) = (request.envelope.kind(), &request.envelope.body);
     let fields: &[&str] = match kind {
         "read" => &["key"],
         "write" => &["key", "value"],
         "cas" => &["key", "from", "to"],
         _ => return (error(10, "this service supports read, write and cas"), None),
     };
-    if let Some(field) = fields.iter().find(|it| body.get(it).is_none()) {
+    // Later editions read an absent field as null.
+    if request.is_first_edition
+        && let Some(field) = fields.iter().find(|it| body.get(it).is_none())
+    {
         return (error(12, &format!("{kind} needs the field {field}")), None);
     }
     let key: Arc<str> = body["key"].to_string().into();

@@ -17,6 +17,8 @@ pub struct Settings {
     pub(super) topology: Topology,
     pub(super) isolation: IsolationLevel,
     pub(super) rest: Span,
+    pub(super) edition: u64,
+    pub(super) crashes: Crashes,
     pub(super) key_count: u64,
     pub(super) transaction_length_max: u64,
     pub(super) writes_per_key_max: u64,
@@ -29,6 +31,14 @@ impl Settings {
 
     /// The names of the services that a program can use.
     pub const SERVICES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"];
+
+    /// The latest value of `edition`.
+    pub const EDITION: u64 = 2;
+
+    /// Returns whether the run must stay as it was in the first edition.
+    pub(super) const fn is_first_edition(&self) -> bool {
+        self.edition == 1
+    }
 
     /// Returns the words that a setting accepts, such as the names of the workloads.
     pub fn words(setting: &str) -> Vec<&'static str> {
@@ -71,6 +81,22 @@ pub(super) enum Workload {
     RwRegister,
 }
 
+/// The meaning of a crash for a node's files.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Crashes {
+    Simple,
+    Kill,
+    Power,
+    Mixed,
+}
+
+const CRASHES: &[(&str, Crashes)] = &[
+    ("simple", Crashes::Simple),
+    ("kill", Crashes::Kill),
+    ("power", Crashes::Power),
+    ("mixed", Crashes::Mixed),
+];
+
 const WORKLOADS: &[(&str, Workload)] = &[
     ("echo", Workload::Echo),
     ("unique-ids", Workload::UniqueIds),
@@ -97,6 +123,8 @@ impl Default for Settings {
             topology: Topology::Grid,
             isolation: IsolationLevel::StrictSerializable,
             rest: Span::from_secs(10),
+            edition: 1,
+            crashes: Crashes::Simple,
             key_count: 4,
             transaction_length_max: 4,
             writes_per_key_max: 16,
@@ -109,7 +137,7 @@ impl Default for Settings {
 }
 
 /// The number of settings at the start of [`SETTINGS`] that define the test. Shrinking keeps them.
-pub(super) const DESIGN_COUNT: usize = 4;
+pub(super) const DESIGN_COUNT: usize = 6;
 
 pub(super) const SETTINGS: &[Setting<Settings>] = settings! {
     /// the requests that the program serves, and the guarantee that is checked
@@ -120,10 +148,17 @@ pub(super) const SETTINGS: &[Setting<Settings>] = settings! {
     isolation: word(Vec::from_iter(IsolationLevel::ALL.iter().map(|it| (it.name(), *it))));
     /// the time from the end of the faults until the final reads
     rest: duration();
+    /// the version of the rules. Write 2 in new files: 1 finds fewer bugs, and keeps the runs of
+    /// older ones
+    edition: number(1..=Settings::EDITION);
+    /// what a crash does to a node, in edition 2. `simple`: kills it while it waits, and keeps its
+    /// files. `kill`: can also come before any file operation. `power`: also loses unsynced changes,
+    /// as the `crash` of its `disk` says. `mixed`: `kill` or `power`, at random
+    crashes: word(CRASHES);
     /// how many keys a load uses at a time
     key_count: number(1..=10_000);
     /// the most reads and writes in a generated transaction
     transaction_length_max: number(1..=100);
-    /// the number of writes after which a transaction or `kafka` load replaces a key
-    writes_per_key_max: number(1..=1_000_000);
+    /// the number of writes after which a load replaces a key
+    writes_per_key_max: number(1..=1_000_000_000);
 };

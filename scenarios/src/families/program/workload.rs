@@ -1,35 +1,51 @@
-//! Generates the statements of each workload, and translates them to and from the history.
+//! Connects the workloads to sessions, and translates their statements to and from the history.
 
-use std::collections::BTreeSet;
+use std::any::Any;
+use std::collections::BTreeMap;
 
 use seedbed_programs::Record;
-use seedbed_sim::{Span, Stream};
+use seedbed_sim::{Fault, InFlight, NodeId, Span, Stream};
 
+use super::node::Note;
 use super::request::{self, Request};
-use super::settings::{Settings, Workload};
+use super::settings::{Crashes, Settings, Workload};
+use super::{crashes, generator};
 use crate::checkers::workloads::PROGRAM_ERROR;
-use crate::families::Harness;
+use crate::families::{FileFact, Harness};
 use crate::history::{Function, History, Operation, Value};
 
 impl Harness for Settings {
     fn generate(&self, counters: &mut Vec<u64>, random: &mut Stream) -> String {
-        // There is a counter for each key in use, followed by one for the statements.
-        counters.resize(self.key_count as usize + 1, 0);
-        let (number, writes) = counters.split_last_mut().expect("it is not empty");
-        *number += 1;
-        let is_read = random.below(2) == 0;
-        match self.workload {
-            Workload::Echo => format!("echo {number}"),
-            Workload::UniqueIds => "generate".to_owned(),
-            Workload::LinKv => self.register_request(*number, is_read, random),
-            Workload::Kafka => self.log_request(*number, writes, random),
-            Workload::ListAppend => self.transaction("append", writes, random),
-            Workload::RwRegister => self.transaction("w", writes, random),
-            _ if is_read => "read".to_owned(),
-            Workload::Broadcast => format!("broadcast {number}"),
-            Workload::GSet => format!("add {number}"),
-            Workload::GCounter => format!("add {}", random.below(5)),
-            Workload::PnCounter => format!("add {}", random.below(10).cast_signed() - 5),
+        generator::next(self, counters, random)
+    }
+
+    fn is_first_edition(&self) -> bool {
+        self.is_first_edition()
+    }
+
+    fn gap(&self, drawn: Span, random: &mut Stream) -> Span {
+        if self.is_first_edition() {
+            drawn
+        } else {
+            generator::gap(drawn, random)
+        }
+    }
+
+    fn aim(&self, fault: &mut Fault, replicas: &[NodeId], random: &mut Stream) {
+        // Outside programs are written for a network in which partitions lose messages.
+        if let Fault::Partition { in_flight, .. } | Fault::PartitionShape { in_flight, .. } = fault
+        {
+            *in_flight = InFlight::Lost;
+        }
+        if self.crashes != Crashes::Simple {
+            crashes::aim(fault, replicas, random);
+        }
+    }
+
+    fn file_fact(&self, note: &dyn Any) -> Option<FileFact> {
+        match note.downcast_ref()? {
+            Note::File(remark) => crashes::fact(remark),
+            _ => None,
         }
     }
 
@@ -103,12 +119,28 @@ impl Harness for Settings {
             let requests = request::parse(self.workload, &self.to_statement(operation)).ok()?;
             (requests[0].verb() == "send").then(|| requests[0].arguments[0])
         };
-        let keys: BTreeSet<i64> = history.operations().filter_map(sent_key).collect();
-        let keys = Vec::from_iter(keys.iter().map(i64::to_string));
-        (!keys.is_empty()).then(|| format!("drain {}", keys.join(" ")))
+        // The highest acknowledged offset of each key.
+        let mut ends: BTreeMap<i64, Option<i64>> = BTreeMap::new();
+        for (key, send) in history
+            .operations()
+            .filter_map(|it| Some((sent_key(it)?, it)))
+        {
+            let end = ends.entry(key).or_default();
+            *end = (*end).max(send.returned().and_then(Value::as_int));
+        }
+        let text = if self.is_first_edition() {
+            "drain".to_owned() + &String::from_iter(ends.keys().map(|key| format!(" {key}")))
+        } else {
+            "drain_to".to_owned()
+                + &String::from_iter(
+                    ends.iter()
+                        .map(|(key, end)| format!(" {key} {}", end.unwrap_or(-1))),
+                )
+        };
+        (!ends.is_empty()).then_some(text)
     }
 
-    fn check_names(&self) -> [&'static str; 3] {
+    fn check_names(&self) -> Vec<&'static str> {
         let guarantee = match self.workload {
             Workload::Echo => "echo",
             Workload::UniqueIds => "unique-ids",
@@ -118,62 +150,16 @@ impl Harness for Settings {
             Workload::Kafka => "ordered-log",
             Workload::ListAppend | Workload::RwRegister => self.isolation.name(),
         };
-        [PROGRAM_ERROR, guarantee, "progress"]
+        let mut names = vec![PROGRAM_ERROR, guarantee, "progress"];
+        // The first edition's histories do not have the codes of errors.
+        if self.workload == Workload::LinKv && !self.is_first_edition() {
+            names.push("true-errors");
+        }
+        names
     }
 
     fn record(&self) -> Option<&Record> {
         self.host.record.as_deref()
-    }
-}
-
-impl Settings {
-    /// Returns a request for one of the registers, which take turns. Each value is the number of the
-    /// request that writes it, so a read identifies its write.
-    fn register_request(&self, number: u64, is_read: bool, random: &mut Stream) -> String {
-        let key = number % self.key_count;
-        if is_read {
-            return format!("read {key}");
-        }
-        // Zero turns back means a plain write.
-        match random.below(2) * (1 + random.below(2)) * self.key_count {
-            back if back == 0 || back >= number => format!("write {key} {number}"),
-            back => format!("cas {key} {} {number}", number - back),
-        }
-    }
-
-    fn log_request(&self, number: u64, writes: &mut [u64], random: &mut Stream) -> String {
-        let slot = random.below(self.key_count) as usize;
-        let key = self.key_in(slot, writes);
-        match random.below(20) {
-            0 => format!("commit_offsets {key}"),
-            1 => format!("list_committed_offsets {key}"),
-            2..6 => format!("poll {key}"),
-            6..10 => format!("poll {key} {}", key + 1),
-            _ => {
-                writes[slot] += 1;
-                format!("send {key} {number}")
-            }
-        }
-    }
-
-    fn transaction(&self, verb: &str, writes: &mut [u64], random: &mut Stream) -> String {
-        let length = 1 + random.below(self.transaction_length_max);
-        let access = |_| {
-            let slot = random.below(self.key_count) as usize;
-            let key = self.key_in(slot, writes);
-            if random.below(2) == 0 {
-                return format!("r {key}");
-            }
-            let value = writes[slot] % self.writes_per_key_max + 1;
-            writes[slot] += 1;
-            format!("{verb} {key} {value}")
-        };
-        Vec::from_iter((0..length).map(access)).join("; ")
-    }
-
-    /// Returns the key that currently occupies a slot, given the number of writes in each slot.
-    fn key_in(&self, slot: usize, writes: &[u64]) -> u64 {
-        slot as u64 + self.key_count * (writes[slot] / self.writes_per_key_max)
     }
 }
 

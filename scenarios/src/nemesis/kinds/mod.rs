@@ -84,7 +84,7 @@ pub(super) struct Targets {
     /// The target nodes.
     nodes: Vec<NodeId>,
     /// The target nodes that are replicas.
-    replicas: Vec<NodeId>,
+    pub(super) replicas: Vec<NodeId>,
     /// The node to use whenever a fault has a single target, if one has been chosen.
     chosen: Option<NodeId>,
 }

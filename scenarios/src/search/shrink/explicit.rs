@@ -176,7 +176,11 @@ fn asked(
     client: NodeId,
     sent: &[MessageSent],
 ) -> Option<NodeId> {
-    let completed = operation.completed.as_ref();
+    // An outside program may forward a request, so that another node answers.
+    let completed = operation
+        .completed
+        .as_ref()
+        .filter(|_| !scenario.cluster.protocol.needs_program());
     if let Some(replica) = completed.and_then(|completed| completed.replica.as_deref()) {
         let mut ids = scenario.node_ids();
         return ids.find(|id| scenario.name(*id) == replica);

@@ -21,7 +21,7 @@ const SAMPLE_MAX: usize = 2_000;
 pub(super) struct Carriers {
     /// The first delivery of the value to each node.
     pub(super) arrivals: BTreeMap<NodeId, TraceEvent>,
-    /// The crashes of nodes that had received the value, unless they received it again afterwards.
+    /// The crashes of nodes that had received the value, unless they showed it again afterwards.
     pub(super) crashes: BTreeMap<NodeId, TraceEvent>,
     /// The losses of carriers whose receivers lacked the value.
     pub(super) losses: Vec<TraceEvent>,
@@ -43,11 +43,24 @@ impl Carriers {
             .descendants(update)
             .into_iter()
             .find(|it| matches!(it.what, What::Send { .. }))?;
+        let holds_value = |send| {
+            let mut holds = false;
+            if let Some(contents) = run.evidence.contents(send) {
+                contents.numbers(&mut |field, number| {
+                    holds |= number == value && field.is_none_or(|it| !ignored.contains(it));
+                });
+            }
+            holds
+        };
         let mut found = Self::default();
         for event in run.between(request.event, run.last.event) {
             let (node, is_late) = (event.node, event.event > answer.event);
             if found.has(node) && !is_late && matches!(event.what, What::Crash { .. }) {
                 found.crashes.insert(node, event);
+            }
+            // A node that sends the value after a crash has not forgotten it.
+            if !is_late && found.crashes.contains_key(&node) && holds_value(event.event) {
+                found.crashes.remove(&node);
             }
             let (What::Deliver { from, .. } | What::Drop { from, .. }) = event.what else {
                 continue;
@@ -58,17 +71,11 @@ impl Carriers {
             {
                 continue;
             }
-            let mut carries = event.cause == request.event;
-            if found
+            let is_informed = found
                 .arrivals
                 .get(&from)
-                .is_some_and(|it| it.event < event.cause)
-                && let Some(contents) = run.evidence.contents(event.cause)
-            {
-                contents.numbers(&mut |field, number| {
-                    carries |= number == value && field.is_none_or(|it| !ignored.contains(it));
-                });
-            }
+                .is_some_and(|it| it.event < event.cause);
+            let carries = event.cause == request.event || is_informed && holds_value(event.cause);
             match event.what {
                 _ if !carries => {}
                 What::Drop { .. } if event.cause < answer.event => found.losses.push(event),

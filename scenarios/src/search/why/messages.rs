@@ -10,6 +10,7 @@ use seedbed_sim::{EventId, Instant, NodeId, Span};
 use super::carriers::Carriers;
 use super::narrative::{Narrative, time};
 use crate::checkers::story::counted;
+use crate::checkers::workloads::PROGRAM_ERROR;
 use crate::cluster::recorder::StoreAccess;
 use crate::families::Harness;
 use crate::history::{Function, Operation, Value};
@@ -17,20 +18,34 @@ use crate::session::evidence::missed_update;
 use crate::trace::{TraceEvent, What};
 
 /// A timer that fires this soon after it was set continues the work of the handler that set it.
-const CONTINUATION_MAX: Span = Span::from_millis(5);
+pub(super) const CONTINUATION_MAX: Span = Span::from_millis(5);
 
 /// The most nodes whose logs an explanation quotes, apart from the node that answered.
 const QUOTES_MAX: usize = 3;
 
 impl<'a> Narrative<'a> {
-    pub(super) fn follow_messages(&mut self, harness: &dyn Harness) -> Option<()> {
+    pub(super) fn explain_program(&mut self, harness: &dyn Harness) {
+        if self
+            .incident
+            .guarantees
+            .iter()
+            .any(|it| it == PROGRAM_ERROR)
+        {
+            self.fatal_input(harness);
+        } else if self.follow_messages(harness) != Some(true) {
+            self.recent_losses(harness, None);
+        }
+    }
+
+    /// Returns whether it has found a crash that spoiled a change to a file.
+    fn follow_messages(&mut self, harness: &dyn Harness) -> Option<bool> {
         let (run, reader) = (self.run, self.subject()?);
         if run
             .history
             .operations()
             .any(|it| matches!(it.function, Function::Add(_)))
         {
-            return self.wrong_sum(reader);
+            return self.wrong_sum(reader).map(|()| false);
         }
         let (update, reader) = self.missed_by(harness, reader)?;
         let value = harness.written_number(update)?;
@@ -39,8 +54,14 @@ impl<'a> Narrative<'a> {
         let accepted = *carriers.arrivals.values().min_by_key(|it| it.event)?;
         let (first, node) = (self.name(accepted.node), self.name(answer.node));
         let (request, question) = (harness.to_statement(update), harness.to_statement(reader));
-        let acknowledged = run.answer(update).map_or(String::new(), |it| {
-            format!(", which was acknowledged at {}", time(it.at))
+        let acknowledgement = self.original_answer(update);
+        let acknowledged = acknowledgement.map_or(String::new(), |it| {
+            let who = if it.node == accepted.node {
+                "it"
+            } else {
+                self.name(it.node)
+            };
+            format!(", which {who} acknowledged at {}", time(it.at))
         });
         let reached = Vec::from_iter(carriers.arrivals.keys().copied());
         let only = if reached.contains(&answer.node) {
@@ -52,6 +73,9 @@ impl<'a> Narrative<'a> {
             Some(accepted),
             format!("{first} received `{request}`{acknowledged}."),
         );
+        if let Some(send) = acknowledgement.filter(|it| it.node != accepted.node) {
+            self.early_acknowledgement(send, &carriers, value);
+        }
         self.because(
             None,
             format!(
@@ -69,10 +93,16 @@ impl<'a> Narrative<'a> {
                 .overwrite(accepted.event, answer.event, Some(value))
                 .is_some()
         {
-            return Some(());
+            return Some(false);
         }
-        if let Some(crash) = carriers.crashes.get(&answer.node) {
-            self.forgot(*crash, value);
+        let mut was_unsaved = self.unsaved(harness, &carriers, acknowledgement, answer);
+        if was_unsaved {
+            self.step_invocation(update);
+        } else if let Some(crash) = carriers.crashes.get(&answer.node) {
+            was_unsaved = self.recent_losses(harness, Some(*crash));
+            if !was_unsaved {
+                self.forgot(*crash, value);
+            }
         } else if let Some(arrival) = carriers.arrivals.get(&answer.node) {
             self.ignored(*arrival, answer, value);
         } else {
@@ -81,9 +111,8 @@ impl<'a> Narrative<'a> {
         }
         self.step_reply(update);
         self.because(None, format!(
-            "This is inferred from where the number {value} appears in messages. It may be wrong if the program encodes values, or uses that number for something else."
-        ));
-        Some(())
+            "This is inferred from where the number {value} appears in messages. It may be wrong if the program encodes values, or uses that number for something else." ));
+        Some(was_unsaved)
     }
 
     /// Returns an update of the witness, and the operation that should have reflected it.
@@ -112,17 +141,6 @@ impl<'a> Narrative<'a> {
             }
             _ => None,
         }
-    }
-
-    /// Returns the send event of an operation's answer, at the node that did not merely relay it.
-    fn original_answer(&self, operation: &Operation) -> Option<TraceEvent> {
-        let run = self.run;
-        let answer = run.answer(operation)?;
-        let chain = run
-            .ancestors(answer.event)
-            .take_while(|it| it.event > operation.invoked_by);
-        let sends = chain.filter(|it| matches!(it.what, What::Send { .. }));
-        sends.take_while(|it| it.about == answer.about).last()
     }
 
     fn never_arrived(&mut self, carriers: &Carriers, node: NodeId, value: i64) {

@@ -19,7 +19,8 @@
 //! hints and tombstones, and [`placement`] explains changes to a key's replicas. [`recovery`] looks
 //! for effects that outlasted the faults, [`transactions`] explains isolation anomalies, and
 //! [`narrative`] collects the statements. The state of an outside program cannot be inspected, so
-//! [`messages`] and [`carriers`] search the contents of its messages instead.
+//! [`messages`] and [`carriers`] search the contents of its messages instead. [`chains`] follows them
+//! back from a reply or a crash, and [`files`] finds the writes that a crash spoiled.
 //!
 //! # Invariants
 //!
@@ -42,6 +43,7 @@
 
 mod candidates;
 mod carriers;
+mod chains;
 mod cluster;
 mod confirmation;
 mod conflicts;
@@ -50,6 +52,7 @@ mod counters;
 mod cures;
 mod delays;
 mod effect;
+mod files;
 mod messages;
 mod minimal;
 mod narrative;
@@ -114,7 +117,7 @@ fn investigate<'a>(run: &'a Recording<'a>, incident: &'a IncidentView) -> Narrat
         IncidentKind::IsolationAnomaly | IncidentKind::Outage
     );
     if let Some(harness) = harness.filter(|_| !needs_no_state) {
-        narrative.follow_messages(harness);
+        narrative.explain_program(harness);
         return narrative;
     }
     match incident.kind {

@@ -79,10 +79,15 @@ pub(super) fn narrated_report(plan: &Plan, core: &Core) -> NarratedReport {
 }
 
 fn execution(plan: &Plan, core: &Core) -> Option<Execution> {
-    let tier = plan.scenario.family().harness()?.record()?.tier();
+    let harness = plan.scenario.family().harness()?;
+    let tier = harness.record()?.tier();
     let mut series = core.milestones.series.iter();
     let repeatable = tier == Tier::Exact && series.all(|it| it.kind.0 != UNREPEATABLE);
-    Some(Execution { tier, repeatable })
+    Some(Execution {
+        tier,
+        repeatable,
+        has_plain_ratios: !harness.is_first_edition(),
+    })
 }
 
 /// Returns the workloads whose values are renamed in the text. A workload is excluded if a step

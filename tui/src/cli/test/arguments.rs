@@ -22,6 +22,8 @@ const EXAMPLES: &str = "Examples:
   seedbed test -w lin-kv --bin ./raft --rate 30 --nemesis partition,pause --seeds 1..101
   seedbed test -w g-counter --bin node --seed 7 --format json -- counter.js";
 
+pub(super) const NODES_MAX: u64 = 200;
+
 const LOAD: &str = "Workload";
 const FAULTS: &str = "Network and faults";
 const OUTPUT: &str = "Output";
@@ -47,14 +49,20 @@ pub(super) struct Arguments {
     /// The requests that the program serves
     #[arg(short, long, default_value = "lin-kv", value_parser = words("workload"), help_heading = LOAD)]
     pub(super) workload: String,
-    /// The number of nodes
-    #[arg(long, value_name = "N", default_value_t = 5, value_parser = value_parser!(u64).range(1..=200), help_heading = LOAD)]
-    pub(super) node_count: u64,
+    /// The number of nodes, which are named n0, n1 and so on [default: 5]
+    #[arg(long, value_name = "N", value_parser = value_parser!(u64).range(1..=NODES_MAX), help_heading = LOAD)]
+    node_count: Option<u64>,
+    /// The names of the nodes, separated by commas, unless --node-count is given
+    #[arg(short, long, alias = "node", value_name = "NAMES", value_delimiter = ',', value_parser = parse_name, help_heading = LOAD)]
+    nodes: Vec<String>,
+    /// The version of the workloads and faults; 1 repeats the runs of earlier releases
+    #[arg(long, value_name = "N", default_value_t = Program::EDITION, value_parser = value_parser!(u64).range(1..=Program::EDITION), help_heading = LOAD)]
+    pub(super) edition: u64,
     /// How long requests are made, in simulated seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 60.0, value_parser = between(0.001, 86_400.0), help_heading = LOAD)]
     pub(super) time_limit: f64,
     /// The average number of requests per second, rounded up
-    #[arg(long, value_name = "N", default_value_t = 5.0, value_parser = between(0.001, 100_000.0), help_heading = LOAD)]
+    #[arg(long, value_name = "N", default_value_t = 5.0, value_parser = between(0.0, 100_000.0), help_heading = LOAD)]
     pub(super) rate: f64,
     /// The number of clients; 2n means two for each node
     #[arg(long, value_name = "N", default_value = "1n", value_parser = parse_concurrency, help_heading = LOAD)]
@@ -69,14 +77,14 @@ pub(super) struct Arguments {
     /// strict-serializable]
     #[arg(long, value_name = "LEVELS", value_delimiter = ',', value_parser = parse_level, help_heading = LOAD)]
     pub(super) consistency_models: Vec<IsolationLevel>,
-    /// The number of keys in use at a time [default: 4]
+    /// The number of keys in use at a time [default: 4 for lin-kv, otherwise 10]
     #[arg(long, value_name = "N", value_parser = value_parser!(u64).range(1..=10_000), help_heading = LOAD)]
     pub(super) key_count: Option<u64>,
     /// The most reads and writes in a transaction [default: 4]
     #[arg(long, value_name = "N", value_parser = value_parser!(u64).range(1..=100), help_heading = LOAD)]
     pub(super) max_txn_length: Option<u64>,
     /// The number of writes after which a key is replaced [default: 16]
-    #[arg(long, value_name = "N", value_parser = value_parser!(u64).range(1..=1_000_000), help_heading = LOAD)]
+    #[arg(long, value_name = "N", value_parser = value_parser!(u64).range(1..=1_000_000_000), help_heading = LOAD)]
     pub(super) max_writes_per_key: Option<u64>,
 
     /// The average delay of a message between nodes, in milliseconds
@@ -112,6 +120,25 @@ pub(super) struct Arguments {
 }
 
 impl Arguments {
+    pub(super) fn node_names(&self) -> Vec<String> {
+        match self.node_count {
+            None if !self.nodes.is_empty() => self.nodes.clone(),
+            count => (0..count.unwrap_or(5)).map(|it| format!("n{it}")).collect(),
+        }
+    }
+
+    /// Returns the scenario's `crashes`, if the test has any.
+    pub(super) fn crashes(&self) -> Option<&'static str> {
+        match [Nemesis::Kill, Nemesis::Power]
+            .map(|it| self.edition > 1 && self.nemesis.contains(&it))
+        {
+            [false, false] => None,
+            [true, false] => Some("kill"),
+            [false, true] => Some("power"),
+            [true, true] => Some("mixed"),
+        }
+    }
+
     /// Returns the seeds to sweep, or `None` for a single run.
     pub(super) fn seed_range(&self) -> Option<Seeds> {
         let from = self.seed.seed;
@@ -140,9 +167,11 @@ pub(super) enum LatencyShape {
 pub(super) enum Nemesis {
     /// Groups of nodes cannot reach each other
     Partition,
-    /// A node is killed, and later restarted with its files
+    /// Nodes are killed, also between their file operations, and later restarted
     #[value(alias = "crash")]
     Kill,
+    /// Like kill, but the nodes also lose what they had not synced
+    Power,
     /// A node stops for a while
     Pause,
     /// Links lose some messages
@@ -178,6 +207,23 @@ fn between(min: f64, max: f64) -> impl Fn(&str) -> Result<f64, String> + Clone {
         let number = text.parse().ok().filter(|it| (min..=max).contains(it));
         number.ok_or_else(|| format!("expected a number from {min} to {max}"))
     }
+}
+
+fn parse_name(text: &str) -> Result<String, String> {
+    let name = text.trim();
+    let is_word = name.starts_with(|it: char| it.is_ascii_alphabetic())
+        && name.len() <= 32
+        && name
+            .chars()
+            .all(|it| it.is_ascii_alphanumeric() || "-_".contains(it));
+    // Programs recognize clients by their first letter.
+    let is_taken = name.starts_with('c') || name == "servers" || Program::SERVICES.contains(&name);
+    (is_word && !is_taken)
+        .then(|| name.to_owned())
+        .ok_or_else(|| {
+            "expected a short name such as n1, which does not begin with c and is not a service's"
+                .to_owned()
+        })
 }
 
 fn parse_availability(text: &str) -> Result<f64, String> {

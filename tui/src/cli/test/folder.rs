@@ -1,7 +1,7 @@
 //! The folder in which a run is saved: `STORE/WORKLOAD/NUMBER`, to which `STORE/latest` links.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
+use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
@@ -20,6 +20,7 @@ pub(super) struct Contents<'a> {
     pub(super) history: &'a History,
     pub(super) results: &'a str,
     pub(super) record: &'a Record,
+    pub(super) files: &'a [(PathBuf, Vec<u8>)],
 }
 
 /// Creates the folder for a workload's runs.
@@ -79,21 +80,34 @@ fn write_files(run: &Path, contents: &Contents<'_>) -> io::Result<()> {
     fs::create_dir_all(&logs)?;
     fs::write(run.join(SCENARIO_FILE), contents.scenario)?;
     fs::write(run.join("results.json"), contents.results)?;
-    fs::write(run.join(RECORD_FILE), contents.record.save())?;
+    contents
+        .record
+        .save_to(&mut fs::File::create(run.join(RECORD_FILE))?)?;
+    for (path, bytes) in contents.files {
+        let path = run.join("node-files").join(path);
+        fs::create_dir_all(path.parent().expect("it is in a folder"))?;
+        fs::write(path, bytes)?;
+    }
     let lines = [contents.history.json_header()].into_iter();
     let lines = lines.chain(contents.history.json_lines());
     fs::write(
         run.join(HISTORY_FILE),
         String::from_iter(lines.map(|it| it + "\n")),
     )?;
-    let mut texts: BTreeMap<String, String> = BTreeMap::new();
+    let (mut files, mut result) = (BTreeMap::new(), Ok(()));
     contents.record.for_each_step(&mut |node, _, output| {
-        let text = texts.entry(format!("{node}.log")).or_default();
-        for line in &output.log {
-            let _ = writeln!(text, "{line}");
+        let create = || {
+            fs::File::create(logs.join(format!("{node}.log")))
+                .map(|it| BufWriter::with_capacity(1 << 16, it))
+        };
+        if result.is_ok()
+            && let Ok(file) = files.entry(node.to_owned()).or_insert_with(create)
+        {
+            result = output
+                .log
+                .iter()
+                .try_for_each(|line| writeln!(file, "{line}"));
         }
     });
-    texts
-        .iter()
-        .try_for_each(|(name, text)| fs::write(logs.join(name), text))
+    result.and(files.into_values().try_for_each(|file| file?.flush()))
 }

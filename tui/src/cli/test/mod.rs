@@ -11,14 +11,15 @@ mod arguments;
 mod folder;
 mod scenario;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::ensure;
 use clap::{ArgMatches, FromArgMatches};
 use seedbed_scenarios::checkers::isolation::IsolationLevel;
+use seedbed_scenarios::checkers::workloads::PROGRAM_ERROR;
 use seedbed_scenarios::file::{self, Scenario};
-use seedbed_scenarios::programs::{Event, Record, Records, Tier};
+use seedbed_scenarios::programs::{Event, Problem, Record, Records, Tier, native};
 use seedbed_scenarios::report::{NarratedReport, Report, run_command, shell_word};
 use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::{self, Keep, Session};
@@ -33,7 +34,7 @@ use super::exit::Exit;
 use super::output::{self, print_as, tell};
 use super::{Environment, program, progress, workers};
 use crate::crash;
-use arguments::Arguments;
+use arguments::{Arguments, Nemesis};
 use folder::{Contents, HISTORY_FILE, SCENARIO_FILE};
 
 /// A run, and the record that lets it be repeated in either tier.
@@ -41,6 +42,8 @@ struct Run {
     seed: u64,
     exit: Exit,
     record: Arc<Record>,
+    /// The nodes' files, if the run did not pass.
+    files: Vec<(PathBuf, Vec<u8>)>,
 }
 
 pub(super) fn test(env: &Environment, matches: &ArgMatches) -> anyhow::Result<Exit> {
@@ -51,6 +54,10 @@ pub(super) fn test(env: &Environment, matches: &ArgMatches) -> anyhow::Result<Ex
         .append(&mut arguments.trailing);
     let text = scenario::text(&arguments)?;
     let tier = program::supply(env, &arguments.program, Records::running)?;
+    ensure!(
+        tier == Tier::Exact || !arguments.nemesis.contains(&Nemesis::Power),
+        "--nemesis power needs the exact tier"
+    );
     let scenario = file::parse_among(env.protocols(), SCENARIO_FILE, &text)?;
     let parent = folder::prepare(&arguments.store, &arguments.workload)?;
 
@@ -64,13 +71,11 @@ pub(super) fn test(env: &Environment, matches: &ArgMatches) -> anyhow::Result<Ex
     crash::watch(SCENARIO_FILE, seed);
     let (session, run) = run(env, &scenario, seed);
     let mut report = session.narrated_report();
-    // A run without any verdict could not start its program.
     ensure!(
-        report.verdicts.iter().any(|it| it.holds.is_some()),
+        run.exit != Exit::Undecided || has_started(&run.record),
         "{}",
         report.ended
     );
-
     let path = folder::reserve(&parent)?;
     report.report.scenario = path.join(SCENARIO_FILE).display().to_string();
     report
@@ -101,6 +106,7 @@ pub(super) fn test(env: &Environment, matches: &ArgMatches) -> anyhow::Result<Ex
         history: &session.history(),
         results: &results,
         record: &run.record,
+        files: &swept.as_ref().map_or(&run, |(_, worst)| worst).files,
     };
     folder::save(&path, &contents)?;
     print_logs(&run.record, &arguments);
@@ -133,10 +139,34 @@ pub(super) fn test(env: &Environment, matches: &ArgMatches) -> anyhow::Result<Ex
 fn run(env: &Environment, scenario: &Scenario, seed: u64) -> (Box<dyn Session>, Run) {
     let record = env.records().expect("it was supplied").for_seed(seed);
     let mut session = session::open(SCENARIO_FILE, scenario.clone(), Seed(seed), Keep::Digest);
-    session.run_to_end();
-    record.stop();
+    match record.tier() {
+        Tier::Exact => native::beside_nodes(|| session.run_to_end()),
+        Tier::Recorded => session.run_to_end(),
+    }
     let exit = exit_of(&session.outcome());
-    (session, Run { seed, exit, record })
+    let files = if exit == Exit::Done {
+        Vec::new()
+    } else {
+        record.files()
+    };
+    record.stop();
+    (
+        session,
+        Run {
+            seed,
+            exit,
+            record,
+            files,
+        },
+    )
+}
+
+fn has_started(record: &Record) -> bool {
+    let mut has_started = true;
+    record.for_each_step(&mut |_, _, it| {
+        has_started &= !matches!(it.problem, Some(Problem::CannotStart(_)))
+    });
+    has_started
 }
 
 /// Runs every seed. Returns their results, and the first of the runs with the worst outcome.
@@ -229,6 +259,17 @@ fn report_text(
         add("replay", &command("explore"));
     }
     add("saved in", &path.display().to_string());
+    if report.operations.ok == 0
+        && report
+            .verdicts
+            .iter()
+            .any(|it| it.check == PROGRAM_ERROR && it.holds == Some(false))
+    {
+        add(
+            "environment",
+            "a node starts in an empty folder, with few variables; --env NAME passes one",
+        );
+    }
     let is_repeatable = report.execution.is_some_and(|it| it.repeatable);
     if is_repeatable && report.verdicts.iter().any(|it| it.holds == Some(false)) {
         add("shrink", &(command("shrink") + " --out small.toml"));

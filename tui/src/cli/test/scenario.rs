@@ -1,15 +1,29 @@
 //! Translates the arguments of `seedbed test` into the text of a scenario file.
 
+use std::collections::BTreeSet;
+
 use anyhow::ensure;
 use seedbed_scenarios::checkers::isolation::IsolationLevel;
 use seedbed_scenarios::families::Program;
 use seedbed_scenarios::file::{self, CLIENTS_MAX, FAULTS_MAX, LOAD_OPERATIONS_MAX};
 
-use super::arguments::{Arguments, Concurrency, LatencyShape, Nemesis};
+use super::arguments::{Arguments, Concurrency, LatencyShape, NODES_MAX, Nemesis};
 
 /// Returns the scenario, which expects every check of its workload to hold.
 pub(super) fn text(arguments: &Arguments) -> anyhow::Result<String> {
-    let mut text = cluster(arguments) + &network(arguments) + &load(arguments)?;
+    let names = arguments.node_names();
+    ensure!(
+        BTreeSet::from_iter(&names).len() == names.len() && names.len() as u64 <= NODES_MAX,
+        "--nodes takes at most {NODES_MAX} names, each only once"
+    );
+    ensure!(
+        arguments.edition > 1 || !arguments.nemesis.contains(&Nemesis::Power),
+        "--nemesis power needs --edition 2"
+    );
+    let mut text = cluster(arguments) + &network(arguments);
+    if arguments.rate > 0.0 {
+        text += &load(arguments)?;
+    }
     let mut nemeses = arguments.nemesis.clone();
     nemeses.sort_unstable();
     nemeses.dedup();
@@ -33,12 +47,17 @@ pub(super) fn text(arguments: &Arguments) -> anyhow::Result<String> {
 }
 
 fn cluster(arguments: &Arguments) -> String {
-    let (workload, nodes) = (&arguments.workload, arguments.node_count);
+    let (workload, nodes) = (&arguments.workload, arguments.node_names().len());
     // A register's clients give up early, so that they keep testing it during a fault.
-    let timeout_ms = match workload.as_str() {
+    let mut timeout_ms = match workload.as_str() {
         "lin-kv" => (10.0 * arguments.latency).max(1_000.0),
         _ => 5_000.0,
     };
+    // Otherwise all clients would be waiting, and frequent crashes would find the nodes idle.
+    if arguments.crashes().is_some() {
+        timeout_ms = timeout_ms
+            .min((1_000.0 * arguments.nemesis_interval).max(200.0 + 10.0 * arguments.latency));
+    }
     let mut text = format!(
         "schema = 1\ntitle = \"{workload} on {nodes} node{}\"\nduration = {}\nsettle = \"1h\"\n\n\
          [cluster]\nprotocol = \"{}\"\nworkload = \"{workload}\"\nclient_timeout = {}\n",
@@ -53,19 +72,29 @@ fn cluster(arguments: &Arguments) -> String {
         other => Some(other),
     };
     let isolation = arguments.consistency_models.first().map(|it| it.name());
-    for (name, word) in [("topology", topology), ("isolation", isolation)] {
+    for (name, word) in [
+        ("topology", topology),
+        ("isolation", isolation),
+        ("crashes", arguments.crashes()),
+    ] {
         text.extend(word.map(|it| format!("{name} = \"{it}\"\n")));
     }
+    let edition = Some(arguments.edition).filter(|it| *it > 1);
+    let has_skew = edition.is_some() && (workload == "kafka" || workload.starts_with("txn"));
     for (name, number) in [
-        ("key_count", arguments.key_count),
+        ("edition", edition),
+        ("key_count", arguments.key_count.or(has_skew.then_some(10))),
         ("transaction_length_max", arguments.max_txn_length),
         ("writes_per_key_max", arguments.max_writes_per_key),
     ] {
         text.extend(number.map(|it| format!("{name} = {it}\n")));
     }
+    if arguments.nemesis.contains(&Nemesis::Power) {
+        text += "disk = { crash = \"drawn\" }\n";
+    }
     text += "sites = [\"servers\", \"clients\"]\n";
-    for node in 0..nodes {
-        text += &format!("\n[[node]]\nname = \"n{node}\"\nsite = \"servers\"\n");
+    for node in arguments.node_names() {
+        text += &format!("\n[[node]]\nname = \"{node}\"\nsite = \"servers\"\n");
     }
     for name in Program::SERVICES {
         text += &format!("\n[[service]]\nname = \"{name}\"\nkind = \"outside-store\"\n");
@@ -85,16 +114,13 @@ fn network(arguments: &Arguments) -> String {
         }
         _ => mean,
     };
-    format!(
-        "\n[network]\nkind = \"datagram\"\ndelay = {delay}\n\n\
-         [[link]]\nbetween = [\"clients\", \"servers\"]\ndelay = \"0ms\"\n"
-    )
+    format!("\n[network]\nkind = \"datagram\"\ndelay = {delay}\n")
 }
 
 fn load(arguments: &Arguments) -> anyhow::Result<String> {
     let clients = match arguments.concurrency {
         Concurrency::Total(count) => count,
-        Concurrency::PerNode(count) => count * arguments.node_count,
+        Concurrency::PerNode(count) => count * arguments.node_names().len() as u64,
     };
     ensure!(
         clients <= CLIENTS_MAX as u64,
@@ -106,21 +132,26 @@ fn load(arguments: &Arguments) -> anyhow::Result<String> {
         "--rate and --time-limit make more than {LOAD_OPERATIONS_MAX} requests; lower one of them"
     );
     Ok(format!(
-        "\n[[load]]\nname = \"c\"\nkind = \"open\"\nrate_per_second = {rate}\nclients = {clients}\n\
+        "\n[[link]]\nbetween = [\"clients\", \"servers\"]\ndelay = \"0ms\"\n\n\
+         [[load]]\nname = \"c\"\nkind = \"open\"\nrate_per_second = {rate}\nclients = {clients}\n\
          site = \"clients\"\n"
     ))
 }
 
 /// Returns a nemesis whose faults last about one interval, with half an interval between them.
 fn nemesis(kind: Nemesis, arguments: &Arguments) -> anyhow::Result<String> {
+    const CRASHES: &str = r#""crash", "site-down", "crash-after-send", "crash-after-note""#;
+    let node_count = arguments.node_names().len();
     // Loss and duplication affect one link each, so several are active at once.
     let (name, faults, at_most) = match kind {
         Nemesis::None => return Ok(String::new()),
         Nemesis::Partition => ("partition", r#""partition", "partition-shape""#, 1),
-        Nemesis::Kill => ("kill", r#""crash""#, 1),
+        Nemesis::Kill if arguments.edition == 1 => ("kill", r#""crash""#, 1),
+        Nemesis::Kill => ("kill", CRASHES, 1),
+        Nemesis::Power => ("power", CRASHES, 1),
         Nemesis::Pause => ("pause", r#""pause""#, 1),
-        Nemesis::Loss => ("loss", r#""loss""#, arguments.node_count),
-        Nemesis::Duplicate => ("duplicate", r#""duplicate""#, arguments.node_count),
+        Nemesis::Loss => ("loss", r#""loss""#, node_count),
+        Nemesis::Duplicate => ("duplicate", r#""duplicate""#, node_count),
         Nemesis::Clock => ("clock", r#""clock-offset", "clock-drift", "clock-jump""#, 2),
     };
     let interval = arguments.nemesis_interval;

@@ -2,11 +2,14 @@
 //!
 //! `send KEY MESSAGE` returns an offset. `poll` returns a list of `[key, from, [[offset, message],
 //! …]]`, where `from` is the offset that it asked for. `drain` has the same result, but polls from
-//! offset 0 until nothing more arrives.
+//! offset 0 until nothing more arrives, and `drain_to` until it has every acknowledged message.
+//! `commit_offsets` and `list_committed_offsets` return a list of `[key, offset]`.
 
 use std::collections::BTreeMap;
 
-use super::{first_of, node, requiring_finals, succeeded, witness, words};
+use seedbed_sim::Instant;
+
+use super::{end, first_of, node, requiring_finals, succeeded, witness, words};
 use crate::checkers::{Question, Ruling, Unsupported};
 use crate::history::{History, Operation, Value};
 
@@ -39,6 +42,7 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let history = question.history;
     let mut logs = Logs::default();
     let mut sends = BTreeMap::new();
+    let mut latest_sends = BTreeMap::new();
     for operation in history.operations().filter(|it| !it.is_fail()) {
         let Some((key, message)) = sent(operation) else {
             continue;
@@ -48,20 +52,40 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
         }
         if let Some(offset) = operation.returned().and_then(Value::as_int) {
             logs.add(operation, key, (offset, message));
+            if let Some((before, earlier)) =
+                latest_sends.insert((operation.process, key), (offset, operation))
+                && offset < before
+            {
+                let summary =
+                    format!("a send to key {key} got offset {offset} after offset {before}");
+                logs.report(
+                    &[earlier, operation],
+                    summary,
+                    "The messages of one client must get ascending offsets.",
+                );
+            }
         }
     }
-    let polls = Vec::from_iter(polls(history, "poll").chain(polls(history, "drain")));
+    let polls = Vec::from_iter(
+        ["poll", "drain", "drain_to"]
+            .into_iter()
+            .flat_map(|it| polls(history, it)),
+    );
     for poll in &polls {
         for &(offset, message) in &poll.entries {
             logs.add(poll.operation, poll.key, (offset, message));
-            if !sends.contains_key(&(poll.key, message)) {
+            if sends
+                .get(&(poll.key, message))
+                .is_none_or(|it| it.invoked_at > end(poll.operation))
+            {
                 let summary = format!("key {} holds {message}, which was never sent", poll.key);
-                let rule = "No client sent this message to this key, or its request failed.";
+                let rule = "No client had sent this message to this key, or its request failed.";
                 logs.report(&[poll.operation], summary, rule);
             }
         }
     }
     polls.iter().for_each(|poll| logs.check_order(poll));
+    logs.check_commits(history, &polls);
     let ruling = first_of(logs.violations.into_iter(), |it| {
         witness(history, &it.operations, it.summary, it.rule)
     });
@@ -116,8 +140,11 @@ impl<'a> Logs<'a> {
             }
             next = offset.saturating_add(1);
         }
-        if words(operation).next() == Some("drain")
-            && let Some((lost, by)) = self.first_entry(key, next)
+        if let Some(verb @ ("drain" | "drain_to")) = words(operation).next()
+            && let Some((&(_, lost), &(_, by))) = self
+                .messages
+                .range((key, next)..=(key, i64::MAX))
+                .find(|(_, it)| verb == "drain" || sent(it.1).is_some())
         {
             let summary = format!("offset {lost} of key {key} is missing from {node} at the end");
             let rule = "The final polls continued until nothing more arrived, but never got it.";
@@ -125,10 +152,72 @@ impl<'a> Logs<'a> {
         }
     }
 
+    /// Checks that no listed offset would make a consumer skip a message that nobody has committed.
+    /// An older offset only repeats messages, and so does 0 for a key without commits.
+    fn check_commits(&mut self, history: &'a History, polls: &[Poll<'a>]) {
+        // The highest offset of each key that a commit may have named, and since when.
+        let mut limits: BTreeMap<i64, Vec<(Instant, i64)>> = BTreeMap::new();
+        let mut received: BTreeMap<_, Vec<(i64, i64)>> = BTreeMap::new();
+        let mut polls = polls.iter().peekable();
+        for operation in history.operations() {
+            let own = received.entry(operation.session).or_default();
+            while let Some(poll) = polls.next_if(|it| it.operation.id == operation.id) {
+                own.extend(poll.entries.last().map(|it| (poll.key, it.0)));
+            }
+            if words(operation).next() == Some("commit_offsets") {
+                // Without a result, it may have named anything that its client had received.
+                for (key, offset) in offsets(operation).unwrap_or_else(|| std::mem::take(own)) {
+                    let steps = limits.entry(key).or_default();
+                    steps.push((
+                        operation.invoked_at,
+                        steps.last().map_or(offset, |it| it.1.max(offset)),
+                    ));
+                }
+            }
+        }
+        for list in succeeded(history, "list_committed_offsets") {
+            for (key, offset) in offsets(list).unwrap_or_default() {
+                let steps = limits.get(&key).map_or(&[][..], Vec::as_slice);
+                let limit = steps[..steps.partition_point(|it| it.0 <= end(list))].last();
+                let skipped = self.first_entry(key, limit.map_or(0, |it| it.1.saturating_add(1)));
+                if let Some((skipped, by)) = skipped.filter(|it| it.0 < offset) {
+                    let summary = format!(
+                        "{} lists offset {offset} of key {key} as committed, but no client had committed offset {skipped}",
+                        node(list)
+                    );
+                    self.report(
+                        &[by, list],
+                        summary,
+                        "A consumer that resumes there never gets that message.",
+                    );
+                }
+            }
+        }
+    }
+
     /// Returns the first offset of a key from `from` on, and the operation that showed it.
     fn first_entry(&self, key: i64, from: i64) -> Option<(i64, &'a Operation)> {
         let ((_, offset), (_, by)) = self.messages.range((key, from)..=(key, i64::MAX)).next()?;
         Some((*offset, by))
+    }
+}
+
+/// Returns the keys and offsets in an operation's result.
+fn offsets(operation: &Operation) -> Option<Vec<(i64, i64)>> {
+    Some(
+        operation
+            .returned()?
+            .as_list()?
+            .iter()
+            .filter_map(pair)
+            .collect(),
+    )
+}
+
+fn pair(value: &Value) -> Option<(i64, i64)> {
+    match value.as_list()? {
+        [first, second] => first.as_int().zip(second.as_int()),
+        _ => None,
     }
 }
 
@@ -146,15 +235,11 @@ fn polls<'a>(history: &'a History, verb: &'a str) -> impl Iterator<Item = Poll<'
             let [key, from, entries] = of_key.as_list()? else {
                 return None;
             };
-            let entry = |it: &Value| match it.as_list()? {
-                [offset, message] => offset.as_int().zip(message.as_int()),
-                _ => None,
-            };
             Some(Poll {
                 operation,
                 key: key.as_int()?,
                 from: from.as_int()?,
-                entries: entries.as_list()?.iter().filter_map(entry).collect(),
+                entries: entries.as_list()?.iter().filter_map(pair).collect(),
             })
         })
     })

@@ -8,12 +8,18 @@
 //! - `set.rs` checks that no element is lost, and measures how long elements take to spread.
 //! - `counter.rs` checks the final values of a counter.
 //! - `log.rs` checks append-only logs.
+//! - `errors.rs` checks what the errors of a register claim.
+//! - `progress.rs` checks that requests get answers at all.
 
 mod counter;
+mod errors;
 mod log;
+mod progress;
 mod set;
 
 use std::collections::BTreeMap;
+
+use seedbed_sim::Instant;
 
 pub(crate) use set::stable_latencies;
 
@@ -27,8 +33,11 @@ pub const FINAL: &str = "final requests";
 /// The name of the check that fails if a program exits or breaks the protocol.
 pub const PROGRAM_ERROR: &str = "no-program-error";
 
-/// The number of requests of one type, of which at least one must succeed.
-const ATTEMPTS_MIN: usize = 10;
+/// The reason of a failure which claims that its key does not exist.
+pub const ABSENT_KEY: &str = "key-does-not-exist";
+
+/// The reason of a failure which claims that its key holds another value.
+pub const OTHER_VALUE: &str = "precondition-failed";
 
 const fn entry(name: &'static str, promise: &'static str, check: Check) -> CatalogEntry {
     CatalogEntry {
@@ -49,10 +58,14 @@ pub static CATALOG: &[CatalogEntry] = &[
     ),
     entry(
         "progress",
-        "Some request succeeds, and no type of request always fails.",
-        progress,
+        "Some request succeeds, no type of request always fails, and the nodes keep answering.",
+        progress::check,
     ),
-    entry("echo", "Each reply repeats the text of its request.", echo),
+    entry(
+        "echo",
+        "Each request gets a reply that repeats its text, unless a fault prevents that.",
+        echo,
+    ),
     entry("unique-ids", "No ID is generated twice.", unique_ids),
     entry(
         "no-lost-element",
@@ -69,54 +82,30 @@ pub static CATALOG: &[CatalogEntry] = &[
         "Each offset holds one message, and polls neither lose, skip nor reorder messages.",
         log::check,
     ),
+    entry(
+        "true-errors",
+        "A compare-and-set is not refused for an absent key that exists, or for another value while the key holds the expected one.",
+        errors::check,
+    ),
 ];
-
-fn progress(question: &Question<'_>) -> Result<Ruling, Unsupported> {
-    let history = question.history;
-    let mut by_type: BTreeMap<&str, Vec<&Operation>> = BTreeMap::new();
-    for operation in history.operations() {
-        let name = words(operation).next();
-        let name = name.unwrap_or(super::story::noun(operation));
-        by_type.entry(name).or_default().push(operation);
-    }
-    let Some(last) = history.operations().next_back() else {
-        return Ok(Ruling::undecided("the run made no requests"));
-    };
-    let is_useful = |it: &Operation| it.is_ok() && &*it.load != FINAL;
-    // A compare-and-set that finds another value fails by design.
-    by_type.remove("compare-and-set");
-    let hopeless = by_type
-        .iter()
-        .find(|(_, all)| all.len() >= ATTEMPTS_MIN && !all.iter().any(|it| it.is_ok()));
-    let (example, summary) = match hopeless {
-        Some((name, all)) => (
-            all[0],
-            format!("none of the {} {name} requests succeeded", all.len()),
-        ),
-        None if history.operations().any(is_useful) => {
-            return Ok(Ruling::from_witnesses(Vec::new(), 0));
-        }
-        None => (
-            history.operations().find(|it| !it.is_ok()).unwrap_or(last),
-            "no request succeeded".to_owned(),
-        ),
-    };
-    if example.is_ok() {
-        return Ok(Ruling::undecided("the run made only final requests"));
-    }
-    let conclusion = if example.is_fail() {
-        "The node answered with an error. Check that it handles this type of request."
-    } else {
-        "Check that the node replies to this type of request, and flushes standard output after each message."
-    };
-    let witness = witness(history, &[example], summary, conclusion);
-    Ok(Ruling::from_witnesses(vec![witness], 0))
-}
 
 fn echo(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let history = question.history;
-    let wrong = succeeded(history, "echo").filter(|it| it.returned() != text(it));
+    let requests = history
+        .operations()
+        .filter(|it| words(it).next() == Some("echo"));
+    let wrong = requests.filter(|it| {
+        it.returned() != text(it) && (it.is_ok() || !progress::is_disturbed(question, it))
+    });
     Ok(first_of(wrong, |operation| {
+        if !operation.is_ok() {
+            return witness(
+                history,
+                &[operation],
+                "a request got no echo".to_owned(),
+                progress::advice(operation),
+            );
+        }
         let summary = "a reply differs from its request".to_owned();
         let conclusion = "The `echo` of a reply must equal the `echo` of its request.";
         witness(history, &[operation], summary, conclusion)
@@ -218,4 +207,18 @@ fn line(history: &History, operation: &Operation) -> String {
     };
     let (at, request) = (clock(operation.invoked_at), shorten(&text.to_string()));
     format!("{at}  {} requests `{request}`; {outcome}", user(operation))
+}
+
+/// Returns the time at which an operation ended.
+fn end(operation: &Operation) -> Instant {
+    let completed = operation.completed.as_ref();
+    completed.map_or(Instant::NEVER, |it| it.at)
+}
+
+/// Returns the reason of an operation that failed.
+fn failure(operation: &Operation) -> Option<&str> {
+    match operation.completion()? {
+        Completion::Fail(reason) => Some(reason),
+        _ => None,
+    }
 }

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use seedbed_sim::{Instant, Span};
+use seedbed_sim::Span;
 
-use super::{finals, first_of, node, requiring_finals, witness};
+use super::{end, finals, first_of, node, requiring_finals, witness};
 use crate::checkers::{Question, Ruling, Unsupported};
 use crate::history::{Function, History, Operation, Value};
 
@@ -78,11 +78,6 @@ impl<'a> Element<'a> {
         let (known_by, read) = (self.known_by?, self.last_absent?);
         (&*read.load == super::FINAL).then_some([known_by, read])
     }
-}
-
-fn end(operation: &Operation) -> Instant {
-    let completed = operation.completed.as_ref();
-    completed.map_or(Instant::NEVER, |it| it.at)
 }
 
 pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {

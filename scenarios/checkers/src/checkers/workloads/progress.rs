@@ -1,0 +1,106 @@
+//! Checks that a program does its work at all, because one that does nothing breaks no other rule.
+
+use std::collections::BTreeMap;
+
+use seedbed_sim::{Reason, Span};
+
+use super::{ABSENT_KEY, FINAL, OTHER_VALUE, end, failure, witness, words};
+use crate::checkers::story::{clock, noun};
+use crate::checkers::{Question, Ruling, Unsupported};
+use crate::history::{Function, Operation, Value};
+
+/// The number of requests of one type, of which one must succeed even under faults.
+const ATTEMPTS_MIN: usize = 10;
+
+/// The time for which clients must have asked in vain before the nodes count as hung.
+const SILENCE_MIN: Span = Span::from_secs(5);
+
+pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
+    let history = question.history;
+    let violated = |example: &Operation, summary: String| {
+        Ok(Ruling::from_witnesses(
+            vec![witness(history, &[example], summary, advice(example))],
+            0,
+        ))
+    };
+    let requests = Vec::from_iter(history.operations().filter(|it| was_sent(it)));
+    let mut by_type: BTreeMap<&str, Vec<&Operation>> = BTreeMap::new();
+    for operation in &requests {
+        by_type
+            .entry(words(operation).next().unwrap_or(noun(operation)))
+            .or_default()
+            .push(operation);
+    }
+    let mut doubt = None;
+    for (name, all) in by_type
+        .iter()
+        .filter(|(_, all)| !all.iter().any(|it| is_served(it)))
+    {
+        let summary = match all.len() {
+            1 => format!("the only {name} request did not succeed"),
+            count => format!("none of the {count} {name} requests succeeded"),
+        };
+        // A cluster may be unavailable while it elects a leader.
+        let is_excused = |it: &Operation| {
+            is_disturbed(question, it) || failure(it) == Some(Reason::Unavailable.name())
+        };
+        match all
+            .iter()
+            .find(|it| all.len() >= ATTEMPTS_MIN || !is_excused(it))
+        {
+            Some(example) => return violated(example, summary),
+            None => doubt = Some(summary + "; make more requests"),
+        }
+    }
+    let own = Vec::from_iter(requests.iter().filter(|it| &*it.load != FINAL));
+    match own.first() {
+        None if requests.is_empty() => return Ok(Ruling::undecided("the run made no requests")),
+        None => return Ok(Ruling::undecided("the run made only final requests")),
+        Some(first) if !own.iter().any(|it| is_served(it)) => {
+            return violated(first, "no request succeeded".to_owned());
+        }
+        Some(_) => {}
+    }
+    let answered = requests.iter().rposition(|it| it.is_ok() || it.is_fail());
+    if let [first, .., last] = requests[answered.map_or(0, |it| it + 1)..]
+        && question.setting.faults.is_empty()
+        && last.invoked_at >= first.invoked_at + SILENCE_MIN
+    {
+        return violated(
+            first,
+            format!(
+                "no request succeeded from {} on",
+                clock(first.invoked_at).trim()
+            ),
+        );
+    }
+    Ok(doubt.map_or_else(|| Ruling::from_witnesses(Vec::new(), 0), Ruling::undecided))
+}
+
+/// Returns false for a commit that had no offsets, and therefore needed no message.
+fn was_sent(operation: &Operation) -> bool {
+    words(operation).next() != Some("commit_offsets")
+        || operation.returned().and_then(Value::as_list) != Some(&[])
+}
+
+/// A compare-and-set that finds another value fails by design, and `errors.rs` checks that claim.
+fn is_served(operation: &Operation) -> bool {
+    let by_design = [ABSENT_KEY, OTHER_VALUE, Reason::Refused.name()];
+    operation.is_ok()
+        || matches!(operation.function, Function::CompareAndSet { .. })
+            && failure(operation).is_some_and(|it| by_design.contains(&it))
+}
+
+/// Returns whether a fault was active during an operation.
+pub(super) fn is_disturbed(question: &Question<'_>, operation: &Operation) -> bool {
+    let mut faults = question.setting.faults.iter();
+    faults.any(|it| it.from <= end(operation) && it.to.is_none_or(|to| operation.invoked_at <= to))
+}
+
+pub(super) fn advice(unserved: &Operation) -> &'static str {
+    if unserved.is_fail() {
+        "The node answered with an error. Check that it handles this type of request."
+    } else {
+        "Check that the node replies to this type of request, and flushes standard output after each message and its newline."
+    }
+}
