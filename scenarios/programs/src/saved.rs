@@ -10,7 +10,7 @@
 //! nanoseconds.
 
 use std::borrow::Cow;
-use std::io::{self, Write};
+use std::convert::Infallible;
 use std::sync::Arc;
 
 use seedbed_sim::{Span, WallTime};
@@ -20,6 +20,7 @@ use crate::record::Step;
 use crate::{Boot, Event, Input, Output, Position, Problem, Record, Remark, Tier};
 
 const VERSION: u32 = 1;
+const PIECE_BYTES: usize = 1 << 18;
 
 /// The reason why a text is not a saved record.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -74,28 +75,31 @@ impl Record {
     /// Returns all known steps as JSON Lines.
     pub fn save(&self) -> String {
         let mut bytes = Vec::new();
-        self.save_to(&mut bytes).expect("a vector takes all bytes");
+        let Ok(()) = self.save_to::<Infallible>(&mut |piece| {
+            bytes.extend_from_slice(piece);
+            Ok(())
+        });
         String::from_utf8(bytes).expect("JSON is text")
     }
 
-    /// Writes the text of [`save`](Self::save).
-    pub fn save_to(&self, out: &mut dyn Write) -> io::Result<()> {
-        let mut out = io::BufWriter::with_capacity(1 << 18, out);
-        serde_json::to_writer(
-            &mut out,
+    /// Passes the text of [`save`](Self::save) to `write`, piece by piece.
+    pub fn save_to<E>(&self, write: &mut dyn FnMut(&[u8]) -> Result<(), E>) -> Result<(), E> {
+        let mut piece = Vec::new();
+        push_line(
+            &mut piece,
             &Header {
                 seedbed_record: VERSION,
                 tier: self.tier(),
             },
-        )?;
+        );
         for step in &self.tree().steps {
-            out.write_all(b"\n")?;
-            serde_json::to_writer(
-                &mut out,
-                &Row::new(step.parent.map_or(0, |it| it + 1), step),
-            )?;
+            push_step(&mut piece, step);
+            if piece.len() >= PIECE_BYTES {
+                write(&piece)?;
+                piece.clear();
+            }
         }
-        out.write_all(b"\n").and_then(|()| out.flush())
+        write(&piece)
     }
 
     /// Reads the text of [`Self::save`]. The record has no program, so it only replays.
@@ -124,6 +128,15 @@ impl Record {
         }
         Ok(record)
     }
+}
+
+fn push_step(text: &mut Vec<u8>, step: &Step) {
+    push_line(text, &Row::new(step.parent.map_or(0, |it| it + 1), step));
+}
+
+fn push_line(text: &mut Vec<u8>, value: &impl Serialize) {
+    serde_json::to_writer(&mut *text, value).expect("it has only numbers and strings");
+    text.push(b'\n');
 }
 
 fn parse<'a, T: Deserialize<'a>>(line: usize, text: &'a str) -> Result<T, LoadError> {

@@ -68,6 +68,8 @@ pub enum StoreAccess {
     Read,
     /// Replaces the key's value, whatever it is.
     Overwrite,
+    /// Replaces the key's value by another, if it is the expected one.
+    Swap,
 }
 
 /// The events of one step.

@@ -356,7 +356,7 @@ fn parked(failover: &FailoverReport) -> String {
                 words,
                 "{} = {}",
                 update.key,
-                crate::visible::quoted(&without_padding(&value.to_string()))
+                seedbed_text::visible::quoted(&without_padding(&value.to_string()))
             ),
             None => write!(words, "{} deleted", update.key),
         };

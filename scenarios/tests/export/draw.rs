@@ -172,7 +172,7 @@ fn a_stale_read_is_told_with_its_witness() {
         "write 55555 = \"Sounds good!\" → ok",
         "read 55555 at follower-1 → nothing",
         "append → follower-1, arrives at 135.513 ms",
-        "20.714 ms user 1234 reads 55555 at follower-1 and gets nothing at 24.749 ms",
+        "20.714 ms  user 1234 reads 55555 at follower-1 and gets nothing at 24.749 ms",
     ] {
         assert!(texts.contains(&expected), "{expected}: {texts:#?}");
     }

@@ -2,6 +2,7 @@
 
 mod errors;
 mod fake;
+mod strictness;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;

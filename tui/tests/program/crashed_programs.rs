@@ -88,3 +88,25 @@ mod long {
         assert!(starts > 200, "{starts}");
     }
 }
+
+#[test]
+#[ignore = "needs Python"]
+fn only_an_exit_for_lack_of_a_socket_is_undecided() {
+    let survives = "with contextlib.suppress(OSError): socket.socket()\ntime.sleep(0.1)\nmy_bug";
+    for (code, status, words) in [
+        ("socket.socket()", 3, "The result is undecided"),
+        (survives, 1, "my_bug"),
+    ] {
+        let bench = Bench::new();
+        bench.put(
+            "node.py",
+            &format!("import contextlib, socket, time\n{code}\n"),
+        );
+        let report = crate::bench::text(
+            &bench
+                .ends("test -w echo --bin python3 node.py", status)
+                .stdout,
+        );
+        assert!(report.contains(words), "{report}");
+    }
+}

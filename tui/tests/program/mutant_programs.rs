@@ -98,6 +98,18 @@ fn the_mutants_of_light_workloads_fail_at_the_default_seed() {
     }
 }
 
+#[test]
+#[ignore = "needs Python"]
+fn the_report_of_a_stale_read_from_a_service_names_it() {
+    let (bench, all) = (Bench::new(), mutants());
+    let it = all.iter().find(|it| it.name == "stale-read").unwrap();
+    bench.put("mutant.py", &it.source);
+    bench.put("node.py", &read(&Path::new(EXAMPLES).join("node.py")));
+    let command = format!("test {} --bin python3 mutant.py", it.flags);
+    let report = crate::bench::text(&bench.ends(&*command, 1).stdout).replace('\n', " ");
+    assert!(report.contains("an old value of the key"), "{report}");
+}
+
 mod long {
     use std::collections::BTreeSet;
 

@@ -188,3 +188,46 @@ fn bad_arguments_start_and_save_nothing() {
     }
     assert_eq!(bench.files(), ["node.sh"]);
 }
+
+#[test]
+fn a_node_gets_the_variables_and_folders_that_the_command_names() {
+    let bench = bench();
+    fs::create_dir(bench.path("lib")).unwrap();
+    bench.put("lib/node.sh", NODE);
+    bench.put("start.sh", "exec sh node.sh $PREFIX\n");
+    let status = |flags| {
+        let test = TEST.replace(
+            "./node.sh",
+            "env --bin-arg=-C --bin-arg lib --bin-arg sh --bin-arg start.sh",
+        );
+        let mut command = bench.command(&*(test + flags));
+        command.env("PREFIX", "yes").output().unwrap().status.code()
+    };
+    assert_eq!(
+        ["", " --env PREFIX", " --env PREFIX="].map(status),
+        [1, 0, 1].map(Some)
+    );
+}
+
+#[test]
+fn a_run_without_requests_is_undecided_and_nodes_can_be_listed() {
+    let bench = bench();
+    json(
+        &bench,
+        "test -w unique-ids --bin ./node.sh --nodes n1 --time-limit 1 --rate 0",
+        3,
+    );
+    assert!(bench.get(SAVED).contains(r#""n1""#) && !bench.get(SAVED).contains("n0"));
+}
+
+#[test]
+fn a_report_names_a_missing_newline_and_quotes_logs_without_colours() {
+    let bench = bench();
+    bench.put("node.sh", &NODE.replace("}}\\n", "}}"));
+    assert!(text(&bench.ends(TEST, 1).stdout).contains("newline"));
+    bench.put(
+        "node.sh",
+        "#!/bin/sh\nprintf 'a \\033[31mred\\033[0m word\\n' >&2\nexit 1\n",
+    );
+    assert!(text(&bench.ends(TEST, 1).stdout).contains("a red word"));
+}

@@ -45,16 +45,7 @@ impl Launch {
         let name = command.display();
         let file = (command.is_file().then(|| absolute(command)))
             .or_else(|| search_path(command))
-            .ok_or_else(|| {
-                if command.is_dir() {
-                    format!("{name} is a folder. Name the executable file in it.")
-                } else if let Some((first, rest)) = name.to_string().split_once(' ') && (Path::new(first).is_file() || search_path(first.as_ref()).is_some()) {
-let options = String::from_iter(rest.split_whitespace().map(|it| format!(" --bin-arg {it}")));
-format!("{name} does not exist. Give the arguments separately: --bin {first}{options}")
-} else {
-                    format!("{name} does not exist. Check the path, and build the program first.")
-                }
-            })?;
+            .ok_or_else(|| not_found(command))?;
         let interpreter = check_file(&file).map_err(|reason| format!("{name} {reason}"))?;
         // The version manager is asked here, once: in a node's folder it could choose another
         // version, and it takes longer to start than the interpreter does.
@@ -119,6 +110,22 @@ format!("{name} does not exist. Give the arguments separately: --bin {first}{opt
         command.envs(FIXED).env("TMPDIR", folder);
         command.envs(self.variables.iter().cloned());
         command
+    }
+}
+
+fn not_found(command: &Path) -> String {
+    let name = command.display().to_string();
+    let exists = |it: &Path| it.is_file() || search_path(it).is_some();
+    if command.is_dir() {
+        format!("{name} is a folder. Name the executable file in it.")
+    } else if let Some((first, rest)) = name.split_once(' ')
+        && exists(first.as_ref())
+    {
+        let options =
+            String::from_iter(rest.split_whitespace().map(|it| format!(" --bin-arg {it}")));
+        format!("{name} does not exist. Give the arguments separately: --bin {first}{options}")
+    } else {
+        format!("{name} does not exist. Check the path, and build the program first.")
     }
 }
 

@@ -80,6 +80,7 @@ impl Contents for Message {
         let access = match self.kind.0 {
             "read" => StoreAccess::Read,
             "write" => StoreAccess::Overwrite,
+            "cas" if self.body()["from"] != self.body()["to"] => StoreAccess::Swap,
             _ => return None,
         };
         Some((access, shortened(&self.body()["key"].to_string(), 120)))

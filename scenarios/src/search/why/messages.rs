@@ -3,7 +3,7 @@
 //! Sends, deliveries, losses and crashes are facts. Their meaning to the program is inferred, and
 //! each explanation says so.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use seedbed_sim::{EventId, Instant, NodeId, Span};
 
@@ -11,7 +11,7 @@ use super::carriers::Carriers;
 use super::narrative::{Narrative, time};
 use crate::checkers::story::counted;
 use crate::checkers::workloads::PROGRAM_ERROR;
-use crate::cluster::recorder::StoreAccess;
+
 use crate::families::Harness;
 use crate::history::{Function, Operation, Value};
 use crate::session::evidence::missed_update;
@@ -290,6 +290,8 @@ impl<'a> Narrative<'a> {
             (it.node, it.what) == (since.node, What::Note)
                 && it.cause > since.event
                 && matches(run.event(it.cause))
+// Many libraries log each message, which explains nothing.
+&& !self.trace_text(*it).contains(r#""type""#)
         };
         let Some(note) = run.between(since.event, until.event).find(is_quotable) else {
             return false;
@@ -308,53 +310,6 @@ impl<'a> Narrative<'a> {
             format!("{opening} {name} logged \"{line}\" at {at}{trigger}."),
         );
         true
-    }
-
-    /// Reports the first write to a service that replaces another node's write without having read
-    /// it. If `value` is given, one of the two writes must hold it.
-    fn overwrite(&mut self, from: EventId, to: EventId, value: Option<i64>) -> Option<()> {
-        let run = self.run;
-        // For each service and key: the last write, and the nodes that have seen it.
-        let mut keys: BTreeMap<(NodeId, String), (TraceEvent, BTreeSet<NodeId>)> = BTreeMap::new();
-        let mut read = BTreeSet::new();
-        let holds_value = |write: TraceEvent| {
-            let mut holds = value.is_none();
-            run.evidence
-                .contents(write.cause)
-                .inspect(|it| it.numbers(&mut |_, number| holds |= Some(number) == value));
-            holds
-        };
-        for event in run
-            .between(from, to)
-            .filter(|it| run.scenario.service(it.node).is_some())
-        {
-            let What::Deliver { from: sender, .. } = event.what else {
-                continue;
-            };
-            let Some((access, key)) = run.evidence.contents(event.cause)?.store_access() else {
-                continue;
-            };
-            let slot = (event.node, key.clone());
-            // Nodes also write keys that nobody reads, to make a sequential store catch up.
-            let matters = value.is_some() || read.contains(&slot);
-            if access == StoreAccess::Read {
-                read.insert(slot.clone());
-                keys.entry(slot).and_modify(|it| it.1.extend([sender]));
-            } else if let Some((old, readers)) = keys.insert(slot, (event, [sender].into()))
-                && matters
-                && !readers.contains(&sender)
-                && (holds_value(old) || holds_value(event))
-            {
-                self.because(Some(event), format!(
-                    "At {}, {} wrote the key {key} of {} without having read what {} wrote there at {}. A compare-and-set would have noticed that write.",
-                    time(event.at), self.name(sender), self.name(event.node), self.name(run.event(old.cause).node), time(old.at)
-                ));
-                self.step_from_trace(event);
-                self.step_from_trace(old);
-                return Some(());
-            }
-        }
-        None
     }
 
     /// Looks for a group of additions whose sum is the error of a counter.
@@ -392,6 +347,8 @@ impl<'a> Narrative<'a> {
         let forgotten = Vec::from_iter(additions.iter().copied().filter(before_crash));
         if self.overwrite(EventId(1), answer.event, None).is_some() {
             self.because(None, "That probably lost an addition.".to_owned());
+        } else if self.old_value(read.invoked_by, answer.event).is_some() {
+            self.step_invocation(read);
         } else if let Some(crash) = crash.filter(|_| sum(&forgotten) == missing) {
             self.because(Some(crash), format!(
                 "That matches the {} before {name} crashed at {}, so it probably kept the counter only in memory.",

@@ -63,6 +63,7 @@ mod recovery;
 mod repairs;
 mod report;
 mod reruns;
+mod stores;
 mod text;
 mod transactions;
 mod writes;

@@ -55,8 +55,11 @@ impl Narrative<'_> {
                 self.settings(&|level| level.implies(IsolationLevel::ReadCommitted));
             }
             None if !overlaps && !uses_replicas => {
-                let text =
-                    "These transactions did not overlap, so weak isolation is not the cause.";
+                let text = if transactions.len() == 1 {
+                    "Only one transaction is involved, so weak isolation is not the cause."
+                } else {
+                    "These transactions did not overlap, so weak isolation is not the cause."
+                };
                 self.because(None, text.to_owned());
                 self.broken_assumptions();
             }

@@ -71,6 +71,6 @@ mod tests {
         };
         assert_eq!(in_order(&all)[0].1.number, 1);
         assert_eq!([1, 17, 49, 102].map(next), [2, 50, 67, 7].map(Some));
-        assert_eq!(next(84), None);
+        assert_eq!([84, 103].map(next), [Some(103), None]);
     }
 }

@@ -80,9 +80,10 @@ fn write_files(run: &Path, contents: &Contents<'_>) -> io::Result<()> {
     fs::create_dir_all(&logs)?;
     fs::write(run.join(SCENARIO_FILE), contents.scenario)?;
     fs::write(run.join("results.json"), contents.results)?;
+    let mut record = fs::File::create(run.join(RECORD_FILE))?;
     contents
         .record
-        .save_to(&mut fs::File::create(run.join(RECORD_FILE))?)?;
+        .save_to(&mut |piece| record.write_all(piece))?;
     for (path, bytes) in contents.files {
         let path = run.join("node-files").join(path);
         fs::create_dir_all(path.parent().expect("it is in a folder"))?;

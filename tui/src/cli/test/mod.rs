@@ -220,7 +220,9 @@ fn idle_nemeses(report: &Report) -> Option<String> {
 }
 
 fn exit_of(report: &Report) -> Exit {
-    if report.expectations.iter().any(|it| it.met == Some(false)) {
+    // A run that could not go on has no verdicts, and its measures mean nothing.
+    let is_checked = report.verdicts.iter().any(|it| it.holds.is_some());
+    if is_checked && report.expectations.iter().any(|it| it.met == Some(false)) {
         Exit::NotAsExpected
     } else if report.expectations_hold() {
         Exit::Done

@@ -19,13 +19,16 @@ use super::{ABSENT_KEY, OTHER_VALUE, end, failure, first_of, witness};
 use crate::checkers::{Question, Ruling, Unsupported};
 use crate::history::{Function, Operation, Value};
 
+/// A value, and the time by which it had been shown.
+type Shown<'a> = (Instant, &'a Value);
+
 #[derive(Default)]
 struct Register<'a> {
     values: BTreeMap<&'a Value, Sightings<'a>>,
     /// The first operation to end that shows any value.
     first: Option<&'a Operation>,
     /// For the start of each write: the two values written so far that were shown last, or never.
-    latest: Vec<(Instant, [Option<(Instant, &'a Value)>; 2])>,
+    latest: Vec<(Instant, [Option<Shown<'a>>; 2])>,
 }
 
 #[derive(Default)]

@@ -1,8 +1,8 @@
 //! Checks that a program does its work at all, because one that does nothing breaks no other rule.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use seedbed_sim::{Reason, Span};
+use seedbed_sim::Span;
 
 use super::{ABSENT_KEY, FINAL, OTHER_VALUE, end, failure, witness, words};
 use crate::checkers::story::{clock, noun};
@@ -41,9 +41,8 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
             count => format!("none of the {count} {name} requests succeeded"),
         };
         // A cluster may be unavailable while it elects a leader.
-        let is_excused = |it: &Operation| {
-            is_disturbed(question, it) || failure(it) == Some(Reason::Unavailable.name())
-        };
+        let is_excused =
+            |it: &Operation| is_disturbed(question, it) || failure(it) == Some("unavailable");
         match all
             .iter()
             .find(|it| all.len() >= ATTEMPTS_MIN || !is_excused(it))
@@ -52,7 +51,7 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
             None => doubt = Some(summary + "; make more requests"),
         }
     }
-    let own = Vec::from_iter(requests.iter().filter(|it| &*it.load != FINAL));
+    let own = Vec::from_iter(requests.iter().copied().filter(|it| &*it.load != FINAL));
     match own.first() {
         None if requests.is_empty() => return Ok(Ruling::undecided("the run made no requests")),
         None => return Ok(Ruling::undecided("the run made only final requests")),
@@ -74,7 +73,25 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
             ),
         );
     }
+    if question.setting.faults.is_empty() && mostly_waited_in_vain(&own) {
+        let reason = "the clients spent nine tenths of their time on requests that got no answer";
+        doubt = Some(reason.to_owned());
+    }
     Ok(doubt.map_or_else(|| Ruling::from_witnesses(Vec::new(), 0), Ruling::undecided))
+}
+
+/// A client waits for each answer, so a few ignored requests can leave almost nothing to check.
+fn mostly_waited_in_vain(requests: &[&Operation]) -> bool {
+    let ended = || requests.iter().filter(|it| it.completed.is_some());
+    let since =
+        |start: &Operation, it| u128::from(end(it).as_nanos() - start.invoked_at.as_nanos());
+    let clients = BTreeSet::from_iter(ended().map(|it| &it.user));
+    let length = ended().map(|it| since(requests[0], it)).max().unwrap_or(0);
+    let wasted: u128 = ended()
+        .filter(|it| !it.is_ok() && !it.is_fail())
+        .map(|it| since(it, it))
+        .sum();
+    10 * wasted > 9 * length * clients.len() as u128
 }
 
 /// Returns false for a commit that had no offsets, and therefore needed no message.
@@ -85,7 +102,7 @@ fn was_sent(operation: &Operation) -> bool {
 
 /// A compare-and-set that finds another value fails by design, and `errors.rs` checks that claim.
 fn is_served(operation: &Operation) -> bool {
-    let by_design = [ABSENT_KEY, OTHER_VALUE, Reason::Refused.name()];
+    let by_design = [ABSENT_KEY, OTHER_VALUE, "refused"];
     operation.is_ok()
         || matches!(operation.function, Function::CompareAndSet { .. })
             && failure(operation).is_some_and(|it| by_design.contains(&it))

@@ -103,7 +103,9 @@ impl Tracer {
         self.fire_timers();
         let reply = match call.number {
             SYS_socket => {
-                self.wants_network |= matches!(call.arguments[0] as i32, AF_INET | AF_INET6);
+                if matches!(call.arguments[0] as i32, AF_INET | AF_INET6) {
+                    self.socket_refused_in = Some(self.round);
+                }
                 Err(Errno::EACCES)
             }
             SYS_timer_create | SYS_timer_delete => self.timer_call(call).map(Reply::Return),

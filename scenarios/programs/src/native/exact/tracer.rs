@@ -68,8 +68,8 @@ pub(super) struct Tracer {
     pub(super) disk: Disk,
     /// The number of times that threads were run until all waited. A step has one such round.
     pub(super) round: u64,
-    /// Whether the program was refused a network socket since its last line of output.
-    pub(super) wants_network: bool,
+    /// The last round in which it was refused a network socket, since its last line of output.
+    pub(super) socket_refused_in: Option<u64>,
     pub(super) remarks: Vec<Remark>,
     /// The distinct problems so far. Each step reports at most one.
     problems: Vec<Problem>,
@@ -148,7 +148,7 @@ impl Tracer {
             awaited_signals: 0,
             disk: Disk::default(),
             round: 0,
-            wants_network: false,
+            socket_refused_in: None,
             remarks: Vec::new(),
             problems: Vec::new(),
             reported_count: 0,
@@ -193,7 +193,7 @@ impl Tracer {
             streams.finish();
         } else if let Some(status) = self.exit {
             let (how, log) = (describe_exit(status), streams.finish());
-            if self.wants_network {
+            if self.has_exited_for_a_socket(&log) {
                 self.remarks.push(Remark::Unsimulated(format!("{how} after it asked for a network socket, which is not simulated. Run it with --tier recorded.")));
             }
             self.report(if self.has_launched {
@@ -212,13 +212,24 @@ impl Tracer {
             if let Some(thread) = sleeper.and_then(|it| self.thread(it)) {
                 thread.naps.prove_useful();
             }
-            (self.spun, self.wants_network) = (Span::ZERO, false);
+            (self.spun, self.socket_refused_in) = (Span::ZERO, None);
             self.has_written = true;
             if let Some(folder) = &mut self.disk.folder {
                 folder.note_line(self.clock.now - UPTIME, line);
             }
         }
         output
+    }
+
+    /// Some runtimes only probe for a network. A refusal therefore explains an exit only if that
+    /// follows at once, or if the log names the error.
+    fn has_exited_for_a_socket(&self, log: &[String]) -> bool {
+        let log = log.concat().to_lowercase();
+        let is_named = ["denied", "eacces", "socket"]
+            .iter()
+            .any(|it| log.contains(it));
+        self.socket_refused_in
+            .is_some_and(|it| it == self.round || is_named)
     }
 
     fn deliver(&mut self, input: &Input) {

@@ -77,8 +77,10 @@ impl Folder {
                 return Some(path);
             };
             node.mode = real.files[&id].mode;
-            // SQLite maps an index of its log into memory, and rebuilds it after any crash.
-            let is_scratch = path.to_string_lossy().ends_with("-shm");
+            // SQLite maps an index into memory, and LMDB its locks. Both are rebuilt after a crash.
+            let is_scratch = ["-shm", "-lock", "lock.mdb"]
+                .iter()
+                .any(|it| path.to_string_lossy().ends_with(it));
             if !is_scratch
                 && !matches!(&node.kind, Kind::File(it) if it.current() == actual.current())
             {
