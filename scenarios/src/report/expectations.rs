@@ -159,13 +159,22 @@ fn conclusion(out: &mut Page, report: &Report) {
     } else {
         "did not do"
     };
-    out.paragraph(
-        "",
-        &format!(
+    // For a run of a program that was not checked in full, the status depends on the command.
+    let is_program = report
+        .verdicts
+        .iter()
+        .any(|it| it.check == checkers::workloads::PROGRAM_ERROR);
+    let is_open = report.expectations.iter().any(|it| it.met.is_none())
+        && report.verdicts.iter().all(|it| it.holds != Some(false));
+    let text = if is_program && is_open {
+        "Not everything that the scenario expects could be checked.".to_owned()
+    } else {
+        format!(
             "The run {did} what the scenario expects (exit status {}).",
             report.exit_status()
-        ),
-    );
+        )
+    };
+    out.paragraph("", &text);
     if !cured.is_empty() {
         let (hold, tables) = if cured.len() == 1 {
             ("holds", "its [[expect]] table")

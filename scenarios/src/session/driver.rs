@@ -204,7 +204,7 @@ impl Driver {
         for (index, load) in scenario.loads.iter().enumerate() {
             match load.arrivals {
                 Arrivals::Open { .. } => {
-                    self.plan_arrival(scenario, index, Instant::ZERO + load.start)
+                    self.plan_arrival(scenario, index, Instant::ZERO + load.start);
                 }
                 Arrivals::Closed { .. } => {
                     for client in load.clients.clone() {

@@ -190,7 +190,7 @@ impl Operations {
             }
             Outcome::Fail(reason) => {
                 completed.completion =
-                    Completion::Fail(failure_reason.unwrap_or(reason.name()).into())
+                    Completion::Fail(failure_reason.unwrap_or(reason.name()).into());
             }
             Outcome::Info(reason) => completed.completion = Completion::Info(reason.name().into()),
         }

@@ -204,7 +204,7 @@ impl Client {
                         ..open
                     });
                     return if delay == Span::ZERO {
-                        self.send(config, cx)
+                        self.send(config, cx);
                     } else {
                         cx.set_timer(delay, Timer::Next);
                     };

@@ -147,7 +147,7 @@ impl Process for Node {
         match &mut self.role {
             NodeRole::Server(server) => server.on_message(config, message, cx)?,
             NodeRole::Service(service, outbox) => {
-                service.on_message(config, outbox, from, &message, cx)
+                service.on_message(config, outbox, from, &message, cx);
             }
             NodeRole::Client(client) => client.on_message(config, from, &message, cx),
         }

@@ -305,7 +305,7 @@ fn check_first_leaders(members: &Members<'_>, leader: NodeId) {
         let name = quoted(&members.scope.replicas[id.index()].name);
         value.fail(
             &format!("is false, but {name} is the initial leader"),
-            &if partitions.is_empty() {
+            if partitions.is_empty() {
                 "another `leader` in [cluster]"
             } else {
                 "another replica listed first in its [[partition]]"

@@ -139,6 +139,8 @@ pub(super) fn test(env: &Environment, matches: &ArgMatches) -> anyhow::Result<Ex
 fn run(env: &Environment, scenario: &Scenario, seed: u64) -> (Box<dyn Session>, Run) {
     let record = env.records().expect("it was supplied").for_seed(seed);
     let mut session = session::open(SCENARIO_FILE, scenario.clone(), Seed(seed), Keep::Digest);
+    // Otherwise the report would replay the run to get them.
+    session.record_sections();
     match record.tier() {
         Tier::Exact => native::beside_nodes(|| session.run_to_end()),
         Tier::Recorded => session.run_to_end(),
@@ -164,7 +166,7 @@ fn run(env: &Environment, scenario: &Scenario, seed: u64) -> (Box<dyn Session>, 
 fn has_started(record: &Record) -> bool {
     let mut has_started = true;
     record.for_each_step(&mut |_, _, it| {
-        has_started &= !matches!(it.problem, Some(Problem::CannotStart(_)))
+        has_started &= !matches!(it.problem, Some(Problem::CannotStart(_)));
     });
     has_started
 }

@@ -244,7 +244,7 @@ impl Translator<'_> {
         let joined = inputs
             .into_iter()
             .reduce(|a, b| a.join(JoinKind::Inner, b, None));
-        let plan = joined.unwrap_or_else(|| Plan::one_row());
+        let plan = joined.unwrap_or_else(Plan::one_row);
         Ok((plan.filter_all(predicates), scope))
     }
 

@@ -58,7 +58,7 @@ impl Disk {
         self.rules = boot.disk;
         match (&mut self.folder, boot.disk) {
             (None, Some(rules)) if rules.can_lose_power => {
-                self.folder = Some(Folder::scan(&self.root)?)
+                self.folder = Some(Folder::scan(&self.root)?);
             }
             (Some(folder), Some(rules)) if rules.has_lost_power => {
                 let mut random = Stream::named(Seed(boot.seed), "power");

@@ -329,7 +329,7 @@ impl Tracer {
                     return self.set_state(id, state);
                 }
                 State::Ready(pending) => {
-                    signal = pending.and_then(|it| self.enter_handler(id, process, it))
+                    signal = pending.and_then(|it| self.enter_handler(id, process, it));
                 }
                 State::Trapped(registers) => {
                     let mut call = Call::new(id, process, registers);
