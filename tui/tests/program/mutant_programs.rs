@@ -110,6 +110,24 @@ fn the_report_of_a_stale_read_from_a_service_names_it() {
     assert!(report.contains("an old value of the key"), "{report}");
 }
 
+#[test]
+#[ignore = "needs Python"]
+fn a_leader_that_waited_for_a_majority_is_not_said_to_have_acted_alone() {
+    let node = format!("{EXAMPLES}/raft_local_reads.py");
+    let causes = String::from_iter((1..=4).map(|seed| {
+        let command = format!(
+            "test -w lin-kv --node-count 3 --time-limit 6 --rate 10 --concurrency 2n \
+             --nemesis partition --nemesis-interval 1 --seed {seed} --bin"
+        );
+        let (result, _) = Bench::new().answer(&Vec::from_iter(command.split(' ').chain([&*node])));
+        result["cause"].to_string()
+    }));
+    assert!(
+        causes.contains("when it had brought") && !causes.contains("to no other node"),
+        "{causes}"
+    );
+}
+
 mod long {
     use std::collections::BTreeSet;
 

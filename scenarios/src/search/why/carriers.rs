@@ -21,6 +21,8 @@ const SAMPLE_MAX: usize = 2_000;
 pub(super) struct Carriers {
     /// The first delivery of the value to each node.
     pub(super) arrivals: BTreeMap<NodeId, TraceEvent>,
+    /// Every delivery of the value before its client got an answer, also to nodes that had it.
+    pub(super) early: Vec<TraceEvent>,
     /// The crashes of nodes that had received the value, unless they showed it again afterwards.
     pub(super) crashes: BTreeMap<NodeId, TraceEvent>,
     /// The losses of carriers whose receivers lacked the value.
@@ -52,7 +54,7 @@ impl Carriers {
             }
             holds
         };
-        let mut found = Self::default();
+        let (mut found, answered) = (Self::default(), run.reply(update).event);
         for event in run.between(request.event, run.last.event) {
             let (node, is_late) = (event.node, event.event > answer.event);
             if found.has(node) && !is_late && matches!(event.what, What::Crash { .. }) {
@@ -65,6 +67,14 @@ impl Carriers {
             let (What::Deliver { from, .. } | What::Drop { from, .. }) = event.what else {
                 continue;
             };
+            let is_early = event.event < answered && matches!(event.what, What::Deliver { .. });
+            if is_early
+                && found.has(from)
+                && run.scenario.client(node).is_none()
+                && holds_value(event.cause)
+            {
+                found.early.push(event);
+            }
             if found.has(node)
                 || run.scenario.client(node).is_some()
                 || (is_late && node != answer.node)

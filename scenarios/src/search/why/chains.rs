@@ -1,5 +1,7 @@
 //! Follows the messages of an outside program back from a reply, or from an error that ended a run.
 
+use std::collections::BTreeSet;
+
 use seedbed_sim::EventId;
 
 use super::carriers::Carriers;
@@ -64,10 +66,11 @@ impl Narrative<'_> {
             )
         });
         let receivers = carriers
-            .arrivals
-            .values()
+            .early
+            .iter()
             .filter(|it| it.event < send.event && self.run.event(it.cause).node == send.node);
-        let receivers = match &Vec::from_iter(receivers.map(|it| it.node))[..] {
+        let receivers = BTreeSet::from_iter(receivers.map(|it| it.node));
+        let receivers = match &Vec::from_iter(receivers)[..] {
             [] => "no other node".to_owned(),
             nodes => self.names(nodes),
         };
