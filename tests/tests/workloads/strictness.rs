@@ -1,6 +1,6 @@
 //! The faults that the second edition provokes and reports, and correct behaviour next to each.
 
-use seedbed_scenarios::programs::Output;
+use seedbed_scenarios::programs::{Output, Problem};
 use seedbed_scenarios::report::NarratedReport;
 use serde_json::{Value as Json, json};
 
@@ -186,4 +186,26 @@ fn a_run_whose_clients_mostly_wait_in_vain_is_undecided() {
     });
     let progress = report.verdicts.last().unwrap();
     assert_eq!((&*progress.check, progress.holds), ("progress", None));
+}
+
+#[test]
+fn a_store_that_keeps_nothing_fails_even_at_the_weakest_level() {
+    let text =
+        text("txn-rw-register", "isolation = \"read-uncommitted\"").replace("\"1s\"", "\"5s\"");
+    let report = damaged(&text, |mut message| {
+        let accesses = message["body"].get_mut("txn").and_then(Json::as_array_mut);
+        for read in accesses.into_iter().flatten().filter(|it| it[0] == "r") {
+            read[2] = Json::Null;
+        }
+        write(message)
+    });
+    assert_fails(&report, "progress", "no transaction ever read");
+    assert_eq!(failures(&damaged(&text, write)), [""; 0]);
+}
+
+#[test]
+fn a_node_that_spins_is_neither_passed_nor_blamed() {
+    let report = damaged(&text("echo", ""), |_| Problem::EndlessLoop.into());
+    assert!(report.verdicts.iter().all(|it| it.holds.is_none()));
+    assert!(report.ended.contains("--tier recorded"), "{}", report.ended);
 }

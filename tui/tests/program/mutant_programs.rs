@@ -104,7 +104,9 @@ fn the_report_of_a_stale_read_from_a_service_names_it() {
     let (bench, all) = (Bench::new(), mutants());
     let it = all.iter().find(|it| it.name == "stale-read").unwrap();
     bench.put("mutant.py", &it.source);
-    bench.put("node.py", &read(&Path::new(EXAMPLES).join("node.py")));
+    for name in ["node.py", "store.py"] {
+        bench.put(name, &read(&Path::new(EXAMPLES).join(name)));
+    }
     let command = format!("test {} --bin python3 mutant.py", it.flags);
     let report = crate::bench::text(&bench.ends(&*command, 1).stdout).replace('\n', " ");
     assert!(report.contains("an old value of the key"), "{report}");

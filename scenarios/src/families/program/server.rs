@@ -163,6 +163,12 @@ impl Server {
             .filter(|it| it.voids_repeatability())
         {
             cx.note(Note::Unrepeatable(problem.to_string()));
+            // A real machine would run the other threads beside one that only waits in a busy loop.
+            if *problem == Problem::EndlessLoop && !is_first {
+                return Err(undecided(&format!(
+                    "{problem} If it waits in a busy loop on purpose, run it with --tier recorded."
+                )));
+            }
             if let (Problem::Nondeterministic { call }, false) = (problem, is_first) {
                 return Err(undecided(&format!(
                     "relies on the system call {call}, which is not simulated. Avoid that call, or run the program with --tier recorded."

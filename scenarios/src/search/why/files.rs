@@ -30,7 +30,8 @@ impl Narrative<'_> {
         answer: TraceEvent,
     ) -> bool {
         let (run, mut named): (_, Vec<NodeId>) = (self.run, Vec::new());
-        for (note, fact) in self.file_facts(harness) {
+        let facts = self.file_facts(harness);
+        for &(note, ref fact) in &facts {
             let Some(arrival) = carriers.arrivals.get(&note.node) else {
                 continue;
             };
@@ -70,6 +71,15 @@ impl Narrative<'_> {
                     fact.omission
                 ),
             );
+            // Only the program knows which of its files holds the value.
+            let others = facts.iter().filter(|(it, other)| {
+                it.cause == note.cause
+                    && other.omission != fact.omission
+                    && other.changed_at.is_some_and(|at| at <= send.at)
+            });
+            for (it, other) in others.take(NAMED_MAX) {
+                self.because(Some(*it), format!("It also {}.", other.omission));
+            }
             self.step_from_trace(crash);
             named.push(note.node);
         }

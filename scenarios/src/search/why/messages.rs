@@ -9,7 +9,7 @@ use seedbed_sim::{EventId, Instant, NodeId, Span};
 
 use super::carriers::Carriers;
 use super::narrative::{Narrative, time};
-use crate::checkers::story::counted;
+use crate::checkers::story::{counted, shorten};
 use crate::checkers::workloads::PROGRAM_ERROR;
 
 use crate::families::Harness;
@@ -53,7 +53,7 @@ impl<'a> Narrative<'a> {
         let carriers = Carriers::of(run, harness, update, answer)?;
         let accepted = *carriers.arrivals.values().min_by_key(|it| it.event)?;
         let (first, node) = (self.name(accepted.node), self.name(answer.node));
-        let (request, question) = (harness.to_statement(update), harness.to_statement(reader));
+        let [request, question] = [update, reader].map(|it| shorten(&harness.to_statement(it)));
         let acknowledgement = self.original_answer(update);
         let acknowledged = acknowledgement.map_or(String::new(), |it| {
             let who = if it.node == accepted.node {
@@ -286,12 +286,13 @@ impl<'a> Narrative<'a> {
         matches: &dyn Fn(TraceEvent) -> bool,
     ) -> bool {
         let run = self.run;
+        // Many libraries log each message, which explains nothing.
+        let says_something = |text: &str| !text.contains(r#""type""#) && !text.ends_with(": ");
         let is_quotable = |it: &TraceEvent| {
             (it.node, it.what) == (since.node, What::Note)
                 && it.cause > since.event
                 && matches(run.event(it.cause))
-// Many libraries log each message, which explains nothing.
-&& !self.trace_text(*it).contains(r#""type""#)
+                && says_something(&self.trace_text(*it))
         };
         let Some(note) = run.between(since.event, until.event).find(is_quotable) else {
             return false;
@@ -347,7 +348,7 @@ impl<'a> Narrative<'a> {
         let forgotten = Vec::from_iter(additions.iter().copied().filter(before_crash));
         if self.overwrite(EventId(1), answer.event, None).is_some() {
             self.because(None, "That probably lost an addition.".to_owned());
-        } else if self.old_value(read.invoked_by, answer.event).is_some() {
+        } else if self.old_value(read.invoked_by, answer).is_some() {
             self.step_invocation(read);
         } else if let Some(crash) = crash.filter(|_| sum(&forgotten) == missing) {
             self.because(Some(crash), format!(

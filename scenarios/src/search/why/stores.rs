@@ -62,8 +62,9 @@ impl Narrative<'_> {
         None
     }
 
-    /// Reports the last read between two events that a service answered with an old value.
-    pub(super) fn old_value(&mut self, from: EventId, to: EventId) -> Option<()> {
+    /// Reports the last old value since `from` that a service gave to the node of `answer`, or to a
+    /// node from which that one then heard.
+    pub(super) fn old_value(&mut self, from: EventId, answer: TraceEvent) -> Option<()> {
         let (run, mut latest, mut found) = (self.run, BTreeMap::new(), None);
         let value = |send| {
             let mut numbers = Vec::new();
@@ -77,7 +78,14 @@ impl Narrative<'_> {
                 && run.scenario.service(it.node).is_some()
                 && it.about != "error"
         };
-        for reply in run.between(EventId(1), to).filter(is_success) {
+        let reaches_answer = |read: TraceEvent| {
+            read.node == answer.node
+                || run.between(read.event, answer.event).any(|it| {
+                    it.node == answer.node
+                        && matches!(it.what, What::Deliver { from, .. } if from == read.node)
+                })
+        };
+        for reply in run.between(EventId(1), answer.event).filter(is_success) {
             let request = run.event(run.event(reply.cause).cause);
             let Some((access, key)) = run.evidence.contents(request.event)?.store_access() else {
                 continue;
@@ -87,6 +95,7 @@ impl Narrative<'_> {
                 latest.insert(slot, request);
             } else if let Some(write) = latest.get(&slot)
                 && reply.event > from
+                && reaches_answer(request)
                 && value(reply.event) != value(write.event)
             {
                 found = Some((request, reply, *write, slot.1));

@@ -12,6 +12,9 @@ use crate::history::{Function, Operation, Value};
 /// The number of requests of one type, of which one must succeed even under faults.
 const ATTEMPTS_MIN: usize = 10;
 
+/// The number of reads of keys that their clients had written, of which one must find something.
+const CHANCES_MIN: usize = 50;
+
 /// The time for which clients must have asked in vain before the nodes count as hung.
 const SILENCE_MIN: Span = Span::from_secs(5);
 
@@ -60,6 +63,14 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
         }
         Some(_) => {}
     }
+    if let Some(pair) = never_stored(&own) {
+        let summary = "no transaction ever read what another one had written".to_owned();
+        let advice = "Weak isolation allows old values, but this node seems to store nothing. Check that reads and writes use the same keys.";
+        return Ok(Ruling::from_witnesses(
+            vec![witness(history, &pair, summary, advice)],
+            0,
+        ));
+    }
     let answered = requests.iter().rposition(|it| it.is_ok() || it.is_fail());
     if let [first, .., last] = requests[answered.map_or(0, |it| it + 1)..]
         && question.setting.faults.is_empty()
@@ -78,6 +89,30 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
         doubt = Some(reason.to_owned());
     }
     Ok(doubt.map_or_else(|| Ruling::from_witnesses(Vec::new(), 0), Ruling::undecided))
+}
+
+/// Returns a write and its client's later read, if no read found anything but its own transaction's
+/// writes.
+fn never_stored<'a>(requests: &[&'a Operation]) -> Option<[&'a Operation; 2]> {
+    let (mut writers, mut misses) = (BTreeMap::new(), Vec::new());
+    for &transaction in requests.iter().filter(|it| it.is_ok()) {
+        for access in transaction.returned()?.as_list()? {
+            let [Value::Text(verb), key, value] = access.as_list()? else {
+                return None;
+            };
+            let slot = (&transaction.user, key);
+            let writer: Option<&Operation> = writers.get(&slot).copied();
+            if &**verb != "r" {
+                writers.insert(slot, transaction);
+            } else if writer.is_none_or(|it| it.id != transaction.id) {
+                if *value != Value::Null && value.as_list() != Some(&[]) {
+                    return None;
+                }
+                misses.extend(writer.map(|it| [it, transaction]));
+            }
+        }
+    }
+    (misses.len() >= CHANCES_MIN).then(|| misses[0])
 }
 
 /// A client waits for each answer, so a few ignored requests can leave almost nothing to check.
