@@ -1,12 +1,11 @@
 //! The rules of Avro. The decoder's own functions say which types and fields meet.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ptr;
 
 use super::advice::{Cause, NARROWED, NOT_TEXT};
 use super::difference::{enum_type, partners, same_unit};
-use super::samples;
 use super::walk::{Hop, Mode, Risk, Site, Walk};
+use super::{renames, samples};
 use crate::avro::resolution::{branches, exact_match, field_sources, first_match, reader_type};
 use crate::schema::{Definition, Kind, Logical, RecordType, Type, Typed};
 
@@ -35,7 +34,7 @@ pub(super) fn records<'s>(
         Mode::Rewrite => field_sources(reader, writer),
         _ => partners.clone(),
     };
-    warn_of_renames(walk, site, [writer, reader], &partners);
+    renames::warn(walk, site, [writer, reader], &partners);
     let mut is_renamed = vec![false; reader.fields.len()];
     for (position, field) in writer.fields.iter().enumerate() {
         let source = carriers[position].and_then(|it| sources[it]);
@@ -77,53 +76,6 @@ pub(super) fn records<'s>(
                 vec![samples::unset()],
             );
         }
-    }
-}
-
-/// Warns if a field was removed and one that could read it was added with a default. A rename without
-/// an alias looks like that, and silently replaces the old values with the default.
-fn warn_of_renames(
-    walk: &mut Walk<'_>,
-    site: &Site<'_>,
-    [writer, reader]: [&RecordType; 2],
-    partners: &[Option<usize>],
-) {
-    let mut removed: BTreeMap<_, VecDeque<_>> = BTreeMap::new();
-    for (position, field) in writer
-        .fields
-        .iter()
-        .enumerate()
-        .filter(|it| partners[it.0].is_none())
-    {
-        removed
-            .entry(walk.writer.type_name(&field.ty))
-            .or_default()
-            .push_back(position);
-    }
-    let kept: BTreeSet<_> = partners.iter().flatten().collect();
-    let added = reader.fields.iter().enumerate();
-    // Renamed fields usually keep their order, and most keep their types.
-    let (mut pairs, mut others) = (Vec::new(), Vec::new());
-    for (_, field) in added.filter(|it| !kept.contains(&it.0)) {
-        let same_type = removed.get_mut(&walk.reader.type_name(&field.ty));
-        match same_type.and_then(VecDeque::pop_front) {
-            Some(position) => pairs.push((position, field)),
-            None => others.push(field),
-        }
-    }
-    let left = BTreeSet::from_iter(removed.into_values().flatten());
-    pairs.extend(left.into_iter().zip(others).filter(|(position, field)| {
-        let [from, to] = walk.typed([&writer.fields[*position].ty, &field.ty]);
-        let mut values = branches(from.ty).iter().filter(|it| **it != Type::Null);
-        values.any(|it| first_match(from.with(it), to).is_some())
-    }));
-    for (position, field) in pairs.into_iter().filter(|it| it.1.default.is_some()) {
-        let (old, new) = (&writer.fields[position].name, &field.name);
-        let message = format!(
-            "`{old}` was removed and `{new}` was added. If that is a rename, new code reads \
-             the default in place of every old value. Then give `{new}` the alias `{old}`."
-        );
-        walk.warn(site, field, message);
     }
 }
 

@@ -43,6 +43,7 @@ mod json_form;
 mod keep;
 mod protobuf;
 mod reading;
+mod renames;
 mod replay;
 mod report;
 mod roots;
@@ -236,7 +237,8 @@ fn read<'a>(
     services: &Services<'a>,
     others: &[Finding],
 ) -> ([Reading; 3], bool) {
-    let keeping = keep::extend_old(versions, roots).filter(|_| !versions.are_readers_strict);
+    let keeping = (!versions.are_readers_strict).then(|| keep::extend_old(versions, roots));
+    let keeping = keeping.flatten();
     let mut is_harmless = true;
     let readings = Direction::ALL.map(|direction| {
         let keeping = keeping.as_ref().filter(|_| direction == Direction::Rewrite);

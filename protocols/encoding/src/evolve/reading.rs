@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::roots::Pair;
 use super::walk::Walk;
 use super::{Direction, Finding, Verdict, Versions, Warning, confirm, json_form, strict};
+use crate::schema::Language;
 
 /// The harm in one direction.
 pub(super) struct Reading {
@@ -29,6 +30,7 @@ impl Reading {
     pub(super) fn of(versions: Versions<'_>, direction: Direction, roots: &[Pair<'_>]) -> Self {
         let mut walk = Walk::run(versions, direction, roots);
         let unknown = match (direction, versions.are_readers_strict) {
+            _ if versions.new.language == Language::JsonSchema => Vec::new(),
             (Direction::Rewrite, false) => Vec::new(),
             // A rewrite begins with a forward read.
             (Direction::Rewrite, true) => {
@@ -41,7 +43,10 @@ impl Reading {
             findings: Vec::new(),
             assumptions: std::mem::take(&mut walk.assumptions),
             warnings: Vec::new(),
-            survey: Survey::of(&walk),
+            survey: match direction {
+                Direction::Backward => Survey::of(&walk),
+                _ => Survey::default(),
+            },
         };
         reading.verdict = confirm::settle(walk, &mut reading.findings);
         let (mut by_name, mut warnings) = (Vec::new(), Vec::new());

@@ -15,7 +15,7 @@ pub(crate) struct Sameness<'a> {
 }
 
 impl<'a> Sameness<'a> {
-    /// Returns one for which another `default` is a difference too.
+    /// Returns a comparison that also treats a changed `default` as a difference.
     pub(crate) fn with_defaults() -> Self {
         Self {
             answers: BTreeMap::new(),

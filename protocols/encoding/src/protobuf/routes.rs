@@ -40,7 +40,7 @@ fn strings(message: &str) -> Vec<(&str, String)> {
         let mut words = before.split([' ', ':']).filter(|it| !it.is_empty());
         match (words.next_back(), all.last_mut()) {
             (Some(key), _) => all.push((key, text.to_owned())),
-            // Adjacent strings are one.
+            // Protobuf concatenates adjacent string literals.
             (None, Some(last)) => last.1 += text,
             (None, None) => {}
         }

@@ -461,19 +461,16 @@ fn steps(format: Format, direction: Direction, witness: &Witness) -> Vec<(String
         }
     };
     let value = |value: &Option<Value>| value.as_ref().map(Value::to_string);
-    let all = [
-        (writer, "writes", Some(replay.value.to_string())),
-        ("as", "bytes", Some(hex(&replay.bytes))),
+    let mut all = vec![(writer, "writes", Some(replay.value.to_string()))];
+    // The bytes of JSON would only repeat the value.
+    all.extend((format != Format::Json).then(|| ("as", "bytes", Some(hex(&replay.bytes)))));
+    all.extend([
         (reader, "reads", value(&replay.read)),
         (reader, "writes", replay.rewritten.as_deref().map(hex)),
         (writer, "reads", value(&replay.reread)),
-    ];
+    ]);
     let mut steps = Vec::new();
-    // The bytes of JSON would only repeat the value.
-    for (subject, verb, result) in all
-        .into_iter()
-        .filter(|it| it.1 != "bytes" || format != Format::Json)
-    {
+    for (subject, verb, result) in all {
         match (result, &replay.harm) {
             (Some(result), _) => steps.push((format!("{subject} {verb}"), result)),
             (None, Some(Harm::Error(error))) => {

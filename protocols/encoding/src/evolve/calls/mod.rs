@@ -9,8 +9,8 @@
 //! | old | new | backward | forward |
 //! | new | old | forward | backward |
 //!
-//! `http.rs` and `paths.rs` have the rules of OpenAPI. These findings follow from names and not from bytes, so they
-//! have no witness.
+//! `http.rs` and `paths.rs` have the rules of OpenAPI. These findings follow from names and not
+//! from bytes, so they have no witness.
 
 mod http;
 mod paths;

@@ -329,7 +329,7 @@ impl<'a> Search<'a> {
             .as_ref()
             .is_some_and(|it| top.reader.check(it).is_err());
         if is_refused && matches!(cause, Cause::Dropped(..) | Cause::Undeclared(_)) {
-            // The reader fails before it can drop anything, and another doubt is about that.
+            // The reader rejects the value before it can drop anything, which is reported separately.
             return;
         }
         self.shown.extend(is_refused.then_some(key));

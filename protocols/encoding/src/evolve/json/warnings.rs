@@ -186,7 +186,8 @@ fn claimed([old, new]: &Parts<'_>, object: &str) -> Option<Warning> {
     })
 }
 
-/// A default that is only added or removed documents more or less of the same behaviour.
+/// Warns if both versions have a default and the two differ. Adding or removing a default usually
+/// changes only the documentation.
 fn changed_default(parts: &Parts<'_>, name: &str) -> Option<Warning> {
     let [old, new] = parts.each_ref().map(|it| {
         BTreeMap::from_iter(

@@ -381,6 +381,23 @@ fn renamed_fields_of_avro_are_paired_in_their_order() {
 }
 
 #[test]
+fn unrelated_fields_do_not_hide_a_renamed_field_of_avro() {
+    let old = "string note = \"\"; array<int> sizes = []; int count = 0; boolean on = true;";
+    for (new, expected) in [
+        ("long total = 0;", &["`total` the alias `count`"][..]),
+        ("map<int> m = {}; double d = 0;", &["`d` the alias `count`"]),
+        ("array<long> all = [];", &["`all` the alias `sizes`"]),
+        ("int id; long total = 0;", &["`total` the alias `count`"]),
+        (
+            "long total = 0; float again = 0; bytes raw = \"\";",
+            &["`total` the alias `count`", "`raw` the alias `note`"],
+        ),
+    ] {
+        assert_warns(&report("avro", old, new), expected);
+    }
+}
+
+#[test]
 fn a_search_for_warnings_that_stops_early_says_so() {
     // Each sequence of 14 names leads to another set of subschemas.
     let object =
