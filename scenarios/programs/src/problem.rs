@@ -26,7 +26,7 @@ pub enum Problem {
     /// The program computed for [`Self::BUSY_SECS`], and for over a quarter of its virtual time,
     /// and for most of that time some thread was not waiting.
     Busy,
-    /// The program wrote more than [`Self::FLOOD_LINES`] or [`Self::FLOOD_BYTES`] in one second.
+    /// The program wrote more than [`Self::FLOOD_LINES`] in one second.
     Flood,
     /// The program wrote a line longer than [`Self::LINE_BYTES`].
     LongLine,
@@ -49,6 +49,8 @@ pub enum Problem {
     Diverged,
     /// The record does not contain the step, and the program cannot be brought to that position.
     NotRecorded,
+    /// The program wrote more than [`Self::FLOOD_BYTES`] in one second.
+    Volume,
 }
 
 impl Problem {
@@ -114,9 +116,14 @@ impl fmt::Display for Problem {
             ),
             Self::Flood => write!(
                 f,
-                "wrote more than {} lines or {} MiB in one second, and was killed. Look for a loop \
-                 that prints or sends without waiting, or for messages that multiply.",
-                Self::FLOOD_LINES,
+                "wrote more than {} lines in one second, and was killed. Look for a loop that prints \
+                 or sends without waiting, or for messages that multiply.",
+                Self::FLOOD_LINES
+            ),
+            Self::Volume => write!(
+                f,
+                "wrote more than {} MiB in one second, and was killed. Look for messages or log \
+                 lines that keep growing.",
                 Self::FLOOD_BYTES >> 20
             ),
             Self::LongLine => write!(

@@ -87,6 +87,24 @@ fn a_node_that_answers_while_a_thread_spins_is_undecided() {
 
 #[test]
 #[ignore = "needs Python"]
+fn a_node_that_logs_large_values_is_undecided() {
+    let hook = "for _ in range(70 * (count == 2)): print('x' * 1_000_000, file=sys.stderr)";
+    assert_says(&report(hook, IDS, 3), "wrote more than 64 MiB");
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn the_clock_is_later_than_a_recent_epoch() {
+    let hook = "assert time.gmtime().tm_year == 2035";
+    report(hook, IDS, 0);
+    assert_says(
+        &report(hook, &format!("{IDS} --edition 1"), 1),
+        "AssertionError",
+    );
+}
+
+#[test]
+#[ignore = "needs Python"]
 fn a_node_whose_reader_has_died_is_shown_with_its_log() {
     let hook = "if kind == 'init': threading.Timer(1e6, print).start()\n\
                 if kind == 'generate' and me == 'n0': send('n1', type='bulk', data='x' * 4_000_000)\n\

@@ -16,7 +16,7 @@ const INHERITED: &str = "PATH HOME USER LD_LIBRARY_PATH DYLD_ NIX_ XDG_ ASDF_ MI
     BUNDLE_ JAVA_HOME CLASSPATH DOTNET_ROOT ERL_LIBS DENO_DIR RUST_LOG RUST_BACKTRACE \
     PYTHONUNBUFFERED";
 
-const FIXED: [(&str, &str); 7] = [
+const FIXED: [(&str, &str); 8] = [
     ("LANG", "C.UTF-8"),
     ("TZ", "UTC"),
     // Python's bytecode and the JVM's counters are files that all nodes would share.
@@ -26,7 +26,8 @@ const FIXED: [(&str, &str); 7] = [
     ("GOMAXPROCS", "2"),
     // Otherwise a thread of .NET waits at a named pipe for a debugger.
     ("DOTNET_EnableDiagnostics", "0"),
-    // Erlang's schedulers would poll for work, which takes simulated time.
+    // The thread pool of .NET and Erlang's schedulers would poll for work, which takes simulated time.
+    ("DOTNET_ThreadPool_UnfairSemaphoreSpinLimit", "0"),
     ("ERL_AFLAGS", "+sbwt none +sbwtdcpu none +sbwtdio none"),
 ];
 

@@ -69,9 +69,9 @@ impl Streams {
             partial.extend_from_slice(piece);
             if partial.len() > Problem::LINE_BYTES {
                 self.excess = Some(Problem::LongLine);
-            } else if self.second.size_bytes > Problem::FLOOD_BYTES
-                || self.second.line_count >= Problem::FLOOD_LINES
-            {
+            } else if self.second.size_bytes > Problem::FLOOD_BYTES {
+                self.excess = Some(Problem::Volume);
+            } else if self.second.line_count >= Problem::FLOOD_LINES {
                 self.excess = Some(Problem::Flood);
             } else if piece.ends_with(b"\n") {
                 self.end_line(stream);

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use imbl::OrdSet;
 use seedbed_programs::{Boot, Event, Input, Output, Position, Problem, Remark, intern};
 use seedbed_sim::disk::OpenMode;
-use seedbed_sim::{FileHandle, Halt, Kind, Span, TimerHandle};
+use seedbed_sim::{FileHandle, Halt, Kind, Span, TimerHandle, WallTime};
 use seedbed_text::words::list;
 
 use super::contents::shortened;
@@ -29,6 +29,10 @@ const KIND_BYTES_MAX: usize = 40;
 /// Each node starts within its own period of this length, and as much lies between two periods.
 /// Otherwise random generators that are seeded from the clock would agree.
 const START_PERIOD: Span = Span::from_millis(1);
+
+/// The reading of a program's clock when a run begins, 2035-01-01 00:00:00 UTC. Programs count time
+/// from epochs that their authors chose, and may wait or fail if the clock is earlier than those.
+const START_DATE: WallTime = WallTime::from_nanos(2_051_222_400_000_000_000);
 
 /// The delay of a message in a loop from which the report mentions that loop.
 const NOTICEABLE_DELAY: Span = Span::from_millis(1);
@@ -189,6 +193,10 @@ impl Server {
                 )));
             }
         }
+        // On a real machine, the time that the output takes would slow the program down.
+        if let (Some(problem @ Problem::Volume), false) = (&output.problem, is_first) {
+            return Err(undecided(&format!("{problem} Or lower --rate.")));
+        }
         for remark in remarks.into_iter().filter(|_| !is_first) {
             cx.note(match remark {
                 Remark::Unsimulated(text) => return Err(undecided(&text)),
@@ -212,7 +220,11 @@ impl Server {
             let reason = "the scenario was read without a program".to_owned();
             return (Arc::new(Problem::CannotStart(reason).into()), Vec::new());
         };
-        let (at, wall) = (now(cx), cx.wall_clock());
+        let (at, mut wall) = (now(cx), cx.wall_clock());
+        if !config.settings.is_first_edition() {
+            let shift = START_DATE.as_nanos() - WallTime::AT_WORLD_START.as_nanos();
+            wall = WallTime::from_nanos(wall.as_nanos().saturating_add(shift));
+        }
         let (position, output, remarks) =
             record.step_with_remarks(self.position, Input { at, wall, event });
         self.position = position;
