@@ -6,7 +6,7 @@
 //! | the old version | a warning, so that it does not block its own fix |
 //! | both, in the same text | a note |
 //!
-//! A repeated name in a JSON Schema is only a warning, in either version.
+//! A repeated name or `$id` in a JSON Schema is only a warning, in either version.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +14,7 @@ use super::calls::unread;
 use super::roots::counterparts;
 use super::{Direction, Finding, Warning};
 use crate::error::Error;
-use crate::schema::outline::Mistake;
+use crate::schema::outline::{Effect, Mistake};
 use crate::schema::{Location, Schema, SourceFile};
 
 #[derive(Default)]
@@ -33,26 +33,32 @@ pub(super) fn of([old, new]: [&Schema; 2]) -> Gaps {
     });
     let (in_old, in_new) = (counterparts([new, old]), counterparts([old, new]));
     let [old_minor, new_minor] = [old, new].map(|schema| {
-        let minor = schema.outline.mistakes.iter().filter(|it| it.is_read);
+        let minor = schema
+            .outline
+            .mistakes
+            .iter()
+            .filter(|it| it.effect != Effect::Unread);
         BTreeSet::from_iter(minor.map(|it| &it.error.message))
     });
     for Mistake {
         location,
         error,
-        is_read,
+        effect,
     } in &new.outline.mistakes
     {
         let (file, reason) = (&new.files[location.file], &error.message);
         let path = &file.path;
-        if *is_read {
-            gaps.not_compared
-                .push(format!("the earlier values of repeated names in {path}"));
+        if *effect != Effect::Unread {
+            let mut consequence = "Validators may refuse the whole schema.";
+            if *effect == Effect::LastValueCounts {
+                consequence = "Only the last value counts.";
+                gaps.not_compared
+                    .push(format!("the earlier values of repeated names in {path}"));
+            }
             gaps.warnings
                 .extend((!old_minor.contains(reason)).then(|| Warning {
                     new: location.clone(),
-                    message: format!(
-                        "This file has a mistake: {reason}. Only the last value counts."
-                    ),
+                    message: format!("This file has a mistake: {reason}. {consequence}"),
                 }));
             continue;
         }
@@ -76,7 +82,7 @@ pub(super) fn of([old, new]: [&Schema; 2]) -> Gaps {
     }
     for mistake in &old.outline.mistakes {
         let (file, reason) = (&old.files[mistake.location.file], &mistake.error.message);
-        let effect = if mistake.is_read {
+        let effect = if mistake.effect != Effect::Unread {
             "That does not affect its bytes."
         } else {
             "Its types were not compared."
@@ -121,7 +127,11 @@ pub(super) fn of([old, new]: [&Schema; 2]) -> Gaps {
 
 /// Returns a test of whether the new version of an old declaration's file could not be read.
 pub(super) fn hidden([old, new]: [&Schema; 2]) -> impl Fn(&Location) -> bool {
-    let unread = new.outline.mistakes.iter().filter(|it| !it.is_read);
+    let unread = new
+        .outline
+        .mistakes
+        .iter()
+        .filter(|it| it.effect == Effect::Unread);
     let unread = BTreeSet::from_iter(unread.map(|it| it.location.file));
     let in_new = counterparts([old, new]);
     move |location| !unread.is_empty() && unread.contains(&in_new(location).file)

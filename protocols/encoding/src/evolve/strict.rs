@@ -18,6 +18,8 @@ pub(super) const KIND: &str = "unknown-to-reader";
 pub(super) const ASSUMPTION: &str = "Readers are assumed to use only their own schema, and to fail \
     on anything that it lacks (--strict-readers).";
 
+const SKIPPED_FIELDS: &str = "Readers are assumed to skip a field that they do not know. If yours \
+    reject it, add --strict-readers.";
 const OPEN_ENUMS: &str = "Code is assumed to handle a symbol that it does not know. Google's \
     libraries keep its number, but some others read it as the first symbol, or fail. If yours do, \
     add --strict-readers.";
@@ -75,14 +77,20 @@ impl<'w> Search<'w, '_> {
                     fields.retain(|it| it.number.is_some_and(|it| reader.numbered(it).is_none()));
                     Vec::from_iter(fields.into_iter().map(|it| {
                         let is_member = it.oneof.is_some() && !reader.oneofs.is_empty();
-                        (&it.name, &it.location, is_member.then_some(UNSET_ONEOFS))
+                        let assumes = if is_member && is_protobuf {
+                            UNSET_ONEOFS
+                        } else {
+                            SKIPPED_FIELDS
+                        };
+                        (&it.name, &it.location, Some(assumes))
                     }))
                 }
                 // A closed enum has a finding for every reader.
                 [Some(Kind::Enum(writer)), Some(Kind::Enum(reader))] if reader.open => {
                     let symbols = writer.symbols.iter();
                     let symbols = symbols.filter(|it| reader.numbered(it.number).is_none());
-                    Vec::from_iter(symbols.map(|it| (&it.name, &it.location, Some(OPEN_ENUMS))))
+                    let assumes = is_protobuf.then_some(OPEN_ENUMS);
+                    Vec::from_iter(symbols.map(|it| (&it.name, &it.location, assumes)))
                 }
                 _ => Vec::new(),
             };
@@ -90,7 +98,6 @@ impl<'w> Search<'w, '_> {
             for (name, location, assumes) in unknown {
                 let explanation =
                     format!("The {reading} schema lacks `{name}`, which {writing} code can write.");
-                let assumes = assumes.filter(|_| is_protobuf);
                 let member = Member::named(name, location);
                 let fix = fix(walk.direction);
                 self.add(

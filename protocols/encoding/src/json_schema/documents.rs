@@ -168,6 +168,14 @@ impl<'a> Resolver<'a> {
         resolver
     }
 
+    /// Lists each `$id` that one file has twice, with its second subschema there.
+    pub(super) fn repeated_ids(&self) -> impl Iterator<Item = (&str, Target<'a>)> {
+        self.ids.iter().filter_map(|(url, targets)| {
+            let pair = targets.windows(2).find(|it| it[0].0 == it[1].0)?;
+            Some((url.as_str(), pair[1]))
+        })
+    }
+
     fn index(&mut self, (file, node): Target<'a>, mut base: &'a Node, id_keyword: &str) {
         let (id, fragment) = attribute(node, id_keyword).map(split).unwrap_or_default();
         if !id.is_empty() && fragment.is_empty() {

@@ -7,9 +7,11 @@ use super::discriminators::Inheritance;
 use super::documents::{self, Document, Resolver, Target, address};
 use super::keywords::restrict;
 use super::{ANY, JsonType, OBJECT, Pattern, Selector, Types, ValueType, collections, key};
-use crate::error::{Place, Result};
+use crate::error::{
+    Error, {Place, Result},
+};
 use crate::input::{DEPTH_MAX, too_deep};
-use crate::schema::outline::{Collection, Mistake, Outline};
+use crate::schema::outline::{Collection, Effect, Mistake, Outline};
 use crate::schema::{Definition, Kind, Language, Location, Schema, Sources, Type};
 use crate::text::tree::Member;
 use crate::value::Value;
@@ -50,9 +52,18 @@ pub(crate) fn load(sources: &Sources, paths: &[String]) -> Result<Schema> {
             loader.outline.mistakes.push(Mistake {
                 location: Location { file, span },
                 error: error.clone(),
-                is_read: true,
+                effect: Effect::LastValueCounts,
             });
         }
+    }
+    for (id, (file, node)) in loader.resolver.repeated_ids() {
+        let span = node.span.clone();
+        let error = Error::new(format!("two subschemas have the `$id` `{id}`")).at(span.clone());
+        loader.outline.mistakes.push(Mistake {
+            location: Location { file, span },
+            error: error.in_file(&documents[file].file),
+            effect: Effect::Invalid,
+        });
     }
     Ok(Schema {
         language: Language::JsonSchema,

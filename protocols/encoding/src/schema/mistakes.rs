@@ -1,6 +1,6 @@
 //! Reads a project for a comparison, in which one bad file must not hide the others.
 
-use super::outline::Mistake;
+use super::outline::{Effect, Mistake};
 use super::{Language, Location, Schema, SourceFile, Sources};
 use crate::error::{Error, Place, Result};
 
@@ -49,7 +49,11 @@ pub(super) fn load(language: Language, sources: &Sources, paths: &[String]) -> R
                 span,
             },
             error,
-            is_read,
+            effect: if is_read {
+                Effect::Forgiven
+            } else {
+                Effect::Unread
+            },
         });
     }
     Ok(schema)

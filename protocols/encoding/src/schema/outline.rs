@@ -27,8 +27,20 @@ pub(crate) struct Outline {
 pub(crate) struct Mistake {
     pub(crate) location: Location,
     pub(crate) error: Error,
-    /// Whether the file's types are in the schema all the same.
-    pub(crate) is_read: bool,
+    pub(crate) effect: Effect,
+}
+
+/// The effect of a mistake on its file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Effect {
+    /// The file's types are not in the schema.
+    Unread,
+    /// They are in the schema, as far as their bytes are concerned.
+    Forgiven,
+    /// Of the values of a repeated name, only the last is.
+    LastValueCounts,
+    /// They are in the schema, but validators refuse the file.
+    Invalid,
 }
 
 /// A service of gRPC or Thrift.

@@ -484,7 +484,9 @@ fn steps(format: Format, direction: Direction, witness: &Witness) -> Vec<(String
         let fields = fields.join(", ");
         steps.push((
             "note".into(),
-            format!("The whole record is large, or fails for another reason, so it was reduced to: {fields}."),
+            format!(
+                "This example concerns only {fields}. The other fields of the record are left out."
+            ),
         ));
     }
     steps

@@ -114,7 +114,7 @@ pub(in crate::evolve) fn warnings(versions: Versions<'_>, roots: &[Pair<'_>]) ->
     warnings
 }
 
-/// Lists the declared properties, another one, and an item.
+/// Lists the declared properties, another one, the items of a tuple, and a further item.
 fn steps(parts: &Parts<'_>) -> Vec<Step> {
     let declared = parts
         .iter()
@@ -125,10 +125,11 @@ fn steps(parts: &Parts<'_>) -> Vec<Step> {
     while !names.insert(other.clone()) {
         other.push('*');
     }
+    let tuple_lengths = parts.iter().flatten().map(|it| it.prefix_length());
     names
         .into_iter()
         .map(Step::Field)
-        .chain([Step::Index(0)])
+        .chain((0..=tuple_lengths.max().unwrap_or(0)).map(Step::Index))
         .collect()
 }
 
@@ -186,8 +187,7 @@ fn claimed([old, new]: &Parts<'_>, object: &str) -> Option<Warning> {
     })
 }
 
-/// Warns if both versions have a default and the two differ. Adding or removing a default usually
-/// changes only the documentation.
+/// Some validators fill in defaults, so one that is added or removed can change a value too.
 fn changed_default(parts: &Parts<'_>, name: &str) -> Option<Warning> {
     let [old, new] = parts.each_ref().map(|it| {
         BTreeMap::from_iter(
@@ -195,12 +195,21 @@ fn changed_default(parts: &Parts<'_>, name: &str) -> Option<Warning> {
                 .filter_map(|it| Some((it.get().default.as_ref()?, *it))),
         )
     });
-    let before = old.keys().find(|it| !new.contains_key(*it))?;
-    let (after, place) = new.iter().find(|it| !old.contains_key(it.0))?;
+    let before = old.keys().find(|it| !new.contains_key(*it));
+    let after = new.iter().find(|it| !old.contains_key(it.0));
+    let is_described = |parts: &BTreeSet<Subschema<'_>>| parts.iter().any(|it| !it.is_trivial());
+    if before.is_none() && after.is_none()
+        || (old.is_empty() || new.is_empty()) && !parts.iter().all(is_described)
+    {
+        return None;
+    }
+    let place = after.map(|it| it.1).or(parts[1].first())?;
+    let [before, after] = [before, after.map(|it| it.0)]
+        .map(|it| it.map_or("not stated".into(), |it| format!("`{it}`")));
     Some(Warning {
         new: place.location().clone(),
         message: format!(
-            "The default of `{name}` was `{before}` and is `{after}`, so a missing value may mean \
+            "The default of `{name}` was {before} and is {after}, so a missing value may mean \
              something else."
         ),
     })

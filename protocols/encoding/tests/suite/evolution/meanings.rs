@@ -413,3 +413,46 @@ fn a_search_for_warnings_that_stops_early_says_so() {
     let report = compared(&[("a.yaml", &old)], &[("a.yaml", &new)]);
     assert_warns(&report, &["were not checked for warnings"]);
 }
+
+#[test]
+fn an_id_that_two_subschemas_share_gets_a_warning() {
+    let schema = |second: &str| {
+        format!(
+            r#"{{"properties": {{"a": {{"$id": "urn:x:a"}}, "b": {{"$id": "urn:x:{second}"}}}}}}"#
+        )
+    };
+    let [valid, repeated] = ["b", "a"].map(schema);
+    let compared = |old: &str, new: &str| compared(&[("s.json", old)], &[("s.json", new)]);
+    assert_warns(&compared(&valid, &repeated), &["have the `$id` `urn:x:a`"]);
+    assert_warns(&compared(&repeated, &repeated), &[]);
+}
+
+#[test]
+fn a_report_says_that_readers_must_skip_unknown_fields() {
+    for (language, old, new) in [
+        (
+            "proto3",
+            "int32 a = 1; int32 b = 2;",
+            "int32 a = 1; reserved 2;",
+        ),
+        (
+            "thrift",
+            "1: optional i32 a",
+            "1: optional i32 a, 2: optional i32 b",
+        ),
+    ] {
+        let assumptions = report(language, old, new).assumptions;
+        assert!(
+            assumptions.iter().any(|it| it.contains("skip a field")),
+            "{new}"
+        );
+    }
+}
+
+#[test]
+fn every_item_of_a_tuple_is_checked_for_warnings() {
+    let [old, new] = ["date", "time"]
+        .map(|it| format!(r#"{{"prefixItems": [{{}}, {{"type": "string", "format": "{it}"}}]}}"#));
+    let report = compared(&[("s.json", &old)], &[("s.json", &new)]);
+    assert_warns(&report, &["was `date` and is `time`"]);
+}

@@ -389,10 +389,13 @@ fn warnings(from: &str, versions: [&str; 2]) -> Vec<String> {
 }
 
 #[test]
-fn another_default_gets_a_warning_but_a_first_one_does_not() {
+fn a_default_that_is_replaced_added_or_removed_gets_a_warning() {
     let (from, [one, two]) = ("maximum: 10", ["default: 1", "default: 2"]);
     assert!(warnings(from, [one, two])[0].starts_with("The default of `count` was `1` and is `2`"));
-    assert!(warnings(from, ["title: Count", two]).is_empty());
+    let none = "title: Count";
+    assert!(warnings(from, [none, two])[0].contains("was not stated and is `2`"));
+    assert!(warnings(from, [one, none])[0].contains("was `1` and is not stated"));
+    assert!(warnings(from, [one, "default: 1, title: Count"]).is_empty());
 }
 
 #[test]
