@@ -197,6 +197,7 @@ pub fn compare(old: &Schema, new: &Schema, options: &Options) -> Result<Report> 
     }
     if new.language == Language::JsonSchema {
         warnings.extend(json::warnings(versions, &all));
+        warnings.extend(warnings::of_headers(schemas));
     }
     warnings.extend(warnings::of_records(versions, &survey.records));
     warnings.extend(warnings::of_removed(schemas, &unpaired[0]));
@@ -277,10 +278,15 @@ fn out_of_scope(versions: Versions<'_>) -> &'static [&'static str] {
             "Protobuf's JSON form, which --json-form checks",
         ],
         Language::Thrift => &["generated code", "constants", "annotations"],
-        Language::Avro => &["generated code", "RPC messages"],
+        Language::Avro => &[
+            "generated code",
+            "RPC messages",
+            "the text, by which a registry may look a schema up",
+        ],
         Language::JsonSchema if !versions.new.outline.api_types.is_empty() => &[
             "generated code, with its names such as `operationId`",
             "annotations such as `description`",
+            "definitions that no compared schema uses",
         ],
         Language::JsonSchema => &[
             "annotations such as `description`",

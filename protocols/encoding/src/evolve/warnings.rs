@@ -40,6 +40,46 @@ pub(super) fn of_removed(schemas: [&Schema; 2], removed: &[Root]) -> Vec<Warning
     )
 }
 
+/// Warns about the JSON documents that have another dialect, or whose definitions have moved.
+pub(super) fn of_headers([old, new]: [&Schema; 2]) -> Vec<Warning> {
+    let (counterpart, mut all) = (counterparts([old, new]), Vec::new());
+    let name = |schema: &Schema, file: usize| file_name(&schema.files[file].path).to_owned();
+    for (file, before) in old.outline.headers.iter().enumerate() {
+        let place = counterpart(&Location { file, span: 0..0 });
+        let is_paired =
+            file == 0 && old.roots.len() == 1 || name(old, file) == name(new, place.file);
+        let Some(after) = new.outline.headers.get(place.file).filter(|_| is_paired) else {
+            continue;
+        };
+        let mut warn = |message| {
+            all.push(Warning {
+                new: place.clone(),
+                message,
+            })
+        };
+        if let Some(dialect) = after
+            .dialect
+            .as_ref()
+            .filter(|_| after.dialect != before.dialect)
+        {
+            warn(format!(
+                "`$schema` is now `{dialect}`. A validator that lacks this dialect refuses the schema."
+            ));
+        }
+        let lost = before
+            .containers
+            .iter()
+            .find(|it| !after.containers.contains(it));
+        if let (Some(lost), [kept]) = (lost, &after.containers[..]) {
+            warn(format!(
+                "The definitions are in `{kept}` and no longer in `{lost}`, so references to them \
+                 from other schemas fail."
+            ));
+        }
+    }
+    all
+}
+
 /// Returns the enums of Protobuf or Thrift that `met` in a field, or that have the same name.
 pub(super) fn enum_pairs(
     [old, new]: [&Schema; 2],
@@ -177,7 +217,9 @@ fn of_fields(versions: Versions<'_>, names: &Names<'_>, pair: [usize; 2]) -> Vec
             required_enum(schemas, fields)
         } else {
             let in_json = || renamed_in_json(fields).filter(|_| !versions.checks_json_form);
-            presence(schemas, fields).or_else(in_json)
+            let is_checked = old.lenient_utf8 && !new.lenient_utf8;
+            let utf8 = || checked_string(fields).filter(|_| is_checked);
+            presence(schemas, fields).or_else(in_json).or_else(utf8)
         };
         let message = own.or_else(|| replaced_type(schemas, names, fields))?;
         let new = fields[1].location.clone();
@@ -189,6 +231,22 @@ fn of_fields(versions: Versions<'_>, names: &Names<'_>, pair: [usize; 2]) -> Vec
         all.extend(union_members([old, new], whole));
     }
     all
+}
+
+/// Describes the risk for a string whose UTF-8 only the new version checks.
+fn checked_string([old, new]: [&Field; 2]) -> Option<String> {
+    let has_string = |field: &Field| match &field.ty {
+        Type::List(item) => **item == Type::String,
+        Type::Map(key, value) => **key == Type::String || **value == Type::String,
+        other => *other == Type::String,
+    };
+    (has_string(old) && has_string(new)).then(|| {
+        format!(
+            "`{}` must now be valid UTF-8, so new code fails on a message in which old code put \
+             other bytes there. If it can, make the field `bytes`.",
+            new.name
+        )
+    })
 }
 
 /// Lists the fields that new code no longer reads, although old code may send them.

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::keywords::is_set;
 use crate::error::{Error, Result};
+use crate::schema::outline::Header;
 use crate::schema::{SourceFile, Sources, join};
 use crate::text::tree::{Content, Node};
 use crate::text::yaml;
@@ -312,6 +313,16 @@ impl<'a> Resolver<'a> {
 }
 
 impl Document {
+    pub(super) fn header(&self) -> Header {
+        let url = attribute(&self.root, "$schema");
+        let dialect = url.map(|it| it.split_once("://").map_or(it, |it| it.1));
+        let has = |keyword: &&str| self.root.get(keyword).is_some();
+        Header {
+            dialect: dialect.map(|it| it.trim_end_matches('#').to_owned()),
+            containers: ["definitions", "$defs"].into_iter().filter(has).collect(),
+        }
+    }
+
     /// Returns the number of the draft, if it is 7 or earlier.
     pub(super) fn draft(&self) -> Option<&str> {
         attribute(&self.root, "$schema")?

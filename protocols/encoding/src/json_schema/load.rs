@@ -7,9 +7,7 @@ use super::discriminators::Inheritance;
 use super::documents::{self, Document, Resolver, Target, address};
 use super::keywords::restrict;
 use super::{ANY, JsonType, OBJECT, Pattern, Selector, Types, ValueType, collections, key};
-use crate::error::{
-    Error, {Place, Result},
-};
+use crate::error::{Error, Place, Result};
 use crate::input::{DEPTH_MAX, too_deep};
 use crate::schema::outline::{Collection, Effect, Mistake, Outline};
 use crate::schema::{Definition, Kind, Language, Location, Schema, Sources, Type};
@@ -56,6 +54,7 @@ pub(crate) fn load(sources: &Sources, paths: &[String]) -> Result<Schema> {
             });
         }
     }
+    loader.outline.headers = documents.iter().map(Document::header).collect();
     for (id, (file, node)) in loader.resolver.repeated_ids() {
         let span = node.span.clone();
         let error = Error::new(format!("two subschemas have the `$id` `{id}`")).at(span.clone());

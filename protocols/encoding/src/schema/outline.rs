@@ -16,10 +16,21 @@ pub(crate) struct Outline {
     pub(crate) collections: BTreeMap<usize, Collection>,
     /// The positions of OpenAPI's messages and components.
     pub(crate) api_types: BTreeSet<usize>,
+    /// The top of each JSON document, by the position of its file.
+    pub(crate) headers: Vec<Header>,
     pub(crate) mistakes: Vec<Mistake>,
     pub(crate) missing_imports: BTreeSet<String>,
     /// The positions of the empty messages that stand for the types in missing imports.
     pub(crate) placeholders: BTreeSet<usize>,
+}
+
+/// The parts of a JSON document that validators and other schemas depend on.
+#[derive(Clone, Debug)]
+pub(crate) struct Header {
+    /// The value of `$schema`, without its scheme and its empty fragment.
+    pub(crate) dialect: Option<String>,
+    /// The keywords that hold its definitions.
+    pub(crate) containers: Vec<&'static str>,
 }
 
 /// The first mistake in a file.

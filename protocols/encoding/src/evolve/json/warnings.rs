@@ -93,6 +93,7 @@ pub(in crate::evolve) fn warnings(versions: Versions<'_>, roots: &[Pair<'_>]) ->
         warnings.extend(changed_default(&parts, &name));
         warnings.extend(newly_described(&parts, &name).filter(|_| only_declared));
         warnings.extend(claimed(&parts, &name).filter(|_| versions.writes_only_declared));
+        warnings.extend(closed(&parts, &name).filter(|_| versions.writes_only_declared));
         for step in steps(&parts) {
             let children = parts
                 .each_ref()
@@ -183,6 +184,22 @@ fn claimed([old, new]: &Parts<'_>, object: &str) -> Option<Warning> {
             "`{object}` had `additionalProperties: true`, and now restricts {}. Check that no old \
              writer sends other values there.",
             names.join(", ")
+        ),
+    })
+}
+
+/// Writers can rely on an open object without declaring what they put there.
+fn closed([old, new]: &Parts<'_>, object: &str) -> Option<Warning> {
+    let is_closed =
+        |part: &&Subschema<'_>| Shape::from_iter(part.children(&"\0".into())).allows_nothing();
+    let place = new.iter().find(is_closed)?;
+    let was_open =
+        old.iter().any(|it| it.allows(ValueType::Object)) && !old.iter().any(|it| is_closed(&it));
+    was_open.then(|| Warning {
+        new: place.location().clone(),
+        message: format!(
+            "`{object}` now rejects the properties that it does not declare. Check that no old \
+             writer sends any."
         ),
     })
 }

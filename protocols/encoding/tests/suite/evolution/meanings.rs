@@ -456,3 +456,47 @@ fn every_item_of_a_tuple_is_checked_for_warnings() {
     let report = compared(&[("s.json", &old)], &[("s.json", &new)]);
     assert_warns(&report, &["was `date` and is `time`"]);
 }
+
+#[test]
+fn a_string_whose_utf8_is_newly_checked_gets_a_warning() {
+    let [lenient, checked] = ["proto2", "proto3"].map(|it| {
+        format!("syntax = '{it}'; message M {{ optional string a = 1; optional int32 b = 2; }}")
+    });
+    let compared = |old: &str, new: &str| compared(&[("m.proto", old)], &[("m.proto", new)]);
+    assert_warns(
+        &compared(&lenient, &checked),
+        &["`a` must now be valid UTF-8"],
+    );
+    assert_warns(&compared(&lenient, &lenient), &[]);
+}
+
+#[test]
+fn another_dialect_and_moved_definitions_get_warnings() {
+    let schema = |dialect: &str, container: &str| {
+        format!(r#"{{"$schema": "{dialect}", "type": "object", "{container}": {{"a": {{}}}}}}"#)
+    };
+    let old = schema("http://json-schema.org/draft-07/schema#", "definitions");
+    let compared = |new: &str| compared(&[("s.json", &old)], &[("s.json", new)]);
+    let new = schema("https://json-schema.org/draft/2020-12/schema", "$defs");
+    assert_warns(
+        &compared(&new),
+        &["`$schema` is now", "no longer in `definitions`"],
+    );
+    let respelt = schema("https://json-schema.org/draft-07/schema", "definitions");
+    assert_warns(&compared(&respelt), &[]);
+}
+
+#[test]
+fn closing_an_object_gets_a_warning_if_writers_send_only_what_they_declare() {
+    let [old, new] = ["", r#", "additionalProperties": false"#].map(|it| {
+        let text = format!(r#"{{"type": "object", "properties": {{"a": {{}}}}{it}}}"#);
+        project(&[("s.json", &text)])
+    });
+    let mut options = Options::default();
+    options.writes_only_declared = true;
+    assert_warns(
+        &compare(&old, &new, &options).unwrap(),
+        &["now rejects the properties"],
+    );
+    assert_warns(&compare(&new, &old, &options).unwrap(), &[]);
+}
