@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use crate::value::Precision;
 use crate::{Error, Layout, Result, TableEngine, Type, Value};
 
 /// Everything that a database defines. Tables and views share one set of names.
@@ -34,6 +35,9 @@ pub struct Table {
     pub indexes: Vec<Index>,
     /// The query that defines the rows, if this is a materialised view.
     pub materialised: Option<Materialised>,
+    pub(crate) checks: Vec<Check>,
+    /// The schema in which the table was created, unless that is the default one.
+    pub(crate) schema: Option<String>,
     /// The prefix of the table's keys. The store assigns it.
     pub(crate) id: u32,
 }
@@ -53,6 +57,42 @@ pub struct Column {
     /// Whether queries cannot see the column. Materialised views keep counts in such columns, and
     /// collections keep the fields that have no column.
     pub is_hidden: bool,
+    pub(crate) width: Option<Width>,
+    pub(crate) generator: Option<Generator>,
+}
+
+/// The part of a column's type that is written in parentheses, where it has an effect.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Width {
+    Decimal(Precision),
+    /// `CHAR(n)`. PostgreSQL pads its values to this length, and ignores the padding.
+    Padded(usize),
+}
+
+/// A default that is not a constant.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Generator {
+    /// Numbers the rows that have no number. `next` is above every number that was inserted.
+    Counter { sequence: String, next: i64 },
+    /// The text of a default that needs a clock or a random source, which queries do not have.
+    Unavailable(String),
+}
+
+/// A condition that no row may make false.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Check {
+    /// Its SQL text.
+    pub(crate) condition: String,
+}
+
+/// What happens to a row when the key that it refers to is changed or deleted.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Action {
+    #[default]
+    Refuse,
+    Cascade,
+    SetNull,
+    SetDefault,
 }
 
 /// A constraint that some columns are NULL or match a row of another table.
@@ -65,6 +105,8 @@ pub struct ForeignKey {
     pub parent: String,
     /// The positions of the matching columns in that table, which form a primary or unique key.
     pub parent_columns: Vec<usize>,
+    pub(crate) on_delete: Action,
+    pub(crate) on_update: Action,
 }
 
 /// An index on a table.
@@ -170,6 +212,8 @@ pub struct Materialised {
     pub definition: Definition,
     /// Whether every write updates the view. Otherwise it changes only when it is refreshed.
     pub is_kept_on_write: bool,
+    /// Whether the totals were computed when dates were text and decimals were real numbers.
+    pub(crate) has_old_totals: bool,
 }
 
 impl Catalog {
@@ -223,6 +267,8 @@ impl Table {
             engine,
             indexes: Vec::new(),
             materialised: None,
+            checks: Vec::new(),
+            schema: None,
             id: 0,
         }
     }
@@ -249,6 +295,46 @@ impl Column {
             is_nullable: true,
             default: Value::Null,
             is_hidden: false,
+            width: None,
+            generator: None,
+        }
+    }
+
+    /// Returns the value for a row that gives none.
+    ///
+    /// # Errors
+    /// Fails if the default needs a clock or a random source.
+    pub fn omitted_value(&self) -> Result<Value> {
+        let Some(Generator::Unavailable(default)) = &self.generator else {
+            return Ok(self.default.clone());
+        };
+        let error = Error::new(format!("the default of `{}` is {default}", self.name));
+        Err(error.help("Queries have no clock and no random source. Give the column a value."))
+    }
+
+    /// Converts a value for storing in the column.
+    ///
+    /// # Errors
+    /// Returns the value if it has no equivalent that fits.
+    pub(crate) fn coerce(&self, value: Value) -> Result<Value, Value> {
+        match (self.width, self.kind.coerce(value)?) {
+            (Some(Width::Decimal(precision)), value) if !value.is_null() => {
+                precision.fit(&value).ok_or(value)
+            }
+            (Some(Width::Padded(length)), Value::Text(text))
+                if text.ends_with(' ') && text.chars().count() == length =>
+            {
+                Ok(text.trim_end_matches(' ').into())
+            }
+            (_, value) => Ok(value),
+        }
+    }
+
+    /// Describes the values that fit the column, as a noun phrase.
+    pub(crate) fn description(&self) -> String {
+        match self.width {
+            Some(Width::Decimal(precision)) => precision.description(),
+            _ => self.kind.description().to_owned(),
         }
     }
 }

@@ -32,6 +32,8 @@ pub struct Details {
     pub cause: Option<EngineError>,
     /// The limit that the statement exceeded, if a setting can raise it.
     pub limit: Option<Limit>,
+    /// The errors in later statements of the same script.
+    pub others: Vec<Error>,
 }
 
 /// A configurable limit on the work of a statement.
@@ -104,6 +106,12 @@ impl Error {
     #[must_use]
     pub(crate) fn in_column(mut self, column: usize) -> Self {
         self.0.column = Some(column);
+        self
+    }
+
+    #[must_use]
+    pub(crate) fn followed_by(mut self, others: Vec<Self>) -> Self {
+        self.0.others = others;
         self
     }
 

@@ -16,7 +16,8 @@
 //!
 //! - The store returns a superset of the rows that a scan asks for, and the executor applies the
 //!   whole filter again. An index can only avoid work.
-//! - Arithmetic and conversions never fail, so it does not matter which rows a plan applies them to.
+//! - An expression depends only on its row, so it does not matter where a plan computes it. Only an
+//!   error may differ: a value that cannot be converted is noticed if the plan reaches it.
 //! - Sums are exact, so it does not matter in which order the rows arrive.
 //!
 //! A sort breaks ties by the remaining columns. As in any SQL database, the order of rows is
@@ -30,6 +31,7 @@ mod error;
 mod exec;
 mod languages;
 mod options;
+mod pattern;
 mod plan;
 mod planner;
 pub mod sql;
@@ -44,4 +46,4 @@ pub use languages::cypher::GraphElement;
 pub use languages::{Language, Statement};
 pub use options::{Layout, Limits, Options, Planted, TableEngine};
 pub use store::encodings;
-pub use value::{Type, Value};
+pub use value::{Decimal, Interval, Type, Value};

@@ -7,6 +7,7 @@ use seedbed_text::diagnostic::{Diagnostic, Origin, Problem};
 use seedbed_text::near::{alternatives, nearest};
 
 use crate::load::in_sql;
+use crate::render::counted;
 
 /// Parsed statements from one file or argument.
 #[derive(Clone, Debug)]
@@ -84,6 +85,25 @@ impl Script {
         self.statements.iter().all(Statement::is_query)
     }
 
+    /// Returns a note that counts the statements which have no meaning here, if there are any.
+    pub fn skipped(&self) -> Option<String> {
+        let mut kinds: Vec<(&str, u64)> = Vec::new();
+        for kind in self.statements.iter().filter_map(Statement::skipped) {
+            match kinds.iter_mut().find(|it| it.0 == kind) {
+                Some((_, count)) => *count += 1,
+                None => kinds.push((kind, 1)),
+            }
+        }
+        let total = counted(kinds.iter().map(|it| it.1).sum(), "statement");
+        let list = Vec::from_iter(
+            kinds
+                .iter()
+                .map(|(kind, count)| format!("{kind} ({count})")),
+        );
+        (!list.is_empty())
+            .then(|| format!("skipped {total} without meaning here: {}", list.join(", ")))
+    }
+
     /// Returns the source text of one of the statements.
     pub fn text_of(&self, statement: &Statement) -> &str {
         &self.text[statement.span()]
@@ -152,7 +172,30 @@ fn parse_detected(text: &str) -> Result<Vec<Statement>, Error> {
 /// `name` stands for the text in the message.
 pub fn diagnose(name: &str, text: &str, error: &Error) -> Box<Diagnostic> {
     let problem = problem(error, error.span.clone().unwrap_or(0..0));
-    Box::new(problem.locate_in(name, text, Origin::START))
+    let mut diagnostic = problem.locate_in(name, text, Origin::START);
+    // Each different message appears once, with the lines that it applies to.
+    let mut others: Vec<(&str, Vec<String>)> = Vec::new();
+    for other in &error.others {
+        let line = diagnose(name, text, other).line.to_string();
+        match others.iter_mut().find(|it| it.0 == other.message) {
+            Some((_, lines)) => lines.push(line),
+            None => others.push((&other.message, vec![line])),
+        }
+    }
+    if !others.is_empty() {
+        let count = counted(error.others.len() as u64, "later statement");
+        let list = Vec::from_iter(
+            others
+                .iter()
+                .map(|(message, lines)| format!("{message} (line {})", lines.join(", "))),
+        );
+        let own = diagnostic.help.map(|it| it + " ").unwrap_or_default();
+        diagnostic.help = Some(format!(
+            "{own}{count} cannot run either: {}.",
+            list.join("; ")
+        ));
+    }
+    Box::new(diagnostic)
 }
 
 /// Converts an error to a problem at the given position.

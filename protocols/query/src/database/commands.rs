@@ -3,20 +3,13 @@
 use std::ops::{ControlFlow, Range};
 use std::sync::Arc;
 
-use super::{Duplicates, Report, Sink};
-use crate::batch::{BATCH_ROWS, Batch};
+use super::writes::{Change, Checks, Inserter};
+use super::{Duplicates, Report, Sink, explain};
+use crate::batch::Batch;
 use crate::catalog::{Catalog, Table};
 use crate::plan::{Command, Plan, Query, Session};
 use crate::store::{Store, StoredRow};
 use crate::{Error, Options, Result, Step, Value, exec, views};
-
-/// Inserts rows into one table, and updates its views after each batch of them.
-struct Inserter<'a> {
-    table: &'a Arc<Table>,
-    /// The rows that the views have not seen yet, or `None` if no view follows the table.
-    pending: Option<Vec<Vec<Value>>>,
-    count: u64,
-}
 
 /// Runs the steps of a procedure.
 struct Steps<'a, 'd> {
@@ -27,6 +20,7 @@ struct Steps<'a, 'd> {
 pub(super) fn run(store: &mut Store<'_>, command: Command, sink: &mut dyn Sink) -> Result<Report> {
     let change = match command {
         Command::Select(query) => return select(store, query, sink),
+        Command::Explain(query) => return explain(store, query, sink),
         Command::Insert { table, rows, spans } => {
             let table = Arc::clone(store.catalog().table(&table.name)?);
             return insert(store, &table, rows, &spans, sink);
@@ -49,6 +43,20 @@ pub(super) fn run(store: &mut Store<'_>, command: Command, sink: &mut dyn Sink) 
         Command::AddColumn { table, column } => {
             let change = format!("added column {} to {}", column.name, table.name);
             store.add_column(&table, column)?;
+            change
+        }
+        Command::Redefine(table) => {
+            let known = store.catalog().table(&table.name)?.checks.len();
+            let table = store.redefine(table)?;
+            if table.checks.len() > known {
+                let checks = Checks::new(&table, &table.checks[known..])?;
+                store.for_each_values(&table, |_, row| checks.check(&row))?;
+            }
+            format!("altered table {}", table.name)
+        }
+        Command::Rebuild { table, columns } => {
+            let change = format!("altered table {}", table.name);
+            store.rebuild(table, &columns)?;
             change
         }
         Command::CreateIndex { table, index } => {
@@ -95,6 +103,7 @@ pub(super) fn run(store: &mut Store<'_>, command: Command, sink: &mut dyn Sink) 
             return run(store, last, sink);
         }
         Command::Nothing(reason) => reason,
+        Command::Done { change, rows } => return Ok(changed(change, rows, None)),
     };
     Ok(changed(change, 0, None))
 }
@@ -116,9 +125,9 @@ pub(super) fn load<E: From<Error>>(
         ))
         .into());
     }
-    let mut inserter = Inserter::new(store, &table);
+    let mut inserter = Inserter::new(store, &table)?;
     for row in rows {
-        let row = row?;
+        let mut row = row?;
         if row.len() != width {
             let message = format!(
                 "the row has {} values, but `{name}` has {width} columns",
@@ -127,7 +136,7 @@ pub(super) fn load<E: From<Error>>(
             return Err(Error::new(message).into());
         }
         if duplicates == Duplicates::Reject || !store.has_primary_key(&table, &row)? {
-            inserter.insert(store, row)?;
+            inserter.insert(store, &mut row)?;
         }
     }
     inserter.update_views(store)?;
@@ -168,6 +177,21 @@ fn select(store: &mut Store<'_>, query: Query, sink: &mut dyn Sink) -> Result<Re
     })
 }
 
+fn explain(store: &mut Store<'_>, query: Query, sink: &mut dyn Sink) -> Result<Report> {
+    let plan = exec::run(store, query, &mut |_, _| {
+        poll(sink).map(ControlFlow::Continue)
+    })?;
+    sink.columns(&explain::HEADINGS.map(str::to_owned));
+    let rows = explain::rows(&plan, 0);
+    let count = rows.len() as u64;
+    let _ = rows.into_iter().try_for_each(|row| sink.row(row));
+    Ok(Report {
+        rows: count,
+        plan: Some(plan),
+        ..Report::default()
+    })
+}
+
 fn insert(
     store: &mut Store<'_>,
     table: &Arc<Table>,
@@ -175,7 +199,7 @@ fn insert(
     spans: &[Vec<Range<usize>>],
     sink: &mut dyn Sink,
 ) -> Result<Report> {
-    let mut inserter = Inserter::new(store, table);
+    let mut inserter = Inserter::new(store, table)?;
     let width = table.columns.len();
     if query.headings.len() > width {
         sink.columns(&query.headings[width..]);
@@ -186,7 +210,7 @@ fn insert(
             let _ = sink.row(row.split_off(width));
         }
         let spans = spans.get(inserter.count as usize);
-        inserter.insert(store, row).map_err(|error| {
+        inserter.insert(store, &mut row).map_err(|error| {
             match spans.and_then(|spans| spans.get(error.column.unwrap_or(0))) {
                 Some(span) => error.at(span.clone()),
                 None => error,
@@ -219,16 +243,10 @@ fn update(
     let (rows, plan) = collect(store, query, sink)?;
     let split = |mut row: Vec<Value>| {
         let new = row.split_off(table.columns.len() + 1);
-        (stored_row(row), new)
+        (StoredRow::split(row), new)
     };
-    let mut rows: Vec<_> = rows.into_iter().map(split).collect();
-    store.update(table, &mut rows)?;
     let count = rows.len() as u64;
-    if views::follow(store, table) {
-        let (old, new): (Vec<_>, Vec<_>) =
-            rows.into_iter().map(|(old, new)| (old.values, new)).unzip();
-        views::apply(store, table, &old, &new)?;
-    }
+    Change::Update(rows.into_iter().map(split).collect()).apply(store, table)?;
     Ok(changed(
         format!("updated {} in {}", rows_text(count), table.name),
         count,
@@ -243,13 +261,8 @@ fn delete(
     sink: &mut dyn Sink,
 ) -> Result<Report> {
     let (rows, plan) = collect(store, query, sink)?;
-    let rows: Vec<_> = rows.into_iter().map(stored_row).collect();
-    store.delete(table, &rows)?;
     let count = rows.len() as u64;
-    if views::follow(store, table) {
-        let old: Vec<_> = rows.into_iter().map(|row| row.values).collect();
-        views::apply(store, table, &old, &[])?;
-    }
+    Change::Delete(rows.into_iter().map(StoredRow::split).collect()).apply(store, table)?;
     Ok(changed(
         format!("deleted {} from {}", rows_text(count), table.name),
         count,
@@ -296,15 +309,6 @@ fn may_read_own_writes(plan: &Plan, target: &Table) -> bool {
     is_found
 }
 
-/// Splits the row number off the end of a row.
-fn stored_row(mut values: Vec<Value>) -> StoredRow {
-    let number = values.pop().and_then(|number| number.as_integer());
-    StoredRow {
-        values,
-        number: number.expect("the last column is the row number"),
-    }
-}
-
 fn poll(sink: &mut dyn Sink) -> Result<()> {
     match sink.poll() {
         ControlFlow::Continue(()) => Ok(()),
@@ -335,36 +339,6 @@ fn rows_text(count: u64) -> String {
     format!("{count} {}", if count == 1 { "row" } else { "rows" })
 }
 
-impl<'a> Inserter<'a> {
-    fn new(store: &Store<'_>, table: &'a Arc<Table>) -> Self {
-        let pending = views::follow(store, table).then(Vec::new);
-        Self {
-            table,
-            pending,
-            count: 0,
-        }
-    }
-
-    fn insert(&mut self, store: &mut Store<'_>, mut row: Vec<Value>) -> Result<()> {
-        store.insert(self.table, &mut row)?;
-        self.count += 1;
-        if let Some(pending) = &mut self.pending {
-            pending.push(row);
-            if pending.len() >= 8 * BATCH_ROWS {
-                self.update_views(store)?;
-            }
-        }
-        Ok(())
-    }
-
-    fn update_views(&mut self, store: &mut Store<'_>) -> Result<()> {
-        match self.pending.as_mut().map(std::mem::take) {
-            Some(rows) if !rows.is_empty() => views::apply(store, self.table, &[], &rows),
-            _ => Ok(()),
-        }
-    }
-}
-
 impl Session for Steps<'_, '_> {
     fn catalog(&self) -> &Catalog {
         self.store.catalog()
@@ -383,10 +357,12 @@ impl Session for Steps<'_, '_> {
     }
 
     fn insert(&mut self, table: &Arc<Table>, row: &mut [Value]) -> Result<()> {
-        self.store.insert(table, row)?;
-        if views::follow(self.store, table) {
-            views::apply(self.store, table, &[], &[row.to_vec()])?;
-        }
-        Ok(())
+        let mut inserter = Inserter::new(self.store, table)?;
+        inserter.insert(self.store, row)?;
+        inserter.update_views(self.store)
+    }
+
+    fn run(&mut self, command: Command) -> Result<u64> {
+        Ok(run(self.store, command, self.sink)?.rows)
     }
 }

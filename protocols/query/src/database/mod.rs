@@ -1,6 +1,8 @@
 //! The public interface of a database.
 
 mod commands;
+mod explain;
+mod writes;
 
 use std::ops::ControlFlow;
 

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use super::Executor;
 use super::functions::{self, truth};
+use super::library::numbers;
 use crate::batch::{Batch, Numbers, Vector, gather, positions};
 use crate::plan::{Arithmetic, Comparison, Expr, Function, Subquery, Variable};
 use crate::store::text::TextQuery;
@@ -53,12 +54,29 @@ const ONE_ROW: Frame<'static> = Frame {
 
 /// Returns the value of an expression that has no variables or subqueries.
 pub(crate) fn constant(expr: &Expr) -> Option<Value> {
+    try_constant(expr)?.ok()
+}
+
+/// As [`constant`], but also returns the error of an expression that fails.
+pub(crate) fn try_constant(expr: &Expr) -> Option<Result<Value>> {
     fn is_constant(expr: &Expr) -> bool {
         !matches!(expr, Expr::Variable(_) | Expr::Subquery(_))
             && expr.operands().into_iter().all(is_constant)
     }
     let operand = is_constant(expr).then(|| eval(&mut Empty, expr, ONE_ROW))?;
-    operand.ok().map(|operand| operand.get(0))
+    Some(operand.map(|operand| operand.get(0)))
+}
+
+/// Returns the truth of a predicate without subqueries, in a row that has all of its variables.
+pub(crate) fn test_row(
+    predicate: &Expr,
+    variables: &[Variable],
+    row: &[Value],
+) -> Result<Option<bool>> {
+    let batch = Batch::from_rows(row.len(), [row.to_vec()]);
+    Ok(truth(
+        &eval(&mut Empty, predicate, Frame::new(variables, &batch))?.get(0),
+    ))
 }
 
 impl<'p> Executor<'p, '_> {
@@ -142,18 +160,12 @@ pub(super) fn eval<'p>(
         Expr::In(operand, list) => is_in(scope, operand, list, frame),
         Expr::Case(branches, otherwise) => case(scope, branches, otherwise, frame),
         Expr::Call(function, arguments) => {
-            call(*function, &eval_each(scope, arguments, frame)?, len)
+            let arguments = eval_each(scope, arguments, frame)?;
+            call(*function, &arguments, len, scope.memory_bytes())
         }
         Expr::Custom(custom, arguments) => {
-            let (limit, mut bytes) = (scope.memory_bytes(), 0);
-            apply(&eval_each(scope, arguments, frame)?, len, |values| {
-                let result = (custom.function)(values)?;
-                bytes += result.as_text().map_or(0, str::len);
-                if bytes > limit {
-                    return Err(super::out_of_memory("a batch of computed values", limit));
-                }
-                Ok(result)
-            })
+            let function = limited(scope.memory_bytes(), &*custom.function);
+            apply(&eval_each(scope, arguments, frame)?, len, function)
         }
         Expr::Subquery(subquery) => scope.subquery(subquery, frame),
     }
@@ -176,7 +188,27 @@ fn connect<'p>(
 ) -> Result<Operand> {
     let mut results = vec![Some(!decisive); frame.batch.len];
     for expr in list {
-        let truths = eval(scope, expr, frame)?.truths(results.len());
+        let truths = match eval(scope, expr, frame) {
+            Ok(operand) => operand.truths(results.len()),
+            // An earlier operand may guard this one, as in `x = 'NA' OR CAST(x AS REAL) > 1`.
+            Err(error)
+                if expr.subqueries().is_empty()
+                    && error.limit.is_none()
+                    && results.contains(&Some(decisive)) =>
+            {
+                let open = positions(&results, |&it| it != Some(decisive));
+                let mut truths = results.clone();
+                if !open.is_empty() {
+                    let batch = frame.batch.take(&open);
+                    let operand = eval(scope, expr, Frame::new(frame.variables, &batch))?;
+                    for (&row, truth) in open.iter().zip(operand.truths(open.len())) {
+                        truths[row as usize] = truth;
+                    }
+                }
+                truths
+            }
+            Err(error) => return Err(error),
+        };
         for (result, truth) in results.iter_mut().zip(truths) {
             if *result != Some(decisive) && truth != Some(!decisive) {
                 *result = truth;
@@ -314,14 +346,44 @@ fn case<'p>(
     Ok(results.into_iter().collect::<Vector>().into())
 }
 
-fn call(function: Function, arguments: &[Operand], len: usize) -> Result<Operand> {
+fn call(function: Function, arguments: &[Operand], len: usize, limit: usize) -> Result<Operand> {
     if let (Function::Matches, [_, Operand::Scalar(query)]) = (function, arguments)
         && !query.is_null()
     {
         let query = functions::text_query(query)?;
         return apply(&arguments[..1], len, |text| Ok(matches(&query, &text[0])));
     }
-    apply(arguments, len, |values| functions::call(function, values))
+    if let [Operand::Vector(vector)] = arguments
+        && matches!(**vector, Vector::Integers(_) | Vector::Reals(_))
+        && function == Function::Builtin(&numbers::NUMBER)
+    {
+        return Ok(Operand::Vector(Arc::clone(vector)));
+    }
+    apply(
+        arguments,
+        len,
+        limited(limit, |values| functions::call(function, values)),
+    )
+}
+
+/// Makes a function fail once the texts that it has created exceed a limit, in bytes.
+fn limited(
+    limit: usize,
+    function: impl Fn(&[Value]) -> Result<Value>,
+) -> impl FnMut(&[Value]) -> Result<Value> {
+    let mut bytes = 0;
+    move |values| {
+        let result = function(values)?;
+        if let Value::Text(text) | Value::Json(text) = &result
+            && Arc::strong_count(text) == 1
+        {
+            bytes += text.len();
+        }
+        if bytes > limit {
+            return Err(super::out_of_memory("a batch of computed values", limit));
+        }
+        Ok(result)
+    }
 }
 
 pub(super) fn matches(query: &TextQuery, text: &Value) -> Value {

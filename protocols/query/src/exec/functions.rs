@@ -1,14 +1,16 @@
 //! Operators and functions on single values. They convert their arguments as SQLite does: a number
-//! is used as its text, and a text as the number that it begins with.
+//! is used as its text, and a text as the number that it begins with. The SQL front end lets no
+//! text reach arithmetic unless it spells a number.
 
 use std::borrow::Cow;
 
 use seedbed_storage::VALUE_BYTES_MAX;
 
-use super::{dates, eval, json};
+use super::{dates, eval, json, library};
 use crate::plan::{Arithmetic, Function};
 use crate::store::text::TextQuery;
-use crate::{Error, Result, Type, Value};
+use crate::value::Rounding;
+use crate::{Error, Result, Value};
 
 /// Returns whether a value counts as true, or `None` if it is NULL.
 pub(super) fn truth(value: &Value) -> Option<bool> {
@@ -18,11 +20,12 @@ pub(super) fn truth(value: &Value) -> Option<bool> {
     }
 }
 
-/// Converts a value to an integer, a real number or NULL.
+/// Converts a value to a number or NULL.
 pub(super) fn number(value: &Value) -> Value {
     match value {
         Value::Boolean(bit) => Value::Integer(i64::from(*bit)),
         Value::Text(text) | Value::Json(text) => leading_number(text.trim_start()),
+        Value::Interval(_) => Value::Null,
         _ => value.clone(),
     }
 }
@@ -85,6 +88,13 @@ pub(crate) fn arithmetic(operator: Arithmetic, a: &Value, b: &Value) -> Value {
     {
         return Value::Integer(result);
     }
+    if let (Value::Decimal(_), Value::Decimal(_) | Value::Integer(_))
+    | (Value::Integer(_), Value::Decimal(_)) = (&a, &b)
+        && let Some((a, b)) = a.as_decimal().zip(b.as_decimal())
+        && let Some(result) = a.calculate(operator, b)
+    {
+        return Value::Decimal(result);
+    }
     let (Some(x), Some(y)) = (a.as_real(), b.as_real()) else {
         return Value::Null;
     };
@@ -100,11 +110,12 @@ pub(crate) fn arithmetic(operator: Arithmetic, a: &Value, b: &Value) -> Value {
     })
 }
 
-/// Applies a function. Fails only for an invalid full-text query or a result that is too long.
+/// Applies a function.
 pub(super) fn call(function: Function, arguments: &[Value]) -> Result<Value> {
-    let first = &arguments[0];
+    let first = arguments.first().unwrap_or(&Value::Null);
     let text_of = |position: usize| text(&arguments[position]);
     Ok(match function {
+        Function::Builtin(builtin) => builtin.call(arguments)?,
         Function::Coalesce => arguments
             .iter()
             .find(|it| !it.is_null())
@@ -115,9 +126,16 @@ pub(super) fn call(function: Function, arguments: &[Value]) -> Result<Value> {
         _ if arguments.iter().any(Value::is_null) => Value::Null,
         Function::Abs => match number(first) {
             Value::Integer(integer) if integer != i64::MIN => Value::Integer(integer.abs()),
+            other @ Value::Decimal(_) if other < 0.into() => {
+                arithmetic(Arithmetic::Subtract, &0.into(), &other)
+            }
+            other @ Value::Decimal(_) => other,
             other => Value::real(real(&other).abs()),
         },
-        Function::Round => Value::real(round(real(first), arguments.get(1).map_or(0, integer))),
+        Function::Round => match library::numbers::round(arguments, Rounding::Nearest)? {
+            Value::Integer(integer) => Value::real(integer as f64),
+            rounded => rounded,
+        },
         Function::Length => Value::Integer(text_of(0).chars().count() as i64),
         Function::Substr => substr(
             &text_of(0),
@@ -151,12 +169,8 @@ pub(super) fn call(function: Function, arguments: &[Value]) -> Result<Value> {
         Function::Matches => eval::matches(&text_query(&arguments[1])?, first),
         Function::JsonAt => json::extract(first, &arguments[1..]),
         Function::JsonScalarAt => json::extract_scalar(first, &arguments[1..]),
-        Function::Cast(Type::Integer) => Value::Integer(integer(first)),
-        Function::Cast(Type::Real) => Value::real(real(first)),
-        Function::Cast(Type::Boolean) => Type::Boolean
-            .coerce(first.clone())
-            .unwrap_or_else(|it| Value::Boolean(truth(&it) == Some(true))),
-        Function::Cast(kind) => kind.coerce(first.clone()).unwrap_or_default(),
+        Function::Cast(kind) => library::cast(kind, first)?,
+        Function::TryCast(kind) => kind.cast(first.clone()).unwrap_or_default(),
     })
 }
 
@@ -168,18 +182,6 @@ pub(super) fn text_query(query: &Value) -> Result<TextQuery> {
             query.literal()
         ))
     })
-}
-
-/// Rounds halves away from zero.
-fn round(real: f64, digits: i64) -> f64 {
-    /// From 2⁵² on, every floating-point number is an integer.
-    const WHOLE: f64 = 4_503_599_627_370_496.0;
-    let scale = 10_u128.pow(digits.clamp(0, 30) as u32) as f64;
-    if (real * scale).abs() < WHOLE {
-        (real * scale).round() / scale
-    } else {
-        real
-    }
 }
 
 /// Positions count characters from 1, or from the end if negative. A negative length selects the
@@ -202,7 +204,7 @@ fn replace(text: &str, from: &str, to: &str) -> Result<Value> {
     Ok(Value::text(&text.replace(from, to)))
 }
 
-fn check_length(bytes: usize) -> Result<()> {
+pub(super) fn check_length(bytes: usize) -> Result<()> {
     if bytes > VALUE_BYTES_MAX {
         let limit = VALUE_BYTES_MAX >> 20;
         return Err(Error::new(format!(

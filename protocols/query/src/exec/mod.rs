@@ -24,6 +24,7 @@ mod group;
 mod join;
 pub(crate) mod json;
 mod keys;
+pub(crate) mod library;
 mod relation;
 mod scan;
 mod search;
@@ -32,6 +33,7 @@ mod sort;
 mod steps;
 mod subquery;
 mod sum;
+mod window;
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -44,7 +46,7 @@ use crate::plan::{Expr, Plan, Query, References, Variable};
 use crate::store::Store;
 use crate::{Cost, Error, Result, Step, Value, planner};
 
-pub(crate) use eval::constant;
+pub(crate) use eval::{constant, test_row, try_constant};
 pub(crate) use sum::RunningSum;
 
 /// Receives the batches of a result. It also gets an empty batch now and then while a step is busy.
@@ -173,6 +175,7 @@ impl<'p, 'd> Executor<'p, 'd> {
             Plan::Unnest { input, array, .. } => self.unnest(input, array, output),
             Plan::Join(join) => self.join(join, output),
             Plan::Group(group) => self.group(group, output),
+            Plan::Window(window) => self.window(window, output),
             Plan::Sort {
                 input,
                 keys,
@@ -282,11 +285,12 @@ impl<'p, 'd> Executor<'p, 'd> {
             // 1 equals 1.0, but the two give different results.
             let value = self.outer_value(variable);
             let kind = match value {
-                Value::Real(_) | Value::Json(_) => 1,
-                Value::Boolean(_) => 2,
-                _ => 0,
+                Value::Real(_) | Value::Json(_) => Value::Integer(1),
+                Value::Boolean(_) => Value::Integer(2),
+                Value::Decimal(_) | Value::Interval(_) => Value::text(&value.to_string()),
+                _ => Value::Null,
             };
-            values.extend([value, Value::Integer(kind)]);
+            values.extend([value, kind]);
         }
         let relations = references.relations.iter();
         values.extend(relations.map(|&id| Value::Integer(self.relation_version(id))));

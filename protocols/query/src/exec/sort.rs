@@ -5,6 +5,7 @@ use std::ops::Range;
 
 use super::eval::Frame;
 use super::{ENOUGH, Executor, Flow, MORE, Output};
+use crate::Value;
 use crate::batch::{BATCH_ROWS, Batch};
 use crate::plan::{Plan, SortKey};
 
@@ -88,21 +89,35 @@ impl<'p, 'd> Executor<'p, 'd> {
     }
 }
 
+/// Compares two values of a sort key.
+pub(super) fn compare_values(key: &SortKey, a: &Value, b: &Value) -> Ordering {
+    if is_reversed(key, a.is_null() || b.is_null()) {
+        b.cmp(a)
+    } else {
+        a.cmp(b)
+    }
+}
+
+fn is_reversed(key: &SortKey, has_null: bool) -> bool {
+    if has_null {
+        !key.are_nulls_first
+    } else {
+        key.is_descending
+    }
+}
+
 /// Returns the positions of the `first` smallest rows, in order. The columns after the keys break
 /// ties, so the result does not depend on the order in which the rows arrived.
-fn sorted(rows: &Batch, keys: &[SortKey], first: usize) -> Vec<u32> {
+pub(super) fn sorted(rows: &Batch, keys: &[SortKey], first: usize) -> Vec<u32> {
     let compare = |&a: &u32, &b: &u32| {
         let (a, b) = (a as usize, b as usize);
         for (position, column) in rows.columns.iter().enumerate() {
             let order = column.compare(a, b);
             if order.is_ne() {
-                let is_reversed = keys.get(position).is_some_and(|key| {
-                    if column.is_null(a) || column.is_null(b) {
-                        !key.are_nulls_first
-                    } else {
-                        key.is_descending
-                    }
-                });
+                let has_null = column.is_null(a) || column.is_null(b);
+                let is_reversed = keys
+                    .get(position)
+                    .is_some_and(|key| is_reversed(key, has_null));
                 return if is_reversed { order.reverse() } else { order };
             }
         }

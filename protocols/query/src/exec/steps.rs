@@ -43,6 +43,16 @@ impl Executor<'_, '_> {
             Plan::Unnest { array, .. } => ("Unnest".to_owned(), vec![names.show(array)]),
             Plan::Join(join) => describe_join(join, names),
             Plan::Group(group) => describe_group(group, names),
+            Plan::Window(window) => {
+                let (partition, order) = window.keys.split_at(window.partition_width);
+                let clauses = [("for each", partition), ("by", order)].into_iter();
+                let clauses = clauses.filter(|(_, keys)| !keys.is_empty());
+                let details = clauses.map(|(word, keys)| {
+                    format!("{word} {}", list(keys, |key| sort_key(key, names)))
+                });
+                let calls = list(&window.calls, |it| names.name(it.0).to_owned());
+                ("Window".to_owned(), details.chain([calls]).collect())
+            }
             Plan::Sort {
                 keys,
                 first,

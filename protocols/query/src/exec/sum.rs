@@ -2,13 +2,15 @@
 //!
 //! Floating-point addition rounds, so a plain running total depends on the order of the rows, which
 //! depends on the layout. These sums are exact until the end and are rounded once. Integers are
-//! added in 128 bits. Real numbers are kept as an expansion: a short list of numbers whose bits do
+//! added in 128 bits, and so are the whole parts and the fractions of decimals.
+//! Real numbers are kept as an expansion: a short list of numbers whose bits do
 //! not overlap (Shewchuk, *Adaptive Precision Floating-Point Arithmetic*, 1997, section 2.4).
 
 use std::fmt;
 
-use super::functions::number;
-use crate::Value;
+use super::functions::{arithmetic, number};
+use crate::plan::Arithmetic;
+use crate::{Decimal, Value};
 
 /// 2⁶⁴. Huge numbers are divided by this while they are added, so that no partial sum overflows.
 const SCALE: f64 = 18_446_744_073_709_551_616.0;
@@ -21,6 +23,18 @@ pub(super) struct Sums {
     totals: Vec<(i128, u64)>,
     /// The totals of each group's ordinary and scaled real numbers. This stays empty until one occurs.
     reals: Vec<[Expansion; 2]>,
+    /// The same for decimals, whose whole parts count as integers.
+    fractions: Vec<Fractions>,
+}
+
+/// The parts of some decimals that follow their points.
+#[derive(Clone, Copy, Default)]
+struct Fractions {
+    count: i64,
+    /// The total, in units of the smallest decimal.
+    units: i128,
+    /// The largest scale.
+    scale: u32,
 }
 
 /// One sum from which values can be subtracted again, and which can be stored as text. It has the
@@ -32,6 +46,7 @@ pub(crate) struct RunningSum {
     /// How many of the numbers are real. The sum is an integer if none is.
     real_count: i64,
     reals: [Expansion; 2],
+    fractions: Fractions,
 }
 
 /// An exact sum, as parts in increasing order of magnitude. It is empty until a number is added.
@@ -44,7 +59,7 @@ impl Sums {
     }
 
     pub(super) fn size_bytes(&self) -> usize {
-        32 * self.totals.len() + 80 * self.reals.len()
+        32 * self.totals.len() + 80 * self.reals.len() + 32 * self.fractions.len()
     }
 
     pub(super) fn add_integers(&mut self, groups: &[u32], integers: &[i64]) {
@@ -60,7 +75,7 @@ impl Sums {
         }
     }
 
-    /// Adds an integer or a real number, and ignores NULL.
+    /// Adds a number, and ignores NULL.
     pub(super) fn add(&mut self, group: usize, number: &Value) {
         match *number {
             Value::Integer(integer) => self.totals[group].0 += i128::from(integer),
@@ -68,30 +83,44 @@ impl Sums {
                 self.reals.resize_with(self.totals.len(), Default::default);
                 add_real(&mut self.reals[group], real);
             }
+            Value::Decimal(decimal) => {
+                self.fractions
+                    .resize_with(self.totals.len(), Default::default);
+                self.totals[group].0 += self.fractions[group].add(decimal, 1);
+            }
             _ => return,
         }
         self.totals[group].1 += 1;
     }
 
-    /// Returns a real number if any of the values was one, or if the sum is too large for an integer.
+    /// Returns a real number if any of the values was one, or if the sum is too large for their type.
     pub(super) fn sum(&self, group: usize) -> Value {
-        let has_reals = |reals: &[Expansion; 2]| reals.iter().any(|it| !it.0.is_empty());
         let (total, count) = self.totals[group];
-        match i64::try_from(total) {
-            _ if count == 0 => Value::Null,
-            Ok(total) if !self.reals.get(group).is_some_and(has_reals) => Value::Integer(total),
-            _ => Value::real(self.real(group)),
-        }
+        let has_reals = |reals: &[Expansion; 2]| reals.iter().any(|it| !it.0.is_empty());
+        let exact = match self.fractions.get(group).filter(|it| it.count != 0) {
+            _ if count == 0 => return Value::Null,
+            _ if self.reals.get(group).is_some_and(has_reals) => None,
+            Some(fractions) => fractions.plus(total).map(Value::Decimal),
+            None => total.try_into().ok().map(Value::Integer),
+        };
+        exact.unwrap_or_else(|| Value::real(self.real(group)))
     }
 
     pub(super) fn average(&self, group: usize) -> Value {
-        Value::real(self.real(group) / self.totals[group].1 as f64)
+        let count = self.totals[group].1;
+        match self.sum(group) {
+            sum @ Value::Decimal(_) => arithmetic(Arithmetic::Divide, &sum, &(count as i64).into()),
+            _ => Value::real(self.real(group) / count as f64),
+        }
     }
 
     fn real(&self, group: usize) -> f64 {
         let [mut total, scaled] = self.reals.get(group).cloned().unwrap_or_default();
         for part in scaled.0 {
             total.add(part * SCALE);
+        }
+        if let Some(fractions) = self.fractions.get(group) {
+            total.add(fractions.units as f64 / Fractions::ONE as f64);
         }
         let mut rest = self.totals[group].0;
         while rest != 0 {
@@ -111,6 +140,7 @@ impl RunningSum {
                 add_real(&mut self.reals, real * sign as f64);
                 self.real_count += sign;
             }
+            Value::Decimal(decimal) => self.integers += self.fractions.add(decimal, sign),
             _ => return,
         }
         self.count += sign;
@@ -121,6 +151,11 @@ impl RunningSum {
         self.count = self.count.wrapping_add(other.count);
         self.integers = self.integers.wrapping_add(other.integers);
         self.real_count = self.real_count.wrapping_add(other.real_count);
+        self.fractions = Fractions {
+            count: self.fractions.count.wrapping_add(other.fractions.count),
+            units: self.fractions.units.wrapping_add(other.fractions.units),
+            scale: self.fractions.scale.max(other.fractions.scale),
+        };
         for (total, other) in self.reals.iter_mut().zip(&other.reals) {
             other.0.iter().for_each(|&part| total.add(part));
         }
@@ -142,17 +177,24 @@ impl RunningSum {
         Sums {
             totals: vec![(self.integers, self.count as u64)],
             reals: Vec::from_iter((self.real_count != 0).then(|| self.reals.clone())),
+            fractions: vec![self.fractions],
         }
     }
 
     /// Reads the text that `Display` writes.
     pub(crate) fn parse(text: &str) -> Option<Self> {
-        let mut words = text.split(' ');
+        let (text, fractions) = text.split_once('|').unwrap_or((text, "0 0 0"));
+        let (mut words, mut fractions) = (text.split(' '), fractions.split(' '));
         let mut sum = Self {
             count: words.next()?.parse().ok()?,
             integers: words.next()?.parse().ok()?,
             real_count: words.next().unwrap_or("0").parse().ok()?,
             reals: Default::default(),
+            fractions: Fractions {
+                count: fractions.next()?.parse().ok()?,
+                units: fractions.next()?.parse().ok()?,
+                scale: fractions.next()?.parse().ok()?,
+            },
         };
         for word in words {
             let part = word.trim_start_matches('*').parse().ok()?;
@@ -163,7 +205,7 @@ impl RunningSum {
 }
 
 /// Writes the count and the total of the integers. If there are real numbers, their count and their
-/// parts follow, with `*` before a scaled part.
+/// parts follow, with `*` before a scaled part. The fractions of any decimals are last, after `|`.
 impl fmt::Display for RunningSum {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {}", self.count, self.integers)?;
@@ -173,7 +215,42 @@ impl fmt::Display for RunningSum {
                 (parts.0.iter()).try_for_each(|part| write!(f, " {mark}{part:?}"))?;
             }
         }
+        let Fractions {
+            count,
+            units,
+            scale,
+        } = self.fractions;
+        if count != 0 {
+            write!(f, "|{count} {units} {scale}")?;
+        }
         Ok(())
+    }
+}
+
+impl Fractions {
+    /// The number of units in 1.
+    const ONE: i128 = 10_i128.pow(Decimal::DIGITS);
+
+    /// Adds the fraction of a decimal times `sign`, and returns the rest of the product.
+    fn add(&mut self, decimal: Decimal, sign: i64) -> i128 {
+        let (units, one) = (
+            decimal.units() * i128::from(sign),
+            10_i128.pow(decimal.scale()),
+        );
+        self.count += sign;
+        self.units += units % one * 10_i128.pow(Decimal::DIGITS - decimal.scale());
+        self.scale = self.scale.max(decimal.scale());
+        units / one
+    }
+
+    /// Returns the sum of the fractions and a whole number, if it is small enough.
+    fn plus(self, whole: i128) -> Option<Decimal> {
+        let whole = Decimal::new(whole.checked_add(self.units / Self::ONE)?, 0)?;
+        let step = 10_i128.pow(Decimal::DIGITS.checked_sub(self.scale)?);
+        whole.calculate(
+            Arithmetic::Add,
+            Decimal::new(self.units % Self::ONE / step, self.scale)?,
+        )
     }
 }
 

@@ -64,6 +64,11 @@ pub(crate) trait Bind: Send + Sync {
     /// Resolves the statement's names and translates it into plans.
     fn bind(&self, catalog: &Catalog, options: &Options) -> Result<Command>;
 
+    /// See [`Statement::skipped`].
+    fn skipped(&self) -> Option<&str> {
+        None
+    }
+
     /// Returns the syntax of [`Statement::rounds`].
     fn rounds(&self) -> Option<Arc<dyn Bind>> {
         None
@@ -178,6 +183,12 @@ impl Statement {
     /// Returns whether the statement only reads.
     pub fn is_query(&self) -> bool {
         self.syntax.is_query()
+    }
+
+    /// Returns the kind of the statement, such as `GRANT`, if it has no meaning here and therefore
+    /// does nothing.
+    pub fn skipped(&self) -> Option<&str> {
+        self.syntax.skipped()
     }
 
     /// For a Datalog goal, returns a query for the facts that each round of its rules derives.

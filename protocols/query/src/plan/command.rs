@@ -12,6 +12,8 @@ use crate::{Options, Result, Value};
 #[derive(Clone, Debug)]
 pub(crate) enum Command {
     Select(Query),
+    /// Runs a query, and returns the steps of its plan in place of its rows.
+    Explain(Query),
     /// Inserts the rows of a query, which has one output for each column of the table. Any further
     /// outputs are the result of the statement.
     Insert {
@@ -39,6 +41,15 @@ pub(crate) enum Command {
         table: Arc<Table>,
         column: Column,
     },
+    /// Replaces the definition of a table by one with further `CHECK` constraints or foreign keys,
+    /// which its rows must satisfy, or with other counters.
+    Redefine(Table),
+    /// Copies the rows of a table into a new definition. `columns` has the old position of each of
+    /// its columns.
+    Rebuild {
+        table: Table,
+        columns: Vec<usize>,
+    },
     CreateIndex {
         table: Arc<Table>,
         index: Index,
@@ -61,6 +72,11 @@ pub(crate) enum Command {
     Procedure(Procedure),
     /// Does nothing, as `IF EXISTS` or `IF NOT EXISTS` asked. The text gives the reason.
     Nothing(String),
+    /// Reports what the steps of a procedure changed.
+    Done {
+        change: String,
+        rows: u64,
+    },
 }
 
 #[derive(Clone)]
@@ -80,6 +96,9 @@ pub(crate) trait Session {
 
     /// Inserts a row. NULL in an integer primary key is replaced by the number that the row gets.
     fn insert(&mut self, table: &Arc<Table>, row: &mut [Value]) -> Result<()>;
+
+    /// Runs a command that changes something, and returns the number of its rows.
+    fn run(&mut self, command: Command) -> Result<u64>;
 }
 
 impl fmt::Debug for Procedure {

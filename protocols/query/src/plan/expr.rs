@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::{fmt, slice};
 
 use super::{Plan, Variable};
+use crate::exec::library::Builtin;
 use crate::{Result, Type, Value};
 
 /// An expression that gives one value for each row. Logic has three values, with NULL as unknown.
@@ -38,8 +39,8 @@ pub(crate) enum Comparison {
     GreaterOrEqual,
 }
 
-/// An arithmetic operator. Integers give an integer, or a real number if that would overflow.
-/// Division by zero gives NULL.
+/// An arithmetic operator. Integers give an integer, and decimals a decimal, or a real number if
+/// that would overflow. Division by zero gives NULL.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Arithmetic {
     Add,
@@ -74,7 +75,11 @@ pub(crate) enum Function {
     JsonAt,
     /// As `JsonAt`, but a string, number, boolean or null becomes a plain value.
     JsonScalarAt,
+    /// Converts a value, or fails.
     Cast(Type),
+    /// Converts a value, or gives NULL.
+    TryCast(Type),
+    Builtin(&'static Builtin),
 }
 
 /// A scalar function that a front end supplies. Its result depends only on its arguments. The
@@ -198,6 +203,14 @@ impl Expr {
     ) -> Self {
         let (name, function) = (name.into(), Arc::new(function));
         Self::Custom(Custom { name, function }, arguments)
+    }
+
+    pub(crate) fn builtin(function: &'static Builtin, arguments: impl Into<Vec<Self>>) -> Self {
+        Self::Call(Function::Builtin(function), arguments.into())
+    }
+
+    pub(crate) fn cast(self, kind: Type) -> Self {
+        Self::Call(Function::Cast(kind), vec![self])
     }
 
     /// Returns the conjunction of the predicates, or `None` if there are none.

@@ -12,6 +12,7 @@ mod command;
 mod expr;
 mod text;
 mod walk;
+mod window;
 
 use std::sync::Arc;
 
@@ -21,6 +22,7 @@ pub(crate) use expr::{
 };
 
 pub(crate) use walk::References;
+pub(crate) use window::{Edge, Window, WindowCall, WindowKind};
 
 use crate::Error;
 use crate::catalog::Table;
@@ -76,6 +78,7 @@ pub(crate) enum Plan {
     },
     Join(Box<Join>),
     Group(Box<Group>),
+    Window(Box<Window>),
     Sort {
         input: Box<Plan>,
         keys: Vec<SortKey>,
@@ -218,6 +221,16 @@ impl Recursion {
     }
 }
 
+impl SortKey {
+    pub(crate) fn ascending(value: Expr) -> Self {
+        Self {
+            value,
+            is_descending: false,
+            are_nulls_first: true,
+        }
+    }
+}
+
 impl Variables {
     /// Creates a variable.
     pub(crate) fn add(&mut self, name: impl Into<String>) -> Variable {
@@ -302,6 +315,15 @@ impl Plan {
         Self::Project { input, columns }
     }
 
+    /// Adds a computed column to the outputs.
+    pub(crate) fn extended(self, variable: Variable, value: Expr) -> Self {
+        let kept = self
+            .outputs()
+            .into_iter()
+            .map(|it| (it, Expr::Variable(it)));
+        self.project(kept.chain([(variable, value)]).collect())
+    }
+
     pub(crate) fn unnest(self, array: Expr, element: Variable) -> Self {
         Self::Unnest {
             input: Box::new(self),
@@ -362,6 +384,7 @@ impl Plan {
             Self::Unnest { input, element, .. } => [input.outputs(), vec![*element]].concat(),
             Self::With { body, .. } => body.outputs(),
             Self::Group(group) => [defined(&group.keys), defined(&group.aggregates)].concat(),
+            Self::Window(window) => [window.input.outputs(), defined(&window.calls)].concat(),
             Self::Join(join) => join.columns.clone(),
         }
     }

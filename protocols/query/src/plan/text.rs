@@ -50,6 +50,17 @@ impl Variables {
             Expr::Call(Function::Cast(kind), arguments) => {
                 format!("CAST({} AS {})", self.list(arguments), kind.name())
             }
+            Expr::Call(Function::TryCast(kind), arguments) => {
+                format!("TRY_CAST({} AS {})", self.list(arguments), kind.name())
+            }
+            Expr::Call(Function::Builtin(function), arguments) if function.is_operator() => {
+                join(arguments, &format!(" {} ", function.name), |it| {
+                    self.operand(it, expr)
+                })
+            }
+            Expr::Call(Function::Builtin(function), arguments) => {
+                format!("{}({})", function.name, self.list(arguments))
+            }
             Expr::Call(Function::JsonScalarAt, arguments) => {
                 let (last, path) = arguments.split_last().expect("a document and a path");
                 let path = join(path, " -> ", |it| self.operand(it, expr));
@@ -117,6 +128,7 @@ fn precedence(expr: &Expr) -> u8 {
         Expr::Not(_) => 1,
         Expr::IsNull(_) | Expr::Compare(..) | Expr::In(..) | Expr::Call(Function::Like, _) => 2,
         Expr::Arithmetic(Arithmetic::Add | Arithmetic::Subtract, _) => 3,
+        Expr::Call(Function::Builtin(function), _) if function.is_operator() => 3,
         Expr::Arithmetic(..) => 4,
         Expr::Call(Function::Concat | Function::JsonAt | Function::JsonScalarAt, _) => 5,
         _ => 6,

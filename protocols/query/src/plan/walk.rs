@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Expr, JoinMethod, Plan, Subquery, SubqueryKind, Variable};
+use super::{Edge, Expr, JoinMethod, Plan, Subquery, SubqueryKind, Variable};
 
 /// The things that a plan or an expression uses and does not define.
 #[derive(Clone, Debug, Default)]
@@ -28,6 +28,7 @@ macro_rules! parts {
                     | Self::Limit { input, .. } => vec![input],
                     Self::Join(join) => vec![&$($mutable)? join.left, &$($mutable)? join.right],
                     Self::Group(group) => vec![&$($mutable)? group.input],
+                    Self::Window(window) => vec![&$($mutable)? window.input],
                     Self::Combine { left, right, .. } => vec![left, right],
                     Self::With { relation, body } => {
                         let mut inputs = vec![&$($mutable)? relation.start];
@@ -68,6 +69,19 @@ macro_rules! parts {
                         }
                         for (_, aggregate) in &$($mutable)? group.aggregates {
                             all.push(&$($mutable)? aggregate.argument);
+                        }
+                    }
+                    Self::Window(window) => {
+                        for key in &$($mutable)? window.keys {
+                            all.push(&$($mutable)? key.value);
+                        }
+                        for (_, call) in &$($mutable)? window.calls {
+                            all.extend(&$($mutable)? call.arguments);
+                            for edge in &$($mutable)? call.frame {
+                                if let Edge::Value(value) = edge {
+                                    all.push(value);
+                                }
+                            }
                         }
                     }
                     Self::Sort { keys, .. } => {

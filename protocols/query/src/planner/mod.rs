@@ -25,7 +25,7 @@ use std::rc::Rc;
 
 pub(crate) use scans::{condition, request};
 
-use crate::plan::{Expr, Group, Plan, Relation, SortKey, Variable, Variables};
+use crate::plan::{Expr, Group, Plan, Relation, SortKey, Variable, Variables, Window};
 use crate::store::{ROW_COST, Store};
 
 /// The share of rows that are assumed to pass a predicate about which nothing is known.
@@ -136,6 +136,12 @@ impl Planner<'_, '_> {
                 input.map(|it| it.unnest(array, element)).filter(above)
             }
             Plan::Group(group) => self.group(*group, predicates),
+            Plan::Window(mut window) => {
+                let mut input = self.place(window.input.take(), Vec::new(), None);
+                input.cost += input.rows * ROW_COST;
+                let wrap = |input| Plan::Window(Box::new(Window { input, ..*window }));
+                input.map(wrap).filter(predicates)
+            }
             Plan::Sort {
                 input, keys, first, ..
             } => self.sort(*input, keys, first, predicates),

@@ -10,6 +10,10 @@ pub(super) fn prune(plan: &mut Plan, needed: &BTreeSet<Variable>) {
     match plan {
         Plan::Project { columns, .. } => columns.retain(|it| needed.contains(&it.0)),
         Plan::Group(group) => group.aggregates.retain(|it| needed.contains(&it.0)),
+        Plan::Window(window) => {
+            window.calls.retain(|it| needed.contains(&it.0));
+            used.extend(needed);
+        }
         Plan::Join(join) => {
             join.columns.retain(|it| needed.contains(it));
             used.extend(&join.columns);

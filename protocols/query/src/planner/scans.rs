@@ -4,10 +4,10 @@ use std::ops::Bound::{Excluded, Included, Unbounded};
 
 use super::joins::{hash_join, split_keys};
 use super::{Planned, Planner, Preference, unknown_selectivity};
+use crate::Value;
 use crate::catalog::Field;
 use crate::plan::{Comparison, Expr, Function, JoinKind, Plan, Scan, Variable};
 use crate::store::{Condition, Estimate, ROW_NUMBER, Request, Test};
-use crate::{Type, Value};
 
 /// The assumed size of a value in a hash table, in bytes.
 const VALUE_BYTES: f64 = 64.0;
@@ -162,7 +162,7 @@ pub(crate) fn condition(scan: &Scan, predicate: &Expr) -> Option<Condition<Expr>
         }
         Expr::Call(Function::Like, arguments) if arguments.len() == 2 => {
             let field = field(scan, &arguments[0]).filter(|it| it.path.is_empty())?;
-            let is_text = scan.table.columns[field.column].kind == Type::Text;
+            let is_text = scan.table.columns[field.column].kind.holds_text();
             (
                 field,
                 prefix_test(arguments[1].as_constant()?.as_text()?).filter(|_| is_text)?,

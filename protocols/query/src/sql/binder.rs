@@ -11,7 +11,9 @@ use super::limits::{self, EXPANSION, PLAN_DEPTH};
 use super::pieces::Pieces;
 use super::query::CommonTable;
 use super::source::{Located, Source};
+use super::statement::Context;
 use super::syntax::{self, Syntax};
+use super::window::Windows;
 use crate::catalog::{Catalog, Definition, Table, is_same_name};
 use crate::plan::{Expr, Plan, Query, Variable, Variables};
 use crate::{Error, Result, Type};
@@ -21,6 +23,7 @@ pub(super) struct Binder<'a> {
     pub(super) source: &'a Source,
     pub(super) pieces: &'a Pieces,
     pub(super) catalog: &'a Catalog,
+    pub(super) context: Context,
     pub(super) state: State,
     /// The view whose query this is.
     pub(super) view: Option<&'a Definition>,
@@ -69,6 +72,9 @@ pub(super) struct Scope<'a> {
     /// The clause that is being translated, if it sees single rows and so allows no aggregates.
     pub(super) row_clause: Option<&'static str>,
     pub(super) grouping: Grouping,
+    pub(super) windows: Windows<'a>,
+    /// The elements of `generate_series` in the select list, and the array that they come from.
+    pub(super) series: Option<(Variable, Expr)>,
     /// The number of references to the columns so far.
     pub(super) reference_count: usize,
 }
@@ -81,6 +87,8 @@ pub(super) struct ScopeColumn {
     pub(super) variable: Variable,
     /// Whether `USING` merged the column with another, so that only a qualified name refers to it.
     pub(super) is_merged: bool,
+    /// The columns of its table's primary key, if it has one.
+    pub(super) primary_key: Arc<[Variable]>,
 }
 
 impl<'a> Binder<'a> {
@@ -89,6 +97,7 @@ impl<'a> Binder<'a> {
             source,
             pieces,
             catalog,
+            context: Context::default(),
             state: State {
                 budget: EXPANSION + source.tokens.len(),
                 ..State::default()
@@ -203,18 +212,23 @@ impl<'a> Binder<'a> {
         self.position = range.clone();
         let (table, name) = match path {
             [name] => (None, name),
-            [table, name] => (Some(table), name),
-            _ => return Err(unsupported("a name with a schema").at(range)),
+            [table, name] | [_, table, name] => (Some(table), name),
+            _ => return Err(unsupported("a name with a database").at(range)),
         };
         for level in (0..self.scopes.len()).rev() {
             let is_innermost = level + 1 == self.scopes.len();
             let scope = &mut self.scopes[level];
             if let Some(variable) = find_column(&scope.columns, table, name)? {
                 scope.reference_count += 1;
-                return Ok(Expr::Variable(match scope.row_clause {
-                    Some(_) => variable,
-                    None if is_innermost => scope.grouping.note_use(variable, range),
-                    None => scope.grouping.capture(variable, range),
+                if scope.row_clause.is_some() {
+                    return Ok(Expr::Variable(variable));
+                }
+                self.group_if_determined(level, variable);
+                let grouping = &mut self.scopes[level].grouping;
+                return Ok(Expr::Variable(if is_innermost {
+                    grouping.note_use(variable, range)
+                } else {
+                    grouping.capture(variable, range)
                 }));
             }
             let mut aliases = scope.aliases.iter();
@@ -294,13 +308,13 @@ pub(super) fn unknown_qualifier<'c>(
     Error::unknown("table or alias", &table.value, tables).at(table.range())
 }
 
-/// Returns the only part of a name.
+/// Returns a name without its schema.
 pub(super) fn simple_name(name: &ast::ObjectName) -> Result<&Ident> {
     let parts: Vec<&Ident> = name.0.iter().filter_map(|part| part.as_ident()).collect();
     match parts[..] {
-        [name] => Ok(name),
+        [name] | [_, name] => Ok(name),
         [first, .., last] => {
-            Err(unsupported("a name with a schema").at(first.range().start..last.range().end))
+            Err(unsupported("a name with a database").at(first.range().start..last.range().end))
         }
         [] => Err(unsupported("a computed name")),
     }

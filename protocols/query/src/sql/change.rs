@@ -10,45 +10,78 @@ use super::define::positions;
 use super::from::Input;
 use super::source::Located;
 use super::syntax::{Insert, Target};
-use crate::catalog::Table;
-use crate::plan::{Command, Expr, Plan};
+use crate::catalog::{Column, Table, is_same_name};
+use crate::plan::{Command, Expr, Plan, Variable};
 use crate::store::ROW_NUMBER;
 use crate::{Error, Result, Type};
 
 impl<'a> Binder<'a> {
     pub(super) fn insert(mut self, insert: &'a Insert) -> Result<Command> {
-        let table = self.writable_table(&insert.table)?;
-        let mut targets = positions(&table, &insert.columns)?;
+        let (table, targets) = self.insert_targets(&insert.table, &insert.columns)?;
+        if let Some(values) = plain_values(&insert.rows) {
+            let rows = self.values(values, Some(targets.len()), |binder, value| {
+                let is_default = matches!(value, ast::Expr::Identifier(it) if it.quote_style.is_none() && is_same_name(&it.value, "DEFAULT"));
+                (!is_default).then(|| binder.expr(value)).transpose()
+            })?;
+            let spans = values
+                .rows
+                .iter()
+                .map(|row| self.source.items_after(&row.opening_token.0.range()));
+            let spans = spans.collect();
+            return self.insert_rows(table, &targets, rows, spans);
+        }
+        let plan = self.query(&insert.rows)?.plan;
+        let outputs = Vec::from_iter(
+            plan.outputs()
+                .into_iter()
+                .map(|it| Some(Expr::Variable(it))),
+        );
+        if outputs.len() != targets.len() {
+            let found = counted(outputs.len(), "column");
+            let error = Error::new(format!("the query to insert has {found}"));
+            let error = error.expected(targets.len().to_string());
+            return Err(error.at(insert.table.range()));
+        }
+        let names = column_names(&table);
+        let plan = self.project(plan, with_defaults(&table, &targets, outputs)?, &names);
+        let (rows, spans) = (self.finish(Rows { plan, names }), Vec::new());
+        Ok(Command::Insert { table, rows, spans })
+    }
+
+    /// Returns a table, and the positions of the named columns or else of all.
+    pub(super) fn insert_targets(
+        &self,
+        table: &Ident,
+        columns: &[Ident],
+    ) -> Result<(Arc<Table>, Vec<usize>)> {
+        let table = self.writable_table(table)?;
+        let mut targets = positions(&table, columns)?;
         if targets.is_empty() {
             targets.extend((0..table.columns.len()).filter(|&it| !table.columns[it].is_hidden));
         }
-        let names: Vec<String> = table.columns.iter().map(|it| it.name.clone()).collect();
-        let defaults = table.columns.iter().map(|it| it.default.clone());
-        let defaults: Vec<Expr> = defaults.map(Expr::Constant).collect();
-        let mut spans = Vec::new();
-        let rows = if let Some(values) = plain_values(&insert.rows) {
-            let rows = self.values(values, Some(targets.len()))?.into_iter();
-            let rows = rows.map(|row| place(row, &targets, defaults.clone()));
-            for row in &values.rows {
-                let opening = row.opening_token.0.range();
-                let whole: Range<usize> = opening.start..row.closing_token.0.range().end;
-                let written = self.source.items_after(&opening);
-                spans.push(place(written, &targets, vec![whole; names.len()]));
-            }
-            self.literal_rows(rows.collect(), names)
-        } else {
-            let plan = self.query(&insert.rows)?.plan;
-            let outputs: Vec<Expr> = plan.outputs().into_iter().map(Expr::Variable).collect();
-            if outputs.len() != targets.len() {
-                let found = counted(outputs.len(), "column");
-                let error = Error::new(format!("the query to insert has {found}"));
-                let error = error.expected(targets.len().to_string());
-                return Err(error.at(insert.table.range()));
-            }
-            let plan = self.project(plan, place(outputs, &targets, defaults), &names);
-            Rows { plan, names }
-        };
-        let rows = self.finish(rows);
+        Ok((table, targets))
+    }
+
+    /// Inserts literal rows, in which `None` stands for the default. `spans` locates their values.
+    pub(super) fn insert_rows(
+        mut self,
+        table: Arc<Table>,
+        targets: &[usize],
+        rows: Vec<Vec<Option<Expr>>>,
+        spans: Vec<Vec<Range<usize>>>,
+    ) -> Result<Command> {
+        let rows = rows
+            .into_iter()
+            .map(|row| with_defaults(&table, targets, row));
+        let rows = self.literal_rows(rows.collect::<Result<_>>()?, column_names(&table));
+        let spans = spans.into_iter().map(|written| {
+            let whole = written
+                .first()
+                .zip(written.last())
+                .map_or(0..0, |(a, b)| a.start..b.end);
+            place(written, targets, vec![whole; table.columns.len()])
+        });
+        let (rows, spans) = (self.finish(rows), spans.collect());
         Ok(Command::Insert { table, rows, spans })
     }
 
@@ -86,11 +119,7 @@ impl<'a> Binder<'a> {
         let name = target.alias.as_ref().unwrap_or(&target.table);
         let mut input = Input::new(self.scan(&table, ""), &name.value);
         let number = self.variable("row number", Some(Type::Integer));
-        let mut visible = input.plan.outputs().into_iter();
-        let columns = table.columns.iter().map(|column| {
-            let variable = (!column.is_hidden).then(|| visible.next()).flatten();
-            variable.unwrap_or_else(|| self.variable(&column.name, Some(column.kind)))
-        });
+        let columns = self.with_hidden(&table, &input.plan).into_iter();
         let columns = columns.zip(0..).chain([(number, ROW_NUMBER)]).collect();
         input.plan = Plan::scan(table.clone(), columns);
         if let Some(filter) = &target.filter {
@@ -100,8 +129,19 @@ impl<'a> Binder<'a> {
         Ok((table, input))
     }
 
+    /// Returns a variable for every column of a table, given a scan of the visible ones.
+    pub(super) fn with_hidden(&mut self, table: &Table, scan: &Plan) -> Vec<Variable> {
+        let mut visible = scan.outputs().into_iter();
+        let columns = table.columns.iter().map(|column| {
+            let variable = (!column.is_hidden).then(|| visible.next()).flatten();
+            variable.unwrap_or_else(|| self.variable(&column.name, Some(column.kind)))
+        });
+        columns.collect()
+    }
+
     /// Returns a table that is not a view of either kind.
     pub(super) fn writable_table(&self, name: &Ident) -> Result<Arc<Table>> {
+        self.check_schema(name)?;
         let error = match self.catalog.table(&name.value) {
             Ok(table) if table.materialised.is_none() => return Ok(table.clone()),
             Err(error) if self.catalog.view(&name.value).is_none() => error,
@@ -126,6 +166,19 @@ fn plain_values(query: &ast::Query) -> Option<&ast::Values> {
     }
 }
 
+/// Returns a value for every column of a table, given those of the `targets`.
+fn with_defaults(table: &Table, targets: &[usize], given: Vec<Option<Expr>>) -> Result<Vec<Expr>> {
+    let row = place(given, targets, vec![None; table.columns.len()]).into_iter();
+    let value = |(given, column): (Option<Expr>, &Column)| {
+        given.map_or_else(|| column.omitted_value().map(Expr::Constant), Ok)
+    };
+    row.zip(&table.columns).map(value).collect()
+}
+
+fn column_names(table: &Table) -> Vec<String> {
+    table.columns.iter().map(|it| it.name.clone()).collect()
+}
+
 /// Puts each item at its position in a row.
 fn place<T>(items: Vec<T>, positions: &[usize], mut row: Vec<T>) -> Vec<T> {
     for (item, &position) in items.into_iter().zip(positions) {
@@ -135,6 +188,5 @@ fn place<T>(items: Vec<T>, positions: &[usize], mut row: Vec<T>) -> Vec<T> {
 }
 
 fn row_names(table: &Table) -> Vec<String> {
-    let columns = table.columns.iter().map(|column| column.name.clone());
-    columns.chain(["row number".to_owned()]).collect()
+    [column_names(table), vec!["row number".to_owned()]].concat()
 }

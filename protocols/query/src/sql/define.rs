@@ -1,150 +1,24 @@
-//! Statements that create, alter and drop tables, indexes and views.
+//! Statements that create indexes and views, and that list and drop things.
 
 use std::sync::Arc;
 
 use sqlparser::ast::{self, Ident};
 
-use super::binder::{Binder, Rows, counted};
-use super::errors::unsupported;
+use super::binder::Binder;
 use super::from::Input;
 use super::query::rename;
 use super::source::Located;
-use super::syntax::{
-    ColumnDefinition, Constraint, ConstraintKind, CreateIndex, CreateTable, CreateView, DropObject,
-    ObjectKind, Setting,
-};
+use super::syntax::{CreateIndex, CreateView, DropObject, ObjectKind, Setting};
 use crate::catalog::{
-    Column, Definition, Field, ForeignKey, Index, IndexKind, KeyPart, Materialised, Table, View,
-    is_same_name,
+    Definition, Field, Index, IndexKind, KeyPart, Materialised, Table, View, is_same_name,
 };
 use crate::plan::{Command, Expr, Function};
-use crate::{Error, Layout, Options, Result, TableEngine, Type};
+use crate::{Error, Layout, Options, Result, TableEngine, Value};
+
+/// The names of the schema that a table is in unless another is named.
+const DEFAULT_SCHEMAS: [&str; 3] = ["public", "main", "dbo"];
 
 impl<'a> Binder<'a> {
-    pub(super) fn create_table(
-        mut self,
-        create: &'a CreateTable,
-        options: &Options,
-    ) -> Result<Command> {
-        let name = &create.name;
-        if let Some(kind) = self.kind_of(&name.value) {
-            return already_exists(kind, name, create.may_exist);
-        }
-        let mut table = Table::new(&name.value, Vec::new(), options.layout, options.engine);
-        let rows = create.rows.as_ref().map(|it| self.query(it)).transpose()?;
-        if let Some(rows) = &rows {
-            table.columns = self.result_columns(rows, name)?;
-        }
-        for column in &create.columns {
-            let column = self.new_column(&table, column)?;
-            table.columns.push(column);
-        }
-        // A foreign key may refer to a key of its own table that is declared after it.
-        let of_columns = create.columns.iter().flat_map(|it| &it.constraints);
-        let mut constraints: Vec<_> = of_columns.chain(&create.constraints).collect();
-        constraints.sort_by_key(|it| matches!(it.kind, ConstraintKind::References(..)));
-        for constraint in constraints {
-            self.add_constraint(&mut table, constraint)?;
-        }
-        apply_settings(&mut table, &create.settings)?;
-        let rows = rows.map(|rows| self.finish(rows));
-        Ok(Command::CreateTable { table, rows })
-    }
-
-    pub(super) fn add_column(
-        mut self,
-        table: &Ident,
-        column: &'a ColumnDefinition,
-    ) -> Result<Command> {
-        let table = self.writable_table(table)?;
-        if let Some(constraint) = column.constraints.first() {
-            let error = unsupported("a key or a reference on an added column");
-            return Err(error.at(constraint.start.clone()));
-        }
-        let column = self.new_column(&table, column)?;
-        Ok(Command::AddColumn { table, column })
-    }
-
-    fn new_column(&mut self, table: &Table, definition: &'a ColumnDefinition) -> Result<Column> {
-        let name = &definition.name;
-        self.position = name.range();
-        self.check_width(table.columns.len() + 1, "columns")?;
-        let mut others = table.columns.iter();
-        if others.any(|it| is_same_name(&it.name, &name.value)) {
-            let error = format!("`{}` already has a column `{}`", table.name, name.value);
-            return Err(Error::new(error).at(name.range()));
-        }
-        let kind = definition.kind.as_ref().map(|it| self.data_type(it));
-        let mut column = Column::new(&name.value, kind.unwrap_or(Ok(Type::Any))?);
-        column.is_nullable = definition.is_nullable;
-        if let Some(default) = &definition.default {
-            let value = self.constant(default, "DEFAULT")?;
-            column.default = column.kind.coerce(value).map_err(|value| {
-                let message = format!("{} does not fit `{}`", value.literal(), name.value);
-                let expected = format!("a value of type {}", column.kind.name());
-                Error::new(message)
-                    .expected(expected)
-                    .at(self.locate(default))
-            })?;
-        }
-        Ok(column)
-    }
-
-    /// Returns the columns of a table or view that holds the result of a query.
-    fn result_columns(&self, rows: &Rows, owner: &Ident) -> Result<Vec<Column>> {
-        let mut columns: Vec<Column> = Vec::new();
-        for (name, kind) in rows.names.iter().zip(self.output_types(&rows.plan)) {
-            if columns.iter().any(|it| is_same_name(&it.name, name)) {
-                let error = format!("`{}` would have two columns named `{name}`", owner.value);
-                let error = Error::new(error).help("Rename one of them with AS.");
-                return Err(error.at(owner.range()));
-            }
-            columns.push(Column::new(name, kind.unwrap_or(Type::Any)));
-        }
-        Ok(columns)
-    }
-
-    fn add_constraint(&self, table: &mut Table, constraint: &Constraint) -> Result<()> {
-        let columns = positions(table, &constraint.columns)?;
-        match &constraint.kind {
-            ConstraintKind::PrimaryKey if !table.primary_key.is_empty() => {
-                let error = Error::new(format!("`{}` already has a primary key", table.name));
-                let error = error.help("Write a key of several columns as PRIMARY KEY (a, b).");
-                return Err(error.at(constraint.start.clone()));
-            }
-            ConstraintKind::PrimaryKey => {
-                for &column in &columns {
-                    table.columns[column].is_nullable = false;
-                }
-                table.primary_key = columns;
-            }
-            ConstraintKind::Unique => {
-                let part = |column| KeyPart {
-                    field: Field::column(column),
-                    is_descending: false,
-                };
-                let parts: Vec<KeyPart> = columns.into_iter().map(part).collect();
-                table.indexes.push(Index {
-                    is_unique: true,
-                    ..Index::sorted(
-                        self.index_name(table, constraint.name.as_ref(), &parts)?,
-                        parts,
-                    )
-                });
-            }
-            ConstraintKind::References(parent, key) => {
-                let foreign_key = if is_same_name(&parent.value, &table.name) {
-                    foreign_key(columns, table, key)
-                } else {
-                    foreign_key(columns, &*self.writable_table(parent)?, key)
-                };
-                let foreign_key = foreign_key.map_err(|error| error.at(parent.range()))?;
-                table.foreign_keys.push(foreign_key);
-            }
-        }
-        Ok(())
-    }
-
     pub(super) fn create_index(mut self, create: &'a CreateIndex) -> Result<Command> {
         let table = self.stored_table(&create.table)?;
         if let Some(name) = &create.name
@@ -198,7 +72,12 @@ impl<'a> Binder<'a> {
     }
 
     /// Checks the name of a new index, or derives one from its table and its key.
-    fn index_name(&self, table: &Table, name: Option<&Ident>, parts: &[KeyPart]) -> Result<String> {
+    pub(super) fn index_name(
+        &self,
+        table: &Table,
+        name: Option<&Ident>,
+        parts: &[KeyPart],
+    ) -> Result<String> {
         let is_taken = |name: &str| {
             let mut own = table.indexes.iter();
             self.catalog.index(name).is_some() || own.any(|it| is_same_name(&it.name, name))
@@ -233,9 +112,9 @@ impl<'a> Binder<'a> {
         let mut rows = self.below(10, |binder| binder.query(&create.query))?;
         rename(&mut rows.names, &create.columns)?;
         let columns = self.result_columns(&rows, name)?;
-        let (sources, source_widths) = self.sources.into_iter().unzip();
+        let (sources, source_widths) = self.sources.drain(..).unzip();
         let definition = Definition {
-            query: self.source.text(&(create.query_start..usize::MAX)),
+            query: self.source.text(&create.query_range),
             columns: rows.names,
             sources,
             source_widths,
@@ -253,7 +132,9 @@ impl<'a> Binder<'a> {
         table.materialised = Some(Materialised {
             definition,
             is_kept_on_write: false,
+            has_old_totals: false,
         });
+        table.schema = self.schema_for(name);
         apply_settings(&mut table, &create.settings)?;
         let mut settings = create.settings.iter();
         if !settings.any(|it| is_same_name(&it.name.value, "engine"))
@@ -276,8 +157,43 @@ impl<'a> Binder<'a> {
         Ok(Command::Vacuum(table))
     }
 
-    pub(super) fn drop_object(&self, object: &DropObject) -> Result<Command> {
+    pub(super) fn show_tables(mut self) -> Command {
+        let tables = self.catalog.tables().map(|table| {
+            let columns = table.columns.iter().filter(|it| !it.is_hidden);
+            (
+                &table.name,
+                Vec::from_iter(columns.map(|it| format!("{} {}", it.name, it.kind.name()))),
+            )
+        });
+        let views = self
+            .catalog
+            .views()
+            .map(|it| (&it.name, it.definition.columns.clone()));
+        let row = |(name, columns): (&String, Vec<String>)| {
+            let kind = self.kind_of(name).map_or("", noun);
+            Vec::from([name, kind, &columns.join(", ")].map(|it| Expr::Constant(Value::text(it))))
+        };
+        let rows = tables.chain(views).map(row).collect();
+        let rows = self.literal_rows(rows, ["name", "kind", "columns"].map(str::to_owned).into());
+        Command::Select(self.finish(rows))
+    }
+
+    pub(super) fn drop_objects(&self, objects: &[DropObject]) -> Result<Command> {
+        let mut commands = objects
+            .iter()
+            .map(|it| self.drop_object(it))
+            .collect::<Result<Vec<_>>>()?;
+        // A table usually refers only to older ones.
+        commands.sort_by_key(|command| match command {
+            Command::DropTable(table) => u32::MAX - table.id,
+            _ => 0,
+        });
+        Ok(Command::Sequence(commands))
+    }
+
+    fn drop_object(&self, object: &DropObject) -> Result<Command> {
         let name = &object.name;
+        self.check_owner(name)?;
         match self.expect_kind(object.kind, name) {
             Err(error) if object.may_be_missing && error.unknown.is_some() => {
                 return Ok(Command::Nothing(error.message.clone()));
@@ -293,8 +209,43 @@ impl<'a> Binder<'a> {
         })
     }
 
+    /// Returns the schema that a new table gets, unless that is the default one.
+    pub(super) fn schema_for(&self, name: &Ident) -> Option<String> {
+        let schema = self.source.qualifier(name).or(self.context.schema.clone());
+        schema.filter(|schema| !DEFAULT_SCHEMAS.iter().any(|it| is_same_name(it, schema)))
+    }
+
+    /// Checks that a table is in the schema that its name is written with, if there is one.
+    pub(super) fn check_schema(&self, name: &Ident) -> Result<()> {
+        self.source
+            .qualifier(name)
+            .map_or(Ok(()), |_| self.check_owner(name))
+    }
+
+    /// As [`Binder::check_schema`], but the search path counts too. All schemas share one set of
+    /// names, so a statement for one schema must not create or drop a table of another.
+    pub(super) fn check_owner(&self, name: &Ident) -> Result<()> {
+        let is_named = self.source.qualifier(name).is_some() || self.context.schema.is_some();
+        let Some(table) = self.catalog.table(&name.value).ok().filter(|_| is_named) else {
+            return Ok(());
+        };
+        let [own, named] = [table.schema.clone(), self.schema_for(name)]
+            .map(|it| it.unwrap_or(DEFAULT_SCHEMAS[0].to_owned()));
+        if is_same_name(&own, &named) {
+            return Ok(());
+        }
+        let error = Error::new(format!(
+            "`{}` is in the schema `{own}`, not in `{named}`",
+            table.name
+        ));
+        Err(error
+            .help("Two schemas cannot have tables with the same name.")
+            .at(name.range()))
+    }
+
     /// Returns a table or a materialised view.
     fn stored_table(&self, name: &Ident) -> Result<Arc<Table>> {
+        self.check_schema(name)?;
         match self.catalog.table(&name.value) {
             Ok(table) => Ok(table.clone()),
             Err(_) => self.writable_table(name),
@@ -302,7 +253,7 @@ impl<'a> Binder<'a> {
     }
 
     /// Returns the kind of the table or view that has a name, if there is one.
-    fn kind_of(&self, name: &str) -> Option<ObjectKind> {
+    pub(super) fn kind_of(&self, name: &str) -> Option<ObjectKind> {
         let is_named = |table: &&Table| is_same_name(&table.name, name);
         match self.catalog.tables().find(is_named) {
             Some(table) if table.materialised.is_some() => Some(ObjectKind::MaterialisedView),
@@ -350,37 +301,7 @@ pub(super) fn positions<'n>(
     Ok(positions)
 }
 
-fn foreign_key(columns: Vec<usize>, parent: &Table, key: &[Ident]) -> Result<ForeignKey> {
-    let mut parent_columns = positions(parent, key)?;
-    if key.is_empty() {
-        parent_columns.clone_from(&parent.primary_key);
-    }
-    let is_key = |key: &[usize]| {
-        key.len() == parent_columns.len() && key.iter().all(|it| parent_columns.contains(it))
-    };
-    let is_unique_on_key = |index: &Index| {
-        let fields = || index.parts.iter().map(|part| &part.field);
-        let columns: Vec<usize> = fields().map(|field| field.column).collect();
-        index.is_unique && fields().all(|field| field.path.is_empty()) && is_key(&columns)
-    };
-    let has_key = is_key(&parent.primary_key) || parent.indexes.iter().any(is_unique_on_key);
-    if parent_columns.is_empty() || !has_key {
-        let error = format!("the reference does not name a key of `{}`", parent.name);
-        return Err(Error::new(error).expected("its primary key or a unique key"));
-    }
-    if parent_columns.len() != columns.len() {
-        let found = counted(parent_columns.len(), "column");
-        let error = Error::new(format!("the key of `{}` has {found}", parent.name));
-        return Err(error.expected(format!("{}, as in the foreign key", columns.len())));
-    }
-    Ok(ForeignKey {
-        columns,
-        parent: parent.name.clone(),
-        parent_columns,
-    })
-}
-
-fn apply_settings(table: &mut Table, settings: &[Setting]) -> Result<()> {
+pub(super) fn apply_settings(table: &mut Table, settings: &[Setting]) -> Result<()> {
     let mut seen = Vec::new();
     for Setting { name, value } in settings {
         let refresh = table.materialised.as_ref().map(|_| "refresh");
@@ -431,7 +352,7 @@ fn choose<T>(
     Err(error.expected(expected).at(name.range()))
 }
 
-fn already_exists(kind: ObjectKind, name: &Ident, may_exist: bool) -> Result<Command> {
+pub(super) fn already_exists(kind: ObjectKind, name: &Ident, may_exist: bool) -> Result<Command> {
     let message = format!("the {} `{}` already exists", noun(kind), name.value);
     if may_exist {
         return Ok(Command::Nothing(message));

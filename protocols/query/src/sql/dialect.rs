@@ -55,6 +55,8 @@ impl Seedbed {
             span.end = token.span.end;
             match (is_case, &token.token, keyword(token)) {
                 (false, Token::LParen, _) | (true, _, Keyword::CASE) => depth += 1,
+                (false, Token::RParen, _) if depth == 1 && continues_call(parser) => depth = 0,
+                (false, Token::Word(_), _) if depth == 0 && ends_window_name(parser) => break,
                 (false, Token::RParen, _) | (true, _, Keyword::END) if depth == 1 => break,
                 (false, Token::RParen, _) | (true, _, Keyword::END) => depth -= 1,
                 _ => {}
@@ -86,11 +88,15 @@ impl Dialect for Seedbed {
             (Token::Word(word), next) => match (word.keyword, next) {
                 (Keyword::NULL | Keyword::TRUE | Keyword::FALSE, _) => Some(literal(parser)),
                 (Keyword::CASE, _) => self.skip(parser),
-                (Keyword::EXISTS | Keyword::NOT, _) => None,
+                (Keyword::EXISTS | Keyword::NOT, _) | (Keyword::ARRAY, Token::LBracket) => None,
+                (Keyword::DEFAULT, Token::Comma | Token::RParen) => {
+                    Some(parser.parse_identifier().map(Expr::Identifier))
+                }
                 (keyword, _) if is_reserved(keyword) => {
                     Some(parser.expected_ref("an expression", first))
                 }
                 (_, Token::LParen) => self.skip(parser),
+                (Keyword::TIMESTAMP, Token::Word(next)) if next.keyword == Keyword::WITHOUT => None,
                 (Keyword::CURRENT_DATE | Keyword::CURRENT_TIME | Keyword::CURRENT_TIMESTAMP, _)
                 | (_, Token::SingleQuotedString(_) | Token::Number(..)) => None,
                 _ => Some(parser.parse_identifier().map(Expr::Identifier)),
@@ -143,6 +149,18 @@ impl Dialect for Seedbed {
         true
     }
 
+    fn supports_array_typedef_with_brackets(&self) -> bool {
+        true
+    }
+
+    fn supports_filter_during_aggregation(&self) -> bool {
+        true
+    }
+
+    fn supports_string_escape_constant(&self) -> bool {
+        true
+    }
+
     fn supports_group_by_expr(&self) -> bool {
         true
     }
@@ -162,6 +180,19 @@ impl Dialect for Seedbed {
     fn supports_notnull_operator(&self) -> bool {
         true
     }
+}
+
+/// Returns whether a clause of a call follows its closing parenthesis.
+fn continues_call(parser: &Parser) -> bool {
+    match parser.peek_tokens_ref() {
+        [next, after] if keyword(next) == Keyword::FILTER => after.token == Token::LParen,
+        [next, _] => keyword(next) == Keyword::OVER,
+    }
+}
+
+/// Returns whether the current word is the name after `OVER`.
+fn ends_window_name(parser: &Parser) -> bool {
+    keyword(parser.get_previous_token()) == Keyword::OVER
 }
 
 fn literal(parser: &mut Parser) -> Result<Expr, ParserError> {

@@ -1,26 +1,29 @@
-//! Operators and subqueries.
+//! Expressions. Comparisons, arithmetic, conversions and calls have files of their own.
 //!
 //! Some operators, such as `BETWEEN`, become expressions that use an operand twice. The operand is
 //! then translated twice, so that a subquery in it gets its own variables each time.
 
 use std::ops::Range;
 
-use sqlparser::ast::{self, BinaryOperator, InTarget, UnaryOperator};
+use sqlparser::ast::{self, BinaryOperator, UnaryOperator};
 
 use super::binder::{Binder, counted};
+use super::compare::{Quantifier, comparison};
 use super::errors::unsupported;
+use super::functions::{builtin, ignoring_case};
 use super::source::Located;
-use super::types::literal;
-use crate::plan::{Arithmetic, Comparison, Expr, Function, Subquery, SubqueryKind};
+use crate::plan::{Arithmetic, Comparison, Expr, Function, Plan, Subquery, SubqueryKind};
 use crate::{Error, Result, Value, exec};
 
 /// The words that start the expressions which the parser accepts and Seedbed does not.
 #[rustfmt::skip]
 const OTHER_EXPRESSIONS: &[&str] = &[
-    "COLLATE", "ILIKE", "SIMILAR TO", "REGEXP", "RLIKE", "AT TIME ZONE", "MEMBER OF", "EXTRACT",
-    "CONVERT", "OVERLAY", "CEIL", "FLOOR", "POSITION", "INTERVAL", "TRY_CAST", "SAFE_CAST", "ARRAY",
-    "[", "{", ":",
+    "COLLATE", "SIMILAR TO", "REGEXP", "RLIKE", "AT TIME ZONE", "MEMBER OF", "CONVERT", "OVERLAY",
+    "CEIL", "FLOOR", "ARRAY", "[", "{", ":",
 ];
+
+/// The field of `CEIL` and `FLOOR` when they have only one argument.
+const WHOLE: ast::CeilFloorKind = ast::CeilFloorKind::DateTimeField(ast::DateTimeField::NoDateTime);
 
 impl<'a> Binder<'a> {
     pub(super) fn expr(&mut self, expr: &'a ast::Expr) -> Result<Expr> {
@@ -28,10 +31,7 @@ impl<'a> Binder<'a> {
         self.below(1, |binder| match expr {
             ast::Expr::Identifier(name) => binder.column(std::slice::from_ref(name)),
             ast::Expr::CompoundIdentifier(path) => binder.column(path),
-            ast::Expr::Value(value) => {
-                binder.position = value.span.range();
-                literal(value, "").map(Expr::Constant)
-            }
+            ast::Expr::Value(value) => binder.literal(value, ""),
             ast::Expr::BinaryOp { left, op, right } => binder.binary(left, op, right),
             ast::Expr::UnaryOp { op, expr } => binder.unary(*op, expr),
             ast::Expr::Function(call) => binder.function(call),
@@ -49,10 +49,10 @@ impl<'a> Binder<'a> {
     /// Evaluates an expression that may not depend on any row.
     pub(super) fn constant(&mut self, expr: &'a ast::Expr, clause: &'static str) -> Result<Value> {
         let value = self.over_rows(clause, &[], |binder| binder.expr(expr))?;
-        exec::constant(&value).ok_or_else(|| {
-            let error = Error::new(format!("{clause} cannot depend on a query"));
-            error.expected("a constant").at(self.locate(expr))
-        })
+        let result = exec::try_constant(&value).unwrap_or_else(|| {
+            Err(Error::new(format!("{clause} cannot depend on a query")).expected("a constant"))
+        });
+        result.map_err(|error| error.at(self.locate(expr)))
     }
 
     /// Returns the position of the first operand of an expression, or of a token nearby.
@@ -78,13 +78,9 @@ impl<'a> Binder<'a> {
             (UnaryOperator::Minus, ast::Expr::Value(value))
                 if matches!(value.value, ast::Value::Number(..)) =>
             {
-                self.position = value.span.range();
-                literal(value, "-").map(Expr::Constant)
+                self.literal(value, "-")
             }
-            (UnaryOperator::Minus, _) => {
-                let zero = Expr::Constant(Value::Integer(0));
-                Ok(zero.arithmetic(Arithmetic::Subtract, self.number(operand)?))
-            }
+            (UnaryOperator::Minus, _) => self.negative(operand),
             (UnaryOperator::Plus, _) => self.expr(operand),
             (UnaryOperator::Not, _) => Ok(not_if(true, self.expr(operand)?)),
             _ => Err(self.source.refuse(&self.position, &operator.to_string())),
@@ -98,40 +94,31 @@ impl<'a> Binder<'a> {
         right: &'a ast::Expr,
     ) -> Result<Expr> {
         use BinaryOperator as Is;
-        let arithmetic = match operator {
-            Is::Plus => Arithmetic::Add,
-            Is::Minus => Arithmetic::Subtract,
-            Is::Multiply => Arithmetic::Multiply,
-            Is::Divide => Arithmetic::Divide,
-            Is::Modulo => Arithmetic::Remainder,
-            Is::Eq => return self.compare(left, Comparison::Equal, right),
-            Is::NotEq => return self.compare(left, Comparison::NotEqual, right),
-            Is::Lt => return self.compare(left, Comparison::Less, right),
-            Is::LtEq => return self.compare(left, Comparison::LessOrEqual, right),
-            Is::Gt => return self.compare(left, Comparison::Greater, right),
-            Is::GtEq => return self.compare(left, Comparison::GreaterOrEqual, right),
-            Is::Is | Is::IsNot => return self.is_same(left, right, *operator == Is::IsNot),
-            Is::And => return self.chain(left, operator, right).map(Expr::And),
-            Is::Or => return self.chain(left, operator, right).map(Expr::Or),
-            Is::StringConcat => return self.call(Function::Concat, [left, right]),
-            Is::Arrow => return self.json_path(left, Function::JsonAt, right),
-            Is::LongArrow => return self.json_path(left, Function::JsonScalarAt, right),
-            _ => {
-                return Err(self
-                    .source
-                    .refuse(&self.locate(left), &operator.to_string()));
-            }
-        };
-        let (left, position) = (self.expr(left)?, self.position.clone());
-        let right = self.number(right)?;
-        self.check_is_number(&left, position)?;
-        Ok(left.arithmetic(arithmetic, right))
-    }
-
-    fn number(&mut self, operand: &'a ast::Expr) -> Result<Expr> {
-        let number = self.expr(operand)?;
-        self.check_is_number(&number, self.position.clone())?;
-        Ok(number)
+        if let Some(comparison) = comparison(operator) {
+            return self.compare(left, comparison, right);
+        }
+        match operator {
+            Is::Plus => self.arithmetic(left, Arithmetic::Add, right),
+            Is::Minus => self.arithmetic(left, Arithmetic::Subtract, right),
+            Is::Multiply => self.arithmetic(left, Arithmetic::Multiply, right),
+            Is::Divide => self.arithmetic(left, Arithmetic::Divide, right),
+            Is::Modulo => self.arithmetic(left, Arithmetic::Remainder, right),
+            Is::Is | Is::IsNot => self.is_same(left, right, *operator == Is::IsNot),
+            Is::And => self.chain(left, operator, right).map(Expr::And),
+            Is::Or => self.chain(left, operator, right).map(Expr::Or),
+            Is::StringConcat => self.call(Function::Concat, [left, right]),
+            Is::Arrow => self.json_path(left, Function::JsonAt, right),
+            Is::LongArrow => self.json_path(left, Function::JsonScalarAt, right),
+            Is::PGLikeMatch => self.like(left, right, None),
+            Is::PGNotLikeMatch => Ok(not_if(true, self.like(left, right, None)?)),
+            Is::PGRegexMatch => self.regex_match(left, right, ""),
+            Is::PGRegexIMatch => self.regex_match(left, right, "i"),
+            Is::PGRegexNotMatch => Ok(not_if(true, self.regex_match(left, right, "")?)),
+            Is::PGRegexNotIMatch => Ok(not_if(true, self.regex_match(left, right, "i")?)),
+            _ => Err(self
+                .source
+                .refuse(&self.locate(left), &operator.to_string())),
+        }
     }
 
     /// Translates the operands of a chain of `AND` or `OR`, without recursing along the chain.
@@ -151,19 +138,6 @@ impl<'a> Binder<'a> {
             }
         }
         Ok(operands)
-    }
-
-    fn compare(
-        &mut self,
-        left: &'a ast::Expr,
-        comparison: Comparison,
-        right: &'a ast::Expr,
-    ) -> Result<Expr> {
-        let (mut left, mut right) = (self.expr(left)?, self.expr(right)?);
-        self.adapt_literal(&mut left, &right);
-        self.adapt_literal(&mut right, &left);
-        self.check_are_comparable([&left, &right], self.position.clone())?;
-        Ok(left.compare(comparison, right))
     }
 
     /// Translates `IS [NOT] DISTINCT FROM`, for which NULL equals NULL.
@@ -216,6 +190,16 @@ impl<'a> Binder<'a> {
                 pattern,
                 escape_char,
             } => (self.like(expr, pattern, escape_char.as_deref()), *negated),
+            Is::ILike {
+                negated,
+                any: false,
+                expr,
+                pattern,
+                escape_char,
+            } => {
+                let like = self.below(1, |it| it.like(expr, pattern, escape_char.as_deref()));
+                (like.map(ignoring_case), *negated)
+            }
             Is::Exists { subquery, negated } => {
                 (self.subquery(SubqueryKind::Exists, subquery), *negated)
             }
@@ -236,16 +220,42 @@ impl<'a> Binder<'a> {
                 else_result,
             } => return self.case(operand.as_deref(), conditions, else_result.as_deref()),
             Is::Cast {
-                kind: ast::CastKind::Cast | ast::CastKind::DoubleColon,
+                kind,
                 expr,
                 data_type,
                 format: None,
+            } => return self.cast(expr, data_type, kind),
+            Is::TypedString(text) => return self.typed_literal(text),
+            Is::Interval(interval) => return self.interval(interval),
+            Is::Extract {
+                field,
+                syntax: _,
+                expr,
             } => {
-                let operand = self.expr(expr)?;
-                let kind = self.data_type(data_type)?;
-                return Ok(Expr::Call(Function::Cast(kind), vec![operand]));
+                let field = Expr::Constant(Value::text(field.to_string().trim_matches('\'')));
+                return Ok(Expr::Call(
+                    builtin("date_part"),
+                    vec![field, self.expr(expr)?],
+                ));
             }
-            Is::TypedString(text) => return self.typed_literal(text).map(Expr::Constant),
+            Is::Ceil { expr, field } if *field == WHOLE => {
+                return self.call(builtin("ceil"), [&**expr]);
+            }
+            Is::Floor { expr, field } if *field == WHOLE => {
+                return self.call(builtin("floor"), [&**expr]);
+            }
+            Is::Position { expr, r#in } => return self.call(Function::Instr, [&**r#in, expr]),
+            Is::AnyOp {
+                left,
+                compare_op,
+                right,
+                is_some: _,
+            } => return self.quantified(left, compare_op, right, Quantifier::Any),
+            Is::AllOp {
+                left,
+                compare_op,
+                right,
+            } => return self.quantified(left, compare_op, right, Quantifier::All),
             Is::Substring {
                 expr,
                 substring_from: Some(start),
@@ -257,29 +267,31 @@ impl<'a> Binder<'a> {
                 return self.call(Function::Substr, arguments.map(|it| &**it));
             }
             Is::Trim {
-                trim_where: None | Some(ast::TrimWhereField::Both),
+                trim_where,
                 trim_what,
                 expr,
                 trim_characters,
             } if trim_characters.as_ref().is_none_or(|it| it.len() == 1) => {
                 let arguments = [&**expr].into_iter().chain(trim_what.as_deref());
                 let characters = trim_characters.iter().flatten();
-                return self.call(Function::Trim, arguments.chain(characters));
+                let function = match trim_where {
+                    Some(ast::TrimWhereField::Leading) => builtin("ltrim"),
+                    Some(ast::TrimWhereField::Trailing) => builtin("rtrim"),
+                    _ => Function::Trim,
+                };
+                return self.call(function, arguments.chain(characters));
             }
-            Is::Substring { expr, .. }
-            | Is::Trim {
-                expr,
-                trim_where: None,
-                ..
-            } => {
+            Is::Substring { expr, .. } | Is::Trim { expr, .. } => {
                 let error = Error::new("this call has the wrong number of arguments");
                 let error = error.expected("substr(text, start[, length]) or trim(text[, set])");
                 return Err(error.at(self.locate(expr)));
             }
-            Is::Tuple(_) => return Err(unsupported("a row of values").at(self.locate(expr))),
-            Is::Trim { .. } => &["LEADING", "TRAILING"],
-            Is::AnyOp { .. } | Is::Like { .. } => &["ANY", "SOME"][..],
-            Is::AllOp { left, .. } => return Err(self.source.refuse(&self.locate(left), "ALL")),
+            Is::Tuple(_) => {
+                return Err(
+                    unsupported("a row of values outside a comparison").at(self.locate(expr))
+                );
+            }
+            Is::Like { .. } | Is::ILike { .. } => &["ANY", "SOME"][..],
             _ => OTHER_EXPRESSIONS,
         };
         Err(self.source.refuse_one_of(&self.position, phrases))
@@ -306,25 +318,6 @@ impl<'a> Binder<'a> {
         })
     }
 
-    fn is_in(&mut self, operand: &'a ast::Expr, target: &'a InTarget) -> Result<Expr> {
-        let operand = self.expr(operand)?;
-        match target {
-            // Nothing is in an empty list, not even NULL.
-            InTarget::List(list) if list.is_empty() => Ok(Expr::Constant(Value::Boolean(false))),
-            InTarget::List(list) => {
-                let mut list = self.exprs(list)?;
-                for item in &mut list {
-                    self.adapt_literal(item, &operand);
-                }
-                Ok(Expr::In(Box::new(operand), list))
-            }
-            InTarget::Subquery(query) => self.subquery(SubqueryKind::In(operand), query),
-            InTarget::Unnest(_) | InTarget::Table { .. } => {
-                Err(self.source.refuse(&self.position, "IN UNNEST"))
-            }
-        }
-    }
-
     fn case(
         &mut self,
         operand: Option<&'a ast::Expr>,
@@ -341,29 +334,44 @@ impl<'a> Binder<'a> {
             };
             branches.push((condition, self.expr(result)?));
         }
-        let otherwise = otherwise.map_or(Ok(Expr::Constant(Value::Null)), |it| self.expr(it))?;
+        let mut otherwise =
+            otherwise.map_or(Ok(Expr::Constant(Value::Null)), |it| self.expr(it))?;
+        self.unify(
+            branches
+                .iter_mut()
+                .map(|it| &mut it.1)
+                .chain([&mut otherwise]),
+        );
         Ok(Expr::Case(branches, Box::new(otherwise)))
     }
 
-    fn subquery(&mut self, mut kind: SubqueryKind, query: &'a ast::Query) -> Result<Expr> {
+    fn subquery(&mut self, kind: SubqueryKind, query: &'a ast::Query) -> Result<Expr> {
+        let plan = match kind {
+            SubqueryKind::Exists => self.query(query)?.plan,
+            _ => self.subquery_plan(query, 1)?,
+        };
+        Ok(Expr::Subquery(Box::new(Subquery { kind, plan })))
+    }
+
+    /// Translates a subquery that must have `width` columns.
+    pub(super) fn subquery_plan(&mut self, query: &'a ast::Query, width: usize) -> Result<Plan> {
         let rows = self.query(query)?;
-        if kind != SubqueryKind::Exists && rows.names.len() != 1 {
+        if rows.names.len() != width {
             let start = query.body.as_select().map(|it| it.select_token.0.range());
             let found = counted(rows.names.len(), "column");
-            let error = Error::new(format!("this subquery has {found}")).expected("one");
+            let expected = if width == 1 {
+                "one".to_owned()
+            } else {
+                width.to_string()
+            };
+            let error = Error::new(format!("this subquery has {found}")).expected(expected);
             return Err(error.at(start.unwrap_or(self.position.clone())));
         }
-        if let SubqueryKind::In(operand) = &mut kind {
-            let column = Expr::Variable(rows.plan.outputs()[0]);
-            self.adapt_literal(operand, &column);
-            self.check_are_comparable([operand, &column], self.position.clone())?;
-        }
-        let plan = rows.plan;
-        Ok(Expr::Subquery(Box::new(Subquery { kind, plan })))
+        Ok(rows.plan)
     }
 }
 
-fn not_if(is_negated: bool, expr: Expr) -> Expr {
+pub(super) fn not_if(is_negated: bool, expr: Expr) -> Expr {
     if is_negated {
         Expr::Not(Box::new(expr))
     } else {

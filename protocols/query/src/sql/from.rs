@@ -1,16 +1,17 @@
-//! The `FROM` clause: tables, views, subqueries and joins.
+//! The `FROM` clause: tables, views and subqueries.
 
 use std::sync::Arc;
 
-use sqlparser::ast::{self, Ident, JoinConstraint, JoinOperator, TableFactor};
+use sqlparser::ast::{self, Ident, TableFactor};
 
-use super::binder::{Binder, Rows, ScopeColumn, find_column, simple_name};
+use super::binder::{Binder, Rows, ScopeColumn, simple_name};
 use super::errors::unsupported;
+use super::functions::{SERIES, plain_arguments};
 use super::limits::{self, JOINED_TABLES};
-use super::query::{recursion_error, rename};
+use super::query::rename;
 use super::source::Located;
 use crate::catalog::{Table, is_same_name};
-use crate::plan::{Comparison, Expr, JoinKind, Plan, Variable};
+use crate::plan::{Plan, Variable};
 use crate::{Error, Result};
 
 /// The rows of a `FROM` clause, or of a part of one.
@@ -23,11 +24,25 @@ pub(super) struct Input {
 
 impl Input {
     pub(super) fn new(rows: Rows, table: &str) -> Self {
+        let primary_key: Arc<[Variable]> = match &rows.plan {
+            Plan::Scan(scan) => {
+                let variable =
+                    |key: &usize| scan.columns.iter().find(|it| it.1 == *key).map(|it| it.0);
+                scan.table
+                    .primary_key
+                    .iter()
+                    .map(variable)
+                    .collect::<Option<_>>()
+                    .unwrap_or_default()
+            }
+            _ => Arc::default(),
+        };
         let column = |(name, variable)| ScopeColumn {
             table: table.to_owned(),
             name,
             variable,
             is_merged: false,
+            primary_key: Arc::clone(&primary_key),
         };
         let columns = rows.names.into_iter().zip(rows.plan.outputs());
         Self {
@@ -48,97 +63,11 @@ impl<'a> Binder<'a> {
         self.below(count, |binder| binder.joins(items, is_qualified))
     }
 
-    /// Joins tables from left to right. As in SQLite, a comma has the same precedence as `JOIN`.
-    fn joins(&mut self, items: &'a [ast::TableWithJoins], is_qualified: bool) -> Result<Input> {
-        let mut joined = None;
-        for ast::TableWithJoins { relation, joins } in items {
-            let mut input = self.table_factor(relation, is_qualified)?;
-            if let Some(left) = joined {
-                input = self.join(left, JoinKind::Inner, input, &JoinConstraint::None)?;
-            }
-            for join in joins {
-                let (kind, constraint) = self.join_kind(join)?;
-                let right = self.table_factor(&join.relation, is_qualified)?;
-                input = self.join(input, kind, right, constraint)?;
-            }
-            joined = Some(input);
-        }
-        let one_row = |binder: &mut Self| binder.literal_rows(vec![Vec::new()], Vec::new());
-        Ok(joined.unwrap_or_else(|| Input::new(one_row(self), "")))
-    }
-
-    fn join_kind(&self, join: &'a ast::Join) -> Result<(JoinKind, &'a JoinConstraint)> {
-        use JoinOperator as Is;
-        let ast::Join {
-            relation: _,
-            global,
-            join_operator,
-        } = join;
-        let phrases: &[&str] = match join_operator {
-            _ if *global => &["GLOBAL"],
-            Is::Join(on) | Is::Inner(on) | Is::CrossJoin(on) => return Ok((JoinKind::Inner, on)),
-            Is::Left(on) | Is::LeftOuter(on) => return Ok((JoinKind::Left, on)),
-            Is::Right(_) => &["RIGHT JOIN"],
-            Is::RightOuter(_) => &["RIGHT OUTER JOIN"],
-            Is::FullOuter(_) => &["FULL OUTER JOIN", "FULL JOIN"],
-            Is::Semi(_) | Is::LeftSemi(_) | Is::RightSemi(_) => &["SEMI JOIN"],
-            Is::Anti(_) | Is::LeftAnti(_) | Is::RightAnti(_) => &["ANTI JOIN"],
-            Is::CrossApply | Is::OuterApply => &["APPLY"],
-            Is::AsOf { .. } => &["ASOF JOIN"],
-            Is::StraightJoin(_) => &["STRAIGHT_JOIN"],
-            Is::ArrayJoin | Is::LeftArrayJoin | Is::InnerArrayJoin => &["ARRAY JOIN"],
-        };
-        Err(self.source.refuse_one_of(&self.position, phrases))
-    }
-
-    fn join(
+    pub(super) fn table_factor(
         &mut self,
-        left: Input,
-        kind: JoinKind,
-        mut right: Input,
-        constraint: &'a JoinConstraint,
+        factor: &'a TableFactor,
+        is_qualified: bool,
     ) -> Result<Input> {
-        if kind == JoinKind::Left && right.is_recursive {
-            let error = recursion_error("on the right of a LEFT JOIN");
-            return Err(error.at(self.position.clone()));
-        }
-        let mut columns = left.columns;
-        let condition = match constraint {
-            JoinConstraint::None => None,
-            JoinConstraint::On(condition) => {
-                let both = [&columns[..], &right.columns].concat();
-                Some(self.over_rows("ON", &both, |binder| binder.expr(condition))?)
-            }
-            JoinConstraint::Using(names) => {
-                let mut tests = Vec::new();
-                for name in names {
-                    let name = simple_name(name)?;
-                    let (a, b) = (shared(&columns, name)?, shared(&right.columns, name)?);
-                    for column in &mut right.columns {
-                        column.is_merged |= column.variable == b;
-                    }
-                    let (a, b) = (Expr::Variable(a), Expr::Variable(b));
-                    self.check_are_comparable([&a, &b], name.range())?;
-                    tests.push(a.compare(Comparison::Equal, b));
-                }
-                Expr::all(tests)
-            }
-            JoinConstraint::UsingAlias(_, alias) => {
-                return Err(unsupported("an alias after USING").at(alias.range()));
-            }
-            JoinConstraint::Natural => {
-                return Err(self.source.refuse(&self.source.range_of(0), "NATURAL"));
-            }
-        };
-        columns.append(&mut right.columns);
-        Ok(Input {
-            plan: left.plan.join(kind, right.plan, condition),
-            columns,
-            is_recursive: left.is_recursive || right.is_recursive,
-        })
-    }
-
-    fn table_factor(&mut self, factor: &'a TableFactor, is_qualified: bool) -> Result<Input> {
         let mut is_recursive = false;
         let (mut rows, name, alias) = match factor {
             TableFactor::Table {
@@ -156,7 +85,8 @@ impl<'a> Binder<'a> {
             } => {
                 let name = simple_name(name)?;
                 self.position = name.range();
-                if args.is_some() || json_path.is_some() {
+                let series = args.as_ref().filter(|_| is_same_name(&name.value, SERIES));
+                if (args.is_some() && series.is_none()) || json_path.is_some() {
                     let what = format!("the table function `{}`", name.value);
                     return Err(unsupported(&what).at(name.range()));
                 }
@@ -177,9 +107,12 @@ impl<'a> Binder<'a> {
                 let is_named = |table: &String| is_same_name(table, &name.value);
                 let common = self.common_tables.iter().rposition(|it| is_named(&it.name));
                 let rows;
-                (rows, is_recursive) = match common {
-                    Some(index) => self.read(index, &prefix)?,
-                    None => (self.stored(name, &prefix)?, false),
+                (rows, is_recursive) = match (series, common) {
+                    (Some(call), _) => (self.series_rows(&call.args, alias.as_ref())?, false),
+                    (_, Some(index)) if self.source.qualifier(name).is_none() => {
+                        self.read(index, &prefix)?
+                    }
+                    _ => (self.stored(name, &prefix)?, false),
                 };
                 (rows, name.value.as_str(), alias)
             }
@@ -220,8 +153,23 @@ impl<'a> Binder<'a> {
         })
     }
 
+    /// Returns the rows of `generate_series`, whose column has the name of its alias.
+    fn series_rows(
+        &mut self,
+        arguments: &'a [ast::FunctionArg],
+        alias: Option<&ast::TableAlias>,
+    ) -> Result<Rows> {
+        let arguments = plain_arguments(arguments).map_err(|it| it.at(self.position.clone()))?;
+        let (element, array) = self.over_rows("FROM", &[], |binder| binder.series(&arguments))?;
+        Ok(Rows {
+            plan: Plan::one_row().unnest(array, element),
+            names: vec![alias.map_or(SERIES, |it| &it.name.value).to_owned()],
+        })
+    }
+
     /// Reads a table or a view of the catalog. `prefix` starts the names of a table's variables.
     fn stored(&mut self, name: &Ident, prefix: &str) -> Result<Rows> {
+        self.check_schema(name)?;
         let (own_name, rows) = match self.catalog.view(&name.value) {
             Some(view) => {
                 let help = format!("The error is in the view `{}`.", view.name);
@@ -276,13 +224,4 @@ fn table_count(item: &ast::TableWithJoins) -> usize {
         _ => 1,
     };
     joined.chain([&item.relation]).map(count).sum()
-}
-
-/// Returns the column that `USING` names on one side of a join.
-fn shared(columns: &[ScopeColumn], name: &Ident) -> Result<Variable> {
-    find_column(columns, None, name)?.ok_or_else(|| {
-        let known = columns.iter().map(|column| column.name.as_str());
-        let error = Error::unknown("column", &name.value, known).at(name.range());
-        error.help("USING names columns that both sides of the join have.")
-    })
 }

@@ -1,101 +1,151 @@
 //! Function calls, `LIKE` and JSON paths.
 
-use std::ops::{Range, RangeInclusive};
+use std::ops::Range;
 
 use sqlparser::ast::{self, FunctionArg, FunctionArgExpr, FunctionArguments};
 
+use super::aggregates::Aggregation;
 use super::binder::{Binder, counted, simple_name};
 use super::errors::unsupported;
 use super::source::Located;
+use super::window;
 use crate::catalog::is_same_name;
-use crate::plan::{Aggregate, AggregateKind, Expr, Function};
+use crate::exec::library::{self, Returns, lists, numbers, text};
+use crate::plan::{Expr, Function, Variable, WindowKind};
 use crate::store::text::TextQuery;
-use crate::{Error, Result, Value};
+use crate::{Error, Result, Type, Value, pattern};
 
+/// The functions that follow SQLite, and the fewest and the most arguments of each.
+const FUNCTIONS: &[(&str, Function, [usize; 2])] = &[
+    ("abs", Function::Abs, [1, 1]),
+    ("round", Function::Round, [1, 2]),
+    ("coalesce", Function::Coalesce, [2, 1_000]),
+    ("ifnull", Function::Coalesce, [2, 2]),
+    ("nullif", Function::NullIf, [2, 2]),
+    ("length", Function::Length, [1, 1]),
+    ("char_length", Function::Length, [1, 1]),
+    ("substr", Function::Substr, [2, 3]),
+    ("lower", Function::Lower, [1, 1]),
+    ("upper", Function::Upper, [1, 1]),
+    ("trim", Function::Trim, [1, 2]),
+    ("btrim", Function::Trim, [1, 2]),
+    ("replace", Function::Replace, [3, 3]),
+    ("instr", Function::Instr, [2, 2]),
+    ("strpos", Function::Instr, [2, 2]),
+    ("strftime", Function::Strftime, [2, 2]),
+    ("matches", Function::Matches, [2, 2]),
+    ("date", Function::Cast(Type::Date), [1, 1]),
+    ("time", Function::Cast(Type::Time), [1, 1]),
+    ("datetime", Function::Cast(Type::Timestamp), [1, 1]),
+];
+
+/// What a name calls.
 #[derive(Clone, Copy)]
 enum Callee {
     Scalar(Function),
-    Aggregate(AggregateKind),
+    Aggregate(Aggregation),
+    Window(WindowKind),
     Grouping,
+    Series,
 }
 
-/// The name of each function and the numbers of arguments that it takes.
-const FUNCTIONS: &[(&str, Callee, RangeInclusive<usize>)] = &[
-    ("abs", Callee::Scalar(Function::Abs), 1..=1),
-    ("round", Callee::Scalar(Function::Round), 1..=2),
-    ("coalesce", Callee::Scalar(Function::Coalesce), 2..=1_000),
-    ("nullif", Callee::Scalar(Function::NullIf), 2..=2),
-    ("length", Callee::Scalar(Function::Length), 1..=1),
-    ("substr", Callee::Scalar(Function::Substr), 2..=3),
-    ("lower", Callee::Scalar(Function::Lower), 1..=1),
-    ("upper", Callee::Scalar(Function::Upper), 1..=1),
-    ("trim", Callee::Scalar(Function::Trim), 1..=2),
-    ("replace", Callee::Scalar(Function::Replace), 3..=3),
-    ("instr", Callee::Scalar(Function::Instr), 2..=2),
-    ("strftime", Callee::Scalar(Function::Strftime), 2..=2),
-    ("matches", Callee::Scalar(Function::Matches), 2..=2),
-    ("count", Callee::Aggregate(AggregateKind::Count), 1..=1),
-    ("sum", Callee::Aggregate(AggregateKind::Sum), 1..=1),
-    ("avg", Callee::Aggregate(AggregateKind::Average), 1..=1),
-    ("min", Callee::Aggregate(AggregateKind::Min), 1..=1),
-    ("max", Callee::Aggregate(AggregateKind::Max), 1..=1),
-    ("grouping", Callee::Grouping, 1..=8),
-];
+/// The parts of a call.
+pub(super) struct Call<'a> {
+    /// The arguments, of which `count(*)` has none.
+    pub(super) arguments: Vec<&'a ast::Expr>,
+    pub(super) is_distinct: bool,
+    pub(super) order: &'a [ast::OrderByExpr],
+    pub(super) filter: Option<&'a ast::Expr>,
+    pub(super) over: Option<&'a ast::WindowType>,
+    pub(super) range: Range<usize>,
+}
+
+/// Returns every function's name, and the fewest and the most of its arguments.
+fn callees() -> impl Iterator<Item = (&'static str, Callee, [usize; 2])> {
+    let plain = FUNCTIONS
+        .iter()
+        .map(|&(name, it, counts)| (name, Callee::Scalar(it), counts));
+    let builtins =
+        library::named().map(|it| (it.name, Callee::Scalar(Function::Builtin(it)), it.counts));
+    let aggregates =
+        Aggregation::named().map(|(name, it, counts)| (name, Callee::Aggregate(it), counts));
+    let windows = window::FUNCTIONS
+        .iter()
+        .map(|&(name, it, counts)| (name, Callee::Window(it), counts));
+    let others = [
+        ("grouping", Callee::Grouping, [1, 8]),
+        (SERIES, Callee::Series, [2, 3]),
+    ];
+    aggregates
+        .chain(plain)
+        .chain(builtins)
+        .chain(windows)
+        .chain(others)
+}
+
+pub(super) const SERIES: &str = "generate_series";
+
+/// Returns a function of the library that has a name.
+pub(super) fn builtin(name: &str) -> Function {
+    Function::Builtin(
+        library::named()
+            .find(|it| it.name == name)
+            .expect("the library has it"),
+    )
+}
 
 impl<'a> Binder<'a> {
-    pub(super) fn function(&mut self, call: &'a ast::Function) -> Result<Expr> {
-        let name = simple_name(&call.name)?;
+    pub(super) fn function(&mut self, written: &'a ast::Function) -> Result<Expr> {
+        let name = simple_name(&written.name)?;
         self.position = name.range();
-        let list = self.argument_list(call)?;
-        let mut functions = FUNCTIONS.iter();
-        let Some((name, callee, counts)) = functions.find(|it| is_same_name(it.0, &name.value))
+        let call = self.call_parts(written, is_same_name(&name.value, "count"))?;
+        let Some((name, callee, counts)) = callees().find(|it| is_same_name(it.0, &name.value))
         else {
-            let known = FUNCTIONS.iter().map(|(name, ..)| *name);
+            if is_same_name(&name.value, "now") {
+                return Err(self.source.refuse(&self.position, "NOW"));
+            }
+            let known = callees().map(|it| it.0);
             return Err(Error::unknown("function", &name.value, known).at(name.range()));
         };
-        let range = self.source.call(&self.position);
-        check_count(name, list.args.len(), counts).map_err(|error| error.at(range.clone()))?;
-        let is_distinct = list.duplicate_treatment == Some(ast::DuplicateTreatment::Distinct);
-        let mut arguments = Vec::new();
-        for argument in &list.args {
-            match argument {
-                FunctionArg::Unnamed(FunctionArgExpr::Expr(expr)) => arguments.push(expr),
-                FunctionArg::Unnamed(FunctionArgExpr::Wildcard)
-                    if *name == "count" && !is_distinct => {}
-                FunctionArg::Unnamed(_) => {
-                    let error = Error::new("`*` is an argument only in count(*)");
-                    return Err(error.expected("an expression").at(range));
-                }
-                _ => return Err(unsupported("a named argument").at(range)),
-            }
+        let count = match &written.args {
+            FunctionArguments::List(list) => list.args.len(),
+            _ => 0,
+        };
+        check_count(name, count, counts).map_err(|error| error.at(call.range.clone()))?;
+        let (is_aggregate, is_window) = (
+            matches!(callee, Callee::Aggregate(_)),
+            matches!(callee, Callee::Window(_)),
+        );
+        let clauses = [
+            (call.is_distinct, "DISTINCT"),
+            (!call.order.is_empty(), "ORDER BY"),
+            (call.filter.is_some(), "FILTER"),
+            (call.over.is_some() && !is_window, "OVER"),
+        ];
+        if let Some((_, clause)) = clauses.iter().find(|it| it.0 && !is_aggregate) {
+            let error = Error::new(format!(
+                "`{name}` is not an aggregate, so it takes no {clause}"
+            ));
+            return Err(error.at(call.range));
         }
-        match *callee {
-            Callee::Aggregate(kind) => {
-                let aggregate = Aggregate {
-                    kind,
-                    argument: Expr::Constant(Value::Integer(1)),
-                    is_distinct,
-                };
-                self.aggregate(aggregate, arguments.pop(), &range)
-            }
-            _ if is_distinct => Err(Error::new(format!(
-                "`{name}` is not an aggregate, so it takes no DISTINCT"
-            ))
-            .at(range)),
-            Callee::Grouping => self.grouping_bits(&arguments, &range),
+        match callee {
+            Callee::Aggregate(aggregation) => self.aggregation(aggregation, &call),
+            Callee::Window(kind) => self.window_function(kind, &call),
+            Callee::Grouping => self.grouping_bits(&call.arguments, &call.range),
+            Callee::Series => self.selected_series(&call),
             Callee::Scalar(function) => {
-                let call = self.call(function, arguments.iter().copied())?;
-                if let Expr::Call(_, values) = &call
+                let result = self.call(function, call.arguments.iter().copied())?;
+                if let Expr::Call(_, values) = &result
                     && let Some(Expr::Constant(Value::Text(text))) = values.get(1)
                 {
-                    self.check_second_argument(function, text, self.locate(arguments[1]))?;
+                    self.check_second_argument(function, text, self.locate(call.arguments[1]))?;
                 }
-                Ok(call)
+                Ok(result)
             }
         }
     }
 
-    fn argument_list(&self, call: &'a ast::Function) -> Result<&'a ast::FunctionArgumentList> {
+    fn call_parts(&self, call: &'a ast::Function, is_count: bool) -> Result<Call<'a>> {
         let ast::Function {
             name,
             uses_odbc_syntax,
@@ -114,21 +164,30 @@ impl<'a> Binder<'a> {
             }
         };
         let others = [
-            (over.is_some(), "OVER"),
-            (filter.is_some(), "FILTER"),
             (!within_group.is_empty(), "WITHIN GROUP"),
             (null_treatment.is_some(), "NULLS"),
             (*uses_odbc_syntax, "{fn}"),
         ];
         self.source.refuse_any(&self.position, &others)?;
-        if let Some(clause) = list.clauses.first() {
-            let what = match clause {
-                ast::FunctionArgumentClause::OrderBy(_) => "ORDER BY inside a call",
-                _ => "a clause inside a call",
-            };
-            return Err(unsupported(what).at(self.position.clone()));
-        }
-        Ok(list)
+        let range = self.source.call(&self.position);
+        let is_distinct = list.duplicate_treatment == Some(ast::DuplicateTreatment::Distinct);
+        Ok(Call {
+            arguments: match &list.args[..] {
+                [FunctionArg::Unnamed(FunctionArgExpr::Wildcard)] if is_count && !is_distinct => {
+                    Vec::new()
+                }
+                arguments => plain_arguments(arguments).map_err(|it| it.at(range.clone()))?,
+            },
+            is_distinct,
+            order: match &list.clauses[..] {
+                [] => &[],
+                [ast::FunctionArgumentClause::OrderBy(order)] => order,
+                _ => return Err(unsupported("a clause inside a call").at(self.position.clone())),
+            },
+            filter: filter.as_deref(),
+            over: over.as_ref(),
+            range,
+        })
     }
 
     pub(super) fn call(
@@ -136,7 +195,87 @@ impl<'a> Binder<'a> {
         function: Function,
         arguments: impl IntoIterator<Item = &'a ast::Expr>,
     ) -> Result<Expr> {
-        Ok(Expr::Call(function, self.exprs(arguments)?))
+        let mut arguments = self.exprs(arguments)?;
+        let has_blob = arguments
+            .iter()
+            .any(|it| self.type_of(it) == Some(Type::Blob));
+        match function {
+            Function::Coalesce | Function::NullIf => self.unify(&mut arguments),
+            Function::Builtin(it) if it.returns == Returns::Common => self.unify(&mut arguments),
+            Function::Length if has_blob => {
+                return Ok(Expr::builtin(&text::BLOB_LENGTH, arguments));
+            }
+            _ if has_blob => {
+                return Err(unsupported("this function of a BLOB").at(self.position.clone()));
+            }
+            Function::Abs
+                if self
+                    .type_of(&arguments[0])
+                    .is_some_and(|it| !it.is_number()) =>
+            {
+                arguments = vec![Expr::builtin(&numbers::NUMBER, arguments)];
+            }
+            _ => {}
+        }
+        self.checked(Expr::Call(function, arguments))
+    }
+
+    /// Translates `generate_series` in a select list, where it repeats each row.
+    fn selected_series(&mut self, call: &Call<'a>) -> Result<Expr> {
+        let scope = self.scope();
+        if scope.row_clause.is_some() || scope.series.is_some() || !scope.windows.are_allowed {
+            let error = unsupported("a series here").help("Put it in the FROM clause.");
+            return Err(error.at(call.range.clone()));
+        }
+        let (element, array) = self.series(&call.arguments)?;
+        if self.scope().series.replace((element, array)).is_some() {
+            return Err(unsupported("a series of series").at(call.range.clone()));
+        }
+        Ok(Expr::Variable(element))
+    }
+
+    /// Returns a variable for the elements of a series, and the array of them.
+    pub(super) fn series(&mut self, arguments: &[&'a ast::Expr]) -> Result<(Variable, Expr)> {
+        check_count(SERIES, arguments.len(), [2, 3]).map_err(|it| it.at(self.position.clone()))?;
+        let mut values = self.exprs(arguments.iter().copied())?;
+        let is_moment = values
+            .iter()
+            .any(|it| self.type_of(it).is_some_and(Type::is_temporal));
+        values.resize(3, Expr::Constant(Value::Integer(1)));
+        let (function, kind) = if is_moment {
+            (&lists::TIMESTAMP_SERIES, Type::Timestamp)
+        } else {
+            (&lists::INTEGER_SERIES, Type::Integer)
+        };
+        Ok((
+            self.variable(SERIES, Some(kind)),
+            Expr::builtin(function, values),
+        ))
+    }
+
+    pub(super) fn regex_match(
+        &mut self,
+        text: &'a ast::Expr,
+        pattern: &'a ast::Expr,
+        flags: &str,
+    ) -> Result<Expr> {
+        let text = self.below(2, |it| it.expr(text))?.cast(Type::Text);
+        let source = self.constant(pattern, "a regular expression")?;
+        let Some(source_text) = source.as_text() else {
+            return Ok(Expr::Constant(Value::Null));
+        };
+        let regex =
+            pattern::compile(source_text, flags).map_err(|it| it.at(self.locate(pattern)))?;
+        let test = Expr::custom(
+            "regexp",
+            vec![text, Expr::Constant(source)],
+            move |values| {
+                Ok(values[0]
+                    .as_text()
+                    .map_or(Value::Null, |it| Value::Boolean(regex.is_match(it))))
+            },
+        );
+        Ok(test.cast(Type::Boolean))
     }
 
     /// Reports a literal that would make a function return NULL for every row.
@@ -210,15 +349,35 @@ impl<'a> Binder<'a> {
     }
 }
 
-fn check_count(name: &str, count: usize, allowed: &RangeInclusive<usize>) -> Result<()> {
-    if allowed.contains(&count) {
+/// Makes a `LIKE` ignore case.
+pub(super) fn ignoring_case(mut like: Expr) -> Expr {
+    for operand in like.operands_mut() {
+        *operand = Expr::Call(Function::Lower, vec![operand.clone()]);
+    }
+    like
+}
+
+pub(super) fn plain_arguments(arguments: &[FunctionArg]) -> Result<Vec<&ast::Expr>> {
+    let plain = arguments.iter().map(|argument| match argument {
+        FunctionArg::Unnamed(FunctionArgExpr::Expr(expr)) => Ok(expr),
+        FunctionArg::Unnamed(_) => {
+            Err(Error::new("`*` is an argument only in count(*)").expected("an expression"))
+        }
+        _ => Err(unsupported("a named argument")),
+    });
+    plain.collect()
+}
+
+fn check_count(name: &str, count: usize, [fewest, most]: [usize; 2]) -> Result<()> {
+    if (fewest..=most).contains(&count) {
         return Ok(());
     }
     let found = counted(count, "argument");
     let error = Error::new(format!("`{name}` is called with {found}"));
-    Err(error.expected(match (allowed.start(), allowed.end()) {
-        (fewest, most) if fewest == most => fewest.to_string(),
-        (fewest, most) => format!("{fewest} to {most}"),
+    Err(error.expected(if fewest == most {
+        fewest.to_string()
+    } else {
+        format!("{fewest} to {most}")
     }))
 }
 

@@ -9,12 +9,12 @@ use std::ops::Range;
 
 use sqlparser::ast;
 
-use super::binder::{Binder, find_column};
+use super::binder::{Binder, Scope, find_column};
 use super::limits::{self, GROUPINGS};
 use super::select::{Item, ItemValue};
 use super::source::Source;
 use crate::plan::{Aggregate, AggregateKind, Arithmetic, Expr, Group, Plan, Variable};
-use crate::{Error, Result, Type, Value};
+use crate::{Error, Result, Value};
 
 /// The keys and aggregates of one `SELECT`.
 #[derive(Default)]
@@ -25,6 +25,8 @@ pub(super) struct Grouping {
     uses: BTreeMap<Variable, Range<usize>>,
     /// The position of an input column that is not a key and that a subquery refers to.
     captured: Option<Range<usize>>,
+    /// Whether there is one grouping, with all of the keys.
+    has_one_set: bool,
 }
 
 /// Groupings, each as the positions of its keys.
@@ -75,11 +77,12 @@ impl Grouping {
             let help = "Add it to GROUP BY, or put it in an aggregate such as min(…).";
             return Err(error.help(help).at(range));
         }
+        let sets = sets.filter(|_| !self.has_one_set);
         Ok(Plan::Group(Box::new(Group {
+            sets: sets.unwrap_or_else(|| vec![(0..self.keys.len()).collect()]),
             input,
             keys: self.keys,
             aggregates: self.aggregates,
-            sets: sets.unwrap_or_else(|| vec![Vec::new()]),
         })))
     }
 
@@ -118,6 +121,7 @@ impl<'a> Binder<'a> {
             let choices = self.grouping_element(element, items)?;
             sets = self.product(&sets, &choices)?;
         }
+        self.scope().grouping.has_one_set = sets.len() == 1;
         Ok((!elements.is_empty()).then_some(sets))
     }
 
@@ -200,28 +204,29 @@ impl<'a> Binder<'a> {
         Ok(position)
     }
 
-    /// Translates a call of an aggregate. `call` is its range, and `argument` is `None` for `*`.
-    pub(super) fn aggregate(
-        &mut self,
-        mut aggregate: Aggregate,
-        argument: Option<&'a ast::Expr>,
-        call: &Range<usize>,
-    ) -> Result<Expr> {
-        if let Some(argument) = argument {
-            aggregate.argument = self.aggregate_argument(argument, call)?;
+    /// Adds a column to the keys of the scope at `level` if they include its table's primary key.
+    pub(super) fn group_if_determined(&mut self, level: usize, column: Variable) {
+        let Scope {
+            columns, grouping, ..
+        } = &self.scopes[level];
+        let is_key = |&it: &Variable| grouping.key_position(&Expr::Variable(it)).is_some();
+        if !grouping.has_one_set || is_key(&column) {
+            return;
         }
-        if matches!(aggregate.kind, AggregateKind::Sum | AggregateKind::Average) {
-            self.check_is_number(&aggregate.argument, call.clone())?;
+        let key = columns
+            .iter()
+            .find(|it| it.variable == column)
+            .map(|it| &it.primary_key);
+        if key.is_some_and(|key| !key.is_empty() && key.iter().all(is_key)) {
+            let value = Expr::Variable(column);
+            let variable = self.variable_for(&value, "");
+            self.scopes[level].grouping.keys.push((variable, value));
         }
-        let kind = match (aggregate.kind, self.type_of(&aggregate.argument)) {
-            (AggregateKind::Count | AggregateKind::Grouping(_), _)
-            | (AggregateKind::Sum, Some(Type::Integer | Type::Boolean)) => Some(Type::Integer),
-            (AggregateKind::Average, _) | (AggregateKind::Sum, Some(Type::Real)) => {
-                Some(Type::Real)
-            }
-            (AggregateKind::Sum | AggregateKind::Collect, _) => Some(Type::Any),
-            (AggregateKind::Min | AggregateKind::Max, kind) => kind,
-        };
+    }
+
+    /// Adds an aggregate to the grouping, and returns its result. `call` is its range.
+    pub(super) fn aggregate(&mut self, aggregate: Aggregate, call: &Range<usize>) -> Result<Expr> {
+        let kind = self.type_of_aggregate(aggregate.kind, &aggregate.argument);
         self.check_aggregate_is_allowed(call)?;
         let aggregates = &self.scope().grouping.aggregates;
         let is_same =
@@ -248,7 +253,12 @@ impl<'a> Binder<'a> {
         })
     }
 
-    fn aggregate_argument(&mut self, argument: &'a ast::Expr, call: &Range<usize>) -> Result<Expr> {
+    /// Builds an expression over the single rows of a group.
+    pub(super) fn aggregate_argument(
+        &mut self,
+        call: &Range<usize>,
+        build: impl FnOnce(&mut Self) -> Result<Expr>,
+    ) -> Result<Expr> {
         self.check_aggregate_is_allowed(call)?;
         let references = |binder: &mut Self| {
             let all: usize = binder.scopes.iter().map(|it| it.reference_count).sum();
@@ -256,7 +266,7 @@ impl<'a> Binder<'a> {
         };
         let before = references(self);
         self.scope().row_clause = Some("an aggregate");
-        let argument = self.expr(argument)?;
+        let argument = build(self)?;
         self.scope().row_clause = None;
         let after = references(self);
         // Standard SQL would make this an aggregate of the enclosing query.
@@ -275,7 +285,7 @@ impl<'a> Binder<'a> {
     ) -> Result<Expr> {
         let mut bits: Option<Expr> = None;
         for key in keys {
-            let value = self.aggregate_argument(key, call)?;
+            let value = self.aggregate_argument(call, |it| it.expr(key))?;
             let Some(position) = self.scope().grouping.key_position(&value) else {
                 let error = Error::new("this argument of GROUPING is not a key");
                 return Err(error.expected("a key of GROUP BY").at(self.locate(key)));
@@ -284,7 +294,7 @@ impl<'a> Binder<'a> {
                 AggregateKind::Grouping(position),
                 Expr::Constant(Value::Integer(1)),
             );
-            let bit = self.aggregate(aggregate, None, call)?;
+            let bit = self.aggregate(aggregate, call)?;
             bits = Some(match bits {
                 None => bit,
                 Some(higher) => higher

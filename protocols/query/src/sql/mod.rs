@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   script ─► statements ─► tokens ─► syntax tree ─► Command, with its plans
-//!          source        source    syntax        binder, with the catalog
+//!          split         source    syntax        binder, with the catalog
 //! ```
 //!
 //! The `sqlparser` crate supplies the tokenizer and the grammar of queries and expressions. It
@@ -17,8 +17,13 @@
 //! tokens before a syntax tree exists, `pieces.rs` keeps the parser's own recursion shallow, and
 //! the binder counts levels as it descends.
 
+mod aggregates;
+mod arithmetic;
 mod binder;
+mod bulk;
 mod change;
+mod compare;
+mod convert;
 mod define;
 mod dialect;
 mod errors;
@@ -26,87 +31,46 @@ mod expr;
 mod from;
 mod functions;
 mod grouping;
+mod joins;
 mod limits;
 mod pieces;
 mod query;
+mod script;
 mod select;
+mod sets;
+mod skipped;
 mod source;
+mod split;
+mod statement;
 mod syntax;
+mod tables;
+mod type_names;
 mod types;
+mod window;
 
 use std::mem;
-use std::ops::Range;
-use std::sync::Arc;
 
-use crate::catalog::{Catalog, Definition};
-use crate::languages::Bind;
-use crate::plan::{Command, Plan, Query, Variables};
-use crate::{Language, Options, Result, Statement};
+pub use script::parse;
+
+use crate::Result;
+use crate::catalog::{Catalog, Check, Definition, Table};
+use crate::plan::{Expr, Plan, Query, Variable, Variables};
 use binder::Binder;
-use syntax::{Parsed, Syntax};
+use pieces::Pieces;
+use source::Source;
 
-/// The number of statements of a script that keep their syntax trees. A tree is hundreds of times
-/// as large as its text, so the later statements are parsed again when they run.
-const TREES_KEPT: usize = 1_000;
-
-/// A statement whose syntax has been checked.
-struct Checked {
-    text: Arc<str>,
-    /// The position of `text` in the script.
-    offset: usize,
-    is_query: bool,
-    parsed: Option<Arc<Parsed>>,
-}
-
-/// Parses statements that are separated by semicolons.
-///
-/// # Errors
-/// Returns the first syntax error, with its position in `text`.
-pub fn parse(text: &str) -> Result<Vec<Statement>> {
-    let (without_comments, ranges) = source::split(text)?;
-    let statement = |(position, range): (usize, Range<usize>)| {
-        let offset = range.start;
-        let text: Arc<str> = without_comments[range.clone()].into();
-        let parsed = syntax::parse(&text, offset)?;
-        let checked = Checked {
-            text,
-            offset,
-            is_query: matches!(parsed.syntax, Syntax::Query(_)),
-            parsed: (position < TREES_KEPT).then(|| Arc::new(parsed)),
-        };
-        Ok(Statement::new(Language::Sql, range, checked))
+/// Translates a `CHECK` constraint, and also returns a variable for each column of its table.
+pub(crate) fn bind_check(check: &Check, table: &Table) -> Result<(Expr, Vec<Variable>)> {
+    let bind = || {
+        let (source, catalog) = (
+            Source::new(&check.condition.as_str().into(), 0)?,
+            Catalog::default(),
+        );
+        let (condition, pieces) = Pieces::parse(&source, |parser| parser.parse_expr())?;
+        Binder::new(&source, &pieces, &catalog).check_condition(table, &condition)
     };
-    ranges.into_iter().enumerate().map(statement).collect()
-}
-
-impl Bind for Checked {
-    fn is_query(&self) -> bool {
-        self.is_query
-    }
-
-    fn bind(&self, catalog: &Catalog, options: &Options) -> Result<Command> {
-        let parsed = match &self.parsed {
-            Some(parsed) => parsed.clone(),
-            None => Arc::new(syntax::parse(&self.text, self.offset)?),
-        };
-        let mut binder = Binder::new(&parsed.source, &parsed.pieces, catalog);
-        match &parsed.syntax {
-            Syntax::Query(query) => {
-                let rows = binder.query(query)?;
-                Ok(Command::Select(binder.finish(rows)))
-            }
-            Syntax::Insert(insert) => binder.insert(insert),
-            Syntax::Update(target, assignments) => binder.update(target, assignments),
-            Syntax::Delete(target) => binder.delete(target),
-            Syntax::CreateTable(table) => binder.create_table(table, options),
-            Syntax::CreateView(view) => binder.create_view(view, options),
-            Syntax::CreateIndex(index) => binder.create_index(index),
-            Syntax::AddColumn(table, column) => binder.add_column(table, column),
-            Syntax::Refresh(view) => binder.refresh(view),
-            Syntax::DropObject(object) => binder.drop_object(object),
-            Syntax::Vacuum(table) => binder.vacuum(table.as_ref()),
-        }
-    }
+    // The text is not part of the statement, so an error has no position.
+    bind().map_err(|error| crate::Error::new(error.to_string()))
 }
 
 /// Translates the query of a view into a plan.

@@ -6,10 +6,11 @@ use sqlparser::ast::{self, Ident, SetExpr, SetOperator, SetQuantifier};
 
 use super::binder::{Binder, Rows, counted};
 use super::errors::unsupported;
+use super::sets;
 use super::source::Located;
 use super::types::common_type;
 use crate::catalog::is_same_name;
-use crate::plan::{Expr, Plan, Recursion, Relation, SetOperation, SortKey, Variable};
+use crate::plan::{Expr, Plan, Recursion, Relation, SetOperation, SortKey};
 use crate::{Error, Result, Type};
 
 /// A table that a `WITH` clause defines.
@@ -47,7 +48,8 @@ impl<'a> Binder<'a> {
             pipe_operators,
         } = self.pieces.query(query);
         let others = [
-            (fetch.is_some(), "FETCH"),
+            (fetch.as_ref().is_some_and(|it| it.with_ties), "WITH TIES"),
+            (fetch.as_ref().is_some_and(|it| it.percent), "PERCENT"),
             (!locks.is_empty() || for_clause.is_some(), "FOR"),
             (settings.is_some(), "SETTINGS"),
             (format_clause.is_some(), "FORMAT"),
@@ -76,8 +78,8 @@ impl<'a> Binder<'a> {
                 SetExpr::Select(select) => binder.select(select, order)?,
                 _ => binder.compound(body, order)?,
             };
-            if let Some(clause) = limit_clause {
-                rows.plan = binder.limit(rows.plan, clause)?;
+            if limit_clause.is_some() || fetch.is_some() {
+                rows.plan = binder.limit(rows.plan, limit_clause.as_ref(), fetch.as_ref())?;
             }
             rows.plan = relations.into_iter().rfold(rows.plan, Plan::with);
             Ok(rows)
@@ -146,7 +148,11 @@ impl<'a> Binder<'a> {
         rename(&mut rows.names, &aliases)?;
         if recursion.is_none() {
             table.columns = self.typed_columns(&rows);
-        } else if query.with.is_some() || query.order_by.is_some() || query.limit_clause.is_some() {
+        } else if query.with.is_some()
+            || query.order_by.is_some()
+            || query.limit_clause.is_some()
+            || query.fetch.is_some()
+        {
             let error = unsupported("WITH, ORDER BY or LIMIT inside a recursive table");
             return Err(error.help("End the recursion with a WHERE clause.").at(at));
         }
@@ -202,9 +208,9 @@ impl<'a> Binder<'a> {
             let unfinished = table.unfinished.as_ref();
             unfinished.is_some_and(|it| it.query_depth == self.query_depth)
         });
-        let mut rows = self.below(operations.len(), |binder| {
+        let mut rows = self.below(operations.iter().map(sets::levels).sum(), |binder| {
             let (mut rows, _) = binder.term(terms[0])?;
-            for (term, operation) in terms[1..].iter().zip(operations) {
+            for (term, (operation, quantifier)) in terms[1..].iter().zip(operations) {
                 if let Some(own) = own {
                     binder.offer_columns(own, &rows)?;
                 }
@@ -221,6 +227,11 @@ impl<'a> Binder<'a> {
                         added.map_err(|error| error.at(at))?;
                         rows.plan
                     }
+                    _ if quantifier == SetQuantifier::All
+                        && operation != SetOperation::UnionAll =>
+                    {
+                        binder.combine_all(operation, rows.plan, right.plan, &rows.names)
+                    }
                     _ => binder.combine(operation, rows.plan, right.plan, &rows.names),
                 };
             }
@@ -234,7 +245,7 @@ impl<'a> Binder<'a> {
                 let error = error.expected("the name or the position of a column");
                 return Err(error.at(self.locate(&key.expr)));
             };
-            keys.push(self.sort_key(key, outputs[column])?);
+            keys.push(self.sort_key(key, Expr::Variable(outputs[column]))?);
         }
         if !keys.is_empty() {
             rows.plan = rows.plan.sort(keys);
@@ -246,7 +257,7 @@ impl<'a> Binder<'a> {
         &self,
         body: &'a SetExpr,
         terms: &mut Vec<&'a SetExpr>,
-        operations: &mut Vec<SetOperation>,
+        operations: &mut Vec<(SetOperation, SetQuantifier)>,
     ) -> Result<()> {
         let SetExpr::SetOperation {
             left,
@@ -263,16 +274,18 @@ impl<'a> Binder<'a> {
             set_quantifier,
             SetQuantifier::None | SetQuantifier::Distinct
         );
-        operations.push(match op {
-            SetOperator::Union if *set_quantifier == SetQuantifier::All => SetOperation::UnionAll,
+        let is_all = *set_quantifier == SetQuantifier::All;
+        let operation = match op {
+            SetOperator::Union if is_all => SetOperation::UnionAll,
             SetOperator::Union if is_distinct => SetOperation::Union,
-            SetOperator::Intersect if is_distinct => SetOperation::Intersect,
-            SetOperator::Except if is_distinct => SetOperation::Except,
+            SetOperator::Intersect if is_distinct || is_all => SetOperation::Intersect,
+            SetOperator::Except if is_distinct || is_all => SetOperation::Except,
             _ => {
                 let phrase = format!("{op} {set_quantifier}");
                 return Err(self.source.refuse(&self.position, phrase.trim_end()));
             }
-        });
+        };
+        operations.push((operation, *set_quantifier));
         self.flatten(right, terms, operations)
     }
 
@@ -284,7 +297,10 @@ impl<'a> Binder<'a> {
             }
             SetExpr::Query(query) => return Ok((self.query(query)?, self.position.clone())),
             SetExpr::Values(values) => {
-                let rows = self.values(values, None)?;
+                let mut rows = self.values(values, None, Self::expr)?;
+                for column in 0..rows[0].len() {
+                    self.unify(rows.iter_mut().map(|row| &mut row[column]));
+                }
                 let names = (1..=rows[0].len()).map(|n| format!("column{n}")).collect();
                 let start = values.rows[0].opening_token.0.range();
                 return Ok((self.literal_rows(rows, names), start));
@@ -304,11 +320,12 @@ impl<'a> Binder<'a> {
 
     /// Translates the rows of `VALUES`, which have `width` values each or else as many as the
     /// first.
-    pub(super) fn values(
+    pub(super) fn values<T>(
         &mut self,
         values: &'a ast::Values,
         width: Option<usize>,
-    ) -> Result<Vec<Vec<Expr>>> {
+        item: impl Fn(&mut Self, &'a ast::Expr) -> Result<T>,
+    ) -> Result<Vec<Vec<T>>> {
         let ast::Values {
             explicit_row: _,
             value_keyword: _,
@@ -324,7 +341,7 @@ impl<'a> Binder<'a> {
                     let error = Error::new(format!("this row has {found}"));
                     return Err(error.expected(width.to_string()).at(range));
                 }
-                binder.exprs(&row.content)
+                row.content.iter().map(|it| item(binder, it)).collect()
             };
             rows.iter().map(row).collect()
         })
@@ -339,24 +356,6 @@ impl<'a> Binder<'a> {
         }
         let plan = Plan::Values { columns, rows };
         Rows { plan, names }
-    }
-
-    fn combine(
-        &mut self,
-        operation: SetOperation,
-        left: Plan,
-        right: Plan,
-        names: &[String],
-    ) -> Plan {
-        let types = self.output_types(&left).into_iter();
-        let types = types.zip(self.output_types(&right));
-        let variable = |(name, (a, b)): (&String, _)| self.variable(name, common_type(a, b));
-        Plan::Combine {
-            operation,
-            columns: names.iter().zip(types).map(variable).collect(),
-            left: Box::new(left),
-            right: Box::new(right),
-        }
     }
 
     fn unfinished(&mut self, table: usize) -> &mut Unfinished {
@@ -406,6 +405,15 @@ impl<'a> Binder<'a> {
         let types = self.output_types(&step);
         let columns = &mut self.common_tables[table].columns;
         let mut pairs = columns.iter().map(|column| column.1).zip(types);
+        // Dates and timestamps are both text, so only their declared types tell them apart.
+        if pairs.clone().any(|it| {
+            it == (Some(Type::Date), Some(Type::Timestamp))
+                || it == (Some(Type::Timestamp), Some(Type::Date))
+        }) {
+            let error =
+                Error::new("a column of this recursive table has both dates and timestamps");
+            return Err(error.help("Convert one of them with CAST."));
+        }
         if pairs.any(|(start, step)| common_type(start, step) != start) {
             for (_, kind) in columns {
                 *kind = Some(Type::Any);
@@ -419,7 +427,7 @@ impl<'a> Binder<'a> {
         Ok(())
     }
 
-    pub(super) fn sort_key(&self, key: &ast::OrderByExpr, column: Variable) -> Result<SortKey> {
+    pub(super) fn sort_key(&self, key: &ast::OrderByExpr, value: Expr) -> Result<SortKey> {
         let ast::OrderByExpr {
             expr: _,
             options: ast::OrderByOptions { sort, nulls_first },
@@ -432,25 +440,37 @@ impl<'a> Binder<'a> {
         self.source.refuse_any(&self.position, &others)?;
         let is_descending = matches!(sort, Some(ast::OrderBySort::Desc));
         Ok(SortKey {
-            value: Expr::Variable(column),
+            value,
             is_descending,
             are_nulls_first: nulls_first.unwrap_or(!is_descending),
         })
     }
 
-    fn limit(&mut self, input: Plan, clause: &'a ast::LimitClause) -> Result<Plan> {
+    fn limit(
+        &mut self,
+        input: Plan,
+        clause: Option<&'a ast::LimitClause>,
+        fetch: Option<&'a ast::Fetch>,
+    ) -> Result<Plan> {
         let (count, offset) = match clause {
-            ast::LimitClause::OffsetCommaLimit { offset, limit } => (Some(limit), Some(offset)),
-            ast::LimitClause::LimitOffset {
+            None => (None, None),
+            Some(ast::LimitClause::OffsetCommaLimit { offset, limit }) => {
+                (Some(limit), Some(offset))
+            }
+            Some(ast::LimitClause::LimitOffset {
                 limit,
                 offset,
                 limit_by,
-            } => {
+            }) => {
                 let others = [(!limit_by.is_empty(), "LIMIT BY")];
                 self.source.refuse_any(&self.position, &others)?;
                 (limit.as_ref(), offset.as_ref().map(|offset| &offset.value))
             }
         };
+        self.source.refuse_any(
+            &self.position,
+            &[(count.is_some() && fetch.is_some(), "FETCH")],
+        )?;
         // As in SQLite, a negative number means that there is no limit or no offset.
         let mut number = |expr: Option<&'a ast::Expr>| -> Result<Option<u64>> {
             let Some(expr) = expr else { return Ok(None) };
@@ -463,7 +483,11 @@ impl<'a> Binder<'a> {
         };
         Ok(Plan::Limit {
             input: Box::new(input),
-            count: number(count)?,
+            count: match fetch {
+                Some(ast::Fetch { quantity: None, .. }) => Some(1),
+                Some(fetch) => number(fetch.quantity.as_ref())?,
+                None => number(count)?,
+            },
             offset: number(offset)?.unwrap_or(0),
         })
     }

@@ -1,7 +1,7 @@
 //! One `SELECT`, whose clauses apply in this order:
 //!
 //! ```text
-//!   FROM ─► WHERE ─► GROUP BY ─► HAVING ─► select list ─► DISTINCT ─► ORDER BY
+//!   FROM ─► WHERE ─► GROUP BY ─► HAVING ─► windows ─► select list ─► DISTINCT ─► ORDER BY
 //! ```
 
 use std::collections::BTreeSet;
@@ -14,6 +14,7 @@ use super::errors::unsupported;
 use super::grouping::is_same_expr;
 use super::query::recursion_error;
 use super::source::Located;
+use super::window::Windows;
 use crate::catalog::is_same_name;
 use crate::plan::{Expr, Plan, SortKey, Variable};
 use crate::{Error, Result};
@@ -54,6 +55,7 @@ impl<'a> Binder<'a> {
             selection: _,
             group_by: _,
             having: _,
+            named_window: _,
             // These only record the order of other clauses.
             top_before_distinct: _,
             window_before_qualify: _,
@@ -70,7 +72,6 @@ impl<'a> Binder<'a> {
             cluster_by,
             distribute_by,
             sort_by,
-            named_window,
             qualify,
             value_table_mode,
         } = select;
@@ -90,7 +91,6 @@ impl<'a> Binder<'a> {
             (!cluster_by.is_empty(), "CLUSTER BY"),
             (!distribute_by.is_empty(), "DISTRIBUTE BY"),
             (!sort_by.is_empty(), "SORT BY"),
-            (!named_window.is_empty(), "WINDOW"),
             (qualify.is_some(), "QUALIFY"),
             (value_table_mode.is_some(), "SELECT AS"),
         ];
@@ -119,9 +119,12 @@ impl<'a> Binder<'a> {
         let sets = self.group_by(&select.group_by, &mut items)?;
 
         self.scope().row_clause = None;
+        self.scope().windows = Windows::new(&select.named_window);
         let values = items.iter().map(|item| self.item(item));
         let mut values = values.collect::<Result<Vec<_>>>()?;
+        self.scope().windows.are_allowed = false;
         let mut having = select.having.as_ref().map(|it| self.expr(it)).transpose()?;
+        self.scope().windows.are_allowed = true;
         let mut names: Vec<String> = items.into_iter().map(|item| item.name).collect();
         let width = names.len();
         let is_distinct = select.distinct == Some(ast::Distinct::Distinct);
@@ -137,16 +140,32 @@ impl<'a> Binder<'a> {
             return Err(error.at(self.locate(&order[extra].expr)));
         }
 
-        let grouping = self.scopes.pop().expect("the scope above").grouping;
+        let Scope {
+            grouping,
+            mut windows,
+            mut series,
+            ..
+        } = self.scopes.pop().expect("the scope above");
+        if !windows.is_empty() && (input.is_recursive || series.is_some()) {
+            return Err(unsupported("a window function with recursion or a series").at(start));
+        }
         if sets.is_some() || having.is_some() || grouping.has_aggregates() {
             if input.is_recursive {
                 return Err(recursion_error("in a SELECT that groups rows").at(start));
             }
-            let results = values.iter_mut().chain(&mut having);
+            let results = values
+                .iter_mut()
+                .chain(&mut having)
+                .chain(windows.expressions_mut());
+            let results = results.chain(series.as_mut().map(|it| &mut it.1));
             plan = grouping.apply(plan, sets, results, self.source)?;
         }
         if let Some(condition) = having {
             plan = plan.filter(condition);
+        }
+        plan = windows.apply(plan);
+        if let Some((element, array)) = series {
+            plan = plan.unnest(array, element);
         }
         names.extend(
             values[width..]
@@ -164,7 +183,7 @@ impl<'a> Binder<'a> {
         };
         let outputs = plan.outputs();
         let keys = order.iter().zip(sorted);
-        let keys = keys.map(|(key, column)| self.sort_key(key, outputs[column]));
+        let keys = keys.map(|(key, column)| self.sort_key(key, Expr::Variable(outputs[column])));
         let keys: Vec<SortKey> = keys.collect::<Result<_>>()?;
         if !keys.is_empty() {
             plan = plan.sort(keys);
@@ -253,6 +272,9 @@ impl<'a> Binder<'a> {
 
     pub(super) fn item(&mut self, item: &Item<'a>) -> Result<Expr> {
         self.position = item.range.clone();
+        if let ItemValue::Column(variable) = item.value {
+            self.group_if_determined(self.scopes.len() - 1, variable);
+        }
         let scope = self.scope();
         Ok(Expr::Variable(match item.value {
             ItemValue::Key(variable) => variable,

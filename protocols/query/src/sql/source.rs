@@ -26,74 +26,56 @@ pub(super) trait Located {
     fn range(&self) -> Range<usize>;
 }
 
-/// Returns a script with spaces in place of its comments, and the ranges of its statements.
-pub(super) fn split(script: &str) -> Result<(String, Vec<Range<usize>>)> {
-    let mut plain = String::with_capacity(script.len());
-    let mut statements = Vec::new();
-    let mut statement: Option<Range<usize>> = None;
-    while let Some(first) = script[plain.len()..].chars().next() {
-        let start = plain.len();
-        let rest = &script[start..];
-        let through = |opening: &str, closing: &str, what: &str| {
-            let inside = rest[opening.len()..].find(closing).ok_or_else(|| {
-                let error = Error::new(format!("this {what} is not closed"));
-                let error = error.expected(format!("a closing {closing}"));
-                error.at(start..start + opening.len())
-            })?;
-            Ok::<_, Error>(opening.len() + inside + closing.len())
-        };
-        // A doubled quote is read as two adjacent strings, which cover the same text.
-        let (length, is_blank) = match first {
-            '\'' => (through("'", "'", "string")?, false),
-            '"' | '`' => (through(&rest[..1], &rest[..1], "quoted name")?, false),
-            '/' if rest.starts_with("/*") => (through("/*", "*/", "comment")?, true),
-            '-' if rest.starts_with("--") => (rest.find(['\n', '\r']).unwrap_or(rest.len()), true),
-            ';' => {
-                statements.extend(statement.take());
-                (1, true)
+/// The words that are operators in other dialects, and that can be an alias or a name here.
+#[rustfmt::skip]
+const FOREIGN_OPERATORS: &[Keyword] = &[
+    Keyword::MEMBER, Keyword::MATCH, Keyword::DIV, Keyword::XOR, Keyword::OPERATOR, Keyword::OVERLAPS,
+];
+
+/// Tokenizes a text that starts at `offset` in its script.
+fn tokenize(text: &str, offset: usize) -> Result<Vec<TokenWithSpan>> {
+    let (mut chars, mut line, mut column) = (text.chars(), 1, 1);
+    let mut offset_of = |location: Location| {
+        while (line, column) < (location.line, location.column) {
+            match chars.next() {
+                Some('\n') => (line, column) = (line + 1, 1),
+                Some(_) => column += 1,
+                None => break,
             }
-            _ => (
-                first.len_utf8(),
-                first.is_whitespace() || first == '\u{feff}',
-            ),
-        };
-        if is_blank {
-            plain.extend(std::iter::repeat_n(' ', length));
-        } else {
-            plain.push_str(&rest[..length]);
-            statement.get_or_insert(start..start).end = plain.len();
         }
+        offset + text.len() - chars.as_str().len()
+    };
+    let mut tokens = match Tokenizer::new(&Seedbed::default(), text).tokenize_with_location() {
+        Ok(tokens) => tokens,
+        Err(error) => {
+            let start = offset_of(error.location);
+            return Err(Error::new(error.message.to_lowercase()).at(start..start));
+        }
+    };
+    tokens.retain(|token| !matches!(token.token, Token::Whitespace(_)));
+    for token in &mut tokens {
+        let [start, end] = [token.span.start, token.span.end]
+            .map(|location| Location::new(1, offset_of(location) as u64));
+        token.span = Span::new(start, end);
     }
-    statements.extend(statement);
-    Ok((plain, statements))
+    Ok(tokens)
 }
 
 impl Source {
     /// Tokenizes a statement that starts at `offset` in its script.
     pub(super) fn new(text: &Arc<str>, offset: usize) -> Result<Self> {
-        let (mut chars, mut line, mut column) = (text.chars(), 1, 1);
-        let mut offset_of = |location: Location| {
-            while (line, column) < (location.line, location.column) {
-                match chars.next() {
-                    Some('\n') => (line, column) = (line + 1, 1),
-                    Some(_) => column += 1,
-                    None => break,
-                }
-            }
-            offset + text.len() - chars.as_str().len()
-        };
-        let mut tokens = match Tokenizer::new(&Seedbed::default(), text).tokenize_with_location() {
-            Ok(tokens) => tokens,
-            Err(error) => {
-                let start = offset_of(error.location);
-                return Err(Error::new(error.message.to_lowercase()).at(start..start));
-            }
-        };
-        tokens.retain(|token| !matches!(token.token, Token::Whitespace(_)));
-        for token in &mut tokens {
-            let [start, end] = [token.span.start, token.span.end]
-                .map(|location| Location::new(1, offset_of(location) as u64));
-            token.span = Span::new(start, end);
+        Self::of_ranges(text, offset, std::slice::from_ref(&(0..text.len())))
+    }
+
+    /// Tokenizes some ranges of a text as one statement.
+    pub(super) fn of_ranges(
+        text: &Arc<str>,
+        offset: usize,
+        ranges: &[Range<usize>],
+    ) -> Result<Self> {
+        let mut tokens = Vec::new();
+        for range in ranges {
+            tokens.append(&mut tokenize(&text[range.clone()], offset + range.start)?);
         }
         for index in 1..tokens.len() {
             let (previous, range) = (&tokens[index - 1], tokens[index].range());
@@ -101,6 +83,9 @@ impl Source {
             let is_number = |token: &TokenWithSpan| matches!(token.token, Token::Number(..));
             let is_suffix = is_number(previous) && previous.range().end == range.start;
             let precedes_number = tokens.get(index + 1).is_some_and(is_number);
+            let ends_item = tokens.get(index + 1).is_none_or(|next| {
+                matches!(next.token, Token::Comma | Token::RParen) || keyword(next) == Keyword::FROM
+            });
             let number_start = previous.range().start;
             let Token::Word(word) = &mut tokens[index].token else {
                 continue;
@@ -111,7 +96,8 @@ impl Source {
                 let error = error.expected("a number such as 1000, 2.5 or 1e6");
                 return Err(error.at(number_start..range.end));
             }
-            if is_field || (word.keyword == Keyword::TOP && !precedes_number) {
+            let is_alias = ends_item && FOREIGN_OPERATORS.contains(&word.keyword);
+            if is_field || is_alias || (word.keyword == Keyword::TOP && !precedes_number) {
                 word.keyword = Keyword::NoKeyword;
             }
         }
@@ -121,6 +107,21 @@ impl Source {
             offset,
             tokens,
         })
+    }
+
+    /// Returns the schema that is written before a name, if there is one.
+    pub(super) fn qualifier(&self, name: &Ident) -> Option<String> {
+        match &self.tokens[..self.index_at(name.range().start)] {
+            [
+                ..,
+                TokenWithSpan {
+                    token: Token::Word(schema),
+                    ..
+                },
+                dot,
+            ] if dot.token == Token::Period => Some(schema.value.clone()),
+            _ => None,
+        }
     }
 
     /// Returns the index of the first token that starts at or after a position.
@@ -170,7 +171,7 @@ impl Source {
                 (_, FROM) if keyword(&self.tokens[index - 1]) == DISTINCT => {}
                 (Token::RParen, _)
                 | (_, FROM | Keyword::WHERE | GROUP | HAVING | ORDER | LIMIT)
-                | (_, Keyword::UNION | INTERSECT | EXCEPT) => break,
+                | (_, Keyword::UNION | INTERSECT | EXCEPT | Keyword::FETCH) => break,
                 _ => {}
             }
             item.get_or_insert(token.range()).end = token.range().end;

@@ -10,14 +10,12 @@ use std::sync::Arc;
 
 use super::kv::{KeyRange, Kv, Space};
 use super::ranges::{ascending_parts, key_of};
-use super::{Condition, Request, Store, Test, key, layout};
+use super::{Condition, ROW_NUMBER, Request, Store, StoredRow, Test, key, layout};
 use crate::catalog::{Field, ForeignKey, KeyPart, Table, is_same_name};
-use crate::{Error, Result, Type, Value};
+use crate::{Error, Result, Type, Value, exec};
 
 /// The number of parent keys that a statement remembers for each foreign key.
 const KNOWN_KEYS_MAX: usize = 1 << 16;
-/// The number of characters of a value that a message shows.
-const SHOWN_CHARACTERS: usize = 60;
 
 /// A space that has one entry for each value of some columns, with nothing else in its key.
 pub(super) struct UniqueKey {
@@ -191,7 +189,7 @@ impl Store<'_> {
     }
 
     /// Returns the foreign keys that refer to a table, with their tables.
-    pub(super) fn children(&self, parent: &Table) -> Vec<(Arc<Table>, ForeignKey)> {
+    pub(crate) fn children(&self, parent: &Table) -> Vec<(Arc<Table>, ForeignKey)> {
         let keys = self.catalog().tables.iter().flat_map(|child| {
             let keys = child.foreign_keys.iter();
             let keys = keys.filter(|key| is_same_name(&key.parent, &parent.name));
@@ -200,40 +198,61 @@ impl Store<'_> {
         keys.collect()
     }
 
-    /// Checks that nothing refers to a key that only the given old rows had.
-    pub(super) fn check_no_orphans<'r>(
+    /// Checks that no row of `child` refers to one of the `old_keys` that `parent` no longer has.
+    pub(crate) fn check_no_orphans(
         &mut self,
-        table: &Table,
-        old_rows: &(impl Iterator<Item = &'r [Value]> + Clone),
+        parent: &Table,
+        child: &Arc<Table>,
+        key: &ForeignKey,
+        old_keys: BTreeSet<Vec<Value>>,
     ) -> Result<()> {
-        for (child, key) in self.children(table) {
-            let (present, mut gone) = (parent_key(table, &key)?, BTreeSet::new());
-            for row in old_rows.clone() {
-                let values = project(row, &key.parent_columns);
-                if !values.iter().any(Value::is_null) && !present.contains(&mut self.kv, &values)? {
-                    gone.insert(values);
-                }
-            }
-            if let Some(values) = self.find_any(&child, &key.columns, &gone)? {
-                let parent = equation(table, &ascending_parts(&key.parent_columns), &values);
-                let (table, child) = (&table.name, &child.name);
-                let message = format!("a row of `{child}` still refers to {parent} in `{table}`");
-                return Err(Error::new(message)
-                    .help(format!("Delete or update the rows of `{child}` first.")));
+        let (present, mut gone) = (parent_key(parent, key)?, BTreeSet::new());
+        for values in old_keys {
+            if !present.contains(&mut self.kv, &values)? {
+                gone.insert(values);
             }
         }
-        Ok(())
+        let columns = Vec::from_iter(BTreeSet::from_iter(key.columns.iter().copied()));
+        self.find(child, &key.columns, &gone, columns, |values, _| {
+            let equation = equation(parent, &ascending_parts(&key.parent_columns), values);
+            let (parent, child) = (&parent.name, &child.name);
+            let message = format!("a row of `{child}` still refers to {equation} in `{parent}`");
+            Err(Error::new(message).help(format!("Delete or update the rows of `{child}` first.")))
+        })
     }
 
-    /// Returns one of the `wanted` combinations of values that some columns of a table contain.
-    fn find_any(
+    /// Returns the rows in which some columns have one of the `wanted` combinations of values.
+    pub(crate) fn find_rows(
         &mut self,
         table: &Arc<Table>,
         columns: &[usize],
         wanted: &BTreeSet<Vec<Value>>,
-    ) -> Result<Option<Vec<Value>>> {
+    ) -> Result<Vec<StoredRow>> {
+        let (mut rows, mut bytes, limit) = (Vec::new(), 0, self.options.limits.memory_bytes);
+        let all = (0..table.columns.len()).chain([ROW_NUMBER]).collect();
+        self.find(table, columns, wanted, all, |_, row| {
+            bytes += row.iter().map(Value::size_bytes).sum::<usize>();
+            if bytes > limit {
+                return Err(exec::out_of_memory("the list of changed rows", limit));
+            }
+            rows.push(StoredRow::split(row));
+            Ok(())
+        })?;
+        Ok(rows)
+    }
+
+    /// Calls `visit` with the combination and the `read` columns of each row that has a `wanted`
+    /// combination. `read` is sorted, and includes `columns`.
+    fn find(
+        &mut self,
+        table: &Arc<Table>,
+        columns: &[usize],
+        wanted: &BTreeSet<Vec<Value>>,
+        read: Vec<usize>,
+        mut visit: impl FnMut(&[Value], Vec<Value>) -> Result<()>,
+    ) -> Result<()> {
         if wanted.is_empty() {
-            return Ok(None);
+            return Ok(());
         }
         let condition = |(position, &column): (usize, &usize)| Condition {
             field: Field::column(column),
@@ -245,13 +264,12 @@ impl Store<'_> {
             ),
         };
         let conditions: Vec<_> = columns.iter().enumerate().map(condition).collect();
-        let distinct = Vec::from_iter(BTreeSet::from_iter(columns.iter().copied()));
         let outputs: Vec<_> = columns
             .iter()
-            .map(|it| distinct.partition_point(|other| other < it))
+            .map(|it| read.partition_point(|other| other < it))
             .collect();
         let planned = Request {
-            columns: distinct.clone(),
+            columns: read.clone(),
             conditions: conditions
                 .iter()
                 .map(|it| it.map(|value| Some(value.clone())))
@@ -261,21 +279,24 @@ impl Store<'_> {
         let best = paths.min_by(|a, b| a.cost.total_cmp(&b.cost));
         let path = best.expect("the table itself is a path").path;
         let request = Request {
-            columns: distinct,
+            columns: read,
             conditions,
         };
         let mut cursor = self.scan(table, path, request)?;
         while let Some(batch) = cursor.next(self)? {
-            let mut rows = batch.rows().map(|row| project(&row, &outputs));
-            if let Some(found) = rows.find(|values| wanted.contains(values)) {
-                return Ok(Some(found));
+            for row in batch.rows() {
+                let values = project(&row, &outputs);
+                if wanted.contains(&values) {
+                    visit(&values, row)?;
+                }
             }
         }
-        Ok(None)
+        Ok(())
     }
 }
 
-fn project(row: &[Value], columns: &[usize]) -> Vec<Value> {
+/// Returns some columns of a row.
+pub(crate) fn project(row: &[Value], columns: &[usize]) -> Vec<Value> {
     columns.iter().map(|&column| row[column].clone()).collect()
 }
 
@@ -287,8 +308,11 @@ pub(super) fn convert(table: &Table, row: &mut [Value]) -> Result<()> {
         return Err(Error::new(message).expected(table.columns.len().to_string()));
     }
     for (position, (column, value)) in table.columns.iter().zip(row).enumerate() {
-        let converted = column.kind.coerce(std::mem::take(value));
+        let converted = column.coerce(std::mem::take(value));
         *value = converted.map_err(|value| wrong_type(table, position, &value))?;
+        if matches!(value, Value::Decimal(_)) && is_in_any_key(table, position) {
+            check_fits_key(table, position, value)?;
+        }
         let is_key = || table.materialised.is_none() && table.primary_key.contains(&position);
         if value.is_null() && (!column.is_nullable || is_key()) {
             let message = format!(
@@ -301,22 +325,38 @@ pub(super) fn convert(table: &Table, row: &mut [Value]) -> Result<()> {
     Ok(())
 }
 
+fn is_in_any_key(table: &Table, column: usize) -> bool {
+    let mut parts = table.indexes.iter().flat_map(|it| &it.parts);
+    table.primary_key.contains(&column)
+        || table.sort_key.contains(&column)
+        || table
+            .foreign_keys
+            .iter()
+            .any(|it| it.columns.contains(&column))
+        || parts.any(|it| it.field.column == column)
+}
+
+pub(super) fn check_fits_key(table: &Table, position: usize, value: &Value) -> Result<()> {
+    if key::is_exact(value) {
+        return Ok(());
+    }
+    let (column, table) = (&table.columns[position].name, &table.name);
+    let message = format!("{value} has too many digits for a key on `{column}` of `{table}`");
+    let error = Error::new(message).expected("at most 15 digits, or 18 in a whole number");
+    Err(error.in_column(position))
+}
+
 pub(super) fn wrong_type(table: &Table, position: usize, value: &Value) -> Error {
     let column = &table.columns[position];
     let message = format!(
         "column `{}` of `{}` cannot hold {}",
         column.name,
         table.name,
-        shown(value)
+        value.shown()
     );
-    let expected = match column.kind {
-        Type::Integer => "an integer",
-        Type::Real => "a number",
-        Type::Boolean => "true or false",
-        Type::Json => "valid JSON",
-        Type::Text | Type::Any => "text",
-    };
-    Error::new(message).expected(expected).in_column(position)
+    Error::new(message)
+        .expected(column.description())
+        .in_column(position)
 }
 
 pub(super) fn duplicate(table: &Table, parts: &[KeyPart], row: &[Value]) -> Error {
@@ -349,18 +389,14 @@ fn equation(table: &Table, parts: &[KeyPart], values: &[Value]) -> String {
         name
     };
     let names = parts.iter().map(name).collect::<Vec<_>>().join(", ");
-    let values = values.iter().map(shown).collect::<Vec<_>>().join(", ");
+    let values = values
+        .iter()
+        .map(Value::shown)
+        .collect::<Vec<_>>()
+        .join(", ");
     if parts.len() == 1 {
         format!("{names} = {values}")
     } else {
         format!("({names}) = ({values})")
-    }
-}
-
-fn shown(value: &Value) -> String {
-    let text = value.as_text().unwrap_or_default();
-    match text.char_indices().nth(SHOWN_CHARACTERS) {
-        Some((end, _)) => Value::text(&format!("{}…", &text[..end])).literal(),
-        None => value.literal(),
     }
 }

@@ -32,7 +32,10 @@ struct RowStep {
 
 /// Returns whether a key gives back the values of a column exactly, including their types.
 pub(crate) fn is_exact_in_key(table: &Table, column: usize) -> bool {
-    table.columns[column].kind != Type::Any
+    !matches!(
+        table.columns[column].kind,
+        Type::Any | Type::Decimal | Type::Interval
+    )
 }
 
 impl Decoder {
@@ -87,7 +90,7 @@ impl Decoder {
     pub(crate) fn push(&mut self, mut key: &[u8], mut row: &[u8], number: i64) -> Result<()> {
         for step in &mut self.key {
             match step.output {
-                Some(output) if step.kind == Type::Text => {
+                Some(output) if step.kind.holds_text() => {
                     let (mut part, (value, encoding)) =
                         (key::take(&mut key, step.is_descending)?, &mut step.last);
                     if part != encoding {

@@ -6,6 +6,7 @@
 //!   NULL             01
 //!   integer n        the whole number 2n
 //!   other number r   the whole number 2⌊r⌋ + 1 · the bits of r, arranged to sort
+//!   interval         E0 · its length in 16 bytes, arranged to sort
 //!   text, JSON       F0 · each byte plus one · 00
 //!
 //!   whole number w   w < 0:         10 - length · the low `length` bytes of w
@@ -15,14 +16,18 @@
 //!
 //! Equal values, such as 1, 1.0 and true, have the same encoding, so decoding needs the column's
 //! type. The bytes of a descending part are inverted.
+//!
+//! A decimal is encoded as the integer or the real number that it equals. One that equals neither
+//! has too many digits to be stored in a key; see [`is_exact`].
 
 use std::ffi::CStr;
 
-use crate::{Error, Result, Type, Value};
+use crate::{Error, Interval, Result, Type, Value};
 
 const NULL: u8 = 0x01;
 const ZERO: u8 = 0x10;
 const FIRST_LONG: u8 = 0xd0;
+const INTERVAL: u8 = 0xe0;
 const TEXT: u8 = 0xf0;
 
 /// A magnitude beyond every integer. The integer parts of larger numbers are clamped to it.
@@ -38,6 +43,11 @@ pub(crate) fn push(out: &mut Vec<u8>, value: &Value) {
             let sortable = if *real < 0.0 { !bits } else { bits | 1 << 63 };
             out.extend(sortable.to_be_bytes());
         }
+        (Value::Decimal(decimal), _) => push(out, &Value::real(decimal.to_real())),
+        (Value::Interval(interval), _) => {
+            out.push(INTERVAL);
+            out.extend((interval.length() ^ i128::MIN).to_be_bytes());
+        }
         (Value::Text(text) | Value::Json(text), _) => {
             out.push(TEXT);
             // UTF-8 never uses the byte FF.
@@ -45,6 +55,14 @@ pub(crate) fn push(out: &mut Vec<u8>, value: &Value) {
             out.push(0);
         }
         _ => out.push(NULL),
+    }
+}
+
+/// Returns whether only equal values share the encoding of a value.
+pub(crate) fn is_exact(value: &Value) -> bool {
+    match value {
+        Value::Decimal(it) => it.as_integer().is_some() || *value == Value::real(it.to_real()),
+        _ => true,
     }
 }
 
@@ -99,6 +117,13 @@ pub(crate) fn read(key: &mut &[u8], kind: Type, is_descending: bool) -> Result<V
     let tag = part[0] ^ mask;
     if tag == NULL {
         return Ok(Value::Null);
+    }
+    if tag == INTERVAL {
+        let length = part[1..]
+            .iter()
+            .fold(0, |all, byte| all << 8 | i128::from(byte ^ mask));
+        let interval = Interval::of_micros(length ^ i128::MIN);
+        return interval.map(Value::Interval).ok_or_else(corrupt);
     }
     if tag == TEXT {
         let (encoded, mut short, mut long) = (&part[1..part.len() - 1], [0; 64], Vec::new());
@@ -157,6 +182,7 @@ pub(crate) fn take<'a>(key: &mut &'a [u8], is_descending: bool) -> Result<&'a [u
 fn part_length(key: &[u8], mask: u8) -> Option<usize> {
     match key.first()? ^ mask {
         NULL => Some(1),
+        INTERVAL => Some(17),
         TEXT if mask == 0 => Some(CStr::from_bytes_until_nul(key).ok()?.count_bytes() + 1),
         TEXT => Some(key.iter().position(|&byte| byte == mask)? + 1),
         tag => {

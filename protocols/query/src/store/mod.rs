@@ -61,6 +61,7 @@ use std::sync::Arc;
 use seedbed_sim::Disk;
 
 pub use columns::encodings;
+pub(crate) use constraints::project;
 pub(crate) use ranges::ascending_parts;
 pub(crate) use request::{Condition, Estimate, Path, ROW_COST, ROW_NUMBER, Request, Test};
 
@@ -106,6 +107,15 @@ pub(crate) struct StoredRow {
     pub(crate) values: Vec<Value>,
     /// The value of the column [`ROW_NUMBER`].
     pub(crate) number: i64,
+}
+
+impl StoredRow {
+    /// Splits the row number off the end of a row.
+    pub(crate) fn split(mut values: Vec<Value>) -> Self {
+        let number = values.pop().and_then(|number| number.as_integer());
+        let number = number.expect("the last column is the row number");
+        Self { values, number }
+    }
 }
 
 impl<'d> Store<'d> {
@@ -264,6 +274,23 @@ impl<'d> Store<'d> {
         conditions: &[Condition<Option<Value>>],
     ) -> Estimator<'a> {
         Estimator::new(table, self.statistics(table), &self.kv.limits, conditions)
+    }
+
+    /// Calls `visit` for each row of a table. It may write to other tables.
+    pub(crate) fn for_each_values(
+        &mut self,
+        table: &Arc<Table>,
+        mut visit: impl FnMut(&mut Self, Vec<Value>) -> Result<()>,
+    ) -> Result<()> {
+        let request = Request {
+            columns: (0..table.columns.len()).collect(),
+            conditions: Vec::new(),
+        };
+        let mut cursor = self.scan(table, Path::Table, request)?;
+        while let Some(batch) = cursor.next(self)? {
+            batch.rows().try_for_each(|row| visit(self, row))?;
+        }
+        Ok(())
     }
 
     fn for_each_row(

@@ -126,8 +126,17 @@ impl KeyMatch<'_, Value> {
                 Bound::Unbounded => Bound::Excluded(&Value::Null),
                 _ => low.as_ref(),
             };
-            let [low, high] =
-                [low, high.as_ref()].map(|it| it.map(|it| extended(prefix, it, part)));
+            let encode = |bound: Bound<&Value>, widen: fn(f64) -> f64| match bound {
+                Bound::Included(value) | Bound::Excluded(value) if !key::is_exact(value) => {
+                    let wider = Value::real(widen(value.as_real().unwrap_or_default()));
+                    Bound::Included(extended(prefix, &wider, part))
+                }
+                _ => bound.map(|it| extended(prefix, it, part)),
+            };
+            let (low, high) = (
+                encode(low, f64::next_down),
+                encode(high.as_ref(), f64::next_up),
+            );
             let (first, last) = if part.is_descending {
                 (high, low)
             } else {

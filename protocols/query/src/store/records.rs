@@ -1,22 +1,25 @@
 //! The stored form of the catalog. A record is a row of values that starts with the version of the
 //! format, and a list is its length followed by its items. The version also covers everything else
 //! that the store writes.
+//!
+//! Version 2 of a table's record continues after the end of version 1. It is written only for a
+//! table that needs it, so that older programs can read all others.
 
 use super::{index, row};
 use crate::catalog::{
-    Column, Definition, Field, ForeignKey, Index, IndexKind, KeyPart, Materialised, Table, View,
+    Action, Check, Column, Definition, Field, ForeignKey, Generator, Index, IndexKind, KeyPart,
+    Materialised, Table, View, Width,
 };
+use crate::value::Precision;
 use crate::{Error, Layout, Result, TableEngine, Type, Value};
 
-const FORMAT_VERSION: usize = 1;
+const FORMAT_VERSION: usize = 2;
 
-const TYPES: [Type; 6] = [
-    Type::Integer,
-    Type::Real,
-    Type::Text,
-    Type::Boolean,
-    Type::Json,
-    Type::Any,
+const ACTIONS: [Action; 4] = [
+    Action::Refuse,
+    Action::Cascade,
+    Action::SetNull,
+    Action::SetDefault,
 ];
 
 struct Writer(Vec<u8>);
@@ -24,7 +27,8 @@ struct Writer(Vec<u8>);
 struct Reader<'a>(&'a [u8]);
 
 pub(super) fn encode_table(table: &Table) -> Vec<u8> {
-    let mut out = Writer::new();
+    let is_extended = needs_extension(table);
+    let mut out = Writer::new(1 + usize::from(is_extended));
     out.text(&table.name);
     out.text(table.layout.name());
     out.list(&table.columns, |out, column| {
@@ -46,24 +50,44 @@ pub(super) fn encode_table(table: &Table) -> Vec<u8> {
         out.definition(&view.definition);
         out.flag(view.is_kept_on_write);
     });
+    if is_extended {
+        out.extension(table);
+    }
     out.0
 }
 
+fn needs_extension(table: &Table) -> bool {
+    let is_plain = |it: &Column| {
+        Type::ALL[..6].contains(&it.kind) && it.width.is_none() && it.generator.is_none()
+    };
+    let has_action = |it: &ForeignKey| [it.on_delete, it.on_update] != [Action::Refuse; 2];
+    !table.columns.iter().all(is_plain)
+        || table.foreign_keys.iter().any(has_action)
+        || !table.checks.is_empty()
+        || table.schema.is_some()
+        || table
+            .materialised
+            .iter()
+            .any(|it| it.is_kept_on_write && !it.has_old_totals)
+}
+
 pub(super) fn decode_table(engine: TableEngine, id: u32, bytes: &[u8]) -> Result<Table> {
-    let mut from = Reader::new(bytes)?;
+    let (mut from, version) = Reader::new(bytes)?;
     let name = from.text()?;
     let layout = from.named(Layout::ALL, Layout::name)?;
     let columns = from.list(|from| {
         Ok(Column {
             name: from.text()?,
-            kind: from.named(&TYPES, Type::name)?,
+            kind: from.named(&Type::ALL, Type::name)?,
             is_nullable: from.flag()?,
             default: from.value()?,
             is_hidden: from.flag()?,
+            width: None,
+            generator: None,
         })
     })?;
     let width = columns.len();
-    let table = Table {
+    let mut table = Table {
         name,
         columns,
         primary_key: from.numbers(width)?,
@@ -73,6 +97,8 @@ pub(super) fn decode_table(engine: TableEngine, id: u32, bytes: &[u8]) -> Result
                 columns: from.numbers(width)?,
                 parent: from.text()?,
                 parent_columns: from.numbers(usize::MAX)?,
+                on_delete: Action::Refuse,
+                on_update: Action::Refuse,
             })
         })?,
         layout,
@@ -80,14 +106,21 @@ pub(super) fn decode_table(engine: TableEngine, id: u32, bytes: &[u8]) -> Result
         indexes: from.list(|from| from.index(width))?,
         materialised: from
             .list(|from| {
+                let (definition, is_kept_on_write) = (from.definition()?, from.flag()?);
                 Ok(Materialised {
-                    definition: from.definition()?,
-                    is_kept_on_write: from.flag()?,
+                    definition,
+                    is_kept_on_write,
+                    has_old_totals: is_kept_on_write && version == 1,
                 })
             })?
             .pop(),
+        checks: Vec::new(),
+        schema: None,
         id,
     };
+    if version > 1 {
+        from.extension(&mut table)?;
+    }
     let is_paired =
         |key: &ForeignKey| !key.columns.is_empty() && key.columns.len() == key.parent_columns.len();
     let is_valid = |it: &Index| it.id != 0 && index::validate(&table, it).is_ok();
@@ -99,14 +132,14 @@ pub(super) fn decode_table(engine: TableEngine, id: u32, bytes: &[u8]) -> Result
 }
 
 pub(super) fn encode_view(view: &View) -> Vec<u8> {
-    let mut out = Writer::new();
+    let mut out = Writer::new(1);
     out.text(&view.name);
     out.definition(&view.definition);
     out.0
 }
 
 pub(super) fn decode_view(bytes: &[u8]) -> Result<View> {
-    let mut from = Reader::new(bytes)?;
+    let (mut from, _) = Reader::new(bytes)?;
     Ok(View {
         name: from.text()?,
         definition: from.definition()?,
@@ -114,9 +147,9 @@ pub(super) fn decode_view(bytes: &[u8]) -> Result<View> {
 }
 
 impl Writer {
-    fn new() -> Self {
+    fn new(version: usize) -> Self {
         let mut writer = Self(Vec::new());
-        writer.number(FORMAT_VERSION);
+        writer.number(version);
         writer
     }
 
@@ -147,6 +180,30 @@ impl Writer {
         self.list(numbers, |out, &number| out.number(number));
     }
 
+    fn extension(&mut self, table: &Table) {
+        for column in &table.columns {
+            self.numbers(&match column.width {
+                None => Vec::new(),
+                Some(Width::Padded(length)) => vec![length],
+                Some(Width::Decimal(it)) => vec![it.digits.into(), it.scale.into()],
+            });
+            let generator = match &column.generator {
+                None => Vec::new(),
+                Some(Generator::Unavailable(text)) => vec![Value::text(text)],
+                Some(Generator::Counter { sequence, next }) => {
+                    vec![Value::text(sequence), (*next).into()]
+                }
+            };
+            self.list(&generator, Self::value);
+        }
+        for key in &table.foreign_keys {
+            self.text(action_name(key.on_delete));
+            self.text(action_name(key.on_update));
+        }
+        self.list(&table.checks, |out, check| out.text(&check.condition));
+        self.list(table.schema.as_slice(), |out, name| out.text(name));
+    }
+
     fn index(&mut self, index: &Index) {
         self.text(&index.name);
         self.text(index.kind.name());
@@ -169,13 +226,14 @@ impl Writer {
 }
 
 impl<'a> Reader<'a> {
-    fn new(bytes: &'a [u8]) -> Result<Self> {
+    /// Starts to read a record, and also returns its version.
+    fn new(bytes: &'a [u8]) -> Result<(Self, usize)> {
         let mut reader = Self(bytes);
         match reader.number(usize::MAX)? {
-            FORMAT_VERSION => Ok(reader),
+            version @ 1..=FORMAT_VERSION => Ok((reader, version)),
             version => Err(
                 Error::new(format!("the tables are stored in format {version}"))
-                    .expected(format!("format {FORMAT_VERSION}"))
+                    .expected(format!("at most format {FORMAT_VERSION}"))
                     .help("Open them with the version of Seedbed that wrote them."),
             ),
         }
@@ -220,6 +278,40 @@ impl<'a> Reader<'a> {
         self.list(|from| from.number(end))
     }
 
+    fn extension(&mut self, table: &mut Table) -> Result<()> {
+        for column in &mut table.columns {
+            column.width = match self.numbers(1 << 16)?[..] {
+                [] => None,
+                [length] => Some(Width::Padded(length)),
+                [digits, scale] => Some(Width::Decimal(Precision {
+                    digits: digits as u16,
+                    scale: scale as u16,
+                })),
+                _ => return Err(corrupt()),
+            };
+            column.generator = match &self.list(Self::value)?[..] {
+                [] => None,
+                [Value::Text(text)] => Some(Generator::Unavailable(text.to_string())),
+                [Value::Text(name), Value::Integer(next)] => Some(Generator::Counter {
+                    sequence: name.to_string(),
+                    next: *next,
+                }),
+                _ => return Err(corrupt()),
+            };
+        }
+        for key in &mut table.foreign_keys {
+            key.on_delete = self.named(&ACTIONS, action_name)?;
+            key.on_update = self.named(&ACTIONS, action_name)?;
+        }
+        table.checks = self.list(|from| {
+            Ok(Check {
+                condition: from.text()?,
+            })
+        })?;
+        table.schema = self.list(Self::text)?.pop();
+        Ok(())
+    }
+
     fn index(&mut self, width: usize) -> Result<Index> {
         Ok(Index {
             name: self.text()?,
@@ -246,6 +338,15 @@ impl<'a> Reader<'a> {
             sources: self.list(Self::text)?,
             source_widths: self.numbers(usize::MAX)?,
         })
+    }
+}
+
+fn action_name(action: Action) -> &'static str {
+    match action {
+        Action::Refuse => "refuse",
+        Action::Cascade => "cascade",
+        Action::SetNull => "set null",
+        Action::SetDefault => "set default",
     }
 }
 

@@ -4,6 +4,8 @@
 //! ```text
 //!   00 NULL     01 false     02 true     03 real · 8 bytes
 //!   04 text · length · bytes             05 JSON · length · bytes        (lengths are varints)
+//!   06 decimal · length · scale · 1 to 13 bytes of its digits, little-endian
+//!   07 interval · 16 bytes
 //!   08 to 0F    integer · 1 to 8 bytes, little-endian
 //!   10 to 7F    text · 0 to 111 bytes
 //!   80 to FF    the integers 0 to 127
@@ -14,7 +16,7 @@
 use std::sync::Arc;
 
 use crate::batch::Vector;
-use crate::{Error, Result, Value};
+use crate::{Decimal, Error, Interval, Result, Value};
 
 const NULL: u8 = 0x00;
 const FALSE: u8 = 0x01;
@@ -22,6 +24,8 @@ const TRUE: u8 = 0x02;
 const REAL: u8 = 0x03;
 const TEXT: u8 = 0x04;
 const JSON: u8 = 0x05;
+const DECIMAL: u8 = 0x06;
+const INTERVAL: u8 = 0x07;
 const INTEGER: u8 = 0x08;
 const SHORT_TEXT: u8 = 0x10;
 const SMALL_INTEGER: u8 = 0x80;
@@ -49,6 +53,20 @@ pub(crate) fn push(out: &mut Vec<u8>, value: &Value) {
             out.push(TEXT);
             push_bytes(out, text.as_bytes());
         }
+        Value::Decimal(decimal) => {
+            let length = decimal_bytes(*decimal);
+            out.extend([DECIMAL, length as u8 + 1, decimal.scale() as u8]);
+            out.extend_from_slice(&decimal.units().to_le_bytes()[..length]);
+        }
+        Value::Interval(interval) => {
+            out.push(INTERVAL);
+            out.extend(
+                [interval.months, interval.days]
+                    .into_iter()
+                    .flat_map(i32::to_le_bytes),
+            );
+            out.extend(interval.micros.to_le_bytes());
+        }
         Value::Json(text) => {
             out.push(JSON);
             push_bytes(out, text.as_bytes());
@@ -71,12 +89,26 @@ pub(crate) fn size_bytes(value: &Value) -> usize {
         Value::Null | Value::Boolean(_) | Value::Integer(0..128) => 0,
         Value::Integer(integer) => integer_bytes(*integer),
         Value::Real(_) => 8,
+        Value::Decimal(decimal) => 2 + decimal_bytes(*decimal),
+        Value::Interval(_) => 16,
         Value::Text(text) | Value::Json(text) => text.len(),
     }
 }
 
 fn integer_bytes(integer: i64) -> usize {
     (72 - (integer ^ integer >> 63).leading_zeros() as usize) / 8
+}
+
+fn decimal_bytes(decimal: Decimal) -> usize {
+    let units = decimal.units();
+    (136 - (units ^ units >> 127).leading_zeros() as usize) / 8
+}
+
+fn decimal(body: &[u8]) -> Option<Decimal> {
+    let (&scale, digits) = body.split_first()?;
+    let sign = i128::from(*digits.last()? as i8 >> 7);
+    let units = (digits.iter().rev()).fold(sign, |units, &byte| units << 8 | i128::from(byte));
+    Decimal::new(units, scale.into())
 }
 
 /// Consumes a value.
@@ -88,6 +120,11 @@ pub(crate) fn read(row: &mut &[u8]) -> Result<Value> {
         FALSE | TRUE => Value::Boolean(tag == TRUE),
         REAL => Value::real(f64::from_bits(integer(body) as u64)),
         JSON => Value::Json(text()?),
+        DECIMAL => Value::Decimal(decimal(body).ok_or_else(corrupt)?),
+        INTERVAL => {
+            let [months, days] = [&body[..4], &body[4..8]].map(|it| integer(it) as i32);
+            Value::Interval(Interval::new(months, days, integer(&body[8..])))
+        }
         INTEGER..SHORT_TEXT => Value::Integer(integer(body)),
         SMALL_INTEGER.. => Value::Integer((tag - SMALL_INTEGER).into()),
         _ => Value::Text(text()?),
@@ -128,6 +165,7 @@ pub(crate) fn take<'a>(row: &mut &'a [u8]) -> Result<(u8, &'a [u8])> {
             sizes[tag as usize] = match tag {
                 NULL | FALSE | TRUE => 0,
                 REAL => 8,
+                INTERVAL => 16,
                 INTEGER..SHORT_TEXT => tag - INTEGER + 1,
                 SHORT_TEXT.. => tag - SHORT_TEXT,
                 _ => u8::MAX,
@@ -139,7 +177,6 @@ pub(crate) fn take<'a>(row: &mut &'a [u8]) -> Result<(u8, &'a [u8])> {
     let (&tag, rest) = row.split_first().ok_or_else(corrupt)?;
     *row = rest;
     let body = match BODY_BYTES[usize::from(tag)] {
-        u8::MAX if tag > JSON => return Err(corrupt()),
         u8::MAX => read_bytes(row)?,
         length => row.split_off(..usize::from(length)).ok_or_else(corrupt)?,
     };

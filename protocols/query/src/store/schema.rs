@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use seedbed_storage::EngineKind;
 
-use super::constraints::{self, UniqueKey};
+use super::constraints::{self, References, UniqueKey};
 use super::kv::{Records, Space};
 use super::ranges::ascending_parts;
 use super::statistics::Statistics;
@@ -47,13 +47,17 @@ impl Store<'_> {
 
     /// Drops a table and its indexes. Fails if a foreign key or a view refers to it.
     pub(crate) fn drop_table(&mut self, table: &Table) -> Result<()> {
-        self.check_no_view_reads(&table.name)?;
+        self.check_no_view_reads(&table.name, "drop")?;
         let mut children = self.children(table).into_iter().map(|(child, _)| child);
         if let Some(child) = children.find(|child| child.id != table.id) {
             let (name, child) = (&table.name, &child.name);
             let message = format!("cannot drop `{name}`, because table `{child}` refers to it");
             return Err(Error::new(message).help(format!("Drop `{child}` first.")));
         }
+        self.remove_table(table)
+    }
+
+    fn remove_table(&mut self, table: &Table) -> Result<()> {
         self.writers.remove(&table.id);
         let metadata = self.metadata_mut();
         metadata.catalog.tables.retain(|other| other.id != table.id);
@@ -66,6 +70,72 @@ impl Store<'_> {
             self.delete_record(table.engine, kind, table.id)?;
         }
         self.kv.discard(Space::of_table(table))
+    }
+
+    /// Replaces a table's definition by one that stores the same rows in the same way, and checks
+    /// the rows against the foreign keys that are new.
+    pub(crate) fn redefine(&mut self, table: Table) -> Result<Arc<Table>> {
+        let old = self.definition_to_change(&table)?;
+        let table = self.save_table(table)?;
+        for key in &table.foreign_keys[old.foreign_keys.len()..] {
+            self.check_foreign_key(&table, key)?;
+            let mut references = References::new(self, &table, key)?;
+            self.for_each_values(&table, |store, row| {
+                references.check(&mut store.kv, &row, None)
+            })?;
+            references.finish(&mut self.kv)?;
+        }
+        Ok(table)
+    }
+
+    /// Copies the rows of a table into a new definition, whose columns are the old `columns`.
+    pub(crate) fn rebuild(&mut self, table: Table, columns: &[usize]) -> Result<()> {
+        let old = Arc::new(self.definition_to_change(&table)?);
+        if columns.len() < old.columns.len() {
+            self.check_no_view_reads(&old.name, "drop a column of")?;
+            self.renumber_references(&old, columns)?;
+        }
+        self.metadata_mut()
+            .catalog
+            .tables
+            .retain(|it| it.id != old.id);
+        let table = self.create_table(table)?;
+        self.for_each_values(&old, |store, row| {
+            // An existing row must not get a number in place of NULL.
+            let mut row = constraints::project(&row, columns);
+            constraints::convert(&table, &mut row)?;
+            store.insert(&table, &mut row)
+        })?;
+        self.remove_table(&old)
+    }
+
+    /// Makes the foreign keys of other tables follow the `columns` that a parent keeps.
+    fn renumber_references(&mut self, parent: &Table, columns: &[usize]) -> Result<()> {
+        for child in self
+            .catalog()
+            .tables
+            .clone()
+            .iter()
+            .filter(|it| it.id != parent.id)
+        {
+            let mut changed = Table::clone(child);
+            let keys = changed
+                .foreign_keys
+                .iter_mut()
+                .filter(|it| is_same_name(&it.parent, &parent.name));
+            for column in keys.flat_map(|it| &mut it.parent_columns) {
+                *column = columns.iter().position(|it| it == column).ok_or_else(|| {
+                    let (name, child) = (&parent.columns[*column].name, &child.name);
+                    Error::new(format!(
+                        "cannot drop `{name}`, because table `{child}` refers to it"
+                    ))
+                })?;
+            }
+            if changed != **child {
+                self.save_table(changed)?;
+            }
+        }
+        Ok(())
     }
 
     /// Adds a column without rewriting any row.
@@ -91,7 +161,12 @@ impl Store<'_> {
         let table = self.save_table(table)?;
         let index = &table.indexes[table.indexes.len() - 1];
         let mut writer = index::of(index).writer(&mut self.kv, &table, index)?;
-        self.for_each_row(&table, |kv, row| writer.add(kv, row))?;
+        self.for_each_row(&table, |kv, row| {
+            for column in index.parts.iter().map(|it| it.field.column) {
+                constraints::check_fits_key(&table, column, &row.values[column])?;
+            }
+            writer.add(kv, row)
+        })?;
         writer.finish(&mut self.kv)
     }
 
@@ -151,7 +226,7 @@ impl Store<'_> {
         let position = self
             .view_position(name)
             .ok_or_else(|| Error::unknown("view", name, names))?;
-        self.check_no_view_reads(name)?;
+        self.check_no_view_reads(name, "drop")?;
         let metadata = self.metadata_mut();
         metadata.catalog.views.remove(position);
         let (engine, id) = metadata.view_homes.remove(position);
@@ -171,7 +246,7 @@ impl Store<'_> {
     }
 
     /// Adds a table's definition to the catalog, or replaces it.
-    fn save_table(&mut self, table: Table) -> Result<Arc<Table>> {
+    pub(super) fn save_table(&mut self, table: Table) -> Result<Arc<Table>> {
         let record = records::encode_table(&table);
         self.put_record(table.engine, Records::Tables, table.id, record)?;
         let (table, tables) = (Arc::new(table), &mut self.metadata_mut().catalog.tables);
@@ -210,7 +285,7 @@ impl Store<'_> {
         }
     }
 
-    fn check_no_view_reads(&self, name: &str) -> Result<()> {
+    fn check_no_view_reads(&self, name: &str, verb: &str) -> Result<()> {
         let reads = |it: &Definition| it.sources.iter().any(|source| is_same_name(source, name));
         let views = self
             .catalog()
@@ -223,7 +298,7 @@ impl Store<'_> {
             .find(|(_, definition)| reads(definition))
         {
             Some((view, _)) => {
-                let message = format!("cannot drop `{name}`, because view `{view}` reads it");
+                let message = format!("cannot {verb} `{name}`, because view `{view}` reads it");
                 Err(Error::new(message).help(format!("Drop `{view}` first.")))
             }
             None => Ok(()),
@@ -289,7 +364,7 @@ impl Store<'_> {
         for (&column, &parent_column) in key.columns.iter().zip(&key.parent_columns) {
             let (column, other) = (&table.columns[column], &parent.columns[parent_column]);
             let kinds = [column.kind, other.kind];
-            let [is_text, is_other_text] = kinds.map(|it| matches!(it, Type::Text | Type::Json));
+            let [is_text, is_other_text] = kinds.map(|it| it.holds_text() || it == Type::Json);
             if is_text != is_other_text && !kinds.contains(&Type::Any) {
                 let [kind, other_kind] = kinds.map(Type::name);
                 return refuse(format!(
@@ -310,7 +385,8 @@ fn push_column(table: &mut Table, mut column: Column) -> Result<()> {
         let message = format!("`{}` already has a column `{}`", table.name, column.name);
         return Err(Error::new(message).in_column(position));
     }
-    let default = column.kind.coerce(std::mem::take(&mut column.default));
+    let default = std::mem::take(&mut column.default);
+    let default = column.coerce(default);
     table.columns.push(column);
     let default = default.map_err(|value| constraints::wrong_type(table, position, &value))?;
     table.columns[position].default = default;

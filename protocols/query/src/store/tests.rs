@@ -10,12 +10,13 @@ use super::statistics::Statistics;
 use super::{Condition, Test, key, records, row};
 use crate::batch::Vector;
 use crate::catalog::{
-    Column, Definition, Field, ForeignKey, Index, IndexKind, KeyPart, Materialised, Table,
+    Action, Column, Definition, Field, ForeignKey, Index, IndexKind, KeyPart, Materialised, Table,
 };
-use crate::{Layout, TableEngine, Type, Value};
+use crate::{Decimal, Interval, Layout, TableEngine, Type, Value};
 
 /// Generates values that are often equal or adjacent, and often at the edge of an encoding.
 fn value() -> impl Strategy<Value = Value> {
+    let decimal = |(units, scale)| Value::Decimal(Decimal::new(units, scale).unwrap());
     let near_power = || {
         (0..64_u32, -2..3_i64, any::<bool>()).prop_map(|(power, offset, is_negative)| {
             let integer = (1_i64 << power).wrapping_add(offset);
@@ -34,6 +35,10 @@ fn value() -> impl Strategy<Value = Value> {
         near_power().prop_map(|integer| Value::real(integer as f64)),
         (-8..8).prop_map(|quarters| Value::real(f64::from(quarters) / 4.0)),
         any::<f64>().prop_map(Value::real),
+        (-300..300_i128, 0..4_u32).prop_map(decimal),
+        near_power().prop_map(move |integer| decimal((i128::from(integer) * 10, 1))),
+        (-2..3, -31..32_i32)
+            .prop_map(|(months, days)| Value::Interval(Interval::new(months, days, 0))),
         "[\0a\u{10ffff}]{0,3}|x{110,113}".prop_map(|text| Value::text(&text)),
         (0..3).prop_map(|number| Value::Json(format!("[{number}]").into())),
     ]
@@ -47,6 +52,8 @@ fn type_of(value: &Value) -> Type {
         Value::Real(_) => Type::Real,
         Value::Text(_) => Type::Text,
         Value::Json(_) => Type::Json,
+        Value::Decimal(_) => Type::Decimal,
+        Value::Interval(_) => Type::Interval,
     }
 }
 
@@ -161,6 +168,8 @@ fn tables() -> [Table; 2] {
     table.columns[0].is_nullable = false;
     table.primary_key = vec![0];
     table.foreign_keys.push(ForeignKey {
+        on_delete: Action::Cascade,
+        on_update: Action::SetNull,
         columns: vec![1],
         parent: "t".to_owned(),
         parent_columns: vec![0],
@@ -184,6 +193,7 @@ fn tables() -> [Table; 2] {
     view.columns[1].is_hidden = true;
     view.sort_key = vec![0];
     view.materialised = Some(Materialised {
+        has_old_totals: false,
         definition: Definition {
             query: "SELECT up, count(*) AS n FROM t GROUP BY up".to_owned(),
             columns: vec!["up".to_owned(), "n".to_owned()],

@@ -1,6 +1,5 @@
 //! Inserts, updates and deletes rows, together with their index entries and statistics.
 
-use std::mem::discriminant;
 use std::sync::Arc;
 
 use super::constraints::{self, References, UniqueKey};
@@ -9,7 +8,7 @@ use super::kv::{Kv, Space};
 use super::layout::{self, RowWriter};
 use super::statistics::Statistics;
 use super::{Store, StoredRow};
-use crate::catalog::{Index, Table};
+use crate::catalog::{Generator, Index, Table};
 use crate::{Error, Planted, Result, Type, Value};
 
 /// The writers of a table and its indexes. They may hold changes back until the table is read or
@@ -21,6 +20,8 @@ pub(super) struct TableWriter {
     references: Vec<References>,
     /// The largest value of a primary key that is one integer, if it is known.
     largest_key: Option<i64>,
+    /// The position of each column that has a counter, and its next number.
+    counters: Vec<(usize, i64)>,
 }
 
 impl<'d> Store<'d> {
@@ -28,6 +29,11 @@ impl<'d> Store<'d> {
     /// the constraints. NULL in a single INTEGER or ANY primary key becomes the next unused number.
     pub(crate) fn insert(&mut self, table: &Arc<Table>, row: &mut [Value]) -> Result<()> {
         let (writer, kv, statistics) = self.writer(table)?;
+        for (column, next) in &mut writer.counters {
+            if let Some(value) = row.get_mut(*column).filter(|it| it.is_null()) {
+                *value = (*next).into();
+            }
+        }
         let serial = match table.primary_key[..] {
             [column] if matches!(table.columns[column].kind, Type::Integer | Type::Any) => {
                 Some(column)
@@ -41,6 +47,10 @@ impl<'d> Store<'d> {
             *key = writer.next_key(kv)?.into();
         }
         constraints::convert(table, row)?;
+        for (column, next) in &mut writer.counters {
+            let after = row[*column].as_integer().map(|it| it.saturating_add(1));
+            *next = after.map_or(*next, |it| it.max(*next));
+        }
         if let (Some(column), Some(_)) = (serial, writer.largest_key) {
             writer.largest_key = writer.largest_key.max(row[column].as_integer());
         }
@@ -56,7 +66,7 @@ impl<'d> Store<'d> {
     }
 
     /// Replaces rows, and converts the new values in place. Constraints apply to the final state,
-    /// so the order of the rows does not matter.
+    /// so the order of the rows does not matter. The caller sees to the rows that refer to them.
     pub(crate) fn update(
         &mut self,
         table: &Arc<Table>,
@@ -81,10 +91,10 @@ impl<'d> Store<'d> {
             (writer.references.iter_mut())
                 .try_for_each(|it| it.check(kv, new, Some(&old.values)))?;
         }
-        self.check_no_orphans(table, &rows.iter().map(|(old, _)| &old.values[..]))
+        Ok(())
     }
 
-    /// Deletes rows. Constraints apply to the final state.
+    /// Deletes rows. The caller sees to the rows that refer to them.
     pub(crate) fn delete(&mut self, table: &Arc<Table>, rows: &[StoredRow]) -> Result<()> {
         if rows.is_empty() {
             return Ok(());
@@ -97,7 +107,7 @@ impl<'d> Store<'d> {
             (writer.indexes.iter_mut()).try_for_each(|index| index.remove(kv, &old))?;
         }
         statistics.rows = statistics.rows.saturating_sub(rows.len() as u64);
-        self.check_no_orphans(table, &rows.iter().map(|old| &old.values[..]))
+        Ok(())
     }
 
     /// Deletes all rows of a materialised view.
@@ -151,6 +161,22 @@ impl<'d> Store<'d> {
         let references = writer.references.into_iter();
         self.unchecked
             .extend(references.filter(References::has_missing));
+        self.save_counters(&table.name, &writer.counters)
+    }
+
+    fn save_counters(&mut self, name: &str, counters: &[(usize, i64)]) -> Result<()> {
+        if counters.is_empty() {
+            return Ok(());
+        }
+        let (mut table, mut is_changed) = (Table::clone(self.catalog().table(name)?), false);
+        for &(column, number) in counters {
+            if let Some(Generator::Counter { next, .. }) = &mut table.columns[column].generator {
+                is_changed |= std::mem::replace(next, number) != number;
+            }
+        }
+        if is_changed {
+            self.save_table(table)?;
+        }
         Ok(())
     }
 
@@ -170,6 +196,18 @@ impl TableWriter {
             .iter()
             .map(|key| References::new(store, table, key));
         let references = references.collect::<Result<_>>()?;
+        // The caller's definition may be older than the counters.
+        let columns = store
+            .catalog()
+            .table(&table.name)?
+            .columns
+            .iter()
+            .enumerate();
+        let counters = columns.filter_map(|(position, column)| match column.generator {
+            Some(Generator::Counter { next, .. }) => Some((position, next)),
+            _ => None,
+        });
+        let counters = counters.collect();
         let kv = &mut store.kv;
         let indexes = table
             .indexes
@@ -181,6 +219,7 @@ impl TableWriter {
             rows: layout::of(table).writer(kv, table)?,
             references,
             largest_key: None,
+            counters,
         })
     }
 
@@ -262,7 +301,7 @@ pub(super) fn indexed<'a>(table: &Table, values: &'a [Value], number: i64) -> In
 /// Returns whether an update changes anything that an index holds.
 fn is_affected(index: &Index, old: &IndexedRow<'_>, new: &IndexedRow<'_>) -> bool {
     // Equal values of different types, such as 1 and 1.0, are stored differently.
-    let differ = |a: &Value, b: &Value| a != b || discriminant(a) != discriminant(b);
+    let differ = |a: &Value, b: &Value| !a.is_identical(b);
     let mut fields = index.parts.iter().map(|part| &part.field);
     (old.number, &old.locator) != (new.number, &new.locator)
         || fields.any(|field| differ(&field.of(old.values), &field.of(new.values)))

@@ -157,9 +157,15 @@ impl<'q> Delta<'q> {
 fn group_id(set_number: usize, set: &[usize], keys: &[Value]) -> Value {
     let mut id = set_number.to_string();
     for key in set.iter().map(|&key| &keys[key]) {
-        let literal = key
-            .as_integer()
-            .map_or_else(|| key.literal(), |it| it.to_string());
+        let literal = match (key, key.as_integer()) {
+            (_, Some(integer)) => integer.to_string(),
+            (Value::Decimal(it), _) if *key == Value::real(it.to_real()) => {
+                Value::real(it.to_real()).literal()
+            }
+            (Value::Decimal(it), _) => it.trimmed().to_string(),
+            (Value::Interval(it), _) => format!("{} µs", it.length()),
+            _ => key.literal(),
+        };
         id.extend([",", &literal]);
     }
     Value::text(&id)

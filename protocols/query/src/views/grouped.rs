@@ -91,6 +91,8 @@ fn check(plan: &Plan, view: &Table) -> Result<(), String> {
         match operator {
             _ if !operator.subqueries().is_empty() => Err("has a subquery")?,
             Plan::Limit { .. } => Err("has LIMIT or OFFSET")?,
+            Plan::Window(_) => Err("has a window function")?,
+            Plan::Unnest { .. } => Err("has a series")?,
             Plan::Combine { .. } => Err("has UNION, INTERSECT or EXCEPT")?,
             Plan::With { .. } | Plan::Read { .. } | Plan::Derived { .. } => Err("has WITH")?,
             Plan::Join(join) if join.kind != JoinKind::Inner => Err("has a LEFT JOIN")?,
@@ -121,6 +123,7 @@ fn check(plan: &Plan, view: &Table) -> Result<(), String> {
         match aggregate.kind {
             AggregateKind::Min => Err("has MIN")?,
             AggregateKind::Max => Err("has MAX")?,
+            AggregateKind::Collect => Err("has an aggregate that needs all of its values")?,
             _ if aggregate.is_distinct => Err("has an aggregate with DISTINCT")?,
             _ => {}
         }

@@ -55,6 +55,14 @@ pub(crate) fn create(store: &mut Store<'_>, mut view: Table) -> Result<Step> {
 /// Recomputes all rows of a materialised view.
 pub(crate) fn refresh(store: &mut Store<'_>, view: &Arc<Table>) -> Result<Step> {
     store.clear(view)?;
+    let mut current = Table::clone(view);
+    if current
+        .materialised
+        .as_mut()
+        .is_some_and(|it| std::mem::take(&mut it.has_old_totals))
+    {
+        store.redefine(current)?;
+    }
     fill(store, view)
 }
 
@@ -74,6 +82,14 @@ pub(crate) fn apply(
         return Ok(());
     }
     for view in followers(store.catalog(), table) {
+        if view
+            .materialised
+            .as_ref()
+            .is_some_and(|it| it.has_old_totals)
+        {
+            refresh(store, &view)?;
+            continue;
+        }
         let query = GroupedQuery::bind(&view, store.catalog())?;
         let mut delta = Delta::new(&query);
         for (rows, sign) in [(removed, -1), (added, 1)] {

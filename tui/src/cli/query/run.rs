@@ -41,7 +41,7 @@ impl Runner<'_> {
                 Setup::Load(load) => self.load(database, load)?,
                 Setup::Sample(sample) => self.sample(database, *sample)?,
                 Setup::Script(script) => {
-                    for statement in script.statements() {
+                    for statement in self.meaningful(script) {
                         self.statement(database, script, statement)?;
                     }
                 }
@@ -58,7 +58,7 @@ impl Runner<'_> {
     ) -> anyhow::Result<()> {
         let mut has_printed = false;
         for script in scripts {
-            for statement in script.statements() {
+            for statement in self.meaningful(script) {
                 let prints = statement.is_query() || self.detail == Detail::Plans;
                 if prints && has_printed && self.arguments.format() == Format::Text {
                     self.console.print("\n")?;
@@ -71,6 +71,14 @@ impl Runner<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Returns the statements that do something, after a note on the others.
+    fn meaningful(self, script: &Script) -> impl Iterator<Item = &Statement> {
+        if let Some(note) = script.skipped() {
+            self.note(&format!("note: {}: {note}", script.name()));
+        }
+        script.statements().iter().filter(|it| it.skipped().is_none())
     }
 
     fn prints_results(self) -> bool {

@@ -161,8 +161,8 @@ pub(super) fn reach<'a>(json: &'a str, path: &[String]) -> Vec<Reached<'a>> {
 pub(super) fn rank(value: &Value) -> u8 {
     match value {
         Value::Null => 2,
-        Value::Integer(_) | Value::Real(_) => 3,
-        Value::Text(_) => 4,
+        Value::Integer(_) | Value::Real(_) | Value::Decimal(_) => 3,
+        Value::Text(_) | Value::Interval(_) => 4,
         Value::Json(text) if is_object(text) => 5,
         Value::Json(_) => 6,
         Value::Boolean(_) => 7,

@@ -41,6 +41,11 @@ impl<'a> Term<'a> {
             Value::Boolean(bit) => return Some(Self::Boolean(*bit)),
             Value::Integer(_) => return Some(Self::Number(Numeric::Integer, cell.clone())),
             Value::Real(_) => return Some(Self::Number(Numeric::Double, cell.clone())),
+            Value::Decimal(it) => {
+                return Some(Self::Number(Numeric::Double, Value::real(it.to_real())));
+            }
+            // No column of a table of triples can hold one.
+            Value::Interval(_) => return None,
             Value::Text(text) | Value::Json(text) => &**text,
         };
         let term = match text.as_bytes() {

@@ -15,7 +15,6 @@
 //!
 //! An array of zeros takes one byte, so a column without NULL pays almost nothing for the flags.
 
-use std::mem::discriminant;
 use std::ops::Range;
 
 use seedbed_codec::varint;
@@ -60,8 +59,7 @@ impl<'a> Encoder<'a> {
             _ => {
                 let values: Vec<Value> = vector.iter().collect();
                 // 1 equals 1.0, but each must be read back as it was written.
-                let is_same = |a: &Value, b: &Value| discriminant(a) == discriminant(b) && a == b;
-                assign_codes(&values, Value::stable_hash, is_same)
+                assign_codes(&values, Value::stable_hash, Value::is_identical)
             }
         };
         Self {

@@ -36,7 +36,7 @@ impl IndexMethod for Terms {
     fn validate(&self, table: &Table, index: &Index) -> Result<()> {
         let is_text = |field: &Field| {
             let kind = table.columns[field.column].kind;
-            matches!(kind, Type::Text | Type::Json | Type::Any)
+            kind.holds_text() || matches!(kind, Type::Json | Type::Any)
         };
         match &index.parts[..] {
             [part] if is_text(&part.field) && !part.is_descending => Ok(()),

@@ -2,15 +2,15 @@
 SELECT 1, -2, 2.5, .5, 1e3, 'it''s', NULL, TRUE, false
 --> [1 | -2 | 2.5 | .5 | 1e3 | 'it''s' | NULL | TRUE | false] (1, -2, 2.5, 0.5, 1000.0, 'it''s', NULL, true, false)
 SELECT -9223372036854775808 AS least, 9223372036854775808 AS beyond, 9223372036854775807 + 1 AS sum
---> [least | beyond | sum] (-9223372036854775808, 9.223372036854776e18, 9.223372036854776e18)
+--> [least | beyond | sum] (-9223372036854775808, 9223372036854775808, 9.223372036854776e18)
 SELECT 7 / 2, -7 / 2, 7 / 2.0, 7 % 3, 1 / 0, 1 + NULL, - (1 + 2), +3, 2 - -1
 --> [7 / 2 | -7 / 2 | 7 / 2.0 | 7 % 3 | 1 / 0 | 1 + NULL | - (1 + 2) | +3 | 2 - -1] (3, -3, 3.5, 1, NULL, NULL, -3, 3, 3)
 SELECT 1 + 2 * 3, (1 + 2) * 3, 8 - 2 - 1, -1 || 2, 1 = 2 < 1, NOT 1 = 2, 1 OR 0 AND 0
 --> [1 + 2 * 3 | (1 + 2) * 3 | 8 - 2 - 1 | -1 || 2 | 1 = 2 < 1 | NOT 1 = 2 | 1 OR 0 AND 0] (7, 9, 5, '-12', false, true, true)
 SELECT 2 * 3 || 4
---> error at «4»: `3 || 4` is text; expected a number. Convert it with CAST(… AS REAL), or a date with CAST(strftime('%s', …) AS INTEGER).
-SELECT 1 == 1, 1 != 1, 1 <> 2, 1 <= 1, 2 >= 3, 'a' > 'B', 9 < 'a', 1 = 1.0, NULL = NULL
---> [1 == 1 | 1 != 1 | 1 <> 2 | 1 <= 1 | 2 >= 3 | 'a' > 'B' | 9 < 'a' | 1 = 1.0 | NULL = NULL] (true, false, true, true, false, true, true, true, NULL)
+--> error at «4»: `3 || 4` is text; expected a number. Convert it with CAST(… AS REAL), or a date with CAST(… AS DATE).
+SELECT 1 == 1, 1 != 1, 1 <> 2, 1 <= 1, 2 >= 3, 'a' > 'B', 9 < '10', 1 = 1.0, NULL = NULL
+--> error at «'a'»: 'a' cannot be converted to INTEGER; expected an integer. A literal is converted to the type of the value that it is compared with.
 SELECT NULL AND 0, NULL AND 1, NULL OR 1, NULL OR 0, NOT NULL
 --> [NULL AND 0 | NULL AND 1 | NULL OR 1 | NULL OR 0 | NOT NULL] (false, NULL, true, NULL, NULL)
 SELECT NULL IS NULL, 1 IS NOT NULL, 1 NOTNULL, NULL IS 1, 1 IS 1, NULL IS NOT 1
@@ -25,8 +25,8 @@ SELECT 1 IN (1, NULL), 2 IN (1, NULL), 2 NOT IN (1, 3), NULL IN (), NULL NOT IN 
 --> [1 IN (1, NULL) | 2 IN (1, NULL) | 2 NOT IN (1, 3) | NULL IN () | NULL NOT IN () | 3 IN (1 + 2)] (true, NULL, true, false, true, true)
 SELECT CASE WHEN 0 THEN 1 WHEN 2 THEN 3 END AS a, CASE 1 WHEN 2 THEN 3 END AS b, CASE NULL WHEN NULL THEN 1 ELSE 2 END AS c
 --> [a | b | c] (3, NULL, 2)
-SELECT CAST('12x' AS INTEGER) a, CAST(2.9 AS INT) b, CAST(1 AS REAL) c, CAST(1.5 AS VARCHAR(9)) d
---> [a | b | c | d] (12, 2, 1.0, '1.5')
+SELECT CAST(' 12' AS INTEGER) a, CAST(2.9 AS INT) b, CAST(1 AS REAL) c, CAST(1.5 AS VARCHAR(9)) d
+--> error at «'12x'»: '12x' cannot be converted to INTEGER; expected an integer. Clean text with replace(…) or nullif(…), or use TRY_CAST to get NULL for such values.
 SELECT '7'::INTEGER + 1, CAST('{ "a": 1 }' AS JSON) AS j, CAST('true' AS BOOLEAN) AS b
 --> ['7'::INTEGER + 1 | j | b] (8, '{"a":1}', true)
 SELECT 'abc' LIKE 'a%', 'abc' LIKE 'A%', 'abc' NOT LIKE '_b_', '5%' LIKE '5!%' ESCAPE '!'
@@ -48,11 +48,11 @@ SELECT strftime('%Y-%m', '1995-12-25 12:34:56') AS month, strftime('%w', '2013-0
 SELECT DATE '2013-01-31' AS day, TIMESTAMP '2013-01-31 14:30:00.5' AS instant, JSON '[1, 2]' AS list
 --> [day | instant | list] ('2013-01-31', '2013-01-31 14:30:00.5', '[1,2]')
 SELECT DATE '2013-1-31'
---> error at «'2013-1-31'»: '2013-1-31' is not a valid DATE; expected a value such as '2013-01-31'
+--> [DATE '2013-1-31'] ('2013-01-31')
 SELECT DATE '2013-02-30'
---> error at «'2013-02-30'»: '2013-02-30' is not a valid DATE; expected a value such as '2013-01-31'
+--> error at «'2013-02-30'»: '2013-02-30' cannot be converted to DATE; expected a date such as '2013-01-31'. Read another spelling with to_date(text, 'DD/MM/YYYY') or to_timestamp(text, format).
 SELECT TIMESTAMP '2013-01-31 14:30:00+02:00'
---> error at «'2013-01-31 14:30:00+02:00'»: '2013-01-31 14:30:00+02:00' is not a valid TIMESTAMP; expected a value such as '2013-01-31 14:30:00'
+--> [TIMESTAMP '2013-01-31 14:30:00+02:00'] ('2013-01-31 12:30:00')
 SELECT lenght('a')
 --> error at «lenght»: there is no function `lenght`
 SELECT abs(1, 2)
@@ -73,12 +73,12 @@ CREATE TABLE t (i INTEGER, r REAL, s TEXT, b BOOLEAN, j JSON)
 --> created table t
 INSERT INTO t VALUES (5, 9007199254740992, '5', TRUE, '{"a": {"b": [10, 20], "c d": "x"}, "n": 2}')
 --> inserted 1 row into t
-SELECT i = '5', '5.5' > i, i = '5x', s = 5, s IN (4, 5), i BETWEEN '1' AND '9', '5' = 5 FROM t
---> [i = '5' | '5.5' > i | i = '5x' | s = 5 | s IN (4, 5) | i BETWEEN '1' AND '9' | '5' = 5] (true, true, false, true, true, true, false)
+SELECT i = '5', '5.5' > i, i = '', s = 5, s IN (4, 5), i BETWEEN '1' AND '9', '5' = 5 FROM t
+--> error at «'5x'»: '5x' cannot be converted to INTEGER; expected an integer. A literal is converted to the type of the value that it is compared with.
 SELECT r = 9007199254740993, r = 9007199254740992, '5' IN (SELECT i FROM t) FROM t
 --> [r = 9007199254740993 | r = 9007199254740992 | '5' IN (SELECT i FROM t)] (false, true, true)
 SELECT b = 'true', j -> 'n' = 2, j ->> 'n' = '2' FROM t
---> [b = 'true' | j -> 'n' = 2 | j ->> 'n' = '2'] (true, true, false)
+--> [b = 'true' | j -> 'n' = 2 | j ->> 'n' = '2'] (true, true, true)
 
 -- JSON.
 SELECT j -> 'a' -> 'b', j -> 'a' -> 'b' ->> 1, j ->> '$.a.b[0]', j -> '$.a."c d"', j ->> 'z' FROM t

@@ -196,8 +196,8 @@ fn definitions_reach_the_catalog() {
             let names = table(name).columns.iter().map(|column| column.kind.name());
             names.collect::<Vec<_>>().join(" ")
         };
-        assert_eq!(types("t"), "INTEGER REAL TEXT BOOLEAN JSON TEXT ANY");
-        let inferred = "INTEGER REAL TEXT BOOLEAN JSON ANY ANY INTEGER REAL INTEGER ANY";
+        assert_eq!(types("t"), "INTEGER DECIMAL TEXT BOOLEAN JSON DATE ANY");
+        let inferred = "INTEGER DECIMAL TEXT BOOLEAN JSON ANY ANY INTEGER REAL INTEGER ANY";
         assert_eq!(types("u"), inferred);
         assert_eq!(types("n"), "INTEGER ANY");
         let t = table("t");

@@ -122,8 +122,8 @@ SELECT item, units FROM sales GROUP BY item
 --> error at «units»: `units` is neither grouped nor aggregated. Add it to GROUP BY, or put it in an aggregate such as min(…).
 SELECT units / 2.0 FROM sales GROUP BY units / 2
 --> error at «units»: `units` is neither grouped nor aggregated. Add it to GROUP BY, or put it in an aggregate such as min(…).
-SELECT * FROM sales GROUP BY id
---> error at «*»: a column of `*` is neither grouped nor aggregated. Add it to GROUP BY, or put it in an aggregate such as min(…).
+SELECT * FROM sales GROUP BY item
+--> [id | store | item | units] (1, 1, 'tea', 2) (2, 1, 'jam', 5) (3, 2, 'tea', 3) (4, NULL, 'tea', NULL) (5, 1, 'tea', 2)
 SELECT count(*) FROM sales ORDER BY id
 --> error at «id»: `id` is neither grouped nor aggregated. Add it to GROUP BY, or put it in an aggregate such as min(…).
 SELECT count(*), (SELECT s.id) FROM sales s
@@ -213,7 +213,7 @@ WITH RECURSIVE c (n) AS (SELECT 1 UNION SELECT (SELECT n FROM c)) SELECT n FROM 
 WITH RECURSIVE c (n) AS (SELECT 1 UNION SELECT max(n) FROM c) SELECT n FROM c
 --> error at «SELECT»: a recursive table cannot read itself in a SELECT that groups rows. Write the starting rows, then UNION [ALL], then a SELECT that joins the table once.
 WITH RECURSIVE c (n) AS (SELECT 1 UNION SELECT n FROM sales LEFT JOIN c ON n = id) SELECT n FROM c
---> error at «c»: a recursive table cannot read itself on the right of a LEFT JOIN. Write the starting rows, then UNION [ALL], then a SELECT that joins the table once.
+--> error at «c»: a recursive table cannot read itself on the optional side of an outer join. Write the starting rows, then UNION [ALL], then a SELECT that joins the table once.
 WITH RECURSIVE c (n) AS (SELECT 1 EXCEPT SELECT n FROM c) SELECT n FROM c
 --> error at «SELECT»: a recursive table cannot read itself after INTERSECT or EXCEPT. Write the starting rows, then UNION [ALL], then a SELECT that joins the table once.
 WITH RECURSIVE c (n) AS (SELECT 1 UNION SELECT n FROM c UNION SELECT 2) SELECT n FROM c

@@ -46,7 +46,7 @@ SELECT * FROM jobs
 INSERT INTO users (name, age) VALUES ('Di', 1), ('Ed', 'old' || 'er')
 --> error at «'old' || 'er'»: column `age` of `users` cannot hold 'older'; expected an integer
 INSERT INTO users (age) VALUES (1)
---> error at «(1)»: column `name` of `users` cannot be NULL
+--> error at «1»: column `name` of `users` cannot be NULL
 INSERT INTO users (name, name) VALUES (1, 2)
 --> error at «name»: the column `name` is named twice
 INSERT INTO users VALUES (9, 'Di')
@@ -130,7 +130,7 @@ REFRESH MATERIALIZED VIEW copy; SELECT * FROM copy
 ALTER TABLE jobs ADD COLUMN note TEXT
 --> error at «note»: `jobs` already has a column `note`
 ALTER TABLE jobs ADD COLUMN code TEXT UNIQUE
---> error at «UNIQUE»: a key or a reference on an added column is not supported. The book's SQL reference lists what is supported.
+--> error at «UNIQUE»: a constraint on an added column is not supported. Add it afterwards, with ALTER TABLE … ADD CONSTRAINT.
 CREATE VIEW IF NOT EXISTS jobs AS SELECT 1
 --> the table `jobs` already exists
 CREATE VIEW v AS SELECT * FROM jobs, users

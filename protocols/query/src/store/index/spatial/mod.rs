@@ -37,7 +37,7 @@ const ENTRY_BYTES: f64 = 24.0;
 fn validate(table: &Table, index: &Index) -> Result<()> {
     let is_number = |part: &KeyPart| {
         let kind = table.columns[part.field.column].kind;
-        matches!(kind, Type::Integer | Type::Real | Type::Any) || !part.field.path.is_empty()
+        kind.is_number() || kind == Type::Any || !part.field.path.is_empty()
     };
     match &index.parts[..] {
         [x, y] if [x, y].iter().all(|it| is_number(it) && !it.is_descending) => Ok(()),

@@ -1,32 +1,30 @@
 //! Values and their types.
 
+mod decimal;
+mod interval;
+mod moment;
+mod types;
+
 use std::cmp::Ordering;
 use std::fmt;
+use std::mem::discriminant;
 use std::sync::Arc;
 
-/// The type of a column.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Type {
-    /// A signed 64-bit integer.
-    Integer,
-    /// A 64-bit floating-point number.
-    Real,
-    /// Unicode text. Dates and timestamps are text in ISO 8601 form.
-    Text,
-    /// True or false.
-    Boolean,
-    /// A JSON document.
-    Json,
-    /// Any value. This is the type of a computed column in a materialised view.
-    Any,
-}
+pub use decimal::Decimal;
+pub(crate) use decimal::{Precision, Rounding};
+pub use interval::Interval;
+pub(crate) use interval::{DAY, HOUR, MINUTE, SECOND};
+pub(crate) use moment::{Moment, month_named, parse_time, time_of_day};
+pub use types::Type;
 
 /// A value in a row.
 ///
 /// Values have one total order, which sorting, grouping and indexes share. NULL is first. Numbers
-/// follow, compared by value, with false as 0 and true as 1. Text and JSON are last, compared by
-/// their bytes. `==` follows this order, so `Integer(1) == Real(1.0)` and `Null == Null`.
+/// follow, compared by value, with false as 0 and true as 1. Intervals are next. Text and JSON are
+/// last, compared by their bytes.
+///
+/// `==` follows this order, so `Integer(1) == Real(1.0)` and `Null == Null`. A real number equals
+/// the decimal that it is printed as.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub enum Value {
@@ -43,58 +41,17 @@ pub enum Value {
     Text(Arc<str>),
     /// Valid JSON without white space between its tokens. [`Value::json`] ensures this.
     Json(Arc<str>),
+    /// An exact decimal number.
+    Decimal(Decimal),
+    /// A span of time.
+    Interval(Interval),
 }
 
 /// 2⁶³, the first number above every `i64`.
 const INTEGER_END: f64 = 9_223_372_036_854_775_808.0;
 
-impl Type {
-    /// Returns the type's name in SQL.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Integer => "INTEGER",
-            Self::Real => "REAL",
-            Self::Text => "TEXT",
-            Self::Boolean => "BOOLEAN",
-            Self::Json => "JSON",
-            Self::Any => "ANY",
-        }
-    }
-
-    /// Converts a value for storing in a column of this type. NULL fits every type.
-    ///
-    /// # Errors
-    /// Returns the value unchanged if it has no equivalent of this type.
-    pub fn coerce(self, value: Value) -> Result<Value, Value> {
-        let converted = match (self, &value) {
-            (Self::Any, _)
-            | (_, Value::Null)
-            | (Self::Integer, Value::Integer(_))
-            | (Self::Real, Value::Real(_))
-            | (Self::Text, Value::Text(_))
-            | (Self::Boolean, Value::Boolean(_))
-            | (Self::Json, Value::Json(_)) => return Ok(value),
-            (Self::Text, other) => Some(Value::text(&other.to_string())),
-            (Self::Json, other) => Value::json(&other.to_string()),
-            (Self::Boolean, Value::Text(text)) if text.eq_ignore_ascii_case("true") => {
-                Some(Value::Boolean(true))
-            }
-            (Self::Boolean, Value::Text(text)) if text.eq_ignore_ascii_case("false") => {
-                Some(Value::Boolean(false))
-            }
-            (_, Value::Text(text) | Value::Json(text)) => {
-                Value::parse_number(text).and_then(|number| self.coerce(number).ok())
-            }
-            (Self::Integer, number) => number.as_integer().map(Value::Integer),
-            (Self::Real, number) => number.as_real().map(Value::real),
-            (Self::Boolean, number) => match number.as_integer() {
-                Some(bit @ (0 | 1)) => Some(Value::Boolean(bit == 1)),
-                _ => None,
-            },
-        };
-        converted.ok_or(value)
-    }
-}
+/// The number of characters of a value that a message shows.
+const SHOWN_CHARACTERS: usize = 60;
 
 impl Value {
     /// Creates a text value.
@@ -134,6 +91,29 @@ impl Value {
         integer.or_else(|| real().map(Self::real))
     }
 
+    /// As [`Value::parse_number`], but gives a decimal if a real number would lose digits.
+    pub(crate) fn parse_exact_number(text: &str) -> Option<Self> {
+        let number = Self::parse_number(text)?;
+        let is_long = matches!(number, Self::Real(_)) && text.len() > 15;
+        let exact = is_long.then(|| Decimal::parse(text)).flatten();
+        Some(
+            exact
+                .filter(|it| Some(*it) != number.as_decimal())
+                .map_or(number, Self::Decimal),
+        )
+    }
+
+    /// Returns whether two values are equal and are also printed alike.
+    pub(crate) fn is_identical(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Decimal(a), Self::Decimal(b)) => a == b && a.scale() == b.scale(),
+            (Self::Interval(a), Self::Interval(b)) => {
+                a == b && (a.months, a.days) == (b.months, b.days)
+            }
+            _ => discriminant(self) == discriminant(other) && self == other,
+        }
+    }
+
     /// Returns whether the value is NULL.
     pub fn is_null(&self) -> bool {
         matches!(self, Self::Null)
@@ -147,6 +127,7 @@ impl Value {
             Self::Real(real) if (-INTEGER_END..INTEGER_END).contains(&real) => {
                 Some(real as i64).filter(|&integer| integer as f64 == real)
             }
+            Self::Decimal(decimal) => decimal.as_integer(),
             _ => None,
         }
     }
@@ -155,7 +136,17 @@ impl Value {
     pub fn as_real(&self) -> Option<f64> {
         match *self {
             Self::Real(real) => Some(real),
+            Self::Decimal(decimal) => Some(decimal.to_real()),
             _ => self.as_integer().map(|integer| integer as f64),
+        }
+    }
+
+    /// Returns the decimal that this value is printed as, if it is a number of at most 28 digits.
+    pub(crate) fn as_decimal(&self) -> Option<Decimal> {
+        match *self {
+            Self::Decimal(decimal) => Some(decimal),
+            Self::Real(real) => Decimal::near_real(real),
+            _ => self.as_integer().map(Decimal::from),
         }
     }
 
@@ -172,6 +163,8 @@ impl Value {
         match (self, self.as_integer()) {
             (_, Some(integer)) => hash_integer(integer),
             (Self::Real(real), _) => hash_integer(real.to_bits() as i64),
+            (Self::Decimal(decimal), _) => hash_integer(decimal.to_real().to_bits() as i64),
+            (Self::Interval(interval), _) => hash_integer(interval.length() as i64),
             (Self::Text(text) | Self::Json(text), _) => xxhash_rust::xxh3::xxh3_64(text.as_bytes()),
             _ => 0,
         }
@@ -187,6 +180,7 @@ impl Value {
         match self {
             Self::Null => "null".to_owned(),
             Self::Text(text) => serde_json::Value::from(&**text).to_string(),
+            Self::Interval(interval) => format!("\"{interval}\""),
             _ => self.to_string(),
         }
     }
@@ -195,7 +189,17 @@ impl Value {
     pub fn literal(&self) -> String {
         match self.as_text() {
             Some(text) => format!("'{}'", text.replace('\'', "''")),
+            None if matches!(self, Self::Interval(_)) => format!("INTERVAL '{self}'"),
             None => self.to_string(),
+        }
+    }
+
+    /// Returns the literal for a message, cut short if it is long.
+    pub(crate) fn shown(&self) -> String {
+        let text = self.as_text().unwrap_or_default();
+        match text.char_indices().nth(SHOWN_CHARACTERS) {
+            Some((end, _)) => Self::text(&format!("{}…", &text[..end])).literal(),
+            None => self.literal(),
         }
     }
 }
@@ -217,7 +221,7 @@ fn compare_integer_with_real(integer: i64, real: f64) -> Ordering {
 
 impl Ord for Value {
     fn cmp(&self, other: &Self) -> Ordering {
-        use Value::{Boolean, Integer, Json, Null, Real, Text};
+        use Value::{Boolean, Decimal, Integer, Interval, Json, Null, Real, Text};
         match (self, other) {
             (Integer(a), Integer(b)) => a.cmp(b),
             (Text(a) | Json(a), Text(b) | Json(b)) => a.cmp(b),
@@ -225,6 +229,13 @@ impl Ord for Value {
             (Null, Null) => Ordering::Equal,
             (Null, _) | (_, Text(_) | Json(_)) => Ordering::Less,
             (_, Null) | (Text(_) | Json(_), _) => Ordering::Greater,
+            (Decimal(a), Decimal(b)) => a.cmp(b),
+            (Interval(a), Interval(b)) => a.cmp(b),
+            (_, Interval(_)) => Ordering::Less,
+            (Interval(_), _) => Ordering::Greater,
+            (Decimal(a), Integer(b)) => a.cmp(&(*b).into()),
+            (Decimal(a), Real(b)) => a.compare_with_real(*b),
+            (Integer(_) | Real(_), Decimal(_)) => other.cmp(self).reverse(),
             (Integer(a), Real(b)) => compare_integer_with_real(*a, *b),
             (Real(a), Integer(b)) => compare_integer_with_real(*b, *a).reverse(),
             (Boolean(a), b) => Integer(i64::from(*a)).cmp(b),
@@ -255,6 +266,8 @@ impl fmt::Display for Value {
             Self::Boolean(bit) => write!(f, "{bit}"),
             Self::Integer(integer) => write!(f, "{integer}"),
             Self::Real(real) => write!(f, "{real:?}"),
+            Self::Decimal(decimal) => write!(f, "{decimal}"),
+            Self::Interval(interval) => write!(f, "{interval}"),
             Self::Text(text) | Self::Json(text) => f.write_str(text),
         }
     }

@@ -1,14 +1,21 @@
 //! The grammar of statements. Queries, expressions and types are parsed by `sqlparser`.
 
+mod table;
+
 use std::ops::Range;
 use std::sync::Arc;
 
-use sqlparser::ast::{DataType, Expr, Ident, Query};
+use sqlparser::ast::{Expr, Ident, Query};
 use sqlparser::keywords::Keyword::{self, *};
 use sqlparser::parser::{Parser, ParserError};
 use sqlparser::tokenizer::Token;
 
-use super::dialect::{INEQUALITY, is_reserved};
+pub(super) use table::{
+    Alteration, ColumnDefault, ColumnDefinition, Constraint, ConstraintKind, CreateTable,
+    Reference, Written,
+};
+
+use super::dialect::is_reserved;
 use super::limits;
 use super::pieces::Pieces;
 use super::source::{Located, Source, keyword};
@@ -22,15 +29,19 @@ pub(super) struct Parsed {
 
 pub(super) enum Syntax {
     Query(Box<Query>),
+    Explain(Box<Query>),
+    ShowTables,
     Insert(Insert),
     Update(Box<Target>, Vec<(Ident, Expr)>),
     Delete(Box<Target>),
     CreateTable(CreateTable),
     CreateView(CreateView),
     CreateIndex(Box<CreateIndex>),
-    AddColumn(Ident, Box<ColumnDefinition>),
+    AlterTable(Ident, Box<Alteration>),
+    /// Sets the next number of a counter.
+    SetCounter(Counter, i64),
     Refresh(Ident),
-    DropObject(DropObject),
+    DropObjects(Vec<DropObject>),
     Vacuum(Option<Ident>),
 }
 
@@ -47,35 +58,18 @@ pub(super) struct Target {
     pub(super) filter: Option<Expr>,
 }
 
-pub(super) struct CreateTable {
-    pub(super) name: Ident,
-    pub(super) may_exist: bool,
-    pub(super) columns: Vec<ColumnDefinition>,
-    pub(super) constraints: Vec<Constraint>,
-    pub(super) settings: Vec<Setting>,
-    pub(super) rows: Option<Box<Query>>,
+/// The counter of a column.
+pub(super) enum Counter {
+    /// A sequence of PostgreSQL.
+    Named(String),
+    /// A row of `sqlite_sequence`.
+    OfTable(String),
 }
 
-pub(super) struct ColumnDefinition {
-    pub(super) name: Ident,
-    pub(super) kind: Option<DataType>,
-    pub(super) is_nullable: bool,
-    pub(super) default: Option<Expr>,
-    pub(super) constraints: Vec<Constraint>,
-}
-
-pub(super) struct Constraint {
-    /// The range of the constraint's first word.
-    pub(super) start: Range<usize>,
-    pub(super) name: Option<Ident>,
+/// The part of `COPY … FROM stdin` before its rows.
+pub(super) struct Copy {
+    pub(super) table: Ident,
     pub(super) columns: Vec<Ident>,
-    pub(super) kind: ConstraintKind,
-}
-
-pub(super) enum ConstraintKind {
-    PrimaryKey,
-    Unique,
-    References(Ident, Vec<Ident>),
 }
 
 /// An item of `WITH (name = 'value', …)`.
@@ -90,8 +84,7 @@ pub(super) struct CreateView {
     pub(super) is_materialised: bool,
     pub(super) columns: Vec<Ident>,
     pub(super) settings: Vec<Setting>,
-    /// The position of the query, which extends to the end of the statement.
-    pub(super) query_start: usize,
+    pub(super) query_range: Range<usize>,
     pub(super) query: Box<Query>,
 }
 
@@ -124,15 +117,17 @@ type Result<T> = std::result::Result<T, ParserError>;
 
 /// Parses one statement, which has no comments and starts at `offset` in its script.
 pub(super) fn parse(text: &Arc<str>, offset: usize) -> crate::Result<Parsed> {
-    let source = Source::new(text, offset)?;
+    parse_source(Source::new(text, offset)?)
+}
+
+pub(super) fn parse_source(source: Source) -> crate::Result<Parsed> {
     limits::check_tokens(&source.tokens)?;
-    let (syntax, pieces) = Pieces::parse(&source, |parser| {
-        let syntax = statement(parser)?;
-        match parser.peek_token_ref().token {
-            Token::EOF => Ok(syntax),
-            _ => expected(parser, "the end of the statement"),
-        }
-    })?;
+    let (syntax, pieces) = Pieces::parse(&source, |parser| whole(parser, statement))?;
+    // A script reports all of its unknown types before it runs.
+    if let Syntax::CreateTable(create) = &syntax {
+        let mut kinds = create.columns.iter().filter_map(|it| it.kind.as_ref());
+        kinds.try_for_each(|it| it.resolve().map(drop))?;
+    }
     Ok(Parsed {
         source,
         pieces,
@@ -140,8 +135,36 @@ pub(super) fn parse(text: &Arc<str>, offset: usize) -> crate::Result<Parsed> {
     })
 }
 
+pub(super) fn parse_copy(source: &Source) -> crate::Result<Copy> {
+    let copy = |parser: &mut Parser| {
+        parser.expect_keyword_is(COPY)?;
+        let (table, columns) = (qualified_name(parser)?, optional_list(parser, name)?);
+        parser.expect_keywords(&[FROM, STDIN])?;
+        Ok(Copy { table, columns })
+    };
+    Ok(Pieces::parse(source, |parser| whole(parser, copy))?.0)
+}
+
+fn whole<T>(parser: &mut Parser, grammar: fn(&mut Parser) -> Result<T>) -> Result<T> {
+    let syntax = grammar(parser)?;
+    match parser.peek_token_ref().token {
+        Token::EOF => Ok(syntax),
+        _ => expected(parser, "the end of the statement"),
+    }
+}
+
 fn statement(parser: &mut Parser) -> Result<Syntax> {
-    if starts_query(parser, 0) || parser.peek_token_ref().token == Token::LParen {
+    if let Some(syntax) = set_counter(parser) {
+        return Ok(syntax);
+    } else if parser.parse_keywords(&[SHOW, TABLES]) {
+        return Ok(Syntax::ShowTables);
+    } else if parser.parse_keyword(EXPLAIN) {
+        let _ = parser.parse_keyword(ANALYZE) || parser.parse_keywords(&[QUERY, PLAN]);
+        if !starts_query(parser, 0) {
+            return expected(parser, "a query; --explain shows the plan of any statement");
+        }
+        return parser.parse_query().map(Syntax::Explain);
+    } else if starts_query(parser, 0) || parser.peek_token_ref().token == Token::LParen {
         return parser.parse_query().map(Syntax::Query);
     }
     let verbs = [INSERT, UPDATE, DELETE, CREATE, ALTER, DROP, REFRESH, VACUUM];
@@ -155,37 +178,95 @@ fn statement(parser: &mut Parser) -> Result<Syntax> {
             Ok(Syntax::Delete(target))
         }
         Some(CREATE) => create(parser),
-        Some(ALTER) => {
-            parser.expect_keyword_is(TABLE)?;
-            let table = name(parser)?;
-            parser.expect_keyword_is(ADD)?;
-            if !parser.parse_keyword(COLUMN) && starts_constraint(parser) {
-                return expected(parser, "a column");
-            }
-            Ok(Syntax::AddColumn(table, Box::new(column(parser)?)))
+        Some(ALTER) => table::alter_table(parser),
+        Some(DROP) => {
+            let (kind, may_be_missing) =
+                (object_kind(parser)?, parser.parse_keywords(&[IF, EXISTS]));
+            let names = separated(parser, qualified_name)?.into_iter();
+            // With `CASCADE` too, the statement fails if anything else depends on the object.
+            let _ = parser.parse_one_of_keywords(&[CASCADE, RESTRICT]);
+            Ok(Syntax::DropObjects(
+                names
+                    .map(|name| DropObject {
+                        kind,
+                        name,
+                        may_be_missing,
+                    })
+                    .collect(),
+            ))
         }
-        Some(DROP) => Ok(Syntax::DropObject(DropObject {
-            kind: object_kind(parser)?,
-            may_be_missing: parser.parse_keywords(&[IF, EXISTS]),
-            name: name(parser)?,
-        })),
         Some(REFRESH) => {
             parser.expect_keywords(&[MATERIALIZED, VIEW])?;
-            name(parser).map(Syntax::Refresh)
+            qualified_name(parser).map(Syntax::Refresh)
         }
         Some(_) if parser.peek_token_ref().token == Token::EOF => Ok(Syntax::Vacuum(None)),
-        Some(_) => Ok(Syntax::Vacuum(Some(name(parser)?))),
+        Some(_) => Ok(Syntax::Vacuum(Some(qualified_name(parser)?))),
         None => expected(parser, "SELECT, INSERT, UPDATE, DELETE, CREATE or DROP"),
     }
 }
 
+/// Parses the statements with which dumps restore a counter, if one is next.
+fn set_counter(parser: &mut Parser) -> Option<Syntax> {
+    let ahead = (0..16).map(|it| &parser.peek_nth_token_ref(it).token);
+    let words = Vec::from_iter(ahead.take_while(|it| **it != Token::EOF).map(
+        |token| match token {
+            Token::Word(word) => word.value.to_ascii_lowercase(),
+            Token::SingleQuotedString(text) => text.clone(),
+            other => other.to_string(),
+        },
+    ));
+    let mut plain = Vec::from_iter(words.iter().map(String::as_str));
+    plain.retain(|it| !["pg_catalog", "."].contains(it));
+    let (counter, number, is_used) = match plain[..] {
+        [
+            "insert",
+            "into",
+            "sqlite_sequence",
+            "values",
+            "(",
+            table,
+            ",",
+            number,
+            ")",
+        ] => (Counter::OfTable(table.to_owned()), number, true),
+        ["select", "setval", "(", name, ",", number, ")"] => {
+            (Counter::Named(sequence_name(name)), number, true)
+        }
+        [
+            "select",
+            "setval",
+            "(",
+            name,
+            ",",
+            number,
+            ",",
+            flag @ ("true" | "false"),
+            ")",
+        ] => (Counter::Named(sequence_name(name)), number, flag == "true"),
+        _ => return None,
+    };
+    let next = number.parse::<i64>().ok()?.checked_add(is_used.into())?;
+    words.iter().for_each(|_| parser.advance_token());
+    Some(Syntax::SetCounter(counter, next))
+}
+
+/// Returns the name in a string such as `'public."Order_id_seq"'`.
+fn sequence_name(text: &str) -> String {
+    text.rsplit('.')
+        .next()
+        .unwrap_or(text)
+        .trim_matches('"')
+        .to_owned()
+}
+
 fn insert(parser: &mut Parser) -> Result<Syntax> {
     parser.expect_keyword_is(INTO)?;
-    let table = name(parser)?;
+    let table = qualified_name(parser)?;
     let mut columns = Vec::new();
     if !starts_query(parser, 1) {
         columns = optional_list(parser, name)?;
     }
+    let _ = parser.parse_keywords(&[OVERRIDING, SYSTEM, VALUE]);
     let rows = parser.parse_query()?;
     Ok(Syntax::Insert(Insert {
         table,
@@ -207,7 +288,7 @@ fn update(parser: &mut Parser) -> Result<Syntax> {
 }
 
 fn target(parser: &mut Parser) -> Result<Box<Target>> {
-    let table = name(parser)?;
+    let table = qualified_name(parser)?;
     let has_alias = parser.parse_keyword(AS)
         || matches!(&parser.peek_token_ref().token, Token::Word(word) if word.keyword == NoKeyword);
     Ok(Box::new(Target {
@@ -230,29 +311,37 @@ fn create(parser: &mut Parser) -> Result<Syntax> {
     };
     let may_exist = parser.parse_keywords(&[IF, NOT, EXISTS]);
     match kind {
-        ObjectKind::Table => create_table(parser, may_exist).map(Syntax::CreateTable),
-        ObjectKind::View | ObjectKind::MaterialisedView => Ok(Syntax::CreateView(CreateView {
-            name: name(parser)?,
-            may_exist,
-            is_materialised: kind == ObjectKind::MaterialisedView,
-            columns: optional_list(parser, name)?,
-            settings: settings(parser)?,
-            query_start: {
-                parser.expect_keyword_is(AS)?;
-                parser.peek_token_ref().range().start
-            },
-            query: parser.parse_query()?,
-        })),
+        ObjectKind::Table => table::create_table(parser, may_exist).map(Syntax::CreateTable),
+        ObjectKind::View | ObjectKind::MaterialisedView => {
+            let (own_name, columns) = (qualified_name(parser)?, optional_list(parser, name)?);
+            let settings = settings(parser)?;
+            parser.expect_keyword_is(AS)?;
+            let start = parser.peek_token_ref().range().start;
+            let query = parser.parse_query()?;
+            // A dump refreshes such a view afterwards.
+            let after = parser.peek_token_ref().range().start;
+            let has_suffix =
+                parser.parse_keywords(&[WITH, NO, DATA]) || parser.parse_keywords(&[WITH, DATA]);
+            Ok(Syntax::CreateView(CreateView {
+                name: own_name,
+                may_exist,
+                is_materialised: kind == ObjectKind::MaterialisedView,
+                columns,
+                settings,
+                query_range: start..if has_suffix { after } else { usize::MAX },
+                query,
+            }))
+        }
         ObjectKind::Index => Ok(Syntax::CreateIndex(Box::new(CreateIndex {
             name: {
                 let is_named = may_exist || !parser.peek_keyword(ON);
-                is_named.then(|| name(parser)).transpose()?
+                is_named.then(|| qualified_name(parser)).transpose()?
             },
             may_exist,
             is_unique,
             table: {
                 parser.expect_keyword_is(ON)?;
-                name(parser)?
+                qualified_name(parser)?
             },
             kind: after(parser, USING, name)?,
             parts: list(parser, |parser| {
@@ -274,96 +363,6 @@ fn object_kind(parser: &mut Parser) -> Result<ObjectKind> {
         }
         None => expected(parser, "TABLE, INDEX, VIEW or MATERIALIZED VIEW"),
     }
-}
-
-fn create_table(parser: &mut Parser, may_exist: bool) -> Result<CreateTable> {
-    let name = name(parser)?;
-    let (mut columns, mut constraints) = (Vec::new(), Vec::new());
-    optional_list(parser, |parser| {
-        if starts_constraint(parser) {
-            constraints.push(constraint(parser, None)?);
-        } else {
-            columns.push(column(parser)?);
-        }
-        Ok(())
-    })?;
-    let settings = settings(parser)?;
-    let mut rows = None;
-    if columns.is_empty() {
-        if !constraints.is_empty() || !parser.parse_keyword(AS) {
-            return expected(parser, "a list of columns, or AS and a query");
-        }
-        rows = Some(parser.parse_query()?);
-    }
-    Ok(CreateTable {
-        name,
-        may_exist,
-        columns,
-        constraints,
-        settings,
-        rows,
-    })
-}
-
-fn column(parser: &mut Parser) -> Result<ColumnDefinition> {
-    let name = name(parser)?;
-    let has_type = matches!(&parser.peek_token_ref().token,
-        Token::Word(word) if !is_reserved(word.keyword) && !starts_constraint(parser));
-    let mut column = ColumnDefinition {
-        name,
-        kind: has_type.then(|| parser.parse_data_type()).transpose()?,
-        is_nullable: true,
-        default: None,
-        constraints: Vec::new(),
-    };
-    loop {
-        if parser.parse_keywords(&[NOT, NULL]) {
-            column.is_nullable = false;
-        } else if column.default.is_none() && parser.parse_keyword(DEFAULT) {
-            // A whole expression would include a following `NOT NULL`.
-            column.default = Some(parser.parse_subexpr(INEQUALITY)?);
-        } else if starts_constraint(parser) {
-            let constraint = constraint(parser, Some(&column.name))?;
-            column.constraints.push(constraint);
-        } else if !parser.parse_keyword(NULL) {
-            return Ok(column);
-        }
-    }
-}
-
-fn starts_constraint(parser: &Parser) -> bool {
-    match parser.peek_tokens_ref().map(keyword) {
-        [CONSTRAINT | UNIQUE | REFERENCES | CHECK, _] => true,
-        [first, second] => matches!(first, PRIMARY | FOREIGN) && second == KEY,
-    }
-}
-
-/// Parses a constraint of a table, or one that follows the definition of a column.
-fn constraint(parser: &mut Parser, column: Option<&Ident>) -> Result<Constraint> {
-    let start = parser.peek_token_ref().range();
-    let own_name = after(parser, CONSTRAINT, name)?;
-    let columns = |parser: &mut Parser| match column {
-        Some(column) => Ok(vec![column.clone()]),
-        None => list(parser, name),
-    };
-    let (columns, kind) = if parser.parse_keywords(&[PRIMARY, KEY]) {
-        (columns(parser)?, ConstraintKind::PrimaryKey)
-    } else if parser.parse_keyword(UNIQUE) {
-        (columns(parser)?, ConstraintKind::Unique)
-    } else if column.is_some() || parser.parse_keywords(&[FOREIGN, KEY]) {
-        let columns = columns(parser)?;
-        parser.expect_keyword_is(REFERENCES)?;
-        let (parent, key) = (name(parser)?, optional_list(parser, name)?);
-        (columns, ConstraintKind::References(parent, key))
-    } else {
-        return expected(parser, "PRIMARY KEY, UNIQUE or FOREIGN KEY");
-    };
-    Ok(Constraint {
-        start,
-        name: own_name,
-        columns,
-        kind,
-    })
 }
 
 fn settings(parser: &mut Parser) -> Result<Vec<Setting>> {
@@ -388,6 +387,16 @@ fn name(parser: &mut Parser) -> Result<Ident> {
             parser.parse_identifier()
         }
         _ => expected(parser, "a name"),
+    }
+}
+
+/// Parses a name that may follow a schema and a dot, which [`Source::qualifier`] finds again.
+fn qualified_name(parser: &mut Parser) -> Result<Ident> {
+    let first = name(parser)?;
+    if parser.consume_token(&Token::Period) {
+        name(parser)
+    } else {
+        Ok(first)
     }
 }
 

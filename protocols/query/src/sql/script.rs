@@ -1,0 +1,182 @@
+//! Reads a whole script, in which one statement can affect the meaning of later ones.
+//!
+//! A dump may create a table before the one that it refers to, and may turn foreign keys off while
+//! it inserts rows in any order. Such a foreign key is *postponed*: its table is created without
+//! it, and a further statement adds it and checks all rows. That happens when the script turns
+//! foreign keys on or ends, or, if it never turned them off, before it reads or changes any row.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use super::bulk::Bulk;
+use super::skipped::{self, Skipped};
+use super::split::{self, Part, starts_with, words};
+use super::statement::{Checked, Context};
+use super::syntax::{self, ConstraintKind, Parsed, Syntax};
+use crate::catalog::is_same_name;
+use crate::{Language, Result, Statement};
+
+/// The length of the statements that keep their syntax trees. A tree is hundreds of times as large
+/// as its text, so the other statements are parsed again when they run.
+const KEPT_BYTES: usize = 64 << 10;
+
+/// The number of errors after which a script is not read further.
+const ERRORS_MAX: usize = 100;
+
+#[derive(Default)]
+struct Reader {
+    statements: Vec<Statement>,
+    context: Context,
+    /// Whether a statement has been skipped.
+    is_dump: bool,
+    are_keys_off: bool,
+    /// The tables that the rest of the script creates.
+    later_tables: Vec<String>,
+    postponed: Vec<Postponed>,
+    kept_bytes: usize,
+}
+
+/// A foreign key that has not been added yet.
+struct Postponed {
+    table: String,
+    parent: String,
+    span: Range<usize>,
+    /// The statement that adds it.
+    statement: Checked,
+}
+
+/// Parses statements that are separated by semicolons.
+///
+/// # Errors
+/// Returns the first syntax error, with its position in `text` and with the errors of the later
+/// statements.
+pub fn parse(text: &str) -> Result<Vec<Statement>> {
+    let (plain, parts) = split::split(text)?;
+    let texts = parts.iter().map(|it| &plain[it.range.clone()]);
+    let mut reader = Reader {
+        later_tables: texts.filter_map(created_table).collect(),
+        ..Reader::default()
+    };
+    let results = parts.into_iter().map(|part| reader.add(&plain, part));
+    let mut errors = results.filter_map(Result::err).take(ERRORS_MAX);
+    if let Some(first) = errors.next() {
+        return Err(first.followed_by(errors.collect()));
+    }
+    reader.add_keys();
+    Ok(reader.statements)
+}
+
+/// Returns the name of the table that a statement creates, if it does.
+fn created_table(text: &str) -> Option<String> {
+    let head = starts_with(text, "CREATE TABLE").then(|| words(text))?;
+    let (_, name) = head
+        .take_while(|it| it.1 != "(" && !is_same_name(it.1, "AS"))
+        .last()?;
+    Some(unquoted(name))
+}
+
+fn unquoted(name: &str) -> String {
+    name.trim_matches(['"', '`', '\'']).to_owned()
+}
+
+impl Reader {
+    fn add(&mut self, plain: &str, Part { range, data }: Part) -> Result<()> {
+        let text = &plain[range.clone()];
+        if let Some(name) = created_table(text) {
+            let position = self.later_tables.iter().position(|it| *it == name);
+            self.later_tables
+                .remove(position.expect("every created table is listed"));
+        }
+        if let Some(kind) = skipped::kind(text, self.is_dump) {
+            self.note_setting(text);
+            self.push(range, Skipped(kind));
+            return Ok(());
+        }
+        if let Some(bulk) = Bulk::parse(plain, &range, data, &self.context)? {
+            self.push(range, bulk);
+            return Ok(());
+        }
+        let mut checked = Checked::new(text, range.start, self.context.clone());
+        if !checked.is_huge() {
+            let parsed = Arc::new(syntax::parse(&checked.text, range.start)?);
+            self.follow_keys(&parsed, &mut checked, &range);
+            self.kept_bytes += text.len();
+            checked.set_tree(parsed, self.kept_bytes <= KEPT_BYTES);
+        }
+        self.push(range, checked);
+        Ok(())
+    }
+
+    fn push(&mut self, span: Range<usize>, statement: impl crate::languages::Bind + 'static) {
+        self.statements
+            .push(Statement::new(Language::Sql, span, statement));
+    }
+
+    /// Records what a skipped statement says about the later ones.
+    fn note_setting(&mut self, text: &str) {
+        let value = words(text)
+            .nth(3)
+            .map(|it| unquoted(it.1))
+            .unwrap_or_default();
+        self.is_dump = true;
+        if starts_with(text, "SET search_path") {
+            self.context.schema = Some(value).filter(|it| !it.is_empty() && !it.starts_with('$'));
+        } else if starts_with(text, "PRAGMA foreign_keys") {
+            self.are_keys_off = ["off", "0", "false", "no"]
+                .iter()
+                .any(|it| is_same_name(it, &value));
+            self.context.is_from_sqlite = true;
+            if !self.are_keys_off {
+                self.add_keys();
+            }
+        }
+    }
+
+    /// Postpones the foreign keys of a statement, or adds those that it needs.
+    fn follow_keys(&mut self, parsed: &Parsed, checked: &mut Checked, span: &Range<usize>) {
+        match &parsed.syntax {
+            Syntax::CreateTable(create) => {
+                for constraint in create.all_constraints() {
+                    let ConstraintKind::References(reference) = &constraint.kind else {
+                        continue;
+                    };
+                    let parent = reference.parent.value.clone();
+                    let is_forward =
+                        self.is_later(&parent) && !is_same_name(&parent, &create.name.value);
+                    if is_forward || self.are_keys_off {
+                        self.postponed.push(Postponed {
+                            table: create.name.value.clone(),
+                            parent,
+                            span: span.clone(),
+                            statement: checked.postpone(constraint.start.start),
+                        });
+                    }
+                }
+            }
+            Syntax::DropObjects(objects) => {
+                let is_dropped =
+                    |name: &str| objects.iter().any(|it| is_same_name(&it.name.value, name));
+                self.postponed.retain(|it| !is_dropped(&it.table));
+            }
+            Syntax::Query(_) | Syntax::Update(..) | Syntax::Delete(_) if !self.are_keys_off => {
+                self.add_keys()
+            }
+            _ => {}
+        }
+    }
+
+    fn is_later(&self, table: &str) -> bool {
+        self.later_tables.iter().any(|it| is_same_name(it, table))
+    }
+
+    /// Adds the postponed foreign keys whose parents exist.
+    fn add_keys(&mut self) {
+        for key in std::mem::take(&mut self.postponed) {
+            if self.is_later(&key.parent) {
+                self.postponed.push(key);
+            } else {
+                self.push(key.span, key.statement);
+            }
+        }
+    }
+}

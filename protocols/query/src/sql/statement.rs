@@ -1,0 +1,138 @@
+//! A statement of a script, from its text to its command.
+
+use std::sync::Arc;
+
+use super::binder::Binder;
+use super::split::{starts_with, words};
+use super::syntax::{self, Parsed, Syntax};
+use crate::catalog::Catalog;
+use crate::languages::Bind;
+use crate::plan::Command;
+use crate::{Language, Options, Result, exec};
+
+/// The memory that a word needs while its statement is parsed and planned.
+const WORD_BYTES: usize = 400;
+/// The number of words from which a statement is parsed only once the memory limit is known.
+const HUGE_WORDS: usize = 40_000;
+
+/// What the earlier statements of a script have said.
+#[derive(Clone, Default)]
+pub(super) struct Context {
+    /// The first schema of the search path.
+    pub(super) schema: Option<String>,
+    /// Whether long numbers are real numbers, which `sqlite3` prints with up to 20 digits.
+    pub(super) is_from_sqlite: bool,
+}
+
+/// A statement whose syntax has been checked, unless it is huge.
+#[derive(Clone)]
+pub(super) struct Checked {
+    pub(super) text: Arc<str>,
+    /// The position of `text` in the script.
+    offset: usize,
+    word_count: usize,
+    is_query: bool,
+    parsed: Option<Arc<Parsed>>,
+    context: Context,
+    role: Role,
+}
+
+/// The part of `CREATE TABLE` that a statement stands for. Constraints are known by their positions.
+#[derive(Clone)]
+enum Role {
+    AllBut(Vec<usize>),
+    OnlyConstraint(usize),
+}
+
+impl Checked {
+    pub(super) fn new(text: &str, offset: usize, context: Context) -> Self {
+        Self {
+            text: text.into(),
+            offset,
+            word_count: if text.len() > HUGE_WORDS {
+                words(text).count()
+            } else {
+                0
+            },
+            is_query: ["SELECT", "WITH", "VALUES", "(", "EXPLAIN"]
+                .iter()
+                .any(|it| starts_with(text, it)),
+            parsed: None,
+            context,
+            role: Role::AllBut(Vec::new()),
+        }
+    }
+
+    pub(super) fn is_huge(&self) -> bool {
+        let is_known = self.is_query
+            || ["INSERT", "UPDATE", "DELETE"]
+                .iter()
+                .any(|it| starts_with(&self.text, it));
+        self.word_count > HUGE_WORDS && is_known && Language::detect(&self.text) == Language::Sql
+    }
+
+    pub(super) fn set_tree(&mut self, parsed: Arc<Parsed>, is_kept: bool) {
+        self.is_query = matches!(
+            parsed.syntax,
+            Syntax::Query(_) | Syntax::Explain(_) | Syntax::ShowTables
+        );
+        self.parsed = is_kept.then_some(parsed);
+    }
+
+    /// Leaves out a constraint, and returns the statement that adds it.
+    pub(super) fn postpone(&mut self, constraint: usize) -> Self {
+        if let Role::AllBut(left_out) = &mut self.role {
+            left_out.push(constraint);
+        }
+        let role = Role::OnlyConstraint(constraint);
+        Self {
+            role,
+            ..self.clone()
+        }
+    }
+}
+
+impl Bind for Checked {
+    fn is_query(&self) -> bool {
+        self.is_query
+    }
+
+    fn bind(&self, catalog: &Catalog, options: &Options) -> Result<Command> {
+        let limit = options.limits.memory_bytes;
+        if self.word_count > HUGE_WORDS.max(limit / WORD_BYTES) {
+            let error = exec::out_of_memory("the syntax of the statement", limit);
+            return Err(error.help("split the statement, or raise the limit"));
+        }
+        let parsed = match &self.parsed {
+            Some(parsed) => parsed.clone(),
+            None => Arc::new(syntax::parse(&self.text, self.offset)?),
+        };
+        let mut binder = Binder::new(&parsed.source, &parsed.pieces, catalog);
+        binder.context = self.context.clone();
+        match &parsed.syntax {
+            Syntax::Query(query) => {
+                let rows = binder.query(query)?;
+                Ok(Command::Select(binder.finish(rows)))
+            }
+            Syntax::Explain(query) => {
+                let rows = binder.query(query)?;
+                Ok(Command::Explain(binder.finish(rows)))
+            }
+            Syntax::ShowTables => Ok(binder.show_tables()),
+            Syntax::Insert(insert) => binder.insert(insert),
+            Syntax::Update(target, assignments) => binder.update(target, assignments),
+            Syntax::Delete(target) => binder.delete(target),
+            Syntax::CreateTable(table) => match &self.role {
+                Role::AllBut(left_out) => binder.create_table(table, left_out, options),
+                Role::OnlyConstraint(position) => binder.add_postponed(table, *position),
+            },
+            Syntax::CreateView(view) => binder.create_view(view, options),
+            Syntax::CreateIndex(index) => binder.create_index(index),
+            Syntax::AlterTable(table, alteration) => binder.alter_table(table, alteration),
+            Syntax::SetCounter(counter, next) => Ok(binder.set_counter(counter, *next)),
+            Syntax::Refresh(view) => binder.refresh(view),
+            Syntax::DropObjects(objects) => binder.drop_objects(objects),
+            Syntax::Vacuum(table) => binder.vacuum(table.as_ref()),
+        }
+    }
+}
