@@ -10,7 +10,7 @@ SELECT 1 + 2 * 3, (1 + 2) * 3, 8 - 2 - 1, -1 || 2, 1 = 2 < 1, NOT 1 = 2, 1 OR 0 
 SELECT 2 * 3 || 4
 --> error at «4»: `3 || 4` is text; expected a number. Convert it with CAST(… AS REAL), or a date with CAST(… AS DATE).
 SELECT 1 == 1, 1 != 1, 1 <> 2, 1 <= 1, 2 >= 3, 'a' > 'B', 9 < '10', 1 = 1.0, NULL = NULL
---> error at «'a'»: 'a' cannot be converted to INTEGER; expected an integer. A literal is converted to the type of the value that it is compared with.
+--> [1 == 1 | 1 != 1 | 1 <> 2 | 1 <= 1 | 2 >= 3 | 'a' > 'B' | 9 < '10' | 1 = 1.0 | NULL = NULL] (true, false, true, true, false, true, true, true, NULL)
 SELECT NULL AND 0, NULL AND 1, NULL OR 1, NULL OR 0, NOT NULL
 --> [NULL AND 0 | NULL AND 1 | NULL OR 1 | NULL OR 0 | NOT NULL] (false, NULL, true, NULL, NULL)
 SELECT NULL IS NULL, 1 IS NOT NULL, 1 NOTNULL, NULL IS 1, 1 IS 1, NULL IS NOT 1
@@ -26,7 +26,7 @@ SELECT 1 IN (1, NULL), 2 IN (1, NULL), 2 NOT IN (1, 3), NULL IN (), NULL NOT IN 
 SELECT CASE WHEN 0 THEN 1 WHEN 2 THEN 3 END AS a, CASE 1 WHEN 2 THEN 3 END AS b, CASE NULL WHEN NULL THEN 1 ELSE 2 END AS c
 --> [a | b | c] (3, NULL, 2)
 SELECT CAST(' 12' AS INTEGER) a, CAST(2.9 AS INT) b, CAST(1 AS REAL) c, CAST(1.5 AS VARCHAR(9)) d
---> error at «'12x'»: '12x' cannot be converted to INTEGER; expected an integer. Clean text with replace(…) or nullif(…), or use TRY_CAST to get NULL for such values.
+--> [a | b | c | d] (12, 2, 1.0, '1.5')
 SELECT '7'::INTEGER + 1, CAST('{ "a": 1 }' AS JSON) AS j, CAST('true' AS BOOLEAN) AS b
 --> ['7'::INTEGER + 1 | j | b] (8, '{"a":1}', true)
 SELECT 'abc' LIKE 'a%', 'abc' LIKE 'A%', 'abc' NOT LIKE '_b_', '5%' LIKE '5!%' ESCAPE '!'
@@ -74,7 +74,7 @@ CREATE TABLE t (i INTEGER, r REAL, s TEXT, b BOOLEAN, j JSON)
 INSERT INTO t VALUES (5, 9007199254740992, '5', TRUE, '{"a": {"b": [10, 20], "c d": "x"}, "n": 2}')
 --> inserted 1 row into t
 SELECT i = '5', '5.5' > i, i = '', s = 5, s IN (4, 5), i BETWEEN '1' AND '9', '5' = 5 FROM t
---> error at «'5x'»: '5x' cannot be converted to INTEGER; expected an integer. A literal is converted to the type of the value that it is compared with.
+--> [i = '5' | '5.5' > i | i = '' | s = 5 | s IN (4, 5) | i BETWEEN '1' AND '9' | '5' = 5] (true, true, false, true, true, true, true)
 SELECT r = 9007199254740993, r = 9007199254740992, '5' IN (SELECT i FROM t) FROM t
 --> [r = 9007199254740993 | r = 9007199254740992 | '5' IN (SELECT i FROM t)] (false, true, true)
 SELECT b = 'true', j -> 'n' = 2, j ->> 'n' = '2' FROM t

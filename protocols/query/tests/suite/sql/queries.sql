@@ -123,7 +123,7 @@ SELECT item, units FROM sales GROUP BY item
 SELECT units / 2.0 FROM sales GROUP BY units / 2
 --> error at «units»: `units` is neither grouped nor aggregated. Add it to GROUP BY, or put it in an aggregate such as min(…).
 SELECT * FROM sales GROUP BY item
---> [id | store | item | units] (1, 1, 'tea', 2) (2, 1, 'jam', 5) (3, 2, 'tea', 3) (4, NULL, 'tea', NULL) (5, 1, 'tea', 2)
+--> error at «*»: a column of `*` is neither grouped nor aggregated. Add it to GROUP BY, or put it in an aggregate such as min(…).
 SELECT count(*) FROM sales ORDER BY id
 --> error at «id»: `id` is neither grouped nor aggregated. Add it to GROUP BY, or put it in an aggregate such as min(…).
 SELECT count(*), (SELECT s.id) FROM sales s
