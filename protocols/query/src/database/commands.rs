@@ -103,6 +103,13 @@ pub(super) fn run(store: &mut Store<'_>, command: Command, sink: &mut dyn Sink) 
             return run(store, last, sink);
         }
         Command::Nothing(reason) => reason,
+        Command::Warn(reason) => {
+            let warning = Some(reason.clone());
+            return Ok(Report {
+                warning,
+                ..changed(reason, 0, None)
+            });
+        }
         Command::Done { change, rows } => return Ok(changed(change, rows, None)),
     };
     Ok(changed(change, 0, None))

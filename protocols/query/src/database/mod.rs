@@ -68,6 +68,8 @@ pub struct Report {
     pub plan: Option<Step>,
     /// The size in bytes of the keys and values written to each region.
     pub written: Vec<(Region, u64)>,
+    /// The reason why the statement had no effect, if the user must be told.
+    pub warning: Option<String>,
 }
 
 /// The treatment of a loaded row whose primary key is in the table already.

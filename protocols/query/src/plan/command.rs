@@ -72,6 +72,8 @@ pub(crate) enum Command {
     Procedure(Procedure),
     /// Does nothing, as `IF EXISTS` or `IF NOT EXISTS` asked. The text gives the reason.
     Nothing(String),
+    /// Does nothing, although the statement asked for more. The text gives the reason.
+    Warn(String),
     /// Reports what the steps of a procedure changed.
     Done {
         change: String,

@@ -183,12 +183,13 @@ impl<'a> Binder<'a> {
             .iter()
             .map(|it| self.drop_object(it))
             .collect::<Result<Vec<_>>>()?;
-        // A table usually refers only to older ones.
-        commands.sort_by_key(|command| match command {
-            Command::DropTable(table) => u32::MAX - table.id,
-            _ => 0,
-        });
-        Ok(Command::Sequence(commands))
+        // A table is dropped after those that refer to it.
+        let mut ordered = Vec::new();
+        while !commands.is_empty() {
+            let is_free = |parent: &Command| !commands.iter().any(|child| refers_to(child, parent));
+            ordered.push(commands.remove(commands.iter().position(is_free).unwrap_or(0)));
+        }
+        Ok(Command::Sequence(ordered))
     }
 
     fn drop_object(&self, object: &DropObject) -> Result<Command> {
@@ -281,6 +282,18 @@ impl<'a> Binder<'a> {
         };
         Err(error.at(name.range()))
     }
+}
+
+/// Returns whether two commands drop tables of which the first refers to the second.
+fn refers_to(child: &Command, parent: &Command) -> bool {
+    let (Command::DropTable(child), Command::DropTable(parent)) = (child, parent) else {
+        return false;
+    };
+    child.id != parent.id
+        && child
+            .foreign_keys
+            .iter()
+            .any(|it| is_same_name(&it.parent, &parent.name))
 }
 
 /// Returns the positions of columns, none of which may be named twice.

@@ -14,7 +14,8 @@ use super::split::{self, Part, starts_with, words};
 use super::statement::{Checked, Context};
 use super::syntax::{self, ConstraintKind, Parsed, Syntax};
 use crate::catalog::is_same_name;
-use crate::{Language, Result, Statement};
+use crate::languages::Bind;
+use crate::{Error, Language, Result, Statement};
 
 /// The length of the statements that keep their syntax trees. A tree is hundreds of times as large
 /// as its text, so the other statements are parsed again when they run.
@@ -27,8 +28,8 @@ const ERRORS_MAX: usize = 100;
 struct Reader {
     statements: Vec<Statement>,
     context: Context,
-    /// Whether a statement has been skipped.
-    is_dump: bool,
+    /// The `BEGIN` of a dump of SQLite, until its `COMMIT`.
+    unfinished: Option<Range<usize>>,
     are_keys_off: bool,
     /// The tables that the rest of the script creates.
     later_tables: Vec<String>,
@@ -62,6 +63,10 @@ pub fn parse(text: &str) -> Result<Vec<Statement>> {
     if let Some(first) = errors.next() {
         return Err(first.followed_by(errors.collect()));
     }
+    if let Some(begin) = reader.unfinished.take() {
+        let error = Error::new("this transaction does not end").expected("COMMIT");
+        return Err(error.help("The file may be cut short.").at(begin));
+    }
     reader.add_keys();
     Ok(reader.statements)
 }
@@ -87,8 +92,8 @@ impl Reader {
             self.later_tables
                 .remove(position.expect("every created table is listed"));
         }
-        if let Some(kind) = skipped::kind(text, self.is_dump) {
-            self.note_setting(text);
+        if let Some(kind) = skipped::kind(text, self.context.is_dump) {
+            self.note_setting(text, &range);
             self.push(range, Skipped(kind));
             return Ok(());
         }
@@ -107,25 +112,31 @@ impl Reader {
         Ok(())
     }
 
-    fn push(&mut self, span: Range<usize>, statement: impl crate::languages::Bind + 'static) {
+    fn push(&mut self, span: Range<usize>, statement: impl Bind + 'static) {
         self.statements
             .push(Statement::new(Language::Sql, span, statement));
     }
 
     /// Records what a skipped statement says about the later ones.
-    fn note_setting(&mut self, text: &str) {
+    fn note_setting(&mut self, text: &str, range: &Range<usize>) {
         let value = words(text)
             .nth(3)
             .map(|it| unquoted(it.1))
             .unwrap_or_default();
-        self.is_dump = true;
-        if starts_with(text, "SET search_path") {
+        if starts_with(text, "SET check_function_bodies") {
+            self.context.is_dump = true;
+        } else if starts_with(text, "BEGIN") && self.context.is_from_sqlite {
+            self.unfinished = Some(range.clone());
+        } else if starts_with(text, "COMMIT") || starts_with(text, "END") {
+            self.unfinished = None;
+        } else if starts_with(text, "SET search_path") {
             self.context.schema = Some(value).filter(|it| !it.is_empty() && !it.starts_with('$'));
         } else if starts_with(text, "PRAGMA foreign_keys") {
             self.are_keys_off = ["off", "0", "false", "no"]
                 .iter()
                 .any(|it| is_same_name(it, &value));
             self.context.is_from_sqlite = true;
+            self.context.is_dump |= self.are_keys_off;
             if !self.are_keys_off {
                 self.add_keys();
             }

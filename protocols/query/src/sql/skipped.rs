@@ -14,7 +14,7 @@ pub(super) struct Skipped(pub(super) &'static str);
 #[rustfmt::skip]
 const ALWAYS: &[&str] = &[
     "BEGIN", "START TRANSACTION", "COMMIT", "END", "GRANT", "REVOKE", "COMMENT ON", "ANALYZE", "USE",
-    "CREATE DATABASE", "DROP DATABASE", "CREATE USER", "ALTER USER", "CREATE ROLE", "ALTER ROLE",
+    "CREATE DATABASE", "DROP DATABASE", "CREATE USER", "CREATE ROLE",
     "CREATE EXTENSION", "CREATE FUNCTION", "CREATE OR REPLACE FUNCTION", "CREATE PROCEDURE",
     "CREATE OR REPLACE PROCEDURE", "DROP FUNCTION", "DROP SEQUENCE", "ALTER DEFAULT PRIVILEGES",
     "CREATE TABLE sqlite_sequence", "DELETE FROM sqlite_sequence", "INSERT INTO sqlite_stat1",
@@ -71,6 +71,11 @@ pub(super) fn kind(text: &str, is_dump: bool) -> Option<&'static str> {
         ["create", "schema", ..] if !words[2..].contains(&"create") => "CREATE SCHEMA",
         ["alter", .., "owner", "to", _] if !words.contains(&",") || words[1] != "table" => {
             "OWNER TO"
+        }
+        ["alter", "database" | "user" | "role", ..]
+            if !words.contains(&"timezone") && !words.contains(&"zone") =>
+        {
+            "ALTER DATABASE or ROLE"
         }
         ["alter", "sequence", ..] if has(&["owned", "by"]) => "ALTER SEQUENCE",
         ["create", "sequence", ..] if counts_from_one(&words) => "CREATE SEQUENCE",

@@ -20,6 +20,8 @@ const HUGE_WORDS: usize = 40_000;
 pub(super) struct Context {
     /// The first schema of the search path.
     pub(super) schema: Option<String>,
+    /// Whether the script starts as those of `pg_dump` or `sqlite3` do.
+    pub(super) is_dump: bool,
     /// Whether long numbers are real numbers, which `sqlite3` prints with up to 20 digits.
     pub(super) is_from_sqlite: bool,
 }
@@ -126,7 +128,20 @@ impl Bind for Checked {
                 Role::AllBut(left_out) => binder.create_table(table, left_out, options),
                 Role::OnlyConstraint(position) => binder.add_postponed(table, *position),
             },
-            Syntax::CreateView(view) => binder.create_view(view, options),
+            Syntax::CreateView(view) => match binder.create_view(view, options) {
+                // The rest of a dump is of use without the view, and a query that names it fails.
+                Err(error)
+                    if self.context.is_dump
+                        && catalog.view(&view.name.value).is_none()
+                        && catalog.table(&view.name.value).is_err() =>
+                {
+                    Ok(Command::Warn(format!(
+                        "the view `{}` was left out: {error}",
+                        view.name.value
+                    )))
+                }
+                other => other,
+            },
             Syntax::CreateIndex(index) => binder.create_index(index),
             Syntax::AlterTable(table, alteration) => binder.alter_table(table, alteration),
             Syntax::SetCounter(counter, next) => Ok(binder.set_counter(counter, *next)),

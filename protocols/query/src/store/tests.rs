@@ -103,8 +103,12 @@ proptest! {
         }
         let mut rest = &encoded[..];
         let from_key = values.iter().map(|it| key::read(&mut rest, type_of(it), is_descending).unwrap());
+        for (found, value) in from_key.zip(&values) {
+            // A key does not hold the scale of a decimal or the parts of an interval.
+            let is_equal_enough = matches!(value, Value::Decimal(_) | Value::Interval(_));
+            prop_assert!(found.is_identical(value) || (is_equal_enough && found == *value), "{found:?}");
+        }
         let expected = format!("{values:?}");
-        prop_assert_eq!(&format!("{:?}", Vec::from_iter(from_key)), &expected);
         prop_assert!(rest.is_empty());
 
         let encoded = row::encode(&values);

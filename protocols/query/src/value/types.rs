@@ -148,7 +148,9 @@ impl Type {
                 .map_or(Some(value.clone()), Value::parse_exact_number);
             let converted = match self {
                 Self::Date => moment().map(Moment::to_date),
-                Self::Time => moment().map(|it| moment::time_of_day(it.micros)),
+                Self::Time if value.as_text().is_some_and(|it| it.contains(':')) => {
+                    moment().map(|it| moment::time_of_day(it.micros))
+                }
                 Self::Boolean => number.and_then(|it| Some(Value::Boolean(it.as_real()? != 0.0))),
                 Self::Integer => number
                     .and_then(|it| {

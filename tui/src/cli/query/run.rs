@@ -64,7 +64,8 @@ impl Runner<'_> {
                     self.console.print("\n")?;
                 }
                 has_printed |= prints;
-                let change = self.statement(database, script, statement)?.change;
+                let report = self.statement(database, script, statement)?;
+                let change = report.change.filter(|_| report.warning.is_none());
                 if let Some(change) = change.filter(|_| self.detail != Detail::Plans) {
                     self.note(&change);
                 }
@@ -78,7 +79,10 @@ impl Runner<'_> {
         if let Some(note) = script.skipped() {
             self.note(&format!("note: {}: {note}", script.name()));
         }
-        script.statements().iter().filter(|it| it.skipped().is_none())
+        script
+            .statements()
+            .iter()
+            .filter(|it| it.skipped().is_none())
     }
 
     fn prints_results(self) -> bool {
@@ -209,6 +213,9 @@ impl Runner<'_> {
             self.console.print("\n")?;
         }
         let report = result?;
+        if let Some(warning) = &report.warning {
+            self.note(&format!("warning: {warning}"));
+        }
         if protected_count > 0 && self.prints_results() {
             self.note(&format!(
                 "note: put an apostrophe before {} that a spreadsheet could run as a formula; \

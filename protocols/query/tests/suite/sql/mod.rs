@@ -7,6 +7,7 @@
 //! To regenerate the results, run `UPDATE_GOLDEN=1 cargo test -p seedbed-query --test suite sql::`,
 //! then review the diff.
 
+mod dumps;
 mod limits;
 
 use std::path::Path;
@@ -90,6 +91,16 @@ pub(crate) fn check_script(name: &str) {
 #[test]
 fn expressions_follow_their_script() {
     check_script("sql/expressions.sql");
+}
+
+#[test]
+fn types_follow_their_script() {
+    check_script("sql/types.sql");
+}
+
+#[test]
+fn the_queries_of_a_course_follow_their_script() {
+    check_script("sql/course.sql");
 }
 
 #[test]
