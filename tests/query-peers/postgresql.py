@@ -104,19 +104,19 @@ QUERIES = [
     f"SELECT <any>, {AGGREGATE} [FILTER (WHERE <bool>)|] FROM t GROUP BY 1",
     f"SELECT string_agg(<text>, ';' {ORDER}, id), bool_and(<bool>), count(DISTINCT <any>) FROM t",
     "SELECT <any> FROM t [UNION|INTERSECT ALL|EXCEPT ALL] SELECT <any> FROM t WHERE id > 5",
-    "SELECT * FROM (SELECT <any> AS k, id AS a FROM t) l NATURAL [RIGHT|FULL|LEFT|] JOIN "
-    "(SELECT id AS c, <any> AS k FROM t WHERE id < 6) r",
+    ("SELECT * FROM (SELECT <any> AS k, id AS a FROM t) l NATURAL [RIGHT|FULL|LEFT|] JOIN "
+    "(SELECT id AS c, <any> AS k FROM t WHERE id < 6) r"),
     f"SELECT id, [rank|dense_rank|percent_rank|cume_dist]() OVER ([PARTITION BY <bool>|] {ORDER}) FROM t",
-    "SELECT id, [row_number()|ntile(3)|ntile(20)|lag(<any>)|lead(<dec>, 2, 0)|nth_value(<any>, 2)] "
-    f"OVER ([PARTITION BY <bool>|] {ORDER}, id) FROM t",
-    f"SELECT id, {AGGREGATE} OVER ([PARTITION BY <bool>|] {ORDER} [|GROUPS 1 PRECEDING|"
-    "RANGE BETWEEN CURRENT ROW AND UNBOUNDED FOLLOWING|GROUPS BETWEEN 1 FOLLOWING AND 2 FOLLOWING]) FROM t",
-    f"SELECT id, [first_value(<any>)|last_value(<any>)|min(<int>)|max(<date>)|sum(<dec>)] OVER ({ORDER}, id "
-    "ROWS BETWEEN [UNBOUNDED|3|1] PRECEDING AND [2 PRECEDING|CURRENT ROW|1 FOLLOWING]) FROM t",
-    f"SELECT id, {AGGREGATE} OVER (ORDER BY [<int>|<dec>] [ASC|DESC] NULLS [FIRST|LAST] "
-    "RANGE BETWEEN [0|2|30] PRECEDING AND [1 PRECEDING|CURRENT ROW|5 FOLLOWING]) FROM t",
-    f"SELECT id, {AGGREGATE} OVER (ORDER BY [<date>|<ts>] [ASC|DESC] NULLS LAST "
-    "RANGE BETWEEN INTERVAL '[1 month|31 days]' PRECEDING AND CURRENT ROW) FROM t",
+    ("SELECT id, [row_number()|ntile(3)|ntile(20)|lag(<any>)|lead(<dec>, 2, 0)|nth_value(<any>, 2)] "
+    f"OVER ([PARTITION BY <bool>|] {ORDER}, id) FROM t"),
+    (f"SELECT id, {AGGREGATE} OVER ([PARTITION BY <bool>|] {ORDER} [|GROUPS 1 PRECEDING|"
+    "RANGE BETWEEN CURRENT ROW AND UNBOUNDED FOLLOWING|GROUPS BETWEEN 1 FOLLOWING AND 2 FOLLOWING]) FROM t"),
+    (f"SELECT id, [first_value(<any>)|last_value(<any>)|min(<int>)|max(<date>)|sum(<dec>)] OVER ({ORDER}, id "
+    "ROWS BETWEEN [UNBOUNDED|3|1] PRECEDING AND [2 PRECEDING|CURRENT ROW|1 FOLLOWING]) FROM t"),
+    (f"SELECT id, {AGGREGATE} OVER (ORDER BY [<int>|<dec>] [ASC|DESC] NULLS [FIRST|LAST] "
+    "RANGE BETWEEN [0|2|30] PRECEDING AND [1 PRECEDING|CURRENT ROW|5 FOLLOWING]) FROM t"),
+    (f"SELECT id, {AGGREGATE} OVER (ORDER BY [<date>|<ts>] [ASC|DESC] NULLS LAST "
+    "RANGE BETWEEN INTERVAL '[1 month|31 days]' PRECEDING AND CURRENT ROW) FROM t"),
 ]  # fmt: skip
 
 # The errors of PostgreSQL for which the reference lists a value.

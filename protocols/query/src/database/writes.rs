@@ -26,6 +26,9 @@ pub(super) enum Change {
     Delete(Vec<StoredRow>),
 }
 
+/// An old row, and its replacement if it has one.
+type OldAndNew<'a> = (&'a [Value], Option<&'a [Value]>);
+
 /// Some `CHECK` constraints of a table, ready to run.
 pub(super) struct Checks {
     table: String,
@@ -123,8 +126,7 @@ impl Change {
         views::apply(store, table, &old, &new)
     }
 
-    /// Returns each old row, with its replacement if it has one.
-    fn rows(&self) -> Box<dyn Iterator<Item = (&[Value], Option<&[Value]>)> + '_> {
+    fn rows(&self) -> Box<dyn Iterator<Item = OldAndNew<'_>> + '_> {
         match self {
             Self::Update(rows) => {
                 Box::new(rows.iter().map(|it| (&it.0.values[..], Some(&it.1[..]))))

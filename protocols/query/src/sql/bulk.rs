@@ -34,11 +34,11 @@ impl Bulk {
     pub(super) fn parse(
         script: &str,
         range: &Range<usize>,
-        data: Option<Range<usize>>,
+        data: Option<&Range<usize>>,
         context: &Context,
     ) -> Result<Option<Self>> {
-        let text = &script[range.start..data.as_ref().map_or(range.end, |it| it.end)];
-        let parts = match &data {
+        let text = &script[range.start..data.map_or(range.end, |it| it.end)];
+        let parts = match data {
             Some(data) => Some((0..range.len(), line_chunks(text, data.start - range.start))),
             None => value_chunks(text),
         };
@@ -145,7 +145,7 @@ fn value_chunks(text: &str) -> Option<(Range<usize>, Vec<Range<usize>>)> {
             }
             _ if header.is_none() => {}
             (",", _) if at - start >= CHUNK_BYTES => {
-                chunks.push(std::mem::replace(&mut start, at + 1)..at)
+                chunks.push(std::mem::replace(&mut start, at + 1)..at);
             }
             (",", _) => {}
             _ => return None,

@@ -19,9 +19,11 @@ impl<'a> Binder<'a> {
     pub(super) fn insert(mut self, insert: &'a Insert) -> Result<Command> {
         let (table, targets) = self.insert_targets(&insert.table, &insert.columns)?;
         if let Some(values) = plain_values(&insert.rows) {
-            let rows = self.values(values, Some(targets.len()), |binder, value| {
-                let is_default = matches!(value, ast::Expr::Identifier(it) if it.quote_style.is_none() && is_same_name(&it.value, "DEFAULT"));
-                (!is_default).then(|| binder.expr(value)).transpose()
+            let rows = self.values(values, Some(targets.len()), |binder, value| match value {
+                ast::Expr::Identifier(word) if is_same_name(&word.to_string(), "DEFAULT") => {
+                    Ok(None)
+                }
+                _ => binder.expr(value).map(Some),
             })?;
             let spans = values
                 .rows

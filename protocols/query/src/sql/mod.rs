@@ -56,7 +56,6 @@ use crate::Result;
 use crate::catalog::{Catalog, Check, Definition, Table};
 use crate::plan::{Expr, Plan, Query, Variable, Variables};
 use binder::Binder;
-use pieces::Pieces;
 use source::Source;
 
 /// Translates a `CHECK` constraint, and also returns a variable for each column of its table.
@@ -66,7 +65,7 @@ pub(crate) fn bind_check(check: &Check, table: &Table) -> Result<(Expr, Vec<Vari
             Source::new(&check.condition.as_str().into(), 0)?,
             Catalog::default(),
         );
-        let (condition, pieces) = Pieces::parse(&source, |parser| parser.parse_expr())?;
+        let (condition, pieces) = syntax::parse_condition(&source)?;
         Binder::new(&source, &pieces, &catalog).check_condition(table, &condition)
     };
     // The text is not part of the statement, so an error has no position.

@@ -97,7 +97,7 @@ impl Reader {
             self.push(range, Skipped(kind));
             return Ok(());
         }
-        if let Some(bulk) = Bulk::parse(plain, &range, data, &self.context)? {
+        if let Some(bulk) = Bulk::parse(plain, &range, data.as_ref(), &self.context)? {
             self.push(range, bulk);
             return Ok(());
         }
@@ -170,7 +170,7 @@ impl Reader {
                 self.postponed.retain(|it| !is_dropped(&it.table));
             }
             Syntax::Query(_) | Syntax::Update(..) | Syntax::Delete(_) if !self.are_keys_off => {
-                self.add_keys()
+                self.add_keys();
             }
             _ => {}
         }

@@ -11,6 +11,7 @@ use super::syntax::{
     Alteration, ColumnDefault, ColumnDefinition, Constraint, ConstraintKind, Counter, CreateTable,
     Reference, Written,
 };
+use super::type_names::WrittenType;
 use crate::catalog::{Check, Column, ForeignKey, Generator, Index, Table, is_same_name};
 use crate::plan::{Command, Expr, Variable};
 use crate::store::ascending_parts;
@@ -113,7 +114,7 @@ impl<'a> Binder<'a> {
                 self.set_default(&old, &mut table.columns[position(name)?], default.as_ref())?;
             }
             Alteration::SetNullable(name, is_nullable) => {
-                table.columns[position(name)?].is_nullable = *is_nullable
+                table.columns[position(name)?].is_nullable = *is_nullable;
             }
         }
         Ok(Command::Rebuild { table, columns })
@@ -152,7 +153,7 @@ impl<'a> Binder<'a> {
         let (kind, width) = definition
             .kind
             .as_ref()
-            .map_or(Ok((Type::Any, None)), |it| it.resolve())?;
+            .map_or(Ok((Type::Any, None)), WrittenType::resolve)?;
         let mut column = Column {
             width,
             is_nullable: definition.is_nullable,
@@ -172,7 +173,7 @@ impl<'a> Binder<'a> {
         match default {
             None => {}
             Some(ColumnDefault::Counter(name)) => {
-                column.generator = Some(self.counter(table, column, name.as_deref())?)
+                column.generator = Some(self.counter(table, column, name.as_deref())?);
             }
             Some(ColumnDefault::Value(Written(expr, range))) => {
                 if self
@@ -202,7 +203,10 @@ impl<'a> Binder<'a> {
             .filter(|it| it.name != table.name)
             .flat_map(|it| &it.columns);
         let mut others = others.chain(table.columns.iter().filter(|it| it.name != column.name));
-        let is_shared = |it: &Column| matches!((&it.generator, name), (Some(Generator::Counter { sequence, .. }), Some(name)) if is_same_name(sequence, name));
+        let is_shared = |it: &Column| match (&it.generator, name) {
+            (Some(Generator::Counter { sequence, .. }), Some(name)) => is_same_name(sequence, name),
+            _ => false,
+        };
         if others.any(is_shared) {
             return Err(
                 unsupported("a sequence that numbers two columns").at(self.position.clone())

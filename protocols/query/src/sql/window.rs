@@ -264,7 +264,7 @@ impl<'a> Binder<'a> {
                 match self.type_of(&key.value) {
                     Some(Type::Time) => return Err(unsupported("a RANGE of times of day")),
                     Some(Type::Date | Type::Text) if matches!(offset, Value::Interval(_)) => {
-                        key.value = key.value.clone().cast(Type::Timestamp)
+                        key.value = key.value.clone().cast(Type::Timestamp);
                     }
                     _ => {}
                 }

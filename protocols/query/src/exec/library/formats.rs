@@ -179,7 +179,7 @@ fn read_parts(mut rest: &str, parts: &[Part<'_>]) -> Option<Moment> {
                         .iter()
                         .position(|it| it.eq_ignore_ascii_case(word))?
                         == 1,
-                )
+                );
             }
             ("MI", Some(number @ ..60)) => micros += number * MINUTE,
             ("SS", Some(number @ ..60)) => micros += number * SECOND,

@@ -10,6 +10,7 @@ use super::numbers::real;
 use super::{Builtin, integer};
 use crate::exec::functions::{check_length, text};
 use crate::exec::{RunningSum, json};
+use crate::value::Moment;
 use crate::{Error, Interval, Result, Type, Value};
 
 /// The length of the longest series.
@@ -100,10 +101,10 @@ pub(crate) static INTEGER_SERIES: Builtin = Builtin::new("series", [3, 3], Type:
 pub(crate) static TIMESTAMP_SERIES: Builtin = Builtin::new("series", [3, 3], Type::Json, |it| {
     let (start, end, step) = (moment(&it[0])?, moment(&it[1])?, interval(&it[2])?);
     let all = std::iter::successors(Some(start), |it| it.plus(step));
-    series(all, end, step.length().cmp(&0), |it| it.to_timestamp())
+    series(all, end, step.length().cmp(&0), Moment::to_timestamp)
 });
 
-fn series<T: Ord>(
+fn series<T: Ord + Copy>(
     all: impl Iterator<Item = T>,
     end: T,
     direction: Ordering,

@@ -145,6 +145,13 @@ pub(super) fn parse_copy(source: &Source) -> crate::Result<Copy> {
     Ok(Pieces::parse(source, |parser| whole(parser, copy))?.0)
 }
 
+pub(super) fn parse_condition(source: &Source) -> crate::Result<(Expr, Pieces)> {
+    fn condition(parser: &mut Parser) -> Result<Expr> {
+        parser.parse_expr()
+    }
+    Pieces::parse(source, |parser| whole(parser, condition))
+}
+
 fn whole<T>(parser: &mut Parser, grammar: fn(&mut Parser) -> Result<T>) -> Result<T> {
     let syntax = grammar(parser)?;
     match parser.peek_token_ref().token {

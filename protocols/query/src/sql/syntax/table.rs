@@ -232,7 +232,10 @@ fn default(parser: &mut Parser) -> Result<ColumnDefault> {
     written(parser, |it| it.parse_subexpr(INEQUALITY)).map(ColumnDefault::Value)
 }
 
-fn written(parser: &mut Parser, expr: fn(&mut Parser) -> Result<Expr>) -> Result<Written> {
+fn written<'p>(
+    parser: &mut Parser<'p>,
+    expr: fn(&mut Parser<'p>) -> Result<Expr>,
+) -> Result<Written> {
     let start = parser.peek_token_ref().range().start;
     let expr = Box::new(expr(parser)?);
     // The current token may be one that the parser looked at and put back.
@@ -309,7 +312,7 @@ fn constraint(
         (columns(parser)?, ConstraintKind::Unique)
     } else if parser.parse_keyword(CHECK) {
         parser.expect_token(&Token::LParen)?;
-        let condition = written(parser, |it| it.parse_expr())?;
+        let condition = written(parser, Parser::parse_expr)?;
         parser.expect_token(&Token::RParen)?;
         (Vec::new(), ConstraintKind::Check(condition))
     } else if column.is_some() || parser.parse_keywords(&[FOREIGN, KEY]) {
