@@ -21,6 +21,9 @@ pub struct Options {
     /// Whether the planner takes any index that applies, even if reading the table is cheaper. This
     /// resembles `enable_seqscan = off` in PostgreSQL.
     pub prefers_indexes: bool,
+    /// Whether the disk is a directory that outlives the process. Writes then set aside the space
+    /// that recovery from a full disk needs. Costs do not include this.
+    pub is_in_directory: bool,
     /// A planted bug, used to check that the tests detect it.
     pub planted: Option<Planted>,
 }
@@ -38,6 +41,7 @@ impl Default for Options {
             tuning,
             limits: Limits::default(),
             prefers_indexes: false,
+            is_in_directory: false,
             planted: None,
         }
     }

@@ -83,7 +83,8 @@ impl<'d> Database<'d> {
     /// Opens the database on a disk, which may be empty.
     ///
     /// # Errors
-    /// Fails if the disk fails or holds corrupt data.
+    /// Fails if the disk fails or holds corrupt data, or if it has lost data since
+    /// [`Database::close`].
     pub fn open(disk: &'d mut dyn Disk, options: Options) -> Result<Self> {
         let store = Store::open(disk, options)?;
         Ok(Self { store })
@@ -181,6 +182,27 @@ impl<'d> Database<'d> {
         let before = self.store.cost();
         self.store.settle()?;
         Ok(self.store.cost() - before)
+    }
+
+    /// Settles the engines, and adds the cost to the report of the last statement. That statement
+    /// is stored, so a disk error is only mentioned in [`Report::change`].
+    pub fn settle_into(&mut self, report: &mut Report) {
+        match self.settle() {
+            Ok(cost) => report.cost += cost,
+            Err(error) => {
+                let change = report.change.get_or_insert_default();
+                *change = format!("{change} (the cost lacks the deferred writes: {error})");
+            }
+        }
+    }
+
+    /// Settles the engines and records how much each has stored, so that [`Database::open`] reports
+    /// a file that is cut or removed afterwards. A database may also just be dropped.
+    ///
+    /// # Errors
+    /// Fails if the disk fails. Every statement that succeeded is stored all the same.
+    pub fn close(self) -> Result<()> {
+        self.store.close()
     }
 
     /// Settles the engines and empties their caches, so that the next statement pays for every

@@ -244,12 +244,17 @@ impl<'d> Store<'d> {
 
     /// Returns the total cost so far. This is cheap.
     pub(crate) fn cost(&self) -> Cost {
-        Cost::new(&self.kv.engines.disk().activity(), self.kv.rows_examined)
+        Cost::new(&self.kv.engines.activity(), self.kv.rows_examined)
     }
 
     /// Writes everything that the engines have deferred, such as dirty pages and memtables.
     pub(crate) fn settle(&mut self) -> Result<()> {
         self.kv.engines.settle()
+    }
+
+    /// Settles the engines, and records how far they are durable even if that fails.
+    pub(crate) fn close(mut self) -> Result<()> {
+        self.settle().and(self.kv.engines.record_positions())
     }
 
     /// Settles the engines and empties their caches.
@@ -261,7 +266,7 @@ impl<'d> Store<'d> {
 
     /// Returns the total size of the files on the disk.
     pub(crate) fn stored_bytes(&self) -> u64 {
-        self.kv.engines.disk().counters().stored_bytes
+        self.kv.engines.counters().stored_bytes
     }
 
     fn statistics(&self, table: &Table) -> &Statistics {

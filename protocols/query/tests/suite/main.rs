@@ -4,6 +4,7 @@ mod columns;
 mod cypher;
 mod damage;
 mod datalog;
+mod disks;
 mod documents;
 mod execution;
 mod properties;

@@ -22,6 +22,7 @@ use std::ops::Range;
 use bytes::Bytes;
 use seedbed_storage::{Change, EngineKind, ScanDirection};
 
+use super::engines::is_full;
 use super::{Engines, KeyRange, Kv, Records, Space, end_of_prefix, successor};
 use crate::store::{key, row};
 use crate::{Error, Planted, Result, TableEngine};
@@ -137,7 +138,12 @@ impl Kv<'_> {
         if !late.is_empty() {
             self.engines.write(engine, &late)?;
         }
-        self.engines.sync(engine)?;
+        self.engines.sync(engine).map_err(|error| {
+            if is_full(&error) {
+                return error;
+            }
+            error.help("the statement may or may not be stored; check before you repeat it")
+        })?;
         // The statement has taken effect, so it must not fail. Work that is left is tried again
         // later.
         if has_garbage && erase_garbage(&mut self.engines, engine).is_err() {
@@ -147,15 +153,13 @@ impl Kv<'_> {
         Ok(written)
     }
 
-    /// Discards the statement's changes.
+    /// Discards the statement's changes. If they filled the disk, their space is given back.
     pub(crate) fn roll_back(&mut self) -> Result<()> {
         let statement = mem::take(&mut self.statement);
-        match statement.engine() {
-            Some(engine) if statement.spilled_batches > 0 => {
-                undo(&mut self.engines, engine).inspect_err(|_| self.engines.stop(engine))
-            }
-            _ => Ok(()),
+        if let Some(engine) = statement.engine().filter(|_| statement.spilled_batches > 0) {
+            undo(&mut self.engines, engine).inspect_err(|_| self.engines.stop(engine))?;
         }
+        self.engines.reclaim()
     }
 
     /// Completes or undoes the last statement in an engine that has just been opened.
@@ -233,8 +237,7 @@ fn undo(engines: &mut Engines<'_>, engine: TableEngine) -> Result<()> {
         }
         remaining.end = record.key.to_vec();
         batch.push(Change::Delete(record.key));
-        engines.write(engine, &batch)?;
-        engines.maintain(engine)?;
+        clean_up(engines, engine, &batch)?;
     }
     Ok(())
 }
@@ -248,7 +251,7 @@ fn erase_garbage(engines: &mut Engines<'_>, engine: TableEngine) -> Result<()> {
     {
         let from = record.key[garbage.start.len()..].to_vec();
         erase(engines, engine, from..record.value.to_vec())?;
-        engines.write(engine, &[Change::Delete(record.key)])?;
+        engines.write_cleanup(engine, &[Change::Delete(record.key)])?;
     }
     Ok(())
 }
@@ -268,8 +271,16 @@ fn erase(engines: &mut Engines<'_>, engine: TableEngine, mut range: Range<Vec<u8
         let end = resume.map_or_else(|| range.end.clone(), Vec::from);
         let from = mem::replace(&mut range.start, end.clone()).into();
         let to = Some(end.into());
-        engines.write(engine, &[Change::DeleteRange { from, to }])?;
-        engines.maintain(engine)?;
+        clean_up(engines, engine, &[Change::DeleteRange { from, to }])?;
     }
     Ok(())
+}
+
+/// Writes a batch that undoes or erases. Background work that lacks space must not stop it.
+fn clean_up(engines: &mut Engines<'_>, engine: TableEngine, batch: &[Change]) -> Result<()> {
+    engines.write_cleanup(engine, batch)?;
+    match engines.maintain(engine) {
+        Err(error) if is_full(&error) => Ok(()),
+        result => result,
+    }
 }

@@ -7,10 +7,13 @@
 //! ```
 //!
 //! `journal.rs` makes a statement atomic, `scan.rs` reads ranges, and `trace.rs` records which keys
-//! were read.
+//! were read. `reserve.rs` keeps room to recover from a full disk, and `positions.rs` detects files
+//! that were cut or removed.
 
 mod engines;
 mod journal;
+mod positions;
+mod reserve;
 mod scan;
 mod space;
 #[cfg(test)]
@@ -85,7 +88,7 @@ impl<'d> Kv<'d> {
     /// Opens the engines that have files on the disk, and undoes an interrupted statement.
     pub(crate) fn open(disk: &'d mut dyn Disk, options: &Options) -> Result<Self> {
         let mut kv = Self {
-            engines: Engines::open(disk, options.tuning.clone())?,
+            engines: Engines::open(disk, options)?,
             statement: Statement::default(),
             untidy: BTreeSet::new(),
             trace: None,

@@ -172,7 +172,7 @@ fn a_load_that_spills_is_written_once() {
             .unwrap();
     }
     kv.commit().unwrap();
-    let counters = kv.engines.disk().counters();
+    let counters = kv.engines.counters();
     assert!(counters.writes > 50, "{counters:?}");
     assert!(counters.written_bytes < 262_000, "{counters:?}");
 }
