@@ -44,7 +44,11 @@ pub fn has_tables(names: &[String]) -> Result<bool> {
 /// # Errors
 /// Fails if the disk holds other files or tables in another format. The disk is then unchanged.
 pub fn claim(disk: &mut dyn Disk) -> Result<()> {
-    let failed = |error: DiskError| Error::from(EngineError::from(error));
+    let failed = |error: DiskError| match error {
+        DiskError::Full(_) => Error::from(EngineError::from(error))
+            .help("free some space on the disk that holds the directory"),
+        _ => Error::from(EngineError::from(error)),
+    };
     if !has_tables(&disk.list().map_err(failed)?)? {
         return write(disk).map_err(failed);
     }
@@ -61,6 +65,13 @@ pub fn claim(disk: &mut dyn Disk) -> Result<()> {
         ))
         .expected(format!("`{PREFIX}{FORMAT}`"))),
     }
+}
+
+/// Returns whether an error was caused by a write that the disk refused, for example for lack of
+/// space.
+pub fn is_failed_write(error: &Error) -> bool {
+    use DiskError::{Full, Write};
+    matches!(error.cause, Some(EngineError::Disk(Full(_) | Write { .. })))
 }
 
 fn read(disk: &mut dyn Disk) -> Result<String, DiskError> {

@@ -138,7 +138,7 @@ impl Script {
         database.start_cold().map_err(locate)?;
         let mut report = self.run(statement, database, sink)?;
         if !statement.is_query() {
-            report.cost += database.settle().map_err(locate)?;
+            database.settle_into(&mut report);
         }
         Ok(report)
     }
@@ -219,18 +219,17 @@ pub(crate) fn problem(error: &Error, span: std::ops::Range<usize>) -> Problem {
 
 /// Returns the advice for an error, with the option that raises an exceeded limit.
 pub fn advice(error: &Error) -> Option<String> {
-    match &error.cause {
-        Some(EngineError::Disk(DiskError::Full(_))) => Some(
-            "the simulated disk is held in memory; --disk-limit raises its size, and --dir uses a real \
-             directory, which needs free space"
-                .to_owned(),
-        ),
-        _ => error.help.as_ref().map(|help| {
-            match error.limit {Some(Limit::Rounds) => format!("{help} with --round-limit"),
-Some(Limit::Pairs) => format!("{help} with --pair-limit"),
-Some(Limit::Memory) => format!("{help} with --memory-limit"),
-_ => help.clone(),
-            }
-        }),
-    }
+    let Some(help) = &error.help else {
+        // A database in a real directory gives its own advice.
+        let is_full = matches!(error.cause, Some(EngineError::Disk(DiskError::Full(_))));
+        let advice = "the simulated disk is held in memory; --disk-limit raises its size, and \
+                      --dir uses a real directory, which needs free space";
+        return is_full.then(|| advice.to_owned());
+    };
+    Some(match error.limit {
+        Some(Limit::Rounds) => format!("{help} with --round-limit"),
+        Some(Limit::Pairs) => format!("{help} with --pair-limit"),
+        Some(Limit::Memory) => format!("{help} with --memory-limit"),
+        _ => help.clone(),
+    })
 }

@@ -190,6 +190,43 @@ fn a_load_that_is_killed_leaves_no_rows() {
     assert_eq!(bench.answer(&["--dir", "d", COUNT]).0["rows"], json!([[2]]));
 }
 
+#[cfg(unix)]
+#[test]
+fn a_stored_statement_succeeds_even_if_its_pages_cannot_be_written() {
+    let bench = bench();
+    let rows = (0..200).map(|id| format!("{id},{:x<2000}\n", ""));
+    bench.put(
+        "sales.csv",
+        &format!("id,city\n{}", rows.collect::<String>()),
+    );
+    bench.prints("--dir d --load sales.csv");
+    // The limit on the size of a file admits the B-tree's log, but not its new pages.
+    let script = "trap '' XFSZ; ulimit -f 300; exec \"$0\" query --dir \"$@\"";
+    let insert = "INSERT INTO sales SELECT * FROM sales WHERE id < 10";
+    let output = std::process::Command::new("sh")
+        .args(["-c", script, env!("CARGO_BIN_EXE_seedbed")])
+        .arg(bench.path("d"))
+        .arg(insert)
+        .output()
+        .unwrap();
+    says(&text(&output.stderr), &["every change is stored"]);
+    assert!(output.status.success());
+    assert_eq!(
+        bench.answer(&["--dir", "d", COUNT]).0["rows"],
+        json!([[210]])
+    );
+}
+
+#[test]
+fn a_directory_that_has_lost_a_file_is_reported_as_damaged() {
+    let bench = bench();
+    bench.prints("--dir d --engine cow --load sales.csv");
+    fs::remove_file(bench.path("d/cow.engine.cow")).unwrap();
+    let before = contents(&bench, "d");
+    says(&bench.refuses(&["--dir", "d", COUNT]), &["is damaged"]);
+    assert_eq!(contents(&bench, "d"), before);
+}
+
 #[test]
 fn a_command_that_fails_on_its_input_creates_nothing() {
     let bench = bench();

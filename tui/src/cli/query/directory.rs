@@ -10,6 +10,7 @@ use seedbed_workbench::query::{Database, Options};
 use seedbed_workbench::{Disk, directory};
 
 use super::advised;
+use crate::cli::console::Console;
 
 /// What a command does with a directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,7 +26,8 @@ pub(super) enum Access {
 pub(super) fn with_database<T>(
     path: &Path,
     access: Access,
-    options: Options,
+    mut options: Options,
+    console: &Console,
     work: impl FnOnce(&mut Database<'_>) -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
     let place = || path.display().to_string();
@@ -42,9 +44,16 @@ pub(super) fn with_database<T>(
     directory::claim(&mut *disk)
         .map_err(advised)
         .with_context(place)?;
-    let mut database = Database::open(&mut *disk, options)
-        .map_err(advised)
-        .with_context(place)?;
+    options.is_in_directory = true;
+    let mut opened = Database::open(&mut *disk, options.clone());
+    if access == Access::Read && opened.as_ref().is_err_and(directory::is_failed_write) {
+        // An interrupted statement that the disk has no room to undo is undone in memory.
+        drop(opened);
+        drop(disk);
+        disk = Box::new(ReadOnlyDisk::open(path)?);
+        opened = Database::open(&mut *disk, options);
+    }
+    let mut database = opened.map_err(advised).with_context(place)?;
     let result = work(&mut database);
     let catalog = database.catalog();
     if was_empty && catalog.tables().next().is_none() && catalog.views().next().is_none() {
@@ -53,10 +62,14 @@ pub(super) fn with_database<T>(
         let _ = remove(disk, path, &new_folders);
         return result;
     }
-    // Otherwise the next command would have to replay the engines' logs.
-    let value = result?;
-    database.settle().map_err(advised).with_context(place)?;
-    Ok(value)
+    // Each statement that succeeded is durable already, so closing must not change the exit status.
+    if let (Err(error), Ok(_)) = (database.close(), &result) {
+        console.note(&format!(
+            "note: {}: every change is stored, but tidying up failed: {error}",
+            place()
+        ));
+    }
+    result
 }
 
 /// Returns a disk with the directory's tables, which keeps all changes in memory.

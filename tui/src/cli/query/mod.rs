@@ -104,7 +104,7 @@ fn perform(arguments: &Arguments, console: &Console) -> anyhow::Result<Exit> {
         } else {
             Access::Write
         };
-        directory::with_database(path, access, arguments.options(), work)?;
+        directory::with_database(path, access, arguments.options(), console, work)?;
     } else {
         let mut disk = simulated_disk(arguments.disk_bytes());
         work(&mut Database::open(&mut disk, arguments.options()).map_err(advised)?)?;

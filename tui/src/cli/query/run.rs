@@ -131,7 +131,7 @@ impl Runner<'_> {
         }
         self.note(&loaded.summary);
         if self.detail == Detail::Plans {
-            loaded.report.cost += database.settle().map_err(advised)?;
+            database.settle_into(&mut loaded.report);
             self.write(|_| Ok(loaded.report))?;
         }
         Ok(())
