@@ -18,6 +18,8 @@ pub(super) struct Dialect {
     pub(super) line_comments: &'static [&'static str],
     /// Whether keywords match in any case.
     pub(super) ignores_case: bool,
+    /// Whether `/…/` is a regular expression where an item of a list or a field's value starts.
+    pub(super) has_patterns: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,6 +32,8 @@ pub(super) enum Token {
     String(String),
     /// A number without a sign.
     Number,
+    /// A regular expression with its slashes and flags.
+    Pattern,
     Symbol,
     End,
 }
@@ -62,7 +66,18 @@ impl<'t> Cursor<'t> {
     pub(super) fn new(text: &'t str, dialect: Dialect) -> Result<Self> {
         let (mut tokens, mut start) = (Vec::new(), 0);
         while start < text.len() {
-            let (token, length) = token_at(text, start, dialect)?;
+            let (token, mut length) = token_at(text, start, dialect)?;
+            let starts_item = |(_, last): &(Token, Range<usize>)| {
+                matches!(&text[last.clone()], ":" | "," | "(" | "[")
+            };
+            let is_pattern = dialect.has_patterns
+                && &text[start..start + length] == "/"
+                && tokens.last().is_some_and(starts_item);
+            if is_pattern {
+                length = pattern_length(&text[start..])
+                    .ok_or_else(|| unclosed("regular expression", "/", start))?;
+            }
+            let token = is_pattern.then_some(Token::Pattern).or(token);
             tokens.extend(token.map(|token| (token, start..start + length)));
             start += length;
         }
@@ -290,6 +305,23 @@ fn token_at(text: &str, start: usize, dialect: Dialect) -> Result<(Option<Token>
 
 fn is_word(c: char) -> bool {
     c.is_alphanumeric() || c == '_' || c == '$'
+}
+
+/// Returns the length of a regular expression with its flags, if it ends on its line.
+fn pattern_length(text: &str) -> Option<usize> {
+    let (mut is_in_class, mut is_escaped) = (false, false);
+    for (at, c) in text.char_indices().skip(1).take_while(|it| it.1 != '\n') {
+        match c {
+            _ if is_escaped => {}
+            '[' | ']' => is_in_class = c == '[',
+            '/' if !is_in_class => {
+                return Some(text.len() - text[at + 1..].trim_start_matches(is_word).len());
+            }
+            _ => {}
+        }
+        is_escaped = c == '\\' && !is_escaped;
+    }
+    None
 }
 
 /// Returns the length of a number with any letters that follow it. `1..3` has two numbers.

@@ -306,10 +306,11 @@ impl<'a> Reader<'a> {
                 let message = format!("the field {} occurs twice", quoted(&name));
                 return Err(Problem::new(field.name, message).expected("a name of its own"));
             }
-            let value = &text[field.value.clone()];
+            let value = seedbed_query::Value::plain_json(&text[field.value.clone()])
+                .map_err(|error| crate::script::problem(&error, field.value.clone()))?;
             cells.push(Cell {
                 column,
-                text: (value != "null").then_some(Cow::Borrowed(value)),
+                text: (value != "null").then_some(value),
                 span: field.value,
             });
         }

@@ -256,6 +256,10 @@ fn an_employer_counts_a_person_once() {
         "rows instead of",
         &[(pair, each_job, "wrong values"), (pair, "", "wrong values")],
     );
+    let sets = r#"db.profiles.aggregate([{$unwind: "$positions"},
+        {$group: {_id: "$positions.organization", ids: {$addToSet: "$_id"}}},
+        {$project: {people: {$size: "$ids"}}}])"#;
+    assert_grade("employers", sets, Status::Passed, "");
 }
 
 #[test]
@@ -268,6 +272,11 @@ fn a_reduce_function_must_accept_its_own_results() {
             ("$gte", "$gt", "rows instead of"),
         ],
     );
+    let sum = "var n = 0; for (var i = 0; i < values.length; i++) n += values[i]; return n;";
+    let solution = exercise("reduce-twice").solution;
+    let with_loop = solution.replace("return Array.sum(values);", sum);
+    assert_ne!(with_loop, solution);
+    assert_grade("reduce-twice", &with_loop, Status::Passed, "");
     let pipeline = r#"db.observations.aggregate([{$count: "n"}])"#;
     assert_grade("reduce-twice", pipeline, Status::Invalid, "in mapreduce");
 }

@@ -271,6 +271,46 @@ fn loaded_json_is_a_collection_of_the_same_documents() {
 }
 
 #[test]
+fn extended_json_is_loaded_as_numbers_and_dates() {
+    let json = r#"
+        {"_id": {"$numberInt": "1"}, "n": {"$numberLong": "20"}, "d": [{"$date": -1}]}
+        {"_id": 2, "n": { "$numberDecimal" : "2.5" }, "d": {"$date": "2009-04-01T20:00:00-0700"}}
+        {"_id": {"$oid": "00000000000000000000abcd"}, "n": {"$numberDouble": "NaN"}}"#;
+    let after = |query| after_loading("", json, &[query]);
+    assert_eq!(after("SELECT sum(n) FROM t"), "22.5");
+    assert_eq!(
+        after("db.t.find({_id: {$in: [1, 2]}})"),
+        r#"{"_id":1,"n":20.0,"d":["1969-12-31T23:59:59.999Z"]}; {"_id":2,"n":2.5,"d":"2009-04-02T03:00:00.000Z"}"#
+    );
+    let find = "db.t.find({_id: ObjectId('00000000000000000000abcd')}, {_id: 0})";
+    assert_eq!(after(find), r#"{"n":null}"#);
+    refuses(
+        "",
+        "{\"n\":{\"$numberInt\":\"x\"}}\n",
+        &["1:6:", "a whole number"],
+    );
+}
+
+#[test]
+fn a_value_that_sql_removes_leaves_the_document() {
+    let json = "{\"_id\":1,\"code\":17,\"n\":1}\n{\"_id\":2,\"code\":\"x\"}";
+    let after = |change, query| after_loading("", json, &[change, query]);
+    let find = "db.t.find({_id: 1})";
+    for (change, document) in [
+        ("UPDATE t SET code = NULL", r#"{"_id":1,"n":1}"#),
+        ("ALTER TABLE t DROP COLUMN code", r#"{"_id":1,"n":1}"#),
+        (
+            "UPDATE t SET code = code, n = 2",
+            r#"{"_id":1,"code":17,"n":2}"#,
+        ),
+    ] {
+        assert_eq!(after(change, find), document, "{change}");
+    }
+    let update = "db.t.updateMany({}, {$inc: {n: 1}})";
+    assert_eq!(after(update, "SELECT code, n FROM t"), "17 2; x 1");
+}
+
+#[test]
 fn sql_and_document_statements_see_each_others_changes() {
     let after = |queries: &[&str]| after_loading("", &DOCUMENTS.join("\n"), queries);
     let changes = [

@@ -10,6 +10,7 @@ use crate::{Error, Language, Result, Statement, Value};
 const DIALECT: Dialect = Dialect {
     line_comments: &["//"],
     ignores_case: true,
+    has_patterns: false,
 };
 
 const UNSUPPORTED_CLAUSES: &[&str] = &[

@@ -10,6 +10,7 @@ use crate::{Error, Result, Value};
 const DIALECT: Dialect = Dialect {
     line_comments: &["%", "//"],
     ignores_case: false,
+    has_patterns: false,
 };
 
 /// The greatest number of literals in a body, and of arguments in an atom.

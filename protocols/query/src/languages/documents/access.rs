@@ -11,6 +11,7 @@
 
 use std::sync::Arc;
 
+use super::extended::{self, WRAPPED};
 use super::filter::{Filter, Test};
 use super::json;
 use super::syntax::{Name, Node};
@@ -19,6 +20,7 @@ use crate::catalog::{Field, IndexKind, Table};
 use crate::plan::Comparison::{Equal, GreaterOrEqual, Less};
 use crate::plan::{Comparison, Expr, Function, Plan};
 use crate::store::ROW_NUMBER;
+use crate::value::{HOUR, Moment};
 use crate::{Error, Result, Type, Value};
 
 /// The stored value that corresponds to a path.
@@ -28,13 +30,15 @@ pub(super) struct Key {
     pub(super) exceptions: Vec<Exception>,
     /// Whether the key may be a number or a boolean that was stored as text.
     is_stringified: bool,
+    /// Whether the key may differ from the string that it was converted from, as a date does.
+    is_respelled: bool,
 }
 
 #[derive(Clone, Copy)]
 pub(super) enum Exception {
     Null,
-    /// The key is JSON that starts with this bracket, or is text that happens to.
-    StartsWith(u8),
+    /// The key is JSON whose text is in this range, or is text that happens to be.
+    Between([&'static str; 2]),
 }
 
 /// A key, and the tests of a filter that it can decide.
@@ -55,7 +59,7 @@ impl Binder<'_> {
     /// Returns the documents of a table that match a filter. The plan's outputs are the table's
     /// columns, the row number and the document.
     pub(super) fn find(&mut self, table: &Arc<Table>, node: Option<&Node>) -> Result<Documents> {
-        let filter = node.map(Filter::new).transpose()?;
+        let filter = node.map(|it| Filter::new(it, Some(table))).transpose()?;
         let probes = filter
             .as_ref()
             .map(|it| probes(table, it))
@@ -206,7 +210,8 @@ pub(super) fn stored_field(table: &Table, path: &[String]) -> Option<Field> {
 impl Key {
     /// Returns the key for a path if an index can find any value by it.
     pub(super) fn for_join(table: &Table, path: &[String]) -> Option<Self> {
-        let key = Self::new(table, path, true).filter(|it| !it.is_stringified)?;
+        let key =
+            Self::new(table, path, true).filter(|it| !it.is_stringified && !it.is_respelled)?;
         indexes(table).any(|it| it[0] == key.field).then_some(key)
     }
 
@@ -220,8 +225,9 @@ impl Key {
         // The key is NULL if the path crosses an array, or if the remainder has the value instead.
         let is_null_unclear = path.len() > 1 || !(is_nested || is_primary);
         let exceptions = [
-            (Exception::StartsWith(b'['), may_be_json),
-            (Exception::StartsWith(b'{'), may_be_json && wants_any),
+            (Exception::Between(["[", "\\"]), may_be_json),
+            (Exception::Between(["{", "|"]), may_be_json && wants_any),
+            (Exception::Between(WRAPPED), may_be_json && !wants_any),
             (
                 Exception::Null,
                 is_null_unclear || (wants_any && !is_primary),
@@ -231,6 +237,8 @@ impl Key {
             field,
             exceptions: exceptions.iter().filter(|it| it.1).map(|it| it.0).collect(),
             is_stringified: kind == Type::Text && table.remainder().is_some(),
+            is_respelled: kind == Type::Interval
+                || (kind != Type::Text && kind.holds_text() && table.remainder().is_some()),
         })
     }
 
@@ -249,8 +257,9 @@ impl Key {
 
     /// Returns a predicate on the key that follows from a test, apart from the exceptions.
     fn predicate(&self, key: &Expr, test: &Test) -> Option<Expr> {
-        let is_usable = |it: &Value| {
-            matches!(it, Value::Text(_)) || (json::is_number(it) && !self.is_stringified)
+        let is_usable = |it: &Value| match it {
+            Value::Text(_) => !self.is_respelled,
+            _ => (json::is_number(it) || extended::is_object_id(it)) && !self.is_stringified,
         };
         let compare = |comparison, value| key.clone().compare(comparison, Expr::Constant(value));
         match test {
@@ -261,14 +270,16 @@ impl Key {
                     values.iter().cloned().map(Expr::Constant).collect(),
                 ),
             }),
-            Test::Compare(comparison, value) if is_usable(value) => {
+            Test::Compare(comparison, value)
+                if is_usable(value) && !extended::is_object_id(value) =>
+            {
                 Some(compare(*comparison, value.clone()))
             }
-            // The spellings of a date share only the day.
+            // The spellings of a date share only the day, which an offset from UTC may shift.
             Test::CompareDate(comparison, date) => {
-                let day = date.as_text()?.get(.."1995-12-25".len())?;
-                let start = compare(GreaterOrEqual, Value::text(day));
-                let end = compare(Less, Value::text(&format!("{day}~")));
+                let day = |hours: i64| Moment::of_epoch(date.epoch() + i128::from(hours * HOUR));
+                let start = compare(GreaterOrEqual, day(-16)?.to_date());
+                let end = compare(Less, Value::text(&format!("{}~", day(16)?.date)));
                 Some(match comparison {
                     Equal => Expr::And(vec![start, end]),
                     Less | Comparison::LessOrEqual => end,
@@ -282,21 +293,21 @@ impl Key {
 
 impl Exception {
     fn test(self, key: Expr) -> Expr {
-        let Self::StartsWith(bracket) = self else {
+        let Self::Between(bounds) = self else {
             return Expr::IsNull(Box::new(key));
         };
-        let bound = |byte: u8| Expr::Constant(Value::text(&char::from(byte).to_string()));
-        let start = key.clone().compare(GreaterOrEqual, bound(bracket));
-        Expr::And(vec![start, key.compare(Less, bound(bracket + 1))])
+        let [start, end] = bounds.map(|it| Expr::Constant(Value::text(it)));
+        let start = key.clone().compare(GreaterOrEqual, start);
+        Expr::And(vec![start, key.compare(Less, end)])
     }
 
     /// Returns whether a key that passes a test may have this exception.
     fn overlaps(self, test: &Test) -> bool {
         match (self, test) {
             (Self::Null, _) => false,
-            (Self::StartsWith(bracket), Test::OneOf(values)) => {
+            (Self::Between([start, end]), Test::OneOf(values)) => {
                 let mut texts = values.iter().filter_map(Value::as_text);
-                texts.any(|it| it.starts_with(char::from(bracket)))
+                texts.any(|it| (start..end).contains(&it))
             }
             _ => true,
         }

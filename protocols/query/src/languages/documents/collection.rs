@@ -10,12 +10,16 @@
 //!   made by SQL        as declared        none, so a document must fit the columns
 //! ```
 //!
-//! SQL can change a column without changing the remainder. The column then takes precedence.
+//! A column takes precedence over the remainder unless it is NULL, so SQL removes a field from the
+//! remainder when it assigns to the field's column.
 
+use std::collections::BTreeMap;
+
+use super::extended;
 use super::json::{self, Builder};
 use crate::catalog::{Column, Table, is_same_name};
 use crate::exec::json::scalar;
-use crate::{Error, Options, Result, Type, Value};
+use crate::{Decimal, Error, Options, Result, Type, Value};
 
 impl Table {
     /// Creates the definition of a collection that has no column for any field but `_id`.
@@ -56,7 +60,7 @@ impl Table {
     /// Fails if they exceed the size of a document.
     pub fn remaining_fields(&self, document: &Value, row: &[Value]) -> Result<Value> {
         let (mut rest, mut is_empty) = (Builder::object(), true);
-        for (name, json) in json::fields(json::text(document)) {
+        for (name, json) in json::fields(&extended::plain(json::text(document))?) {
             let is_exact = self.column_of(&name).is_some_and(|position| {
                 let value = plain(&row[position]).filter(|_| self.columns[position].name == name);
                 value.is_some_and(|it| json::compare(&it, &scalar(json)).is_eq())
@@ -73,6 +77,26 @@ impl Table {
         }
     }
 
+    /// Removes from a row's remainder the old values of columns that SQL has assigned to.
+    pub(crate) fn forget_fields(&self, row: &mut [Value], assigned: &[usize]) -> Result<()> {
+        let Some(remainder) = self.remainder().filter(|it| !assigned.contains(it)) else {
+            return Ok(());
+        };
+        let (mut rest, mut has_changed) = (Builder::object(), false);
+        for (name, json) in json::fields(json::text(&row[remainder])) {
+            let column = self.column_of(&name).filter(|it| assigned.contains(it));
+            if column.is_some_and(|it| !is_copy(self.columns[it].kind, &row[it], json)) {
+                has_changed = true;
+            } else {
+                rest.field(&name, json)?;
+            }
+        }
+        if has_changed {
+            row[remainder] = rest.finish()?;
+        }
+        Ok(())
+    }
+
     /// Returns the position of the column that holds a field.
     pub(super) fn column_of(&self, name: &str) -> Option<usize> {
         let is_named = |it: &Column| !it.is_hidden && is_same_name(&it.name, name);
@@ -83,8 +107,8 @@ impl Table {
     /// Converts a row to a document.
     pub(super) fn document(&self, row: &[Value]) -> Result<Value> {
         let remainder = self.remainder();
-        let rest = remainder.map_or("", |it| json::text(&row[it]));
-        let mut rest: Vec<_> = json::fields(rest).collect();
+        let rest = extended::plain(remainder.map_or("", |it| json::text(&row[it])))?;
+        let mut rest: Vec<_> = json::fields(&rest).collect();
         let mut document = Builder::object();
         for (position, (column, cell)) in self.columns.iter().zip(row).enumerate() {
             if column.is_hidden || Some(position) == remainder {
@@ -93,7 +117,7 @@ impl Table {
             let exact = rest.iter().position(|it| it.0 == column.name);
             let similar = || rest.iter().position(|it| is_same_name(&it.0, &column.name));
             let found = exact.or_else(similar);
-            match found.filter(|&it| cell.is_null() || is_copy(cell, rest[it].1)) {
+            match found.filter(|&it| cell.is_null() || is_copy(column.kind, cell, rest[it].1)) {
                 Some(found) => {
                     let (name, json) = rest.remove(found);
                     document.field(&name, json)?;
@@ -101,7 +125,13 @@ impl Table {
                 None if cell.is_null() => {}
                 None => {
                     exact.map(|it| rest.remove(it));
-                    document.field(&column.name, &cell.to_json())?;
+                    let json = cell.to_json();
+                    // A key is shown as it is stored, because it is looked up in that form.
+                    if matches!(cell, Value::Json(_)) && !self.primary_key.contains(&position) {
+                        document.field(&column.name, &extended::plain(&json)?)?;
+                    } else {
+                        document.field(&column.name, &json)?;
+                    }
                 }
             }
         }
@@ -109,9 +139,41 @@ impl Table {
         document.finish()
     }
 
-    /// Converts a document to a row.
+    /// Converts a document to a row, in which a column without a field has its default.
     pub(super) fn row(&self, document: &Value) -> Result<Vec<Value>> {
-        let mut row: Vec<Value> = self.columns.iter().map(|it| it.default.clone()).collect();
+        let is_given = |column: &Column| {
+            json::fields(json::text(document)).any(|it| is_same_name(&it.0, &column.name))
+        };
+        let defaults = self.columns.iter().map(|column| {
+            let default = column.omitted_value();
+            default.or_else(|error| is_given(column).then_some(Value::Null).ok_or(error))
+        });
+        self.filled(defaults.collect::<Result<_>>()?, document, &|_, _, _| None)
+    }
+
+    /// Converts an updated document to a row. An unchanged field keeps its cell, and a column
+    /// without a field is NULL.
+    pub(super) fn changed_row(
+        &self,
+        row: &[Value],
+        old: &Value,
+        new: &Value,
+    ) -> Result<Vec<Value>> {
+        let old: BTreeMap<_, _> = json::fields(json::text(old)).collect();
+        let kept = |position: usize, name: &str, json: &str| {
+            (old.get(name) == Some(&json)).then(|| row[position].clone())
+        };
+        self.filled(vec![Value::Null; self.columns.len()], new, &kept)
+    }
+
+    /// Puts the fields of a document into a row. `kept` may supply the cell for a column, given the
+    /// name and the JSON of its field.
+    fn filled(
+        &self,
+        mut row: Vec<Value>,
+        document: &Value,
+        kept: &dyn Fn(usize, &str, &str) -> Option<Value>,
+    ) -> Result<Vec<Value>> {
         let remainder = self.remainder();
         for (name, json) in json::fields(json::text(document)) {
             let (position, value) = (self.column_of(&name), scalar(json));
@@ -124,7 +186,7 @@ impl Table {
                 continue;
             };
             let column = &self.columns[position];
-            let cell = cell(column.kind, &value, json);
+            let cell = kept(position, &name, json).or_else(|| cell(column.kind, &value, json));
             let is_key = self.primary_key.contains(&position);
             if cell.is_none() && (remainder.is_none() || is_key) {
                 return Err(self.misfit(&name, &value));
@@ -132,6 +194,8 @@ impl Table {
                 || json::field(json::text(document), &column.name).is_none()
             {
                 row[position] = cell.unwrap_or_default();
+            } else if remainder.is_none() {
+                return Err(self.misfit(&name, &value));
             }
         }
         if let Some(remainder) = remainder {
@@ -157,9 +221,12 @@ fn plain(cell: &Value) -> Option<Value> {
     }
 }
 
-/// Returns whether a cell still holds what was stored for a field, possibly as text.
-fn is_copy(cell: &Value, json: &str) -> bool {
-    plain(cell) == Some(scalar(json)) || cell.as_text() == Some(json)
+/// Returns whether a cell still holds what was stored for a field, possibly in another form.
+fn is_copy(kind: Type, stored: &Value, json: &str) -> bool {
+    let value = scalar(json);
+    plain(stored).as_ref() == Some(&value)
+        || stored.as_text() == Some(json)
+        || cell(kind, &value, json).as_ref() == Some(stored)
 }
 
 /// Returns the cell for a field's value, if the column's type can hold it.
@@ -172,6 +239,10 @@ fn cell(kind: Type, value: &Value, json: &str) -> Option<Value> {
         (Type::Json, _) => Some(Value::Json(json.into())),
         (Type::Integer | Type::Real, _) if json::is_number(value) => {
             kind.coerce(value.clone()).ok().filter(|it| it == value)
+        }
+        (Type::Decimal, _) if json::is_number(value) => Decimal::parse(json).map(Value::Decimal),
+        (_, Value::Text(_)) if kind.is_temporal() || kind == Type::Blob => {
+            kind.coerce(value.clone()).ok()
         }
         _ => None,
     }

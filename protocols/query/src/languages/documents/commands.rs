@@ -1,16 +1,16 @@
-//! The methods of a collection.
+//! The methods of a collection, apart from those that change documents.
 
 use std::ops::RangeInclusive;
-use std::slice;
 use std::sync::Arc;
 
 use super::access::stored_field;
-use super::stages::{count, limit, sort, sort_order};
+use super::json::{self, Builder};
+use super::stages::{count, count_of_rows, limit, sort, sort_order};
 use super::syntax::{Kind, Method, Name, Node, Request};
-use super::{Binder, Documents, json};
+use super::{Binder, Documents};
 use crate::catalog::{Index, IndexKind, KeyPart, Table};
 use crate::exec::json::scalar;
-use crate::plan::{Command, Expr, Plan, Variable};
+use crate::plan::{Command, Expr, SortKey};
 use crate::{Error, Result, Value};
 
 impl Binder<'_> {
@@ -30,7 +30,24 @@ impl Binder<'_> {
             return Err(Error::new(message).at(modifier.name.span.clone()));
         }
         let documents = match name {
+            "find" if request.modifiers.iter().any(|it| it.name.text == "count") => {
+                let is_ignored = |it: &&Method| it.name.text == "count" && it.arguments.is_empty();
+                if let Some(other) = modifiers.find(|it| !is_ignored(it) && it.name.text != "sort")
+                {
+                    let error = Error::new("`count` cannot be combined with this call");
+                    let help = "Count in a pipeline, with `$count`.";
+                    return Err(error.help(help).at(other.name.span.clone()));
+                }
+                return self.count_documents(collection, method.arguments(0..=2)?);
+            }
             "find" | "findOne" => self.cursor(request, &mut modifiers)?,
+            "count" | "countDocuments" => {
+                return self.count_documents(collection, method.arguments(0..=1)?);
+            }
+            "estimatedDocumentCount" => {
+                return self.count_documents(collection, method.arguments(0..=0)?);
+            }
+            "distinct" => return self.distinct(collection, method.arguments(1..=2)?),
             "aggregate" => {
                 let stages = match &method.arguments[..] {
                     [
@@ -48,7 +65,8 @@ impl Binder<'_> {
                 self.pipeline(&self.table(collection)?, stages)?
             }
             "insert" | "insertOne" | "insertMany" => return self.insert(collection, method),
-            "replaceOne" => return self.replace(collection, method),
+            "updateOne" | "updateMany" | "replaceOne" => return self.update(collection, method),
+            "deleteOne" | "deleteMany" => return self.delete(collection, method),
             "createIndex" => return self.create_index(collection, method),
             "mapReduce" => return self.map_reduce(collection, method),
             _ => return Err(method.name.unsupported()),
@@ -91,80 +109,41 @@ impl Binder<'_> {
         }
     }
 
-    fn insert(&mut self, collection: &Name, method: &Method) -> Result<Command> {
-        let arguments = method.arguments(1..=2)?;
-        arguments[1..]
-            .iter()
-            .try_for_each(|it| it.options([]).map(drop))?;
-        let nodes = match (&*method.name.text, &arguments[0].kind) {
-            ("insertMany", _) | ("insert", Kind::Array(_)) => {
-                arguments[0].elements("an array of documents")?
+    fn count_documents(&mut self, collection: &Name, arguments: &[Node]) -> Result<Command> {
+        let found = self.find(&self.table(collection)?, arguments.first())?;
+        let count = vec![(self.variables.add("count"), count_of_rows())];
+        let plan = found.alone().plan.group(Vec::new(), count);
+        Ok(Command::Select(self.query(plan)))
+    }
+
+    /// Returns a row for each value at a path, in order. Values are grouped by their JSON, because
+    /// the plan takes `true` for 1.
+    fn distinct(&mut self, collection: &Name, arguments: &[Node]) -> Result<Command> {
+        let path = arguments[0].path("")?;
+        let found = self
+            .find(&self.table(collection)?, arguments.get(1))?
+            .alone();
+        let [element, key, value] =
+            ["element", "value", &path.join(".")].map(|it| self.variables.add(it));
+        let operands = vec![found.document(), self.label(&arguments[0])];
+        let values = Expr::custom("values", operands, move |it| {
+            let mut array = Builder::array();
+            for value in json::flattened(json::text(&it[0]), &path) {
+                array.push(&Value::text(&json::canonical(value)?.to_json()).to_json())?;
             }
-            _ => slice::from_ref(&arguments[0]),
+            array.finish()
+        });
+        let of_value = |name, function: fn(Value) -> Value| {
+            Expr::custom(name, vec![Expr::Variable(key)], move |it| {
+                Ok(function(scalar(it[0].as_text().unwrap_or_default())))
+            })
         };
-        let (table, mut commands) = self.writable(collection)?;
-        let (mut rows, mut spans) = (Vec::new(), Vec::new());
-        for node in nodes {
-            let row = table
-                .row(&document(node)?)
-                .map_err(|it| it.at(node.span.clone()))?;
-            spans.push(vec![node.span.clone(); row.len()]);
-            rows.push(row.into_iter().map(Expr::Constant).collect());
-        }
-        let columns = table
-            .columns
-            .iter()
-            .map(|it| self.variables.add(&it.name))
-            .collect();
-        let rows = self.query(Plan::Values { columns, rows });
-        commands.push(Command::Insert { table, rows, spans });
-        Ok(Command::Sequence(commands))
-    }
-
-    /// Replaces the matching document that has the smallest `_id`, and keeps that `_id`.
-    fn replace(&mut self, collection: &Name, method: &Method) -> Result<Command> {
-        let arguments = method.arguments(2..=3)?;
-        arguments[2..]
-            .iter()
-            .try_for_each(|it| it.options([]).map(drop))?;
-        let (table, _) = self
-            .table(collection)
-            .and_then(|_| self.writable(collection))?;
-        let found = limit(sort(self.find(&table, arguments.first())?, &[]), 0, Some(1));
-        let (replacement, span) = (document(&arguments[1])?, arguments[1].span.clone());
-        table.row(&replacement).map_err(|it| it.at(span.clone()))?;
-        let new = Expr::custom("replacement", vec![found.document()], move |old| {
-            let [old, new] = [&old[0], &replacement].map(|it| json::field(json::text(it), "_id"));
-            if old
-                .zip(new)
-                .is_some_and(|(a, b)| json::compare(&scalar(a), &scalar(b)).is_ne())
-            {
-                return Err(Error::new("a replacement cannot change `_id`").at(span.clone()));
-            }
-            json::with_field(json::text(&replacement), &["_id".to_owned()], old.or(new))
-        });
-        let old = found
-            .plan
-            .outputs()
-            .into_iter()
-            .filter(|&it| it != found.variable);
-        let old = old.map(|it| (it, Expr::Variable(it)));
-        let columns = old.chain(self.cells(&table, &new)).collect();
-        let rows = self.query(found.plan.project(columns));
-        Ok(Command::Update { table, rows })
-    }
-
-    /// Returns the columns of the row that holds a document.
-    pub(super) fn cells(&mut self, table: &Arc<Table>, document: &Expr) -> Vec<(Variable, Expr)> {
-        let cells = table.columns.iter().enumerate().map(|(position, column)| {
-            let table = Arc::clone(table);
-            let arguments = vec![document.clone(), Expr::Constant(Value::text(&column.name))];
-            let cell = Expr::custom("column", arguments, move |it| {
-                Ok(table.row(&it[0])?.swap_remove(position))
-            });
-            (self.variables.add(&column.name), cell)
-        });
-        cells.collect()
+        let order = of_value("order", |it| Value::text(&json::order_key(&it)));
+        let plan = (found.plan.unnest(values, element))
+            .group(vec![(key, Expr::Variable(element))], Vec::new())
+            .sort(vec![SortKey::ascending(order)])
+            .project(vec![(value, of_value("value", |it| it))]);
+        Ok(Command::Select(self.query(plan)))
     }
 
     fn create_index(&mut self, collection: &Name, method: &Method) -> Result<Command> {
@@ -238,15 +217,6 @@ impl Binder<'_> {
                 ))
             }
         }
-    }
-}
-
-/// Returns a document that is to be stored.
-fn document(node: &Node) -> Result<Value> {
-    let fields = node.fields("a document, such as `{name: \"Alice\"}`")?;
-    match fields.iter().find(|it| it.0.is_operator()) {
-        Some((operator, _)) => Err(operator.unsupported()),
-        None => node.value(),
     }
 }
 

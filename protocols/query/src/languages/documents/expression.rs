@@ -26,6 +26,8 @@ const OPERATORS: &[(&str, RangeInclusive<usize>)] = &[
     ("$ifNull", 2..=2),
     ("$in", 2..=2),
     ("$size", 1..=1),
+    ("$first", 1..=1),
+    ("$last", 1..=1),
     ("$sum", 0..=usize::MAX),
     ("$avg", 0..=usize::MAX),
     ("$min", 0..=usize::MAX),
@@ -36,7 +38,6 @@ const OPERATORS: &[(&str, RangeInclusive<usize>)] = &[
 
 pub(super) enum Expression {
     Constant(Value),
-    Date(Value),
     /// The value at a path, or the whole document if the path is empty.
     Path(Vec<String>),
     Array(Vec<Expression>),
@@ -55,7 +56,6 @@ impl Expression {
             Kind::Constant(Value::Text(text)) if text.starts_with('$') => {
                 Self::Path(node.path("$")?)
             }
-            Kind::Date(date) => Self::Date(date.clone()),
             Kind::Array(elements) => {
                 Self::Array(elements.iter().map(Self::new).collect::<Result<_>>()?)
             }
@@ -109,7 +109,7 @@ impl Expression {
     /// Returns the value in a document, or `None` if it is missing.
     pub(super) fn evaluate(&self, document: &str) -> Result<Option<Value>> {
         match self {
-            Self::Constant(value) | Self::Date(value) => Ok(Some(value.clone())),
+            Self::Constant(value) => Ok(Some(value.clone())),
             Self::Path(path) => follow(document, path),
             Self::Array(elements) => {
                 let mut array = Builder::array();
@@ -184,13 +184,21 @@ fn apply(name: &Name, operands: &[Expression], document: &str) -> Result<Option<
                 .find(|it| *it != Ok(!decisive));
             found.unwrap_or(Ok(!decisive))?
         }
+        ("$first" | "$last", _) => {
+            let Some(array) = operand(0)?.filter(|it| !it.is_null()) else {
+                return Ok(Some(Value::Null));
+            };
+            let mut elements = json::elements(checked_array(name, &array)?);
+            let is_first = name.text == "$first";
+            return Ok(if is_first {
+                elements.next()
+            } else {
+                elements.last()
+            }
+            .map(scalar));
+        }
         (_, Some(comparison)) => {
-            let has_date = operands.iter().any(|it| matches!(it, Expression::Date(_)));
-            let as_date = |it: Value| has_date.then(|| json::date(&it)).flatten().unwrap_or(it);
-            comparison.holds(order(
-                operand(0)?.map(as_date).as_ref(),
-                operand(1)?.map(as_date).as_ref(),
-            ))
+            comparison.holds(order(operand(0)?.as_ref(), operand(1)?.as_ref()))
         }
         ("$in", _) => {
             let (value, array) = (operand(0)?, operand(1)?.unwrap_or_default());
@@ -207,8 +215,9 @@ fn apply(name: &Name, operands: &[Expression], document: &str) -> Result<Option<
 
 /// Compares two values. In an expression, a missing value is less than null.
 fn order(a: Option<&Value>, b: Option<&Value>) -> Ordering {
-    a.zip(b)
-        .map_or(a.is_some().cmp(&b.is_some()), |(a, b)| json::compare(a, b))
+    a.zip(b).map_or(a.is_some().cmp(&b.is_some()), |(a, b)| {
+        json::compare_operands(a, b)
+    })
 }
 
 /// Applies an operator for which a missing value is the same as null.

@@ -10,6 +10,7 @@ use std::iter;
 use crate::exec::dates;
 use crate::exec::json::{depth, items, scalar, unquote};
 use crate::store::key;
+use crate::value::Moment;
 use crate::{Error, Result, Value};
 
 /// The greatest size of a computed value, which is MongoDB's limit for a document.
@@ -190,6 +191,12 @@ pub(super) fn compare(a: &Value, b: &Value) -> Ordering {
     }
 }
 
+/// As [`compare`], but two dates compare by their time, however they are spelled.
+pub(super) fn compare_operands(a: &Value, b: &Value) -> Ordering {
+    let order = moment(a).and_then(|a| Some(a.cmp(&moment(b)?)));
+    order.unwrap_or_else(|| compare(a, b))
+}
+
 /// Returns a text that sorts as [`compare`] sorts the value. Its characters are below U+0100, and
 /// it is not a prefix of another value's key.
 pub(super) fn order_key(value: &Value) -> String {
@@ -235,22 +242,46 @@ pub(super) fn whole(value: Value) -> Value {
 }
 
 pub(super) fn is_number(value: &Value) -> bool {
-    matches!(value, Value::Integer(_) | Value::Real(_))
+    matches!(
+        value,
+        Value::Integer(_) | Value::Real(_) | Value::Decimal(_)
+    )
 }
 
-/// Returns a date as `1995-12-25T12:34:56.000Z`. A date is ISO 8601 text in UTC, or such a text in
-/// `{"$date": …}`, which `mongoexport` writes.
-pub(super) fn date(value: &Value) -> Option<Value> {
+/// Returns the time that a value stands for, if it is a date. A date is ISO 8601 text. An index
+/// relies on this, because such a text starts with its day.
+pub(super) fn moment(value: &Value) -> Option<Moment> {
     let text = match value {
         Value::Text(text) => Cow::Borrowed(&**text),
-        _ => unquote(field(text(value), "$date")?)?,
+        // A primary key keeps its wrapper.
+        _ => unquote(text(value).strip_prefix("{\"$date\":")?.strip_suffix('}')?)?,
     };
-    dates::format("%FT%H:%M:%fZ", &text).map(|it| Value::text(&it))
+    let shape = |byte: u8| if byte.is_ascii_digit() { b'0' } else { byte };
+    let is_iso = text.bytes().take(10).map(shape).eq(*b"0000-00-00");
+    is_iso.then(|| Moment::parse(&text))?
+}
+
+/// Writes a date as `1995-12-25T12:34:56.000Z`.
+pub(super) fn date(moment: Moment) -> Value {
+    let text = dates::format("%FT%H:%M:%fZ", &moment.to_timestamp().to_string());
+    Value::text(&text.expect("a timestamp can be formatted"))
 }
 
 /// Returns the part of a date that a pattern of `strftime` selects.
 pub(super) fn date_part(value: &Value, pattern: &str) -> Option<i64> {
-    dates::format(pattern, date(value)?.as_text()?)?
-        .parse()
-        .ok()
+    let timestamp = moment(value)?.to_timestamp();
+    dates::format(pattern, timestamp.as_text()?)?.parse().ok()
+}
+
+/// Returns the values at a path, with the elements in place of each array.
+pub(super) fn flattened(document: &str, path: &[String]) -> Vec<Value> {
+    let mut values = Vec::new();
+    for reached in reach(document, path) {
+        match reached {
+            Reached::Field(json) if is_array(json) => values.extend(elements(json).map(scalar)),
+            Reached::Field(json) | Reached::Element(json) => values.push(scalar(json)),
+            Reached::Missing | Reached::Skipped => {}
+        }
+    }
+    values
 }

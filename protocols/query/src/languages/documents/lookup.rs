@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::access::{Key, document};
-use super::json::{self, Builder, Reached};
+use super::json::{self, Builder};
 use super::syntax::{Name, Node};
 use super::{Binder, Documents, filter};
 use crate::catalog::Table;
@@ -112,16 +112,7 @@ impl Binder<'_> {
 
 /// Returns the values at a path with the elements in place of each array, or else null.
 fn local_values(document: &str, path: &[String]) -> Vec<Value> {
-    let mut values = Vec::new();
-    for reached in json::reach(document, path) {
-        match reached {
-            Reached::Field(json) if json::is_array(json) => {
-                values.extend(json::elements(json).map(scalar));
-            }
-            Reached::Field(json) | Reached::Element(json) => values.push(scalar(json)),
-            Reached::Missing | Reached::Skipped => {}
-        }
-    }
+    let mut values = json::flattened(document, path);
     values.extend(values.is_empty().then_some(Value::Null));
     values
 }

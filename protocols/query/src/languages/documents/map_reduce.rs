@@ -60,9 +60,11 @@ impl Binder<'_> {
             let (table, rows) = (Arc::clone(&table), self.query(old));
             commands.push(Command::Delete { table, rows });
         }
-        let mut columns = self.cells(&table, &results.document());
-        columns.push((results.variable, results.document()));
-        let (rows, spans) = (self.query(results.plan.project(columns)), Vec::new());
+        let (shared, result) = (Arc::clone(&table), (results.variable, results.document()));
+        let row = move |it: &[Value]| shared.row(&it[0]);
+        let (plan, mut columns) = self.cells(&table, results.plan, vec![result.1.clone()], row);
+        columns.push(result);
+        let (rows, spans) = (self.query(plan.project(columns)), Vec::new());
         commands.push(Command::Insert { table, rows, spans });
         Ok(Command::Sequence(commands))
     }

@@ -1,4 +1,4 @@
-//! Documents, in the language of MongoDB's shell: `find`, `insert`, pipelines and `mapReduce`.
+//! Documents, in the language of MongoDB's shell: `find`, updates, pipelines and `mapReduce`.
 //!
 //! ```text
 //!   db.c.aggregate([{$match: …}, {$group: …}])      db.c.mapReduce(map, reduce)
@@ -16,30 +16,38 @@
 //!
 //! | file | contents |
 //! |---|---|
-//! | `parser.rs`, `syntax.rs` | one JavaScript parser for calls, literals and functions |
-//! | `json.rs` | paths, order and construction of values |
+//! | `parser.rs`, `instructions.rs`, `syntax.rs` | one JavaScript parser for calls and functions |
+//! | `json.rs`, `extended.rs` | paths, order and construction of values; Extended JSON |
 //! | `collection.rs` | the conversion between rows and documents |
 //! | `access.rs`, `lookup.rs` | scans and joins that an index can serve |
 //! | `filter.rs`, `expression.rs`, `projection.rs` | the three kinds of argument of a stage |
 //! | `stages.rs`, `commands.rs` | the plans of stages and of whole statements |
-//! | `script.rs`, `map_reduce.rs` | the interpreter of functions, and the plan that calls it |
+//! | `changes.rs`, `update.rs` | the statements that change documents, and their operators |
+//! | `check.rs`, `script.rs`, `operators.rs` | the interpreter of functions |
+//! | `map_reduce.rs` | the plan that calls it |
 //!
 //! MongoDB stores BSON, which has dates, object identifiers and several types of number. Here a date
-//! is ISO 8601 text, as in SQL, and a generated `_id` is the next integer.
+//! is ISO 8601 text, a number is an integer or a double, and a generated `_id` is the next integer.
 
 mod access;
+mod changes;
+mod check;
 mod collection;
 mod commands;
 mod expression;
+mod extended;
 mod filter;
+mod instructions;
 mod json;
 mod lookup;
 mod map_reduce;
+mod operators;
 mod parser;
 mod projection;
 mod script;
 mod stages;
 mod syntax;
+mod update;
 
 use std::sync::Arc;
 
@@ -99,7 +107,8 @@ impl Bind for Parsed {
         let method = &self.request.method;
         match &*method.name.text {
             "mapReduce" => map_reduce::target(method).is_none(),
-            name => matches!(name, "find" | "findOne" | "aggregate"),
+            "count" | "countDocuments" | "estimatedDocumentCount" => true,
+            name => matches!(name, "find" | "findOne" | "aggregate" | "distinct"),
         }
     }
 

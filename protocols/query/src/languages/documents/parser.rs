@@ -5,26 +5,26 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 
+use super::extended::{self, WRAPPERS};
+use super::instructions::{callback, eat_declaration, function};
 use super::json;
-use super::syntax::{Function, Instruction, Kind, Method, Name, Node, Request};
+use super::syntax::{Kind, Method, Name, Node, Request};
+use crate::exec::json::scalar;
 use crate::languages::lexer::{Cursor, Dialect, Grammar, Token, unsupported};
 use crate::{Error, Result, Value};
 
 const DIALECT: Dialect = Dialect {
     line_comments: &["//"],
     ignores_case: false,
+    has_patterns: true,
 };
 
 /// The words and symbols of JavaScript that are refused by name.
 const UNSUPPORTED: &[&str] = &[
-    "for",
-    "while",
     "do",
     "switch",
     "try",
     "throw",
-    "break",
-    "continue",
     "class",
     "delete",
     "typeof",
@@ -32,8 +32,6 @@ const UNSUPPORTED: &[&str] = &[
     "in",
     "await",
     "=>",
-    "++",
-    "--",
     "**",
     "...",
     "??",
@@ -49,7 +47,7 @@ pub(super) fn parse(text: &str) -> Result<Vec<Request>> {
     while !cursor.is_at_end() {
         if cursor.eat("function") {
             functions.insert(cursor.name("a name")?, function(cursor)?);
-        } else if eat_declaration(cursor) {
+        } else if eat_declaration(cursor).is_some() {
             let name = cursor.name("a name")?;
             cursor.expect("=")?;
             let value = expression(cursor)?;
@@ -117,84 +115,13 @@ fn name(cursor: &mut Cursor<'_>, what: &str) -> Result<Name> {
     Ok(Name { text, span })
 }
 
-fn eat_declaration(cursor: &mut Cursor<'_>) -> bool {
-    ["var", "let", "const"].iter().any(|it| cursor.eat(it))
+pub(super) fn expression(cursor: &mut Cursor<'_>) -> Result<Node> {
+    let node = conditional(cursor)?;
+    refuse_increment(cursor).map(|()| node)
 }
 
-/// Parses the parameters and the body of a function.
-fn function(cursor: &mut Cursor<'_>) -> Result<Arc<Function>> {
-    cursor.expect("(")?;
-    let parameters = cursor.list(")", &mut |it| it.name("a parameter"))?;
-    if !cursor.is_at("{") {
-        return Err(cursor.expected("`{`"));
-    }
-    let body = instructions(cursor)?;
-    Ok(Arc::new(Function { parameters, body }))
-}
-
-/// Parses a statement or a block. Blocks have no scope of their own, as with `var`.
-fn instructions(cursor: &mut Cursor<'_>) -> Result<Vec<Instruction>> {
-    let mut all = Vec::new();
-    if cursor.eat("{") {
-        while !cursor.eat("}") {
-            all.extend(cursor.nested(instructions)?);
-        }
-        return Ok(all);
-    }
-    if cursor.eat("if") {
-        cursor.expect("(")?;
-        let condition = expression(cursor)?;
-        cursor.expect(")")?;
-        let then = cursor.nested(instructions)?;
-        let otherwise = cursor.eat("else").then(|| cursor.nested(instructions));
-        let branches = [then, otherwise.transpose()?.unwrap_or_default()];
-        return Ok(vec![Instruction::If(condition, branches)]);
-    }
-    let undefined = |span| Node {
-        kind: Kind::Variable("undefined".to_owned()),
-        span,
-    };
-    if cursor.eat("return") {
-        let is_bare = cursor.is_at(";") || cursor.is_at("}");
-        let value = if is_bare {
-            undefined(cursor.span())
-        } else {
-            expression(cursor)?
-        };
-        all.push(Instruction::Return(value));
-    } else if eat_declaration(cursor) {
-        while all.is_empty() || cursor.eat(",") {
-            let (span, name) = (cursor.span(), cursor.name("a name")?);
-            let value = cursor.eat("=").then(|| expression(cursor)).transpose()?;
-            all.push(Instruction::Assign(name, value.unwrap_or(undefined(span))));
-        }
-    } else if !cursor.is_at(";") {
-        all.push(assignment(cursor)?);
-    }
-    cursor.eat(";");
-    Ok(all)
-}
-
-/// Parses an expression, and the value that is assigned to it if there is one.
-fn assignment(cursor: &mut Cursor<'_>) -> Result<Instruction> {
-    let target = expression(cursor)?;
-    let Some(symbol) = ["=", "+=", "-=", "*=", "/="]
-        .into_iter()
-        .find(|it| cursor.eat(it))
-    else {
-        return Ok(Instruction::Evaluate(target));
-    };
-    let Kind::Variable(name) = &target.kind else {
-        return Err(unsupported("assignment to a field", target.span));
-    };
-    let (name, mut value) = (name.clone(), expression(cursor)?);
-    if symbol != "=" {
-        value = Node::binary(&symbol[..1], 0..0, [target, value])?;
-    }
-    Ok(Instruction::Assign(name, value))
-}
-
-fn expression(cursor: &mut Cursor<'_>) -> Result<Node> {
+/// Parses an expression that `++` or `--` may follow.
+pub(super) fn conditional(cursor: &mut Cursor<'_>) -> Result<Node> {
     let condition: Node = cursor.expression(1)?;
     if !cursor.eat("?") {
         return Ok(condition);
@@ -212,7 +139,7 @@ impl Grammar for Node {
     #[rustfmt::skip]
     const OPERATORS: &'static [(&'static str, u8)] = &[
         // These end an expression, and must not be read as shorter operators.
-        ("+=", 0), ("-=", 0), ("*=", 0), ("/=", 0),
+        ("+=", 0), ("-=", 0), ("*=", 0), ("/=", 0), ("++", 0), ("--", 0),
         ("||", 1), ("&&", 2), ("===", 3), ("!==", 3), ("==", 3), ("!=", 3),
         ("<=", 4), (">=", 4), ("<", 4), (">", 4), ("+", 5), ("-", 5), ("*", 6), ("/", 6), ("%", 6),
     ];
@@ -247,6 +174,7 @@ impl Grammar for Node {
 
 fn primary(cursor: &mut Cursor<'_>) -> Result<Kind> {
     refuse_unsupported(cursor)?;
+    refuse_increment(cursor)?;
     if let Some(value) = cursor.literal()? {
         return Ok(Kind::Constant(json::whole(value)));
     }
@@ -272,7 +200,11 @@ fn primary(cursor: &mut Cursor<'_>) -> Result<Kind> {
     match cursor.peek() {
         Token::Word => word(cursor),
         Token::QuotedName(_) => Err(unsupported("a template string", cursor.span())),
-        _ if cursor.is_at("/") => Err(unsupported("a regular expression", cursor.span())),
+        Token::Pattern => {
+            let (pattern, flags) = cursor.advance()[1..].rsplit_once('/').unwrap_or_default();
+            Ok(Kind::Pattern(pattern.to_owned(), flags.to_owned()))
+        }
+        _ if cursor.is_at("/") => Err(unsupported("a regular expression here", cursor.span())),
         _ if cursor.is_at(") =>") => Err(unsupported("`=>`", cursor.span())),
         _ => Err(cursor.expected("a value")),
     }
@@ -293,7 +225,9 @@ fn object(cursor: &mut Cursor<'_>) -> Result<Kind> {
         Ok((name, expression(cursor)?))
     })?;
     match &fields[..] {
-        [(name, value)] if name.text == "$date" => date(value),
+        [(name, content)] if WRAPPERS.iter().any(|it| it.0 == name.text) => {
+            wrapped(&name.text, content)
+        }
         _ => Ok(Kind::Object(fields)),
     }
 }
@@ -314,21 +248,26 @@ fn word(cursor: &mut Cursor<'_>) -> Result<Kind> {
         });
     }
     let arguments = cursor.list(")", &mut expression)?;
-    match (&*name.text, &arguments[..]) {
-        ("Date" | "ISODate" | "Date.parse", [argument]) => match argument.kind {
-            Kind::Constant(_) => date(argument),
-            _ => {
-                name.text = "Date".to_owned();
-                Ok(Kind::Call(name, arguments))
-            }
-        },
-        ("Date" | "ISODate" | "Date.parse", _) => {
-            let error = Error::new(format!("`{}` needs one argument", name.text));
-            Err(error
-                .expected("a string such as \"1995-12-25\"")
-                .at(name.span))
+    let function = match &*name.text {
+        "ISODate" | "Date.parse" => "Date",
+        "Int32" => "NumberInt",
+        "Long" => "NumberLong",
+        "Decimal128" => "NumberDecimal",
+        other => other,
+    };
+    let Some(&(wrapper, _, content)) = WRAPPERS.iter().find(|it| it.1 == function) else {
+        return Ok(Kind::Call(name, arguments));
+    };
+    match &arguments[..] {
+        [argument] if wrapper == "$date" && !matches!(argument.kind, Kind::Constant(_)) => {
+            name.text = "Date".to_owned();
+            Ok(Kind::Call(name, arguments))
         }
-        _ => Ok(Kind::Call(name, arguments)),
+        [argument] => wrapped(wrapper, argument),
+        _ => {
+            let error = Error::new(format!("`{}` needs one argument", name.text));
+            Err(error.expected(content).at(name.span))
+        }
     }
 }
 
@@ -339,23 +278,39 @@ fn member(cursor: &mut Cursor<'_>, object: Node) -> Result<Kind> {
         let kind = Kind::Constant(Value::text(&text));
         return Ok(Kind::Member(Box::new([object, Node { kind, span }])));
     }
-    let mut arguments = cursor.list(")", &mut expression)?;
+    let mut argument = if text == "forEach" {
+        callback
+    } else {
+        expression
+    };
+    let mut arguments = cursor.list(")", &mut argument)?;
     arguments.insert(0, object);
     let text = format!(".{text}");
     Ok(Kind::Call(Name { text, span }, arguments))
 }
 
-/// Reads a date in ISO 8601 form, or in the form `Mon, 25 Dec 1995 12:34:56 GMT`.
-fn date(node: &Node) -> Result<Kind> {
-    const MONTHS: &str = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec";
-    let mut text = node.string("a date")?.to_owned();
-    if let [_, day, month, year, time, "GMT" | "UTC"] = text.split(' ').collect::<Vec<_>>()[..]
-        && let Some(month) = MONTHS.split(' ').position(|it| it == month)
-    {
-        text = format!("{year}-{:02}-{day:0>2}T{time}", month + 1);
+/// Returns the constant that a wrapper of Extended JSON stands for.
+fn wrapped(wrapper: &str, content: &Node) -> Result<Kind> {
+    let json = extended::unwrapped(wrapper, &content.value()?).ok_or_else(|| {
+        let known = WRAPPERS.iter().find(|it| it.0 == wrapper);
+        content.expected(known.map_or("", |it| it.2))
+    })?;
+    let is_long = matches!(Value::parse_exact_number(&json), Some(Value::Decimal(_)));
+    match wrapper {
+        "$date" => Ok(Kind::Date(scalar(&json))),
+        "$numberDecimal" if is_long => Err(content.expected("a number of at most 15 digits")),
+        _ => Ok(Kind::Constant(json::whole(scalar(&json)))),
     }
-    let date = json::date(&Value::text(&text)).map(Kind::Date);
-    date.ok_or_else(|| node.expected("a date in UTC, such as \"1995-12-25T12:34:56Z\""))
+}
+
+fn refuse_increment(cursor: &Cursor<'_>) -> Result<()> {
+    match ["++", "--"].iter().find(|it| cursor.is_at(it)) {
+        Some(it) => Err(unsupported(
+            &format!("`{it}` in an expression"),
+            cursor.span(),
+        )),
+        None => Ok(()),
+    }
 }
 
 fn refuse_unsupported(cursor: &Cursor<'_>) -> Result<()> {

@@ -1,5 +1,10 @@
 //! The projections of `find` and `$project`. A projection either names the fields to keep and to
 //! compute, or names the fields to remove. `_id` is kept unless it is removed.
+//!
+//! `$set` and `$unset` are projections that keep all other fields.
+
+use std::ops::Range;
+use std::slice;
 
 use super::expression::Expression;
 use super::json::{self, Builder};
@@ -9,6 +14,8 @@ use crate::{Error, Result, Value};
 
 /// The greatest number of fields that a projection names at one level.
 const FIELDS_MAX: usize = 1_000;
+
+const PROJECTION: &str = "a projection, such as `{name: 1}`";
 
 pub(super) struct Projection {
     rules: Rules,
@@ -28,7 +35,7 @@ enum Rule {
 impl Projection {
     pub(super) fn new(node: &Node) -> Result<Self> {
         let mut leaves = Vec::new();
-        flatten(node, &[], &mut leaves)?;
+        flatten(node, &[], &mut leaves, Rule::of_projection)?;
         let is_id =
             |path: &[String], rule: &Rule| path == ["_id"] && !matches!(rule, Rule::Compute(_));
         let deciding = leaves
@@ -52,6 +59,41 @@ impl Projection {
         Ok(Self {
             rules,
             keeps_others,
+        })
+    }
+
+    /// Reads the argument of `$set`.
+    pub(super) fn setting(node: &Node) -> Result<Self> {
+        let mut leaves = Vec::new();
+        flatten(node, &[], &mut leaves, Rule::computed)?;
+        let leaves = leaves.into_iter();
+        Self::keeping_others(leaves.map(|(name, path, rule)| Ok((&name.span, path, rule))))
+    }
+
+    /// Reads the argument of `$unset`.
+    pub(super) fn unsetting(node: &Node) -> Result<Self> {
+        let paths = match &node.kind {
+            Kind::Array(paths) if !paths.is_empty() => paths,
+            _ => slice::from_ref(node),
+        };
+        Self::keeping_others(
+            paths
+                .iter()
+                .map(|it| Ok((&it.span, it.path("")?, Rule::Remove))),
+        )
+    }
+
+    fn keeping_others<'n>(
+        leaves: impl Iterator<Item = Result<(&'n Range<usize>, Vec<String>, Rule)>>,
+    ) -> Result<Self> {
+        let mut rules = Rules::new();
+        for leaf in leaves {
+            let (span, path, rule) = leaf?;
+            insert(&mut rules, &path, rule).map_err(|error| error.at(span.clone()))?;
+        }
+        Ok(Self {
+            rules,
+            keeps_others: true,
         })
     }
 
@@ -84,20 +126,36 @@ impl Projection {
             };
             value.map_or(Ok(()), |it| object.field(name, &it.to_json()))
         };
-        // Computed fields follow the existing ones.
+        // Computed fields follow the existing ones, but `$set` changes a field in its place.
+        let moves = |rule: &Rule| matches!(rule, Rule::Compute(_)) && !self.keeps_others;
         for (name, value) in json::fields(json) {
             let rule = rules.iter().find(|it| it.0 == name).map(|it| &it.1);
-            if !matches!(rule, Some(Rule::Compute(_))) {
+            if !rule.is_some_and(moves) {
                 add(&name, rule, value)?;
             }
         }
         for (name, rule) in rules {
-            let is_new = matches!(rule, Rule::Nested(_)) && json::field(json, name).is_none();
-            if is_new || matches!(rule, Rule::Compute(_)) {
+            let is_new = || json::field(json, name).is_none();
+            if moves(rule) || (matches!(rule, Rule::Nested(_) | Rule::Compute(_)) && is_new()) {
                 add(name, Some(rule), "")?;
             }
         }
         object.finish().map(Some)
+    }
+}
+
+impl Rule {
+    fn of_projection(node: &Node) -> Result<Self> {
+        match &node.kind {
+            Kind::Constant(flag) if flag.as_real() == Some(0.0) => Ok(Self::Remove),
+            Kind::Constant(flag) if flag.as_real().is_some() => Ok(Self::Keep),
+            Kind::Object(fields) if fields.is_empty() => Err(node.expected(PROJECTION)),
+            _ => Self::computed(node),
+        }
+    }
+
+    fn computed(node: &Node) -> Result<Self> {
+        Expression::new(node).map(Self::Compute)
     }
 }
 
@@ -106,23 +164,19 @@ fn flatten<'n>(
     node: &'n Node,
     prefix: &[String],
     leaves: &mut Vec<(&'n Name, Vec<String>, Rule)>,
+    rule: fn(&Node) -> Result<Rule>,
 ) -> Result<()> {
-    let what = "a projection, such as `{name: 1}`";
-    if node.fields(what)?.is_empty() || prefix.len() > PATH_NAMES_MAX {
-        return Err(node.expected(what));
+    if node.fields(PROJECTION)?.is_empty() || prefix.len() > PATH_NAMES_MAX {
+        return Err(node.expected(PROJECTION));
     }
-    for (name, value) in node.fields(what)? {
+    for (name, value) in node.fields(PROJECTION)? {
         let path = [prefix, &name.path()?].concat();
-        let rule = match &value.kind {
-            Kind::Object(fields) if !fields.iter().any(|it| it.0.is_operator()) => {
-                flatten(value, &path, leaves)?;
-                continue;
+        match &value.kind {
+            Kind::Object(it) if !it.is_empty() && !it.iter().any(|it| it.0.is_operator()) => {
+                flatten(value, &path, leaves, rule)?;
             }
-            Kind::Constant(flag) if flag.as_real() == Some(0.0) => Rule::Remove,
-            Kind::Constant(flag) if flag.as_real().is_some() => Rule::Keep,
-            _ => Rule::Compute(Expression::new(value)?),
-        };
-        leaves.push((name, path, rule));
+            _ => leaves.push((name, path, rule(value)?)),
+        }
     }
     Ok(())
 }

@@ -1,35 +1,35 @@
 //! The interpreter of the functions that `mapReduce` calls.
 //!
-//! A function has no loops and cannot call another, so a call always ends. Limits on its steps and
-//! on the size of the values that it builds also keep it short.
+//! A function cannot call another, and limits on its steps and on the size of the values that it
+//! builds end every loop. Both limits grow with the size of the function's input.
 //!
-//! `None` is JavaScript's `undefined`. It also stands for `NaN` and the infinities, which JSON
-//! cannot hold.
+//! Objects are values here, and references in JavaScript. The difference shows only when an object
+//! with two names is changed, so that is refused.
 
-use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::expression::{arithmetic, misapplied};
+use super::check::{Place, check_all};
+use super::expression::misapplied;
 use super::json::{self, Builder};
-use super::syntax::{Function, Instruction, Kind, Name, Node};
+use super::operators::{binary, is_true, member, members, number, string};
+use super::syntax::{Function, Instruction, Kind, Name, Node, Over};
+use super::{extended, update};
 use crate::exec::json::scalar;
-use crate::languages::lexer::unsupported;
-use crate::plan::Arithmetic;
 use crate::{Error, Result, Value};
 
-/// The number of expressions that one call may evaluate.
-const STEPS_MAX: usize = 10_000;
+/// The number of expressions that every call may evaluate.
+const STEPS_MIN: usize = 10_000;
 
-/// The functions and methods, with their numbers of arguments. A method's object is the first.
-const LIBRARY: &[(&str, usize)] = &[
-    ("emit", 2),
-    ("Array.sum", 1),
-    ("Date", 1),
-    (".getFullYear", 1),
-    (".getMonth", 1),
-    (".split", 2),
-];
+/// The further steps, and the further bytes of values, that each byte of input allows.
+const STEPS_PER_BYTE: usize = 100;
+const BYTES_PER_BYTE: usize = 16;
+
+/// An object or an array of this size is taken apart once, so that a loop over it is linear.
+const LARGE_BYTES: usize = 1_024;
+
+/// The number of large values whose members a call remembers.
+const REMEMBERED_MAX: usize = 8;
 
 /// A function whose names have been checked.
 pub(super) struct Script(Arc<Function>);
@@ -38,9 +38,28 @@ pub(super) struct Script(Arc<Function>);
 pub(super) struct Call<'s> {
     pub(super) returned: Value,
     pub(super) emitted: Vec<[Value; 2]>,
-    variables: BTreeMap<&'s str, Option<Value>>,
+    variables: BTreeMap<&'s str, Variable>,
+    /// Large values with their members. The most recently used is last.
+    remembered: Vec<(Arc<str>, BTreeMap<String, Value>)>,
+    input_bytes: usize,
     steps: usize,
     built_bytes: usize,
+}
+
+#[derive(Default)]
+struct Variable {
+    /// `None` is `undefined`.
+    value: Option<Value>,
+    /// Whether the value, or an object in it, can also be reached by another name.
+    is_shared: bool,
+}
+
+/// The way in which instructions end.
+enum Flow {
+    Next,
+    Break,
+    Continue,
+    Return(Value),
 }
 
 impl Script {
@@ -51,128 +70,259 @@ impl Script {
         };
         let mut known: BTreeSet<&str> = function.parameters.iter().map(String::as_str).collect();
         known.extend(["undefined"].into_iter().chain(is_map.then_some("this")));
-        check_all(&function.body, &mut known)?;
+        check_all(&function.body, &mut known, Place::Function)?;
         Ok(Self(Arc::clone(function)))
     }
 
     pub(super) fn call(&self, this: Option<Value>, arguments: &[Value]) -> Result<Call<'_>> {
+        let sizes = this.iter().chain(arguments).map(|it| json::text(it).len());
+        let input_bytes = sizes.sum();
         let names = self.0.parameters.iter().map(String::as_str);
         let arguments = names.zip(arguments.iter().cloned().map(Some));
+        let variables = arguments.chain([("this", this)]).map(|(name, value)| {
+            let is_shared = false;
+            (name, Variable { value, is_shared })
+        });
         let mut call = Call {
             returned: Value::Null,
             emitted: Vec::new(),
-            variables: arguments.chain([("this", this)]).collect(),
+            variables: variables.collect(),
+            remembered: Vec::new(),
+            input_bytes,
             steps: 0,
             built_bytes: 0,
         };
-        call.returned = call.run(&self.0.body)?.unwrap_or_default();
+        if let Flow::Return(value) = call.run(&self.0.body)? {
+            call.returned = value;
+        }
         Ok(call)
     }
 }
 
-fn check_all<'s>(body: &'s [Instruction], known: &mut BTreeSet<&'s str>) -> Result<()> {
-    for instruction in body {
-        match instruction {
-            Instruction::Assign(name, value) => {
-                check(value, known)?;
-                known.insert(name);
-            }
-            Instruction::If(condition, branches) => {
-                check(condition, known)?;
-                branches.iter().try_for_each(|it| check_all(it, known))?;
-            }
-            Instruction::Return(value) | Instruction::Evaluate(value) => check(value, known)?,
-        }
-    }
-    Ok(())
-}
-
-fn check(node: &Node, known: &BTreeSet<&str>) -> Result<()> {
-    let operands = match &node.kind {
-        Kind::Constant(_) | Kind::Date(_) => &[][..],
-        Kind::Variable(name) if known.contains(&**name) => &[],
-        Kind::Variable(name) => {
-            return Err(
-                Error::unknown("variable", name, known.iter().copied()).at(node.span.clone())
-            );
-        }
-        Kind::Function(_) => return Err(unsupported("a nested function", node.span.clone())),
-        Kind::Object(fields) => return fields.iter().try_for_each(|it| check(&it.1, known)),
-        Kind::Member(pair) => &pair[..],
-        Kind::Array(operands) | Kind::Operator(_, operands) => operands,
-        Kind::Call(name, arguments) => {
-            let (_, count) = LIBRARY
-                .iter()
-                .find(|it| it.0 == name.text)
-                .ok_or_else(|| name.unsupported())?;
-            if name.text == "emit" && !known.contains("this") {
-                return Err(
-                    Error::new("only the map function can call `emit`").at(name.span.clone())
-                );
-            } else if arguments.len() != *count {
-                let count = count - usize::from(name.text.starts_with('.'));
-                let error = Error::new("this call has the wrong number of arguments");
-                return Err(error.expected(count.to_string()).at(name.span.clone()));
-            }
-            arguments
-        }
-    };
-    operands.iter().try_for_each(|it| check(it, known))
-}
-
 impl<'s> Call<'s> {
-    /// Runs instructions, and returns a value if one of them returns.
-    fn run(&mut self, body: &'s [Instruction]) -> Result<Option<Value>> {
+    fn run(&mut self, body: &'s [Instruction]) -> Result<Flow> {
         for instruction in body {
-            match instruction {
-                Instruction::Assign(name, value) => {
-                    let value = self.evaluate(value)?;
-                    self.variables.insert(name, value);
+            let flow = match instruction {
+                Instruction::Var(_) | Instruction::Let(_) => continue,
+                Instruction::Assign(target, value) => {
+                    self.assign(target, value).map(|()| Flow::Next)?
+                }
+                Instruction::Block(body) => {
+                    let names = body.iter().filter_map(|it| match it {
+                        Instruction::Let(name) => Some(&**name),
+                        _ => None,
+                    });
+                    self.scope(&Vec::from_iter(names), |it| it.run(body))?
                 }
                 Instruction::If(condition, branches) => {
                     let is_true = is_true(self.evaluate(condition)?.as_ref());
-                    if let Some(returned) = self.run(&branches[usize::from(!is_true)])? {
-                        return Ok(Some(returned));
-                    }
+                    self.run(&branches[usize::from(!is_true)])?
                 }
+                Instruction::While(condition, parts) => self.repeat(condition, parts)?,
+                Instruction::Each(over, source, function) => self.each(*over, source, function)?,
+                Instruction::Break(_) => Flow::Break,
+                Instruction::Continue(_) => Flow::Continue,
                 Instruction::Return(value) => {
-                    return Ok(Some(self.evaluate(value)?.unwrap_or_default()));
+                    Flow::Return(self.evaluate(value)?.unwrap_or_default())
                 }
-                Instruction::Evaluate(value) => drop(self.evaluate(value)?),
+                Instruction::Evaluate(value) => self.evaluate(value).map(|_| Flow::Next)?,
+            };
+            if !matches!(flow, Flow::Next) {
+                return Ok(flow);
             }
         }
-        Ok(None)
+        Ok(Flow::Next)
+    }
+
+    /// Hides the variables with some names while `run` runs.
+    fn scope(
+        &mut self,
+        names: &[&'s str],
+        run: impl FnOnce(&mut Self) -> Result<Flow>,
+    ) -> Result<Flow> {
+        self.steps += names.len();
+        let hidden = Vec::from_iter(
+            names
+                .iter()
+                .filter_map(|it| self.variables.remove_entry(it)),
+        );
+        let flow = run(self);
+        self.variables.extend(hidden);
+        flow
+    }
+
+    fn repeat(
+        &mut self,
+        condition: &Node,
+        [body, step]: &'s [Vec<Instruction>; 2],
+    ) -> Result<Flow> {
+        while is_true(self.evaluate(condition)?.as_ref()) {
+            match self.run(body)? {
+                Flow::Break => break,
+                flow @ Flow::Return(_) => return Ok(flow),
+                Flow::Next | Flow::Continue => self.run(step)?,
+            };
+        }
+        Ok(Flow::Next)
+    }
+
+    fn each(&mut self, over: Over, source: &Node, function: &'s Function) -> Result<Flow> {
+        let is_names = over == Over::Names;
+        let whole = if is_names {
+            self.evaluate(source)?
+        } else {
+            self.share(source)?
+        };
+        let whole = whole.unwrap_or_default();
+        let json = json::text(&whole);
+        let items: Vec<Value> = if is_names && !matches!(whole, Value::Text(_)) {
+            let positions = (0..json::elements(json).count()).map(|it| it.to_string().into());
+            let names = json::fields(json).map(|it| it.0).chain(positions);
+            names.map(|it| Value::text(&it)).collect()
+        } else if json::is_array(json) {
+            json::elements(json).map(scalar).collect()
+        } else {
+            let error = Error::new(format!("cannot loop over {}", json::type_name(&whole)));
+            return Err(error.expected("an array").at(source.span.clone()));
+        };
+        let mut locals = Vec::new();
+        if over == Over::Calls {
+            locals.extend(function.parameters.iter().map(String::as_str));
+            declared(&function.body, &mut locals);
+        }
+        self.steps += items.len();
+        for (position, item) in (0_i64..).zip(items) {
+            let flow = self.scope(&locals, |call| {
+                let arguments = [item, position.into(), whole.clone()].map(Some);
+                for (name, value) in function.parameters.iter().zip(arguments) {
+                    let is_shared = true;
+                    call.variables.insert(name, Variable { value, is_shared });
+                }
+                call.run(&function.body)
+            })?;
+            match flow {
+                Flow::Break => break,
+                Flow::Return(_) if over != Over::Calls => return Ok(flow),
+                _ => {}
+            }
+        }
+        Ok(Flow::Next)
+    }
+
+    fn assign(&mut self, target: &'s Node, source: &Node) -> Result<()> {
+        let name = target.root().expect("the parser checks targets");
+        let Kind::Member(pair) = &target.kind else {
+            let value = self.share(source)?;
+            let is_shared = !roots(source).is_empty();
+            self.variables.insert(name, Variable { value, is_shared });
+            return Ok(());
+        };
+        let refuse = |error: Error| error.at(target.span.clone());
+        let is_shared = self.variables.get(name).is_some_and(|it| it.is_shared);
+        let (parent, value) = (self.evaluate(&pair[0])?, self.share(source)?);
+        let mut path = Vec::new();
+        self.follow(target, &mut path)?;
+        if !matches!(parent, Some(Value::Json(_))) {
+            let message = format!("cannot change a part of {}", string(parent.as_ref()));
+            return Err(refuse(
+                Error::new(message).expected("an object or an array"),
+            ));
+        } else if is_shared {
+            let error = Error::new(format!(
+                "cannot change `{name}`, which has another name too"
+            ));
+            let help = "Build a new object, as in `var total = {count: 0}`.";
+            return Err(refuse(error.help(help)));
+        }
+        let old = self.variables.remove(name).and_then(|it| it.value);
+        let json = value.unwrap_or_default().to_json();
+        let new =
+            update::set(json::text(&old.unwrap_or_default()), &path, &json).map_err(refuse)?;
+        self.built_bytes += new.len();
+        let value = Some(Value::Json(new.into()));
+        self.variables.insert(name, Variable { value, is_shared });
+        Ok(())
+    }
+
+    /// Lists the names that lead from a variable to the target of an assignment.
+    fn follow(&mut self, target: &Node, path: &mut Vec<String>) -> Result<()> {
+        if let Kind::Member(pair) = &target.kind {
+            self.follow(&pair[0], path)?;
+            path.push(string(self.evaluate(&pair[1])?.as_ref()));
+        }
+        Ok(())
+    }
+
+    /// Evaluates an expression whose value is kept under another name.
+    fn share(&mut self, node: &Node) -> Result<Option<Value>> {
+        let value = self.evaluate(node)?;
+        if matches!(value, Some(Value::Json(_))) {
+            for name in roots(node) {
+                if let Some(variable) = self.variables.get_mut(name) {
+                    variable.is_shared = true;
+                }
+            }
+        }
+        Ok(value)
     }
 
     /// Evaluates an expression, and counts its cost.
     fn evaluate(&mut self, node: &Node) -> Result<Option<Value>> {
         let value = self.compute(node).map_err(|it| it.at(node.span.clone()))?;
         self.steps += 1;
-        if !matches!(node.kind, Kind::Variable(_) | Kind::Constant(_)) {
-            self.built_bytes += value.as_ref().map_or(0, Value::size_bytes);
+        if !matches!(
+            node.kind,
+            Kind::Variable(_) | Kind::Constant(_) | Kind::Member(_)
+        ) {
+            self.built_bytes += value.as_ref().and_then(Value::as_text).map_or(0, str::len);
         }
-        let message = if self.steps > STEPS_MAX {
-            format!("a call of this function takes more than {STEPS_MAX} steps")
-        } else if self.built_bytes > json::BYTES_MAX {
-            format!(
-                "a call of this function builds more than {} MiB of values",
-                json::BYTES_MAX >> 20
-            )
+        let steps_max = STEPS_MIN + STEPS_PER_BYTE * self.input_bytes;
+        let bytes_max = json::BYTES_MAX + BYTES_PER_BYTE * self.input_bytes;
+        let message = if self.steps > steps_max {
+            format!("a call of this function takes more than {steps_max} steps")
+        } else if self.built_bytes > bytes_max {
+            let limit = bytes_max >> 20;
+            format!("a call of this function builds more than {limit} MiB of values")
         } else {
             return Ok(value);
         };
         Err(Error::new(message).at(node.span.clone()))
     }
 
+    fn member(&mut self, object: Option<&Value>, key: &str) -> Result<Option<Value>> {
+        let json = match object {
+            Some(Value::Json(json)) if json.len() >= LARGE_BYTES => json,
+            _ => {
+                self.steps += object.map_or(0, Value::size_bytes) / LARGE_BYTES;
+                return member(object, key);
+            }
+        };
+        let known = self
+            .remembered
+            .iter()
+            .position(|it| Arc::ptr_eq(&it.0, json));
+        let entry = known.map(|it| self.remembered.remove(it));
+        let entry = entry.unwrap_or_else(|| {
+            self.built_bytes += json.len();
+            (Arc::clone(json), members(json))
+        });
+        let value = entry.1.get(key).cloned();
+        if self.remembered.len() == REMEMBERED_MAX {
+            self.remembered.remove(0);
+        }
+        self.remembered.push(entry);
+        Ok(value)
+    }
+
     fn compute(&mut self, node: &Node) -> Result<Option<Value>> {
         Ok(match &node.kind {
             Kind::Constant(value) | Kind::Date(value) => Some(value.clone()),
-            Kind::Variable(name) => self.variables.get(&**name).cloned().flatten(),
-            Kind::Function(_) => unreachable!("the check refuses nested functions"),
+            Kind::Variable(name) => self.variables.get(&**name).and_then(|it| it.value.clone()),
+            Kind::Function(_) | Kind::Pattern(..) => unreachable!("the check refuses these"),
             Kind::Array(elements) => {
                 let mut array = Builder::array();
                 for element in elements {
-                    array.push(&self.evaluate(element)?.unwrap_or_default().to_json())?;
+                    array.push(&self.share(element)?.unwrap_or_default().to_json())?;
                 }
                 Some(array.finish()?)
             }
@@ -181,15 +331,15 @@ impl<'s> Call<'s> {
                 for (name, value) in fields {
                     object.field(
                         &name.text,
-                        &self.evaluate(value)?.unwrap_or_default().to_json(),
+                        &self.share(value)?.unwrap_or_default().to_json(),
                     )?;
                 }
                 Some(object.finish()?)
             }
-            Kind::Member(pair) => member(
-                self.evaluate(&pair[0])?.as_ref(),
-                &string(self.evaluate(&pair[1])?.as_ref()),
-            )?,
+            Kind::Member(pair) => {
+                let (object, key) = (self.evaluate(&pair[0])?, self.evaluate(&pair[1])?);
+                self.member(object.as_ref(), &string(key.as_ref()))?
+            }
             Kind::Call(name, arguments) => {
                 let arguments = arguments
                     .iter()
@@ -247,7 +397,7 @@ impl<'s> Call<'s> {
                 sum
             }
             ("Array.sum", _) => return Err(misapplied("an array")),
-            ("Date", _) => Some(json::date(first).ok_or_else(|| misapplied("a date"))?),
+            ("Date", _) => Some(extended::date(first).ok_or_else(|| misapplied("a date"))?),
             (".getFullYear", _) => Some(date_part("%Y")?.into()),
             (".getMonth", _) => Some((date_part("%m")? - 1).into()),
             (_, Value::Text(text)) => {
@@ -263,89 +413,26 @@ impl<'s> Call<'s> {
     }
 }
 
-fn member(object: Option<&Value>, key: &str) -> Result<Option<Value>> {
-    let (is_length, position) = (key == "length", key.parse::<usize>().ok());
-    let count = |count: usize| Some(Value::Integer(count as i64));
-    Ok(match object {
-        None | Some(Value::Null) => {
-            let error = Error::new(format!("cannot read `{key}` of {}", string(object)));
-            return Err(error.help("Test with `if` whether the document has the field."));
-        }
-        Some(Value::Json(json)) if json::is_object(json) => json::field(json, key).map(scalar),
-        Some(Value::Json(array)) if is_length => count(json::elements(array).count()),
-        Some(Value::Json(array)) => position
-            .and_then(|it| json::elements(array).nth(it))
-            .map(scalar),
-        Some(Value::Text(text)) if is_length => count(text.encode_utf16().count()),
-        Some(Value::Text(text)) => position
-            .and_then(|it| text.chars().nth(it))
-            .map(|it| Value::text(&it.to_string())),
-        _ => None,
-    })
-}
-
-/// Applies an operator with JavaScript's conversions. Objects are equal if their JSON is.
-fn binary(symbol: &str, a: Option<&Value>, b: Option<&Value>) -> Option<Value> {
-    let is_text = |it: Option<&Value>| it.is_some_and(|it| it.as_text().is_some());
-    let is_nothing = |it: Option<&Value>| it.is_none_or(Value::is_null);
-    let order = || {
-        if is_text(a) && is_text(b) {
-            Some(a.cmp(&b))
-        } else {
-            Some(number(a)?.cmp(&number(b)?))
-        }
-    };
-    let calculate =
-        |operator| Some(arithmetic(operator, &number(a)?, &number(b)?)).filter(|it| !it.is_null());
-    let truth = match symbol {
-        "+" if is_text(a) || is_text(b) => return Some(Value::text(&(string(a) + &string(b)))),
-        "+" => return calculate(Arithmetic::Add),
-        "-" => return calculate(Arithmetic::Subtract),
-        "*" => return calculate(Arithmetic::Multiply),
-        "/" => return calculate(Arithmetic::Divide),
-        "%" => return calculate(Arithmetic::Remainder),
-        "<" => order().is_some_and(Ordering::is_lt),
-        "<=" => order().is_some_and(Ordering::is_le),
-        ">" => order().is_some_and(Ordering::is_gt),
-        ">=" => order().is_some_and(Ordering::is_ge),
-        "===" => a.map(json::rank) == b.map(json::rank) && a == b,
-        "==" if is_nothing(a) || is_nothing(b) => is_nothing(a) == is_nothing(b),
-        "==" => order().is_some_and(Ordering::is_eq),
-        _ => !is_true(binary(&symbol.replace('!', "="), a, b).as_ref()),
-    };
-    Some(Value::Boolean(truth))
-}
-
-fn is_true(value: Option<&Value>) -> bool {
-    value.is_some_and(|it| !it.is_null() && it.as_real() != Some(0.0) && it.as_text() != Some(""))
-}
-
-fn number(value: Option<&Value>) -> Option<Value> {
-    match value? {
-        Value::Null => Some(0.into()),
-        Value::Boolean(bit) => Some(i64::from(*bit).into()),
-        Value::Text(text) if text.trim().is_empty() => Some(0.into()),
-        Value::Text(text) | Value::Json(text) => Value::parse_number(text),
-        number => Some(number.clone()),
+/// Returns the variables of which an expression's value may be a part.
+fn roots(node: &Node) -> Vec<&str> {
+    match &node.kind {
+        Kind::Operator("||" | "&&", operands) => operands.iter().flat_map(roots).collect(),
+        Kind::Operator("?", operands) => operands[1..].iter().flat_map(roots).collect(),
+        _ => Vec::from_iter(node.root()),
     }
 }
 
-fn string(value: Option<&Value>) -> String {
-    match value {
-        None => "undefined".to_owned(),
-        Some(Value::Null) => "null".to_owned(),
-        Some(Value::Json(json)) if json::is_object(json) => "[object Object]".to_owned(),
-        Some(Value::Json(array)) => {
-            let element = |it| {
-                Some(scalar(it))
-                    .filter(|it| !it.is_null())
-                    .map_or_else(String::new, |it| string(Some(&it)))
-            };
-            json::elements(array)
-                .map(element)
-                .collect::<Vec<_>>()
-                .join(",")
+/// Lists the variables that a function declares with `var`.
+fn declared<'s>(body: &'s [Instruction], names: &mut Vec<&'s str>) {
+    for instruction in body {
+        match instruction {
+            Instruction::Var(name) => names.push(name),
+            Instruction::Block(body) => declared(body, names),
+            Instruction::If(_, parts) | Instruction::While(_, parts) => {
+                parts.iter().for_each(|it| declared(it, names));
+            }
+            Instruction::Each(Over::Elements | Over::Names, _, it) => declared(&it.body, names),
+            _ => {}
         }
-        Some(other) => json::whole(other.clone()).to_string(),
     }
 }

@@ -22,6 +22,15 @@ const KEYS_MAX: usize = 32;
 /// Separates the order key of a value from its JSON, in the argument of `$min` and `$max`.
 const AFTER_KEY: char = '\u{100}';
 
+/// A field of a group.
+struct Accumulator {
+    aggregate: Aggregate,
+    finish: Finish,
+}
+
+/// Converts the result of an aggregate to JSON.
+type Finish = fn(&Value) -> String;
+
 impl Binder<'_> {
     pub(super) fn pipeline(&mut self, table: &Arc<Table>, nodes: &[Node]) -> Result<Documents> {
         if let Some(extra) = nodes.get(STAGES_MAX) {
@@ -33,12 +42,38 @@ impl Binder<'_> {
             [stage] => Ok(stage),
             _ => Err(node.expected(what)),
         });
-        let mut stages = stages.collect::<Result<Vec<_>>>()?.into_iter().peekable();
-        let filter = stages.next_if(|it| it.0.text == "$match");
-        let found = self.find(table, filter.map(|it| &it.1))?;
-        stages.try_fold(found.alone(), |input, (name, node)| match &*name.text {
-            "$match" => Ok(self.matching(input, node, Filter::new(node)?)),
+        let stages = stages.collect::<Result<Vec<_>>>()?;
+        let filter = stages.first().filter(|it| it.0.text == "$match");
+        let mut documents = self.find(table, filter.map(|it| &it.1))?.alone();
+        let stages = &stages[usize::from(filter.is_some())..];
+        // Documents have no order at the start and after a `$group`.
+        for part in stages.split_inclusive(|it| it.0.text == "$group") {
+            if part.last().is_some_and(|it| needs_order(it))
+                && !part.iter().any(|it| it.0.text == "$sort")
+            {
+                documents = sort(documents, &[]);
+            }
+            for (name, node) in part {
+                documents = self.stage(table, documents, name, node)?;
+            }
+        }
+        Ok(documents)
+    }
+
+    fn stage(
+        &mut self,
+        table: &Table,
+        input: Documents,
+        name: &Name,
+        node: &Node,
+    ) -> Result<Documents> {
+        match &*name.text {
+            "$match" => Ok(self.matching(input, node, Filter::new(node, Some(table))?)),
             "$project" => self.project(input, node),
+            "$set" | "$addFields" => {
+                Ok(self.projected(input, "$set", node, Projection::setting(node)?))
+            }
+            "$unset" => Ok(self.projected(input, "$unset", node, Projection::unsetting(node)?)),
             "$group" => self.group(input, node),
             "$sort" => Ok(sort(input, &sort_order(node)?)),
             "$skip" => Ok(limit(input, count(node, 0)?, None)),
@@ -47,18 +82,25 @@ impl Binder<'_> {
             "$lookup" => self.lookup(input, node),
             "$count" => self.count(input, node),
             _ => Err(name.unsupported()),
-        })
+        }
     }
 
     pub(super) fn project(&mut self, input: Documents, node: &Node) -> Result<Documents> {
-        let (projection, arguments) = (
-            Projection::new(node)?,
-            vec![input.document(), self.label(node)],
-        );
-        let projected = Expr::custom("$project", arguments, move |it| {
+        Ok(self.projected(input, "$project", node, Projection::new(node)?))
+    }
+
+    fn projected(
+        &mut self,
+        input: Documents,
+        name: &str,
+        node: &Node,
+        projection: Projection,
+    ) -> Documents {
+        let arguments = vec![input.document(), self.label(node)];
+        let projected = Expr::custom(name, arguments, move |it| {
             projection.apply(json::text(&it[0]))
         });
-        Ok(self.documents(input.plan, projected))
+        self.documents(input.plan, projected)
     }
 
     fn group(&mut self, input: Documents, node: &Node) -> Result<Documents> {
@@ -81,7 +123,7 @@ impl Binder<'_> {
             node.string("the name of a field")?.to_owned(),
             node.span.clone(),
         );
-        let aggregates = vec![(plain_name(&Name { text, span })?, count_of_rows())];
+        let aggregates = vec![(plain_name(&Name { text, span })?, counter())];
         Ok(self.grouped(input, None, aggregates))
     }
 
@@ -90,7 +132,7 @@ impl Binder<'_> {
         &mut self,
         input: Documents,
         id: Option<Expr>,
-        aggregates: Vec<(String, Aggregate)>,
+        aggregates: Vec<(String, Accumulator)>,
     ) -> Documents {
         let has_id = id.is_some();
         let keys = vec![(
@@ -99,11 +141,11 @@ impl Binder<'_> {
         )];
         let fields: Vec<_> = aggregates
             .iter()
-            .map(|(name, it)| (name.clone(), it.kind))
+            .map(|(name, it)| (name.clone(), it.finish))
             .collect();
         let aggregates = aggregates
             .into_iter()
-            .map(|(name, it)| (self.variables.add(name), it));
+            .map(|(name, it)| (self.variables.add(name), it.aggregate));
         let plan = input.plan.group(keys, aggregates.collect());
         let outputs = plan.outputs().into_iter().map(Expr::Variable).collect();
         let document = Expr::custom("object", outputs, move |values| {
@@ -111,24 +153,15 @@ impl Binder<'_> {
             if has_id {
                 object.field("_id", json::text(&values[0]))?;
             }
-            for ((name, kind), value) in fields.iter().zip(&values[1..]) {
-                let json = match (kind, value) {
-                    (AggregateKind::Sum, Value::Null) => "0".to_owned(),
-                    (_, Value::Text(extreme)) => extreme
-                        .split_once(AFTER_KEY)
-                        .unwrap_or_default()
-                        .1
-                        .to_owned(),
-                    _ => json::whole(value.clone()).to_json(),
-                };
-                object.field(name, &json)?;
+            for ((name, finish), value) in fields.iter().zip(&values[1..]) {
+                object.field(name, &finish(value))?;
             }
             object.finish()
         });
         self.documents(plan, document)
     }
 
-    fn accumulator(&self, input: &Documents, node: &Node) -> Result<Aggregate> {
+    fn accumulator(&self, input: &Documents, node: &Node) -> Result<Accumulator> {
         let what = "an accumulator, such as `{$sum: 1}`";
         let [(name, operand)] = node.fields(what)? else {
             return Err(node.expected(what));
@@ -141,22 +174,33 @@ impl Binder<'_> {
                 .map_or(Value::Null, |it| Value::text(&keyed(it))))
         };
         let present = |it: Option<Value>| it.as_ref().map_or(Ok(Value::Null), as_json);
-        let (kind, convert): (_, fn(_) -> _) = match &*name.text {
-            "$sum" => (AggregateKind::Sum, number),
-            "$avg" => (AggregateKind::Average, number),
-            "$min" => (AggregateKind::Min, ordered),
-            "$max" => (AggregateKind::Max, ordered),
-            "$push" => (AggregateKind::Collect, present),
-            "$count" => return operand.options([]).map(|[]| count_of_rows()),
+        let member =
+            |it: Option<Value>| it.map_or(Ok(Value::Null), |it| as_json(&json::canonical(it)?));
+        let nullable = |it: Option<Value>| as_json(&it.unwrap_or_default());
+        let (kind, convert, finish): (_, fn(_) -> _, Finish) = match &*name.text {
+            "$sum" => (AggregateKind::Sum, number, total),
+            "$avg" => (AggregateKind::Average, number, |it| {
+                json::whole(it.clone()).to_json()
+            }),
+            "$min" => (AggregateKind::Min, ordered, extreme),
+            "$max" => (AggregateKind::Max, ordered, extreme),
+            "$push" => (AggregateKind::Collect, present, Value::to_json),
+            "$addToSet" => (AggregateKind::Collect, member, sorted),
+            "$first" => (AggregateKind::Collect, nullable, |it| {
+                json::elements(json::text(it)).take(1).collect()
+            }),
+            "$last" => (AggregateKind::Collect, nullable, |it| {
+                json::elements(json::text(it)).last().into_iter().collect()
+            }),
+            "$count" => return operand.options([]).map(|[]| counter()),
             _ => return Err(name.unsupported()),
         };
         if matches!(operand.kind, Kind::Array(_)) {
             return Err(operand.expected("one expression that is not an array"));
         }
-        Ok(Aggregate::of_all(
-            kind,
-            self.argument(input, operand, convert)?,
-        ))
+        let mut aggregate = Aggregate::of_all(kind, self.argument(input, operand, convert)?);
+        aggregate.is_distinct = name.text == "$addToSet";
+        Ok(Accumulator { aggregate, finish })
     }
 
     /// Evaluates an expression in each document, and converts the result for the plan.
@@ -218,7 +262,39 @@ fn as_json(value: &Value) -> Result<Value> {
     Ok(Value::Json(value.to_json().into()))
 }
 
-fn count_of_rows() -> Aggregate {
+/// Returns whether a stage is a `$group` whose result depends on the order of its input.
+fn needs_order((name, node): &(Name, Node)) -> bool {
+    let fields = node.fields("").unwrap_or_default().iter();
+    let mut operators = fields.flat_map(|it| it.1.fields("").unwrap_or_default());
+    name.text == "$group" && operators.any(|it| matches!(&*it.0.text, "$first" | "$last"))
+}
+
+fn total(sum: &Value) -> String {
+    match sum {
+        Value::Null => "0".to_owned(),
+        _ => json::whole(sum.clone()).to_json(),
+    }
+}
+
+fn extreme(keyed: &Value) -> String {
+    let parts = keyed.as_text().and_then(|it| it.split_once(AFTER_KEY));
+    parts.map_or("null", |it| it.1).to_owned()
+}
+
+fn sorted(array: &Value) -> String {
+    let mut elements = Vec::from_iter(json::elements(json::text(array)));
+    elements.sort_by_cached_key(|it| json::order_key(&scalar(it)));
+    format!("[{}]", elements.join(","))
+}
+
+fn counter() -> Accumulator {
+    Accumulator {
+        aggregate: count_of_rows(),
+        finish: total,
+    }
+}
+
+pub(super) fn count_of_rows() -> Aggregate {
     Aggregate::of_all(AggregateKind::Count, Expr::Constant(1.into()))
 }
 

@@ -31,16 +31,20 @@ pub(super) struct Name {
 }
 
 /// An expression.
+#[derive(Clone)]
 pub(super) struct Node {
     pub(super) kind: Kind,
     pub(super) span: Range<usize>,
 }
 
+#[derive(Clone)]
 pub(super) enum Kind {
-    /// Null, a boolean, a number or a string.
+    /// Null, a boolean, a number, a string or an object identifier.
     Constant(Value),
     /// A date, as [`super::json::date`] writes it.
     Date(Value),
+    /// A regular expression and its flags.
+    Pattern(String, String),
     Array(Vec<Node>),
     Object(Vec<(Name, Node)>),
     Function(Arc<Function>),
@@ -60,13 +64,45 @@ pub(super) struct Function {
 
 /// A statement in a function.
 pub(super) enum Instruction {
-    Assign(String, Node),
+    /// Declares a variable of the enclosing function.
+    Var(String),
+    /// Declares a variable of the enclosing block.
+    Let(String),
+    /// Assigns to the first node, which has a [`Node::root`].
+    Assign(Node, Node),
+    Block(Vec<Instruction>),
     If(Node, [Vec<Instruction>; 2]),
+    /// A loop with its body, and the step that follows each round.
+    While(Node, [Vec<Instruction>; 2]),
+    /// A loop over the parts of a value, which the function's parameters receive.
+    Each(Over, Node, Arc<Function>),
+    Break(Range<usize>),
+    Continue(Range<usize>),
     Return(Node),
     Evaluate(Node),
 }
 
+/// The kind of a loop over a value.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Over {
+    /// `for … of`.
+    Elements,
+    /// `for … in`.
+    Names,
+    /// `forEach`, whose function has variables of its own and returns from one round.
+    Calls,
+}
+
 impl Node {
+    /// Returns the variable that the node is, or is a part of.
+    pub(super) fn root(&self) -> Option<&str> {
+        match &self.kind {
+            Kind::Variable(name) => Some(name),
+            Kind::Member(pair) => pair[0].root(),
+            _ => None,
+        }
+    }
+
     /// Creates the error for a node of the wrong kind. `what` is a noun phrase.
     pub(super) fn expected(&self, what: &str) -> Error {
         let message = match &self.kind {

@@ -26,6 +26,29 @@ fn queries_follow_their_script() {
 }
 
 #[test]
+fn changes_follow_their_script() {
+    check_script("documents/changes.txt");
+}
+
+#[test]
+fn a_loop_can_read_a_long_array() {
+    let mut disk = disk();
+    let mut database = open(&mut disk, Layout::Heap);
+    let text = format!(
+        "db.t.insertOne({{a: [{}]}}) db.t.mapReduce(
+           function () {{ for (var i = 0; i < this.a.length; i++) emit(0, {{n: this.a[i]}}) }},
+           function (key, values) {{
+             var all = {{n: 0}};
+             for (var i = 0; i < values.length; i++) all.n += values[i].n;
+             return all;
+           }})",
+        "2,".repeat(10_000)
+    );
+    let sum = r#"{"_id":0,"value":{"n":20000}}"#;
+    assert_eq!(run(&mut database, &text).unwrap(), [sum]);
+}
+
+#[test]
 fn map_reduce_follows_its_script() {
     check_script("documents/map_reduce.txt");
 }
@@ -37,7 +60,7 @@ fn other_statements_are_refused_by_name() {
 
 #[test]
 fn indexes_do_not_change_answers() {
-    const VALUES: [&str; 14] = [
+    const VALUES: [&str; 17] = [
         "null",
         "1",
         "2.5",
@@ -52,6 +75,9 @@ fn indexes_do_not_change_answers() {
         "[{b: 1}, {b: [2.5]}]",
         "'1995-12-25'",
         "ISODate('1995-12-25T10:00')",
+        "'1995-12-24T23:00-11:00'",
+        "'1995-12-26T01:00+15:00'",
+        "ObjectId('00000000000000000000abcd')",
     ];
     let mut random = Stream::named(Seed(1), "documents");
     let mut pick = |items: &[&'static str]| items[random.below(items.len() as u64) as usize];
@@ -74,6 +100,14 @@ fn indexes_do_not_change_answers() {
         "db.t.createIndex({a: 1, c: -1}) db.t.createIndex({'a.b': 1})",
     )
     .unwrap();
+    let wrapped = r#"INSERT INTO t VALUES
+        (2, '{"a": {"$numberInt": "1"}}'), (3, '{"a": {"b": {"$numberDouble": "2.5"}}}'),
+        (4, '{"a": {"$date": 819885600000}}')"#;
+    for database in [&mut plain, &mut indexed] {
+        run(database, "db.t.insertOne({})").unwrap();
+        let answer = crate::sql::answer(database, wrapped);
+        assert_eq!(answer, "inserted 3 rows into t");
+    }
     let paths = ["a", "a.b", "c", "_id"];
     let operators = ["$eq", "$eq", "$lt", "$gte"];
     let finds = (0..300).map(|_| {
@@ -90,8 +124,14 @@ fn indexes_do_not_change_answers() {
     let lookups = paths.iter().flat_map(|local| {
         paths.map(|foreign| format!("db.t.aggregate({{$lookup: {{from: 't', localField: '{local}', foreignField: '{foreign}', as: 'j'}}}})"))
     });
+    let equalities = VALUES.map(|it| format!("db.t.find({{a: {it}}}).sort({{_id: 1}})"));
     let mut found = 0;
-    for text in [insert].into_iter().chain(finds).chain(lookups) {
+    for text in [insert]
+        .into_iter()
+        .chain(equalities)
+        .chain(finds)
+        .chain(lookups)
+    {
         let expected = run(&mut plain, &text).unwrap();
         found += usize::from(!expected.is_empty());
         assert_eq!(run(&mut indexed, &text).unwrap(), expected, "{text}");
@@ -170,7 +210,7 @@ fn deep_and_runaway_statements_are_refused() {
             "computed document is nested too deeply",
         ),
         (map("a += a;", 60), "more than 16 MiB"),
-        (map("a = 1;", 10_001), "more than 10000 steps"),
+        (map("a = 1;", 11_500), "more than 11500 steps"),
     ] {
         let error = run(&mut database, &text).unwrap_err();
         assert!(error.contains(expected), "{text:.80}: {error}");

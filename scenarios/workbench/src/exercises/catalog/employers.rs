@@ -23,7 +23,8 @@ pub(super) const EXERCISE: Exercise = Exercise {
         "`$unwind` makes one document for each element of an array.",
         "\
         Group twice: first by the pair of a person and an employer, which removes repetitions, and \
-        then by the employer.",
+        then by the employer. Or collect each employer's people with `$addToSet`, and take the \
+        `$size`.",
     ],
     solution: r#"db.profiles.aggregate([
   {$unwind: "$positions"},
