@@ -92,7 +92,7 @@ impl Change {
                 if action != Action::Refuse {
                     let rows = store.find_rows(&child, &key.columns, &old_keys)?;
                     if !rows.is_empty() {
-                        let mut derived = Self::derive(action, &child, &key, rows, &moves);
+                        let mut derived = Self::derive(action, &child, &key, rows, &moves)?;
                         derived.write(store, &child)?;
                         written.push_back((Arc::clone(&child), derived, round + 1));
                     }
@@ -152,9 +152,9 @@ impl Change {
         key: &ForeignKey,
         rows: Vec<StoredRow>,
         moves: &BTreeMap<Vec<Value>, Option<Vec<Value>>>,
-    ) -> Self {
+    ) -> Result<Self> {
         if action == Action::Cascade && moves.values().any(Option::is_none) {
-            return Self::Delete(rows);
+            return Ok(Self::Delete(rows));
         }
         let update = |old: StoredRow| {
             let (mut new, moved) = (
@@ -168,9 +168,11 @@ impl Change {
                     _ => Value::Null,
                 };
             }
-            (old, new)
+            child.forget_fields(&mut new, &key.columns)?;
+            Ok((old, new))
         };
-        Self::Update(rows.into_iter().map(update).collect())
+        let rows = rows.into_iter().map(update);
+        rows.collect::<Result<_>>().map(Self::Update)
     }
 }
 

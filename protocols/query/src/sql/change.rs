@@ -100,7 +100,16 @@ impl<'a> Binder<'a> {
         let old_row = input.plan.outputs().into_iter().map(Expr::Variable);
         let mut values: Vec<Expr> = old_row.collect();
         let unchanged = values[..table.columns.len()].to_vec();
-        values.extend(place(assigned, &columns, unchanged));
+        let mut new_row = place(assigned, &columns, unchanged);
+        if let Some(remainder) = table.remainder().filter(|it| !columns.contains(it)) {
+            let table = Arc::clone(&table);
+            new_row[remainder] = Expr::custom("other fields", new_row.clone(), move |row| {
+                let mut row = row.to_vec();
+                table.forget_fields(&mut row, &columns)?;
+                Ok(row.swap_remove(remainder))
+            });
+        }
+        values.extend(new_row);
         let mut names = row_names(&table);
         names.extend(table.columns.iter().map(|it| format!("new {}", it.name)));
         let plan = self.project(input.plan, values, &names);

@@ -10,7 +10,7 @@ use super::ranges::ascending_parts;
 use super::statistics::Statistics;
 use super::{Store, index, records};
 use crate::catalog::{Column, Definition, ForeignKey, Index, Table, View, is_same_name};
-use crate::{Error, Result, TableEngine, Type};
+use crate::{Error, Result, TableEngine, Type, Value};
 
 const VOLATILE: TableEngine = TableEngine::Plain(EngineKind::Memory);
 
@@ -100,7 +100,10 @@ impl Store<'_> {
             .tables
             .retain(|it| it.id != old.id);
         let table = self.create_table(table)?;
-        self.for_each_values(&old, |store, row| {
+        let dropped = Vec::from_iter((0..old.columns.len()).filter(|it| !columns.contains(it)));
+        self.for_each_values(&old, |store, mut row| {
+            dropped.iter().for_each(|&it| row[it] = Value::Null);
+            old.forget_fields(&mut row, &dropped)?;
             // An existing row must not get a number in place of NULL.
             let mut row = constraints::project(&row, columns);
             constraints::convert(&table, &mut row)?;
