@@ -12,7 +12,7 @@ pub const LINE_BYTES_MAX: usize = 100 * 1024 * 1024;
 /// the same bytes.
 const PREVIEW_BYTES: usize = 256;
 
-/// The number of bytes without a line feed that show that lines end with CR alone.
+/// The number of bytes that are searched for the end of the first line.
 const CR_PROBE_BYTES: usize = 1 << 16;
 
 /// What ends a record.
@@ -46,6 +46,8 @@ pub struct Records<F> {
     /// The encoding of the file, if it is not UTF-8.
     encoding: Option<&'static str>,
     cr_ends_lines: bool,
+    /// Whether lines end with CR, and the last decoded byte was one.
+    follows_cr: bool,
 }
 
 impl<F: FnMut() -> Result<Vec<u8>, String>> Records<F> {
@@ -61,6 +63,7 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Records<F> {
             origin: Origin::START,
             encoding: None,
             cr_ends_lines: false,
+            follows_cr: false,
         }
     }
 
@@ -74,15 +77,23 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Records<F> {
         Ok(&self.text[self.at + self.length..])
     }
 
-    /// Treats CR as the end of a line if the start of the file has no LF. Call this first.
+    /// Turns every line break into LF if the first line ends with CR alone. Call this first.
     ///
     /// # Errors
     /// Fails if the file cannot be read or decoded.
     pub fn accept_cr_line_ends(&mut self) -> Result<(), Box<Diagnostic>> {
-        let start = self.peek(|text| text.len() >= CR_PROBE_BYTES || text.contains(&b'\n'))?;
-        if !start.contains(&b'\n') && start.trim_ascii_end().contains(&b'\r') {
+        let start = self.peek(|text| text.len() >= CR_PROBE_BYTES)?;
+        let is_break = |byte: &u8| matches!(byte, b'\r' | b'\n');
+        let mut is_quoted = false;
+        let outside_quotes = start.iter().position(|byte| {
+            is_quoted ^= *byte == b'"';
+            !is_quoted && is_break(byte)
+        });
+        let end = outside_quotes.or_else(|| start.iter().position(is_break));
+        let next = end.and_then(|end| start[end..].iter().find(|&&byte| byte != b'\r'));
+        if next.is_some_and(|&byte| byte != b'\n') {
             self.cr_ends_lines = true;
-            replace_cr(&mut self.text);
+            self.replace_cr(0);
         }
         Ok(())
     }
@@ -218,11 +229,23 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Records<F> {
         }
         self.text.extend_from_slice(&text);
         if self.cr_ends_lines {
-            replace_cr(&mut self.text[start..]);
+            self.replace_cr(start);
         }
         self.encoding = decoder.encoding();
         self.decoder = Some(decoder);
         Ok(true)
+    }
+
+    /// Replaces CR and CRLF with LF in the text from `start` on.
+    fn replace_cr(&mut self, start: usize) {
+        for byte in self.text.split_off(start) {
+            let follows_cr = std::mem::replace(&mut self.follows_cr, byte == b'\r');
+            match byte {
+                b'\n' if follows_cr => {}
+                b'\r' => self.text.push(b'\n'),
+                _ => self.text.push(byte),
+            }
+        }
     }
 
     fn preview(&self) -> &[u8] {
@@ -256,11 +279,5 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Records<F> {
         };
         let problem = problem.or_help(line_ends).or_help(read_as);
         Box::new(problem.locate_in(&self.file, &piece, self.origin))
-    }
-}
-
-fn replace_cr(text: &mut [u8]) {
-    for byte in text.iter_mut().filter(|byte| **byte == b'\r') {
-        *byte = b'\n';
     }
 }
