@@ -1,5 +1,6 @@
 //! Infers the type of a column from all of its values, and converts values to a type.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use seedbed_query::catalog::Column;
@@ -7,30 +8,56 @@ use seedbed_query::{Type, Value};
 use seedbed_text::diagnostic::Problem;
 use seedbed_text::near::quoted;
 
-use super::number::{Decimal, Number, has_unit, is_code};
+use super::date::{self, DateOrder, Dates};
+use super::number::{Decimal, Number, has_groups, has_unit, is_code};
 use super::reader::{Excerpt, json_string};
 
 /// The largest integer below which every integer is also a real number.
 const EXACT_REAL_MAX: u64 = 1 << 53;
+
+/// The words that programs and people write for a missing value, in lower case.
+#[rustfmt::skip]
+const MARKERS: [&str; 23] = [
+    "na", "n/a", "n.a.", "#n/a", "<na>", "nan", "nat", "null", "(null)", "#null!", "\\n", "none",
+    "nil", "missing", "unknown", "?", "-", "--", "–", "—", ".", "..", "0000-00-00",
+];
+
+/// How the values of a file's column are written.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Notation {
+    pub(super) decimal: Decimal,
+    pub(super) order: DateOrder,
+    pub(super) is_json: bool,
+}
 
 /// What the values of one column look like.
 #[derive(Debug, Default)]
 pub(super) struct Profile {
     /// The number of values that are not NULL.
     pub(super) values: u64,
-    /// The number of values that are `""`, which is NULL in a column of numbers or booleans.
-    blanks: u64,
+    /// The number of values that are `""`, which is NULL except in a column of text.
+    pub(super) blanks: u64,
+    /// The number of values that are [`MARKERS`], and their spellings.
+    pub(super) missing: u64,
+    pub(super) markers: BTreeSet<String>,
     booleans: u64,
-    /// The number of values such as `12%`, which would be numbers without their unit.
-    quantities: u64,
+    /// The number of values such as `12%` and `007`, which resemble numbers but stay text.
+    near_numbers: u64,
+    /// The number of times of day, and the first that does not sort as text, such as `9:05`.
+    times: u64,
+    unsortable_time: Option<String>,
     has_nested_json: bool,
-    has_large_integers: bool,
+    /// Whether a field has spaces around it.
+    pub(super) has_padding: bool,
+    /// Whether a number with a decimal point has separators between its thousands.
+    pub(super) has_groups: bool,
+    /// The first integer that a real number may not hold exactly.
+    large_integer: Option<Excerpt>,
     /// The values as numbers with a decimal point, and with a decimal comma.
     readings: [Reading; 2],
     /// The first value that is a different number in each reading, such as `1,234`.
     pub(super) ambiguous: Option<Excerpt>,
-    /// The first value that looks like a date but is not in ISO 8601 form.
-    local_date: Option<Excerpt>,
+    pub(super) dates: Dates,
 }
 
 #[derive(Debug, Default)]
@@ -38,6 +65,20 @@ struct Reading {
     numbers: u64,
     has_reals: bool,
     first_other: Option<Excerpt>,
+}
+
+impl Notation {
+    /// The notation of a whole JSON object.
+    pub(super) const JSON: Self = Self {
+        decimal: Decimal::Point,
+        order: DateOrder::YearMonthDay,
+        is_json: true,
+    };
+
+    /// Returns whether words such as `NA` stand for NULL in a column of this type.
+    pub(super) fn has_markers(self, kind: Type) -> bool {
+        !self.is_json && !matches!(kind, Type::Text | Type::Any | Type::Json | Type::Blob)
+    }
 }
 
 impl Profile {
@@ -57,19 +98,34 @@ impl Profile {
         if point.is_some() && comma.is_some() && point != comma {
             self.ambiguous.get_or_insert_with(excerpt);
         }
-        if point.is_none() && comma.is_none() {
-            self.booleans += u64::from(
-                ["true", "false"]
-                    .iter()
-                    .any(|it| it.eq_ignore_ascii_case(text)),
-            );
-            self.quantities += u64::from(has_unit(text));
-            if self.values == 1 && is_local_date(text) {
-                self.local_date = Some(excerpt());
+        self.has_groups |= point.is_some() && has_groups(text);
+        if point.is_some() || comma.is_some() {
+            self.dates.add_number(excerpt);
+        } else if is_marker(text) {
+            self.missing += 1;
+            self.markers.insert(text.to_owned());
+            return;
+        } else {
+            self.add_word(text, excerpt);
+        }
+        let is_code = point.or(comma).is_some() && is_code(text);
+        self.near_numbers += u64::from(is_code || point == Some(Number::HugeInteger));
+        self.add_readings([point, comma].map(|it| it.filter(|_| !is_code)), excerpt);
+    }
+
+    /// Counts a field that is not a number.
+    fn add_word(&mut self, text: &str, excerpt: &dyn Fn() -> Excerpt) {
+        let is_boolean = text.eq_ignore_ascii_case("true") || text.eq_ignore_ascii_case("false");
+        self.booleans += u64::from(is_boolean);
+        self.near_numbers += u64::from(has_unit(text));
+        self.dates.add(text, excerpt);
+        let colon = text.bytes().take(3).position(|byte| byte == b':');
+        if colon.is_some() && Type::Time.coerce(Value::text(text)).is_ok() {
+            self.times += 1;
+            if colon == Some(1) || text.ends_with(['m', 'M']) {
+                self.unsortable_time.get_or_insert_with(|| text.to_owned());
             }
         }
-        let is_code = is_code(text);
-        self.add_readings([point, comma].map(|it| it.filter(|_| !is_code)), excerpt);
     }
 
     /// Counts a JSON value. `excerpt` returns its place.
@@ -77,17 +133,28 @@ impl Profile {
         self.values += 1;
         self.booleans += u64::from(matches!(json, "true" | "false"));
         self.has_nested_json |= json.starts_with(['{', '[']);
-        self.add_readings([Decimal::Point.parse(json); 2], excerpt);
+        match json
+            .starts_with('"')
+            .then(|| json_string(json, &(0..0)).unwrap_or_default())
+        {
+            Some(text) if text.trim_ascii().is_empty() => {}
+            Some(text) => self.dates.add(text.trim_ascii(), excerpt),
+            None => self.dates.add_number(excerpt),
+        }
+        let number = Decimal::Point.parse(json);
+        self.near_numbers += u64::from(number == Some(Number::HugeInteger));
+        self.add_readings([number; 2], excerpt);
     }
 
     fn add_readings(&mut self, numbers: [Option<Number>; 2], excerpt: &dyn Fn() -> Excerpt) {
         for (reading, number) in self.readings.iter_mut().zip(numbers) {
             match number {
-                Some(Number::Integer(integer)) => {
-                    self.has_large_integers |= integer.unsigned_abs() > EXACT_REAL_MAX;
+                Some(Number::Integer(integer)) if integer.unsigned_abs() > EXACT_REAL_MAX => {
+                    self.large_integer.get_or_insert_with(excerpt);
                 }
+                Some(Number::Integer(_)) => {}
                 Some(Number::Real(_)) => reading.has_reals = true,
-                Some(Number::HugeInteger(_)) | None => {
+                Some(Number::HugeInteger) | None => {
                     reading.first_other.get_or_insert_with(excerpt);
                     continue;
                 }
@@ -99,6 +166,16 @@ impl Profile {
     /// Returns whether every value is NULL or empty.
     pub(super) fn is_empty(&self) -> bool {
         self.values == self.blanks
+    }
+
+    /// Returns the number of values that are neither empty nor markers.
+    fn filled(&self) -> u64 {
+        self.values - self.blanks - self.missing
+    }
+
+    /// Returns whether `count` is at least half of the values that say something.
+    pub(super) fn is_mostly(&self, count: u64) -> bool {
+        count > 0 && count * 2 >= self.filled()
     }
 
     fn reading(&self, decimal: Decimal) -> &Reading {
@@ -114,9 +191,9 @@ impl Profile {
         }
     }
 
-    /// Returns the narrowest type that holds every value without loss.
+    /// Returns the narrowest type that holds every value without loss, taking dates for text.
     pub(super) fn kind(&self, decimal: Decimal) -> Type {
-        let (reading, filled) = (self.reading(decimal), self.values - self.blanks);
+        let (reading, filled) = (self.reading(decimal), self.filled());
         if self.has_nested_json {
             Type::Json
         } else if filled > 0 && self.booleans == filled {
@@ -125,39 +202,33 @@ impl Profile {
             Type::Text
         } else if !reading.has_reals {
             Type::Integer
-        } else if self.has_large_integers {
+        } else if self.large_integer.is_some() {
             Type::Text
         } else {
             Type::Real
         }
     }
 
-    /// Returns a note on a column that became text, if that may be a surprise.
-    pub(super) fn surprise(&self, name: &str, decimal: Decimal) -> Option<String> {
-        let (name, reading) = (quoted(name), self.reading(decimal));
-        if let Some(date) = &self.local_date {
-            let example = quoted(date.text());
-            return Some(format!(
-                "dates in {name} such as {example} stay text, and sort only if written as YYYY-MM-DD"
-            ));
-        }
-        let is_mostly_numbers =
-            (reading.numbers + self.quantities) * 2 >= self.values - self.blanks;
-        let other = reading.first_other.as_ref().filter(|_| is_mostly_numbers)?;
-        let (line, text) = (other.origin.line, quoted(other.text()));
-        Some(format!(
-            "{name} has numbers, but is TEXT because line {line} has {text}"
-        ))
+    /// Returns the first value that makes a column of mostly numbers text.
+    pub(super) fn obstacle_to_numbers(&self, decimal: Decimal) -> Option<&Excerpt> {
+        let reading = self.reading(decimal);
+        let first = reading.first_other.as_ref().or(self.large_integer.as_ref());
+        first.filter(|_| self.is_mostly(reading.numbers + self.near_numbers))
+    }
+
+    /// Returns a value that does not sort as text, if the column holds mostly times of day.
+    pub(super) fn unsortable_time(&self) -> Option<&str> {
+        let time = self.unsortable_time.as_deref();
+        time.filter(|_| self.is_mostly(self.times))
     }
 }
 
-/// Returns whether text has the shape of `31/1/2024`, `31.01.2024` or `2024/01/31`.
-fn is_local_date(text: &str) -> bool {
-    let date = text.split(' ').next().unwrap_or_default();
-    let lengths: Vec<usize> = date.split(['/', '.']).map(str::len).collect();
-    date.bytes()
-        .all(|byte| byte.is_ascii_digit() || b"/.".contains(&byte))
-        && matches!(lengths[..], [1 | 2, 1 | 2, 4] | [4, 1 | 2, 1 | 2])
+pub(super) fn is_numeric(kind: Type) -> bool {
+    matches!(kind, Type::Integer | Type::Real | Type::Decimal)
+}
+
+fn is_marker(text: &str) -> bool {
+    MARKERS.iter().any(|it| it.eq_ignore_ascii_case(text))
 }
 
 /// Converts the field of a table at `span` for a column.
@@ -165,19 +236,18 @@ pub(super) fn convert_field(
     text: &str,
     span: &Range<usize>,
     column: &Column,
-    decimal: Decimal,
+    notation: Notation,
 ) -> Result<Value, Problem> {
     let trimmed = text.trim_ascii();
     let value = match column.kind {
         Type::Text | Type::Any => Some(Value::text(text)),
         _ if trimmed.is_empty() => Some(Value::Null),
-        Type::Integer | Type::Real => match decimal.parse(trimmed) {
-            Some(Number::HugeInteger(_)) if column.kind == Type::Integer => None,
-            number => number.and_then(|it| column.kind.coerce(it.value()).ok()),
-        },
+        kind if notation.has_markers(kind) && is_marker(trimmed) => Some(Value::Null),
+        kind if is_numeric(kind) => notation.decimal.convert(trimmed, kind),
+        kind if date::is_moment(kind) => notation.order.parse(trimmed, kind),
         kind => kind.coerce(Value::text(trimmed)).ok(),
     };
-    value.ok_or_else(|| mismatch(text, span, column, decimal))
+    value.ok_or_else(|| mismatch(text, span, column, notation.decimal))
 }
 
 /// Converts the JSON value at `span` for a column.
@@ -185,17 +255,18 @@ pub(super) fn convert_json(
     json: &str,
     span: &Range<usize>,
     column: &Column,
+    notation: Notation,
 ) -> Result<Value, Problem> {
     if column.kind == Type::Json || (column.kind == Type::Any && json.starts_with(['{', '['])) {
         let message = "this JSON is nested too deeply, or has a number or character out of range";
         return Value::json(json).ok_or_else(|| Problem::new(span.clone(), message));
     }
     if json.starts_with('"') {
-        return convert_field(&json_string(json, span)?, span, column, Decimal::Point);
+        return convert_field(&json_string(json, span)?, span, column, notation);
     }
     match Value::parse_number(json).filter(|_| column.kind == Type::Any) {
         Some(number) => Ok(number),
-        None => convert_field(json, span, column, Decimal::Point),
+        None => convert_field(json, span, column, notation),
     }
 }
 
@@ -206,13 +277,12 @@ fn mismatch(text: &str, span: &Range<usize>, column: &Column, decimal: Decimal) 
         column.kind.name(),
         quoted(&column.name)
     );
-    let problem = Problem::new(span.clone(), message).expected(match (column.kind, decimal) {
+    Problem::new(span.clone(), message).expected(match (column.kind, decimal) {
         (Type::Integer, _) => "a whole number of at most 64 bits",
         (Type::Real, Decimal::Point) => "a number such as 1234.5",
         (Type::Real, Decimal::Comma) => "a number such as 1234,5",
         (Type::Boolean, _) => "true, false, 1 or 0",
-        _ => "JSON",
-    });
-    let means_null = ["null", "n/a", "na", "nan", "\\n", "-"].contains(&&*text.to_lowercase());
-    problem.or_help(|| means_null.then(|| "leave the field empty for NULL".to_owned()))
+        (Type::Json, _) => "JSON",
+        (kind, _) => kind.description(),
+    })
 }

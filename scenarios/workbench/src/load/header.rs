@@ -4,6 +4,7 @@ use seedbed_text::csv::{Dialect, Separator};
 use seedbed_text::diagnostic::Diagnostic;
 use seedbed_text::records::Records;
 
+use super::Options;
 use super::number::is_number;
 use super::reader::{Chunks, File, text_of};
 
@@ -26,10 +27,14 @@ const SEPARATORS: [Separator; 4] = [
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Header {
     pub(super) separator: Separator,
-    /// The number of records above the header, including blank ones.
+    /// The number of records above the header or the first row, including blank ones.
     pub(super) position: usize,
     /// Whether a title or other text is among them.
     pub(super) has_title: bool,
+    /// The number of records above the rows, including the header.
+    pub(super) skipped: usize,
+    /// Whether the file is the output of TPC-H's generator, where spaces are part of the values.
+    pub(super) is_tbl: bool,
 }
 
 /// A record that is not blank.
@@ -41,8 +46,27 @@ struct Shape {
     first: String,
 }
 
+impl Header {
+    /// Returns whether the record at `position` names the columns. Otherwise it is a row.
+    pub(super) fn has_names(self) -> bool {
+        self.skipped > self.position
+    }
+
+    pub(super) fn dialect(self) -> Dialect {
+        if self.is_tbl {
+            Dialect::Strict(self.separator)
+        } else {
+            Dialect::Lenient(self.separator)
+        }
+    }
+}
+
 /// Returns the table's header. `usual` is the separator of a table with one column.
-pub(super) fn find(file: File<'_>, usual: Separator) -> Result<Header, Box<Diagnostic>> {
+pub(super) fn find(
+    file: File<'_>,
+    usual: Separator,
+    options: Options,
+) -> Result<Header, Box<Diagnostic>> {
     let start = file.records()?.peek(|text| text.len() >= 8)?.to_vec();
     let declared = declared_separator(&start);
     let mut best = None;
@@ -60,14 +84,22 @@ pub(super) fn find(file: File<'_>, usual: Separator) -> Result<Header, Box<Diagn
     }
     let ((score, _), separator, shapes) = best.expect("one separator is tried");
     let titles = match score {
+        _ if options.lacks_header => 0,
         Some(_) => count_titles(&shapes),
         None => usize::from(has_title_above_one_column(&shapes)),
     };
     let first = usize::from(declared.is_some());
+    let position = shapes.get(titles).map_or(first, |shape| shape.position);
     Ok(Header {
         separator,
-        position: shapes.get(titles).map_or(first, |shape| shape.position),
+        position,
         has_title: titles > 0,
+        skipped: if options.lacks_header {
+            first
+        } else {
+            position + 1
+        },
+        is_tbl: options.lacks_header && separator == Separator::Bar && file.name.ends_with(".tbl"),
     })
 }
 

@@ -12,12 +12,15 @@
 //! A table that is loaded from JSON is also a collection of documents. Its hidden last column keeps
 //! what the other columns lose, such as the difference between a null and a missing field.
 //!
-//! Nothing is guessed silently. Skipped lines, renamed columns and decimal commas are reported in
-//! notes, and a number that could mean two things is an error.
+//! Nothing is guessed silently. Skipped lines, renamed columns, decimal commas, words for NULL and
+//! rewritten dates are reported in notes. A number that could mean two things is an error, and such
+//! a date stays text.
 
 mod column;
+mod date;
 mod header;
 mod names;
+mod notes;
 mod number;
 mod reader;
 mod survey;
@@ -32,16 +35,17 @@ use seedbed_storage::EngineError;
 use seedbed_text::diagnostic::{Diagnostic, Problem};
 use seedbed_text::near::quoted;
 
+pub use date::DateOrder;
 pub(crate) use names::in_sql;
 pub use names::table_name;
 pub use number::Decimal;
-pub use survey::Survey;
+pub use survey::{Options, Survey};
 pub use turtle::load_turtle;
 
 use crate::render::counted;
 use crate::script::problem;
-use column::{convert_field, convert_json};
-use reader::{File, Headings, Reader, Syntax};
+use column::{Notation, convert_field, convert_json};
+use reader::{File, Headings, NO_HEADER_HELP, Reader, Syntax};
 
 /// Returns some of a file's bytes from an offset, or none at its end, or the reason why the file
 /// cannot be read.
@@ -69,15 +73,17 @@ pub enum LoadError {
     Database(Error),
 }
 
+/// For each of a file's columns, the position of the table's column and the notation of the values.
+type Targets = Vec<Option<(usize, Notation)>>;
+
 /// Converts the rows of a file for a table.
 struct Converter<'a> {
     reader: Reader<'a>,
     headings: Headings,
-    syntax: Syntax,
     table: &'a Table,
-    /// For each of the file's columns, the table's column and the decimal mark.
-    targets: Vec<Option<(usize, Decimal)>>,
-    defaults: Vec<Value>,
+    targets: Targets,
+    /// Whether the empty lines of a file with one column are left out.
+    skips_empty_lines: bool,
     /// The column for the fields that the other columns do not hold exactly.
     remainder: Option<usize>,
 }
@@ -107,7 +113,22 @@ impl Survey {
             Some(table) => Table::clone(table),
             None => self.new_table(database, name, &mut notes)?,
         };
-        let targets = self.targets(&table, &mut notes)?;
+        let targets = if self.lacks_header() {
+            self.targets_by_position(&table)?
+        } else {
+            self.targets_by_name(&table, &mut notes)?
+        };
+        notes.extend(self.check_conversions(&table, &targets)?);
+        let skips_empty_lines = matches!(targets[..], [Some((position, _))]
+            if !table.columns[position].is_nullable || table.primary_key.contains(&position));
+        if self.empty_lines() > 0 {
+            let lines = counted(self.empty_lines(), "empty line");
+            notes.push(if skips_empty_lines {
+                format!("skipped {lines}")
+            } else {
+                format!("read {lines} as NULL, because the file has one column")
+            });
+        }
         let file = File {
             name: &self.file,
             source,
@@ -116,11 +137,10 @@ impl Survey {
         let mut converter = Converter {
             reader,
             headings,
-            syntax: self.syntax,
             table: &table,
             remainder: self.remainder(&table),
             targets,
-            defaults: table.columns.iter().map(|it| it.default.clone()).collect(),
+            skips_empty_lines,
         };
         let mut has_rows = false;
         let rows = std::iter::from_fn(|| converter.next_row().map_err(LoadError::File).transpose());
@@ -153,14 +173,14 @@ impl Survey {
         notes: &mut Vec<String>,
     ) -> Result<Table, Error> {
         let (mut columns, mut primary_key) = (Vec::new(), Vec::new());
-        let is_json = matches!(self.syntax, Syntax::Json(_));
-        for column in self.columns.iter().flatten() {
-            let mut kind = column.profile.kind(column.decimal);
+        let is_json = self.is_json();
+        for column in self.columns[..self.width()].iter().flatten() {
+            let mut kind = column.kind();
             if is_json && column.name == "_id" && column.profile.values == self.rows() {
                 (kind, primary_key) = (Type::Any, vec![columns.len()]);
             }
             if kind == Type::Text {
-                notes.extend(column.profile.surprise(&column.name, column.decimal));
+                notes.extend(notes::on_text(column));
             }
             columns.push(Column::new(&column.name, kind));
         }
@@ -194,17 +214,34 @@ impl Survey {
         };
         table
             .remainder()
-            .filter(|it| matches!(self.syntax, Syntax::Json(_)) && !is_rows(it))
+            .filter(|it| self.is_json() && !is_rows(it))
+    }
+
+    /// Matches the file's columns with the table's in their order.
+    fn targets_by_position(&self, table: &Table) -> Result<Targets, Box<Diagnostic>> {
+        let visible = (0..table.columns.len()).filter(|&it| !table.columns[it].is_hidden);
+        let (count, columns) = (visible.clone().count(), self.columns.iter().flatten());
+        let is_tbl = matches!(self.syntax, Syntax::Table(header) if header.is_tbl);
+        if count != self.width() && (is_tbl || count != self.columns.len()) {
+            let first = &columns.clone().next().expect("a row has a field").heading;
+            let message = format!("this row has {}", counted(self.width() as u64, "value"));
+            let expected = format!("{count}, one for each column of {}", quoted(&table.name));
+            let problem = Problem::new(first.span.clone(), message).expected(expected);
+            return Err(first.locate(&self.file, problem));
+        }
+        let targets = visible.zip(columns);
+        Ok(targets
+            .map(|(position, it)| Some((position, it.notation)))
+            .collect())
     }
 
     /// Matches the file's columns with the table's by name.
-    fn targets(
+    fn targets_by_name(
         &self,
         table: &Table,
         notes: &mut Vec<String>,
-    ) -> Result<Vec<Option<(usize, Decimal)>>, Box<Diagnostic>> {
-        let mut targets: Vec<Option<(usize, Decimal)>> = Vec::new();
-        let (mut with_commas, remainder) = (Vec::new(), self.remainder(table));
+    ) -> Result<Targets, Box<Diagnostic>> {
+        let (mut targets, remainder) = (Targets::new(), self.remainder(table));
         for column in &self.columns {
             let Some(column) = column else {
                 targets.push(None);
@@ -230,6 +267,9 @@ impl Survey {
                 let mut diagnostic =
                     heading.locate(&self.file, problem(&error, heading.span.clone()));
                 diagnostic.message = format!("the table {table} has no column {name}");
+                if self.doubtful_header().is_some() {
+                    diagnostic.help = Some(NO_HEADER_HELP.to_owned());
+                }
                 diagnostic
             })?;
             let target = &table.columns[position];
@@ -241,19 +281,26 @@ impl Survey {
                 let message = format!("this is the second heading for {}", quoted(&target.name));
                 return Err(heading.locate(&self.file, Problem::new(heading.span.clone(), message)));
             }
-            if matches!(target.kind, Type::Integer | Type::Real) {
-                column.check_unambiguous(&self.file)?;
-                with_commas.extend(column.uses_decimal_comma().then(|| quoted(&column.name)));
-            }
-            targets.push(Some((position, column.decimal)));
-        }
-        if !with_commas.is_empty() {
-            notes.push(format!(
-                "numbers in {} are read as in 1.234,5",
-                with_commas.join(", ")
-            ));
+            targets.push(Some((position, column.notation)));
         }
         Ok(targets)
+    }
+
+    /// Checks that the values have one meaning in their columns, and returns the notes on them.
+    fn check_conversions(
+        &self,
+        table: &Table,
+        targets: &Targets,
+    ) -> Result<Vec<String>, Box<Diagnostic>> {
+        let mut columns = Vec::new();
+        for pair in self.columns.iter().zip(targets) {
+            if let (Some(column), Some((position, _))) = pair {
+                let kind = table.columns[*position].kind;
+                column.check_unambiguous(&self.file, kind)?;
+                columns.push((column, kind));
+            }
+        }
+        Ok(notes::on_conversions(&columns))
     }
 }
 
@@ -263,10 +310,13 @@ impl Converter<'_> {
             let Some(cells) = self.reader.cells(&mut self.headings)? else {
                 continue;
             };
-            let mut row = self.defaults.clone();
+            if self.skips_empty_lines && self.reader.span().is_empty() {
+                continue;
+            }
+            let mut given = vec![None; self.table.columns.len()];
             for cell in cells {
                 let target = self.targets.get(cell.column).copied().flatten();
-                let Some((position, decimal)) = target else {
+                let Some((position, notation)) = target else {
                     if self.remainder.is_none() && cell.text.is_some_and(|text| !text.is_empty()) {
                         let problem = Problem::new(cell.span, "the file changed while it was read");
                         return Err(self.reader.locate(problem));
@@ -274,16 +324,23 @@ impl Converter<'_> {
                     continue;
                 };
                 let column = &self.table.columns[position];
-                let value = match (&cell.text, self.syntax) {
-                    (None, _) => Ok(Value::Null),
-                    (Some(text), Syntax::Json(_)) => convert_json(text, &cell.span, column),
-                    (Some(text), _) => convert_field(text, &cell.span, column, decimal),
+                let value = match &cell.text {
+                    None => Ok(Value::Null),
+                    Some(text) if notation.is_json => {
+                        convert_json(text, &cell.span, column, notation)
+                    }
+                    Some(text) => convert_field(text, &cell.span, column, notation),
                 };
-                row[position] = value.map_err(|problem| self.reader.locate(problem))?;
+                given[position] = Some(value.map_err(|problem| self.reader.locate(problem))?);
             }
+            let row = given.into_iter().zip(&self.table.columns);
+            let row = row.map(|(value, column)| value.map_or_else(|| column.omitted_value(), Ok));
+            let mut row = (row.collect::<Result<Vec<_>, _>>())
+                .map_err(|error| self.reader.locate(problem(&error, self.reader.span())))?;
             if let Some(remainder) = self.remainder {
                 let (span, column) = (self.reader.span(), &self.table.columns[remainder]);
-                let rest = convert_json(self.reader.text(), &span, column).and_then(|object| {
+                let object = convert_json(self.reader.text(), &span, column, Notation::JSON);
+                let rest = object.and_then(|object| {
                     let rest = self.table.remaining_fields(&object, &row);
                     rest.map_err(|error| problem(&error, span))
                 });

@@ -1,6 +1,8 @@
 //! Numbers as people write them, with a decimal point or comma and separators between thousands.
 
-use seedbed_query::Value;
+use std::borrow::Cow;
+
+use seedbed_query::{Type, Value};
 
 /// The character before the fraction of a number. The other one may separate thousands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -16,8 +18,8 @@ pub enum Decimal {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Number {
     Integer(i64),
-    /// An integer that does not fit in 64 bits, rounded.
-    HugeInteger(f64),
+    /// An integer that does not fit in 64 bits.
+    HugeInteger,
     Real(f64),
 }
 
@@ -30,9 +32,27 @@ impl Decimal {
         if let Ok(integer) = text.parse() {
             return Some(Number::Integer(integer));
         }
+        parse_plain(&self.plain(text)?)
+    }
+
+    /// Converts a number to a numeric type. Only `REAL` rounds it.
+    pub(super) fn convert(self, text: &str, kind: Type) -> Option<Value> {
+        let plain = self.plain(text)?;
+        let number = match kind {
+            Type::Real => Value::parse_number(&plain)?,
+            _ => match plain.parse() {
+                Ok(integer) => Value::Integer(integer),
+                Err(_) => Value::Decimal(seedbed_query::Decimal::parse(&plain)?),
+            },
+        };
+        kind.coerce(number).ok()
+    }
+
+    /// Rewrites a number with a decimal point and without separators.
+    fn plain(self, text: &str) -> Option<Cow<'_, str>> {
         let is_plain = |byte: u8| byte.is_ascii_digit() || b".eE+-".contains(&byte);
         if self == Self::Point && text.bytes().all(is_plain) {
-            return parse_plain(text);
+            return Some(Cow::Borrowed(text));
         }
         let (mark, separator) = match self {
             Self::Point => ('.', ','),
@@ -57,17 +77,13 @@ impl Decimal {
         plain.extend(text.starts_with(['-', '−']).then_some('-'));
         plain.extend(whole.chars().filter(char::is_ascii_digit));
         plain.extend(rest.chars().map(|c| if c == mark { '.' } else { c }));
-        parse_plain(&plain)
+        Some(Cow::Owned(plain))
     }
 }
 
-impl Number {
-    pub(super) fn value(self) -> Value {
-        match self {
-            Self::Integer(integer) => Value::Integer(integer),
-            Self::HugeInteger(real) | Self::Real(real) => Value::real(real),
-        }
-    }
+/// Returns whether a number with a decimal point has separators between its thousands.
+pub(super) fn has_groups(text: &str) -> bool {
+    text.contains(|c| c == ',' || SPACES_AND_APOSTROPHES.contains(&c))
 }
 
 /// Returns whether digits are more likely an identifier than a quantity, as in `007` or a telephone
@@ -104,7 +120,7 @@ fn parse_plain(text: &str) -> Option<Number> {
         return real().map(Number::Real);
     }
     let integer = text.parse().ok().map(Number::Integer);
-    integer.or_else(|| real().map(Number::HugeInteger))
+    integer.or_else(|| real().map(|_| Number::HugeInteger))
 }
 
 /// Returns whether `separator` divides digits into thousands.

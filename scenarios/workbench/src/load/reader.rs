@@ -4,19 +4,25 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use seedbed_text::csv::{Dialect, FIELDS_MAX, Field, Separator};
+use seedbed_text::csv::{FIELDS_MAX, Field, Separator};
 use seedbed_text::diagnostic::{Diagnostic, Origin, Problem};
 use seedbed_text::json;
 use seedbed_text::near::quoted;
 use seedbed_text::records::{Framing, Records};
 use serde::de::IgnoredAny;
 
-use super::Source;
 use super::header::{self, Header};
 use super::number::is_number;
+use super::{Options, Source};
 use crate::render::counted;
 
 const OBJECT: &str = "a JSON object";
+const FORMATS: &str = "CSV, TSV, JSON or JSON Lines";
+
+pub(super) const NO_HEADER_HELP: &str = "if the file has no header, add `--no-header`";
+
+/// The number of bytes from which the format is detected.
+const START_BYTES: usize = 4096;
 
 pub(super) type Chunks<'a> = Box<dyn FnMut() -> Result<Vec<u8>, String> + 'a>;
 
@@ -87,9 +93,11 @@ impl<'a> File<'a> {
     }
 
     /// Detects the format from the extension, or else from the first characters.
-    pub(super) fn syntax(self) -> Result<Syntax, Box<Diagnostic>> {
+    pub(super) fn syntax(self, options: Options) -> Result<Syntax, Box<Diagnostic>> {
         let mut records = self.records()?;
-        let start = records.peek(|text| text.len() >= 256)?.trim_ascii_start();
+        let start = records
+            .peek(|text| text.len() >= START_BYTES)?
+            .trim_ascii_start();
         let archives: [&[u8]; 5] = [
             b"PK\x03\x04",
             b"\x1f\x8b",
@@ -99,8 +107,14 @@ impl<'a> File<'a> {
         ];
         if archives.iter().any(|magic| start.starts_with(magic)) {
             let problem = Problem::new(0..0, "this is a binary file")
-                .expected("CSV, TSV, JSON or JSON Lines")
+                .expected(FORMATS)
                 .help("unpack the file, or export its table as CSV");
+            return Err(records.locate(problem));
+        }
+        if is_xml(&start[..start.len().min(START_BYTES)]) {
+            let problem = Problem::new(0..0, "this is XML or HTML")
+                .expected(FORMATS)
+                .help("convert RDF/XML to Turtle (.ttl), and other XML to CSV or JSON");
             return Err(records.locate(problem));
         }
         let in_array = start.strip_prefix(b"[").map(<[u8]>::trim_ascii_start);
@@ -118,9 +132,9 @@ impl<'a> File<'a> {
         });
         match extension.as_deref() {
             Some("jsonl" | "ndjson" | "json") => Ok(json),
-            Some("tsv" | "tab") => header::find(self, Separator::Tab).map(Syntax::Table),
+            Some("tsv" | "tab") => header::find(self, Separator::Tab, options).map(Syntax::Table),
             _ if starts_as_json => Ok(json),
-            _ => header::find(self, Separator::Comma).map(Syntax::Table),
+            _ => header::find(self, Separator::Comma, options).map(Syntax::Table),
         }
     }
 }
@@ -128,6 +142,11 @@ impl<'a> File<'a> {
 impl Excerpt {
     pub(super) fn text(&self) -> &str {
         &self.record[self.span.clone()]
+    }
+
+    /// Returns the text without the quotes around it.
+    pub(super) fn value(&self) -> &str {
+        self.text().trim_matches('"')
     }
 
     /// Locates a problem whose span is that of the excerpt.
@@ -155,8 +174,14 @@ impl<'a> Reader<'a> {
             for _ in 0..=header.position {
                 reader.advance()?;
             }
-            let names = reader.read_header(header.separator);
+            let names = reader.read_header(header);
             headings.names = names.map_err(|problem| reader.locate(problem))?;
+            if !header.has_names() {
+                reader.records = file.records()?;
+                for _ in 0..header.skipped {
+                    reader.advance()?;
+                }
+            }
         }
         Ok((reader, headings))
     }
@@ -208,8 +233,12 @@ impl<'a> Reader<'a> {
         headings: &mut Headings,
     ) -> Result<Option<Vec<Cell<'_>>>, Box<Diagnostic>> {
         let cells = text_of(self.records.bytes()).and_then(|text| match self.syntax {
+            // With only one column, an empty line is the way to write NULL.
+            Syntax::Table(header) if headings.names.len() == 1 => {
+                table_cells(text, header, headings)
+            }
             _ if text.trim_ascii().is_empty() => Ok(None),
-            Syntax::Table(header) => table_cells(text, header.separator, headings),
+            Syntax::Table(header) => table_cells(text, header, headings),
             Syntax::Json(_) => self.json_cells(text, headings).map(Some),
         });
         cells.map_err(|problem| self.locate(problem))
@@ -258,20 +287,31 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn read_header(&self, separator: Separator) -> Result<Vec<(String, Excerpt)>, Problem> {
-        let fields = Dialect::Lenient(separator).fields(text_of(self.records.bytes())?)?;
+    fn read_header(&self, header: Header) -> Result<Vec<(String, Excerpt)>, Problem> {
+        let fields = header.dialect().fields(text_of(self.records.bytes())?)?;
         let mut names = fields
             .iter()
             .map(|field| &field.text)
             .filter(|it| !it.is_empty());
         let expected = "a header with the names of the columns";
         if names.clone().next().is_none() {
+            let expected = if header.has_names() {
+                expected
+            } else {
+                "a row"
+            };
             return Err(Problem::new(0..0, "the file is empty").expected(expected));
+        }
+        if !header.has_names() {
+            let numbered = fields.iter().zip(1..).map(|(field, number)| {
+                (format!("column_{number}"), self.excerpt(field.span.clone()))
+            });
+            return Ok(numbered.collect());
         }
         if !fields[0].text.is_empty() && names.all(|name| is_number(name)) {
             return Err(Problem::new(self.span(), "the first row has only numbers")
                 .expected(expected)
-                .help("add a line with the names above it"));
+                .help(NO_HEADER_HELP));
         }
         let headings = fields.iter().map(|field| {
             let words: Vec<&str> = field.text.split_whitespace().collect();
@@ -329,11 +369,21 @@ impl Headings {
     }
 }
 
+/// Returns whether a file begins with a tag, and not with a heading such as `<DATE>`.
+fn is_xml(start: &[u8]) -> bool {
+    let text = String::from_utf8_lossy(start);
+    let after_tag = text.split_once('>').map_or("", |(_, rest)| rest);
+    let signs = ["<?xml", "<!", "</", "/>", "xmlns"];
+    text.starts_with('<')
+        && !after_tag.starts_with([',', ';', '|', '\t'])
+        && signs.iter().any(|it| text.contains(it))
+}
+
 pub(super) fn text_of(record: &[u8]) -> Result<&str, Problem> {
     std::str::from_utf8(record).map_err(|error| {
         seedbed_text::encoding::not_utf8(error).help(
-            "save the file as UTF-8 (in Excel, \"CSV UTF-8\"), or convert it, as in \
-             `iconv -f WINDOWS-1252 -t UTF-8 OLD > NEW`",
+            "if the file is in Windows-1252 or Latin-1, add `--encoding windows-1252`; otherwise \
+             save it as UTF-8 (in Excel, \"CSV UTF-8\")",
         )
     })
 }
@@ -366,10 +416,10 @@ fn check_object(line: &str, syntax: Syntax) -> Result<(), Problem> {
 
 fn table_cells<'t>(
     text: &'t str,
-    separator: Separator,
+    header: Header,
     headings: &Headings,
 ) -> Result<Option<Vec<Cell<'t>>>, Problem> {
-    let fields = Dialect::Lenient(separator).fields(text)?;
+    let fields = header.dialect().fields(text)?;
     // A lone `""` is a row with empty text, but spreadsheets write `"",""` for an empty row.
     let is_blank = |field: &Field<'_>| field.text.is_empty();
     if fields.len() > 1 && fields.iter().all(is_blank) {
@@ -385,11 +435,16 @@ fn table_cells<'t>(
     if extra.is_some() || fields.len() < named {
         let end = fields[fields.len() - 1].span.end;
         let message = format!("this row has {}", counted(fields.len() as u64, "value"));
-        let expected = format!("{named}, as in the header");
+        let model = if header.has_names() {
+            "header"
+        } else {
+            "first row"
+        };
+        let expected = format!("{named}, as in the {model}");
         return Err(match extra {
             Some(field) => Problem::new(field.span.start..end, message).help(format!(
                 "a value that contains {} needs double quotes",
-                separator.name()
+                header.separator.name()
             )),
             None if fields.len() == 1 && text.contains(';') => Problem::new(end..end, message)
                 .help("if semicolons separate the values, add the first line `sep=;`"),

@@ -5,11 +5,25 @@ use seedbed_text::csv::Separator;
 use seedbed_text::diagnostic::{Diagnostic, Problem};
 use seedbed_text::near::quoted;
 
-use super::column::Profile;
+use super::column::{Notation, Profile, is_numeric};
+use super::date::{self, DateOrder};
+use super::notes::DATES_HELP;
 use super::number::is_number;
-use super::reader::{Excerpt, File, Reader, Syntax};
+use super::reader::{Cell, Excerpt, File, NO_HEADER_HELP, Reader, Syntax};
 use super::{Decimal, Source, names};
 use crate::render::counted;
+
+/// What the owner of a file says about it. The default is to detect everything.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct Options {
+    /// The decimal mark.
+    pub decimal: Option<Decimal>,
+    /// The order of the parts of dates, for columns whose values leave it open.
+    pub dates: Option<DateOrder>,
+    /// Whether the first row of a table holds values instead of names.
+    pub lacks_header: bool,
+}
 
 /// A file whose rows are all well formed, and what its columns hold.
 #[derive(Debug)]
@@ -27,9 +41,11 @@ pub(super) struct FileColumn {
     pub(super) name: String,
     pub(super) heading: Excerpt,
     pub(super) profile: Profile,
-    pub(super) decimal: Decimal,
-    /// Whether anything shows that `decimal` is right.
+    pub(super) notation: Notation,
+    /// Whether anything shows that the decimal mark is right.
     is_certain: bool,
+    /// A date that has several meanings, if nothing shows the order of its parts.
+    pub(super) ambiguous_date: Option<Excerpt>,
 }
 
 impl Survey {
@@ -43,10 +59,26 @@ impl Survey {
         source: &Source<'_>,
         decimal: Option<Decimal>,
     ) -> Result<Self, Box<Diagnostic>> {
+        let options = Options {
+            decimal,
+            ..Options::default()
+        };
+        Self::with_options(file, source, options)
+    }
+
+    /// Does the same as [`Survey::new`], with more options.
+    ///
+    /// # Errors
+    /// Returns the first malformed row.
+    pub fn with_options(
+        file: &str,
+        source: &Source<'_>,
+        options: Options,
+    ) -> Result<Self, Box<Diagnostic>> {
         let input = File { name: file, source };
         let mut survey = Self {
             file: file.to_owned(),
-            syntax: input.syntax()?,
+            syntax: input.syntax(options)?,
             columns: Vec::new(),
             notes: Vec::new(),
             rows: 0,
@@ -70,14 +102,15 @@ impl Survey {
             profiles.resize_with(headings.names.len(), Profile::default);
             let first = cells.iter().find_map(|cell| cell.text.as_deref());
             total_line = first.is_some_and(is_total).then(|| reader.line());
+            let row = reader.text();
             for cell in &cells {
+                let profile = &mut profiles[cell.column];
                 let excerpt = || reader.excerpt(cell.span.clone());
-                match (&cell.text, survey.syntax) {
-                    (None, _) => {}
-                    (Some(text), Syntax::Json(_)) => {
-                        profiles[cell.column].add_json(text, &excerpt);
-                    }
-                    (Some(text), _) => profiles[cell.column].add_field(text, &excerpt),
+                profile.has_padding |= !survey.is_json() && is_padded(cell, row);
+                match &cell.text {
+                    None => {}
+                    Some(text) if survey.is_json() => profile.add_json(text, &excerpt),
+                    Some(text) => profile.add_field(text, &excerpt),
                 }
             }
         }
@@ -90,8 +123,9 @@ impl Survey {
             .map(|line| format!("line {line} looks like a total, but is loaded as a row"));
         survey.notes.extend(totals);
         profiles.resize_with(headings.names.len(), Profile::default);
-        survey.name_columns(headings.names, profiles);
-        survey.choose_decimals(decimal);
+        survey.name_columns(headings.names, profiles, options.dates);
+        survey.choose_decimals(options.decimal);
+        survey.note_on_header();
         Ok(survey)
     }
 
@@ -100,14 +134,60 @@ impl Survey {
         self.rows
     }
 
-    fn name_columns(&mut self, headings: Vec<(String, Excerpt)>, profiles: Vec<Profile>) {
-        let texts: Vec<&str> = headings.iter().map(|(text, _)| text.as_str()).collect();
-        if texts.first().is_some_and(|first| is_number(first)) {
-            let line = headings[0].1.origin.line;
-            self.notes.push(format!(
-                "line {line} looks like data, but is read as the header"
-            ));
+    pub(super) fn is_json(&self) -> bool {
+        matches!(self.syntax, Syntax::Json(_))
+    }
+
+    /// Returns whether the file is a table without a header.
+    pub(super) fn lacks_header(&self) -> bool {
+        matches!(self.syntax, Syntax::Table(header) if !header.has_names())
+    }
+
+    /// Returns the number of columns without the last one, if that is only the result of a
+    /// separator at the end of each line of a file without a header.
+    pub(super) fn width(&self) -> usize {
+        let is_spare = matches!(&self.columns[..], [_, .., Some(last)] if last.profile.values == 0);
+        self.columns.len() - usize::from(is_spare && self.lacks_header())
+    }
+
+    /// Returns the number of empty lines in a table with one column, which are rows.
+    pub(super) fn empty_lines(&self) -> u64 {
+        match &self.columns[..] {
+            [Some(only)] if !self.is_json() => self.rows - only.profile.values,
+            _ => 0,
         }
+    }
+
+    /// Returns the line of the header if it resembles the rows below it.
+    pub(super) fn doubtful_header(&self) -> Option<usize> {
+        let mut columns = self.columns.iter().flatten().enumerate();
+        let (_, column) = columns.find(|(index, column)| {
+            let (text, kind) = (column.heading.value(), column.kind());
+            is_number(text) && (*index == 0 || is_numeric(kind))
+                || date::is_moment(kind) && column.notation.order.parse(text, kind).is_some()
+        })?;
+        (!self.is_json() && !self.lacks_header()).then_some(column.heading.origin.line)
+    }
+
+    fn note_on_header(&mut self) {
+        let unused = self.columns.iter().filter(|it| it.is_none()).count();
+        if unused > 0 {
+            let columns = counted(unused as u64, "empty column");
+            self.notes
+                .push(format!("skipped {columns} without a heading"));
+        }
+        self.notes.extend(self.doubtful_header().map(|line| {
+            format!("line {line} looks like data, but is read as the header; {NO_HEADER_HELP}")
+        }));
+    }
+
+    fn name_columns(
+        &mut self,
+        headings: Vec<(String, Excerpt)>,
+        profiles: Vec<Profile>,
+        given_order: Option<DateOrder>,
+    ) {
+        let texts: Vec<&str> = headings.iter().map(|(text, _)| text.as_str()).collect();
         let names = names::distinct(&texts);
         for ((name, (text, heading)), profile) in names.into_iter().zip(headings).zip(profiles) {
             if text.is_empty() && profile.is_empty() {
@@ -125,11 +205,19 @@ impl Survey {
                     "column {number} {why} heading, and is named {name}"
                 ));
             }
+            let order = profile.dates.order(given_order);
+            let notation = Notation {
+                decimal: Decimal::Point,
+                order: order.unwrap_or(DateOrder::DayMonthYear),
+                is_json: self.is_json(),
+            };
+            let ambiguous_date = order.err().cloned();
             self.columns.push(Some(FileColumn {
                 name,
                 heading,
                 profile,
-                decimal: Decimal::Point,
+                notation,
+                ambiguous_date,
                 is_certain: false,
             }));
         }
@@ -155,7 +243,7 @@ impl Survey {
         for column in self.columns.iter_mut().flatten() {
             let known = given.or(column.profile.decimal()).or(of_file);
             let ambiguous = column.profile.ambiguous.as_ref();
-            column.decimal = known.unwrap_or(if ambiguous.is_some() {
+            column.notation.decimal = known.unwrap_or(if ambiguous.is_some() {
                 usual
             } else {
                 Decimal::Point
@@ -167,12 +255,29 @@ impl Survey {
 }
 
 impl FileColumn {
-    /// Rejects a column of numbers that could be read in two ways.
-    pub(super) fn check_unambiguous(&self, file: &str) -> Result<(), Box<Diagnostic>> {
-        let Some(value) = self.profile.ambiguous.as_ref().filter(|_| !self.is_certain) else {
+    /// Returns the type for a new column. Dates in JSON stay text, as in the documents.
+    pub(super) fn kind(&self) -> Type {
+        let dates = self.profile.dates.kind(self.notation.order);
+        let dates = dates.filter(|_| !self.notation.is_json && self.ambiguous_date.is_none());
+        dates.unwrap_or_else(|| self.profile.kind(self.notation.decimal))
+    }
+
+    /// Rejects a column whose values could be converted to a type in two ways.
+    pub(super) fn check_unambiguous(&self, file: &str, kind: Type) -> Result<(), Box<Diagnostic>> {
+        if let Some(value) = self
+            .ambiguous_date
+            .as_ref()
+            .filter(|_| date::is_moment(kind))
+        {
+            let message = format!("the date {} has several meanings", quoted(value.value()));
+            let problem = Problem::new(value.span.clone(), message).help(DATES_HELP);
+            return Err(value.locate(file, problem));
+        }
+        let is_open = is_numeric(kind) && !self.is_certain;
+        let Some(value) = self.profile.ambiguous.as_ref().filter(|_| is_open) else {
             return Ok(());
         };
-        let text = quoted(value.text().trim_matches('"'));
+        let text = quoted(value.value());
         let message = format!("{text} could be a whole number or have three decimal places");
         let problem = Problem::new(value.span.clone(), message).help(
             "add `--decimal point` for numbers like 1,234.5 or `--decimal comma` for 1.234,5",
@@ -183,8 +288,14 @@ impl FileColumn {
     /// Returns whether the decimal comma makes a difference to this column.
     pub(super) fn uses_decimal_comma(&self) -> bool {
         let matters = self.profile.ambiguous.is_some() || self.profile.decimal().is_some();
-        self.decimal == Decimal::Comma && matters
+        self.notation.decimal == Decimal::Comma && matters
     }
+}
+
+/// Returns whether spaces were removed from a field without quotes.
+fn is_padded(cell: &Cell<'_>, row: &str) -> bool {
+    let (before, rest) = row.split_at(cell.span.start);
+    !rest.starts_with('"') && (before.ends_with(' ') || row[cell.span.end..].starts_with(' '))
 }
 
 fn is_total(text: &str) -> bool {

@@ -1,6 +1,6 @@
 //! Loading files as people save them, and rejecting bad ones with their position.
 
-use seedbed_workbench::load::{Decimal, LoadError, Survey, table_name};
+use seedbed_workbench::load::{self, DateOrder, Decimal, LoadError, Survey, table_name};
 use seedbed_workbench::query::{Database, Options};
 use seedbed_workbench::{advice, simulated_disk};
 
@@ -19,10 +19,21 @@ fn chunks(bytes: &[u8]) -> impl Fn(u64) -> Result<Vec<u8>, String> {
     |offset| Ok(bytes[offset as usize..].iter().take(5).copied().collect())
 }
 
-/// Loads a file into the table `t`, and checks that a failure changes nothing.
 fn try_load(setup: &str, bytes: &[u8], decimal: Option<Decimal>) -> Result<Outcome, String> {
+    let mut options = load::Options::default();
+    options.decimal = decimal;
+    load_file(setup, "t.txt", bytes, options)
+}
+
+/// Loads a file into the table `t`, and checks that a failure changes nothing.
+fn load_file(
+    setup: &str,
+    name: &str,
+    bytes: &[u8],
+    options: load::Options,
+) -> Result<Outcome, String> {
     let source = chunks(bytes);
-    let survey = Survey::new("t.txt", &source, decimal).map_err(|error| error.to_string())?;
+    let survey = Survey::with_options(name, &source, options).map_err(|error| error.to_string())?;
     with_database(setup, |database| {
         let before = database.execute("SELECT * FROM t").ok();
         let loaded = survey.load(database, "t", &source).map_err(|error| {
@@ -69,6 +80,8 @@ fn a_file_as_people_save_it_is_read_like_a_clean_one() {
         format!("\u{feff}{CLEAN}"),
         CLEAN.replace('\n', "\r\n"),
         CLEAN.replace('\n', "\r"),
+        CLEAN.trim_end().replace('\n', "\r") + "\n",
+        CLEAN.replacen('\n', "\r", 1).replace('\n', "\r\n"),
         CLEAN.trim_end().to_owned(),
         CLEAN.replace('\n', "\n\n  \n,,\n\"\",\"\",\"\"\n"),
         CLEAN.replace('\n', ",\n"),
@@ -127,7 +140,44 @@ fn a_type_fits_every_value_without_loss() {
         ("NULL|\"\"||\" a \"", "TEXT", "'NULL'; ''; NULL; ' a '"),
         ("NaN|inf|1e999", "TEXT", "'NaN'; 'inf'; '1e999'"),
         ("1.5|\"1,5\"", "TEXT", "'1.5'; '1,5'"),
-        ("31.01.2024", "TEXT", "'31.01.2024'"),
+        (
+            "1|NA|n/a|\\N|NULL|?|-",
+            "INTEGER",
+            "1; NULL; NULL; NULL; NULL; NULL; NULL",
+        ),
+        ("NaN|0.5", "REAL", "NULL; 0.5"),
+        ("true|NA", "BOOLEAN", "true; NULL"),
+        ("NO|NA", "TEXT", "'NO'; 'NA'"),
+        ("\"a\r\nb\"", "TEXT", "'a\r\nb'"),
+        ("20240301", "INTEGER", "20240301"),
+        (
+            "2024-03-01|NA|2024/3/2|3 Mar 2024",
+            "DATE",
+            "'2024-03-01'; NULL; '2024-03-02'; '2024-03-03'",
+        ),
+        (
+            "2024-03-01|2024-03-01T00:30+02:00",
+            "TIMESTAMP",
+            "'2024-03-01 00:00:00'; '2024-02-29 22:30:00'",
+        ),
+        (
+            "01.02.2024|31.01.2024",
+            "DATE",
+            "'2024-02-01'; '2024-01-31'",
+        ),
+        ("1/2/68|1/13/69", "DATE", "'2068-01-02'; '1969-01-13'"),
+        ("1/13/2024 2:05 PM", "TIMESTAMP", "'2024-01-13 14:05:00'"),
+        ("1/1/2023|1/1/2024", "DATE", "'2023-01-01'; '2024-01-01'"),
+        ("12-Mar-24", "DATE", "'2024-03-12'"),
+        ("99-03-01|01-03-02", "DATE", "'1999-03-01'; '2001-03-02'"),
+        ("24-03-01", "TEXT", "'24-03-01'"),
+        ("1/2/2024", "TEXT", "'1/2/2024'"),
+        ("13/1/2024|1/13/2024", "TEXT", "'13/1/2024'; '1/13/2024'"),
+        (
+            "2024-02-28|2024-02-30",
+            "TEXT",
+            "'2024-02-28'; '2024-02-30'",
+        ),
         (
             "5\" pipe|\"two\nlines\"",
             "TEXT",
@@ -146,11 +196,11 @@ fn a_type_fits_every_value_without_loss() {
 
 #[test]
 fn the_last_line_can_change_a_type_and_a_note_names_it() {
-    let outcome = load("", &format!("v\n{}n/a\n", "1\n".repeat(500)));
+    let outcome = load("", &format!("v\nNA\n{}few\n", "1\n".repeat(500)));
     assert_eq!(outcome.columns, "v TEXT");
     assert_eq!(
         outcome.notes,
-        "`v` has numbers, but is TEXT because line 502 has `n/a`"
+        "`v` has numbers, but is TEXT because line 503 has `few`"
     );
 }
 
@@ -160,9 +210,42 @@ fn guesses_are_reported() {
         ("Report\na,b\nx,1\ny,2\n", "the header is line 2"),
         ("a;b\nx;1,5\n", "`b` are read as in 1.234,5"),
         ("a,b\nx,1\n,\n", "skipped 1 empty row"),
+        ("a,b,\nx,1,\n", "skipped 1 empty column"),
         ("a,b\nx,1\nTotal,1\n", "line 3 looks like a total"),
         ("1,x\n2,y\n", "line 1 looks like data"),
-        ("a\n1/2/2024\n", "YYYY-MM-DD"),
+        ("x,1.5\ny,2\n", "add `--no-header`"),
+        ("x,2024-03-01\ny,2024-03-02\n", "add `--no-header`"),
+        (
+            "a,b\n1,NA\n?,NA\n2,3\n",
+            "`?` or `NA` is read as NULL in `a` (1 value), `b` (2 values)",
+        ),
+        (
+            "a\n1/2/24\n",
+            "`1/2/24` has several meanings; add `--dates dmy`",
+        ),
+        (
+            "a\n1/13/24\n",
+            "`1/13/24` is 2024-01-13 (month-day-year); years of two digits",
+        ),
+        (
+            "a\n2024-03-01 10:00+01\n",
+            "is 2024-03-01 09:00:00; times with an offset become UTC",
+        ),
+        (
+            "a\n2024-03-01\nsoon\n",
+            "`a` has dates, but is TEXT because line 3 has `soon`",
+        ),
+        ("{\"a\":\"Jun 12 1998\"}", "such as `Jun 12 1998` stay text"),
+        ("a\n10:00\n9:05\n", "times in `a` such as `9:05` stay text"),
+        ("a\n01\n02\n", "TEXT because line 2 has `01`"),
+        ("a\n0.5\n9007199254740993\n", "TEXT because line 3 has"),
+        ("a\n\"1,234.5\"\n", "`a` are read as in 1,234.5"),
+        (
+            "a,b\n\"\",1\nx,2\n",
+            "`\"\"` is empty text, and not NULL, in `a`",
+        ),
+        ("a,b\n1, x\n", "spaces around the values of `b` are ignored"),
+        ("a\n1\n\n2\n", "read 1 empty line as NULL"),
         (
             "a,b\n1,1\n2,1\nTotal,2\n",
             "TEXT because line 4 has `Total`",
@@ -180,7 +263,102 @@ fn guesses_are_reported() {
         let notes = load("", text).notes;
         assert!(notes.contains(note), "{text}\n{notes}");
     }
-    assert_eq!(load("", "a\n12 Main Street\n3rd\n").notes, "");
+    for text in [
+        "a\n12 Main Street\n3rd\n",
+        "a,b\n2024-03-01,NA\n",
+        "{\"a\":\"2024-03-01T10:00:00Z\"}",
+    ] {
+        assert_eq!(load("", text).notes, "", "{text}");
+    }
+}
+
+#[test]
+fn an_option_settles_the_order_of_dates_that_their_column_leaves_open() {
+    let text = "a,b\n01/02/03,12/31/1999\n";
+    for (order, day) in [
+        (DateOrder::DayMonthYear, "2003-02-01"),
+        (DateOrder::MonthDayYear, "2003-01-02"),
+        (DateOrder::YearMonthDay, "2001-02-03"),
+    ] {
+        let mut options = load::Options::default();
+        options.dates = Some(order);
+        let outcome = load_file("", "t.csv", text.as_bytes(), options).unwrap();
+        assert_eq!(outcome.rows, format!("'{day}' '1999-12-31'"));
+    }
+    refuses(
+        "CREATE TABLE t (a DATE, b DATE)",
+        text,
+        &["2:1:", "--dates"],
+    );
+}
+
+#[test]
+fn an_existing_table_gets_exact_numbers_and_checked_dates() {
+    let setup = "CREATE TABLE t (n DECIMAL(24, 2), i BIGINT, d DATE, s TIMESTAMP, c TIME, w TEXT)";
+    let text = "n;i;d;s;c;w\n1.234.567.890.123.456.789,01;9007199254740993,0;13/1/24;2024-03-01T10:00Z;9:05;13/1/24\nNA;NA;NA;NA;NA;NA\n";
+    let outcome = load(setup, text);
+    assert_eq!(
+        outcome.rows,
+        "1234567890123456789.01 9007199254740993 '2024-01-13' '2024-03-01 10:00:00' '09:05:00' '13/1/24'; \
+         NULL NULL NULL NULL NULL 'NA'"
+    );
+    assert!(
+        outcome.notes.contains("`s` (1 value), `c` (1 value)\n"),
+        "{outcome:?}"
+    );
+    assert_eq!(
+        load(setup, "n\n0.125\n").rows,
+        "0.13 NULL NULL NULL NULL NULL"
+    );
+    refuses(setup, "d\n2024-02-30\n", &["2:1:", "expected a date"]);
+    refuses(setup, "n,i\n\"1,234\",1\n", &["2:1:", "--decimal"]);
+    let stamped = "CREATE TABLE t (a INTEGER, at TIMESTAMP DEFAULT CURRENT_TIMESTAMP)";
+    refuses(stamped, "a\n1\n", &["2:1:", "the default of `at`"]);
+}
+
+#[test]
+fn a_file_without_a_header_fills_the_columns_in_order() {
+    let mut options = load::Options::default();
+    options.lacks_header = true;
+    let load = |setup, name, text: &str| load_file(setup, name, text.as_bytes(), options);
+    let outcome = load("", "t.data", "1,,x,\n2,,y,\n").unwrap();
+    assert_eq!(
+        outcome.columns,
+        "column_1 INTEGER, column_2 TEXT, column_3 TEXT"
+    );
+    assert_eq!(outcome.rows, "1 NULL 'x'; 2 NULL 'y'");
+    assert_eq!(load("", "t.csv", "\n1\n").unwrap().rows, "NULL; 1");
+    let setup = "CREATE TABLE t (id INTEGER, name TEXT DEFAULT 'none')";
+    for (name, text, rows) in [
+        ("t.tbl", "1| a |\n2|b|\n", "1 ' a '; 2 'b'"),
+        ("t.csv", "sep=;\n1;a\n", "1 'a'"),
+        ("t.csv", "1,\n", "1 NULL"),
+    ] {
+        assert_eq!(load(setup, name, text).unwrap().rows, rows);
+    }
+    for (name, text, phrase) in [
+        ("t.tbl", "1|\n", "expected 2, one for each column of `t`"),
+        ("t.csv", "1,a,b\n", "this row has 3 values"),
+        ("t.csv", "1,a\n2\n", "as in the first row"),
+    ] {
+        let error = load(setup, name, text).unwrap_err();
+        assert!(error.contains(phrase), "{error}");
+    }
+    refuses(setup, "1|a|\n2|b|\n", &["--no-header"]);
+}
+
+#[test]
+fn an_empty_line_is_null_if_there_is_one_column_that_allows_it() {
+    let text = "a\r\n1\r\n\r\n2\r\n\r\n";
+    assert_eq!(load("", text).rows, "1; NULL; 2; NULL");
+    let (setup, source) = (
+        "CREATE TABLE t (a INTEGER NOT NULL)",
+        chunks(text.as_bytes()),
+    );
+    let survey = Survey::new("t.csv", &source, None).unwrap();
+    let loaded = with_database(setup, |it| survey.load(it, "t", &source).unwrap());
+    assert_eq!(loaded.report.rows, 2);
+    assert_eq!(loaded.notes, ["skipped 2 empty lines"]);
 }
 
 #[test]
@@ -225,6 +403,11 @@ fn every_column_and_table_gets_a_usable_name() {
     );
     assert_eq!(load("", "Report\n\nv\n1\n").columns, "v INTEGER");
     assert_eq!(load("", ",a\n\nx,y\n").rows, "'x' 'y'");
+    assert_eq!(
+        load("", "<A>,<B>\n1,</b>\n").columns,
+        "<A> INTEGER, <B> TEXT"
+    );
+    assert_eq!(load("", "\"a\nb\",c\r1,2\r").rows, "1 2");
     assert_eq!(load("", "a,b\n").columns, "a TEXT, b TEXT");
     for (stem, name) in [
         ("Sales 2024 (1)", "Sales_2024_1"),
@@ -389,12 +572,15 @@ fn a_malformed_file_is_refused_at_its_line_and_column() {
         ("{\"a\":1,\"A\":2}\n", ["1:8:", "occurs twice"]),
         ("{\"a\":\"\\ud800\"}\n", ["1:6:", "surrogate"]),
         ("PK\x03\x04\x14", ["1:1:", "binary file"]),
+        ("<?xml version=\"1.0\"?>\n<a/>\n", ["1:1:", "this is XML"]),
+        ("<rdf:RDF\n xmlns:rdf=\"urn:x\">\n", ["1:1:", "Turtle"]),
+        ("<a>\n<b>1</b>\n</a>\n", ["1:1:", "this is XML"]),
     ] {
         refuses("", text, &phrases);
     }
     let latin = try_load("", b"a,b\n1,M\xfcller\n", None).unwrap_err();
     assert!(
-        latin.starts_with("t.txt:2:4: error: this is not UTF-8"),
+        latin.starts_with("t.txt:2:4: error: this is not UTF-8") && latin.contains("--encoding"),
         "{latin}"
     );
 }
@@ -408,7 +594,10 @@ fn a_row_that_breaks_a_rule_of_the_table_is_located_and_nothing_is_loaded() {
         ("name,id\na,2\nb,two\n", ["3:3:", "INTEGER column `id`"]),
         ("name,id\na,2.5\n", ["2:3:", "a whole number"]),
         ("name,id\na,-9223372036854775809\n", ["2:3:", "64 bits"]),
-        ("name,id\na,NULL\n", ["2:3:", "leave the field empty"]),
+        (
+            "{\"name\":\"a\",\"id\":\"NA\"}",
+            ["1:18:", "INTEGER column"],
+        ),
         ("name,id\na,2\nb,1\n", ["3:3:", "id"]),
         ("id,name\n2,a\n3,\n", ["3:3:", "NULL"]),
         ("id,name,p\n2,a,1\n3,b,9\n", ["3:5:", "`p`"]),
