@@ -8,6 +8,7 @@ use clap::{ArgMatches, Command, CommandFactory};
 use seedbed_scenarios::report::PROGRAM;
 
 use super::arguments::Arguments;
+use super::query;
 
 /// The commands by purpose.
 #[rustfmt::skip]
@@ -33,8 +34,12 @@ pub(super) fn parse_arguments(program: &str) -> Result<ArgMatches, clap::Error> 
         PROGRAM => command,
         program => for_program(command, program),
     };
+    let mut arguments = Vec::from_iter(std::env::args_os());
+    if arguments.get(1).is_some_and(|it| it == query::NAME) {
+        arguments = arguments.into_iter().map(query::protect_comment).collect();
+    }
     command
-        .try_get_matches()
+        .try_get_matches_from(arguments)
         .map_err(|it| pointing_to_the_catalog(it, program))
 }
 

@@ -351,6 +351,24 @@ fn a_comparison_on_a_directory_counts_its_writes() {
 }
 
 #[test]
+fn options_describe_files_and_a_query_may_begin_with_a_comment() {
+    let bench = bench();
+    fs::write(bench.path("old.csv"), b"01/02/2024,M\xfcller \x80\n").unwrap();
+    fs::write(bench.path("old.sql"), b"DELETE FROM old WHERE 'e' = '\xe9'").unwrap();
+    bench.put("new.csv", "03/04/2024,Zoë\n");
+    for arguments in ["--load old.csv", "--file old.sql"] {
+        says(&bench.refuses(arguments), &["--encoding windows-1252"]);
+    }
+    let setup = "--load old.csv --load old=new.csv --file old.sql --encoding latin1 --no-header";
+    let mut arguments = Vec::from_iter(setup.split(' '));
+    arguments.extend(["-- all\nSELECT * FROM old", "--dates=mdy", "--format=csv"]);
+    assert_eq!(
+        text(&bench.ends(&arguments[..], 0).stdout),
+        "column_1,column_2\n2024-01-02,Müller €\n2024-03-04,Zoë\n"
+    );
+}
+
+#[test]
 fn a_note_explains_each_surprise_and_is_otherwise_absent() {
     let bench = bench();
     bench.put("all.sql", "SELECT * FROM sales");

@@ -1,12 +1,13 @@
 //! The arguments of `seedbed query`.
 
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use anyhow::bail;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgMatches, Args, FromArgMatches, ValueEnum, value_parser};
 use seedbed_workbench::DISK_BYTES_DEFAULT;
-use seedbed_workbench::load::Decimal;
+use seedbed_workbench::load::{self, DateOrder, Decimal};
 use seedbed_workbench::navigation::Model;
 use seedbed_workbench::query::{self, Language, Layout, TableEngine};
 use seedbed_workbench::render::Format;
@@ -59,6 +60,15 @@ pub(super) struct Arguments {
     /// The decimal mark in loaded tables [default: detected]
     #[arg(long, value_enum, value_name = "MARK", help_heading = DATA)]
     decimal: Option<DecimalMark>,
+    /// The order of day, month and year in loaded dates such as 01/02/03 [default: detected]
+    #[arg(long, value_enum, ignore_case = true, value_name = "ORDER", help_heading = DATA)]
+    dates: Option<Dates>,
+    /// The loaded tables have no header. Their values fill a table's columns in order
+    #[arg(long, help_heading = DATA)]
+    no_header: bool,
+    /// The encoding of files for --load and --file that are not valid UTF-8
+    #[arg(long, value_enum, ignore_case = true, default_value_t, help_heading = DATA)]
+    pub(super) encoding: Encoding,
     /// The layout of new tables; --compare takes a list [default: heap]
     #[arg(long, value_delimiter = ',', value_parser = layouts(), help_heading = DATA)]
     pub(super) layout: Vec<Layout>,
@@ -156,6 +166,34 @@ enum DecimalMark {
     Comma,
 }
 
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Dates {
+    Dmy,
+    Mdy,
+    Ymd,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub(super) enum Encoding {
+    #[default]
+    #[value(name = "utf-8", alias = "utf8")]
+    Utf8,
+    #[value(name = "windows-1252", aliases = ["cp1252", "latin1", "latin-1", "iso-8859-1"])]
+    Windows1252,
+}
+
+/// Puts a space before statements that begin with a `--` comment, so that they are not taken for an
+/// option. The name of an option has no line break or space.
+pub(in crate::cli) fn protect_comment(argument: OsString) -> OsString {
+    let text = argument.to_str().unwrap_or_default();
+    let name = text.split('=').next().unwrap_or_default();
+    if text.starts_with("--") && text.contains('\n') && name.contains(char::is_whitespace) {
+        format!(" {text}").into()
+    } else {
+        argument
+    }
+}
+
 /// Returns the definition of the subcommand.
 pub(in crate::cli) fn command() -> clap::Command {
     Arguments::augment_args(clap::Command::new(NAME))
@@ -175,6 +213,7 @@ impl Arguments {
         let mut setup: Vec<_> = indices.zip(loads.chain(files).chain(samples)).collect();
         setup.sort_by_key(|(index, _)| *index);
         arguments.setup = setup.into_iter().map(|(_, request)| request).collect();
+        arguments.screen.seed = arguments.seed;
         arguments.check()?;
         Ok(arguments)
     }
@@ -215,11 +254,19 @@ impl Arguments {
         }
     }
 
-    pub(super) fn decimal(&self) -> Option<Decimal> {
-        self.decimal.map(|mark| match mark {
+    pub(super) fn load_options(&self) -> load::Options {
+        let mut options = load::Options::default();
+        options.decimal = self.decimal.map(|mark| match mark {
             DecimalMark::Point => Decimal::Point,
             DecimalMark::Comma => Decimal::Comma,
-        })
+        });
+        options.dates = self.dates.map(|order| match order {
+            Dates::Dmy => DateOrder::DayMonthYear,
+            Dates::Mdy => DateOrder::MonthDayYear,
+            Dates::Ymd => DateOrder::YearMonthDay,
+        });
+        options.lacks_header = self.no_header;
+        options
     }
 
     pub(super) fn disk_bytes(&self) -> u64 {

@@ -12,7 +12,8 @@ use seedbed_workbench::near::alternatives;
 use seedbed_workbench::query::Language;
 use seedbed_workbench::sample::Sample;
 
-use super::arguments::{Arguments, Request, SampleRequest, split_name};
+use super::arguments::{Arguments, Encoding, Request, SampleRequest, split_name};
+use super::encoding::from_windows_1252;
 use crate::cli::console::Console;
 use crate::cli::input::{self, STDIN};
 
@@ -65,13 +66,13 @@ impl Inputs {
         let mut queries = parse_all(language, "query", &arguments.queries)?;
         let setup = arguments.setup.iter().map(|request| match request {
             Request::Load(path) => Ok(Setup::Load(survey(path, arguments, console)?.into())),
-            Request::File(path) => read_script(path, language, console).map(Setup::Script),
+            Request::File(path) => read_script(path, arguments, console).map(Setup::Script),
             Request::Sample(sample) => Ok(Setup::Sample(*sample)),
         });
         let setup = setup.collect::<anyhow::Result<_>>()?;
         let has_pipe = console.transcript.is_none() && !io::stdin().is_terminal();
         if queries.is_empty() && has_pipe && arguments.stdin_uses() == 0 {
-            let piped = read_script(Path::new(STDIN), language, console)?;
+            let piped = read_script(Path::new(STDIN), arguments, console)?;
             queries.extend((!piped.statements().is_empty()).then_some(piped));
         }
         Ok(Self { setup, queries })
@@ -125,12 +126,23 @@ pub(super) fn parse_all(
     Ok(scripts)
 }
 
-fn open(path: &Path, console: &Console) -> anyhow::Result<(String, File)> {
-    if path.as_os_str() == STDIN {
-        return input::open(path);
-    }
-    let (_, file) = input::open(&console.resolve(path))?;
-    Ok((path.display().to_string(), file))
+/// Opens a file, or a copy of it if it must be converted to UTF-8.
+fn open(path: &Path, arguments: &Arguments, console: &Console) -> anyhow::Result<(String, File)> {
+    let (name, file) = if path.as_os_str() == STDIN {
+        input::open(path)?
+    } else {
+        (
+            path.display().to_string(),
+            input::open(&console.resolve(path))?.1,
+        )
+    };
+    let copy = match arguments.encoding {
+        Encoding::Utf8 => None,
+        Encoding::Windows1252 => {
+            from_windows_1252(&file).with_context(|| format!("can't convert {name}"))?
+        }
+    };
+    Ok((name, copy.unwrap_or(file)))
 }
 
 fn extension(path: &Path) -> Option<String> {
@@ -159,9 +171,9 @@ fn language_of(path: &Path, chosen: Option<Language>) -> anyhow::Result<Option<L
     }
 }
 
-fn read_script(path: &Path, chosen: Option<Language>, console: &Console) -> anyhow::Result<Script> {
-    let language = language_of(path, chosen)?;
-    let (name, mut file) = open(path, console)?;
+fn read_script(path: &Path, arguments: &Arguments, console: &Console) -> anyhow::Result<Script> {
+    let language = language_of(path, arguments.language)?;
+    let (name, mut file) = open(path, arguments, console)?;
     let mut bytes = Vec::new();
     file.rewind()
         .and_then(|()| file.take(SCRIPT_BYTES_MAX + 1).read_to_end(&mut bytes))
@@ -170,7 +182,14 @@ fn read_script(path: &Path, chosen: Option<Language>, console: &Console) -> anyh
         let limit = SCRIPT_BYTES_MAX >> 20;
         bail!("{name} exceeds the limit of {limit} MiB of statements; use --load for many rows");
     }
-    Ok(Script::decode(language, &name, &bytes)?)
+    Script::decode(language, &name, &bytes).map_err(|mut error| {
+        if error.message == "this is not UTF-8 text" {
+            let help = "if the file is in Windows-1252 or Latin-1, add `--encoding windows-1252`; \
+                        otherwise save it as UTF-8";
+            error.help = Some(help.to_owned());
+        }
+        error.into()
+    })
 }
 
 fn survey(argument: &Path, arguments: &Arguments, console: &Console) -> anyhow::Result<Load> {
@@ -189,11 +208,12 @@ fn survey(argument: &Path, arguments: &Arguments, console: &Console) -> anyhow::
     if matches!(language_of(path, None), Ok(Some(_))) {
         bail!("{} holds statements, not rows; use --file", path.display());
     }
-    let (name, file) = open(path, console)?;
+    let (name, file) = open(path, arguments, console)?;
     let size_bytes = file.metadata()?.len();
     let bar = console.progress(&format!("checking {name}"), size_bytes);
     let source = |offset| read_at(&file, offset, &bar);
-    let survey = (!is_turtle).then(|| Survey::new(&name, &source, arguments.decimal()));
+    let survey =
+        (!is_turtle).then(|| Survey::with_options(&name, &source, arguments.load_options()));
     let survey = survey.transpose()?;
     Ok(Load {
         table,

@@ -13,6 +13,7 @@
 mod arguments;
 mod compare;
 mod directory;
+mod encoding;
 mod inputs;
 mod run;
 mod screen;
@@ -26,7 +27,7 @@ use seedbed_workbench::query::{Database, Error, Layout, TableEngine};
 use seedbed_workbench::{advice, navigation, simulated_disk};
 
 pub use super::console::Transcript;
-pub(super) use arguments::{NAME, command};
+pub(super) use arguments::{NAME, command, protect_comment};
 
 use super::console::Console;
 use super::exit::Exit;
@@ -48,7 +49,7 @@ pub(super) fn query(matches: &ArgMatches) -> anyhow::Result<Exit> {
 pub fn transcript(arguments: &[String], folder: &Path, width: usize) -> anyhow::Result<Transcript> {
     let matches = command()
         .no_binary_name(true)
-        .try_get_matches_from(arguments)?;
+        .try_get_matches_from(arguments.iter().map(|it| protect_comment(it.into())))?;
     let console = Console::recording(folder, width);
     let exit = perform(&Arguments::new(&matches)?, &console)?;
     let transcript = console.transcript.unwrap_or_default().into_inner();

@@ -118,6 +118,14 @@ impl Editor {
         self.recall(self.history.len() - 1);
     }
 
+    /// Adds examples to the history, and shows the first.
+    pub(super) fn suggest(&mut self, examples: &[&str]) {
+        self.history
+            .extend(examples.iter().rev().map(|&it| it.to_owned()));
+        self.clear();
+        self.recall(self.history.len() - examples.len().min(1));
+    }
+
     fn browse(&mut self, position: usize) {
         if self.history.get(self.position) != Some(&self.text) {
             self.draft = std::mem::take(&mut self.text);

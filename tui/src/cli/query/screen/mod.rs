@@ -10,6 +10,7 @@
 //! Only [`terminal`] reads keys or a clock, and only [`run`] changes the database. Pictures and tests
 //! use the other modules as they are. Results and plans have the same text as on the command line.
 
+mod command;
 mod draw;
 mod editor;
 mod graph;
@@ -29,6 +30,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use seedbed_scenarios::draw::Theme as PageTheme;
+use seedbed_sim::Seed;
 use seedbed_workbench::Script;
 use seedbed_workbench::query::{Database, Language, sql};
 
@@ -65,6 +67,9 @@ pub(super) struct Options {
     /// Keys to press before drawing the picture; ⏎ stands for Enter, ⇥ for Tab and ⎋ for Esc
     #[arg(long, value_name = "KEYS", requires = "picture")]
     keys: Option<String>,
+    /// The seed of the samples that the screen generates.
+    #[arg(skip)]
+    pub(super) seed: u64,
 }
 
 impl Options {
@@ -88,6 +93,7 @@ pub(super) fn show(
     let theme = options.theme.map_or_else(preferred_theme, Ok)?;
     let mut model = open(database, examples, SMALLEST, theme);
     model.set_language(language);
+    model.seed = Seed(options.seed);
     terminal::show(&mut model, database)
 }
 
@@ -102,6 +108,7 @@ pub(super) fn picture(
     let theme = options.theme.unwrap_or_default();
     let mut model = open(database, examples, options.size, theme);
     model.set_language(language);
+    model.seed = Seed(options.seed);
     for query in queries {
         model.editor.clear();
         model.editor.insert(query.text());

@@ -4,6 +4,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use seedbed_scenarios::file::Diagnostic;
+use seedbed_sim::Seed;
 use seedbed_workbench::query::catalog::{Table, View};
 use seedbed_workbench::query::{Database, Footprint, Language, Report};
 
@@ -20,6 +21,8 @@ pub(super) struct Model {
     pub(super) editor: Editor,
     /// The language of the editor's text, or `None` if it is detected.
     pub(super) language: Option<Language>,
+    /// The seed of samples.
+    pub(super) seed: Seed,
     /// Whether the editor has the focus. Otherwise the current panel has it.
     pub(super) is_editing: bool,
     /// The current panel, which is never the help page.
@@ -99,6 +102,7 @@ impl Model {
             theme,
             editor: Editor::new(examples.iter().rev().cloned().collect()),
             language: None,
+            seed: Seed(1),
             is_editing: true,
             panel: Panel::Tables,
             shows_help: false,

@@ -7,6 +7,7 @@ use seedbed_workbench::query::catalog::{Index, IndexKind, Table};
 use seedbed_workbench::query::{Footprint, RegionKind, Report, Step};
 use seedbed_workbench::render::{self, bytes, counted, grouped};
 
+use super::command::{COMMANDS, sample_menu};
 use super::input::KEYS;
 use super::model::{Model, Outcome, Panel, Schema, Scroll};
 use crate::text;
@@ -247,9 +248,11 @@ impl<'a> Page<'a> {
 
     fn tables(&mut self, schema: &Schema) {
         if schema.tables.is_empty() {
-            let advice = "There are no tables. Create one, or leave and start again with \
-                          --sample grocery or --load FILE.";
-            self.paragraph(advice, Tint::Dim);
+            let advice = format!(
+                "There are no tables. Create one, or start again with --load FILE. {}",
+                sample_menu()
+            );
+            self.paragraph(&advice, Tint::Dim);
         }
         for (table, rows) in &schema.tables {
             let kind = if table.materialised.is_some() {
@@ -311,7 +314,7 @@ impl<'a> Page<'a> {
 
     fn help(&mut self) {
         let panels = ABOUT.map(|(panel, about)| (panel.title(), about));
-        for (heading, terms) in [("Keys", KEYS), ("Panels", &panels)] {
+        for (heading, terms) in [("Commands", COMMANDS), ("Keys", KEYS), ("Panels", &panels)] {
             if !self.lines.is_empty() {
                 self.line(&[]);
             }

@@ -5,9 +5,11 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 use seedbed_scenarios::file::Diagnostic;
-use seedbed_workbench::query::{Database, Footprint, Rows, Sink, Step, Value};
+use seedbed_workbench::query::{Database, Footprint, Language, Rows, Sink, Step, Value};
+use seedbed_workbench::sample::Sample;
 use seedbed_workbench::{Script, render};
 
+use super::command::{Command, sample_menu};
 use super::graph::Graph;
 use super::model::{Model, Outcome, Panel, Schema, Scroll, Status};
 
@@ -31,6 +33,13 @@ struct Run<'a, 'm> {
 
 /// Runs the statements in order. Only the last is measured and shown.
 pub(super) fn run(model: &mut Model, database: &mut Database<'_>, monitor: &mut Monitor<'_>) {
+    if let Some(Command::Sample(sample)) = Command::parse(model.editor.text()) {
+        match sample {
+            Some(sample) => generate(model, database, sample, monitor),
+            None => model.status = Status::Notice(sample_menu()),
+        }
+        return;
+    }
     let script = Script::parse_as(model.language, "query", model.editor.text());
     if matches!(&script, Ok(script) if script.statements().is_empty()) {
         return;
@@ -63,6 +72,35 @@ pub(super) fn run(model: &mut Model, database: &mut Database<'_>, monitor: &mut 
             Status::Failed { error, finished }
         }
     };
+}
+
+/// Generates a sample, which cannot be stopped, and puts its examples in the history.
+fn generate(
+    model: &mut Model,
+    database: &mut Database<'_>,
+    sample: &Sample,
+    monitor: &mut Monitor<'_>,
+) {
+    model.editor.remember();
+    model.outcome = None;
+    let loaded = sample.load(database, sample.scale_default, model.seed, &mut |_| {
+        let _ = monitor(model);
+    });
+    model.schema = Schema::of(database);
+    model.panel = Panel::Tables;
+    model.scrolls = Default::default();
+    if let Err(error) = loaded {
+        model.status = Status::Notice(format!("Can't generate {}: {error}.", sample.name));
+        return;
+    }
+    let mut examples = sample.queries.to_vec();
+    examples.retain(|query| {
+        model
+            .language
+            .is_none_or(|it| it == Language::detect(query))
+    });
+    model.editor.suggest(&examples);
+    model.status = Status::Idle;
 }
 
 /// Returns a sentence about the statements that ran before one that did not finish, after a space.

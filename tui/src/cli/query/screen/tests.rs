@@ -163,6 +163,22 @@ fn the_map_shows_the_index_page_of_deleted_rows() {
 }
 
 #[test]
+fn commands_show_help_generate_a_sample_and_leave() {
+    drive(SMALL, None, |driver| {
+        assert_shows(&driver.press("HELP;⏎"), &["Commands", "sample NAME"]);
+        assert_shows(&driver.press("⎋sample⏎"), &["`grocery`", "`sharks`"]);
+        assert_shows(&driver.press(" sharks⏎"), &["observations", "Press Enter"]);
+        assert_shows(&driver.press("⏎"), &["✓"]);
+        assert_shows(&driver.press("sample sharks⏎"), &["already exists"]);
+        for word in ["exit", "quit;", "\\q"] {
+            driver.send(Input::Interrupt);
+            driver.press(word);
+            assert_eq!(update(&mut driver.model, Input::Run), Some(Effect::Leave));
+        }
+    });
+}
+
+#[test]
 fn an_oversized_paste_is_refused_whole() {
     drive(SMALL, None, |driver| {
         driver.press("SELECT");

@@ -2,6 +2,7 @@
 
 use seedbed_workbench::query::Language;
 
+use super::command::Command;
 use super::editor::Motion;
 use super::input::Input;
 use super::layout::{Layout, text_area};
@@ -48,7 +49,14 @@ pub(super) fn update(model: &mut Model, input: Input) -> Option<Effect> {
             let index = (model.panel as isize + steps).rem_euclid(Panel::TABS.len() as isize);
             model.panel = Panel::TABS[index as usize];
         }
-        Input::Run if is_in_editor => return Some(Effect::Run),
+        Input::Run if is_in_editor => match Command::parse(model.editor.text()) {
+            Some(Command::Leave) => return Some(Effect::Leave),
+            Some(Command::Help) => {
+                edit(model, Input::Interrupt);
+                model.shows_help = true;
+            }
+            _ => return Some(Effect::Run),
+        },
         other => edit(model, other),
     }
     None

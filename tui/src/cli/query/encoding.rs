@@ -1,0 +1,55 @@
+//! Converts files from Windows-1252, so that their readers see only UTF-8.
+
+use std::fs::File;
+use std::io::{self, Seek, Write};
+
+use crate::cli::input::read_chunk;
+
+/// The characters of the bytes 0x80 to 0x9F. Every other byte has the number of its character.
+const SPECIAL: [char; 32] = [
+    '€', '\u{81}', '‚', 'ƒ', '„', '…', '†', '‡', 'ˆ', '‰', 'Š', '‹', 'Œ', '\u{8d}', 'Ž', '\u{8f}',
+    '\u{90}', '‘', '’', '“', '”', '•', '–', '—', '˜', '™', 'š', '›', 'œ', '\u{9d}', 'ž', 'Ÿ',
+];
+
+/// Returns a temporary copy in UTF-8, or `None` if the file is not in Windows-1252. A command can
+/// therefore read files in both encodings.
+pub(super) fn from_windows_1252(mut file: &File) -> io::Result<Option<File>> {
+    file.rewind()?;
+    let mut chunk = read_chunk(file)?;
+    // UTF-16 has a byte-order mark, and archives have a zero among their first bytes.
+    let is_other = matches!(chunk[..], [0xFF, 0xFE, ..] | [0xFE, 0xFF, ..])
+        || chunk.iter().take(16).any(|&byte| byte == 0);
+    if is_other || is_utf8(file)? {
+        return Ok(None);
+    }
+    let mut copy = tempfile::tempfile()?;
+    file.rewind()?;
+    chunk = read_chunk(file)?;
+    while !chunk.is_empty() {
+        let text = String::from_iter(chunk.iter().map(|&byte| match byte {
+            0x80..=0x9F => SPECIAL[usize::from(byte - 0x80)],
+            _ => char::from(byte),
+        }));
+        copy.write_all(text.as_bytes())?;
+        chunk = read_chunk(file)?;
+    }
+    Ok(Some(copy))
+}
+
+fn is_utf8(mut file: &File) -> io::Result<bool> {
+    file.rewind()?;
+    // A chunk may end in the middle of a character.
+    let mut unchecked = Vec::new();
+    loop {
+        let chunk = read_chunk(file)?;
+        if chunk.is_empty() {
+            return Ok(unchecked.is_empty());
+        }
+        unchecked.extend(chunk);
+        match std::str::from_utf8(&unchecked) {
+            Ok(_) => unchecked.clear(),
+            Err(error) if error.error_len().is_some() => return Ok(false),
+            Err(error) => unchecked = unchecked.split_off(error.valid_up_to()),
+        }
+    }
+}
