@@ -17,9 +17,13 @@ pub(super) fn language(text: &str) -> Language {
         ["var" | "let" | "const", _, "=", ..] | ["function", _, "(", ..] => Language::MapReduce,
         ["?", "-", ..] => Language::Datalog,
         ["select", ..] if has("{") => Language::Sparql,
-        ["with", ..] if has("return") && !has("select") => Language::Cypher,
+        ["with", ..] if ["return", "create", "merge"].into_iter().any(has) && !has("select") => {
+            Language::Cypher
+        }
         ["select" | "values" | "with", ..] => Language::Sql,
         ["create", "(", ..] | ["create", _, "=", ..] => Language::Cypher,
+        ["create", "constraint", "trigger", ..] => Language::Sql,
+        ["create", "constraint", ..] => Language::Cypher,
         [_, "(" | ":", ..] if is_datalog(text) => Language::Datalog,
         ["merge", "into", ..] => Language::Sql,
         ["match" | "optional" | "unwind" | "return" | "merge", ..] => Language::Cypher,

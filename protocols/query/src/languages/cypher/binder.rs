@@ -7,7 +7,7 @@ use super::functions::call;
 use super::graph::Entity;
 use super::pattern::Selectivity;
 use super::syntax::{Clause, Expression, Item, Span, Union};
-use super::{create, values};
+use super::{updates, values};
 use crate::catalog::Catalog;
 use crate::languages::Bind;
 use crate::languages::lexer::unsupported;
@@ -59,14 +59,16 @@ pub(super) struct Shared {
 impl Bind for Union {
     fn is_query(&self) -> bool {
         let mut clauses = self.branches.iter().flat_map(|it| it.iter());
-        !clauses.any(|it| matches!(it, Clause::Create(_)))
+        !clauses.any(|it| matches!(it, Clause::Update(_)))
     }
 
     fn bind(&self, catalog: &Catalog, _: &Options) -> Result<Command> {
         match &self.branches[..] {
             _ if self.is_query() => Binder::new(catalog).union(self).map(Command::Select),
-            [clauses] => Ok(create::command(Arc::clone(clauses))),
-            _ => Err(Error::new("`CREATE` in a `UNION` is not supported")),
+            [clauses] => Ok(updates::command(Arc::clone(clauses))),
+            _ => Err(Error::new(
+                "changing the graph in a `UNION` is not supported",
+            )),
         }
     }
 }
@@ -120,7 +122,7 @@ impl<'a> Binder<'a> {
         Ok(self.query(headings, values))
     }
 
-    /// Adds clauses other than `CREATE` to the plan, and returns the headings if they end in `RETURN`.
+    /// Adds clauses that only read to the plan, and returns the headings if they end in `RETURN`.
     pub(super) fn clauses(&mut self, clauses: &[Clause]) -> Result<Vec<String>> {
         let mut headings = Vec::new();
         for (position, clause) in clauses.iter().enumerate() {
@@ -141,7 +143,7 @@ impl<'a> Binder<'a> {
                         return Err(error.at(projection.span.clone()));
                     }
                 }
-                Clause::Create(_) => unreachable!("a statement is split at each CREATE"),
+                Clause::Update(_) => unreachable!("a statement is split at each updating clause"),
             }
         }
         Ok(headings)

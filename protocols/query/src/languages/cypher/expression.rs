@@ -113,6 +113,7 @@ fn apply(name: &str, mut bindings: Vec<Binding>) -> Result<Expr> {
         ("type", [Binding::Entity(Entity::Vertex, _)]) => {
             return Err(Error::new("a vertex has no type").help("use `labels`"));
         }
+        ("id", [Binding::Entity(_, columns)]) => return Ok(columns[0].clone()),
         ("labels", _) => return Ok(call(name, vec![bindings.remove(0).label()])),
         ("type", [Binding::Entity(_, columns)]) => return Ok(columns[LABEL].clone()),
         ("type", _) => return Ok(bindings.remove(0).label()),

@@ -4,20 +4,37 @@ use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-use super::graph::{LABEL, PROPERTIES};
+use super::graph::{Entity, LABEL, PROPERTIES};
 use super::values::{self, Shape, compare, equals, is_list, list, shape};
 use crate::exec::json::{elements, extract_scalar, scalar};
+use crate::exec::library::numbers;
 use crate::plan::Expr;
-use crate::{Error, Result, Value, exec};
+use crate::value::Rounding;
+use crate::{Error, Result, Type, Value, exec};
 
 /// The functions that a query can name, with their numbers of arguments.
 pub(super) const NAMED: &[(&str, RangeInclusive<usize>)] = &[
     ("abs", 1..=1),
+    ("ceil", 1..=1),
     ("coalesce", 1..=usize::MAX),
+    ("floor", 1..=1),
+    ("id", 1..=1),
+    ("keys", 1..=1),
     ("labels", 1..=1),
+    ("length", 1..=1),
+    ("nodes", 1..=1),
+    ("properties", 1..=1),
     ("range", 2..=3),
+    ("relationships", 1..=1),
+    ("round", 1..=2),
+    ("sign", 1..=1),
     ("size", 1..=1),
+    ("sqrt", 1..=1),
+    ("toBoolean", 1..=1),
+    ("toFloat", 1..=1),
+    ("toInteger", 1..=1),
     ("toLower", 1..=1),
+    ("toString", 1..=1),
     ("toUpper", 1..=1),
     ("type", 1..=1),
 ];
@@ -27,7 +44,10 @@ type Function = fn(&[Value]) -> Result<Value>;
 /// Returns a call of a function. If the arguments are constants, it returns the result.
 pub(super) fn call(name: &str, arguments: Vec<Expr>) -> Expr {
     let is_constant = arguments.iter().all(|it| it.as_constant().is_some());
-    let function = operator(name).unwrap_or_else(|| function(name));
+    let function = (operator(name)
+        .or_else(|| on_scalars(name))
+        .or_else(|| on_elements(name)))
+    .unwrap_or_else(|| function(name));
     let call = Expr::custom(name, arguments, function);
     let value = is_constant.then(|| exec::constant(&call)).flatten();
     value.map_or(call, Expr::Constant)
@@ -54,11 +74,59 @@ fn operator(name: &str) -> Option<Function> {
     })
 }
 
+/// Returns a function on numbers, or a conversion.
+fn on_scalars(name: &str) -> Option<Function> {
+    Some(match name {
+        "ceil" => |it| Ok(real(&it[0], f64::ceil)),
+        "floor" => |it| Ok(real(&it[0], f64::floor)),
+        "sqrt" => |it| Ok(real(&it[0], libm::sqrt)),
+        "round" => round,
+        "sign" => {
+            |it| Ok(number(&it[0]).map_or(Value::Null, |_| (it[0].cmp(&0.into()) as i64).into()))
+        }
+        "toInteger" => |it| Ok(converted(&it[0], Type::Integer)),
+        "toFloat" => |it| {
+            Ok(only(
+                &converted(&it[0], Type::Real),
+                !matches!(it[0], Value::Boolean(_)),
+            ))
+        },
+        "toString" => |it| Ok(converted(&it[0], Type::Text)),
+        "toBoolean" => |it| match &it[0] {
+            Value::Text(text) => truth(text.trim().to_lowercase().parse().ok()),
+            Value::Integer(_) | Value::Boolean(_) => Ok(converted(&it[0], Type::Boolean)),
+            _ => Ok(Value::Null),
+        },
+        _ => return None,
+    })
+}
+
+/// Returns a function on vertices, edges or paths.
+fn on_elements(name: &str) -> Option<Function> {
+    Some(match name {
+        "id" => |it| Ok(values::field(&it[0], 0)),
+        "properties" => |it| properties(&it[0]),
+        "keys" => |it| match shape(&properties(&it[0])?) {
+            Shape::Map(entries) => list(&Vec::from_iter(entries.keys().map(|it| Value::text(it)))),
+            _ => Ok(Value::Null),
+        },
+        "path" => values::path,
+        "length" => |it| match shape(&it[0]) {
+            Shape::Path(parts) => Ok(Value::Integer(parts.len() as i64 / 2)),
+            Shape::Null => Ok(Value::Null),
+            _ => Err(Error::new("`length` needs a path").help("use `size` for a string or a list")),
+        },
+        "nodes" => |it| parts_of(&it[0], Entity::Vertex),
+        "relationships" | "edges_in" => |it| parts_of(&it[0], Entity::Edge),
+        _ => return None,
+    })
+}
+
 fn function(name: &str) -> Function {
     match name {
         "list" => list,
         "map" => values::map,
-        "properties" => properties,
+        "stored_map" => stored_map,
         "element" => |it| Ok(element(&it[0], &it[1])),
         "slice" => slice,
         "range" => range,
@@ -140,6 +208,47 @@ fn number(value: &Value) -> Option<f64> {
         .filter(|_| !matches!(value, Value::Boolean(_)))
 }
 
+fn real(value: &Value, function: fn(f64) -> f64) -> Value {
+    number(value).map_or(Value::Null, |it| Value::real(function(it)))
+}
+
+/// As in Neo4j, a tie goes up when rounding to a whole number, and otherwise away from zero.
+fn round(arguments: &[Value]) -> Result<Value> {
+    match (number(&arguments[0]), arguments.get(1)) {
+        (Some(real), None | Some(Value::Integer(0))) => {
+            Ok(Value::real(real.floor() + (real - real.floor()).round()))
+        }
+        (Some(real), Some(digits @ Value::Integer(_))) => {
+            numbers::round(&[Value::real(real), digits.clone()], Rounding::Nearest)
+        }
+        _ => Ok(Value::Null),
+    }
+}
+
+/// Converts a string, a number or a boolean, or gives null.
+fn converted(value: &Value, kind: Type) -> Value {
+    let scalar = only(value, !matches!(value, Value::Json(_)));
+    kind.cast(scalar).unwrap_or_default()
+}
+
+/// Returns the properties of a vertex or an edge, or a map itself.
+fn properties(value: &Value) -> Result<Value> {
+    match (shape(value), values::field(value, PROPERTIES)) {
+        (Shape::Entity(_), Value::Null) => values::map(&[]),
+        (Shape::Entity(_), properties) => Ok(properties),
+        (shape, _) => Ok(only(value, matches!(shape, Shape::Map(_)))),
+    }
+}
+
+/// Returns the vertices or the edges of a path or a list.
+fn parts_of(path: &Value, entity: Entity) -> Result<Value> {
+    let (Shape::Path(mut parts) | Shape::List(mut parts)) = shape(path) else {
+        return Ok(Value::Null);
+    };
+    parts.retain(|it| values::entity(it) == Some(entity));
+    list(&parts)
+}
+
 fn is_in(value: &Value, list: &Value) -> Option<bool> {
     let mut result = is_list(list).then_some(false);
     for element in elements(list) {
@@ -190,7 +299,7 @@ fn add(pair: &[Value]) -> Result<Value> {
 }
 
 /// Returns the map that is stored for keys and values. Null stands for a missing property.
-fn properties(operands: &[Value]) -> Result<Value> {
+pub(super) fn stored_map(operands: &[Value]) -> Result<Value> {
     let present = operands.chunks(2).filter(|it| !it[1].is_null());
     let map = values::map(&present.flatten().cloned().collect::<Vec<_>>())?;
     if map.as_text().is_some_and(|it| it.contains(r#","$label":"#)) {

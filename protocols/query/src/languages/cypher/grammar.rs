@@ -234,6 +234,10 @@ fn word(cursor: &mut Cursor<'_>) -> Result<(Kind, Vec<Expression>)> {
         cursor.expect(")")?;
         return Ok((Kind::Aggregate { kind, is_distinct }, operands));
     }
+    if name.to_ascii_lowercase().contains("shortestpath") {
+        let error = unsupported(&format!("`{name}` in an expression"), span);
+        return Err(error.help(format!("write `MATCH p = {name}(…)`")));
+    }
     let mut named = functions::NAMED.iter();
     let Some((name, counts)) = named.find(|it| it.0.eq_ignore_ascii_case(&name)) else {
         let known = functions::NAMED.iter().map(|it| it.0);

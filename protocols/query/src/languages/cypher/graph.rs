@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::binder::Binder;
 use super::syntax::{Direction, EdgePattern};
 use crate::catalog::{Column, Field, Index, KeyPart, Table};
-use crate::plan::{Comparison, Expr, Plan, SetOperation, Variable};
+use crate::plan::{Comparison, Expr, Plan, Session, SetOperation, Variable};
 use crate::{Error, Options, Result, Type, Value};
 
 /// Positions in [`Entity::columns`] and [`Entity::fields`]. The identifier is first.
@@ -65,8 +65,24 @@ impl Entity {
         }
     }
 
+    /// Returns a number with its noun.
+    pub(super) fn counted(self, count: usize) -> String {
+        match count {
+            1 => format!("1 {}", &self.fields()[0][1..]),
+            _ => format!("{count} {}", self.table()),
+        }
+    }
+
+    /// Creates the table if it is missing.
+    pub(super) fn create_table(self, session: &mut dyn Session) -> Result<()> {
+        if session.catalog().table(self.table()).is_ok() {
+            return Ok(());
+        }
+        session.create_table(self.definition(session.options()))
+    }
+
     /// Returns the definition of a new table. Its indexes hold all that following an edge needs.
-    pub(super) fn definition(self, options: &Options) -> Table {
+    fn definition(self, options: &Options) -> Table {
         let order: &[usize] = match self {
             Self::Vertex => &[0, LABEL, PROPERTIES],
             Self::Edge => &[0, TAIL, HEAD, LABEL, PROPERTIES],
@@ -120,6 +136,9 @@ impl Entity {
                     self.columns().join(", ")
                 )))
             }
+            Ok(found) if table.columns[found].kind == Type::Interval => Err(Error::new(format!(
+                "Cypher cannot read the intervals in the column `{name}`"
+            ))),
             found => Ok(found.ok()),
         };
         columns.map(position).collect()
@@ -177,7 +196,7 @@ impl Binder<'_> {
         direction: Direction,
     ) -> Result<Steps> {
         // The planner drops no column of a union, and an index rarely holds the properties.
-        let has_properties = edge.element.name.is_some() || !edge.element.properties.is_empty();
+        let has_properties = edge.element.is_returned() || !edge.element.properties.is_empty();
         let is_read = |position| position != PROPERTIES || has_properties;
         let source = self.scan(Entity::Edge, name, &is_read)?;
         let [tail, head] = [TAIL, HEAD].map(|it| source.columns[it].clone());

@@ -17,6 +17,7 @@
 //! zero. Here they give null, so that the answer does not depend on the order of the plan's steps.
 
 mod binder;
+mod constraint;
 mod create;
 mod expression;
 mod functions;
@@ -28,7 +29,9 @@ mod paths;
 mod pattern;
 mod projection;
 mod syntax;
+mod updates;
 mod values;
+mod writer;
 
 pub use values::GraphElement;
 

@@ -1,10 +1,11 @@
 //! Parses statements, clauses and patterns.
 
+use super::constraint;
 use super::syntax::{
-    Clause, Direction, EdgePattern, ElementPattern, Expression, Item, Kind, Length, Match, Pattern,
-    Projection, SortItem, Union,
+    Assignment, Change, Clause, Direction, EdgePattern, ElementPattern, Expression, Item, Kind,
+    Length, Match, Merge, Pattern, Projection, Shortest, SortItem, Union, Update,
 };
-use crate::languages::lexer::{Cursor, Dialect, unsupported};
+use crate::languages::lexer::{Cursor, Dialect, Grammar, unsupported};
 use crate::{Error, Language, Result, Statement, Value};
 
 const DIALECT: Dialect = Dialect {
@@ -14,11 +15,6 @@ const DIALECT: Dialect = Dialect {
 };
 
 const UNSUPPORTED_CLAUSES: &[&str] = &[
-    "MERGE",
-    "SET",
-    "DELETE",
-    "DETACH DELETE",
-    "REMOVE",
     "CALL",
     "FOREACH",
     "LOAD CSV",
@@ -29,15 +25,24 @@ const UNSUPPORTED_CLAUSES: &[&str] = &[
     "EXPLAIN",
     "PROFILE",
     "CREATE INDEX",
-    "CREATE CONSTRAINT",
 ];
 
 pub(super) fn parse(text: &str) -> Result<Vec<Statement>> {
     let cursor = &mut Cursor::new(text, DIALECT)?;
     let mut statements = Vec::new();
     while !cursor.is_at_end() {
-        if !cursor.eat(";") {
-            let start = cursor.span().start;
+        let start = cursor.span().start;
+        if cursor.eat("CREATE CONSTRAINT") {
+            let constraint = constraint::parse(cursor)?;
+            if !cursor.is_at_end() && !cursor.is_at(";") {
+                return Err(cursor.expected("`;` or the end of the statement"));
+            }
+            statements.push(Statement::new(
+                Language::Cypher,
+                cursor.span_from(start),
+                constraint,
+            ));
+        } else if !cursor.eat(";") {
             let union = union(cursor)?;
             statements.push(Statement::new(
                 Language::Cypher,
@@ -78,7 +83,7 @@ fn clauses(cursor: &mut Cursor<'_>) -> Result<Vec<Clause>> {
     loop {
         let is_optional = cursor.eat("OPTIONAL MATCH");
         let clause = if is_optional || cursor.eat("MATCH") {
-            let patterns = separated(cursor, &mut pattern)?;
+            let patterns = separated(cursor, &mut path)?;
             Clause::Match(Match {
                 is_optional,
                 patterns,
@@ -100,19 +105,106 @@ fn clauses(cursor: &mut Cursor<'_>) -> Result<Vec<Clause>> {
         } else if cursor.eat("RETURN") {
             clauses.push(Clause::Return(projection(cursor, "RETURN")?));
             return Ok(clauses);
-        } else if cursor.is_at("CREATE") && unsupported_clause(cursor).is_none() {
+        } else if let Some(update) = update(cursor)? {
+            Clause::Update(update)
+        } else if matches!(clauses.last(), Some(Clause::Update(_))) {
+            return Ok(clauses);
+        } else {
+            let expected = "a clause such as `MATCH`, `WITH`, `CREATE`, `SET` or `RETURN`";
+            return Err(no_clause(cursor, expected));
+        };
+        clauses.push(clause);
+    }
+}
+
+/// Parses a clause that changes the graph, if one is next.
+fn update(cursor: &mut Cursor<'_>) -> Result<Option<Update>> {
+    Ok(Some(
+        if cursor.is_at("CREATE") && unsupported_clause(cursor).is_none() {
             let mut patterns = Vec::new();
             while cursor.eat("CREATE") {
                 patterns.extend(separated(cursor, &mut pattern)?);
             }
-            Clause::Create(patterns)
-        } else if matches!(clauses.last(), Some(Clause::Create(_))) {
-            return Ok(clauses);
+            Update::Create(patterns)
+        } else if cursor.eat("MERGE") {
+            let (pattern, mut on_create, mut on_match) = (pattern(cursor)?, Vec::new(), Vec::new());
+            while cursor.eat("ON") {
+                let assignments = if cursor.eat("CREATE SET") {
+                    &mut on_create
+                } else if cursor.eat("MATCH SET") {
+                    &mut on_match
+                } else {
+                    return Err(cursor.expected("`CREATE SET` or `MATCH SET`"));
+                };
+                assignments.extend(separated(cursor, &mut assignment)?);
+            }
+            Update::Merge(Merge {
+                pattern,
+                on_create,
+                on_match,
+            })
+        } else if cursor.eat("SET") {
+            Update::Set(separated(cursor, &mut assignment)?)
+        } else if cursor.eat("REMOVE") {
+            Update::Set(separated(cursor, &mut removal)?)
+        } else if cursor.is_at("DELETE") || cursor.is_at("DETACH") {
+            let detaches = cursor.eat("DETACH");
+            cursor.expect("DELETE")?;
+            let targets = separated(cursor, &mut |cursor| cursor.expression(0))?;
+            Update::Delete { targets, detaches }
         } else {
-            let expected = "`MATCH`, `OPTIONAL MATCH`, `UNWIND`, `WITH`, `CREATE` or `RETURN`";
-            return Err(no_clause(cursor, expected));
-        };
-        clauses.push(clause);
+            return Ok(None);
+        },
+    ))
+}
+
+fn assignment(cursor: &mut Cursor<'_>) -> Result<Assignment> {
+    let mut left = cursor.nested(Expression::operand)?;
+    let (target, change) = match left.kind {
+        Kind::Labels(labels) => {
+            return Ok(to_null(left.operands.remove(0), Change::AddLabels(labels)));
+        }
+        Kind::Property(key) if key.starts_with('$') => {
+            return Err(unsupported("a key that starts with `$`", left.span));
+        }
+        Kind::Property(key) => {
+            cursor.expect("=")?;
+            (left.operands.remove(0), Change::Property(key))
+        }
+        Kind::Name(_) if cursor.eat("=") => (left, Change::AllProperties),
+        Kind::Name(_) if cursor.eat("+=") => (left, Change::SomeProperties),
+        _ => {
+            let error = Error::new("this cannot be set").at(left.span);
+            return Err(error.expected("`a.key = value`, `a = map`, `a += map` or `a:Label`"));
+        }
+    };
+    let value = cursor.expression(0)?;
+    Ok(Assignment {
+        target,
+        change,
+        value,
+    })
+}
+
+fn removal(cursor: &mut Cursor<'_>) -> Result<Assignment> {
+    let mut item = cursor.nested(Expression::operand)?;
+    let change = match item.kind {
+        Kind::Labels(labels) => Change::RemoveLabels(labels),
+        Kind::Property(key) => Change::Property(key),
+        _ => {
+            let error = Error::new("this cannot be removed").at(item.span);
+            return Err(error.expected("`a.key` or `a:Label`"));
+        }
+    };
+    Ok(to_null(item.operands.remove(0), change))
+}
+
+fn to_null(target: Expression, change: Change) -> Assignment {
+    let value = Expression::leaf(Kind::Literal(Value::Null), target.span.clone());
+    Assignment {
+        target,
+        change,
+        value,
     }
 }
 
@@ -182,16 +274,54 @@ fn projection(cursor: &mut Cursor<'_>, keyword: &str) -> Result<Projection> {
     Ok(projection)
 }
 
+/// Parses a pattern of `MATCH`, which may have a name and may ask for shortest paths.
+fn path(cursor: &mut Cursor<'_>) -> Result<Pattern> {
+    let (position, start) = (cursor.position, cursor.span().start);
+    let name = cursor.name("").ok().filter(|_| cursor.eat("="));
+    if name.is_none() {
+        cursor.position = position;
+    }
+    let functions = [
+        ("shortestPath (", Shortest::One),
+        ("allShortestPaths (", Shortest::All),
+    ];
+    let shortest = functions.iter().find(|it| cursor.eat(it.0)).map(|it| it.1);
+    let mut pattern = pattern(cursor)?;
+    if shortest.is_some() {
+        cursor.expect(")")?;
+        match &mut pattern.edges[..] {
+            [edge] if edge.length.is_some_and(|it| it.min <= 1) => edge.shortest = shortest,
+            _ => {
+                let error = Error::new("this pattern cannot be a shortest path");
+                let expected =
+                    "one edge with `*` and a least length of 0 or 1, as in `(a)-[*]-(b)`";
+                return Err(error.expected(expected).at(cursor.span_from(start)));
+            }
+        }
+    }
+    if name.is_some() && pattern.edges.is_empty() {
+        return Err(unsupported(
+            "a named path without an edge",
+            cursor.span_from(start),
+        ));
+    }
+    pattern
+        .elements_mut()
+        .for_each(|it| it.is_in_path = name.is_some());
+    Ok(Pattern { name, ..pattern })
+}
+
 pub(super) fn pattern(cursor: &mut Cursor<'_>) -> Result<Pattern> {
     let (position, span) = (cursor.position, cursor.span());
     let word = cursor.name("").unwrap_or_default();
     if !word.is_empty() && cursor.is_at("=") {
-        return Err(unsupported("a named path", span));
+        return Err(unsupported("a named path outside `MATCH`", span));
     } else if word.to_ascii_lowercase().contains("shortest") {
         return Err(unsupported(&format!("`{word}`"), span));
     }
     cursor.position = position;
     let mut pattern = Pattern {
+        name: None,
         vertices: vec![vertex(cursor)?],
         edges: Vec::new(),
     };
@@ -218,6 +348,7 @@ fn vertex(cursor: &mut Cursor<'_>) -> Result<ElementPattern> {
         name,
         labels,
         properties,
+        is_in_path: false,
         span: cursor.span_from(start),
     })
 }
@@ -259,6 +390,7 @@ fn edge(cursor: &mut Cursor<'_>) -> Result<EdgePattern> {
         element,
         direction,
         length,
+        shortest: None,
     })
 }
 
@@ -284,7 +416,7 @@ pub(super) fn labels(cursor: &mut Cursor<'_>) -> Result<Vec<String>> {
     Ok(labels)
 }
 
-fn label(cursor: &mut Cursor<'_>) -> Result<String> {
+pub(super) fn label(cursor: &mut Cursor<'_>) -> Result<String> {
     let span = cursor.span();
     let label = cursor.name("a label")?;
     if label.is_empty() || label.contains(':') {

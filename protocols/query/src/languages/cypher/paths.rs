@@ -6,17 +6,23 @@
 //! A graph with cycles has exponentially many such paths. If the query only asks which vertices are
 //! connected, the recursion keeps no trail and drops duplicates, so it visits each vertex once for
 //! each start. Neo4j calls this a pruning expansion.
+//!
+//! The rounds are a breadth-first search. For shortest paths, a round drops the paths to vertices
+//! that an earlier one reached. Neo4j searches from both ends, and stops when the searches meet.
 
 use std::borrow::Cow;
 
 use super::binder::{Binder, Binding, Shared};
-use super::expression::text;
+use super::expression::{is_null, text};
 use super::functions::call;
 use super::graph::Entity;
 use super::pattern::display_name;
-use super::syntax::{Direction, EdgePattern, Length};
+use super::syntax::{Direction, EdgePattern, Length, Shortest};
 use crate::languages::lexer::unsupported;
-use crate::plan::{Arithmetic, Comparison, Expr, JoinKind, Plan, Recursion, Relation, Variable};
+use crate::plan::{
+    Aggregate, AggregateKind, Arithmetic, Comparison, Expr, JoinKind, Plan, Recursion, Relation,
+    Variable,
+};
 use crate::{Error, Result, Value};
 
 /// An edge of variable length between two vertices.
@@ -27,7 +33,8 @@ pub(super) struct Walk<'p> {
     /// The identifiers of the vertex to start from and of the other one.
     pub(super) ends: [Expr; 2],
     pub(super) trail: Variable,
-    /// The list of the edges, if the pattern names it.
+    /// The list of the edges, if a variable holds them. For a named path, it also has the vertex to
+    /// which each edge led.
     pub(super) list: Option<Variable>,
     /// Whether every path is needed, and not only the pairs of vertices that they connect.
     pub(super) counts_paths: bool,
@@ -38,15 +45,15 @@ pub(super) struct Walk<'p> {
 impl<'p> Walk<'p> {
     pub(super) fn new(binder: &mut Binder<'_>, edge: &'p EdgePattern, ends: [Expr; 2]) -> Self {
         let length = edge.length.expect("the edge has a variable length");
-        let list = edge
-            .element
-            .name
-            .as_ref()
-            .map(|it| binder.variables.add(it));
+        let list = (edge.element.is_returned()).then(|| {
+            binder
+                .variables
+                .add(edge.element.name.as_deref().unwrap_or("path"))
+        });
         binder.walk_count += 1;
         let name = format!("path{}", binder.walk_count);
         let trail = binder.variables.add(format!("{name}.edges"));
-        let counts_paths = list.is_some() || length.min > 1;
+        let counts_paths = list.is_some() || length.min > 1 || edge.shortest.is_some();
         Self {
             name,
             edge,
@@ -80,11 +87,15 @@ impl Binder<'_> {
         let start = seeds
             .keys
             .project(self.path_columns(walk).into_iter().zip(empty).collect());
-        let step = self.step(walk, id)?;
+        let mut step = self.step(walk, id)?;
+        if let Some(shortest) = walk.edge.shortest {
+            step = self.first_arrivals(step, shortest, walk, id);
+        }
+        let may_explode = walk.counts_paths && walk.edge.shortest != Some(Shortest::One);
         let recursion = Some(Recursion {
             step,
             is_distinct: !walk.counts_paths,
-            overflow: walk.counts_paths.then(|| too_many_paths(walk.edge)),
+            overflow: may_explode.then(|| too_many_paths(walk.edge)),
         });
 
         let mut columns = self.path_columns(walk);
@@ -168,21 +179,58 @@ impl Binder<'_> {
         } else {
             integer(walk.length.min)
         };
-        let mut values = vec![first, steps.to, next_length, next_trail];
+        let mut values = vec![first, steps.to.clone(), next_length, next_trail];
+        let (mut added, mut vertex) = (vec![binding.into_value()], None);
+        if edge.element.is_in_path {
+            let source = self.scan(Entity::Vertex, "vertex", &|_| true)?;
+            let is_reached = source.columns[0]
+                .clone()
+                .compare(Comparison::Equal, steps.to);
+            added.push(Binding::Entity(Entity::Vertex, source.columns).into_value());
+            vertex = Some((source.plan, is_reached));
+        }
         if let Some(&list) = columns.get(4) {
-            let mut lists = vec![
-                Expr::Variable(list),
-                call("list", vec![binding.into_value()]),
-            ];
+            if walk.is_reversed {
+                added.reverse();
+            }
+            let mut lists = vec![Expr::Variable(list), call("list", added)];
             lists.rotate_left(walk.is_reversed.into());
             values.push(call("+", lists));
         }
-        let joined = Plan::Read { id, columns }.join(
+        let mut joined = Plan::Read { id, columns }.join(
             JoinKind::Inner,
             steps.source.plan,
             Expr::all(conditions),
         );
+        if let Some((vertices, is_reached)) = vertex {
+            joined = joined.join(JoinKind::Inner, vertices, Some(is_reached));
+        }
         Ok(joined.project(self.path_columns(walk).into_iter().zip(values).collect()))
+    }
+
+    /// Keeps the paths of a step whose ends no earlier round has connected.
+    fn first_arrivals(&mut self, step: Plan, shortest: Shortest, walk: &Walk<'_>, id: u32) -> Plan {
+        let (new, mut columns) = (step.outputs(), self.path_columns(walk));
+        let same = |it: usize| {
+            Expr::Variable(new[it]).compare(Comparison::Equal, Expr::Variable(columns[it]))
+        };
+        let (has_same_ends, round) = (
+            Expr::And(vec![same(0), same(1)]),
+            self.variables.add("round"),
+        );
+        columns.push(round);
+        let earlier = Plan::Derived { id, columns }.fenced();
+        let plan = step.join(JoinKind::Left, earlier, Some(has_same_ends));
+        let plan = plan.filter(is_null(Expr::Variable(round)));
+        let values = new.into_iter().map(Expr::Variable);
+        let mut columns = Vec::from_iter(self.path_columns(walk).into_iter().zip(values));
+        if shortest == Shortest::All {
+            return plan.project(columns);
+        }
+        // The least list decides between paths of one length, so the plan's order does not matter.
+        let least = |(variable, it)| (variable, Aggregate::of_all(AggregateKind::Min, it));
+        let aggregates = columns.drain(2..).map(least).collect();
+        plan.group(columns, aggregates)
     }
 }
 

@@ -8,11 +8,13 @@ use std::collections::BTreeMap;
 
 use super::binder::{Binder, Binding};
 use super::expression::{equality, is_null, not};
+use super::functions::call;
 use super::graph::Entity;
 use super::paths::{self, Walk};
 use super::syntax::{Direction, EdgePattern, ElementPattern, Expression, Pattern};
+use crate::languages::lexer::unsupported;
 use crate::plan::{Comparison, Expr, Function, JoinKind, Plan, Variable};
-use crate::{Error, Result};
+use crate::{Error, Result, Value};
 
 /// The levels that an edge counts for. Planning time grows quickly with the number of edges.
 const EDGE_LEVELS: usize = 5;
@@ -89,6 +91,9 @@ impl<'m, 'a> Matcher<'m, 'a> {
             conditions.extend(self.binder.constraints(element, &binding)?);
         }
         if let Some(filter) = filter {
+            patterns
+                .iter()
+                .try_for_each(|it| check_filter(it, filter))?;
             conditions.extend(self.binder.conditions(filter)?);
         }
         for condition in conditions {
@@ -112,6 +117,8 @@ impl<'m, 'a> Matcher<'m, 'a> {
     ) -> Result<()> {
         // The columns that hold the identifier of each vertex.
         let mut ends = vec![Vec::new(); pattern.vertices.len()];
+        // The parts of a named path: vertices and edges in turn.
+        let mut parts = vec![Expr::Constant(Value::Null); 2 * pattern.edges.len() + 1];
         for (position, edge) in pattern
             .edges
             .iter()
@@ -135,38 +142,61 @@ impl<'m, 'a> Matcher<'m, 'a> {
             ends[position].push(steps.from);
             ends[position + 1].push(steps.to);
             self.edges.push((edge, id));
+            parts[2 * position + 1] = binding.clone().into_value();
             elements.push((element, binding));
         }
         let mut ids = Vec::new();
-        for (element, ends) in pattern.vertices.iter().zip(ends) {
+        for (position, (element, ends)) in pattern.vertices.iter().zip(ends).enumerate() {
             ids.push(self.vertex(element, ends, elements)?);
+            if let Some((_, binding)) = elements.last().filter(|_| element.is_in_path) {
+                parts[2 * position] = binding.clone().into_value();
+            }
         }
-        for (edge, ends) in pattern
-            .edges
-            .iter()
-            .zip(ids.windows(2))
-            .filter(|it| it.0.length.is_some())
-        {
-            self.binder.deepen(4 * EDGE_LEVELS, &edge.element.span)?;
-            let walk = Walk::new(self.binder, edge, [ends[0].clone(), ends[1].clone()]);
-            if let Some(list) = walk.list {
-                let list = Binding::Value(Expr::Variable(list));
-                match edge
-                    .element
-                    .name
-                    .as_ref()
-                    .and_then(|it| self.binder.scope.names.get(it))
-                {
-                    Some(bound @ Binding::Value(_)) => {
-                        self.conditions.extend(equality(list, bound.clone()));
-                    }
-                    _ => self.define(&edge.element, &list)?,
+        for (position, edge) in pattern.edges.iter().enumerate() {
+            if edge.length.is_some() {
+                let ends = [ids[position].clone(), ids[position + 1].clone()];
+                if let Some(list) = self.add_walk(edge, ends)? {
+                    parts[2 * position + 1] = Expr::Variable(list);
                 }
             }
-            self.edges.push((edge, Expr::Variable(walk.trail)));
-            self.walks.push(walk);
         }
-        Ok(())
+        let path = ElementPattern {
+            name: pattern.name.clone(),
+            span: pattern.vertices[0].span.clone(),
+            ..ElementPattern::default()
+        };
+        self.define(&path, &Binding::Value(call("path", parts)))
+    }
+
+    /// Adds an edge of variable length, and returns its [`Walk::list`].
+    fn add_walk(&mut self, edge: &'m EdgePattern, ends: [Expr; 2]) -> Result<Option<Variable>> {
+        self.binder.deepen(4 * EDGE_LEVELS, &edge.element.span)?;
+        let walk = Walk::new(self.binder, edge, ends);
+        if let Some(list) = walk.list {
+            let mut list = Expr::Variable(list);
+            if edge.element.is_in_path {
+                list = call("edges_in", vec![list]);
+            }
+            let list = Binding::Value(list);
+            match edge
+                .element
+                .name
+                .as_ref()
+                .and_then(|it| self.binder.scope.names.get(it))
+            {
+                Some(bound @ Binding::Value(_)) => {
+                    self.conditions.extend(equality(list, bound.clone()));
+                }
+                _ => self.define(&edge.element, &list)?,
+            }
+        }
+        // A shortest path is searched for by itself, so it may share edges with other patterns.
+        if edge.shortest.is_none() {
+            self.edges.push((edge, Expr::Variable(walk.trail)));
+        }
+        let list = walk.list;
+        self.walks.push(walk);
+        Ok(list)
     }
 
     /// Connects the ends of edges that meet in a vertex, and returns the column that stands for it.
@@ -187,7 +217,7 @@ impl<'m, 'a> Matcher<'m, 'a> {
                 element,
                 self.binder.scope.names[name.unwrap_or_default()].clone(),
             ));
-        } else if name.is_some() || is_constrained || ends.is_empty() {
+        } else if element.is_returned() || is_constrained || ends.is_empty() {
             self.binder.deepen(1, &element.span)?;
             let shown = name
                 .or(element.labels.first().map(String::as_str))
@@ -351,6 +381,23 @@ impl<'m, 'a> Matcher<'m, 'a> {
             (None, None) => last,
         }
     }
+}
+
+/// Refuses a condition on a shortest path, for which Neo4j would go on to search longer paths.
+fn check_filter(pattern: &Pattern, filter: &Expression) -> Result<()> {
+    let Some(edge) = pattern.edges.iter().find(|it| it.shortest.is_some()) else {
+        return Ok(());
+    };
+    if (pattern.name.iter().chain(&edge.element.name)).any(|it| filter.uses(it)) {
+        let error = unsupported(
+            "a search for the shortest path that meets a condition",
+            filter.span.clone(),
+        );
+        return Err(
+            error.help("to test the shortest path after it is found, write `WITH * WHERE …`")
+        );
+    }
+    Ok(())
 }
 
 fn merged(parts: Vec<Part>) -> Part {

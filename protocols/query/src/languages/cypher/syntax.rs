@@ -23,8 +23,43 @@ pub(super) enum Clause {
     Unwind(Item),
     With(Projection),
     Return(Projection),
+    Update(Update),
+}
+
+/// A clause that changes the graph.
+pub(super) enum Update {
     /// The patterns of one or more adjacent `CREATE` clauses.
     Create(Vec<Pattern>),
+    Merge(Merge),
+    /// `SET` or `REMOVE`.
+    Set(Vec<Assignment>),
+    Delete {
+        targets: Vec<Expression>,
+        detaches: bool,
+    },
+}
+
+pub(super) struct Merge {
+    pub(super) pattern: Pattern,
+    pub(super) on_create: Vec<Assignment>,
+    pub(super) on_match: Vec<Assignment>,
+}
+
+/// An item of `SET` or `REMOVE`.
+pub(super) struct Assignment {
+    /// The vertex or the edge.
+    pub(super) target: Expression,
+    pub(super) change: Change,
+    /// The value after `=` or `+=`, or else null.
+    pub(super) value: Expression,
+}
+
+pub(super) enum Change {
+    Property(String),
+    AllProperties,
+    SomeProperties,
+    AddLabels(Vec<String>),
+    RemoveLabels(Vec<String>),
 }
 
 pub(super) struct Match {
@@ -36,6 +71,8 @@ pub(super) struct Match {
 /// A chain of vertices. Each edge connects the vertex at its own position with the next one.
 #[derive(Clone, PartialEq)]
 pub(super) struct Pattern {
+    /// The variable for the whole path.
+    pub(super) name: Option<String>,
     pub(super) vertices: Vec<ElementPattern>,
     pub(super) edges: Vec<EdgePattern>,
 }
@@ -47,6 +84,8 @@ pub(super) struct ElementPattern {
     /// A vertex has all of these labels, and an edge has one of them.
     pub(super) labels: Vec<String>,
     pub(super) properties: Vec<(String, Expression)>,
+    /// Whether the pattern has a variable for the whole path.
+    pub(super) is_in_path: bool,
     pub(super) span: Span,
 }
 
@@ -56,6 +95,14 @@ pub(super) struct EdgePattern {
     pub(super) direction: Direction,
     /// The number of edges, if the pattern has a `*`.
     pub(super) length: Option<Length>,
+    pub(super) shortest: Option<Shortest>,
+}
+
+/// The paths of least length that are wanted between each pair of vertices.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Shortest {
+    One,
+    All,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -172,6 +219,18 @@ impl Expression {
         size
     }
 
+    /// Returns whether the expression uses a variable.
+    pub(super) fn uses(&self, name: &str) -> bool {
+        match &self.kind {
+            Kind::Name(used) => used == name,
+            Kind::Pattern(pattern) => pattern.elements().any(|element| {
+                element.name.as_deref() == Some(name)
+                    || element.properties.iter().any(|it| it.1.uses(name))
+            }),
+            _ => self.operands.iter().any(|it| it.uses(name)),
+        }
+    }
+
     /// Returns the aggregates that are not inside another one.
     pub(super) fn aggregates(&self) -> Vec<&Self> {
         match self.kind {
@@ -196,6 +255,18 @@ impl Pattern {
         self.vertices
             .iter()
             .chain(self.edges.iter().map(|it| &it.element))
+    }
+
+    pub(super) fn elements_mut(&mut self) -> impl Iterator<Item = &mut ElementPattern> {
+        let edges = self.edges.iter_mut().map(|it| &mut it.element);
+        self.vertices.iter_mut().chain(edges)
+    }
+}
+
+impl ElementPattern {
+    /// Returns whether a variable holds the element, by itself or in a path.
+    pub(super) fn is_returned(&self) -> bool {
+        self.name.is_some() || self.is_in_path
     }
 }
 

@@ -1,10 +1,11 @@
 //! Cypher's values, with their equality, their order and their notation.
 //!
 //! A list is a JSON array and a map is a JSON object. A vertex or an edge is an object with the
-//! fields in [`Entity::fields`], whose names no map may use.
+//! fields in [`Entity::fields`], whose names no map may use. A path is an object whose only field,
+//! `$path`, lists its vertices and edges in turn.
 
 use std::cmp::Ordering;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::iter;
 
 use seedbed_storage::VALUE_BYTES_MAX;
@@ -46,13 +47,18 @@ pub(super) enum Shape<'v> {
     List(Vec<Value>),
     Map(BTreeMap<String, Value>),
     Entity(Entity),
+    Path(Vec<Value>),
 }
+
+const PATH_START: &str = r#"{"$path":["#;
 
 impl GraphElement {
     /// Returns the vertices and edges in a cell, including those in lists and maps.
     pub fn all_in(cell: &Value) -> Vec<Self> {
         match shape(cell) {
-            Shape::List(items) => items.iter().flat_map(Self::all_in).collect(),
+            Shape::List(items) | Shape::Path(items) => {
+                items.iter().flat_map(Self::all_in).collect()
+            }
             Shape::Map(entries) => entries.values().flat_map(Self::all_in).collect(),
             Shape::Entity(Entity::Vertex) => {
                 let properties = entries(&field(cell, PROPERTIES));
@@ -82,8 +88,11 @@ pub(super) fn shape(value: &Value) -> Shape<'_> {
     match value {
         Value::Null => Shape::Null,
         Value::Boolean(bit) => Shape::Boolean(*bit),
-        Value::Integer(_) | Value::Real(_) => Shape::Number,
+        Value::Integer(_) | Value::Real(_) | Value::Decimal(_) => Shape::Number,
         Value::Text(text) => Shape::String(text),
+        Value::Json(text) if text.starts_with(PATH_START) => {
+            Shape::Path(items(&text[PATH_START.len()..]).map(scalar).collect())
+        }
         _ if is_list(value) => Shape::List(elements(value).collect()),
         _ => entity(value).map_or_else(|| Shape::Map(entries(value)), Shape::Entity),
     }
@@ -111,12 +120,31 @@ pub(super) fn field(value: &Value, position: usize) -> Value {
 }
 
 fn entries(map: &Value) -> BTreeMap<String, Value> {
+    entries_as(map, scalar)
+}
+
+/// Returns the entries of a map as JSON, which is written back with the same digits.
+pub(super) fn raw_entries(map: &Value) -> BTreeMap<String, Value> {
+    entries_as(map, |it| Value::Json(it.into()))
+}
+
+fn entries_as(map: &Value, convert: fn(&str) -> Value) -> BTreeMap<String, Value> {
     let mut items = items(
         map.as_text()
             .and_then(|it| it.strip_prefix('{'))
             .unwrap_or(""),
     );
-    iter::from_fn(|| Some((unquote(items.next()?)?.into_owned(), scalar(items.next()?)))).collect()
+    iter::from_fn(|| Some((unquote(items.next()?)?.into_owned(), convert(items.next()?)))).collect()
+}
+
+/// Returns the value of the column `label` for some labels.
+pub(super) fn label<'l>(labels: impl Iterator<Item = &'l str>) -> Value {
+    let labels = Vec::from_iter(BTreeSet::from_iter(labels));
+    if labels.is_empty() {
+        Value::Null
+    } else {
+        Value::text(&labels.join(":"))
+    }
 }
 
 /// Splits the text of the column `label` into labels.
@@ -137,6 +165,45 @@ pub(super) fn map(operands: &[Value]) -> Result<Value> {
     let entries: BTreeMap<_, _> = operands.chunks(2).map(|it| (&it[0], &it[1])).collect();
     let entry = |(key, value): (&Value, &Value)| format!("{}:{}", key.to_json(), value.to_json());
     container('{', &mut entries.into_iter().map(entry), '}')
+}
+
+/// Creates a path from vertices, edges and lists of them. It is null if one of them is.
+pub(super) fn path(parts: &[Value]) -> Result<Value> {
+    let mut all = Vec::new();
+    for part in parts {
+        match shape(part) {
+            Shape::Null => return Ok(Value::Null),
+            Shape::List(items) => all.extend(items),
+            _ => all.push(part.clone()),
+        }
+    }
+    // A list repeats the vertex at one of its ends, and an empty list joins a vertex to itself.
+    all.dedup_by_key(|it| entity(it));
+    map(&["$path".into(), list(&all)?])
+}
+
+/// Replaces each vertex and edge in a value for which `state` gives another, from its identifier.
+pub(super) fn replace_elements(
+    value: &Value,
+    state: &dyn Fn(Entity, &Value) -> Option<Value>,
+) -> Result<Value> {
+    let all = |items: Vec<Value>| -> Result<Vec<Value>> {
+        items.iter().map(|it| replace_elements(it, state)).collect()
+    };
+    match shape(value) {
+        Shape::Entity(entity) => {
+            Ok(state(entity, &field(value, 0)).unwrap_or_else(|| value.clone()))
+        }
+        Shape::List(items) => list(&all(items)?),
+        Shape::Path(parts) => path(&all(parts)?),
+        Shape::Map(entries) => {
+            let operands = entries
+                .into_iter()
+                .flat_map(|(key, it)| [Value::text(&key), it]);
+            map(&all(operands.collect())?)
+        }
+        _ => Ok(value.clone()),
+    }
 }
 
 /// Creates a vertex or an edge from its columns. It is null if its identifier is.
@@ -204,7 +271,11 @@ pub(super) fn equals(a: &Value, b: &Value) -> Option<bool> {
     };
     match (shape(a), shape(b)) {
         (Shape::Null, _) | (_, Shape::Null) => None,
-        (Shape::List(a), Shape::List(b)) if a.len() == b.len() => all(a, b),
+        (Shape::List(a), Shape::List(b)) | (Shape::Path(a), Shape::Path(b))
+            if a.len() == b.len() =>
+        {
+            all(a, b)
+        }
         (Shape::Map(a), Shape::Map(b)) if a.keys().eq(b.keys()) => {
             all(a.into_values().collect(), b.into_values().collect())
         }
@@ -232,13 +303,13 @@ pub(super) fn compare(a: &Value, b: &Value) -> Option<Ordering> {
 /// Returns a value that the plan considers equal exactly for the values that `DISTINCT` does.
 pub(super) fn key(value: &Value) -> Value {
     match value {
-        Value::Null | Value::Integer(_) | Value::Real(_) => value.clone(),
+        Value::Null | Value::Integer(_) | Value::Real(_) | Value::Decimal(_) => value.clone(),
         Value::Text(text) if !text.starts_with('\0') => value.clone(),
         _ => Value::text(&format!("\0{}", sort_key(value))),
     }
 }
 
-/// Returns a text that sorts as the value does in `ORDER BY`: maps, vertices, edges, lists,
+/// Returns a text that sorts as the value does in `ORDER BY`: maps, vertices, edges, lists, paths,
 /// strings, booleans, numbers, and null last. No key is a prefix of another.
 pub(super) fn sort_key(value: &Value) -> String {
     match shape(value) {
@@ -249,6 +320,7 @@ pub(super) fn sort_key(value: &Value) -> String {
         }
         Shape::Entity(entity) => format!("b{}{}", entity as u8, sort_key(&field(value, 0))),
         Shape::List(items) => format!("c{}\0", items.iter().map(sort_key).collect::<String>()),
+        Shape::Path(parts) => format!("c~{}\0", parts.iter().map(sort_key).collect::<String>()),
         Shape::String(text) => format!("d{}\0\0", text.replace('\0', "\0\x01")),
         Shape::Boolean(bit) => format!("e{}", u8::from(bit)),
         Shape::Number => {
@@ -278,6 +350,7 @@ pub(super) fn json(value: &Value) -> String {
     };
     match shape(value) {
         Shape::List(items) => format!("[{}]", joined(items.iter().map(json), ",")),
+        Shape::Path(parts) => format!("{{\"path\":[{}]}}", joined(parts.iter().map(json), ",")),
         Shape::Map(_) => format!("{{\"map\":{}}}", object(value)),
         Shape::Entity(entity) => {
             let (label, properties) = (field(value, LABEL), object(&field(value, PROPERTIES)));
@@ -311,6 +384,16 @@ fn literal(value: &Value) -> String {
         Shape::Null => "null".to_owned(),
         Shape::String(text) => format!("'{}'", text.replace('\\', "\\\\").replace('\'', "\\'")),
         Shape::List(items) => format!("[{}]", joined(items.iter().map(literal), ", ")),
+        Shape::Path(parts) => {
+            let part = |(position, part): (usize, &Value)| match position % 2 {
+                0 => literal(part),
+                _ if field(part, TAIL) == field(&parts[position - 1], 0) => {
+                    format!("-{}->", literal(part))
+                }
+                _ => format!("<-{}-", literal(part)),
+            };
+            parts.iter().enumerate().map(part).collect()
+        }
         Shape::Map(entries) => {
             let entries = entries
                 .iter()

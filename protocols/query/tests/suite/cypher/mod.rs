@@ -21,6 +21,58 @@ fn clauses_follow_their_script() {
 }
 
 #[test]
+fn updates_follow_their_script() {
+    check_script("cypher/updates.txt");
+}
+
+#[test]
+fn paths_follow_their_script() {
+    check_script("cypher/paths.txt");
+}
+
+#[test]
+fn a_returned_path_has_its_directions_and_its_latest_properties() {
+    let text = "CREATE (:A)-[:T]->()<-[:U]-(); MATCH p = (a:A)-[*2]-() SET a.x = 1 RETURN p";
+    let (mut disk, mut rows) = (disk(), Rows::default());
+    let mut database = open(&mut disk, Layout::Heap);
+    for statement in Language::Cypher.parse(text).unwrap() {
+        database.run(&statement, &mut rows).unwrap();
+    }
+    let path = &rows.rows[0][0];
+    assert_eq!(
+        Language::Cypher.cell_text(path),
+        "(:A {x: 1})-[:T]->()<-[:U]-()"
+    );
+    let json = Language::Cypher.cell_json(path);
+    assert!(
+        json.starts_with(r#"{"path":[{"labels":["A"],"properties":{"x":1}},{"type":"T","#),
+        "{json}"
+    );
+}
+
+#[test]
+fn the_cost_of_a_change_does_not_grow_with_the_graph() {
+    let mut disk = disk();
+    let mut database = open(&mut disk, Layout::Heap);
+    for text in [
+        "UNWIND range(1, 2000) AS i CREATE (:P {n: i})-[:T]->()",
+        "CREATE CONSTRAINT FOR (p:P) REQUIRE p.n IS UNIQUE",
+    ] {
+        run_cold(&mut database, text);
+    }
+    for text in [
+        "CREATE (:P)",
+        "UNWIND [1, 2, 0] AS i MERGE (p:P {n: i}) SET p.seen = true",
+        "MATCH (a {n: 1}), (b {n: 2}) MERGE (a)-[:T]->(b)",
+        "MATCH p = shortestPath(({n: 1})-[*]-({n: 2})) SET (relationships(p)[0]).x = 1",
+        "MATCH (p {n: 1}) DETACH DELETE p",
+    ] {
+        let cost = run_cold(&mut database, text).cost;
+        assert!(cost.rows_examined < 100, "{text}: {cost:?}");
+    }
+}
+
+#[test]
 fn mistakes_and_other_features_are_refused_by_name() {
     check_script("cypher/refusals.txt");
 }
@@ -120,6 +172,8 @@ fn a_dense_graph_has_too_many_paths_but_its_vertices_can_be_reached() {
         database,
         "UNWIND range(1, 12) AS i CREATE ({i: i}); MATCH (a), (b) WHERE a <> b CREATE (a)-[:T]->(b)",
     );
+    let shortest = "MATCH p = shortestPath(({i: 1})-[*]-()) RETURN sum(length(p)) AS n";
+    assert_eq!(answer(database, shortest), "[n] (11)");
     for arrow in ["-[*]->", "-[*]-", "<-[*0..50]-"] {
         let pattern = format!("MATCH ({{i: 1}}){arrow}(b)");
         let refusal = answer(database, &format!("{pattern} RETURN count(b)"));
