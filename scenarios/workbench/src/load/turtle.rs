@@ -14,7 +14,7 @@ use crate::script::problem;
 /// Loads the triples of a file. `name` stands for it in error messages.
 ///
 /// # Errors
-/// Fails at the first statement that is not valid Turtle or has an unsupported datatype.
+/// Fails at the first statement that is not valid Turtle or has an invalid number or boolean.
 pub fn load_turtle(
     database: &mut Database<'_>,
     name: &str,

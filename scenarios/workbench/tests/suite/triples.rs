@@ -39,7 +39,10 @@ fn an_error_in_turtle_has_its_line_and_column_and_creates_no_table() {
     for (ending, column) in [
         (&*long, 14),
         ("<u:é> x:p 2 .\n", 7),
-        ("<u:a> <u:p> \"2\"^^<u:t> .", 13),
+        (
+            "<u:a> <u:p> \"x\"^^<http://www.w3.org/2001/XMLSchema#integer> .",
+            13,
+        ),
         ("<u:a> <u:p>", 12),
     ] {
         with_database("", |database| {

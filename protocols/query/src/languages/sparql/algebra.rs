@@ -31,7 +31,7 @@ impl Translator<'_> {
                 let left = self.pattern(left, context)?;
                 self.pair(left, right, whole, &|it, left, right| {
                     let scope = context.scope(&merge(&left.bindings, &right.bindings).0);
-                    let test = expression.as_ref().map(|test| it.condition(test, &scope));
+                    let test = expression.as_ref().map(|test| it.filter(test, &scope));
                     Ok(it.optional(left, right, test.transpose()?))
                 })
             }
@@ -47,7 +47,7 @@ impl Translator<'_> {
             }
             P::Filter { expr, inner } => {
                 let inner = self.pattern(inner, context)?;
-                let test = self.condition(expr, &context.scope(&inner.bindings))?;
+                let test = self.filter(expr, &context.scope(&inner.bindings))?;
                 Ok(inner.map(|plan| plan.filter(test)))
             }
             P::Extend {

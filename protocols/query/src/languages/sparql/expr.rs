@@ -27,8 +27,25 @@ const CONCAT_BYTES_MAX: usize = 1 << 20;
 const NUMERIC: [Numeric; 3] = [Numeric::Integer, Numeric::Decimal, Numeric::Double];
 
 impl Translator<'_> {
+    /// Translates a `FILTER`. An error fails it as false does, so `=` and `IN` can be the plan's own
+    /// operators, which indexes and joins serve.
+    pub(super) fn filter(&mut self, expr: &Expression, scope: &[Binding]) -> Result<Expr> {
+        use Expression as E;
+        self.nested(|it| {
+            Ok(match expr {
+                E::Or(a, b) => Expr::Or(vec![it.filter(a, scope)?, it.filter(b, scope)?]),
+                E::And(a, b) => Expr::And(vec![it.filter(a, scope)?, it.filter(b, scope)?]),
+                E::Equal(a, b) => membership(it.term(a, scope)?, it.terms(&[b], scope)?),
+                E::In(a, list) => {
+                    membership(it.term(a, scope)?, it.terms(&Vec::from_iter(list), scope)?)
+                }
+                _ => it.condition(expr, scope)?,
+            })
+        })
+    }
+
     /// Translates an expression to its effective boolean value.
-    pub(super) fn condition(&mut self, expr: &Expression, scope: &[Binding]) -> Result<Expr> {
+    fn condition(&mut self, expr: &Expression, scope: &[Binding]) -> Result<Expr> {
         let value = self.value(expr, scope)?;
         if is_test(expr) {
             return Ok(value);
@@ -49,9 +66,13 @@ impl Translator<'_> {
     }
 
     fn value(&mut self, expr: &Expression, scope: &[Binding]) -> Result<Expr> {
+        self.nested(|it| it.operator(expr, scope))
+    }
+
+    fn nested(&mut self, translate: impl FnOnce(&mut Self) -> Result<Expr>) -> Result<Expr> {
         self.depth += 1;
         within(self.depth, DEPTH_MAX, "operators inside one another")?;
-        let value = self.operator(expr, scope);
+        let value = translate(self);
         self.depth -= 1;
         value
     }
@@ -68,10 +89,10 @@ impl Translator<'_> {
             E::Or(a, b) => Expr::Or(vec![self.condition(a, scope)?, self.condition(b, scope)?]),
             E::And(a, b) => Expr::And(vec![self.condition(a, scope)?, self.condition(b, scope)?]),
             E::Not(operand) => not(self.condition(operand, scope)?),
-            E::Equal(a, b) => membership(self.term(a, scope)?, self.terms(&[b], scope)?),
+            E::Equal(a, b) => is_in(self.term(a, scope)?, self.terms(&[b], scope)?),
             E::In(operand, list) => {
                 let list: Vec<_> = list.iter().collect();
-                membership(self.term(operand, scope)?, self.terms(&list, scope)?)
+                is_in(self.term(operand, scope)?, self.terms(&list, scope)?)
             }
             E::Less(a, b) | E::Greater(b, a) => strict("less", self.terms(&[a, b], scope)?, |it| {
                 Some(Value::Boolean(functions::compare(&it[0], &it[1])?.is_lt()))
@@ -220,12 +241,32 @@ fn by_value(term: Expr) -> Expr {
     })
 }
 
-/// Translates `=` and `IN`. Only numbers can be equal without being the same term, so a comparison
-/// with other constants compares cells, and can use an index.
+/// Translates `=` and `IN` where it matters whether the result is false or an error.
+fn is_in(operand: Expr, list: Vec<Expr>) -> Expr {
+    let is_iri = |it: &Expr| matches!(it.as_constant().and_then(Term::read), Some(Term::Iri(_)));
+    if list.iter().all(is_iri) {
+        return membership(operand, list);
+    }
+    Expr::custom("equals", [vec![operand], list].concat(), |cells| {
+        let equals = |item| functions::equals(&Term::read(&cells[0])?, &Term::read(item)?);
+        let results = Vec::from_iter(cells[1..].iter().map(equals));
+        let is_found = results.contains(&Some(true));
+        let is_known = is_found || !results.contains(&None);
+        Ok(if is_known {
+            Value::Boolean(is_found)
+        } else {
+            Value::Null
+        })
+    })
+}
+
+/// Returns a predicate that is true exactly when `=` or `IN` is. Only numbers and dates can be equal
+/// without being the same term, so a comparison with other constants compares cells, and can use an
+/// index.
 fn membership(mut operand: Expr, mut list: Vec<Expr>) -> Expr {
     let is_plain = |it: &Expr| {
         let term = it.as_constant().and_then(Term::read);
-        term.is_some_and(|term| !matches!(term, Term::Number(..)))
+        term.is_some_and(|term| term.number().is_none() && term.instant().is_none())
     };
     if !is_plain(&operand) && !list.iter().all(is_plain) {
         (operand, list) = (by_value(operand), list.into_iter().map(by_value).collect());
@@ -251,10 +292,14 @@ fn call(function: &Function, arguments: Vec<Expr>) -> Result<Expr> {
     let body: fn(&[Term<'_>]) -> Option<Value> = match function {
         Function::Str => |it| functions::str(&it[0]),
         Function::Lang => |it| functions::lang(&it[0]),
+        Function::Datatype => |it| functions::datatype(&it[0]),
+        Function::Year => |it| Some(Term::integer(it[0].instant()?.year).cell()),
+        Function::Month => |it| Some(Term::integer(it[0].instant()?.month).cell()),
+        Function::Day => |it| Some(Term::integer(it[0].instant()?.day).cell()),
         Function::Abs => |it| functions::abs(&it[0]),
         Function::IsIri => |it| Some(Boolean(matches!(it[0], Term::Iri(_)))),
         Function::IsBlank => |it| Some(Boolean(matches!(it[0], Term::Blank(_)))),
-        Function::IsLiteral => |it| Some(Boolean(!matches!(it[0], Term::Iri(_) | Term::Blank(_)))),
+        Function::IsLiteral => |it| Some(Boolean(it[0].is_literal())),
         Function::StrLen => {
             |it| Some(Term::integer(string(&it[0])?.0.chars().count() as i64).cell())
         }
@@ -318,9 +363,11 @@ fn from_key(key: Expr) -> Expr {
 
 /// Returns the position of a term's type in [`NUMERIC`], or the end of that list for an error.
 fn numeric_type(term: Expr) -> Expr {
-    Expr::custom("type", vec![term], |it| match Term::read(&it[0]) {
-        Some(Term::Number(kind, _)) => Ok(Value::Integer(kind as i64)),
-        _ => Ok(Value::Integer(NUMERIC.len() as i64)),
+    Expr::custom("type", vec![term], |it| {
+        match Term::read(&it[0]).and_then(|it| it.number()) {
+            Some((kind, _)) => Ok(Value::Integer(kind as i64)),
+            _ => Ok(Value::Integer(NUMERIC.len() as i64)),
+        }
     })
 }
 

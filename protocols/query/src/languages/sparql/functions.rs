@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering;
 
-use super::term::{Numeric, Term};
+use super::term::{Numeric, Term, XSD};
 use crate::Value;
 use crate::plan::Arithmetic;
 
@@ -10,53 +10,63 @@ use crate::plan::Arithmetic;
 pub(super) fn truth(term: &Term<'_>) -> Option<bool> {
     match term {
         Term::Boolean(bit) => Some(*bit),
-        Term::Number(_, value) => Some(*value != Value::Integer(0)),
         Term::String(text, _) => Some(!text.is_empty()),
-        Term::Blank(_) | Term::Iri(_) => None,
+        _ => term.number().map(|it| it.1 != Value::Integer(0)),
     }
 }
 
 /// Returns a value that is equal for terms between which `=` holds, such as 1 and 1.0.
 pub(super) fn equality_key(term: &Term<'_>) -> Value {
-    match term {
-        Term::Number(_, value) => value.clone(),
+    match (term.number(), term.instant()) {
+        (Some((_, value)), _) => value,
+        (_, Some(instant)) => Value::text(&instant.key()),
         _ => term.cell(),
     }
+}
+
+/// Returns `a = b`. Two different literals may have the same value if either type is not known, so
+/// comparing them is an error (*SPARQL 1.1*, section 17.4.1.7).
+pub(super) fn equals(a: &Term<'_>, b: &Term<'_>) -> Option<bool> {
+    let is_equal = equality_key(a) == equality_key(b);
+    let is_unknown = a.is_literal() && b.is_literal() && (a.is_opaque() || b.is_opaque());
+    (is_equal || !is_unknown).then_some(is_equal)
 }
 
 /// Compares as `<` does.
 pub(super) fn compare(a: &Term<'_>, b: &Term<'_>) -> Option<Ordering> {
     match (a, b) {
-        (Term::Number(_, a), Term::Number(_, b)) => Some(a.cmp(b)),
         (Term::Boolean(a), Term::Boolean(b)) => Some(a.cmp(b)),
         (Term::String(a, tag), Term::String(b, other)) if tag == other => Some(a.cmp(b)),
-        _ => None,
+        _ => match a.number().zip(b.number()) {
+            Some((a, b)) => Some(a.1.cmp(&b.1)),
+            None => Some(a.instant()?.key().cmp(&b.instant()?.key())),
+        },
     }
 }
 
 /// Returns a text without NUL that sorts as `ORDER BY` sorts the term.
 pub(super) fn sort_key(term: &Term<'_>) -> String {
-    let key = match term {
-        Term::Blank(label) => format!("1{label}"),
-        Term::Iri(iri) => format!("2{iri}"),
-        Term::Number(_, value) => {
+    let key = match (term, term.number(), term.instant()) {
+        (Term::Blank(label), ..) => format!("1{label}"),
+        (Term::Iri(iri), ..) => format!("2{iri}"),
+        (_, Some((_, value)), _) => {
             let real = value.as_real().unwrap_or_default();
             let flipped = if real < 0.0 { u64::MAX } else { 1 << 63 };
             // Large integers differ although they have the same nearest real number.
             let integer = value.as_integer().unwrap_or(real as i64) as u64 ^ (1 << 63);
             format!("3{:016x}{integer:016x}", real.to_bits() ^ flipped)
         }
-        Term::Boolean(bit) => format!("4{bit}"),
-        Term::String(text, language) => format!("5{text}\u{1}{language}"),
+        (Term::Boolean(bit), ..) => format!("4{bit}"),
+        (Term::String(text, language), ..) => format!("5{text}\u{1}{language}"),
+        (.., Some(instant)) => format!("6{}", instant.key()),
+        _ => format!("7{term}"),
     };
     key.replace('\0', "\u{1}")
 }
 
 pub(super) fn calculate(operator: Arithmetic, a: &Term<'_>, b: &Term<'_>) -> Option<Value> {
-    let (Term::Number(a_kind, a), Term::Number(b_kind, b)) = (a, b) else {
-        return None;
-    };
-    let kind = *a_kind.max(b_kind);
+    let ((a_kind, a), (b_kind, b)) = (a.number()?, b.number()?);
+    let kind = a_kind.max(b_kind);
     if kind == Numeric::Integer && operator != Arithmetic::Divide {
         let (a, b) = (a.as_integer()?, b.as_integer()?);
         let result = match operator {
@@ -92,10 +102,9 @@ pub(super) fn inexact(kind: Numeric, real: f64) -> Option<Value> {
 }
 
 pub(super) fn abs(term: &Term<'_>) -> Option<Value> {
-    match term {
-        Term::Number(_, Value::Integer(integer)) => Some(Term::integer(integer.checked_abs()?)),
-        Term::Number(kind, real) => Term::real(*kind, real.as_real()?.abs()),
-        _ => None,
+    match term.number()? {
+        (_, Value::Integer(integer)) => Some(Term::integer(integer.checked_abs()?)),
+        (kind, real) => Term::real(kind, real.as_real()?.abs()),
     }
     .map(|it| it.cell())
 }
@@ -103,7 +112,9 @@ pub(super) fn abs(term: &Term<'_>) -> Option<Value> {
 pub(super) fn str(term: &Term<'_>) -> Option<Value> {
     match term {
         Term::Blank(_) => None,
-        Term::Iri(text) | Term::String(text, _) => Some(Term::String(text, "").cell()),
+        Term::Iri(text) | Term::String(text, _) | Term::Typed(text, _) => {
+            Some(Term::String(text, "").cell())
+        }
         _ => Some(Term::String(&term.to_string(), "").cell()),
     }
 }
@@ -114,6 +125,20 @@ pub(super) fn lang(term: &Term<'_>) -> Option<Value> {
         Term::String(_, language) => Some(Term::String(language, "").cell()),
         _ => Some(Term::String("", "").cell()),
     }
+}
+
+pub(super) fn datatype(term: &Term<'_>) -> Option<Value> {
+    let (namespace, name) = match term {
+        Term::Blank(_) | Term::Iri(_) => return None,
+        Term::Number(Numeric::Integer, _) => (XSD, "integer"),
+        Term::Number(Numeric::Decimal, _) => (XSD, "decimal"),
+        Term::Number(Numeric::Double, _) => (XSD, "double"),
+        Term::Boolean(_) => (XSD, "boolean"),
+        Term::String(_, "") => (XSD, "string"),
+        Term::String(..) => ("http://www.w3.org/1999/02/22-rdf-syntax-ns#", "langString"),
+        Term::Typed(_, datatype) => ("", *datatype),
+    };
+    Some(Term::Iri(&format!("{namespace}{name}")).cell())
 }
 
 /// Returns the text and the language tag of a string.

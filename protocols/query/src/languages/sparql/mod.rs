@@ -21,6 +21,8 @@
 
 mod algebra;
 mod closures;
+mod construct;
+mod dates;
 mod errors;
 mod expr;
 mod functions;
@@ -89,7 +91,14 @@ impl Bind for Parsed {
                 let answer = vec![(translator.variables.add("ask"), exists)];
                 (one_row().project(answer), vec!["ask".to_owned()])
             }
-            _ => return Err(unsupported("this form of query")),
+            spargebra::Query::Construct {
+                template, pattern, ..
+            } => {
+                let solutions = translator.pattern(pattern, &context)?;
+                let headings = triples::COLUMNS.map(str::to_owned).into();
+                (translator.construct(template, solutions)?, headings)
+            }
+            spargebra::Query::Describe { .. } => return Err(unsupported("this form of query")),
         };
         Ok(Command::Select(Query {
             plan,

@@ -1,17 +1,21 @@
 //! RDF terms, and the text that stands for them in a cell.
 //!
 //! A cell holds a term as Turtle writes it, but without escapes: `<urn:x>`, `_:b1`, `"chat"@fr`,
-//! `42`, `1.5`, `1.5e0` or `true`. A number has one spelling for each of its three types, so two
-//! cells are equal exactly if their terms are the same.
+//! `42`, `1.5`, `1.5e0`, `true` or `"503"^^<urn:metre>`. A number has one spelling for each of its
+//! three types, so two cells are equal exactly if their terms are the same.
 
 use std::fmt;
 
 use spargebra::term::Literal;
 
-use super::unsupported;
+use super::dates::Instant;
 use crate::{Error, Result, Value};
 
-const XSD: &str = "http://www.w3.org/2001/XMLSchema#";
+pub(super) const XSD: &str = "http://www.w3.org/2001/XMLSchema#";
+
+/// The types that restrict `xsd:integer`, and whose literals keep their own type.
+const INTEGERS: &str = "short byte nonNegativeInteger positiveInteger nonPositiveInteger \
+    negativeInteger unsignedLong unsignedInt unsignedShort unsignedByte";
 
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Term<'a> {
@@ -22,6 +26,8 @@ pub(super) enum Term<'a> {
     Boolean(bool),
     /// A text and its language tag, which may be empty.
     String(&'a str, &'a str),
+    /// Any other literal: its text and the IRI of its datatype.
+    Typed(&'a str, &'a str),
 }
 
 /// The type of a number. Arithmetic gives the later type of its operands.
@@ -51,8 +57,15 @@ impl<'a> Term<'a> {
         let term = match text.as_bytes() {
             [b'<', .., b'>'] => Some(Self::Iri(&text[1..text.len() - 1])),
             [b'_', b':', ..] => Some(Self::Blank(&text[2..])),
-            [b'"', ..] => (text[1..].rsplit_once('"'))
-                .map(|(text, tag)| Self::String(text, tag.trim_start_matches('@'))),
+            [b'"', ..] => text[1..].rsplit_once('"').map(|(text, suffix)| {
+                match suffix
+                    .strip_prefix("^^<")
+                    .and_then(|it| it.strip_suffix('>'))
+                {
+                    Some(datatype) => Self::Typed(text, datatype),
+                    None => Self::String(text, suffix.trim_start_matches('@')),
+                }
+            }),
             b"true" | b"false" => Some(Self::Boolean(text == "true")),
             _ if text.contains('e') => Self::parse_number(Numeric::Double, text),
             _ if text.contains('.') => Self::parse_number(Numeric::Decimal, text),
@@ -76,13 +89,51 @@ impl<'a> Term<'a> {
             ("integer" | "long" | "int", _) => Self::parse_number(Numeric::Integer, text),
             ("decimal", _) => Self::parse_number(Numeric::Decimal, text),
             ("double" | "float", _) => Self::parse_number(Numeric::Double, text),
-            _ => return Err(unsupported(&format!("the datatype {datatype}"))),
+            _ => Some(Self::Typed(text, datatype.as_str())),
         };
         let expected = match name {
             "boolean" => "true or false",
             _ => "a finite number that fits in 64 bits",
         };
         term.ok_or_else(|| Error::new(format!("this is not a valid xsd:{name}")).expected(expected))
+    }
+
+    /// Returns the type and the value of a number.
+    pub(super) fn number(&self) -> Option<(Numeric, Value)> {
+        match self {
+            Self::Number(kind, value) => Some((*kind, value.clone())),
+            Self::Typed(text, datatype) => {
+                let name = datatype.strip_prefix(XSD)?;
+                let is_integer = INTEGERS.split(' ').any(|it| it == name);
+                let integer: i128 = text.parse().ok().filter(|_| is_integer)?;
+                Some(match i64::try_from(integer) {
+                    Ok(integer) => (Numeric::Integer, integer.into()),
+                    Err(_) => (Numeric::Decimal, Value::real(integer as f64)),
+                })
+            }
+            _ => None,
+        }
+    }
+
+    /// Returns the value of a valid `xsd:date` or `xsd:dateTime`.
+    pub(super) fn instant(&self) -> Option<Instant<'a>> {
+        let Self::Typed(text, datatype) = *self else {
+            return None;
+        };
+        match datatype.strip_prefix(XSD)? {
+            "date" if !text.contains('T') => Instant::parse(text),
+            "dateTime" | "dateTimeStamp" if text.contains('T') => Instant::parse(text),
+            _ => None,
+        }
+    }
+
+    pub(super) fn is_literal(&self) -> bool {
+        !matches!(self, Self::Iri(_) | Self::Blank(_))
+    }
+
+    /// Returns whether this is a literal whose value is not known.
+    pub(super) fn is_opaque(&self) -> bool {
+        matches!(self, Self::Typed(..)) && self.number().is_none() && self.instant().is_none()
     }
 
     fn parse_number(kind: Numeric, text: &str) -> Option<Self> {
@@ -119,6 +170,7 @@ impl fmt::Display for Term<'_> {
             Self::Boolean(bit) => write!(f, "{bit}"),
             Self::String(text, "") => write!(f, "\"{text}\""),
             Self::String(text, language) => write!(f, "\"{text}\"@{language}"),
+            Self::Typed(text, datatype) => write!(f, "\"{text}\"^^<{datatype}>"),
         }
     }
 }
@@ -131,6 +183,7 @@ pub(super) fn to_json(cell: &Value) -> String {
         Some(term @ (Term::Number(..) | Term::Boolean(_))) => term.to_string(),
         Some(Term::String(text, "")) => quoted(&quoted(text)),
         Some(Term::String(text, language)) => quoted(&format!("{}@{language}", quoted(text))),
+        Some(Term::Typed(text, datatype)) => quoted(&format!("{}^^<{datatype}>", quoted(text))),
         Some(term) => quoted(&term.to_string()),
     }
 }

@@ -20,7 +20,7 @@ use crate::store::ascending_parts;
 use crate::{Database, Error, Layout, Options, Report, Result, Type, Value};
 
 const TABLE: &str = "triples";
-const COLUMNS: [&str; 3] = ["subject", "predicate", "object"];
+pub(super) const COLUMNS: [&str; 3] = ["subject", "predicate", "object"];
 
 /// The number of bytes of a file that the parser gets at a time.
 const CHUNK_BYTES: usize = 1 << 16;
@@ -127,7 +127,7 @@ impl Database<'_> {
         let mut last = 0;
         for column in ["subject", "object"] {
             let rows = self.execute(&format!(
-                "SELECT max(CAST(substr({column}, 4) AS INTEGER)) FROM triples \
+                "SELECT max(TRY_CAST(substr({column}, 4) AS INTEGER)) FROM triples \
                  WHERE {column} BETWEEN '_:b' AND '_:c'"
             ))?;
             last = last.max(rows.rows[0][0].as_integer().unwrap_or(0));

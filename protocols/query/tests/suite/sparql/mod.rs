@@ -51,12 +51,12 @@ fn queries_follow_their_script() {
 
 #[test]
 fn cells_are_written_as_json() {
-    let turtle = r#"<u:a> <u:p> [], <u:b>, 01, 1.50, 2E3, false, 'a"\n', 'b'@EN ."#;
+    let turtle = r#"<u:a> <u:p> [], <u:b>, 01, 1.50, 2E3, false, 'a"\n', 'b'@EN, 'c"'^^<u:t> ."#;
     with_triples(turtle, |database| {
         let cells = answer(database, "SELECT ?o { ?s ?p ?o } ORDER BY ?o").unwrap();
         assert_eq!(
             cells,
-            r#""_:b1" "<u:b>" 1 1.5 2e3 false "\"a\\\"\\n\"" "\"b\"@en""#
+            r#""_:b1" "<u:b>" 1 1.5 2e3 false "\"a\\\"\\n\"" "\"b\"@en" "\"c\\\"\"^^<u:t>""#
         );
     });
 }
@@ -76,7 +76,10 @@ fn a_second_load_skips_known_triples_and_has_its_own_blank_nodes() {
 fn a_failed_load_gives_its_position_and_leaves_nothing() {
     for (ending, place) in [
         ("<u:a> <u:p> ; .", ";"),
-        ("<u:a> <u:p> '1', '1'^^<u:t> .", "'1'^^"),
+        (
+            "<u:a> <u:p> '1', 'x'^^<http://www.w3.org/2001/XMLSchema#integer> .",
+            "'x'^^",
+        ),
     ] {
         with_triples("<u:a> <u:p> 1 .", |database| {
             let turtle = chains() + ending;
