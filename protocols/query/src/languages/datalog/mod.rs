@@ -14,6 +14,7 @@
 mod strata;
 mod syntax;
 mod translate;
+mod types;
 
 use std::sync::Arc;
 

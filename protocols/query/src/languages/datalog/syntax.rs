@@ -156,6 +156,10 @@ fn atom(cursor: &mut Cursor<'_>, what: &str) -> Result<Atom> {
 fn term(cursor: &mut Cursor<'_>, what: &str) -> Result<Term> {
     let span = cursor.span();
     let term = match cursor.literal()? {
+        // A decimal column may hold more digits than a real number has.
+        Some(real @ Value::Real(_)) => {
+            Term::Constant(Value::parse_exact_number(cursor.text_from(span.start)).unwrap_or(real))
+        }
         Some(value) => Term::Constant(value),
         None if cursor.is_at("[") => return Err(unsupported("a list", span)),
         None if *cursor.peek() != Token::Word => return Err(cursor.expected(what)),

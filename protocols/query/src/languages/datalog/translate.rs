@@ -13,6 +13,7 @@ use std::sync::Arc;
 use super::Goal;
 use super::strata::Program;
 use super::syntax::{Atom, Literal, Rule, Term, next_assignment};
+use super::types::{self, Types};
 use crate::catalog::Catalog;
 use crate::plan::{
     Comparison, Expr, JoinKind, Plan, Query, Recursion, Relation, SortKey, Subquery, SubqueryKind,
@@ -27,6 +28,7 @@ struct Translator<'a> {
     program: &'a Program,
     catalog: &'a Catalog,
     variables: Variables,
+    types: Types,
     /// The number of relation identifiers in use. The first ones are the positions of the strata.
     relation_count: u32,
     /// The stratum that is being translated.
@@ -46,6 +48,7 @@ pub(super) fn query(goal: &Goal, catalog: &Catalog) -> Result<Query> {
         program,
         catalog,
         variables: Variables::default(),
+        types: Types::default(),
         relation_count: program.strata.len() as u32,
         current: &[],
         depths: BTreeMap::new(),
@@ -57,7 +60,14 @@ pub(super) fn query(goal: &Goal, catalog: &Catalog) -> Result<Query> {
     let mut relations = Vec::new();
     for (position, stratum) in program.strata.iter().enumerate() {
         if needed.contains(&stratum[0]) {
-            relations.push(translator.stratum(position, goal.shows_rounds)?);
+            // A rule may read an argument before a later rule of the stratum gives it a type.
+            relations.push(loop {
+                let known = translator.types.argument_count();
+                let relation = translator.stratum(position, goal.shows_rounds)?;
+                if translator.types.argument_count() == known {
+                    break relation;
+                }
+            });
         }
     }
     translator.current = &[];
@@ -205,6 +215,7 @@ impl Translator<'_> {
     fn rule(&mut self, rule: &Rule, newest: Option<usize>, columns: &[Variable]) -> Result<Plan> {
         let (plan, scope) = self.body(&rule.body, newest)?;
         let row = self.row(&rule.head, &scope);
+        self.types.derive(&rule.head, &row)?;
         Ok(plan.project(columns.iter().copied().zip(row).collect()))
     }
 
@@ -221,7 +232,7 @@ impl Translator<'_> {
         {
             if let Literal::Positive(atom) = &body[at] {
                 let plan = self.source(atom, Some(at) == newest, body.len())?;
-                predicates.extend(unify(atom, &plan, &mut scope));
+                predicates.extend(unify(atom, &plan, &mut scope, &self.types)?);
                 inputs.push(plan);
             }
         }
@@ -233,11 +244,18 @@ impl Translator<'_> {
                 Literal::Positive(_) => {}
                 Literal::Negative(atom) => {
                     let plan = self.source(atom, false, body.len())?;
-                    let matches = unify(atom, &plan, &mut scope);
+                    let matches = unify(atom, &plan, &mut scope, &self.types)?;
                     predicates.push(Expr::Not(Box::new(exists(plan.filter_all(matches)))));
                 }
                 Literal::Compare(comparison, [a, b]) => {
-                    predicates.push(value(a, &scope).compare(*comparison, value(b, &scope)));
+                    let pair = [value(a, &scope), value(b, &scope)];
+                    let predicate = self.types.compare(pair, *comparison);
+                    predicates.push(predicate.map_err(|error| match (a, b) {
+                        (Term::Variable(_, span), _) | (_, Term::Variable(_, span)) => {
+                            error.at(span.clone())
+                        }
+                        _ => error,
+                    })?);
                 }
             }
         }
@@ -280,6 +298,7 @@ impl Translator<'_> {
                 self.variables
                     .add(format!("{}.{}", atom.relation, term.name().unwrap_or("_")));
         }
+        self.types.read(atom, &columns);
         let tag = tag(names, atom).zip(columns.last());
         let is_own = tag.map(|(tag, &it)| Expr::Variable(it).compare(Comparison::Equal, tag));
         let plan = if self.current.contains(&atom.relation) && !is_newest {
@@ -298,6 +317,7 @@ impl Translator<'_> {
         let (plan, names, depth) = if let Some(view) = catalog.view(name) {
             let (variables, count) = (&mut self.variables, &mut self.relation_count);
             let (plan, depth) = sql::bind_view(&view.definition, catalog, variables, count)?;
+            self.types.scan(&plan, &types::view_columns(view, catalog)?);
             (plan, view.definition.columns.clone(), depth)
         } else {
             let table = catalog.table(name).map_err(|error| {
@@ -318,7 +338,9 @@ impl Translator<'_> {
                 ));
                 names.push(column.name.clone());
             }
-            (Plan::scan(Arc::clone(table), columns), names, 0)
+            let plan = Plan::scan(Arc::clone(table), columns);
+            self.types.scan(&plan, &table.columns);
+            (plan, names, 0)
         };
         if names.len() != atom.terms.len() {
             return Err(atom.wrong_arity(&format!("{}: {}", names.len(), names.join(", "))));
@@ -361,17 +383,25 @@ fn tag(stratum: &[String], atom: &Atom) -> Option<Expr> {
 
 /// Binds the new variables of an atom to the outputs of its plan, and returns the equalities that
 /// its other arguments require.
-fn unify<'r>(atom: &'r Atom, plan: &Plan, scope: &mut Scope<'r>) -> Vec<Expr> {
+fn unify<'r>(
+    atom: &'r Atom,
+    plan: &Plan,
+    scope: &mut Scope<'r>,
+    types: &Types,
+) -> Result<Vec<Expr>> {
     let mut equalities = Vec::new();
     for (term, column) in atom.terms.iter().zip(plan.outputs()) {
         let column = Expr::Variable(column);
         match (term, term.name()) {
             (Term::Variable(..), None) => {}
             (_, Some(name)) if !scope.contains_key(name) => _ = scope.insert(name, column),
-            _ => equalities.push(column.compare(Comparison::Equal, value(term, scope))),
+            _ => {
+                let equality = types.compare([column, value(term, scope)], Comparison::Equal);
+                equalities.push(equality.map_err(|it| it.at(atom.span.clone()))?);
+            }
         }
     }
-    equalities
+    Ok(equalities)
 }
 
 fn value(term: &Term, scope: &Scope<'_>) -> Expr {
