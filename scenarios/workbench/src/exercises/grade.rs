@@ -9,7 +9,7 @@ use seedbed_text::diagnostic::Diagnostic;
 use seedbed_text::layout::Grid;
 use seedbed_text::visible;
 
-use super::{Budget, Exercise, Source, Step, WIDTH};
+use super::{Budget, Exercise, Source, Step, WIDTH, deep};
 use crate::compare::{Digest, scalars};
 use crate::render::{self, counted};
 use crate::{Script, simulated_disk};
@@ -90,7 +90,10 @@ impl Exercise {
         }
         let hidden_seed = Seed(100_000 + stable_hash(&self.slug) % 800_000);
         if let Some((reason, _)) = first_failure(&self.run(&answer, hidden_seed)?) {
-            let reason = format!("The answer fails on data from another seed. {reason}");
+            let reason = format!(
+                "The answer fails on data from another seed{}. {reason}",
+                self.data.hidden_difference()
+            );
             return Err(Grade::new(Status::Failed, reason));
         }
         let subject = self.query_language().map_or("workload", |_| "query");
@@ -108,6 +111,9 @@ impl Exercise {
         (self.data.sample())
             .load(&mut database, self.data.scale, seed, &mut |_| {})
             .expect("the sample fits the disk");
+        if let Some(country) = self.data.deep_country.filter(|_| seed != VISIBLE_SEED) {
+            deep::add_places(&mut database, country).expect("the places fit the disk");
+        }
         if self.query_language().is_none() {
             set_up(answer, &mut database)?;
         }

@@ -20,6 +20,7 @@
 //! apart and still hold after a small change to the planner or a layout.
 
 mod catalog;
+mod deep;
 mod grade;
 
 use std::fmt;
@@ -71,6 +72,8 @@ struct Data {
     layout: Layout,
     /// The number of rows in a column block, if the sample is too small for the default.
     block_rows: Option<usize>,
+    /// The country in which the hidden run has many more levels of places.
+    deep_country: Option<&'static str>,
 }
 
 /// One statement of a workload.
@@ -157,15 +160,50 @@ impl Exercise {
             text += &format!("{}. {}\n", index + 1, step.heading());
         }
         let rules = format!(
-            "It repeats this on data from a hidden seed. {rules} To see the plans and costs \
-             yourself, run this in the exercise's folder:"
+            "It repeats this on data from a hidden seed{}. {rules} To see the plans and costs \
+             yourself, run this in the exercise's folder:",
+            self.data.hidden_difference()
         );
+        let intro = match self.query_language() {
+            Some(_) => "The query needs only this part of the sample",
+            None => "The sample has these tables",
+        };
         format!(
-            "{text}\n{}\n\n    {}\n\nThe sample has these tables:\n\n```sql\n{}\n```\n",
+            "{text}\n{}\n\n    {}\n\n{intro}:\n\n```sql\n{}\n```\n",
             wrapped(&rules),
             self.explain_command(&str::to_owned),
-            self.data.sample().schema
+            self.schema()
         )
+    }
+
+    /// Returns the statements that define the tables and views for the task, and their indexes.
+    fn schema(&self) -> String {
+        let is_needed = |statement: &&str| {
+            let words = Vec::from_iter(statement.split_whitespace());
+            match words[..] {
+                [_, "INDEX", _, "ON", name, ..] | [_, _, name, ..] => self.needs(name),
+                _ => true,
+            }
+        };
+        let statements = self.data.sample().schema.split_inclusive(";\n");
+        statements
+            .filter(is_needed)
+            .collect::<String>()
+            .trim_end()
+            .to_owned()
+    }
+
+    /// Returns whether the solution reads a table or a view. A workload may need any of them.
+    fn needs(&self, name: &str) -> bool {
+        let has = |text: String| self.solution.contains(&text);
+        match self.query_language() {
+            None => true,
+            Some(Language::Cypher) => ["vertices", "edges"].contains(&name),
+            Some(Language::Sparql) => name == "triples",
+            Some(Language::Datalog) => has(format!(" {name}(")),
+            Some(Language::Sql) => has(format!("FROM {name} ")) || has(format!("JOIN {name} ")),
+            Some(_) => has(format!("db.{name}.")),
+        }
     }
 
     /// Returns the files that a learner starts with, as pairs of a name and the contents.
@@ -211,7 +249,18 @@ impl Data {
             scale,
             layout: Layout::Heap,
             block_rows: None,
+            deep_country: None,
         }
+    }
+
+    const fn deep_in(mut self, country: &'static str) -> Self {
+        self.deep_country = Some(country);
+        self
+    }
+
+    /// Returns a clause on how else the hidden data differs, which may be empty.
+    fn hidden_difference(&self) -> &'static str {
+        (self.deep_country).map_or("", |_| ", in which places are nested much more deeply")
     }
 
     fn sample(&self) -> &'static Sample {

@@ -311,6 +311,53 @@ fn a_recursion_must_follow_the_right_edges() {
 }
 
 #[test]
+fn a_fixed_depth_fails_on_the_deeper_hidden_data() {
+    let joins = "SELECT n.name FROM lives_in l JOIN name n ON n.vertex = l.person
+        LEFT JOIN within a ON a.place = l.place
+        LEFT JOIN within b ON b.place = a.larger
+        LEFT JOIN within c ON c.place = b.larger
+        WHERE (SELECT vertex FROM name WHERE name = 'France') IN (l.place, a.larger, b.larger, c.larger)";
+    let changed = |slug, from, to| (slug, exercise(slug).solution.replace(from, to));
+    for (slug, answer) in [
+        ("recursive-sql", joins.to_owned()),
+        changed("any-depth", "*0..]", "*0..9]"),
+        changed("optional-spouse", ":livesIn / :within*", "(:livesIn | :livesIn / :within | :livesIn / :within / :within)"),
+        changed(
+            "left-africa",
+            "african(Larger).",
+            "near(Larger). near(A) :- name(A, 'Africa'). near(B) :- within(B, A), name(A, 'Africa').
+             near(C) :- within(C, B), within(B, A), name(A, 'Africa').",
+        ),
+    ] {
+        assert_grade(slug, &answer, Status::Failed, "nested much more deeply");
+    }
+}
+
+#[test]
+fn a_task_about_a_data_model_lists_only_the_tables_that_it_needs() {
+    let tables = MODEL_CATALOG.iter().map(|exercise| {
+        let task = exercise.instructions();
+        let definitions = task
+            .lines()
+            .filter(|it| it.starts_with("CREATE") && !it.contains("INDEX"));
+        Vec::from_iter(definitions.filter_map(|it| it.split(' ').nth(2))).join(" ")
+    });
+    assert_eq!(
+        Vec::from_iter(tables),
+        [
+            "profiles",
+            "users positions education",
+            "profiles",
+            "observations",
+            "vertices edges",
+            "vertices edges",
+            "triples",
+            "name within born_in lives_in"
+        ]
+    );
+}
+
+#[test]
 fn a_spouse_is_optional_and_can_be_on_either_side() {
     check(
         "optional-spouse",

@@ -12,7 +12,7 @@ pub(super) const EXERCISE: Exercise = Exercise {
         A person has the edges `BORN_IN` and `LIVES_IN`. They lead to a country, or to a place that \
         is `WITHIN` one at any depth. For each place whose `type` is 'continent', return its `name` \
         and the number of its residents who were born in 'India' or 'Japan'.",
-    data: Data::heap("migration", 3_000),
+    data: Data::heap("migration", 3_000).deep_in("India"),
     workload: &[Step::answer(Language::Cypher).same_as(concat!(
         places_around!(),
         "

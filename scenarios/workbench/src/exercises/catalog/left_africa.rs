@@ -11,7 +11,7 @@ pub(super) const EXERCISE: Exercise = Exercise {
     details: "\
         Use the relations `name(Vertex, Name)`, `within(Place, Larger)`, `born_in(Person, Place)` \
         and `lives_in(Person, Place)`. The goal must have one variable, which is the person's name.",
-    data: Data::heap("migration", 3_000),
+    data: Data::heap("migration", 3_000).deep_in("Kenya"),
     workload: &[Step::answer(Language::Datalog).same_as(concat!(
         places_around!(),
         ",

@@ -12,7 +12,7 @@ pub(super) const EXERCISE: Exercise = Exercise {
         Return the `:name` of everyone who `:livesIn` \"Kenya\" or a place that is `:within` it, \
         and the name of their spouse. Leave the second unbound for someone who is not married. A \
         couple has only one `:married` triple, whose subject can be either of them.",
-    data: Data::heap("migration", 3_000),
+    data: Data::heap("migration", 3_000).deep_in("Kenya"),
     workload: &[Step::answer(Language::Sparql).same_as(concat!(
         places_around!(),
         ",

@@ -12,7 +12,7 @@ pub(super) const EXERCISE: Exercise = Exercise {
         Return the name of each person with a `LIVES_IN` edge to 'France', or to a place that is \
         `WITHIN` it at any depth. An edge leads from `tail_vertex` to `head_vertex`, and a name is \
         `properties ->> 'name'`.",
-    data: Data::heap("migration", 3_000),
+    data: Data::heap("migration", 3_000).deep_in("France"),
     workload: &[Step::answer(Language::Sql).same_as(concat!(
         places_around!(),
         "

@@ -18,6 +18,7 @@ pub(super) const EXERCISE: Exercise = Exercise {
         scale: 20_000,
         layout: Layout::Columns,
         block_rows: Some(1024),
+        deep_country: None,
     },
     workload: &[
         Step::new("the full listing", "SELECT * FROM sales").same_as("SELECT * FROM fact_sales"),
