@@ -1,15 +1,14 @@
 //! Evaluation of an expression on all rows of a batch at once.
 //!
-//! `functions` defines every operation on single values. The loops here over plain numbers are
-//! shortcuts that give the same results.
+//! `functions` defines every operation on single values, and `shortcuts` has faster loops for the
+//! most common ones.
 
-use std::borrow::Cow;
 use std::sync::Arc;
 
-use super::Executor;
 use super::functions::{self, truth};
 use super::library::numbers;
-use crate::batch::{Batch, Numbers, Vector, gather, positions};
+use super::{Executor, shortcuts};
+use crate::batch::{Batch, Vector, gather, positions};
 use crate::plan::{Arithmetic, Comparison, Expr, Function, Subquery, Variable};
 use crate::store::text::TextQuery;
 use crate::{Result, Value};
@@ -22,6 +21,7 @@ pub(super) struct Frame<'a> {
 }
 
 /// The values of an expression in the rows of a batch.
+#[derive(Clone, Debug)]
 pub(super) enum Operand {
     /// The value is the same in all rows.
     Scalar(Value),
@@ -219,22 +219,8 @@ fn connect<'p>(
 }
 
 fn compare(comparison: Comparison, operands: &[Operand], len: usize) -> Result<Operand> {
-    if let [Operand::Vector(vector), Operand::Scalar(value)] = operands {
-        match (&**vector, value) {
-            (Vector::Integers(numbers), Value::Integer(b)) => {
-                return Ok(test_numbers(numbers, |a| comparison.holds(a.cmp(b))));
-            }
-            (Vector::Reals(numbers), Value::Real(b)) => {
-                return Ok(test_numbers(numbers, |a| {
-                    comparison.holds((a + 0.0).total_cmp(b))
-                }));
-            }
-            (Vector::Mixed(values), b) if !b.is_null() => {
-                let test = |a: &Value| (!a.is_null()).then(|| comparison.holds(a.cmp(b)));
-                return Ok(booleans(values.iter().map(test)));
-            }
-            _ => {}
-        }
+    if let Some(truths) = shortcuts::compare(comparison, operands) {
+        return Ok(truths.into());
     }
     apply(operands, len, |pair| {
         Ok(match pair {
@@ -244,21 +230,9 @@ fn compare(comparison: Comparison, operands: &[Operand], len: usize) -> Result<O
     })
 }
 
-fn test_numbers<T: Copy>(numbers: &Numbers<T>, test: impl Fn(T) -> bool) -> Operand {
-    let mut truths: Vec<_> = numbers.values.iter().map(|&it| Some(test(it))).collect();
-    for (truth, &is_null) in truths.iter_mut().zip(&numbers.nulls) {
-        *truth = truth.filter(|_| !is_null);
-    }
-    Vector::Booleans(truths).into()
-}
-
 fn calculate(operator: Arithmetic, operands: &[Operand], len: usize) -> Result<Operand> {
-    if let (Some(a), Some(b)) = (operands[0].integers(len), operands[1].integers(len)) {
-        let pairs = a.iter().zip(b.iter());
-        let results = pairs.map(|(&a, &b)| functions::integer_arithmetic(operator, a, b));
-        if let Some(results) = results.collect() {
-            return Ok(Vector::Integers(Numbers::dense(results)).into());
-        }
+    if let Some(results) = shortcuts::calculate(operator, operands, len) {
+        return Ok(results.into());
     }
     apply(operands, len, |pair| {
         Ok(functions::arithmetic(operator, &pair[0], &pair[1]))
@@ -278,11 +252,9 @@ fn is_in<'p>(
         operands.insert(0, operand);
         return apply(&operands, len, |values| {
             let (value, list) = (&values[0], &values[1..]);
-            Ok(membership(
-                value,
-                list.contains(value),
-                list.contains(&Value::Null),
-            ))
+            let has_null = list.contains(&Value::Null);
+            let truth = membership(value.is_null(), list.contains(value), has_null);
+            Ok(truth.map_or(Value::Null, Value::Boolean))
         });
     };
     let Some(smallest) = constants.first() else {
@@ -293,23 +265,18 @@ fn is_in<'p>(
         && !smallest.is_null()
     {
         let integers: Vec<i64> = constants.iter().filter_map(|it| it.as_integer()).collect();
-        return Ok(test_numbers(numbers, |it| {
-            integers.binary_search(&it).is_ok()
-        }));
+        return Ok(shortcuts::test(numbers, |it| integers.binary_search(&it).is_ok()).into());
     }
     apply(&[operand], len, |values| {
         let is_found = constants.binary_search(&&values[0]).is_ok();
-        Ok(membership(&values[0], is_found, smallest.is_null()))
+        let truth = membership(values[0].is_null(), is_found, smallest.is_null());
+        Ok(truth.map_or(Value::Null, Value::Boolean))
     })
 }
 
 /// Returns the result of `value IN (…)` for a list that is not empty.
-pub(super) fn membership(value: &Value, is_found: bool, list_has_null: bool) -> Value {
-    if value.is_null() || (list_has_null && !is_found) {
-        Value::Null
-    } else {
-        Value::Boolean(is_found)
-    }
+pub(super) fn membership(is_null: bool, is_found: bool, list_has_null: bool) -> Option<bool> {
+    (!is_null && (is_found || !list_has_null)).then_some(is_found)
 }
 
 /// Evaluates each branch only on the rows that reach it.
@@ -352,6 +319,11 @@ fn call(function: Function, arguments: &[Operand], len: usize, limit: usize) -> 
     {
         let query = functions::text_query(query)?;
         return apply(&arguments[..1], len, |text| Ok(matches(&query, &text[0])));
+    }
+    if function == Function::Like
+        && let Some(truths) = shortcuts::like(arguments)
+    {
+        return Ok(truths.into());
     }
     if let [Operand::Vector(vector)] = arguments
         && matches!(**vector, Vector::Integers(_) | Vector::Reals(_))
@@ -414,6 +386,10 @@ pub(super) fn apply(
     if vectors.is_empty() {
         return function(&values).map(Operand::Scalar);
     }
+    let dictionary = (vectors.len() == 1).then(|| vectors[0].1.to_dictionary());
+    if let Some(Some(dictionary)) = &dictionary {
+        vectors[0].1 = dictionary;
+    }
     if let [
         (
             position,
@@ -470,22 +446,13 @@ impl Operand {
     fn truths(self, len: usize) -> Vec<Option<bool>> {
         match self {
             Self::Scalar(value) => vec![truth(&value); len],
-            Self::Vector(vector) => match &*vector {
-                Vector::Booleans(truths) => truths.clone(),
+            Self::Vector(vector) => match Arc::unwrap_or_clone(vector) {
+                Vector::Booleans(truths) => truths,
                 Vector::Dictionary { codes, values } if values.len() < len => {
-                    gather(&values.iter().map(truth).collect::<Vec<_>>(), codes)
+                    gather(&values.iter().map(truth).collect::<Vec<_>>(), &codes)
                 }
                 vector => vector.iter().map(|value| truth(&value)).collect(),
             },
-        }
-    }
-
-    /// Returns the values if they are integers and none is NULL.
-    fn integers(&self, len: usize) -> Option<Cow<'_, [i64]>> {
-        match self {
-            Self::Scalar(Value::Integer(integer)) => Some(vec![*integer; len].into()),
-            Self::Scalar(_) => None,
-            Self::Vector(vector) => vector.dense_integers().map(Cow::from),
         }
     }
 }

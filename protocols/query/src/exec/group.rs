@@ -4,7 +4,6 @@ use std::cmp::Ordering;
 use std::sync::Arc;
 
 use super::eval::Frame;
-use super::functions::number;
 use super::keys::{KeyTable, first_rows};
 use super::sum::Sums;
 use super::{ENOUGH, Executor, Flow, MORE, Output};
@@ -180,17 +179,15 @@ impl Accumulator {
             (AggregateKind::Count, Some(_)) if self.counts.len() == 1 => {
                 self.counts[0] += groups.len() as i64;
             }
+            (AggregateKind::Count, Some(_)) => {
+                groups.iter().for_each(|&it| self.counts[it as usize] += 1);
+            }
             (AggregateKind::Count, _) => {
                 for (row, group) in rows {
                     self.counts[group] += i64::from(!values.is_null(row));
                 }
             }
-            (AggregateKind::Sum | AggregateKind::Average, Some(integers)) => {
-                self.sums.add_integers(groups, integers);
-            }
-            (AggregateKind::Sum | AggregateKind::Average, None) => {
-                rows.for_each(|(row, group)| self.sums.add(group, &number(&values.get(row))));
-            }
+            (AggregateKind::Sum | AggregateKind::Average, _) => self.sums.add_all(groups, values),
             (AggregateKind::Min, _) => self.keep_extremes(rows, values, Ordering::Less),
             (AggregateKind::Max, _) => self.keep_extremes(rows, values, Ordering::Greater),
             (AggregateKind::Collect, _) => {
@@ -211,7 +208,14 @@ impl Accumulator {
         better: Ordering,
     ) {
         for (row, group) in rows {
-            let (value, extreme) = (values.get(row), &mut self.extremes[group]);
+            let extreme = &mut self.extremes[group];
+            if let Vector::Coded(coding, codes) = values
+                && let Some((code, best)) = codes.get(row).zip(coding.code(extreme))
+                && code.cmp(&best) != better
+            {
+                continue;
+            }
+            let value = values.get(row);
             if !value.is_null() && (extreme.is_null() || value.cmp(extreme) == better) {
                 *extreme = value;
             }

@@ -5,14 +5,15 @@
 //! again. Every step is therefore a loop over one array. NULL is a key like any other.
 
 use crate::Value;
-use crate::batch::{Batch, Vector, positions};
+use crate::batch::{Batch, Coding, Vector, positions};
 use crate::value::hash_integer;
 
 /// The number that a lookup returns for a key that was never inserted.
 pub(super) const ABSENT: u32 = u32::MAX;
 
-/// Integers from 0 to below this limit index an array instead of being hashed.
-const DIRECT_END: u64 = 1 << 16;
+/// Integers from 0 to below this limit index an array instead of being hashed. The limit rises
+/// when there are enough keys to fill a larger array.
+const DIRECT_END_MIN: u64 = 1 << 16;
 
 /// Numbers the distinct rows of batches.
 #[derive(Default)]
@@ -26,8 +27,13 @@ pub(super) struct KeyTable {
 /// Numbers the distinct values of one column.
 #[derive(Default)]
 struct Numbering {
+    /// The numbers of the smallest integers. `integers` has no key that is a position in it.
     direct: Vec<u32>,
+    /// The current limit of `direct`, once that has risen.
+    direct_end: u64,
     integers: Slots<i64>,
+    /// The texts that have a code as a date.
+    dates: Slots<i64>,
     others: Slots<Value>,
     len: u32,
     text_bytes: usize,
@@ -78,6 +84,21 @@ impl KeyTable {
         rows.take(&positions(&self.find(rows), |&it| {
             (it != ABSENT) == is_present
         }))
+    }
+
+    /// Returns the different values of one column in ascending order, if all are integers and there
+    /// are at most `count_max`.
+    pub(super) fn integers(&self, column: usize, count_max: usize) -> Option<Vec<i64>> {
+        let numbering = self.columns.get(column)?;
+        if numbering.len as usize > count_max || numbering.dates.len + numbering.others.len > 0 {
+            return None;
+        }
+        let direct = (0..).zip(numbering.direct.iter().copied());
+        let hashed = numbering.integers.slots.iter().map(|it| (it.0, it.1));
+        let present = direct.chain(hashed).filter(|it| it.1 != ABSENT);
+        let mut integers: Vec<i64> = present.map(|it| it.0).collect();
+        integers.sort_unstable();
+        Some(integers)
     }
 
     pub(super) fn size_bytes(&self) -> usize {
@@ -140,6 +161,10 @@ impl Numbering {
                 };
                 codes.iter().map(number).collect()
             }
+            Vector::Coded(Coding::Date, codes) if codes.nulls.is_empty() => {
+                let codes = codes.values.iter();
+                codes.map(|&it| self.date::<INSERTS>(it)).collect()
+            }
             Vector::Mixed(values) => values.iter().map(|it| self.value::<INSERTS>(it)).collect(),
             _ => vector.iter().map(|it| self.value::<INSERTS>(&it)).collect(),
         }
@@ -147,8 +172,8 @@ impl Numbering {
 
     #[inline]
     fn integer<const INSERTS: bool>(&mut self, key: i64) -> u32 {
-        let number = if (key as u64) < DIRECT_END {
-            self.direct.get(key as usize).copied().unwrap_or(ABSENT)
+        let number = if (key as u64) < self.direct.len() as u64 {
+            self.direct[key as usize]
         } else {
             self.integers.find(&key)
         };
@@ -160,13 +185,41 @@ impl Numbering {
 
     #[inline(never)]
     fn add_integer(&mut self, key: i64) -> u32 {
-        if (key as u64) < DIRECT_END {
-            let key = key as usize;
-            self.direct.resize(self.direct.len().max(key + 1), ABSENT);
-            self.direct[key] = self.len;
-        } else {
-            self.integers.add(key, self.len);
+        let count = u64::from(self.len);
+        if (self.direct_end.max(DIRECT_END_MIN)..8 * count).contains(&(key as u64)) {
+            // The limit at least doubles, so a key is placed again only a few times.
+            self.direct_end = 16 * count;
+            for (key, number, _) in std::mem::take(&mut self.integers).slots {
+                if number != ABSENT {
+                    self.place(key, number);
+                }
+            }
         }
+        self.place(key, self.len);
+        self.len += 1;
+        self.len - 1
+    }
+
+    #[inline]
+    fn place(&mut self, key: i64, number: u32) {
+        let end = self.direct_end.max(DIRECT_END_MIN);
+        if (key as u64) >= end {
+            return self.integers.add(key, number);
+        }
+        let key = key as usize;
+        if key >= self.direct.len() {
+            self.direct
+                .resize((key + key / 8 + 1).min(end as usize), ABSENT);
+        }
+        self.direct[key] = number;
+    }
+
+    fn date<const INSERTS: bool>(&mut self, code: i64) -> u32 {
+        let number = self.dates.find(&code);
+        if !INSERTS || number != ABSENT {
+            return number;
+        }
+        self.dates.add(code, self.len);
         self.len += 1;
         self.len - 1
     }
@@ -174,6 +227,9 @@ impl Numbering {
     fn value<const INSERTS: bool>(&mut self, key: &Value) -> u32 {
         if let Some(integer) = key.as_integer() {
             return self.integer::<INSERTS>(integer);
+        }
+        if let Some(code) = Coding::Date.equal_code(key) {
+            return self.date::<INSERTS>(code);
         }
         let number = self.others.find(key);
         if !INSERTS || number != ABSENT {
@@ -187,7 +243,7 @@ impl Numbering {
 
     fn size_bytes(&self) -> usize {
         4 * self.direct.len()
-            + 16 * self.integers.slots.len()
+            + 16 * (self.integers.slots.len() + self.dates.slots.len())
             + 32 * self.others.slots.len()
             + self.text_bytes
     }

@@ -29,6 +29,7 @@ mod relation;
 mod scan;
 mod search;
 mod sets;
+mod shortcuts;
 mod sort;
 mod steps;
 mod subquery;

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::mem;
+use std::sync::Arc;
 
 use super::eval::{Frame, Operand, Scope, eval, membership};
 use super::keys::{ABSENT, KeyTable};
@@ -52,17 +53,21 @@ impl<'p> Scope<'p> for Executor<'p, '_> {
             .variables
             .iter()
             .any(|&it| frame.column(it).is_some());
-        let (len, mut results) = (frame.batch.len, Vector::default());
-        let rows_per_answer = if is_correlated { 1 } else { len.max(1) };
-        for row in (0..len).step_by(rows_per_answer) {
+        let len = frame.batch.len;
+        let mut value = |row, operand| -> Result<Operand> {
             let answer = self.with_row(&references, frame, row, |it| {
                 it.answer(subquery, &references, &mut answers)
             })?;
-            let operands = (row..row + rows_per_answer).map(|row| operand.get(row));
-            answer.apply(&subquery.kind, operands.collect(), &mut results);
-        }
+            Ok(answer.apply(&subquery.kind, operand))
+        };
+        let results = if is_correlated || len == 0 {
+            let each = |row| Ok(value(row, Operand::Scalar(operand.get(row)))?.get(0));
+            (0..len).map(each).collect::<Result<Vector>>()?.into()
+        } else {
+            value(0, operand)?
+        };
         self.node(&subquery.plan).answers = answers;
-        Ok(results.into())
+        Ok(results)
     }
 }
 
@@ -97,7 +102,7 @@ impl<'p> Executor<'p, '_> {
                 }
                 SubqueryKind::Scalar => answer.value = batch.columns[0].get(0),
                 SubqueryKind::In(_) => {
-                    answer.has_null |= (0..batch.len).any(|row| batch.columns[0].is_null(row));
+                    answer.has_null |= batch.columns[0].has_null();
                     answer.set.insert(&batch);
                 }
             }
@@ -110,20 +115,21 @@ impl<'p> Executor<'p, '_> {
 }
 
 impl Answer {
-    /// Appends the value of the subquery for each of the rows that share this answer.
-    fn apply(&mut self, kind: &SubqueryKind, operands: Vector, results: &mut Vector) {
-        let len = operands.len();
-        let value = match kind {
-            SubqueryKind::Scalar => self.value.clone(),
-            SubqueryKind::In(_) if self.has_rows => {
-                let operands = Batch::new(vec![operands], len);
-                for (value, number) in operands.columns[0].iter().zip(self.set.find(&operands)) {
-                    results.push(membership(&value, number != ABSENT, self.has_null));
-                }
-                return;
+    /// Returns the value of the subquery in the rows that share this answer.
+    fn apply(&mut self, kind: &SubqueryKind, operand: Operand) -> Operand {
+        let vector = match (kind, operand) {
+            (SubqueryKind::Scalar, _) => return Operand::Scalar(self.value.clone()),
+            (SubqueryKind::In(_), Operand::Vector(vector)) if self.has_rows => vector,
+            (SubqueryKind::In(_), Operand::Scalar(value)) if self.has_rows => {
+                let one = Vector::repeat(value, 1).into();
+                return Operand::Scalar(self.apply(kind, one).get(0));
             }
-            SubqueryKind::Exists | SubqueryKind::In(_) => Value::Boolean(self.has_rows),
+            _ => return Operand::Scalar(Value::Boolean(self.has_rows)),
         };
-        (0..len).for_each(|_| results.push(value.clone()));
+        let (len, columns) = (vector.len(), vec![Arc::clone(&vector)]);
+        let numbers = self.set.find(&Batch { columns, len });
+        let truth =
+            |(row, number)| membership(vector.is_null(row), number != ABSENT, self.has_null);
+        Vector::Booleans(numbers.into_iter().enumerate().map(truth).collect()).into()
     }
 }

@@ -9,6 +9,7 @@
 use std::fmt;
 
 use super::functions::{arithmetic, number};
+use crate::batch::{Coding, Numbers, Vector};
 use crate::plan::Arithmetic;
 use crate::{Decimal, Value};
 
@@ -25,6 +26,10 @@ pub(super) struct Sums {
     reals: Vec<[Expansion; 2]>,
     /// The same for decimals, whose whole parts count as integers.
     fractions: Vec<Fractions>,
+    /// The scale of the first vector of decimals. Vectors with this scale are added to `units` alone.
+    scale: Option<u32>,
+    /// The total of those decimals without their points, and their count.
+    units: Vec<(i128, u64)>,
 }
 
 /// The parts of some decimals that follow their points.
@@ -59,24 +64,30 @@ impl Sums {
     }
 
     pub(super) fn size_bytes(&self) -> usize {
-        32 * self.totals.len() + 80 * self.reals.len() + 32 * self.fractions.len()
+        32 * (self.totals.len() + self.fractions.len() + self.units.len()) + 80 * self.reals.len()
     }
 
-    pub(super) fn add_integers(&mut self, groups: &[u32], integers: &[i64]) {
-        if let [(total, count)] = &mut self.totals[..] {
-            *total += integers.iter().map(|&it| i128::from(it)).sum::<i128>();
-            *count += integers.len() as u64;
-            return;
-        }
-        for (&group, &integer) in groups.iter().zip(integers) {
-            let (total, count) = &mut self.totals[group as usize];
-            *total += i128::from(integer);
-            *count += 1;
+    /// Adds each value to the sum of its group.
+    pub(super) fn add_all(&mut self, groups: &[u32], values: &Vector) {
+        match values {
+            Vector::Integers(integers) => add_integers(&mut self.totals, groups, integers),
+            Vector::Coded(Coding::Decimal(scale), units)
+                if self.scale.is_none_or(|it| it == *scale) =>
+            {
+                self.scale = Some(*scale);
+                self.units.resize(self.totals.len(), (0, 0));
+                add_integers(&mut self.units, groups, units);
+            }
+            _ => {
+                for (&group, value) in groups.iter().zip(values.iter()) {
+                    self.add(group as usize, &number(&value));
+                }
+            }
         }
     }
 
     /// Adds a number, and ignores NULL.
-    pub(super) fn add(&mut self, group: usize, number: &Value) {
+    fn add(&mut self, group: usize, number: &Value) {
         match *number {
             Value::Integer(integer) => self.totals[group].0 += i128::from(integer),
             Value::Real(real) => {
@@ -95,23 +106,52 @@ impl Sums {
 
     /// Returns a real number if any of the values was one, or if the sum is too large for their type.
     pub(super) fn sum(&self, group: usize) -> Value {
-        let (total, count) = self.totals[group];
+        if let (0, Some(scale), Some(&(units, 1..))) =
+            (self.totals[group].1, self.scale, self.units.get(group))
+            && let Some(sum) = Decimal::new(units, scale)
+        {
+            return Value::Decimal(sum);
+        }
+        let (whole, fractions) = self.exact_parts(group);
         let has_reals = |reals: &[Expansion; 2]| reals.iter().any(|it| !it.0.is_empty());
-        let exact = match self.fractions.get(group).filter(|it| it.count != 0) {
-            _ if count == 0 => return Value::Null,
+        let exact = match fractions.count {
+            _ if self.count(group) == 0 => return Value::Null,
             _ if self.reals.get(group).is_some_and(has_reals) => None,
-            Some(fractions) => fractions.plus(total).map(Value::Decimal),
-            None => total.try_into().ok().map(Value::Integer),
+            0 => whole.try_into().ok().map(Value::Integer),
+            _ => fractions.plus(whole).map(Value::Decimal),
         };
         exact.unwrap_or_else(|| Value::real(self.real(group)))
     }
 
     pub(super) fn average(&self, group: usize) -> Value {
-        let count = self.totals[group].1;
+        let count = self.count(group);
         match self.sum(group) {
             sum @ Value::Decimal(_) => arithmetic(Arithmetic::Divide, &sum, &(count as i64).into()),
             _ => Value::real(self.real(group) / count as f64),
         }
+    }
+
+    fn count(&self, group: usize) -> u64 {
+        self.totals[group].1 + self.units.get(group).map_or(0, |it| it.1)
+    }
+
+    /// Returns the total of the integers and decimals, as a whole number and a fraction with the
+    /// same sign. These do not depend on the way in which the numbers were added.
+    fn exact_parts(&self, group: usize) -> (i128, Fractions) {
+        let mut whole = self.totals[group].0;
+        let mut fractions = self.fractions.get(group).copied().unwrap_or_default();
+        if let (Some(scale), Some(&(units, 1..))) = (self.scale, self.units.get(group)) {
+            whole += fractions.add_units(units, scale, 1);
+        }
+        if fractions.units != 0 {
+            whole = whole.saturating_add(fractions.units / Fractions::ONE);
+            fractions.units %= Fractions::ONE;
+            if whole.signum() * fractions.units.signum() < 0 {
+                fractions.units += whole.signum() * Fractions::ONE;
+                whole -= whole.signum();
+            }
+        }
+        (whole, fractions)
     }
 
     fn real(&self, group: usize) -> f64 {
@@ -119,15 +159,32 @@ impl Sums {
         for part in scaled.0 {
             total.add(part * SCALE);
         }
-        if let Some(fractions) = self.fractions.get(group) {
+        let (mut rest, fractions) = self.exact_parts(group);
+        if fractions.units != 0 {
             total.add(fractions.units as f64 / Fractions::ONE as f64);
         }
-        let mut rest = self.totals[group].0;
         while rest != 0 {
             total.add(rest as f64);
             rest -= rest as f64 as i128;
         }
         total.rounded()
+    }
+}
+
+/// Adds integers to the total and the count of their groups.
+fn add_integers(totals: &mut [(i128, u64)], groups: &[u32], integers: &Numbers<i64>) {
+    let (values, nulls) = (&integers.values, &integers.nulls);
+    if let ([(total, count)], []) = (&mut *totals, &nulls[..]) {
+        *total += values.iter().map(|&it| i128::from(it)).sum::<i128>();
+        *count += values.len() as u64;
+        return;
+    }
+    for (row, (&group, &integer)) in groups.iter().zip(values).enumerate() {
+        if nulls.is_empty() || !nulls[row] {
+            let (total, count) = &mut totals[group as usize];
+            *total += i128::from(integer);
+            *count += 1;
+        }
     }
 }
 
@@ -178,6 +235,7 @@ impl RunningSum {
             totals: vec![(self.integers, self.count as u64)],
             reals: Vec::from_iter((self.real_count != 0).then(|| self.reals.clone())),
             fractions: vec![self.fractions],
+            ..Sums::default()
         }
     }
 
@@ -233,23 +291,24 @@ impl Fractions {
 
     /// Adds the fraction of a decimal times `sign`, and returns the rest of the product.
     fn add(&mut self, decimal: Decimal, sign: i64) -> i128 {
-        let (units, one) = (
-            decimal.units() * i128::from(sign),
-            10_i128.pow(decimal.scale()),
-        );
+        self.add_units(decimal.units(), decimal.scale(), sign)
+    }
+
+    fn add_units(&mut self, units: i128, scale: u32, sign: i64) -> i128 {
+        let (units, one) = (units * i128::from(sign), 10_i128.pow(scale));
         self.count += sign;
-        self.units += units % one * 10_i128.pow(Decimal::DIGITS - decimal.scale());
-        self.scale = self.scale.max(decimal.scale());
+        self.units += units % one * 10_i128.pow(Decimal::DIGITS - scale);
+        self.scale = self.scale.max(scale);
         units / one
     }
 
-    /// Returns the sum of the fractions and a whole number, if it is small enough.
+    /// Returns the sum of a fraction below 1 and a whole number, if it is small enough.
     fn plus(self, whole: i128) -> Option<Decimal> {
-        let whole = Decimal::new(whole.checked_add(self.units / Self::ONE)?, 0)?;
+        let whole = Decimal::new(whole, 0)?;
         let step = 10_i128.pow(Decimal::DIGITS.checked_sub(self.scale)?);
         whole.calculate(
             Arithmetic::Add,
-            Decimal::new(self.units % Self::ONE / step, self.scale)?,
+            Decimal::new(self.units / step, self.scale)?,
         )
     }
 }

@@ -15,7 +15,7 @@
 
 use std::sync::Arc;
 
-use crate::batch::Vector;
+use crate::batch::{Coding, Vector};
 use crate::{Decimal, Error, Interval, Result, Value};
 
 const NULL: u8 = 0x00;
@@ -29,6 +29,8 @@ const INTERVAL: u8 = 0x07;
 const INTEGER: u8 = 0x08;
 const SHORT_TEXT: u8 = 0x10;
 const SMALL_INTEGER: u8 = 0x80;
+/// The tag of a text that is as long as a date.
+const DATE_TEXT: u8 = SHORT_TEXT + 10;
 
 /// Appends a value.
 pub(crate) fn push(out: &mut Vec<u8>, value: &Value) {
@@ -134,13 +136,20 @@ pub(crate) fn read(row: &mut &[u8]) -> Result<Value> {
 /// Consumes a value, and appends it to a vector.
 #[inline]
 pub(crate) fn read_into(row: &mut &[u8], vector: &mut Vector) -> Result<()> {
-    match (row.first(), vector) {
+    match (row.first(), &mut *vector) {
         (Some(&tag @ (INTEGER..SHORT_TEXT | SMALL_INTEGER..)), Vector::Integers(numbers)) => {
             let (_, body) = take(row)?;
             let small = tag.checked_sub(SMALL_INTEGER);
             numbers.push(Some(small.map_or_else(|| integer(body), i64::from)));
         }
-        (_, vector) => vector.push(read(row)?),
+        (Some(&DATE_TEXT), Vector::Coded(Coding::Date, codes)) => {
+            let mut whole = *row;
+            match Coding::date_code(take(row)?.1) {
+                Some(code) => codes.push(Some(code)),
+                None => vector.push(read(&mut whole)?),
+            }
+        }
+        _ => vector.push(read(row)?),
     }
     Ok(())
 }

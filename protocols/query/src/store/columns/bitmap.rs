@@ -20,9 +20,16 @@ impl Bitmap {
 
     /// Returns the positions of the items that satisfy a predicate.
     pub(super) fn of<T>(items: &[T], predicate: impl Fn(&T) -> bool) -> Self {
+        // Tests that give bytes are independent of each other, so the processor can overlap them.
         let word = |items: &[T]| {
-            let bits = items.iter().rev();
-            bits.fold(0, |word, item| word << 1 | u64::from(predicate(item)))
+            let mut flags = [0; 64];
+            for (flag, item) in flags.iter_mut().zip(items) {
+                *flag = u8::from(predicate(item));
+            }
+            // The product collects the lowest bits of eight bytes in its highest byte.
+            let bits = |flags| u64::from_le_bytes(flags).wrapping_mul(0x0102_0408_1020_4080) >> 56;
+            let groups = flags.as_chunks().0.iter().rev();
+            groups.fold(0, |word, &flags| word << 8 | bits(flags))
         };
         let words = items.chunks(64).map(word).collect();
         Self { words }

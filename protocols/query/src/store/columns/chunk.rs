@@ -11,9 +11,9 @@ use super::bitmap::{Bitmap, take_count, take_runs};
 use super::encode::Format;
 use super::filter::Filter;
 use super::packed::Packed;
-use crate::Value;
-use crate::batch::{Numbers, Vector, gather};
+use crate::batch::{Coding, Numbers, Vector, gather};
 use crate::store::row;
+use crate::{Decimal, Value};
 
 /// One column of one block. The values of individual rows are decoded only when they are needed.
 #[derive(Debug)]
@@ -25,6 +25,7 @@ pub(super) struct Chunk {
 #[derive(Debug)]
 enum Body {
     Integers {
+        coding: Option<Coding>,
         nulls: Packed,
         words: Bytes,
     },
@@ -38,6 +39,7 @@ enum Body {
         values: Bytes,
     },
     Packed {
+        coding: Option<Coding>,
         nulls: Packed,
         is_rising: bool,
         min: i64,
@@ -76,6 +78,14 @@ impl Chunk {
 
     /// A nested chunk has a lower format than its parent, which bounds the recursion.
     fn parse(whole: &Bytes, rest: &mut &[u8], len: usize, format_max: u8) -> Option<Self> {
+        let coding;
+        (coding, *rest) = match *rest {
+            [Format::DECIMALS, scale, rest @ ..] if u32::from(*scale) <= Decimal::DIGITS => {
+                (Some(Coding::Decimal((*scale).into())), rest)
+            }
+            [Format::DATES, rest @ ..] => (Some(Coding::Date), rest),
+            rest => (None, rest),
+        };
         let format = *rest.split_off_first().filter(|&&it| it <= format_max)?;
         let packed = |rest: &mut &[u8], len| Packed::parse(whole, rest, len);
         let bytes = |rest: &mut &[u8], len| Some(whole.slice_ref(rest.split_off(..len)?));
@@ -86,9 +96,18 @@ impl Chunk {
         };
         let body = match format {
             Format::INTEGERS => Body::Integers {
+                coding,
                 nulls: packed(rest, len)?,
                 words: bytes(rest, 8 * len)?,
             },
+            Format::PACKED | Format::RISING => Body::Packed {
+                coding,
+                is_rising: format == Format::RISING,
+                nulls: packed(rest, len)?,
+                min: varint::unzigzag(varint::take(rest).ok()?),
+                differences: packed(rest, len)?,
+            },
+            _ if coding.is_some() => return None,
             Format::REALS => Body::Reals {
                 nulls: packed(rest, len)?,
                 words: bytes(rest, 8 * len)?,
@@ -98,12 +117,6 @@ impl Chunk {
                 let values = bytes(rest, starts[len] as usize)?;
                 Body::Values { starts, values }
             }
-            Format::PACKED | Format::RISING => Body::Packed {
-                is_rising: format == Format::RISING,
-                nulls: packed(rest, len)?,
-                min: varint::unzigzag(varint::take(rest).ok()?),
-                differences: packed(rest, len)?,
-            },
             Format::DICTIONARY => Body::Dictionary {
                 values: values(rest)?,
                 codes: packed(rest, len)?,
@@ -135,9 +148,13 @@ impl Chunk {
     /// Decodes the values of some rows, which must be strictly ascending.
     pub(super) fn take(&self, rows: &[u32]) -> Option<Vector> {
         Some(match &self.body {
-            Body::Integers { nulls, words } => {
+            Body::Integers {
+                coding,
+                nulls,
+                words,
+            } => {
                 let words = gather(words.as_chunks().0, rows).into_iter();
-                Vector::Integers(numbers(words.map(i64::from_le_bytes), nulls, rows))
+                Vector::of_codes(*coding, numbers(words.map(i64::from_le_bytes), nulls, rows))
             }
             Body::Reals { nulls, words } => {
                 let words = gather(words.as_chunks().0, rows).into_iter();
@@ -151,6 +168,7 @@ impl Chunk {
                 Vector::Mixed(rows.iter().map(value).collect::<Option<_>>()?)
             }
             Body::Packed {
+                coding,
                 nulls,
                 is_rising,
                 min,
@@ -163,7 +181,7 @@ impl Chunk {
                     let pairs = integers.values.iter_mut().zip(rows);
                     pairs.for_each(|(it, &row)| *it = it.wrapping_add(row.into()));
                 }
-                Vector::Integers(integers)
+                Vector::of_codes(*coding, integers)
             }
             Body::Dictionary { values, codes } => {
                 let codes = codes.take(rows);
@@ -190,8 +208,9 @@ impl Chunk {
                 if accepted.count() == 0 {
                     return Some((rows, values.len()));
                 }
+                let flags = Vec::from_iter((0..values.len()).map(|it| accepted.contains(it)));
                 let codes = codes.unpack(0, self.len);
-                rows = Bitmap::of(&codes, |&code| accepted.contains(code as usize));
+                rows = Bitmap::of(&codes, |&code| flags.get(code as usize) == Some(&true));
                 examined = self.len;
             }
             Body::RunLength { values, starts } => {

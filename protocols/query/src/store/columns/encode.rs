@@ -13,6 +13,9 @@
 //! Bitmaps           values     a run-length-encoded bitmap for each value
 //! ```
 //!
+//! Decimals of one scale and dates are stored as the integers of their [`Coding`]. A prefix before
+//! the format `Integers`, `Packed` or `Rising` names it: `Decimals` and the scale, or `Dates`.
+//!
 //! An array of zeros takes one byte, so a column without NULL pays almost nothing for the flags.
 
 use std::ops::Range;
@@ -22,7 +25,7 @@ use seedbed_codec::varint;
 use super::bitmap::push_runs;
 use super::packed::pack;
 use crate::Value;
-use crate::batch::{Numbers, Vector};
+use crate::batch::{Coding, Numbers, Vector};
 use crate::encodings::Encoding;
 use crate::store::row;
 use crate::value::hash_integer;
@@ -39,6 +42,8 @@ impl Format {
     pub(super) const DICTIONARY: u8 = 5;
     pub(super) const RUN_LENGTH: u8 = 6;
     pub(super) const BITMAPS: u8 = 7;
+    pub(super) const DECIMALS: u8 = 8;
+    pub(super) const DATES: u8 = 9;
 }
 
 /// A column's values, with a code for each different value.
@@ -53,7 +58,7 @@ pub(super) struct Encoder<'a> {
 impl<'a> Encoder<'a> {
     pub(super) fn new(vector: &'a Vector) -> Self {
         let (first_rows, codes) = match vector {
-            Vector::Integers(numbers) if numbers.nulls.is_empty() => {
+            Vector::Integers(numbers) | Vector::Coded(_, numbers) if numbers.nulls.is_empty() => {
                 assign_codes(&numbers.values, |&it| hash_integer(it), i64::eq)
             }
             _ => {
@@ -187,9 +192,7 @@ fn direct(vector: &Vector) -> (Encoding, Vec<u8>) {
 }
 
 fn packed(vector: &Vector) -> Option<Vec<u8>> {
-    let Vector::Integers(numbers) = vector else {
-        return None;
-    };
+    let (coding, numbers) = vector.codes()?;
     let rows = |slope: i64| {
         let shifted = move |row| Some(numbers.get(row)?.wrapping_sub(slope * row as i64));
         (0..numbers.values.len()).map(shifted)
@@ -211,21 +214,21 @@ fn packed(vector: &Vector) -> Option<Vec<u8>> {
     };
     u32::try_from(spread).ok()?;
     let difference = |number: Option<i64>| (number.unwrap_or(min) - min) as u32;
-    let mut out = start_with_nulls(format, numbers);
+    let mut out = start_with_nulls(coding, format, numbers);
     varint::push(varint::zigzag(min), &mut out);
     pack(&rows(slope).map(difference).collect::<Vec<_>>(), &mut out);
     Some(out)
 }
 
 fn plain(vector: &Vector) -> Vec<u8> {
-    match vector {
-        Vector::Integers(numbers) => {
-            let mut out = start_with_nulls(Format::INTEGERS, numbers);
+    match (vector, vector.codes()) {
+        (_, Some((coding, numbers))) => {
+            let mut out = start_with_nulls(coding, Format::INTEGERS, numbers);
             out.extend(numbers.values.iter().flat_map(|it| it.to_le_bytes()));
             out
         }
-        Vector::Reals(numbers) => {
-            let mut out = start_with_nulls(Format::REALS, numbers);
+        (Vector::Reals(numbers), _) => {
+            let mut out = start_with_nulls(None, Format::REALS, numbers);
             out.extend(numbers.values.iter().flat_map(|it| it.to_le_bytes()));
             out
         }
@@ -243,8 +246,12 @@ fn plain(vector: &Vector) -> Vec<u8> {
     }
 }
 
-fn start_with_nulls<T>(format: u8, numbers: &Numbers<T>) -> Vec<u8> {
-    let mut out = vec![format];
+fn start_with_nulls<T>(coding: Option<Coding>, format: u8, numbers: &Numbers<T>) -> Vec<u8> {
+    let mut out = match coding {
+        None => vec![format],
+        Some(Coding::Decimal(scale)) => vec![Format::DECIMALS, scale as u8, format],
+        Some(Coding::Date) => vec![Format::DATES, format],
+    };
     let flags: Vec<u32> = numbers.nulls.iter().map(|&it| it.into()).collect();
     pack(&flags, &mut out);
     out

@@ -28,7 +28,8 @@ pub enum Encoding {
     /// Each value in full. A number takes eight bytes.
     Plain,
     /// Integers as differences from the smallest one, in as few bits as the largest difference
-    /// needs. This is known as frame-of-reference bit packing.
+    /// needs. This is known as frame-of-reference bit packing. Dates, and decimals of one scale,
+    /// are stored as integers too.
     Packed,
     /// Each different value once, and a short code for each row.
     Dictionary,

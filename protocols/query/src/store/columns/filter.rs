@@ -1,21 +1,25 @@
 //! A scan's test of one column, prepared for whole blocks and vectors.
 
-use std::ops::Bound;
+use std::ops::{Bound, RangeInclusive};
 
 use super::bitmap::Bitmap;
 use super::directory::Summary;
-use crate::batch::Vector;
+use crate::batch::{Coding, Vector, are_close};
 use crate::store::Test;
 use crate::{Planted, Value};
 
-/// The widest range of integers for which a list of values becomes a lookup table.
-const TABLE_BITS_MAX: u64 = 1 << 20;
-
 /// The values that a condition accepts.
 pub(super) enum Filter {
-    /// A sorted list.
-    OneOf(Vec<Value>),
+    /// A sorted list, and the integers in it.
+    OneOf(Vec<Value>, IntegerSet),
     Between(Bound<Value>, Bound<Value>),
+}
+
+/// Integers that are prepared for many searches.
+pub(super) enum IntegerSet {
+    Sorted(Vec<i64>),
+    /// The differences from the smallest integer.
+    Table(i64, Bitmap),
 }
 
 impl Filter {
@@ -24,7 +28,8 @@ impl Filter {
         match test {
             Test::OneOf(mut values) => {
                 values.sort_unstable();
-                Some(Self::OneOf(values))
+                let integers = IntegerSet::new(values.iter().filter_map(Value::as_integer));
+                Some(Self::OneOf(values, integers))
             }
             Test::Between(low, high) => Some(Self::Between(low, high)),
             Test::Matches(_) => None,
@@ -33,7 +38,7 @@ impl Filter {
 
     pub(super) fn accepts(&self, value: &Value) -> bool {
         match self {
-            Self::OneOf(values) => values.binary_search(value).is_ok(),
+            Self::OneOf(values, _) => values.binary_search(value).is_ok(),
             Self::Between(low, high) => {
                 !value.is_null() && !is_below(value, low) && !is_above(value, high)
             }
@@ -49,7 +54,7 @@ impl Filter {
             return true;
         };
         match self {
-            Self::OneOf(values) => {
+            Self::OneOf(values, _) => {
                 let first = values.partition_point(|value| value < min);
                 values.get(first).is_none_or(|value| value > max)
             }
@@ -73,16 +78,15 @@ impl Filter {
 
     /// Returns the rows of a vector that are accepted.
     pub(super) fn select(&self, vector: &Vector) -> Bitmap {
-        match vector {
-            Vector::Integers(numbers) if numbers.nulls.is_empty() => {
-                self.select_integers(&numbers.values)
-            }
-            Vector::Integers(numbers) if !self.accepts(&Value::Null) => {
-                let mut rows = self.select_integers(&numbers.values);
+        match (vector, vector.codes()) {
+            (_, Some((coding, numbers)))
+                if numbers.nulls.is_empty() || !self.accepts(&Value::Null) =>
+            {
+                let mut rows = self.select_codes(coding, &numbers.values);
                 rows.subtract(&Bitmap::of(&numbers.nulls, |&is_null| is_null));
                 rows
             }
-            Vector::Mixed(values) => Bitmap::of(values, |value| self.accepts(value)),
+            (Vector::Mixed(values), _) => Bitmap::of(values, |value| self.accepts(value)),
             _ => {
                 let values: Vec<Value> = vector.iter().collect();
                 Bitmap::of(&values, |value| self.accepts(value))
@@ -90,25 +94,51 @@ impl Filter {
         }
     }
 
-    fn select_integers(&self, integers: &[i64]) -> Bitmap {
-        let values = match self {
-            Self::OneOf(values) => values,
-            Self::Between(low, high) => {
-                let start = first_integer(|value| !is_below(value, low));
-                let end = first_integer(|value| is_above(value, high));
-                return Bitmap::of(integers, |&it| (start..end).contains(&it.into()));
+    /// Tests codes, or integers if there is no coding.
+    fn select_codes(&self, coding: Option<Coding>, codes: &[i64]) -> Bitmap {
+        match (self, coding) {
+            (Self::OneOf(_, integers), None) => integers.select(codes),
+            (Self::OneOf(values, _), Some(coding)) => {
+                IntegerSet::new(values.iter().filter_map(|it| coding.equal_code(it))).select(codes)
             }
-        };
-        let wanted: Vec<i64> = values.iter().filter_map(Value::as_integer).collect();
-        match wanted[..] {
-            [only] => Bitmap::of(integers, |&it| it == only),
-            [min, .., max] if max.abs_diff(min) < TABLE_BITS_MAX => {
-                let entry = |it: i64| (it.wrapping_sub(min) as u64).min(TABLE_BITS_MAX) as usize;
+            (Self::Between(low, high), _) => {
+                let all = coding.map_or(i64::MIN..=i64::MAX, Coding::codes);
+                let value = |code| coding.map_or(Value::Integer(code), |it| it.value(code));
+                let start = first_integer(&all, |it| !is_below(&value(it), low));
+                let end = first_integer(&all, |it| is_above(&value(it), high));
+                let Ok(width) = u64::try_from(end - 1 - start) else {
+                    return Bitmap::default();
+                };
+                Bitmap::of(codes, |it| it.wrapping_sub(start as i64) as u64 <= width)
+            }
+        }
+    }
+}
+
+impl IntegerSet {
+    fn new(sorted: impl Iterator<Item = i64>) -> Self {
+        let sorted: Vec<i64> = sorted.collect();
+        match sorted[..] {
+            [min, _, ..] if are_close(&sorted) => {
                 let mut table = Bitmap::default();
-                wanted.iter().for_each(|&it| table.insert(entry(it)));
-                Bitmap::of(integers, |&it| table.contains(entry(it)))
+                sorted
+                    .iter()
+                    .for_each(|it| table.insert((it - min) as usize));
+                Self::Table(min, table)
             }
-            _ => Bitmap::of(integers, |it| wanted.binary_search(it).is_ok()),
+            _ => Self::Sorted(sorted),
+        }
+    }
+
+    fn select(&self, integers: &[i64]) -> Bitmap {
+        match self {
+            Self::Sorted(sorted) => match sorted[..] {
+                [only] => Bitmap::of(integers, |&it| it == only),
+                _ => Bitmap::of(integers, |it| sorted.binary_search(it).is_ok()),
+            },
+            Self::Table(min, table) => Bitmap::of(integers, |it| {
+                usize::try_from(it.wrapping_sub(*min) as u64).is_ok_and(|it| table.contains(it))
+            }),
         }
     }
 }
@@ -129,13 +159,13 @@ fn is_above(value: &Value, high: &Bound<Value>) -> bool {
     }
 }
 
-/// Returns the integer from which a predicate is true, or 2⁶³ if it never is. A binary search finds
-/// it whatever type the bound has.
-fn first_integer(predicate: impl Fn(&Value) -> bool) -> i128 {
-    let (mut start, mut end) = (i128::from(i64::MIN), i128::from(i64::MAX) + 1);
+/// Returns the integer of a range from which a predicate is true, or the one after the range. A
+/// binary search finds it whatever type the bound has.
+fn first_integer(range: &RangeInclusive<i64>, predicate: impl Fn(i64) -> bool) -> i128 {
+    let (mut start, mut end) = (i128::from(*range.start()), i128::from(*range.end()) + 1);
     while start < end {
         let middle = (start + end) >> 1;
-        if predicate(&Value::Integer(middle as i64)) {
+        if predicate(middle as i64) {
             end = middle;
         } else {
             start = middle + 1;

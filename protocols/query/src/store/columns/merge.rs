@@ -192,14 +192,7 @@ impl RowPool {
     pub(super) fn append(&mut self, columns: &[Vector], len: usize) {
         for (column, more) in self.columns.iter_mut().zip(columns) {
             self.size_bytes += more.size_bytes();
-            match (column, more) {
-                (Vector::Integers(to), Vector::Integers(from))
-                    if to.nulls.is_empty() && from.nulls.is_empty() =>
-                {
-                    to.values.extend_from_slice(&from.values);
-                }
-                (column, more) => more.iter().for_each(|value| column.push(value)),
-            }
+            column.append(more);
         }
         self.len += len;
     }
@@ -248,7 +241,7 @@ impl RowPool {
         order.sort_by(|&a, &b| {
             for &(position, is_descending) in &shape.key {
                 let (a, b) = if is_descending { (b, a) } else { (a, b) };
-                let ordering = compare(&self.columns[position], a as usize, b as usize);
+                let ordering = self.columns[position].compare(a as usize, b as usize);
                 if ordering.is_ne() {
                     return ordering;
                 }
@@ -271,14 +264,5 @@ impl RowPool {
             bytes > BLOCK_TEXT_BYTES
         };
         &rows[..rows.iter().position(overflows).unwrap_or(rows.len()).max(1)]
-    }
-}
-
-#[inline]
-fn compare(column: &Vector, a: usize, b: usize) -> Ordering {
-    match column {
-        Vector::Integers(numbers) => numbers.get(a).cmp(&numbers.get(b)),
-        Vector::Mixed(values) => values[a].cmp(&values[b]),
-        _ => column.get(a).cmp(&column.get(b)),
     }
 }

@@ -187,7 +187,7 @@ impl Shape {
                 let code_bytes = f64::from((distinct as u64 | 1).ilog2() + 1) / 8.0;
                 let value_bytes = estimator.column_bytes(column);
                 match definition.kind {
-                    Type::Integer => code_bytes,
+                    Type::Integer | Type::Decimal | Type::Date => code_bytes,
                     _ => value_bytes.min(code_bytes + value_bytes * distinct / rows_per_block),
                 }
             }

@@ -12,7 +12,7 @@ use super::encodings::Encoding;
 use super::filter::Filter;
 use super::packed::{Packed, pack};
 use crate::Value;
-use crate::batch::Vector;
+use crate::batch::{Coding, Vector};
 use crate::store::Test;
 
 fn value() -> impl Strategy<Value = Value> {
@@ -26,7 +26,14 @@ fn value() -> impl Strategy<Value = Value> {
         "[1aé]{0,2}".prop_map(|text| Value::text(&text)),
         "[a\u{10ffff}]{0,3}".prop_map(move |end| Value::text(&format!("{long}{end}"))),
         Just(Value::Json("1".into())),
+        (0..3_u32).prop_flat_map(decimal),
+        "2024-0[12](-[034][01])?".prop_map(|text| Value::text(&text)),
     ]
+}
+
+fn decimal(scale: u32) -> impl Strategy<Value = Value> {
+    let units = prop_oneof![20 => (-4..5_i64).prop_map(|it| 5 * it), 1 => Just(i64::MIN)];
+    units.prop_map(move |units| Coding::Decimal(scale).value(units))
 }
 
 /// Columns with runs and repetitions, most of which have one type.
@@ -41,12 +48,15 @@ fn column() -> impl Strategy<Value = Vec<Value>> {
         prop::collection::vec((values, length), 1..25).prop_map(expand)
     };
     let integers = || (-4..5_i64).prop_map(Value::Integer).boxed();
+    let dates = "(0000|2024|2024|9999)-0[12]-[03][01]".prop_map(|text| Value::text(&text));
     let reals = (-9..9).prop_map(|it| Value::real(f64::from(it) / 4.0));
     prop_oneof![
         runs(value().boxed()),
         runs(integers()),
         runs(nullable(integers()).boxed()),
         runs(nullable(reals.boxed()).boxed()),
+        (0..3_u32).prop_flat_map(move |scale| runs(nullable(decimal(scale).boxed()).boxed())),
+        runs(nullable(dates.boxed()).boxed()),
         runs(any::<i64>().prop_map(Value::Integer).boxed()),
         (
             prop_oneof![Just(i64::MIN), Just(-5), Just(i64::MAX - 40)],
@@ -80,11 +90,17 @@ fn satisfies(value: &Value, test: &Test<Value>) -> bool {
     }
 }
 
+/// Returns every form of the values, including those that store decimals and dates without codes.
 fn encodings(values: &[Value]) -> Vec<Vec<u8>> {
-    let vector: Vector = values.iter().cloned().collect();
-    let encoder = Encoder::new(&vector);
-    let all = Encoding::ALL.iter().filter_map(|&it| encoder.encode(it));
-    all.collect()
+    let mut all = Vec::new();
+    for vector in [
+        values.iter().cloned().collect(),
+        Vector::Mixed(values.to_vec()),
+    ] {
+        let encoder = Encoder::new(&vector);
+        all.extend(Encoding::ALL.iter().filter_map(|&it| encoder.encode(it)));
+    }
+    all
 }
 
 /// Unlike `==`, this distinguishes 1 from 1.0.

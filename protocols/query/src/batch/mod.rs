@@ -1,8 +1,12 @@
 //! Batches of rows, held column by column. Operators exchange batches, so the cost of interpreting
 //! a plan is paid once for thousands of rows, and inner loops run over plain arrays.
 
+mod coding;
+
 use std::cmp::Ordering;
 use std::sync::Arc;
+
+pub(crate) use coding::Coding;
 
 use crate::Value;
 
@@ -21,6 +25,8 @@ pub(crate) struct Batch {
 #[derive(Clone, Debug)]
 pub(crate) enum Vector {
     Integers(Numbers<i64>),
+    /// Decimals of one scale, or dates.
+    Coded(Coding, Numbers<i64>),
     Reals(Numbers<f64>),
     Booleans(Vec<Option<bool>>),
     /// Row `i` has the value `values[codes[i]]`. The values may include NULL and duplicates.
@@ -117,6 +123,15 @@ impl<T: Copy + Default> Numbers<T> {
         self.values.push(number.unwrap_or_default());
     }
 
+    fn append(&mut self, other: &Self) {
+        if !self.nulls.is_empty() || other.nulls.contains(&true) {
+            self.nulls.resize(self.values.len(), false);
+            self.nulls.extend_from_slice(&other.nulls);
+            (self.nulls).resize(self.values.len() + other.values.len(), false);
+        }
+        self.values.extend_from_slice(&other.values);
+    }
+
     fn take(&self, rows: &[u32]) -> Self {
         let nulls = if self.nulls.is_empty() { &[] } else { rows };
         Self {
@@ -146,7 +161,30 @@ pub(crate) fn positions<T>(items: &[T], test: impl Fn(&T) -> bool) -> Vec<u32> {
     rows
 }
 
+/// Returns whether sorted integers are close enough for a table with a bit for each one between.
+pub(crate) fn are_close(sorted: &[i64]) -> bool {
+    let span = (sorted.first().zip(sorted.last())).map_or(0, |(min, max)| max.abs_diff(*min));
+    span < (1 << 20) + 256 * sorted.len() as u64
+}
+
 impl Vector {
+    /// Creates a vector of codes, or of integers if there is no coding.
+    pub(crate) fn of_codes(coding: Option<Coding>, numbers: Numbers<i64>) -> Self {
+        match coding {
+            Some(coding) => Self::Coded(coding, numbers),
+            None => Self::Integers(numbers),
+        }
+    }
+
+    /// Returns the parts from which [`Vector::of_codes`] would create this vector.
+    pub(crate) fn codes(&self) -> Option<(Option<Coding>, &Numbers<i64>)> {
+        match self {
+            Self::Integers(numbers) => Some((None, numbers)),
+            Self::Coded(coding, numbers) => Some((Some(*coding), numbers)),
+            _ => None,
+        }
+    }
+
     /// Creates a vector that repeats one value.
     pub(crate) fn repeat(value: Value, len: usize) -> Self {
         match value {
@@ -161,7 +199,7 @@ impl Vector {
 
     pub(crate) fn len(&self) -> usize {
         match self {
-            Self::Integers(numbers) => numbers.values.len(),
+            Self::Integers(numbers) | Self::Coded(_, numbers) => numbers.values.len(),
             Self::Reals(numbers) => numbers.values.len(),
             Self::Booleans(bits) => bits.len(),
             Self::Dictionary { codes, .. } => codes.len(),
@@ -173,6 +211,7 @@ impl Vector {
     pub(crate) fn get(&self, row: usize) -> Value {
         match self {
             Self::Integers(numbers) => numbers.get(row).map_or(Value::Null, Value::Integer),
+            Self::Coded(coding, codes) => codes.get(row).map_or(Value::Null, |it| coding.value(it)),
             Self::Reals(numbers) => numbers.get(row).map_or(Value::Null, Value::real),
             Self::Booleans(bits) => bits[row].map_or(Value::Null, Value::Boolean),
             Self::Dictionary { codes, values } => values[codes[row] as usize].clone(),
@@ -189,7 +228,11 @@ impl Vector {
     pub(crate) fn push(&mut self, value: Value) {
         match (&mut *self, value) {
             (Self::Integers(numbers), Value::Integer(integer)) => numbers.push(Some(integer)),
-            (Self::Integers(numbers), Value::Null) => numbers.push(None),
+            (Self::Integers(numbers) | Self::Coded(_, numbers), Value::Null) => numbers.push(None),
+            (Self::Coded(coding, codes), value) => match coding.code(&value) {
+                Some(code) => codes.push(Some(code)),
+                None => self.widen_and_push(value),
+            },
             (Self::Reals(numbers), Value::Real(real)) => numbers.push(Some(real)),
             (Self::Reals(numbers), Value::Null) => numbers.push(None),
             (Self::Booleans(bits), Value::Boolean(bit)) => bits.push(Some(bit)),
@@ -199,13 +242,10 @@ impl Vector {
         }
     }
 
-    fn append(&mut self, other: &Self) {
+    pub(crate) fn append(&mut self, other: &Self) {
         match (&mut *self, other) {
-            (Self::Integers(to), Self::Integers(from))
-                if to.nulls.is_empty() && from.nulls.is_empty() =>
-            {
-                to.values.extend_from_slice(&from.values);
-            }
+            (Self::Integers(to), Self::Integers(from)) => to.append(from),
+            (Self::Coded(coding, to), Self::Coded(same, from)) if coding == same => to.append(from),
             (Self::Mixed(to), Self::Mixed(from)) => to.extend_from_slice(from),
             _ => other.iter().for_each(|value| self.push(value)),
         }
@@ -220,9 +260,12 @@ impl Vector {
     }
 
     /// Compares the values in two rows.
+    #[inline]
     pub(crate) fn compare(&self, a: usize, b: usize) -> Ordering {
         match self {
-            Self::Integers(numbers) => numbers.get(a).cmp(&numbers.get(b)),
+            Self::Integers(numbers) | Self::Coded(_, numbers) => {
+                numbers.get(a).cmp(&numbers.get(b))
+            }
             Self::Mixed(values) => values[a].cmp(&values[b]),
             _ => self.get(a).cmp(&self.get(b)),
         }
@@ -231,7 +274,7 @@ impl Vector {
     #[inline]
     pub(crate) fn is_null(&self, row: usize) -> bool {
         match self {
-            Self::Integers(numbers) => numbers.get(row).is_none(),
+            Self::Integers(numbers) | Self::Coded(_, numbers) => numbers.get(row).is_none(),
             Self::Reals(numbers) => numbers.get(row).is_none(),
             Self::Booleans(bits) => bits[row].is_none(),
             Self::Dictionary { codes, values } => values[codes[row] as usize].is_null(),
@@ -239,15 +282,24 @@ impl Vector {
         }
     }
 
+    pub(crate) fn has_null(&self) -> bool {
+        match self.codes() {
+            Some((_, numbers)) => numbers.nulls.contains(&true),
+            None => (0..self.len()).any(|row| self.is_null(row)),
+        }
+    }
+
     #[cold]
     fn widen_and_push(&mut self, value: Value) {
+        fn nulls<T: Clone + Default>(len: usize) -> Numbers<T> {
+            let (values, nulls) = (vec![T::default(); len], vec![true; len]);
+            Numbers { values, nulls }
+        }
         let (len, is_all_null) = (self.len(), self.iter().all(|value| value.is_null()));
-        *self = match value {
-            Value::Real(_) if is_all_null => Self::Reals(Numbers {
-                values: vec![0.0; len],
-                nulls: vec![true; len],
-            }),
-            Value::Boolean(_) if is_all_null => Self::Booleans(vec![None; len]),
+        *self = match (&value, Coding::of(&value)) {
+            (Value::Real(_), _) if is_all_null => Self::Reals(nulls(len)),
+            (Value::Boolean(_), _) if is_all_null => Self::Booleans(vec![None; len]),
+            (_, Some((coding, _))) if is_all_null => Self::Coded(coding, nulls(len)),
             _ => Self::Mixed(self.iter().collect()),
         };
         self.push(value);
@@ -257,6 +309,7 @@ impl Vector {
     pub(crate) fn take(&self, rows: &[u32]) -> Self {
         match self {
             Self::Integers(numbers) => Self::Integers(numbers.take(rows)),
+            Self::Coded(coding, codes) => Self::Coded(*coding, codes.take(rows)),
             Self::Reals(numbers) => Self::Reals(numbers.take(rows)),
             Self::Booleans(bits) => Self::Booleans(gather(bits, rows)),
             Self::Dictionary { codes, values } => Self::Dictionary {
@@ -267,10 +320,38 @@ impl Vector {
         }
     }
 
+    /// Returns coded values as a dictionary, if they lie close together.
+    pub(crate) fn to_dictionary(&self) -> Option<Self> {
+        let Self::Coded(coding, numbers) = self else {
+            return None;
+        };
+        let (min, max) = (*numbers.values.iter().min()?, *numbers.values.iter().max()?);
+        if max.abs_diff(min) > 4 * self.len() as u64 {
+            return None;
+        }
+        let mut entries = vec![0; (max - min) as usize + 1];
+        let mut values = vec![Value::Null];
+        let entry = |row| {
+            let Some(code) = numbers.get(row) else {
+                return 0;
+            };
+            let entry = &mut entries[(code - min) as usize];
+            if *entry == 0 {
+                *entry = values.len() as u32;
+                values.push(coding.value(code));
+            }
+            *entry
+        };
+        let (codes, values) = ((0..self.len()).map(entry).collect(), values.into());
+        Some(Self::Dictionary { codes, values })
+    }
+
     /// Returns the approximate memory use of the values once they are copied out, in bytes.
     pub(crate) fn size_bytes(&self) -> usize {
         match self {
-            Self::Integers(_) | Self::Reals(_) | Self::Booleans(_) => 8 * self.len(),
+            Self::Integers(_) | Self::Coded(..) | Self::Reals(_) | Self::Booleans(_) => {
+                8 * self.len()
+            }
             Self::Dictionary { codes, values } => {
                 let sizes = codes.iter().map(|&code| values[code as usize].size_bytes());
                 sizes.sum()
