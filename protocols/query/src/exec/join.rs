@@ -15,6 +15,8 @@ pub(super) struct HashTable {
     /// The outer values on which the rows depend.
     dependencies: Vec<Value>,
     keys: KeyTable,
+    /// The columns that the join returns or tests. Those that only a key or a filter uses are dropped.
+    variables: Vec<Variable>,
     /// The rows, in the order of their keys' numbers.
     rows: Batch,
     /// The position in `rows` at which each key starts, followed by the number of rows.
@@ -39,16 +41,18 @@ struct Pairs {
 impl<'p, 'd> Executor<'p, 'd> {
     pub(super) fn join(&mut self, join: &'p Join, output: &mut Output<'_, 'p, 'd>) -> Flow {
         let (left, right) = (join.left.outputs(), join.right.outputs());
-        let joiner = Joiner { join, left, right };
+        let mut joiner = Joiner { join, left, right };
         let JoinMethod::Hash(keys) = &join.method else {
             return self.run(&join.left, &mut |it, batch| {
                 it.look_up(&joiner, &batch, output)
             });
         };
-        let mut table = self.hash_table(&joiner, keys)?;
+        let mut table = self.hash_table(join, keys)?;
+        joiner.right.clone_from(&table.variables);
         let flow = if table.rows.len == 0 && join.kind == JoinKind::Inner {
             MORE
         } else {
+            self.reduce(join, keys, &table.keys);
             self.run(&join.left, &mut |it, batch| {
                 let frame = Frame::new(&joiner.left, &batch);
                 let numbers = table
@@ -68,8 +72,8 @@ impl<'p, 'd> Executor<'p, 'd> {
     }
 
     /// Builds the hash table of a join, unless that of its last run is still valid.
-    fn hash_table(&mut self, joiner: &Joiner<'p>, keys: &'p [(Expr, Expr)]) -> Result<HashTable> {
-        let plan = &joiner.join.right;
+    fn hash_table(&mut self, join: &'p Join, keys: &'p [(Expr, Expr)]) -> Result<HashTable> {
+        let plan = &join.right;
         let mut references = self.references(plan);
         for (_, key) in keys {
             references.add_expr(key);
@@ -83,30 +87,48 @@ impl<'p, 'd> Executor<'p, 'd> {
             Some(table) => self.release(table.held_bytes),
             None => {}
         }
-        let mut rows = Batch::from_rows(joiner.right.len(), []);
+        let outputs = plan.outputs();
+        let tested = join
+            .condition
+            .as_ref()
+            .map(Expr::variables)
+            .unwrap_or_default();
+        let mut variables = outputs.clone();
+        variables.retain(|it| join.columns.contains(it) || tested.contains(it));
+        let mut rows = Batch::from_rows(variables.len(), []);
         let (mut table, mut numbers) = (KeyTable::default(), Vec::new());
         let (mut row_bytes, mut held_bytes) = (0, 0);
         self.consume(plan, &mut |it, batch| {
-            let frame = Frame::new(&joiner.right, &batch);
-            let keys = it.eval_all(keys.iter().map(|key| &key.1), frame)?;
+            let frame = Frame::new(&outputs, &batch);
+            let mut keys = it.eval_all(keys.iter().map(|key| &key.1), frame)?;
+            let columns = variables.iter().filter_map(|&it| frame.column(it).cloned());
+            let mut batch = Batch {
+                columns: columns.collect(),
+                len: batch.len,
+            };
             // NULL equals nothing, so such rows are left out and a probe does not find them.
-            let has_key = |&row: &u32| !keys.columns.iter().any(|key| key.is_null(row as usize));
-            let kept: Vec<u32> = (0..batch.len as u32).filter(has_key).collect();
-            numbers.extend(table.insert(&keys.take(&kept)));
-            rows.append(&batch.take(&kept));
+            if keys.columns.iter().any(|key| key.has_null()) {
+                let has_key =
+                    |&row: &u32| !keys.columns.iter().any(|key| key.is_null(row as usize));
+                let kept: Vec<u32> = (0..batch.len as u32).filter(has_key).collect();
+                (keys, batch) = (keys.take(&kept), batch.take(&kept));
+            }
+            numbers.extend(table.insert(&keys));
+            rows.append(&batch);
             row_bytes += batch.size_bytes() + 8 * batch.len;
             it.hold(&mut held_bytes, row_bytes + table.size_bytes(), "a join")?;
             MORE
         })?;
         let (starts, order) = sort_by_number(&numbers, table.len());
-        let columns = rows
-            .columns
-            .iter()
-            .map(|column| share_texts(column.take(&order)));
-        let rows = Batch::new(columns.collect(), rows.len);
+        if !numbers.is_sorted() {
+            rows = rows.take(&order);
+        }
+        let columns = rows.columns.into_iter().map(Arc::unwrap_or_clone);
+        let rows = Batch::new(columns.map(share_texts).collect(), rows.len);
         Ok(HashTable {
             dependencies,
             keys: table,
+            variables,
             rows,
             starts,
             held_bytes,

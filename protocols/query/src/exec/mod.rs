@@ -25,6 +25,7 @@ mod join;
 pub(crate) mod json;
 mod keys;
 pub(crate) mod library;
+mod reduction;
 mod relation;
 mod scan;
 mod search;
@@ -44,7 +45,7 @@ use std::{mem, ptr};
 use self::eval::Frame;
 use crate::batch::{BATCH_ROWS, Batch};
 use crate::plan::{Expr, Plan, Query, References, Variable};
-use crate::store::Store;
+use crate::store::{Condition, Store};
 use crate::{Cost, Error, Result, Step, Value, planner};
 
 pub(crate) use eval::{constant, test_row, try_constant};
@@ -94,6 +95,8 @@ struct Node {
     table: Option<join::HashTable>,
     /// The results of the operator, if it is the root of a subquery.
     answers: subquery::Answers,
+    /// The keys that the joins above the operator accept, if it is a scan.
+    join_keys: Vec<Condition<Value>>,
 }
 
 /// Plans and runs a query, and returns its steps.

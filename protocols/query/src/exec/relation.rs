@@ -112,6 +112,10 @@ impl<'p, 'd> Executor<'p, 'd> {
         self.relations[self.binding(id)].version
     }
 
+    pub(super) fn is_in_recursion(&self) -> bool {
+        (self.relations.iter()).any(|it| it.relation.recursion.is_some())
+    }
+
     fn binding(&self, id: u32) -> usize {
         let position = self.relations.iter().rposition(|it| it.relation.id == id);
         position.expect("the relation is in scope")

@@ -15,8 +15,10 @@ impl<'p, 'd> Executor<'p, 'd> {
         output: &mut Output<'_, 'p, 'd>,
     ) -> Flow {
         let conditions = scan.conditions.iter().map(|it| self.condition(it));
+        let mut conditions: Vec<_> = conditions.collect::<Result<_>>()?;
+        conditions.extend_from_slice(&self.node(plan).join_keys);
         let request = Request {
-            conditions: conditions.collect::<Result<_>>()?,
+            conditions,
             columns: scan.columns.iter().map(|&(_, column)| column).collect(),
         };
         let variables = plan.outputs();

@@ -23,7 +23,7 @@ impl Executor<'_, '_> {
         let (operation, details) = match plan {
             Plan::Scan(scan) => (
                 format!("Scan {}", scan.table.name),
-                self.scan_details(scan, names),
+                self.scan_details(plan, scan, names),
             ),
             Plan::Values { .. } => ("Values".to_owned(), Vec::new()),
             Plan::Filter { predicate, .. } => ("Filter".to_owned(), vec![names.show(predicate)]),
@@ -120,7 +120,7 @@ impl Executor<'_, '_> {
         }
     }
 
-    fn scan_details(&self, scan: &Scan, names: &Variables) -> Vec<String> {
+    fn scan_details(&self, plan: &Plan, scan: &Scan, names: &Variables) -> Vec<String> {
         let mut details =
             vec![
                 self.store
@@ -131,6 +131,13 @@ impl Executor<'_, '_> {
                 .iter()
                 .map(|it| format!("where {}", names.show(it))),
         );
+        let node = self.nodes.get(&ptr::from_ref(plan));
+        let keys = node.map_or(&[][..], |it| &it.join_keys);
+        for &(variable, column) in &scan.columns {
+            if keys.iter().any(|it| it.field.column == column) {
+                details.push(format!("only if {} has a partner", names.name(variable)));
+            }
+        }
         details
     }
 }
