@@ -5,6 +5,7 @@
 
 use std::mem;
 
+use super::implied::add_implied;
 use super::{Planned, Planner, split_late, unknown_selectivity};
 use crate::Planted;
 use crate::plan::{Comparison, Expr, Join, JoinKind, JoinMethod, Plan, Variable};
@@ -55,8 +56,10 @@ impl Planner<'_, '_> {
             &mut predicates,
             &mut late,
         );
+        let outputs: Vec<_> = plans.iter().map(Plan::outputs).collect();
+        add_implied(&mut predicates, &outputs);
         // The variables of the inputs that have not been joined yet.
-        let mut missing: Vec<Variable> = plans.iter().flat_map(Plan::outputs).collect();
+        let mut missing = outputs.concat();
         let mut inputs = Vec::new();
         for plan in plans {
             let own = take_testable(&mut predicates, &missing, &plan.outputs());
@@ -147,6 +150,7 @@ impl Planner<'_, '_> {
         if self.store.options.planted == Some(Planted::FilterBelowLeftJoin) {
             condition.append(&mut above);
         }
+        add_implied(&mut condition, &[left.clone(), right]);
         let own = take_testable(&mut condition, &left, &[]);
         let mut input = self.input(join.right, own);
         input.source = input.source.filter(|_| late.is_empty());

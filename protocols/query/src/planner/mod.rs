@@ -6,6 +6,7 @@
 //!   place      move each predicate down to the first operator that can test it
 //!     scans      turn predicates into conditions, and take the store's cheapest path
 //!     joins      order the inputs greedily, and choose between a hash table and an index
+//!     implied    derive join keys and filters of single inputs from an OR
 //!     relations  push a bound value into a named relation, and into its recursion
 //!   prune      again, for the joins that were built
 //! ```
@@ -14,6 +15,7 @@
 //! index. Row counts are estimated as if columns were independent and their values evenly spread.
 //! Real planners also keep histograms, and search many more join orders.
 
+mod implied;
 mod joins;
 mod prune;
 mod relations;
@@ -55,6 +57,8 @@ struct Planner<'a, 'd> {
     recursing: Vec<u32>,
     /// Whether the plan is a subquery, which may run for each outer row.
     is_subquery: bool,
+    /// The estimated number of those outer rows.
+    outer_rows: f64,
 }
 
 /// A plan with its estimates.
@@ -86,6 +90,7 @@ pub(crate) fn optimise(store: &Store<'_>, plan: Plan, variables: &mut Variables)
         copies: 0,
         recursing: Vec::new(),
         is_subquery: false,
+        outer_rows: 1.0,
     };
     let outputs = plan.outputs();
     planner.optimise(plan, &outputs)

@@ -12,6 +12,10 @@ use crate::store::{Condition, Estimate, ROW_NUMBER, Request, Test};
 /// The assumed size of a value in a hash table, in bytes.
 const VALUE_BYTES: f64 = 64.0;
 
+/// The factor by which the searches of all runs of a subquery must exceed one scan for the scan to
+/// be chosen. It is large because a cost assumes cold caches, whereas most searches find them warm.
+const SEARCHES_RATIO: f64 = 16.0;
+
 /// Returns what a scan will ask of the store, as far as it is known before the scan runs.
 pub(crate) fn request(scan: &Scan) -> Request<Option<Value>> {
     let known = |condition: &Condition<Expr>| condition.map(|it| it.as_constant().cloned());
@@ -41,7 +45,7 @@ impl Planner<'_, '_> {
             .into_iter()
             .partition(|it| is_correlated(it, &outputs));
         let whole = self.cheapest(scan, own, None);
-        let is_indexed = direct.cost < whole.cost / 2.0;
+        let is_indexed = direct.cost < whole.cost / (self.outer_rows / SEARCHES_RATIO).max(2.0);
         let bytes = whole.rows * outputs.len() as f64 * VALUE_BYTES;
         if is_indexed || bytes > self.store.options.limits.memory_bytes as f64 / 2.0 {
             return direct;

@@ -2,8 +2,8 @@
 
 use std::mem;
 
-use super::Planner;
-use crate::plan::{Expr, Plan, SubqueryKind};
+use super::{Planner, split_late};
+use crate::plan::{Expr, Plan, Subquery, SubqueryKind};
 use crate::{Value, exec};
 
 impl Planner<'_, '_> {
@@ -13,8 +13,12 @@ impl Planner<'_, '_> {
             for input in plan.inputs_mut() {
                 self.simplify(input);
             }
-            for expr in plan.expressions_mut() {
-                self.simplify_expr(expr);
+            plan.expressions_mut().into_iter().for_each(simplify_expr);
+            if !plan.subqueries().is_empty() {
+                let outer_rows = self.outer_rows(plan);
+                for expr in plan.expressions_mut() {
+                    self.plan_subqueries(expr, outer_rows);
+                }
             }
             return;
         };
@@ -36,23 +40,48 @@ impl Planner<'_, '_> {
         }
     }
 
-    fn simplify_expr(&mut self, expr: &mut Expr) {
-        for operand in expr.operands_mut() {
-            self.simplify_expr(operand);
-        }
-        match expr {
-            Expr::Constant(_) | Expr::Variable(_) => {}
-            Expr::Subquery(subquery) => {
-                let needed = match subquery.kind {
-                    SubqueryKind::Exists => Vec::new(),
-                    _ => subquery.plan.outputs(),
-                };
-                let was_subquery = mem::replace(&mut self.is_subquery, true);
-                subquery.plan = self.optimise(subquery.plan.take(), &needed);
-                self.is_subquery = was_subquery;
+    /// Estimates the number of rows for which an operator evaluates its correlated subqueries.
+    fn outer_rows(&mut self, plan: &Plan) -> f64 {
+        let is_correlated = |it: &&Subquery| !it.plan.references().variables.is_empty();
+        let input = match (plan, &plan.inputs()[..]) {
+            _ if !plan.subqueries().iter().any(is_correlated) => return 1.0,
+            (Plan::Filter { predicate, .. }, &[input]) => {
+                input.clone().filter_all(split_late(predicate).1)
             }
-            _ => *expr = normalise(mem::replace(expr, Expr::Constant(Value::Null))),
+            (_, &[input]) => input.clone(),
+            _ => return 1.0,
+        };
+        let copies = self.copies;
+        let rows = self.place(input, Vec::new(), None).rows;
+        self.copies = copies;
+        rows
+    }
+
+    fn plan_subqueries(&mut self, expr: &mut Expr, outer_rows: f64) {
+        for operand in expr.operands_mut() {
+            self.plan_subqueries(operand, outer_rows);
         }
+        let Expr::Subquery(subquery) = expr else {
+            return;
+        };
+        let needed = match subquery.kind {
+            SubqueryKind::Exists => Vec::new(),
+            _ => subquery.plan.outputs(),
+        };
+        let enclosing = (self.is_subquery, self.outer_rows);
+        (self.is_subquery, self.outer_rows) = (true, outer_rows);
+        subquery.plan = self.optimise(subquery.plan.take(), &needed);
+        (self.is_subquery, self.outer_rows) = enclosing;
+    }
+}
+
+fn simplify_expr(expr: &mut Expr) {
+    expr.operands_mut().into_iter().for_each(simplify_expr);
+    if !matches!(
+        expr,
+        Expr::Constant(_) | Expr::Variable(_) | Expr::Subquery(_)
+    ) {
+        *expr = normalise(mem::replace(expr, Expr::Constant(Value::Null)));
     }
 }
 

@@ -1,5 +1,6 @@
 //! Tests that use only the public interface.
 
+mod analytics;
 mod columns;
 mod cypher;
 mod damage;

@@ -81,6 +81,7 @@ fn no_layout_engine_or_index_changes_an_answer() {
         "Index join",
         "Index left join",
         "Hash left join",
+        "has a partner",
         "Subquery",
         "the primary key",
         "the unique key",

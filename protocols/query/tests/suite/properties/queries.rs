@@ -235,6 +235,14 @@ impl Generator<'_> {
             1 | 2 => link.and(condition(self.random, right)),
             3 => link.and(self.link(left, right)),
             4 => link.or(simple_condition(self.random, right)),
+            5 => {
+                let mut branch = || {
+                    let sides = self.random.some(&[left, right], 2).into_iter();
+                    let tests = sides.map(|side| simple_condition(self.random, side));
+                    tests.fold(link.clone(), Expr::and)
+                };
+                branch().or(branch())
+            }
             _ => link,
         }
     }
