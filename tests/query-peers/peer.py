@@ -16,13 +16,17 @@ from pathlib import Path
 import duckdb
 
 
-def load_duckdb(path: Path, schema: list[str], tables: list[str]) -> duckdb.DuckDBPyConnection:
+def load_duckdb(
+    path: Path, schema: list[str], tables: list[str], files: list[list[str]]
+) -> duckdb.DuckDBPyConnection:
     database = duckdb.connect(path, config={"threads": 1})
     database.execute("SET enable_progress_bar = false")
     for statement in schema:
         database.execute(statement)
     for name in tables:
         database.execute(f"COPY {name} FROM '{name}.csv' (HEADER false)")
+    for name, file in files:
+        database.execute(f"COPY {name} FROM ? (HEADER true)", [file])
     database.execute("CHECKPOINT")
     return database
 
@@ -42,6 +46,16 @@ def load_sqlite(path: Path, schema: list[str], tables: list[str]) -> sqlite3.Con
     return database
 
 
+def run(
+    database: duckdb.DuckDBPyConnection | sqlite3.Connection, text: str
+) -> list[tuple[object, ...]]:
+    """Runs statements, and returns the last rows that one of them gave."""
+    rows: list[tuple[object, ...]] = []
+    for statement in filter(str.strip, text.split(";")):
+        rows = database.execute(statement).fetchall() or rows
+    return rows
+
+
 def main() -> None:
     system = sys.argv[1]
     job = json.loads(Path("job.json").read_text(encoding="utf-8"))
@@ -50,7 +64,7 @@ def main() -> None:
     database: duckdb.DuckDBPyConnection | sqlite3.Connection
     start = time.process_time()
     if system == "duckdb":
-        database, version = load_duckdb(path, schema, tables), duckdb.__version__
+        database, version = load_duckdb(path, schema, tables, job["files"]), duckdb.__version__
     else:
         database, version = load_sqlite(path, schema, tables), sqlite3.sqlite_version
     load = time.process_time() - start
@@ -58,13 +72,13 @@ def main() -> None:
     queries = []
     for query in job["queries"]:
         # The first run warms the caches.
-        rows = database.execute(query).fetchall()
+        rows = run(database, query)
         times = []
         for _ in range(job["runs"]):
             start = time.process_time()
-            database.execute(query).fetchall()
+            run(database, query)
             times.append(time.process_time() - start)
-        answer = [",".join(str(value) for value in row) for row in rows]
+        answer = [",".join("NULL" if it is None else str(it) for it in row) for row in rows]
         queries.append({"times": times, "answer": answer})
     size = path.stat().st_size
     print(json.dumps({"version": version, "load": load, "bytes": size, "queries": queries}))

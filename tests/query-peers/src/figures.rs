@@ -14,8 +14,8 @@ pub struct Figures {
 /// The median CPU time of a query, and its rows.
 #[derive(Clone)]
 pub struct Timing {
-    seconds: f64,
-    answer: Vec<String>,
+    pub seconds: f64,
+    pub answer: Vec<String>,
 }
 
 /// Two measurements, and the highest acceptable ratio of their query times.

@@ -5,6 +5,7 @@
 //! $ cargo query-peers -- --rows 500000 columns duckdb
 //! $ cargo query-peers -- --dir target/star --no-growth --steps --query sum --runs 500 columns
 //! $ cargo query-peers -- migration
+//! $ cargo query-peers -- tpch FOLDER --scale 0.1
 //! ```
 //!
 //! Every system uses one thread, a real directory and otherwise its default settings. A figure is
@@ -19,12 +20,15 @@
 //!
 //! The fourth measures DDIA's migration query instead, in SQL, Cypher, SPARQL and Datalog, beside
 //! SQLite. Here, `--rows` is the number of edges.
+//!
+//! The fifth runs TPC-H beside DuckDB. `tpch.rs` describes the files that it needs.
 
 mod figures;
 mod migration;
 mod ours;
 mod peers;
 mod star;
+mod tpch;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -37,7 +41,7 @@ use peers::{DUCKDB, Job, Peers, SQLITE};
 use star::{QUERIES, Query};
 
 const USAGE: &str = "usage: query-peers [--rows N] [--runs N] [--no-growth] [--steps] [--dir DIR] \
-    [--query NAME]… [heap|clustered|columns|duckdb|sqlite]… [migration]";
+    [--query NAME]… [heap|clustered|columns|duckdb|sqlite]… [migration | tpch FOLDER [--scale S]]";
 
 /// The highest acceptable ratio of the times at the full size and at a tenth of it.
 const GROWTH_LIMIT: f64 = 12.0;
@@ -47,6 +51,9 @@ struct Plan {
     /// The number of facts or edges, unless it is the default.
     rows: Option<i64>,
     is_migration: bool,
+    /// The folder with the files of TPC-H, if that is to be measured, and the scale factor.
+    tpch: Option<PathBuf>,
+    scale: String,
     runs: u32,
     /// The queries to run, or none for all.
     query_names: Vec<String>,
@@ -91,6 +98,8 @@ fn read_arguments() -> anyhow::Result<Plan> {
     let mut plan = Plan {
         rows: None,
         is_migration: false,
+        tpch: None,
+        scale: "0.1".to_owned(),
         runs: 5,
         query_names: Vec::new(),
         layouts: Vec::new(),
@@ -112,6 +121,8 @@ fn read_arguments() -> anyhow::Result<Plan> {
         match argument.as_str() {
             "--rows" => plan.rows = Some(number(value()?, 10)?.into()),
             "migration" => plan.is_migration = true,
+            "tpch" => plan.tpch = Some(value()?.into()),
+            "--scale" => plan.scale = value()?,
             "--runs" => plan.runs = number(value()?, 1)?,
             "--dir" => plan.directory = Some(value()?.into()),
             "--no-growth" => plan.measures_growth = false,
@@ -139,6 +150,9 @@ fn run(plan: &Plan) -> anyhow::Result<bool> {
     if plan.is_migration {
         return migration::run(plan, directory);
     }
+    if let Some(folder) = &plan.tpch {
+        return tpch::run(plan, folder, directory);
+    }
     let queries = plan.select(&QUERIES)?;
     let facts = plan.rows.unwrap_or(2_000_000);
     let (mut full, mut tenth) = (Vec::new(), Vec::new());
@@ -154,6 +168,7 @@ fn run(plan: &Plan) -> anyhow::Result<bool> {
         let peers = Peers::prepare(Job {
             schema: tables.iter().map(star::Table::definition).collect(),
             tables: tables.map(|it| (it.name, it.rows)).into(),
+            files: Vec::new(),
             queries: queries.iter().map(|query| query.text).collect(),
             runs: plan.runs,
         })?;

@@ -63,6 +63,7 @@ pub fn run(plan: &Plan, parent: &Path) -> anyhow::Result<bool> {
     let job = Job {
         schema: schema.collect(),
         tables,
+        files: Vec::new(),
         queries: vec![recursive.context("the sample has no SQL")?.text],
         runs: plan.runs,
     };

@@ -50,7 +50,7 @@ pub fn measure(
     Ok(figures)
 }
 
-/// Times one query on each database.
+/// Times one query on each database. Other statements may surround it, such as those of a view.
 pub fn time(plan: &Plan, text: &str, databases: &mut [Database<'_>]) -> Result<Vec<Timing>, Error> {
     let (language, mut results) = (Language::detect(text), Vec::new());
     // Only SPARQL writes a string with its quotes.
@@ -59,16 +59,20 @@ pub fn time(plan: &Plan, text: &str, databases: &mut [Database<'_>]) -> Result<V
     for database in &mut *databases {
         // The first run warms the caches.
         let mut answer = Rows::default();
-        let report = database.run(&language.parse(text)?[0], &mut answer)?;
-        if let Some(step) = report.plan.filter(|_| plan.shows_steps) {
-            print_steps(&step, 1);
+        for statement in language.parse(text)? {
+            let report = database.run(&statement, &mut answer)?;
+            if let Some(step) = report.plan.filter(|_| plan.shows_steps) {
+                print_steps(&step, 1);
+            }
         }
         results.push((Vec::new(), answer.rows.iter().map(line).collect()));
     }
     for _ in 0..plan.runs {
         for (database, (seconds, _)) in databases.iter_mut().zip(&mut results) {
             let start = ProcessTime::now();
-            database.run(&language.parse(text)?[0], &mut Rows::default())?;
+            for statement in language.parse(text)? {
+                database.run(&statement, &mut Rows::default())?;
+            }
             seconds.push(start.elapsed().as_secs_f64());
         }
     }

@@ -22,6 +22,8 @@ pub struct Job {
     /// The statements that create the tables and their indexes.
     pub schema: Vec<String>,
     pub tables: Tables,
+    /// Further tables, each with a CSV file that has a header. Only DuckDB loads them.
+    pub files: Vec<(&'static str, PathBuf)>,
     pub queries: Vec<&'static str>,
     pub runs: u32,
 }
@@ -47,7 +49,8 @@ impl Peers {
             tables.push(name);
         }
         let job = json!({
-            "schema": job.schema, "tables": tables, "queries": job.queries, "runs": job.runs
+            "schema": job.schema, "tables": tables, "files": job.files,
+            "queries": job.queries, "runs": job.runs
         });
         fs::write(directory.path().join("job.json"), job.to_string())?;
         Ok(Self { python, directory })
