@@ -33,6 +33,9 @@ pub(super) const COMPARISONS: &[Comparison] = &[
     (">=", Ordering::is_ge),
 ];
 
+/// The places in a JSON value that are read, in SQL and as JSON pointers.
+const PATHS: &[(&str, &str)] = &[("->> 'a'", "/a"), ("-> 'n' ->> 0", "/n/0")];
+
 impl Expr {
     pub(super) fn new(
         sql: String,
@@ -141,7 +144,7 @@ pub(super) fn field(random: &mut Random, columns: &[Expr]) -> Expr {
     if column.kind != Type::Json {
         return column;
     }
-    let (path, pointer) = random.pick(&[("->> 'a'", "/a"), ("-> 'n' ->> 0", "/n/0")]);
+    let (path, pointer) = random.pick(PATHS);
     Expr::new(format!("({} {path})", column.sql), Type::Any, move |row| {
         let text = column.of(row).to_string();
         let document: serde_json::Value = serde_json::from_str(&text).unwrap_or_default();
@@ -161,10 +164,14 @@ pub(super) fn partner(random: &mut Random, columns: &[Expr], other: &Expr) -> Ex
     found.unwrap_or_else(|| operand(random, other))
 }
 
-/// Returns a constant to compare with `other`. Its type sometimes differs from that of `other`.
+/// Returns a constant to compare with `other`. Its type sometimes differs from that of `other`, but
+/// only a value in JSON can be compared with both text and numbers.
 fn operand(random: &mut Random, other: &Expr) -> Expr {
+    let is_in_json = (PATHS.iter()).any(|it| other.sql.ends_with(&format!("{})", it.0)));
+    let numbers = [Type::Integer, Type::Real];
     let kind = match other.kind {
-        Type::Integer | Type::Real if random.one_in(5) => Type::Any,
+        Type::Integer | Type::Real if random.one_in(5) => random.pick(&numbers),
+        Type::Any if !is_in_json => random.pick(&numbers),
         kind => kind,
     };
     Expr::constant(random.value(kind), kind)

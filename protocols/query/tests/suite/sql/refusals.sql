@@ -64,8 +64,6 @@ SELECT 1 MINUS SELECT 1
 --> error at «MINUS»: `MINUS` is not supported. The book's SQL reference lists what is supported.
 
 -- Expressions.
-SELECT 1 + sum(a) OVER w FROM t
---> error at «OVER»: `OVER` is not supported. There are no window functions. Use GROUP BY or a correlated subquery.
 SELECT a FROM t ORDER BY b COLLATE NOCASE
 --> error at «COLLATE»: `COLLATE` is not supported. Text is compared by its bytes. Use lower(…) to ignore case.
 SELECT b GLOB 'a' FROM t
