@@ -46,6 +46,11 @@ pub(super) struct Profile {
     /// The number of times of day, and the first that does not sort as text, such as `9:05`.
     times: u64,
     unsortable_time: Option<String>,
+    /// Texts that mention a month, and JSON strings that hold a number.
+    pub(super) months: Tally,
+    pub(super) quoted_numbers: Tally,
+    /// Whether a value equals the column's heading.
+    pub(super) repeats_heading: bool,
     has_nested_json: bool,
     /// Whether a field has spaces around it.
     pub(super) has_padding: bool,
@@ -59,6 +64,10 @@ pub(super) struct Profile {
     pub(super) ambiguous: Option<Excerpt>,
     pub(super) dates: Dates,
 }
+
+/// The number of values of some kind, and the first of them.
+#[derive(Debug, Default)]
+pub(super) struct Tally(u64, String);
 
 #[derive(Debug, Default)]
 struct Reading {
@@ -78,6 +87,17 @@ impl Notation {
     /// Returns whether words such as `NA` stand for NULL in a column of this type.
     pub(super) fn has_markers(self, kind: Type) -> bool {
         !self.is_json && !matches!(kind, Type::Text | Type::Any | Type::Json | Type::Blob)
+    }
+}
+
+impl Tally {
+    fn add(&mut self, text: &str, test: fn(&str) -> bool) {
+        if test(text) {
+            self.0 += 1;
+            if self.0 == 1 {
+                text.clone_into(&mut self.1);
+            }
+        }
     }
 }
 
@@ -119,6 +139,7 @@ impl Profile {
         self.booleans += u64::from(is_boolean);
         self.near_numbers += u64::from(has_unit(text));
         self.dates.add(text, excerpt);
+        self.months.add(text, date::mentions_month);
         let colon = text.bytes().take(3).position(|byte| byte == b':');
         if colon.is_some() && Type::Time.coerce(Value::text(text)).is_ok() {
             self.times += 1;
@@ -138,7 +159,12 @@ impl Profile {
             .then(|| json_string(json, &(0..0)).unwrap_or_default())
         {
             Some(text) if text.trim_ascii().is_empty() => {}
-            Some(text) => self.dates.add(text.trim_ascii(), excerpt),
+            Some(text) => {
+                self.dates.add(text.trim_ascii(), excerpt);
+                self.months.add(&text, date::mentions_month);
+                let is_quantity = |it: &str| !is_code(it) && has_unit(it);
+                self.quoted_numbers.add(&text, is_quantity);
+            }
             None => self.dates.add_number(excerpt),
         }
         let number = Decimal::Point.parse(json);
@@ -176,6 +202,11 @@ impl Profile {
     /// Returns whether `count` is at least half of the values that say something.
     pub(super) fn is_mostly(&self, count: u64) -> bool {
         count > 0 && count * 2 >= self.filled()
+    }
+
+    /// Returns the first value of a tally, if that has at least half of them.
+    pub(super) fn typical<'t>(&self, tally: &'t Tally) -> Option<&'t str> {
+        self.is_mostly(tally.0).then_some(&tally.1)
     }
 
     fn reading(&self, decimal: Decimal) -> &Reading {

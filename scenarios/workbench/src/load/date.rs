@@ -26,7 +26,8 @@ pub(super) struct Dates {
     pub(super) candidates: u64,
     /// The number of values that have another shape and are not numbers.
     words: u64,
-    has_times: bool,
+    /// The first value with a time of day.
+    pub(super) with_time: Option<String>,
     /// For each order, the number of valid dates and the first other value.
     readings: [(u64, Option<Excerpt>); 3],
     /// For each of the [`RIVALS`], the first value to which they give different meanings.
@@ -81,7 +82,9 @@ impl Dates {
             return;
         }
         let kind = kind_of(text);
-        self.has_times |= kind == Type::Timestamp;
+        if kind == Type::Timestamp {
+            self.with_time.get_or_insert_with(|| text.to_owned());
+        }
         let is_valid = if let Some(value) = coerce(text, kind) {
             if value.as_text() != Some(text) {
                 self.respelled.get_or_insert_with(|| text.to_owned());
@@ -164,7 +167,7 @@ impl Dates {
 
     /// Returns the type that holds every value in this order, if there is one.
     pub(super) fn kind(&self, order: DateOrder) -> Option<Type> {
-        let kind = if self.has_times {
+        let kind = if self.with_time.is_some() {
             Type::Timestamp
         } else {
             Type::Date
@@ -227,6 +230,20 @@ pub(super) fn kind_of(text: &str) -> Type {
     } else {
         Type::Date
     }
+}
+
+/// Returns whether short text has digits and the name of a month, as `Jan-20` does.
+pub(super) fn mentions_month(text: &str) -> bool {
+    const MONTHS: &str = "january february march april may june july august september october \
+                          november december";
+    let is_month = |word: &str| {
+        let is_start =
+            |name: &str| (name.get(..word.len())).is_some_and(|it| it.eq_ignore_ascii_case(word));
+        word.len() >= 3 && MONTHS.split(' ').any(is_start)
+    };
+    text.len() <= 40
+        && text.contains(|c: char| c.is_ascii_digit())
+        && text.split(|c: char| !c.is_alphabetic()).any(is_month)
 }
 
 /// Returns whether text could be the short name of a month.

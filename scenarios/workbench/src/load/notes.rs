@@ -27,12 +27,27 @@ pub(super) fn on_text(column: &FileColumn) -> Option<String> {
     if let Some(example) = profile.unsortable_time() {
         return Some(stays_text("times", example));
     }
+    if let Some(example) = profile.typical(&profile.quoted_numbers).map(quoted) {
+        return Some(format!(
+            "numbers in {name} such as {example} are strings, and sort as text; use CAST"
+        ));
+    }
     let (what, other) = if !profile.is_mostly(dates.candidates) {
+        if let Some(example) = profile.typical(&profile.months).map(quoted) {
+            return Some(format!(
+                "dates in {name} such as {example} stay text, and may not sort by time"
+            ));
+        }
         ("numbers", profile.obstacle_to_numbers(decimal)?)
     } else if column.notation.is_json {
         let example = dates.local.as_ref().or(dates.with_offset.as_ref());
-        let example = example.or(dates.respelled.as_ref().filter(|it| !is_iso(it)))?;
-        return Some(stays_text("dates", example));
+        if let Some(example) = example.or(dates.respelled.as_ref().filter(|it| !is_iso(it))) {
+            return Some(stays_text("dates", example));
+        }
+        let example = quoted(dates.with_time.as_ref()?);
+        return Some(format!(
+            "times in {name} such as {example} stay text; in SQL, compare them with TIMESTAMP '…'"
+        ));
     } else if let Some(other) = dates.first_other(order) {
         ("dates", other)
     } else {

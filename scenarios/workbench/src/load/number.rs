@@ -95,14 +95,20 @@ pub(super) fn is_code(text: &str) -> bool {
         || is_telephone && digits.iter().all(u8::is_ascii_digit)
 }
 
-/// Returns whether text is a number with a unit, as in `$5`, `12%` or `1,5 kg`.
+/// Returns whether text is a number with a unit, as in `$5`, `12%`, `1,5 kg`, `R$ 9` or `(9.00)`.
 pub(super) fn has_unit(text: &str) -> bool {
     let is_word = |unit: &str| unit.len() <= 3 && unit.chars().all(char::is_alphabetic);
-    let number = match text.rsplit_once(char::is_whitespace) {
-        Some((number, unit)) if is_word(unit) => number,
-        _ => without_sign(text).trim_matches(['%', '€', '$', '£', '¥', '₹', '°']),
+    let is_symbol = |c: char| "%€$£¥₹°()".contains(c);
+    let is_gap = |c: char| c.is_whitespace() || is_symbol(c);
+    let number = match (text.split_once(is_gap), text.rsplit_once(is_gap)) {
+        (Some((unit, number)), _) | (_, Some((number, unit)))
+            if !unit.is_empty() && is_word(unit) =>
+        {
+            number
+        }
+        _ => without_sign(text),
     };
-    is_number(number.trim())
+    is_number(number.trim_matches(is_gap))
 }
 
 /// Returns whether text is a number with either decimal mark.

@@ -379,8 +379,10 @@ fn is_xml(start: &[u8]) -> bool {
         && signs.iter().any(|it| text.contains(it))
 }
 
+/// Returns the text of a record. Python's `csv` module ends lines with CR CR LF on Windows.
 pub(super) fn text_of(record: &[u8]) -> Result<&str, Problem> {
-    std::str::from_utf8(record).map_err(|error| {
+    let text = std::str::from_utf8(record).map(|it| it.trim_end_matches('\r'));
+    text.map_err(|error| {
         seedbed_text::encoding::not_utf8(error).help(
             "if the file is in Windows-1252 or Latin-1, add `--encoding windows-1252`; otherwise \
              save it as UTF-8 (in Excel, \"CSV UTF-8\")",

@@ -13,6 +13,9 @@ use super::reader::{Cell, Excerpt, File, NO_HEADER_HELP, Reader, Syntax};
 use super::{Decimal, Source, names};
 use crate::render::counted;
 
+/// A longer heading is probably a value, unless it is a question.
+const HEADING_BYTES_USUAL: usize = 150;
+
 /// What the owner of a file says about it. The default is to detect everything.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
@@ -107,6 +110,8 @@ impl Survey {
                 let profile = &mut profiles[cell.column];
                 let excerpt = || reader.excerpt(cell.span.clone());
                 profile.has_padding |= !survey.is_json() && is_padded(cell, row);
+                profile.repeats_heading |= (cell.text.as_deref())
+                    .is_some_and(|it| !it.is_empty() && it == headings.names[cell.column].0);
                 match &cell.text {
                     None => {}
                     Some(text) if survey.is_json() => profile.add_json(text, &excerpt),
@@ -163,7 +168,9 @@ impl Survey {
         let mut columns = self.columns.iter().flatten().enumerate();
         let (_, column) = columns.find(|(index, column)| {
             let (text, kind) = (column.heading.value(), column.kind());
-            is_number(text) && (*index == 0 || is_numeric(kind))
+            column.profile.repeats_heading
+                || text.len() > HEADING_BYTES_USUAL && !text.trim_end().ends_with(['?', ':'])
+                || is_number(text) && (*index == 0 || is_numeric(kind))
                 || date::is_moment(kind) && column.notation.order.parse(text, kind).is_some()
         })?;
         (!self.is_json() && !self.lacks_header()).then_some(column.heading.origin.line)

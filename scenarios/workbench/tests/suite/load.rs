@@ -622,3 +622,31 @@ fn a_full_disk_stops_a_load_with_advice_and_leaves_no_table() {
     assert!(advice(&error).unwrap().contains("--disk-limit"));
     assert!(database.catalog().table("t").is_err());
 }
+
+#[test]
+fn text_that_would_mislead_a_query_gets_a_note() {
+    let long = format!("a,{}\nb,c\n", "word ".repeat(40));
+    for (text, note) in [
+        (r#"{"d":{"$date":"2009-04-01T07:00:00Z"}}"#, "TIMESTAMP '…'"),
+        (r#"{"d":"2009-04-01 07:00"}"#, "TIMESTAMP '…'"),
+        (r#"{"p":"9.5"} {"p":"100.5"}"#, "`9.5` are strings"),
+        (r#"{"d":"Tue Mar 03 10:00:00 +0000 2020"}"#, "may not sort"),
+        ("month\nJan-20\nFeb-20\n", "`Jan-20` stay text"),
+        ("a;p\nx;R$ 9,00\ny;R$ 10,00\n", "`p` has numbers"),
+        ("a,p\nx,(9.00)\ny,(10.00)\n", "`p` has numbers"),
+        ("Paris,France\nLyon,France\n", "--no-header"),
+        (&long, "--no-header"),
+    ] {
+        let notes = load("", text).notes;
+        assert!(notes.contains(note), "{text}: {notes}");
+    }
+    for text in [r#"{"d":"2009-04-01","zip":"01234"}"#, "a,b\nQ1,May\n"] {
+        assert_eq!(load("", text).notes, "", "{text}");
+    }
+}
+
+#[test]
+fn a_line_may_end_with_two_carriage_returns() {
+    let text = "\"a\",\"b\"\r\r\n\"1\",\"x\"\r\r\n";
+    assert_eq!(load("", text).rows, "1 'x'");
+}
