@@ -17,7 +17,7 @@ const ATOMIC: [&str; 2] = [
     "scenarios/src/search/shrink/lab.rs",
 ];
 /// The files that may each contain one of the forbidden words.
-const EXCEPTIONS: [(&str, &str); 5] = [
+const EXCEPTIONS: [(&str, &str); 6] = [
     // Forks and runs share records, which therefore need a lock.
     ("scenarios/programs/src/record.rs", "Mutex"),
     ("scenarios/programs/src/runs.rs", "Mutex"),
@@ -27,6 +27,8 @@ const EXCEPTIONS: [(&str, &str); 5] = [
     ("protocols/encoding/src/schema/index.rs", "OnceLock"),
     // The word is in the list of JavaScript's keywords that are refused.
     ("protocols/query/src/languages/documents/parser.rs", "await"),
+    // The word is part of `COPY … FROM stdin`, whose rows follow in the script.
+    ("protocols/query/src/sql/split.rs", "stdin"),
 ];
 
 #[test]
@@ -157,6 +159,18 @@ fn no_dependency_brings_in_what_is_banned() {
     ];
     for crate_name in portable_crates() {
         for dependency in dependencies(crate_name) {
+            if (crate_name, dependency.as_str()) == ("protocols/query", "time") {
+                // Queries use this crate's calendar, and none of its functions that read a clock.
+                let clocks = [
+                    "now_utc",
+                    "now_local",
+                    "OffsetDateTime",
+                    "UtcDateTime",
+                    "UtcOffset",
+                ];
+                have_no_word(&sources(crate_name), &clocks);
+                continue;
+            }
             assert!(
                 !banned.contains(&dependency.as_str()),
                 "{crate_name} depends on {dependency}"

@@ -338,7 +338,7 @@ fn call(function: Function, arguments: &[Operand], len: usize, limit: usize) -> 
     )
 }
 
-/// Makes a function fail once the texts that it has created exceed a limit, in bytes.
+/// Makes a function fail once the texts that it has returned exceed a limit, in bytes.
 fn limited(
     limit: usize,
     function: impl Fn(&[Value]) -> Result<Value>,
@@ -346,9 +346,7 @@ fn limited(
     let mut bytes = 0;
     move |values| {
         let result = function(values)?;
-        if let Value::Text(text) | Value::Json(text) = &result
-            && Arc::strong_count(text) == 1
-        {
+        if let Value::Text(text) | Value::Json(text) = &result {
             bytes += text.len();
         }
         if bytes > limit {
@@ -446,10 +444,10 @@ impl Operand {
     fn truths(self, len: usize) -> Vec<Option<bool>> {
         match self {
             Self::Scalar(value) => vec![truth(&value); len],
-            Self::Vector(vector) => match Arc::unwrap_or_clone(vector) {
-                Vector::Booleans(truths) => truths,
+            Self::Vector(vector) => match &*vector {
+                Vector::Booleans(truths) => truths.clone(),
                 Vector::Dictionary { codes, values } if values.len() < len => {
-                    gather(&values.iter().map(truth).collect::<Vec<_>>(), &codes)
+                    gather(&values.iter().map(truth).collect::<Vec<_>>(), codes)
                 }
                 vector => vector.iter().map(|value| truth(&value)).collect(),
             },

@@ -120,10 +120,7 @@ impl<'p, 'd> Executor<'p, 'd> {
             MORE
         })?;
         let (starts, order) = sort_by_number(&numbers, table.len());
-        if !numbers.is_sorted() {
-            rows = rows.take(&order);
-        }
-        let columns = rows.columns.into_iter().map(Arc::unwrap_or_clone);
+        let columns = rows.columns.iter().map(|column| column.take(&order));
         let rows = Batch::new(columns.map(share_texts).collect(), rows.len);
         Ok(HashTable {
             dependencies,

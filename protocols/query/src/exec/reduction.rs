@@ -6,11 +6,11 @@
 
 use super::Executor;
 use super::keys::KeyTable;
+use crate::Value;
 use crate::batch::are_close;
-use crate::catalog::{Field, IndexKind};
+use crate::catalog::Field;
 use crate::plan::{Expr, Join, JoinKind, JoinMethod, Plan, Scan, Variable};
-use crate::store::{Condition, Path, Test};
-use crate::{Layout, Type, Value};
+use crate::store::{Condition, Test};
 
 impl Executor<'_, '_> {
     /// Restricts the scans in the left input of a join, if that is likely to remove half of the rows.
@@ -23,7 +23,7 @@ impl Executor<'_, '_> {
             let Some((plan, scan, column)) = source(&join.left, key) else {
                 continue;
             };
-            if !self.tests_integers(scan, column) {
+            if !self.store.tests_integers(&scan.table, scan.path, column) {
                 continue;
             }
             let count_max = self.store.distinct_count(&scan.table, column) / 2.0;
@@ -38,18 +38,6 @@ impl Executor<'_, '_> {
                 }
             }
         }
-    }
-
-    /// Returns whether a scan reads a column of integers from several column blocks.
-    fn tests_integers(&self, scan: &Scan, column: usize) -> bool {
-        let (table, block_rows) = (&scan.table, self.store.options.limits.block_rows);
-        let has_blocks = match scan.path {
-            Path::Table => table.layout == Layout::Columns,
-            Path::Index(position) => table.indexes[position].kind == IndexKind::Columns,
-        };
-        has_blocks
-            && self.store.row_count(table) > block_rows as u64
-            && (table.columns.get(column)).is_some_and(|it| it.kind == Type::Integer)
     }
 }
 

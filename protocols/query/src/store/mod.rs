@@ -71,8 +71,8 @@ use self::kv::Kv;
 use self::metadata::Metadata;
 use self::statistics::Statistics;
 use crate::batch::Batch;
-use crate::catalog::{Catalog, Table};
-use crate::{Cost, Error, Options, Region, Result, Value};
+use crate::catalog::{Catalog, IndexKind, Table};
+use crate::{Cost, Error, Layout, Options, Region, Result, Type, Value};
 
 /// The tables on one disk.
 ///
@@ -152,6 +152,18 @@ impl<'d> Store<'d> {
     /// Returns the estimated number of different values in a column, which is at least 1.
     pub(crate) fn distinct_count(&self, table: &Table, column: usize) -> f64 {
         self.statistics(table).distinct(column)
+    }
+
+    /// Returns whether a path reads a column of integers from several column blocks, so that a test
+    /// of that column can save the decoding of the others.
+    pub(crate) fn tests_integers(&self, table: &Table, path: Path, column: usize) -> bool {
+        let has_blocks = match path {
+            Path::Table => table.layout == Layout::Columns,
+            Path::Index(position) => table.indexes[position].kind == IndexKind::Columns,
+        };
+        has_blocks
+            && self.row_count(table) > self.options.limits.block_rows as u64
+            && (table.columns.get(column)).is_some_and(|it| it.kind == Type::Integer)
     }
 
     /// Returns the estimated share of a table's rows that satisfy all of the conditions.

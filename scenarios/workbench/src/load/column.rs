@@ -40,7 +40,7 @@ pub(super) struct Profile {
     /// The number of values that are [`MARKERS`], and their spellings.
     pub(super) missing: u64,
     pub(super) markers: BTreeSet<String>,
-    booleans: u64,
+    pub(super) booleans: u64,
     /// The number of values such as `12%` and `007`, which resemble numbers but stay text.
     near_numbers: u64,
     /// The number of times of day, and the first that does not sort as text, such as `9:05`.

@@ -13,6 +13,9 @@ use crate::render::counted;
 
 pub(super) const DATES_HELP: &str = "add `--dates dmy`, `--dates mdy` or `--dates ymd`";
 
+/// The words for a missing value that programs write, and that are rarely meant as text.
+const EXPORTED_NULLS: [&str; 7] = ["NULL", "null", "\\N", "NA", "N/A", "#N/A", "NaN"];
+
 /// Returns a note on a new column that became text, if that may be a surprise.
 pub(super) fn on_text(column: &FileColumn) -> Option<String> {
     let (name, profile) = (quoted(&column.name), &column.profile);
@@ -30,6 +33,11 @@ pub(super) fn on_text(column: &FileColumn) -> Option<String> {
     if let Some(example) = profile.typical(&profile.quoted_numbers).map(quoted) {
         return Some(format!(
             "numbers in {name} such as {example} are strings, and sort as text; use CAST"
+        ));
+    }
+    if column.notation.is_json && profile.booleans > 0 {
+        return Some(format!(
+            "{name} has booleans among other values, so it is TEXT"
         ));
     }
     let (what, other) = if !profile.is_mostly(dates.candidates) {
@@ -75,8 +83,14 @@ pub(super) fn on_conversions(columns: &[(&FileColumn, Type)]) -> Vec<String> {
     });
     let with_blanks = names(|it, kind| kind == Type::Text && it.profile.blanks > 0);
     let with_spaces = names(|it, _| it.profile.has_padding);
+    let with_words = names(|it, kind| {
+        let markers = &it.profile.markers;
+        kind == Type::Text && EXPORTED_NULLS.iter().any(|it| markers.contains(*it))
+    });
     let shared = [
         on_missing_values(columns),
+        with_words
+            .map(|it| format!("words such as `NA` and `NULL` are text, and not NULL, in {it}")),
         with_commas.map(|it| format!("numbers in {it} are read as in 1.234,5")),
         with_groups.map(|it| format!("numbers in {it} are read as in 1,234.5")),
         with_blanks.map(|it| format!("`\"\"` is empty text, and not NULL, in {it}")),

@@ -381,8 +381,8 @@ fn is_xml(start: &[u8]) -> bool {
 
 /// Returns the text of a record. Python's `csv` module ends lines with CR CR LF on Windows.
 pub(super) fn text_of(record: &[u8]) -> Result<&str, Problem> {
-    let text = std::str::from_utf8(record).map(|it| it.trim_end_matches('\r'));
-    text.map_err(|error| {
+    let record = record.strip_suffix(b"\r\r\n").unwrap_or(record);
+    std::str::from_utf8(record).map_err(|error| {
         seedbed_text::encoding::not_utf8(error).help(
             "if the file is in Windows-1252 or Latin-1, add `--encoding windows-1252`; otherwise \
              save it as UTF-8 (in Excel, \"CSV UTF-8\")",

@@ -95,7 +95,7 @@ impl Survey {
             survey.notes.push(note);
         }
         let mut profiles: Vec<Profile> = Vec::new();
-        let (mut empty_rows, mut total_line) = (0, None);
+        let (mut empty_rows, mut total_line, mut joined_line) = (0, None, None);
         while reader.advance()? {
             let Some(cells) = reader.cells(&mut headings)? else {
                 empty_rows += u64::from(!reader.span().is_empty());
@@ -106,6 +106,9 @@ impl Survey {
             let first = cells.iter().find_map(|cell| cell.text.as_deref());
             total_line = first.is_some_and(is_total).then(|| reader.line());
             let row = reader.text();
+            if joined_line.is_none() && survey.joins_rows(row, cells.len()) {
+                joined_line = Some(reader.line());
+            }
             for cell in &cells {
                 let profile = &mut profiles[cell.column];
                 let excerpt = || reader.excerpt(cell.span.clone());
@@ -127,6 +130,9 @@ impl Survey {
         let totals = total_line
             .map(|line| format!("line {line} looks like a total, but is loaded as a row"));
         survey.notes.extend(totals);
+        survey.notes.extend(joined_line.map(|line| {
+            format!("a quote on line {line} joins several lines that look like rows into one row")
+        }));
         profiles.resize_with(headings.names.len(), Profile::default);
         survey.name_columns(headings.names, profiles, options.dates);
         survey.choose_decimals(options.decimal);
@@ -141,6 +147,15 @@ impl Survey {
 
     pub(super) fn is_json(&self) -> bool {
         matches!(self.syntax, Syntax::Json(_))
+    }
+
+    /// Returns whether a record has several lines, each with the separators of a whole row.
+    fn joins_rows(&self, record: &str, width: usize) -> bool {
+        let Syntax::Table(header) = self.syntax else {
+            return false;
+        };
+        let is_row = |line: &str| line.split(header.separator.char()).count() == width;
+        width > 1 && record.lines().nth(1).is_some() && record.lines().all(is_row)
     }
 
     /// Returns whether the file is a table without a header.

@@ -196,7 +196,7 @@ fn a_type_fits_every_value_without_loss() {
 
 #[test]
 fn the_last_line_can_change_a_type_and_a_note_names_it() {
-    let outcome = load("", &format!("v\nNA\n{}few\n", "1\n".repeat(500)));
+    let outcome = load("", &format!("v\n?\n{}few\n", "1\n".repeat(500)));
     assert_eq!(outcome.columns, "v TEXT");
     assert_eq!(
         outcome.notes,
@@ -263,11 +263,7 @@ fn guesses_are_reported() {
         let notes = load("", text).notes;
         assert!(notes.contains(note), "{text}\n{notes}");
     }
-    for text in [
-        "a\n12 Main Street\n3rd\n",
-        "a,b\n2024-03-01,NA\n",
-        "{\"a\":\"2024-03-01T10:00:00Z\"}",
-    ] {
+    for text in ["a\n12 Main Street\n3rd\n", "a,b\n2024-03-01,none\n"] {
         assert_eq!(load("", text).notes, "", "{text}");
     }
 }
@@ -629,7 +625,10 @@ fn text_that_would_mislead_a_query_gets_a_note() {
     for (text, note) in [
         (r#"{"d":{"$date":"2009-04-01T07:00:00Z"}}"#, "TIMESTAMP '…'"),
         (r#"{"d":"2009-04-01 07:00"}"#, "TIMESTAMP '…'"),
-        (r#"{"p":"9.5"} {"p":"100.5"}"#, "`9.5` are strings"),
+        (r#"[{"p":"9.5"}, {"p":"100.5"}]"#, "`9.5` are strings"),
+        (r#"[{"b":true}, {"b":"true"}]"#, "`b` has booleans"),
+        ("a,b\n1,NULL\n2,x\n", "are text, and not NULL, in `b`"),
+        ("a\tb\n1\t\"x\n2\ty\"\n3\tz\n", "a quote on line 2 joins"),
         (r#"{"d":"Tue Mar 03 10:00:00 +0000 2020"}"#, "may not sort"),
         ("month\nJan-20\nFeb-20\n", "`Jan-20` stay text"),
         ("a;p\nx;R$ 9,00\ny;R$ 10,00\n", "`p` has numbers"),

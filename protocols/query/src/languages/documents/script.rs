@@ -297,10 +297,7 @@ impl<'s> Call<'s> {
                 return member(object, key);
             }
         };
-        let known = self
-            .remembered
-            .iter()
-            .position(|it| Arc::ptr_eq(&it.0, json));
+        let known = self.remembered.iter().position(|it| it.0 == *json);
         let entry = known.map(|it| self.remembered.remove(it));
         let entry = entry.unwrap_or_else(|| {
             self.built_bytes += json.len();

@@ -77,11 +77,13 @@ impl Generator<'_> {
         let random = &mut *self.random;
         let sample = random.0.pick(&table.rows);
         let count = 1 + random.below(key.len());
+        // After `->>`, the literal '1' also stands for the number, which the model does not cover.
+        let is_plain = |part: &Expr, row| !part.is_named("body") && part.of(row) != "1".into();
         let tests = key[..count]
             .iter()
             .enumerate()
             .map(|(at, part)| match sample {
-                Some(row) if !random.one_in(3) && !part.is_named("body") => {
+                Some(row) if !random.one_in(3) && is_plain(part, row) => {
                     let comparison = if at + 1 < count {
                         EQUAL
                     } else {

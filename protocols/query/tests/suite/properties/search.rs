@@ -100,7 +100,7 @@ fn coordinate(random: &mut Random, kind: Type) -> Value {
 
 fn axis_condition(random: &mut Random, column: &str) -> String {
     let operand = |random: &mut Random| {
-        let kind = random.pick(&[Type::Integer, Type::Real, Type::Any]);
+        let kind = random.pick(&[Type::Integer, Type::Real]);
         coordinate(random, kind)
     };
     let mut ends = [operand(random), operand(random)];

@@ -9,7 +9,7 @@ TRUNCATE t
 REPLACE INTO t VALUES (1, 'a')
 --> error at «REPLACE»: `REPLACE` is not supported. The book's SQL reference lists what is supported.
 CREATE TRIGGER x AFTER INSERT ON t BEGIN SELECT 1; END
---> error at «CREATE TRIGGER»: `CREATE TRIGGER` is not supported. The book's SQL reference lists what is supported.
+--> error at «CREATE TRIGGER»: `CREATE TRIGGER` is not supported. It would change later results, so it cannot be skipped. Remove it.
 CREATE TEMP TABLE u (a)
 --> error at «CREATE TEMP»: `CREATE TEMP` is not supported. The book's SQL reference lists what is supported.
 CREATE OR REPLACE VIEW v AS SELECT 1
@@ -67,9 +67,9 @@ SELECT 1 MINUS SELECT 1
 SELECT a FROM t ORDER BY b COLLATE NOCASE
 --> error at «COLLATE»: `COLLATE` is not supported. Text is compared by its bytes. Use lower(…) to ignore case.
 SELECT b GLOB 'a' FROM t
---> error at «GLOB»: `GLOB` is not supported. Use LIKE or matches(text, query).
+--> error at «GLOB»: `GLOB` is not supported. Use LIKE, ~ or matches(text, query).
 SELECT b REGEXP 'a' FROM t
---> error at «REGEXP»: `REGEXP` is not supported. Use LIKE or matches(text, query).
+--> error at «REGEXP»: `REGEXP` is not supported. Use LIKE, ~ or matches(text, query).
 SELECT a ISNULL FROM t
 --> error at «ISNULL»: `ISNULL` is not supported. Use IS NULL.
 SELECT a & 1 FROM t
