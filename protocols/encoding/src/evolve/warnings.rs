@@ -55,7 +55,7 @@ pub(super) fn of_headers([old, new]: [&Schema; 2]) -> Vec<Warning> {
             all.push(Warning {
                 new: place.clone(),
                 message,
-            })
+            });
         };
         if let Some(dialect) = after
             .dialect
