@@ -49,6 +49,8 @@ pub(super) struct Profile {
     /// Texts that mention a month, and JSON strings that hold a number.
     pub(super) months: Tally,
     pub(super) quoted_numbers: Tally,
+    /// Fields between single quotes, which are part of the value.
+    pub(super) single_quoted: Tally,
     /// Whether a value equals the column's heading.
     pub(super) repeats_heading: bool,
     has_nested_json: bool,
@@ -140,6 +142,8 @@ impl Profile {
         self.near_numbers += u64::from(has_unit(text));
         self.dates.add(text, excerpt);
         self.months.add(text, date::mentions_month);
+        let is_enclosed = |it: &str| it.len() > 1 && it.starts_with('\'') && it.ends_with('\'');
+        self.single_quoted.add(text, is_enclosed);
         let colon = text.bytes().take(3).position(|byte| byte == b':');
         if colon.is_some() && Type::Time.coerce(Value::text(text)).is_ok() {
             self.times += 1;

@@ -87,7 +87,9 @@ pub(super) fn on_conversions(columns: &[(&FileColumn, Type)]) -> Vec<String> {
         let markers = &it.profile.markers;
         kind == Type::Text && EXPORTED_NULLS.iter().any(|it| markers.contains(*it))
     });
+    let with_quotes = names(|it, _| it.profile.typical(&it.profile.single_quoted).is_some());
     let shared = [
+        with_quotes.map(|it| format!("the single quotes are part of the values of {it}")),
         on_missing_values(columns),
         with_words
             .map(|it| format!("words such as `NA` and `NULL` are text, and not NULL, in {it}")),

@@ -95,7 +95,7 @@ pub(super) fn is_code(text: &str) -> bool {
         || is_telephone && digits.iter().all(u8::is_ascii_digit)
 }
 
-/// Returns whether text is a number with a unit, as in `$5`, `12%`, `1,5 kg`, `R$ 9` or `(9.00)`.
+/// Returns whether text is a number with a unit, as in `$5`, `12%`, `1,5 kg`, `R$ 9`, `290k` or `(9.00)`.
 pub(super) fn has_unit(text: &str) -> bool {
     let is_word = |unit: &str| unit.len() <= 3 && unit.chars().all(char::is_alphabetic);
     let is_symbol = |c: char| "%€$£¥₹°()".contains(c);
@@ -108,7 +108,8 @@ pub(super) fn has_unit(text: &str) -> bool {
         }
         _ => without_sign(text),
     };
-    is_number(number.trim_matches(is_gap))
+    let number = number.trim_matches(is_gap);
+    is_number(number.strip_suffix(['k', 'K', 'M', 'B']).unwrap_or(number))
 }
 
 /// Returns whether text is a number with either decimal mark.

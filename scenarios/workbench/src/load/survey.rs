@@ -16,6 +16,9 @@ use crate::render::counted;
 /// A longer heading is probably a value, unless it is a question.
 const HEADING_BYTES_USUAL: usize = 150;
 
+/// Neighbouring headings in this range are taken for years, and not for values.
+const YEARS: std::ops::Range<u16> = 1900..2100;
+
 /// What the owner of a file says about it. The default is to detect everything.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
@@ -180,12 +183,18 @@ impl Survey {
 
     /// Returns the line of the header if it resembles the rows below it.
     pub(super) fn doubtful_header(&self) -> Option<usize> {
-        let mut columns = self.columns.iter().flatten().enumerate();
-        let (_, column) = columns.find(|(index, column)| {
+        let columns = Vec::from_iter(self.columns.iter().flatten());
+        let year = |it: &FileColumn| it.name.parse().ok().filter(|it| YEARS.contains(it));
+        let has_years = (columns.windows(2))
+            .any(|it| year(it[0]).zip(year(it[1])).is_some_and(|(a, b)| a != b));
+        // A word above a column of numbers or dates shows that there is a header.
+        let is_all_text = columns.iter().all(|it| it.kind() == Type::Text);
+        let (_, column) = columns.iter().enumerate().find(|(index, column)| {
             let (text, kind) = (column.heading.value(), column.kind());
-            column.profile.repeats_heading
-                || text.len() > HEADING_BYTES_USUAL && !text.trim_end().ends_with(['?', ':'])
-                || is_number(text) && (*index == 0 || is_numeric(kind))
+            let is_long =
+                text.len() > HEADING_BYTES_USUAL && !text.trim_end().ends_with(['?', ':']);
+            is_all_text && (column.profile.repeats_heading || is_long)
+                || is_number(text) && (*index == 0 || is_numeric(kind) && !has_years)
                 || date::is_moment(kind) && column.notation.order.parse(text, kind).is_some()
         })?;
         (!self.is_json() && !self.lacks_header()).then_some(column.heading.origin.line)

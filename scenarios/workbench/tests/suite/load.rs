@@ -635,11 +635,18 @@ fn text_that_would_mislead_a_query_gets_a_note() {
         ("a,p\nx,(9.00)\ny,(10.00)\n", "`p` has numbers"),
         ("Paris,France\nLyon,France\n", "--no-header"),
         (&long, "--no-header"),
+        ("a,n\nx,290k\ny,€9M\n", "`n` has numbers"),
+        ("a,b\n'x','1'\n", "single quotes are part of the values"),
     ] {
         let notes = load("", text).notes;
         assert!(notes.contains(note), "{text}: {notes}");
     }
-    for text in [r#"{"d":"2009-04-01","zip":"01234"}"#, "a,b\nQ1,May\n"] {
+    for text in [
+        r#"{"d":"2009-04-01","zip":"01234"}"#,
+        "a,b\nQ1,May\n",
+        "id,doggo\n1,x\n2,doggo\n",
+        "Country,1970,1971\nAruba,5,6\n",
+    ] {
         assert_eq!(load("", text).notes, "", "{text}");
     }
 }
