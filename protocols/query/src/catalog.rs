@@ -72,7 +72,7 @@ pub(crate) enum Width {
 /// A default that is not a constant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Generator {
-    /// Numbers the rows that have no number. `next` is above every number that was inserted.
+    /// An auto-incrementing counter. `next` is greater than every number inserted so far.
     Counter { sequence: String, next: i64 },
     /// The text of a default that needs a clock or a random source, which queries do not have.
     Unavailable(String),
@@ -81,7 +81,7 @@ pub(crate) enum Generator {
 /// A condition that no row may make false.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Check {
-    /// Its SQL text.
+    /// The condition as SQL text.
     pub(crate) condition: String,
 }
 
@@ -300,7 +300,7 @@ impl Column {
         }
     }
 
-    /// Returns the value for a row that gives none.
+    /// Returns the value to store when an inserted row omits this column.
     ///
     /// # Errors
     /// Fails if the default needs a clock or a random source.
@@ -315,7 +315,7 @@ impl Column {
     /// Converts a value for storing in the column.
     ///
     /// # Errors
-    /// Returns the value if it has no equivalent that fits.
+    /// Gives the value back if it cannot be converted to the column's type, or is too large for it.
     pub(crate) fn coerce(&self, value: Value) -> Result<Value, Value> {
         match (self.width, self.kind.coerce(value)?) {
             (Some(Width::Decimal(precision)), value) if !value.is_null() => {

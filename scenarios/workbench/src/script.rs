@@ -100,8 +100,12 @@ impl Script {
                 .iter()
                 .map(|(kind, count)| format!("{kind} ({count})")),
         );
-        (!list.is_empty())
-            .then(|| format!("skipped {total} without meaning here: {}", list.join(", ")))
+        (!list.is_empty()).then(|| {
+            format!(
+                "skipped {total} that Seedbed does not need: {}",
+                list.join(", ")
+            )
+        })
     }
 
     /// Returns the source text of one of the statements.

@@ -56,7 +56,7 @@ pub(super) fn warn(
 /// The removed fields, indexed so that a search does not try each of them.
 #[derive(Default)]
 struct Candidates<'a> {
-    /// The fields by the short name of a named type in a branch, or "", and then by the branch.
+    /// The branches of the fields' types, grouped by their short names. Unnamed types are under "".
     by_name: BTreeMap<&'a str, BTreeMap<String, Branch<'a>>>,
     taken: BTreeSet<usize>,
 }

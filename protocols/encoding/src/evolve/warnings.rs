@@ -40,7 +40,7 @@ pub(super) fn of_removed(schemas: [&Schema; 2], removed: &[Root]) -> Vec<Warning
     )
 }
 
-/// Warns about the JSON documents that have another dialect, or whose definitions have moved.
+/// Warns about each JSON document whose dialect has changed or whose definitions have moved.
 pub(super) fn of_headers([old, new]: [&Schema; 2]) -> Vec<Warning> {
     let (counterpart, mut all) = (counterparts([old, new]), Vec::new());
     let name = |schema: &Schema, file: usize| file_name(&schema.files[file].path).to_owned();
@@ -243,7 +243,7 @@ fn checked_string([old, new]: [&Field; 2]) -> Option<String> {
     (has_string(old) && has_string(new)).then(|| {
         format!(
             "`{}` must now be valid UTF-8, so new code fails on a message in which old code put \
-             other bytes there. If it can, make the field `bytes`.",
+             other bytes there. If old code may do that, use `bytes`.",
             new.name
         )
     })

@@ -169,7 +169,7 @@ impl<'a> Resolver<'a> {
         resolver
     }
 
-    /// Lists each `$id` that one file has twice, with its second subschema there.
+    /// Lists each `$id` that occurs twice in one file, with the second subschema that declares it.
     pub(super) fn repeated_ids(&self) -> impl Iterator<Item = (&str, Target<'a>)> {
         self.ids.iter().filter_map(|(url, targets)| {
             let pair = targets.windows(2).find(|it| it[0].0 == it[1].0)?;

@@ -16,7 +16,7 @@ pub(crate) struct Outline {
     pub(crate) collections: BTreeMap<usize, Collection>,
     /// The positions of OpenAPI's messages and components.
     pub(crate) api_types: BTreeSet<usize>,
-    /// The top of each JSON document, by the position of its file.
+    /// The header of each JSON document, in the order of the files.
     pub(crate) headers: Vec<Header>,
     pub(crate) mistakes: Vec<Mistake>,
     pub(crate) missing_imports: BTreeSet<String>,
@@ -29,7 +29,7 @@ pub(crate) struct Outline {
 pub(crate) struct Header {
     /// The value of `$schema`, without its scheme and its empty fragment.
     pub(crate) dialect: Option<String>,
-    /// The keywords that hold its definitions.
+    /// The keywords under which the document keeps definitions: `$defs`, `definitions`, or both.
     pub(crate) containers: Vec<&'static str>,
 }
 
@@ -46,11 +46,11 @@ pub(crate) struct Mistake {
 pub(crate) enum Effect {
     /// The file's types are not in the schema.
     Unread,
-    /// They are in the schema, as far as their bytes are concerned.
+    /// The file's types are in the schema, because the mistake does not affect their encoding.
     Forgiven,
-    /// Of the values of a repeated name, only the last is.
+    /// A name is repeated, and only its last value is in the schema.
     LastValueCounts,
-    /// They are in the schema, but validators refuse the file.
+    /// The file's types are in the schema, but validators refuse the file.
     Invalid,
 }
 

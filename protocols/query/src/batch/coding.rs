@@ -1,4 +1,4 @@
-//! Integers that stand for decimals and dates.
+//! Integer codes for decimals and dates.
 //!
 //! A coding keeps the order of the values. Codes can therefore be compared, packed and searched as
 //! integers are, and a value is created only when an operator needs it.
@@ -10,7 +10,7 @@ use crate::{Decimal, Value};
 /// The meaning of the integers in a vector.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Coding {
-    /// A decimal without its point, which this many digits follow.
+    /// A decimal with this scale, multiplied by ten to the power of the scale.
     Decimal(u32),
     /// A text such as `2024-03-01`, as the bits of its year, its month and its day. The day need
     /// not exist.
@@ -69,7 +69,7 @@ impl Coding {
         (self.value(code) == *value).then_some(code)
     }
 
-    /// Returns all codes.
+    /// Returns the range of valid codes.
     pub(crate) fn codes(self) -> RangeInclusive<i64> {
         match self {
             Self::Decimal(_) => i64::MIN..=i64::MAX,

@@ -161,7 +161,7 @@ pub(crate) fn positions<T>(items: &[T], test: impl Fn(&T) -> bool) -> Vec<u32> {
     rows
 }
 
-/// Returns whether sorted integers are close enough for a table with a bit for each one between.
+/// Returns whether sorted integers are dense enough to be stored as a bitmap of their range.
 pub(crate) fn are_close(sorted: &[i64]) -> bool {
     let span = (sorted.first().zip(sorted.last())).map_or(0, |(min, max)| max.abs_diff(*min));
     span < (1 << 20) + 256 * sorted.len() as u64
@@ -320,7 +320,7 @@ impl Vector {
         }
     }
 
-    /// Returns coded values as a dictionary, if they lie close together.
+    /// Converts coded values to a dictionary, if the range of their codes is small.
     pub(crate) fn to_dictionary(&self) -> Option<Self> {
         let Self::Coded(coding, numbers) = self else {
             return None;

@@ -1,5 +1,5 @@
-//! Changes rows, with all that follows from a change: `CHECK` constraints, the actions of foreign
-//! keys, and the views that are kept on write. The store checks types and keys.
+//! Changes rows and applies the consequences: `CHECK` constraints, the actions of foreign keys, and
+//! the views that are kept on write. The store checks types and keys.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -46,7 +46,7 @@ impl Inserter {
         })
     }
 
-    /// Inserts a row, and leaves its values as they were stored.
+    /// Inserts a row, and replaces the values in `row` with the stored ones.
     pub(super) fn insert(&mut self, store: &mut Store<'_>, row: &mut [Value]) -> Result<()> {
         store.insert(&self.table, row)?;
         self.checks.check(row)?;
@@ -97,7 +97,7 @@ impl Change {
                         written.push_back((Arc::clone(&child), derived, round + 1));
                     }
                 }
-                // A default may be the very key that is gone.
+                // The default may itself be the key that was removed.
                 if matches!(action, Action::Refuse | Action::SetDefault) {
                     unchecked.push((Arc::clone(&parent), child, key, old_keys));
                 }
@@ -135,7 +135,7 @@ impl Change {
         }
     }
 
-    /// Returns the values of a referenced key that rows have lost, each with its replacement.
+    /// Returns the referenced keys that were deleted or updated, each with its replacement.
     fn moved_keys(&self, key: &ForeignKey) -> BTreeMap<Vec<Value>, Option<Vec<Value>>> {
         let of = |row| project(row, &key.parent_columns);
         let keys = self.rows().map(|(old, new)| (of(old), new.map(of)));

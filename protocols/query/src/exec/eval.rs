@@ -67,7 +67,7 @@ pub(crate) fn try_constant(expr: &Expr) -> Option<Result<Value>> {
     Some(operand.map(|operand| operand.get(0)))
 }
 
-/// Returns the truth of a predicate without subqueries, in a row that has all of its variables.
+/// Evaluates a predicate on one row. It must have no subqueries, and use only the row's variables.
 pub(crate) fn test_row(
     predicate: &Expr,
     variables: &[Variable],

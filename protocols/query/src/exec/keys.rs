@@ -27,12 +27,12 @@ pub(super) struct KeyTable {
 /// Numbers the distinct values of one column.
 #[derive(Default)]
 struct Numbering {
-    /// The numbers of the smallest integers. `integers` has no key that is a position in it.
+    /// The key numbers of small integers, indexed by the integer. These are not in `integers`.
     direct: Vec<u32>,
-    /// The current limit of `direct`, once that has risen.
+    /// The limit of `direct`, if it has grown beyond [`DIRECT_END_MIN`].
     direct_end: u64,
     integers: Slots<i64>,
-    /// The texts that have a code as a date.
+    /// The texts that have the form of a date, by their codes.
     dates: Slots<i64>,
     others: Slots<Value>,
     len: u32,

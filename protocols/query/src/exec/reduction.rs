@@ -41,8 +41,8 @@ impl Executor<'_, '_> {
     }
 }
 
-/// Returns the scan and the column that a key comes from, if removing rows from that scan removes
-/// only the rows of the plan that have their keys.
+/// Returns the scan and the column that a key comes from, if filtering the scan by that column has
+/// the same effect as filtering the plan's output by the key.
 fn source<'p>(plan: &'p Plan, key: &Expr) -> Option<(&'p Plan, &'p Scan, usize)> {
     fn defining<T>(columns: &[(Variable, T)], variable: Variable) -> Option<&T> {
         columns.iter().find(|it| it.0 == variable).map(|it| &it.1)

@@ -10,7 +10,7 @@ use crate::batch::{Coding, Numbers, Vector};
 use crate::plan::{Arithmetic, Comparison};
 use crate::{Decimal, Value};
 
-/// Integers, or decimals without their points.
+/// Integers, or the unscaled values of decimals.
 struct Units<'a> {
     values: Cow<'a, [i64]>,
     nulls: &'a [bool],
@@ -132,7 +132,7 @@ impl<'a> Units<'a> {
         })
     }
 
-    /// Returns the values in the units of a scale that is at least their own.
+    /// Converts the values to a scale that is at least their own.
     fn with_scale(&self, scale: Option<u32>) -> Option<Cow<'_, [i64]>> {
         match 10_i64.checked_pow(scale.unwrap_or(0) - self.scale.unwrap_or(0))? {
             1 => Some(Cow::from(&*self.values)),
@@ -178,7 +178,7 @@ mod tests {
     use crate::exec::functions;
     use crate::plan::Function;
 
-    /// Values of one type and scale, and NULL.
+    /// Generates a column of one type and scale, with some NULLs.
     fn column() -> impl Strategy<Value = Vec<Value>> {
         let edge = prop_oneof![Just(i64::MIN), Just(i64::MAX), Just(1 << 32), Just(100)];
         let number = prop::option::weighted(0.9, prop_oneof![12 => -3..4_i64, 1 => edge]);

@@ -24,15 +24,15 @@ pub(super) struct Sums {
     totals: Vec<(i128, u64)>,
     /// The totals of each group's ordinary and scaled real numbers. This stays empty until one occurs.
     reals: Vec<[Expansion; 2]>,
-    /// The same for decimals, whose whole parts count as integers.
+    /// The total of each group's decimal fractions. The whole parts are added to the integers.
     fractions: Vec<Fractions>,
     /// The scale of the first vector of decimals. Vectors with this scale are added to `units` alone.
     scale: Option<u32>,
-    /// The total of those decimals without their points, and their count.
+    /// The unscaled total and the count of the decimals with that scale, for each group.
     units: Vec<(i128, u64)>,
 }
 
-/// The parts of some decimals that follow their points.
+/// A total of the fractional parts of decimals.
 #[derive(Clone, Copy, Default)]
 struct Fractions {
     count: i64,
@@ -289,7 +289,7 @@ impl Fractions {
     /// The number of units in 1.
     const ONE: i128 = 10_i128.pow(Decimal::DIGITS);
 
-    /// Adds the fraction of a decimal times `sign`, and returns the rest of the product.
+    /// Adds the fraction of a decimal times `sign`, and returns the whole part times `sign`.
     fn add(&mut self, decimal: Decimal, sign: i64) -> i128 {
         self.add_units(decimal.units(), decimal.scale(), sign)
     }

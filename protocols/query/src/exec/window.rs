@@ -33,7 +33,7 @@ struct Pass<'a> {
 struct Slider {
     rows: Range<usize>,
     sum: RunningSum,
-    /// The rows that are or may become the extreme, best first.
+    /// The rows that are or may become the minimum or maximum, best first.
     candidates: VecDeque<usize>,
     result: Option<Value>,
 }

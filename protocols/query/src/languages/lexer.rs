@@ -18,7 +18,7 @@ pub(super) struct Dialect {
     pub(super) line_comments: &'static [&'static str],
     /// Whether keywords match in any case.
     pub(super) ignores_case: bool,
-    /// Whether `/…/` is a regular expression where an item of a list or a field's value starts.
+    /// Whether `/…/` at the start of a list item or a field's value is a regular expression.
     pub(super) has_patterns: bool,
 }
 

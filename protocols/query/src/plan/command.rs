@@ -72,7 +72,7 @@ pub(crate) enum Command {
     Procedure(Procedure),
     /// Does nothing, as `IF EXISTS` or `IF NOT EXISTS` asked. The text gives the reason.
     Nothing(String),
-    /// Does nothing, although the statement asked for more. The text gives the reason.
+    /// Ignores a statement, with a warning that gives the reason.
     Warn(String),
     /// Reports what the steps of a procedure changed.
     Done {

@@ -47,6 +47,6 @@ pub(crate) enum Edge {
     Rows(i64),
     /// The group of peers at a distance from the current one.
     Groups(i64),
-    /// The place of a value among those of the last key, or the peers if the value is NULL.
+    /// The position at which this value would sort in the last key. NULL selects the peers.
     Value(Expr),
 }

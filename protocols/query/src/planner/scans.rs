@@ -12,8 +12,8 @@ use crate::store::{Condition, Estimate, ROW_NUMBER, Request, Test};
 /// The assumed size of a value in a hash table, in bytes.
 const VALUE_BYTES: f64 = 64.0;
 
-/// The factor by which the searches of all runs of a subquery must exceed one scan for the scan to
-/// be chosen. It is large because a cost assumes cold caches, whereas most searches find them warm.
+/// A subquery uses one scan if its index searches would together cost this many times as much. It
+/// is large because a cost assumes cold caches, whereas most searches find them warm.
 const SEARCHES_RATIO: f64 = 16.0;
 
 /// Returns what a scan will ask of the store, as far as it is known before the scan runs.

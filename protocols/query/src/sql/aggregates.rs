@@ -13,14 +13,14 @@ use crate::{Result, Type, Value};
 #[derive(Clone, Copy)]
 pub(super) enum Aggregation {
     Plain(AggregateKind),
-    /// The least or the greatest truth value.
+    /// `bool_and` or `bool_or`, computed as the minimum or the maximum.
     Logic(AggregateKind),
     Statistic(&'static Builtin),
     Join,
 }
 
 impl Aggregation {
-    /// Returns the name of each aggregate, and the fewest and the most of its arguments.
+    /// Returns the name of each aggregate, with its minimum and maximum number of arguments.
     pub(super) fn named() -> impl Iterator<Item = (&'static str, Self, [usize; 2])> {
         let own = [
             ("count", Self::Plain(AggregateKind::Count), [1, 1]),

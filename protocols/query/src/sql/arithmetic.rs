@@ -142,8 +142,8 @@ impl<'a> Binder<'a> {
     }
 }
 
-/// Returns the type as which an operand is read next to a temporal one. The operator fails for a
-/// value that does not have that type.
+/// Returns the type to convert an operand to, when the other one is a date, a time or an interval.
+/// The operator fails for a value that does not have that type.
 fn operand_type(operand: &Expr, kind: Type, other: Type, operator: Arithmetic) -> Type {
     let literal = operand.as_constant();
     let spells = |kind: Type| literal.is_some_and(|it| kind.coerce(it.clone()).is_ok());

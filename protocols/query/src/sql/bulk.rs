@@ -14,7 +14,7 @@ use crate::languages::Bind;
 use crate::plan::{Command, Expr, Procedure, Session};
 use crate::{Error, Options, Result, Value};
 
-/// The length of text from which a chunk is full.
+/// The length of text at which a chunk ends.
 const CHUNK_BYTES: usize = 32 << 10;
 
 #[derive(Clone)]
@@ -22,7 +22,7 @@ pub(super) struct Bulk {
     text: Arc<str>,
     /// The position of `text` in the script. The ranges below are positions in `text`.
     offset: usize,
-    /// The part before the rows.
+    /// The start of the statement, which names the table and its columns.
     header: Range<usize>,
     chunks: Arc<[Range<usize>]>,
     is_copy: bool,

@@ -162,8 +162,8 @@ impl<'a> Binder<'a> {
         Ok(subquery(SubqueryKind::In(operand), plan))
     }
 
-    /// A row is in a query if one of its rows is equal. Otherwise the result is NULL if one might
-    /// be. That search cannot use keys, so it runs only if either side has a NULL.
+    /// Translates `(a, b) IN (query)`. It is true if a row is equal, and NULL if one might be. That
+    /// search cannot use keys, so it runs only if either side has a NULL.
     fn is_row_in_query(&mut self, row: &'a [ast::Expr], query: &'a ast::Query) -> Result<Expr> {
         let search = |binder: &mut Self, test: fn(Expr) -> Expr| {
             let plan = binder.subquery_plan(query, row.len())?;
@@ -207,7 +207,7 @@ impl<'a> Binder<'a> {
         let Some(comparison) = comparison(operator) else {
             return refuse("this operator with ANY or ALL");
         };
-        // Some value passes a test unless all of them fail it.
+        // `ANY` is the negation of `ALL` with the opposite comparison.
         let is_any = quantifier == Quantifier::Any;
         let for_all = if is_any {
             comparison.negated()
@@ -239,8 +239,8 @@ impl<'a> Binder<'a> {
         Ok(not_if(!is_any, is_in))
     }
 
-    /// A value compares with all rows as it does with their extreme. Each subquery here is free of
-    /// the value, so it runs once and not once for each.
+    /// Translates `ALL` as a comparison with the minimum or maximum of the rows. The subqueries do
+    /// not depend on the value, so each runs only once.
     fn holds_for_all(
         &mut self,
         left: &'a ast::Expr,
@@ -276,7 +276,7 @@ impl<'a> Binder<'a> {
         Ok(Expr::Or(vec![is_empty, Expr::And(tests)]))
     }
 
-    /// Converts two operands so that their order as values is the one that their types mean.
+    /// Converts two operands to comparable types.
     fn comparable(&self, [left, right]: [Expr; 2], comparison: Comparison) -> Result<[Expr; 2]> {
         // Empty text stands for a missing value in many files, and equals no value of another type.
         let is_empty = |it: &Expr| *it == Expr::Constant(Value::text(""));
@@ -366,17 +366,8 @@ impl<'a> Binder<'a> {
 /// Converts the literal of `value comparison 'text'`, where the value has the type `kind`.
 fn text_as(kind: Type, text: &str, comparison: Comparison) -> Result<Value> {
     let literal = Value::text(text);
-    // A year or a month sorts directly before its first day.
-    let is_period = matches!(text.len(), 4 | 7)
-        && Moment::parse(&format!("{text}{}", &"-01-01"[text.len() - 4..]))
-            .is_some_and(|it| it.date.to_string().starts_with(text));
     let converted = match kind {
-        _ if kind.is_moment()
-            && is_period
-            && matches!(comparison, Comparison::Less | Comparison::GreaterOrEqual) =>
-        {
-            Some(literal.clone())
-        }
+        _ if kind.is_moment() && is_period_bound(text, comparison) => Some(literal.clone()),
         _ if kind.is_number() => Value::parse_exact_number(text),
         Type::Json => Some(Value::json(text).unwrap_or(literal.clone())),
         Type::Date => kind
@@ -391,7 +382,16 @@ fn text_as(kind: Type, text: &str, comparison: Comparison) -> Result<Value> {
     })
 }
 
-/// Returns the number or truth value that a literal spells, if it is compared with `… ->> …`. That
+/// Returns whether `date comparison 'text'` is correct as a comparison of texts, because the text is
+/// a year or a month. Those sort directly before their first day.
+pub(crate) fn is_period_bound(text: &str, comparison: Comparison) -> bool {
+    matches!(comparison, Comparison::Less | Comparison::GreaterOrEqual)
+        && matches!(text.len(), 4 | 7)
+        && Moment::parse(&format!("{text}{}", &"-01-01"[text.len() - 4..]))
+            .is_some_and(|it| it.date.to_string().starts_with(text))
+}
+
+/// Converts a text literal to a number or a boolean if it is compared with `… ->> …`. That operator
 /// gives text in PostgreSQL, and a plain value here.
 fn json_spelt_by(operand: &Expr, literal: &Expr) -> Option<Expr> {
     let (Expr::Call(Function::JsonScalarAt, _), Expr::Constant(Value::Text(text))) =
@@ -403,7 +403,7 @@ fn json_spelt_by(operand: &Expr, literal: &Expr) -> Option<Expr> {
     scalar.as_real().map(|_| Expr::Constant(scalar))
 }
 
-/// Returns one type for all that can be compared with each other, or `None` for any value.
+/// Maps types that are comparable with each other to one type. Returns `None` for `ANY`.
 fn family(kind: Type) -> Option<Type> {
     match kind {
         Type::Any => None,

@@ -15,7 +15,7 @@ use crate::catalog::{
 use crate::plan::{Command, Expr, Function};
 use crate::{Error, Layout, Options, Result, TableEngine, Value};
 
-/// The names of the schema that a table is in unless another is named.
+/// The names of the default schema in PostgreSQL, SQLite and SQL Server.
 const DEFAULT_SCHEMAS: [&str; 3] = ["public", "main", "dbo"];
 
 impl<'a> Binder<'a> {

@@ -22,7 +22,7 @@ const FOREIGN: &[(&[&str], &str)] = &[
     (&["SHOW", "DESCRIBE"], "SHOW TABLES lists the tables and their columns."),
     (&["ROLLBACK", "ABORT", "SAVEPOINT", "RELEASE"],
      "There are no transactions. Each statement takes effect at once, and cannot be undone."),
-    (&["CREATE TRIGGER", "CREATE RULE"], "It would change later results, so it cannot be skipped. Remove it."),
+    (&["CREATE TRIGGER", "CREATE RULE"], "Skipping it could change later results. To run the script without it, remove it."),
     (&["CREATE SEQUENCE"], "A sequence must start with 1 and count by 1. Use SELECT setval(…) to move it."),
     (&["COPY", "LOAD", "\\ copy"], "Use `seedbed query --load FILE` to load a file."),
     (&["TRUNCATE"], "Use DELETE FROM without a WHERE clause."),

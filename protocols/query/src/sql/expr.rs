@@ -22,7 +22,7 @@ const OTHER_EXPRESSIONS: &[&str] = &[
     "CEIL", "FLOOR", "ARRAY", "[", "{", ":",
 ];
 
-/// The field of `CEIL` and `FLOOR` when they have only one argument.
+/// The parser's marker for a `CEIL` or `FLOOR` with only one argument.
 const WHOLE: ast::CeilFloorKind = ast::CeilFloorKind::DateTimeField(ast::DateTimeField::NoDateTime);
 
 impl<'a> Binder<'a> {

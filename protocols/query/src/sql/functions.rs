@@ -15,7 +15,7 @@ use crate::plan::{Expr, Function, Variable, WindowKind};
 use crate::store::text::TextQuery;
 use crate::{Error, Result, Type, Value, pattern};
 
-/// The functions that follow SQLite, and the fewest and the most arguments of each.
+/// The functions that follow SQLite, each with its minimum and maximum number of arguments.
 const FUNCTIONS: &[(&str, Function, [usize; 2])] = &[
     ("abs", Function::Abs, [1, 1]),
     ("round", Function::Round, [1, 2]),
@@ -39,7 +39,7 @@ const FUNCTIONS: &[(&str, Function, [usize; 2])] = &[
     ("datetime", Function::Cast(Type::Timestamp), [1, 1]),
 ];
 
-/// What a name calls.
+/// The implementation of a named function.
 #[derive(Clone, Copy)]
 enum Callee {
     Scalar(Function),
@@ -51,7 +51,7 @@ enum Callee {
 
 /// The parts of a call.
 pub(super) struct Call<'a> {
-    /// The arguments, of which `count(*)` has none.
+    /// The arguments. `count(*)` has none.
     pub(super) arguments: Vec<&'a ast::Expr>,
     pub(super) is_distinct: bool,
     pub(super) order: &'a [ast::OrderByExpr],
@@ -60,7 +60,7 @@ pub(super) struct Call<'a> {
     pub(super) range: Range<usize>,
 }
 
-/// Returns every function's name, and the fewest and the most of its arguments.
+/// Returns every function's name, with its minimum and maximum number of arguments.
 fn callees() -> impl Iterator<Item = (&'static str, Callee, [usize; 2])> {
     let plain = FUNCTIONS
         .iter()
@@ -85,7 +85,7 @@ fn callees() -> impl Iterator<Item = (&'static str, Callee, [usize; 2])> {
 
 pub(super) const SERIES: &str = "generate_series";
 
-/// Returns a function of the library that has a name.
+/// Looks up a function of the library by its name.
 pub(super) fn builtin(name: &str) -> Function {
     Function::Builtin(
         library::named()

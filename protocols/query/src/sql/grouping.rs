@@ -25,7 +25,7 @@ pub(super) struct Grouping {
     uses: BTreeMap<Variable, Range<usize>>,
     /// The position of an input column that is not a key and that a subquery refers to.
     captured: Option<Range<usize>>,
-    /// Whether there is one grouping, with all of the keys.
+    /// Whether there is a single grouping set, which has all of the keys.
     has_one_set: bool,
 }
 

@@ -50,6 +50,7 @@ mod window;
 
 use std::mem;
 
+pub(crate) use compare::is_period_bound;
 pub use script::parse;
 
 use crate::Result;
@@ -81,19 +82,32 @@ pub(crate) fn bind_definition(definition: &Definition, catalog: &Catalog) -> Res
 }
 
 /// Translates the query of a view for a statement in another language, which has the given
-/// variables and number of relations. Also returns the depth of the plan.
+/// variables and number of relations.
 pub(crate) fn bind_view(
     definition: &Definition,
     catalog: &Catalog,
     variables: &mut Variables,
     relation_count: &mut u32,
-) -> Result<(Plan, usize)> {
+) -> Result<BoundView> {
     let (source, pieces) = Default::default();
     let mut binder = Binder::new(&source, &pieces, catalog);
     binder.state.types = vec![None; variables.count()];
     binder.state.variables = mem::take(variables);
     binder.state.relation_count = *relation_count;
     let plan = binder.definition(definition)?.plan;
+    let types = binder.output_types(&plan);
     (*variables, *relation_count) = (binder.state.variables, binder.state.relation_count);
-    Ok((plan, binder.state.deepest))
+    Ok(BoundView {
+        plan,
+        types,
+        depth: binder.state.deepest,
+    })
+}
+
+/// The result of [`bind_view`].
+pub(crate) struct BoundView {
+    pub(crate) plan: Plan,
+    /// The type of each output, or `None` if it is always NULL.
+    pub(crate) types: Vec<Option<crate::Type>>,
+    pub(crate) depth: usize,
 }

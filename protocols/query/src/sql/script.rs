@@ -17,8 +17,8 @@ use crate::catalog::is_same_name;
 use crate::languages::Bind;
 use crate::{Error, Language, Result, Statement};
 
-/// The length of the statements that keep their syntax trees. A tree is hundreds of times as large
-/// as its text, so the other statements are parsed again when they run.
+/// The total length of the statements whose syntax trees are kept. A tree is hundreds of times as
+/// large as its text, so the other statements are parsed again when they run.
 const KEPT_BYTES: usize = 64 << 10;
 
 /// The number of errors after which a script is not read further.
@@ -117,7 +117,7 @@ impl Reader {
             .push(Statement::new(Language::Sql, span, statement));
     }
 
-    /// Records what a skipped statement says about the later ones.
+    /// Records a setting of a skipped statement that affects later ones.
     fn note_setting(&mut self, text: &str, range: &Range<usize>) {
         let value = words(text)
             .nth(3)

@@ -12,10 +12,10 @@ use crate::{Language, Options, Result, exec};
 
 /// The memory that a word needs while its statement is parsed and planned.
 const WORD_BYTES: usize = 400;
-/// The number of words from which a statement is parsed only once the memory limit is known.
+/// A statement with at least this many words is not parsed until the memory limit is known.
 const HUGE_WORDS: usize = 40_000;
 
-/// What the earlier statements of a script have said.
+/// The settings that earlier statements of a script have made.
 #[derive(Clone, Default)]
 pub(super) struct Context {
     /// The first schema of the search path.
@@ -39,7 +39,7 @@ pub(super) struct Checked {
     role: Role,
 }
 
-/// The part of `CREATE TABLE` that a statement stands for. Constraints are known by their positions.
+/// The part of `CREATE TABLE` that a statement runs. A constraint is identified by its position.
 #[derive(Clone)]
 enum Role {
     AllBut(Vec<usize>),
@@ -129,14 +129,15 @@ impl Bind for Checked {
                 Role::OnlyConstraint(position) => binder.add_postponed(table, *position),
             },
             Syntax::CreateView(view) => match binder.create_view(view, options) {
-                // The rest of a dump is of use without the view, and a query that names it fails.
+                // The rest of a dump is still useful without the view. A query that names the view
+                // fails.
                 Err(error)
                     if self.context.is_dump
                         && catalog.view(&view.name.value).is_none()
                         && catalog.table(&view.name.value).is_err() =>
                 {
                     Ok(Command::Warn(format!(
-                        "the view `{}` was left out: {error}",
+                        "the view `{}` was left out, because its query is not valid here: {error}",
                         view.name.value
                     )))
                 }

@@ -15,7 +15,8 @@ use crate::plan::{
 };
 use crate::{Error, Result, Type, Value};
 
-/// The name of each function that is not an aggregate, and the fewest and the most of its arguments.
+/// The name of each function that is not an aggregate, with its minimum and maximum number of
+/// arguments.
 pub(super) const FUNCTIONS: &[(&str, WindowKind, [usize; 2])] = &[
     ("row_number", WindowKind::RowNumber, [0, 0]),
     ("rank", WindowKind::Rank, [0, 0]),

@@ -295,7 +295,7 @@ impl Store<'_> {
     }
 }
 
-/// Returns some columns of a row.
+/// Returns the values of a row in the given columns.
 pub(crate) fn project(row: &[Value], columns: &[usize]) -> Vec<Value> {
     columns.iter().map(|&column| row[column].clone()).collect()
 }

@@ -58,7 +58,7 @@ pub(crate) fn push(out: &mut Vec<u8>, value: &Value) {
     }
 }
 
-/// Returns whether only equal values share the encoding of a value.
+/// Returns whether a value's encoding differs from that of every unequal value.
 pub(crate) fn is_exact(value: &Value) -> bool {
     match value {
         Value::Decimal(it) => it.as_integer().is_some() || *value == Value::real(it.to_real()),

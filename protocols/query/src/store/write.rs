@@ -66,7 +66,7 @@ impl<'d> Store<'d> {
     }
 
     /// Replaces rows, and converts the new values in place. Constraints apply to the final state,
-    /// so the order of the rows does not matter. The caller sees to the rows that refer to them.
+    /// so the order of the rows does not matter. The caller handles the rows that refer to them.
     pub(crate) fn update(
         &mut self,
         table: &Arc<Table>,
@@ -94,7 +94,7 @@ impl<'d> Store<'d> {
         Ok(())
     }
 
-    /// Deletes rows. The caller sees to the rows that refer to them.
+    /// Deletes rows. The caller handles the rows that refer to them.
     pub(crate) fn delete(&mut self, table: &Arc<Table>, rows: &[StoredRow]) -> Result<()> {
         if rows.is_empty() {
             return Ok(());

@@ -30,7 +30,7 @@ pub(crate) struct Precision {
 }
 
 impl Decimal {
-    /// The number of digits that always fit, which is also the most that can follow the point.
+    /// The number of digits that always fit, which is also the maximum scale.
     pub const DIGITS: u32 = 28;
 
     /// Returns `units` / 10^`scale`, or `None` if that has too many digits.
@@ -57,7 +57,7 @@ impl Decimal {
         with_fraction(fraction).or_else(|| with_fraction(fraction.trim_end_matches('0')))
     }
 
-    /// Returns the number without its point.
+    /// Returns the unscaled value: 1250 for `12.50`.
     pub fn units(self) -> i128 {
         self.0.mantissa()
     }
@@ -77,8 +77,8 @@ impl Decimal {
         self.to_string().parse().expect("a decimal is a number")
     }
 
-    /// Returns the number that a real one stands for: itself if it is whole, and otherwise the
-    /// shortest decimal that rounds to it. Returns `None` if that has too many digits.
+    /// Converts a real number: exactly if it is whole, and otherwise to the shortest decimal that
+    /// rounds to it. Returns `None` if that has too many digits.
     pub(crate) fn of_real(real: f64) -> Option<Self> {
         if real.fract() == 0.0 {
             Self::new(real as i128, 0)

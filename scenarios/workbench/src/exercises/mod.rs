@@ -258,7 +258,7 @@ impl Data {
         self
     }
 
-    /// Returns a clause on how else the hidden data differs, which may be empty.
+    /// Returns a clause that describes any further difference in the hidden data. It may be empty.
     fn hidden_difference(&self) -> &'static str {
         (self.deep_country).map_or("", |_| ", in which places are nested much more deeply")
     }

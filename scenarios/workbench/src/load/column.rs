@@ -203,12 +203,12 @@ impl Profile {
         self.values - self.blanks - self.missing
     }
 
-    /// Returns whether `count` is at least half of the values that say something.
+    /// Returns whether `count` is at least half of the values that are not missing.
     pub(super) fn is_mostly(&self, count: u64) -> bool {
         count > 0 && count * 2 >= self.filled()
     }
 
-    /// Returns the first value of a tally, if that has at least half of them.
+    /// Returns the first value of a tally that covers at least half of the column's values.
     pub(super) fn typical<'t>(&self, tally: &'t Tally) -> Option<&'t str> {
         self.is_mostly(tally.0).then_some(&tally.1)
     }

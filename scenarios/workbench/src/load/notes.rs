@@ -32,7 +32,7 @@ pub(super) fn on_text(column: &FileColumn) -> Option<String> {
     }
     if let Some(example) = profile.typical(&profile.quoted_numbers).map(quoted) {
         return Some(format!(
-            "numbers in {name} such as {example} are strings, and sort as text; use CAST"
+            "numbers in {name} such as {example} are strings, and sort as text; use CAST(… AS REAL)"
         ));
     }
     if column.notation.is_json && profile.booleans > 0 {
@@ -54,14 +54,16 @@ pub(super) fn on_text(column: &FileColumn) -> Option<String> {
         }
         let example = quoted(dates.with_time.as_ref()?);
         return Some(format!(
-            "times in {name} such as {example} stay text; in SQL, compare them with TIMESTAMP '…'"
+            "times in {name} such as {example} stay text; in SQL, compare them with a literal \
+             such as TIMESTAMP '2024-03-01 14:30'"
         ));
     } else if let Some(other) = dates.first_other(order) {
         ("dates", other)
     } else {
         let example = quoted(column.ambiguous_date.as_ref()?.value());
         return Some(format!(
-            "dates in {name} stay text, because {example} has several meanings; {DATES_HELP}"
+            "dates in {name} stay text, because the order of day, month and year in {example} is \
+             unclear; {DATES_HELP}"
         ));
     };
     let (line, text) = (other.origin.line, quoted(other.text()));
@@ -92,7 +94,7 @@ pub(super) fn on_conversions(columns: &[(&FileColumn, Type)]) -> Vec<String> {
         with_quotes.map(|it| format!("the single quotes are part of the values of {it}")),
         on_missing_values(columns),
         with_words
-            .map(|it| format!("words such as `NA` and `NULL` are text, and not NULL, in {it}")),
+            .map(|it| format!("words such as `NA` and `NULL` are text, and not NULL, in {it}, which has other text too; NULLIF converts them")),
         with_commas.map(|it| format!("numbers in {it} are read as in 1.234,5")),
         with_groups.map(|it| format!("numbers in {it} are read as in 1,234.5")),
         with_blanks.map(|it| format!("`\"\"` is empty text, and not NULL, in {it}")),
@@ -133,7 +135,7 @@ fn on_dates(column: &FileColumn) -> Option<String> {
         note += &format!(" ({})", order.name());
     }
     if dates.has_short_years {
-        note += "; years of two digits are 1969 to 2068";
+        note += "; two-digit years are read as 1969 to 2068";
     }
     if dates.with_offset.is_some() {
         note += "; times with an offset become UTC";

@@ -19,7 +19,7 @@ const HEADING_BYTES_USUAL: usize = 150;
 /// Neighbouring headings in this range are taken for years, and not for values.
 const YEARS: std::ops::Range<u16> = 1900..2100;
 
-/// What the owner of a file says about it. The default is to detect everything.
+/// The user's settings for reading a file. The default is to detect everything.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct Options {
@@ -166,8 +166,8 @@ impl Survey {
         matches!(self.syntax, Syntax::Table(header) if !header.has_names())
     }
 
-    /// Returns the number of columns without the last one, if that is only the result of a
-    /// separator at the end of each line of a file without a header.
+    /// Returns the number of columns. In a file without a header, a separator at the end of every
+    /// line does not add one.
     pub(super) fn width(&self) -> usize {
         let is_spare = matches!(&self.columns[..], [_, .., Some(last)] if last.profile.values == 0);
         self.columns.len() - usize::from(is_spare && self.lacks_header())

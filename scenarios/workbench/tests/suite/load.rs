@@ -221,11 +221,11 @@ fn guesses_are_reported() {
         ),
         (
             "a\n1/2/24\n",
-            "`1/2/24` has several meanings; add `--dates dmy`",
+            "year in `1/2/24` is unclear; add `--dates dmy`",
         ),
         (
             "a\n1/13/24\n",
-            "`1/13/24` is 2024-01-13 (month-day-year); years of two digits",
+            "`1/13/24` is 2024-01-13 (month-day-year); two-digit years",
         ),
         (
             "a\n2024-03-01 10:00+01\n",
@@ -623,8 +623,11 @@ fn a_full_disk_stops_a_load_with_advice_and_leaves_no_table() {
 fn text_that_would_mislead_a_query_gets_a_note() {
     let long = format!("a,{}\nb,c\n", "word ".repeat(40));
     for (text, note) in [
-        (r#"{"d":{"$date":"2009-04-01T07:00:00Z"}}"#, "TIMESTAMP '…'"),
-        (r#"{"d":"2009-04-01 07:00"}"#, "TIMESTAMP '…'"),
+        (
+            r#"{"d":{"$date":"2009-04-01T07:00:00Z"}}"#,
+            "TIMESTAMP '2024",
+        ),
+        (r#"{"d":"2009-04-01 07:00"}"#, "TIMESTAMP '2024"),
         (r#"[{"p":"9.5"}, {"p":"100.5"}]"#, "`9.5` are strings"),
         (r#"[{"b":true}, {"b":"true"}]"#, "`b` has booleans"),
         ("a,b\n1,NULL\n2,x\n", "are text, and not NULL, in `b`"),

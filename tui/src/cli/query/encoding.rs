@@ -15,16 +15,12 @@ const SPECIAL: [char; 32] = [
 /// therefore read files in both encodings.
 pub(super) fn from_windows_1252(mut file: &File) -> io::Result<Option<File>> {
     file.rewind()?;
-    let mut chunk = read_chunk(file)?;
-    // UTF-16 has a byte-order mark, and archives have a zero among their first bytes.
-    let is_other = matches!(chunk[..], [0xFF, 0xFE, ..] | [0xFE, 0xFF, ..])
-        || chunk.iter().take(16).any(|&byte| byte == 0);
-    if is_other || is_utf8(file)? {
+    if is_utf16_or_binary(&read_chunk(file)?) || is_utf8(file)? {
         return Ok(None);
     }
     let mut copy = tempfile::tempfile()?;
     file.rewind()?;
-    chunk = read_chunk(file)?;
+    let mut chunk = read_chunk(file)?;
     while !chunk.is_empty() {
         let text = String::from_iter(chunk.iter().map(|&byte| match byte {
             0x80..=0x9F => SPECIAL[usize::from(byte - 0x80)],
@@ -34,6 +30,11 @@ pub(super) fn from_windows_1252(mut file: &File) -> io::Result<Option<File>> {
         chunk = read_chunk(file)?;
     }
     Ok(Some(copy))
+}
+
+/// UTF-16 has a byte-order mark, and archives have a zero among their first bytes.
+pub(super) fn is_utf16_or_binary(start: &[u8]) -> bool {
+    matches!(start, [0xFF, 0xFE, ..] | [0xFE, 0xFF, ..]) || start.iter().take(16).any(|&it| it == 0)
 }
 
 fn is_utf8(mut file: &File) -> io::Result<bool> {

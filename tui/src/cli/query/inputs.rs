@@ -13,7 +13,7 @@ use seedbed_workbench::query::Language;
 use seedbed_workbench::sample::Sample;
 
 use super::arguments::{Arguments, Encoding, Request, SampleRequest, split_name};
-use super::encoding::from_windows_1252;
+use super::encoding::{from_windows_1252, is_utf16_or_binary};
 use crate::cli::console::Console;
 use crate::cli::input::{self, STDIN};
 
@@ -183,7 +183,7 @@ fn read_script(path: &Path, arguments: &Arguments, console: &Console) -> anyhow:
         bail!("{name} exceeds the limit of {limit} MiB of statements; use --load for many rows");
     }
     Script::decode(language, &name, &bytes).map_err(|mut error| {
-        if error.message == "this is not UTF-8 text" {
+        if !is_utf16_or_binary(&bytes) && std::str::from_utf8(&bytes).is_err() {
             let help = "if the file is in Windows-1252 or Latin-1, add `--encoding windows-1252`; \
                         otherwise save it as UTF-8";
             error.help = Some(help.to_owned());

@@ -74,7 +74,7 @@ impl Runner<'_> {
         Ok(())
     }
 
-    /// Returns the statements that do something, after a note on the others.
+    /// Returns the statements to run, and prints a note that counts the skipped ones.
     fn meaningful(self, script: &Script) -> impl Iterator<Item = &Statement> {
         if let Some(note) = script.skipped() {
             self.note(&format!("note: {}: {note}", script.name()));

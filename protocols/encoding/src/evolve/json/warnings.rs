@@ -115,7 +115,8 @@ pub(in crate::evolve) fn warnings(versions: Versions<'_>, roots: &[Pair<'_>]) ->
     warnings
 }
 
-/// Lists the declared properties, another one, the items of a tuple, and a further item.
+/// Lists the steps into a value: each declared property, an undeclared one, each item of a tuple,
+/// and an item beyond the tuple.
 fn steps(parts: &Parts<'_>) -> Vec<Step> {
     let declared = parts
         .iter()
@@ -188,7 +189,8 @@ fn claimed([old, new]: &Parts<'_>, object: &str) -> Option<Warning> {
     })
 }
 
-/// Writers can rely on an open object without declaring what they put there.
+/// Warns when an open object is closed, because writers may send properties that they never
+/// declared.
 fn closed([old, new]: &Parts<'_>, object: &str) -> Option<Warning> {
     let is_closed =
         |part: &&Subschema<'_>| Shape::from_iter(part.children(&"\0".into())).allows_nothing();
@@ -204,7 +206,7 @@ fn closed([old, new]: &Parts<'_>, object: &str) -> Option<Warning> {
     })
 }
 
-/// Some validators fill in defaults, so one that is added or removed can change a value too.
+/// Warns when a default is changed, added or removed, because some validators fill defaults in.
 fn changed_default(parts: &Parts<'_>, name: &str) -> Option<Warning> {
     let [old, new] = parts.each_ref().map(|it| {
         BTreeMap::from_iter(
@@ -222,12 +224,11 @@ fn changed_default(parts: &Parts<'_>, name: &str) -> Option<Warning> {
     }
     let place = after.map(|it| it.1).or(parts[1].first())?;
     let [before, after] = [before, after.map(|it| it.0)]
-        .map(|it| it.map_or("not stated".into(), |it| format!("`{it}`")));
+        .map(|it| it.map_or("no default".into(), |it| format!("the default `{it}`")));
     Some(Warning {
         new: place.location().clone(),
         message: format!(
-            "The default of `{name}` was {before} and is {after}, so a missing value may mean \
-             something else."
+            "`{name}` had {before} and now has {after}, so a missing value may mean something else."
         ),
     })
 }

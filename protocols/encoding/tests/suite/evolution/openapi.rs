@@ -391,10 +391,12 @@ fn warnings(from: &str, versions: [&str; 2]) -> Vec<String> {
 #[test]
 fn a_default_that_is_replaced_added_or_removed_gets_a_warning() {
     let (from, [one, two]) = ("maximum: 10", ["default: 1", "default: 2"]);
-    assert!(warnings(from, [one, two])[0].starts_with("The default of `count` was `1` and is `2`"));
+    assert!(
+        warnings(from, [one, two])[0].contains("had the default `1` and now has the default `2`")
+    );
     let none = "title: Count";
-    assert!(warnings(from, [none, two])[0].contains("was not stated and is `2`"));
-    assert!(warnings(from, [one, none])[0].contains("was `1` and is not stated"));
+    assert!(warnings(from, [none, two])[0].contains("had no default and now has the default `2`"));
+    assert!(warnings(from, [one, none])[0].contains("had the default `1` and now has no default"));
     assert!(warnings(from, [one, "default: 1, title: Count"]).is_empty());
 }
 

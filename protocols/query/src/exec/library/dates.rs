@@ -22,7 +22,7 @@ pub(super) static NAMED: &[Builtin] = &[
     }),
 ];
 
-/// Each pair of operators has `+` and then `-`, or `*` and then `/`.
+/// The operators come in pairs: `+` and `-`, or `*` and `/`.
 pub(crate) static DATE_AND_DAYS: [Builtin; 2] = pair(Type::Date, add_days::<1>, add_days::<-1>);
 pub(crate) static MOMENT_AND_INTERVAL: [Builtin; 2] =
     pair(Type::Timestamp, shift::<1>, shift::<-1>);

@@ -29,7 +29,7 @@ pub(super) static NAMED: &[Builtin] = &[
     }),
 ];
 
-/// The fields of a template. A field comes before those that it starts with.
+/// The fields of a template. A field is listed before any field that is a prefix of it.
 const FIELDS: [&str; 20] = [
     "YYYY", "IYYY", "YY", "MONTH", "MON", "MM", "MI", "MS", "DDD", "DD", "DAY", "DY", "HH24",
     "HH12", "HH", "SS", "AM", "PM", "IW", "Q",

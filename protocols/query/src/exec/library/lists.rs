@@ -13,7 +13,7 @@ use crate::exec::{RunningSum, json};
 use crate::value::Moment;
 use crate::{Error, Interval, Result, Type, Value};
 
-/// The length of the longest series.
+/// The maximum length of a series.
 const SERIES_MAX: usize = 1_000_000;
 
 /// The aggregates that are a function of the array of their numbers.
@@ -129,7 +129,7 @@ fn array(items: impl Iterator<Item = String>) -> Value {
     Value::Json(format!("[{}]", Vec::from_iter(items).join(",")).into())
 }
 
-/// Returns the sum of the squared deviations, divided by the count less `lost`.
+/// Returns the sum of the squared deviations, divided by the count minus `lost` degrees of freedom.
 fn variance(numbers: &Value, lost: i64) -> Result<f64> {
     let (mut sum, mut squares) = (RunningSum::default(), RunningSum::default());
     json::elements(numbers).for_each(|it| sum.add(&it, 1));

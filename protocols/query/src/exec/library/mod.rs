@@ -17,10 +17,10 @@ use crate::{Error, Result, Type, Value};
 pub(crate) struct Builtin {
     /// The function's name, or the symbol of an operator.
     pub(crate) name: &'static str,
-    /// The fewest and the most arguments.
+    /// The minimum and maximum number of arguments.
     pub(crate) counts: [usize; 2],
     pub(crate) returns: Returns,
-    /// Whether the function sees NULL. Otherwise any NULL argument gives NULL.
+    /// Whether the function is called with NULL arguments. Otherwise any of them gives NULL.
     accepts_null: bool,
     body: Body,
 }
@@ -81,7 +81,7 @@ pub(crate) fn cast(kind: Type, value: &Value) -> Result<Value> {
         .map_err(|value| mismatch(kind, &value))
 }
 
-/// Returns the error for a value that has no equivalent of a type.
+/// Returns the error for a value that cannot be converted to a type.
 pub(crate) fn mismatch(kind: Type, value: &Value) -> Error {
     let message = format!("{} cannot be converted to {}", value.shown(), kind.name());
     let help = if kind.is_moment() {

@@ -36,7 +36,7 @@ pub(super) static NAMED: &[Builtin] = &[
     }),
 ];
 
-/// A number, or the number that a text spells.
+/// Converts numeric text to a number, and fails for any other text.
 pub(crate) static NUMBER: Builtin = Builtin::new("number", [1, 1], Type::Any, |it| number(&it[0]));
 
 /// As [`NUMBER`], but any other value stays as it is.
@@ -45,7 +45,7 @@ pub(crate) static NUMBER_OR_TEXT: Builtin =
         Ok(number(&it[0]).unwrap_or_else(|_| it[0].clone()))
     });
 
-/// Fits a decimal to the digits and the scale in the further arguments.
+/// Rounds a decimal to the precision and scale in the second and third arguments.
 pub(crate) static FIT: Builtin = Builtin::new("fit", [3, 3], Type::Decimal, |it| {
     let (digits, scale) = (integer(&it[1])? as u16, integer(&it[2])? as u16);
     let precision = Precision { digits, scale };

@@ -78,12 +78,13 @@ fn or_space(value: Option<&Value>) -> Cow<'_, str> {
     value.map_or(" ".into(), text)
 }
 
-/// Returns an integer as a count, in which a negative one is zero.
+/// Converts an integer to a count. A negative integer counts as zero.
 fn count(value: &Value) -> Result<usize> {
     Ok(integer(value)?.clamp(0, i32::MAX.into()) as usize)
 }
 
-/// Returns how many characters `left` and `right` keep and drop. A negative count is the latter.
+/// Returns how many characters `left` and `right` keep and drop. A negative argument gives the
+/// number to drop.
 fn kept_and_dropped(arguments: &[Value]) -> Result<(usize, usize)> {
     let (length, count) = (
         text(&arguments[0]).chars().count() as i64,

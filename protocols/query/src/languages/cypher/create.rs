@@ -12,8 +12,8 @@ use super::writer::Writer;
 use crate::plan::Expr;
 use crate::{Error, Result, Value};
 
-/// What a clause creates for each row. A row has the variables, and then the properties of each new
-/// element, which the element replaces.
+/// The elements that a clause creates for each row. A row holds the variables and then a column of
+/// properties for each new element. The created element replaces that column.
 pub(super) struct Creation<'p> {
     news: Vec<New<'p>>,
     /// The position in the row of each variable, including the new ones.

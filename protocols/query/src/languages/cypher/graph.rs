@@ -65,7 +65,7 @@ impl Entity {
         }
     }
 
-    /// Returns a number with its noun.
+    /// Formats a count, such as `2 vertices`.
     pub(super) fn counted(self, count: usize) -> String {
         match count {
             1 => format!("1 {}", &self.fields()[0][1..]),

@@ -208,7 +208,7 @@ impl Binder<'_> {
         Ok(joined.project(self.path_columns(walk).into_iter().zip(values).collect()))
     }
 
-    /// Keeps the paths of a step whose ends no earlier round has connected.
+    /// Keeps only the paths whose ends were not connected in an earlier round.
     fn first_arrivals(&mut self, step: Plan, shortest: Shortest, walk: &Walk<'_>, id: u32) -> Plan {
         let (new, mut columns) = (step.outputs(), self.path_columns(walk));
         let same = |it: usize| {
@@ -227,7 +227,8 @@ impl Binder<'_> {
         if shortest == Shortest::All {
             return plan.project(columns);
         }
-        // The least list decides between paths of one length, so the plan's order does not matter.
+        // The smallest list breaks a tie between paths of equal length, so the result does not
+        // depend on the order of rows.
         let least = |(variable, it)| (variable, Aggregate::of_all(AggregateKind::Min, it));
         let aggregates = columns.drain(2..).map(least).collect();
         plan.group(columns, aggregates)

@@ -98,7 +98,7 @@ pub(super) struct EdgePattern {
     pub(super) shortest: Option<Shortest>,
 }
 
-/// The paths of least length that are wanted between each pair of vertices.
+/// Whether one or all of the shortest paths between two vertices are wanted.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Shortest {
     One,

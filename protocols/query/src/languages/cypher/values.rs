@@ -182,7 +182,8 @@ pub(super) fn path(parts: &[Value]) -> Result<Value> {
     map(&["$path".into(), list(&all)?])
 }
 
-/// Replaces each vertex and edge in a value for which `state` gives another, from its identifier.
+/// Replaces each vertex and edge in a value with the result of `state` for its identifier, if there
+/// is one.
 pub(super) fn replace_elements(
     value: &Value,
     state: &dyn Fn(Entity, &Value) -> Option<Value>,

@@ -25,7 +25,7 @@ struct Changes {
     created: usize,
     /// The current state of each changed element, by its identifier.
     updated: BTreeMap<Value, Value>,
-    /// The identifiers of the changed elements that the table has in an older state.
+    /// The identifiers of the changed elements that have not been written to the table yet.
     unsaved: BTreeSet<Value>,
     deleted: BTreeSet<Value>,
 }
@@ -299,7 +299,8 @@ impl Target {
         )))
     }
 
-    /// Plans the rows that have some identifiers. Returns their columns and then the row number.
+    /// Plans a search for the rows with these identifiers. It outputs their columns and the row
+    /// number.
     fn rows(&self, binder: &mut Binder<'_>, ids: &BTreeSet<Value>) -> Vec<Expr> {
         let positions = (0..self.table.columns.len()).chain([ROW_NUMBER]);
         let outputs = Vec::from_iter(positions.map(|it| (binder.variables.add("old"), it)));

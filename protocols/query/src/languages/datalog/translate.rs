@@ -13,7 +13,7 @@ use std::sync::Arc;
 use super::Goal;
 use super::strata::Program;
 use super::syntax::{Atom, Literal, Rule, Term, next_assignment};
-use super::types::{self, Types};
+use super::types::Types;
 use crate::catalog::Catalog;
 use crate::plan::{
     Comparison, Expr, JoinKind, Plan, Query, Recursion, Relation, SortKey, Subquery, SubqueryKind,
@@ -316,9 +316,10 @@ impl Translator<'_> {
         let (catalog, name) = (self.catalog, &atom.relation);
         let (plan, names, depth) = if let Some(view) = catalog.view(name) {
             let (variables, count) = (&mut self.variables, &mut self.relation_count);
-            let (plan, depth) = sql::bind_view(&view.definition, catalog, variables, count)?;
-            self.types.scan(&plan, &types::view_columns(view, catalog)?);
-            (plan, view.definition.columns.clone(), depth)
+            let bound = sql::bind_view(&view.definition, catalog, variables, count)?;
+            let kinds = bound.types.iter().map(|it| it.unwrap_or(crate::Type::Any));
+            self.types.scan(&bound.plan, kinds);
+            (bound.plan, view.definition.columns.clone(), bound.depth)
         } else {
             let table = catalog.table(name).map_err(|error| {
                 let stored = error.unknown.iter().flat_map(|it| &it.1);
@@ -339,7 +340,8 @@ impl Translator<'_> {
                 names.push(column.name.clone());
             }
             let plan = Plan::scan(Arc::clone(table), columns);
-            self.types.scan(&plan, &table.columns);
+            let visible = table.columns.iter().filter(|it| !it.is_hidden);
+            self.types.scan(&plan, visible.map(|it| it.kind));
             (plan, names, 0)
         };
         if names.len() != atom.terms.len() {

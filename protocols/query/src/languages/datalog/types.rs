@@ -6,16 +6,15 @@
 use std::collections::BTreeMap;
 
 use super::syntax::Atom;
-use crate::catalog::{Catalog, Column, View};
 use crate::exec::library::dates::AMONG_DATES;
-use crate::plan::{Command, Comparison, Expr, Plan, Variable};
-use crate::{Error, Options, Result, Type, Value, exec, sql};
+use crate::plan::{Comparison, Expr, Plan, Variable};
+use crate::{Error, Result, Type, Value, exec, sql};
 
-/// The variables and arguments that have one of those types.
+/// The types of the variables and arguments that hold dates, times, intervals or bytes.
 #[derive(Default)]
 pub(super) struct Types {
     variables: BTreeMap<Variable, Type>,
-    /// By the name of a relation of the program and the position of the argument.
+    /// The type of each argument, by the name of its relation and its position.
     arguments: BTreeMap<(String, usize), Type>,
 }
 
@@ -24,9 +23,8 @@ impl Types {
         self.arguments.len()
     }
 
-    /// Records the types of a plan whose outputs are the visible ones of some columns.
-    pub(super) fn scan(&mut self, plan: &Plan, columns: &[Column]) {
-        let kinds = columns.iter().filter(|it| !it.is_hidden).map(|it| it.kind);
+    /// Records the types of a plan's outputs.
+    pub(super) fn scan(&mut self, plan: &Plan, kinds: impl Iterator<Item = Type>) {
         let pairs = plan.outputs().into_iter().zip(kinds);
         (self.variables).extend(pairs.filter(|it| it.1.is_temporal() || it.1 == Type::Blob));
     }
@@ -78,19 +76,8 @@ impl Types {
 
 /// Converts the operand of `value comparison operand`, where the value has the type `kind`.
 fn converted(operand: Expr, kind: Type, comparison: Comparison) -> Result<Expr> {
-    // A year or a month sorts directly before its first day.
-    let is_period = |text: &str| {
-        let first_day = |end: &&str| Value::text(&format!("{text}{end}"));
-        let mut days = ["-01-01", "-01"].iter().map(first_day);
-        days.any(|day| Type::Date.coerce(day.clone()) == Ok(day))
-    };
-    if kind.is_moment()
-        && matches!(comparison, Comparison::Less | Comparison::GreaterOrEqual)
-        && operand
-            .as_constant()
-            .and_then(Value::as_text)
-            .is_some_and(is_period)
-    {
+    let text = operand.as_constant().and_then(Value::as_text);
+    if kind.is_moment() && text.is_some_and(|it| sql::is_period_bound(it, comparison)) {
         return Ok(operand);
     }
     let converted = match kind {
@@ -98,17 +85,4 @@ fn converted(operand: Expr, kind: Type, comparison: Comparison) -> Result<Expr> 
         _ => operand.cast(kind),
     };
     exec::try_constant(&converted).map_or(Ok(converted), |it| it.map(Expr::Constant))
-}
-
-/// Returns the columns that a copy of a view would have.
-pub(super) fn view_columns(view: &View, catalog: &Catalog) -> Result<Vec<Column>> {
-    let name = view.name.replace('"', "\"\"");
-    let text = format!("CREATE TABLE \"(copy of {name})\" AS SELECT * FROM \"{name}\"");
-    match sql::parse(&text).and_then(|it| it[0].bind(catalog, &Options::default())) {
-        Ok(Command::CreateTable { table, .. }) => Ok(table.columns),
-        _ => Err(Error::new(format!(
-            "the types of the view `{}` are not known",
-            view.name
-        ))),
-    }
 }

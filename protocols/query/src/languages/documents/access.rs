@@ -37,7 +37,7 @@ pub(super) struct Key {
 #[derive(Clone, Copy)]
 pub(super) enum Exception {
     Null,
-    /// The key is JSON whose text is in this range, or is text that happens to be.
+    /// The key's text is in this range. A string may match as well as the intended JSON.
     Between([&'static str; 2]),
 }
 

@@ -221,7 +221,7 @@ fn plain(cell: &Value) -> Option<Value> {
     }
 }
 
-/// Returns whether a cell still holds what was stored for a field, possibly in another form.
+/// Returns whether a cell equals a field's JSON, once that is converted to the column's type.
 fn is_copy(kind: Type, stored: &Value, json: &str) -> bool {
     let value = scalar(json);
     plain(stored).as_ref() == Some(&value)

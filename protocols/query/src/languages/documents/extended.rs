@@ -26,7 +26,7 @@ pub(super) const WRAPPERS: [(&str, &str, &str); 6] = [
     ("$oid", "ObjectId", "24 hexadecimal digits"),
 ];
 
-/// The texts of the wrappers that are removed sort between these two.
+/// Bounds between which the JSON text of every removable wrapper sorts.
 pub(super) const WRAPPED: [&str; 2] = ["{\"$d", "{\"$o"];
 
 impl Value {

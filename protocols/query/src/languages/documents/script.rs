@@ -21,11 +21,12 @@ use crate::{Error, Result, Value};
 /// The number of expressions that every call may evaluate.
 const STEPS_MIN: usize = 10_000;
 
-/// The further steps, and the further bytes of values, that each byte of input allows.
+/// The additional steps, and bytes of values, that are allowed for each byte of input.
 const STEPS_PER_BYTE: usize = 100;
 const BYTES_PER_BYTE: usize = 16;
 
-/// An object or an array of this size is taken apart once, so that a loop over it is linear.
+/// An object or an array of at least this size is parsed only once, so that a loop over it takes
+/// linear time.
 const LARGE_BYTES: usize = 1_024;
 
 /// The number of large values whose members a call remembers.
@@ -54,7 +55,7 @@ struct Variable {
     is_shared: bool,
 }
 
-/// The way in which instructions end.
+/// The control flow after an instruction.
 enum Flow {
     Next,
     Break,
@@ -134,7 +135,7 @@ impl<'s> Call<'s> {
         Ok(Flow::Next)
     }
 
-    /// Hides the variables with some names while `run` runs.
+    /// Calls `run` in a new scope, which shadows the variables with the given names.
     fn scope(
         &mut self,
         names: &[&'s str],
@@ -410,7 +411,7 @@ impl<'s> Call<'s> {
     }
 }
 
-/// Returns the variables of which an expression's value may be a part.
+/// Returns the variables whose objects an expression's value may alias.
 fn roots(node: &Node) -> Vec<&str> {
     match &node.kind {
         Kind::Operator("||" | "&&", operands) => operands.iter().flat_map(roots).collect(),

@@ -94,7 +94,7 @@ pub(super) enum Over {
 }
 
 impl Node {
-    /// Returns the variable that the node is, or is a part of.
+    /// Returns the variable at the start of a path such as `a.b[0]`.
     pub(super) fn root(&self) -> Option<&str> {
         match &self.kind {
             Kind::Variable(name) => Some(name),

@@ -12,7 +12,7 @@ use crate::exec::json::scalar;
 use crate::plan::Arithmetic;
 use crate::{Decimal, Error, Result, Value};
 
-/// Changes to fields whose paths do not overlap, so that their order does not matter.
+/// A set of changes to fields. Their paths do not overlap, so their order does not matter.
 pub(super) struct Update(Vec<Edit>);
 
 struct Edit {
@@ -27,7 +27,7 @@ enum Action {
     Unset,
     Rename(Vec<String>),
     Calculate(Arithmetic, Value),
-    /// Sets the value if it compares with the old one in this way.
+    /// `$min` or `$max`: sets the value if it has this ordering relative to the old one.
     Extreme(Ordering, Value),
     Push(Vec<Value>),
     AddToSet(Vec<Value>),
@@ -183,7 +183,7 @@ impl Edit {
 fn calculate(operator: Arithmetic, json: &str, number: &Value, operand: &Value) -> Result<String> {
     let exact = Decimal::parse(json).zip(operand.as_decimal());
     let exact = exact.and_then(|(a, b)| a.calculate(operator, b));
-    // A result with the most digits after its point may have been rounded.
+    // A result with the maximum scale may have been rounded.
     let exact = exact.filter(|it| it.scale() < Decimal::DIGITS);
     let result = exact.map(|it| Value::Decimal(it.trimmed()));
     match result.unwrap_or_else(|| arithmetic(operator, number, operand)) {

@@ -131,7 +131,7 @@ impl<'a> Term<'a> {
         !matches!(self, Self::Iri(_) | Self::Blank(_))
     }
 
-    /// Returns whether this is a literal whose value is not known.
+    /// Returns whether this is a literal of an unknown datatype, or with an invalid value.
     pub(super) fn is_opaque(&self) -> bool {
         matches!(self, Self::Typed(..)) && self.number().is_none() && self.instant().is_none()
     }

@@ -18,7 +18,7 @@ pub(super) enum Filter {
 /// Integers that are prepared for many searches.
 pub(super) enum IntegerSet {
     Sorted(Vec<i64>),
-    /// The differences from the smallest integer.
+    /// The smallest integer, and a bitmap of the offsets from it.
     Table(i64, Bitmap),
 }
 
@@ -159,8 +159,8 @@ fn is_above(value: &Value, high: &Bound<Value>) -> bool {
     }
 }
 
-/// Returns the integer of a range from which a predicate is true, or the one after the range. A
-/// binary search finds it whatever type the bound has.
+/// Returns the first integer of a range for which a predicate is true, or the end of the range plus
+/// one. A binary search works for a bound of any type.
 fn first_integer(range: &RangeInclusive<i64>, predicate: impl Fn(i64) -> bool) -> i128 {
     let (mut start, mut end) = (i128::from(*range.start()), i128::from(*range.end()) + 1);
     while start < end {

@@ -22,13 +22,15 @@ pub(super) struct Reserve {
     size_bytes: u64,
     /// The space that the batches since the last release may still need.
     owed_bytes: u64,
-    /// The most that the engines can defer, or `None` if nothing is reserved.
+    /// The maximum number of bytes whose writing the engines can defer, or `None` if nothing is
+    /// reserved.
     owed_bytes_max: Option<u64>,
     write_count: u64,
 }
 
 impl Reserve {
-    /// Opens the reserve. One that a crash left behind still covers what the engines owe.
+    /// Opens the reserve. A file that a crash left behind still covers the engines' deferred
+    /// writes.
     pub(super) fn open(disk: &mut dyn Disk, owed_bytes_max: u64) -> Result<Self, DiskError> {
         let file = match disk.open(NAME, OpenMode::Existing) {
             Err(DiskError::NotFound(_)) => None,
@@ -44,8 +46,8 @@ impl Reserve {
         })
     }
 
-    /// Reserves what is owed and `extra_bytes` more. Fails only if the disk is full: an obstacle
-    /// such as a limit on the size of one file need not affect the engines.
+    /// Reserves space for the deferred writes, plus `extra_bytes`. Fails only if the disk is full:
+    /// an obstacle such as a limit on the size of one file need not affect the engines.
     pub(super) fn cover(&mut self, disk: &mut dyn Disk, extra_bytes: u64) -> Result<(), DiskError> {
         let Some(owed_bytes_max) = self.owed_bytes_max else {
             return Ok(());

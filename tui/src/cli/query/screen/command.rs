@@ -1,4 +1,4 @@
-//! The words in the editor that are addressed to the screen, and not to the database.
+//! The commands that the query screen handles itself, such as `sample`.
 
 use seedbed_workbench::near::alternatives;
 use seedbed_workbench::sample::{self, Sample};

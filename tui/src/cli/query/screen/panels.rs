@@ -25,7 +25,7 @@ const ABOUT: [(Panel, &str); 4] = [
     ),
     (
         Panel::Map,
-        "The pages or column blocks of each table and index, and which of them the statement read. If they do not fit, a mark stands for several.",
+        "The pages or column blocks of each table and index, and which of them the statement read. When space is short, each square represents several.",
     ),
     (
         Panel::Tables,
@@ -249,7 +249,7 @@ impl<'a> Page<'a> {
     fn tables(&mut self, schema: &Schema) {
         if schema.tables.is_empty() {
             let advice = format!(
-                "There are no tables. Create one, or start again with --load FILE. {}",
+                "There are no tables. Create one, or restart with --load FILE. {}",
                 sample_menu()
             );
             self.paragraph(&advice, Tint::Dim);
