@@ -121,8 +121,12 @@ impl Exercise {
 
     /// Returns the task in Markdown, followed by the rules that the grader applies.
     pub fn instructions(&self) -> String {
+        self.instructions_for(None)
+    }
+
+    fn instructions_for(&self, learner: Option<&str>) -> String {
         let rules = match self.kind {
-            Kind::Predict => predict::describe(self),
+            Kind::Predict => predict::describe(self, learner),
             Kind::Configure => configure::describe(self),
             Kind::Find => find::describe(self),
             Kind::Build => build::RULES.to_owned(),
@@ -138,7 +142,7 @@ impl Exercise {
     /// Returns the initial contents of the answer file.
     pub fn skeleton(&self) -> String {
         match self.kind {
-            Kind::Predict => predict::answer_sheet(self),
+            Kind::Predict => predict::answer_sheet(self, None),
             _ => self.given.to_owned(),
         }
     }
@@ -156,6 +160,25 @@ impl Exercise {
         files
     }
 
+    /// Like [`files`](Self::files), with questions that depend on the learner's name. Returns `None`
+    /// unless this is a predict exercise.
+    pub fn personal_files(&self, learner: &str) -> Option<Vec<(&'static str, String)>> {
+        (self.kind == Kind::Predict).then(|| {
+            let sheet = predict::answer_sheet(self, Some(learner));
+            vec![
+                ("README.md", self.instructions_for(Some(learner))),
+                ("scenario.toml", self.given.to_owned()),
+                (self.kind.answer_file(), sheet),
+            ]
+        })
+    }
+
+    /// Returns the name of the learner whose [personal questions](Self::personal_files) an answer is
+    /// for.
+    pub fn learner_of(&self, answer: Answer<'_>) -> Option<String> {
+        (self.kind == Kind::Predict).then(|| predict::learner(answer))?
+    }
+
     /// Builds a complete answer file from the short form in which solutions are stored. The short
     /// form consists of `setting = value` lines for a configure exercise, the tables to append for
     /// a find exercise, and the whole file otherwise.
@@ -168,6 +191,14 @@ impl Exercise {
             Kind::Find => format!("{}\n{short}", self.given),
             Kind::Predict | Kind::Build => short.to_owned(),
         }
+    }
+
+    /// Returns the share of the questions that an answer gets right, in per cent. Returns `None` if
+    /// the exercise has no separate questions, or the answer cannot be read.
+    pub fn partial_score(&self, answer: Answer<'_>) -> Option<usize> {
+        let score = (self.kind == Kind::Predict).then(|| predict::score(self, answer));
+        let [correct, count] = score?.ok()?;
+        Some(100 * correct / count)
     }
 
     /// Grades an answer by simulation, and calls `progress` before each run. Returns `None` for a

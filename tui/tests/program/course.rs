@@ -310,6 +310,78 @@ fn a_class_is_graded_from_its_answers_alone_and_always_alike() {
 }
 
 #[test]
+fn totals_give_partial_scores_and_skip_stray_files() {
+    let bench = bench();
+    hand_in(&bench, "class/ann", "1", solved("1"));
+    hand_in(&bench, "class/ann", "3", solved("3"));
+    let one_wrong = "q1 = 'unknown'\nq2 = 'paid'\nq3 = 'unknown'\nq4 = 'paid'\n";
+    hand_in(&bench, "class/bob", "1", one_wrong);
+    fs::write(bench.path("class/notes.txt"), "").unwrap();
+    assert_eq!(
+        bench
+            .prints("grade class/* --exercises 1,3 --format totals")
+            .replace('\\', "/"),
+        "learner,lost-reply,early-acknowledgement,passed,total,possible\n\
+         class/ann,100,100,2,200,200\nclass/bob,75,0,0,75,200\n"
+    );
+    assert!(
+        bench
+            .refuses("grade class/notes.txt")
+            .contains("nothing to grade")
+    );
+}
+
+#[test]
+fn personal_questions_differ_and_a_copied_answer_is_refused() {
+    let bench = bench();
+    let sheet = |name: &str| {
+        bench.prints(&format!("start 1 --learner {name} --dir {name}"));
+        fs::read_to_string(bench.path(&format!("{name}/01-lost-reply/answer.toml"))).unwrap()
+    };
+    let (mut ann, bob) = (sheet("ann"), sheet("bob"));
+    assert_ne!(ann.replace("ann\"", "bob\""), bob);
+    assert_eq!(ann, sheet("ann"));
+    assert!(
+        bench
+            .refuses("start 1 --learner bob --dir ann")
+            .contains("other questions")
+    );
+
+    // The write is lost exactly if the link from Ann to the leader is cut.
+    for question in ann.clone().split("\n\n").filter(|it| it.contains("\"?\"")) {
+        let right = match (
+            question.contains("outcome"),
+            question.contains("from = ann"),
+        ) {
+            (true, _) => "\"unknown\"",
+            (false, true) => "\"nothing\"",
+            (false, false) => "\"paid\"",
+        };
+        ann = ann.replacen("\"?\"", right, 1);
+    }
+    for name in ["ann", "bob"] {
+        fs::write(
+            bench.path(&format!("{name}/01-lost-reply/answer.toml")),
+            &ann,
+        )
+        .unwrap();
+    }
+    hand_in(&bench, "eve", "1", solved("1"));
+    let rows = rows(&bench.prints("grade ann bob eve --exercises 1 --personal --format json"));
+    let statuses: Vec<_> = rows.iter().map(|it| &it["status"]).collect();
+    assert_eq!(statuses, ["passed", "invalid", "invalid"]);
+}
+
+#[test]
+fn every_prediction_has_as_many_personal_questions_as_standard_ones() {
+    for exercise in EXERCISES.iter().filter(|it| it.kind == Kind::Predict) {
+        let (_, sheet) = exercise.personal_files("ann").unwrap().pop().unwrap();
+        let count = |text: &str| text.matches("\"?\"").count();
+        assert_eq!(count(&sheet), count(&exercise.skeleton()), "{sheet}");
+    }
+}
+
+#[test]
 #[cfg(target_os = "linux")]
 fn runaway_code_harms_no_other_learner() {
     let bench = bench();

@@ -4,6 +4,7 @@
 //! The grader runs the exercise's own scenario, so a learner is free to experiment with the copy in
 //! their folder.
 
+mod personal;
 mod question;
 
 use std::fmt;
@@ -21,6 +22,8 @@ use crate::report::text::paragraph;
 
 /// The default seed of `seedbed run`, so that a learner who runs the file sees the graded run.
 const SEED: u64 = 1;
+/// The field of the answer file that names the learner whose personal questions it answers.
+const LEARNER: &str = "learner";
 
 /// A learner's prediction, or the actual result of a run.
 #[derive(PartialEq)]
@@ -45,7 +48,7 @@ pub(super) fn grade(
     answer: Answer<'_>,
     progress: &dyn Fn(RunCount),
 ) -> Result<Grade, Grade> {
-    let questions = questions(exercise);
+    let (numbers, questions) = asked(exercise, learner(answer).as_deref());
     let predictions = read_predictions(&questions, answer)?;
     // Nothing runs until every question is answered, because the feedback on one question may give
     // away the answer to another.
@@ -61,7 +64,7 @@ pub(super) fn grade(
     for (done, (question, predicted)) in questions.iter().zip(&predictions).enumerate() {
         progress(RunCount { done, total });
         let number = done + 1;
-        let run = simulate(exercise, &question.set, Variant::Question(number)).run(SEED)?;
+        let run = simulate(exercise, &question.set, Variant::Question(numbers[done])).run(SEED)?;
         let (observed, mut story) = observe(exercise, question, &run)?;
         if !agrees(&question.target, predicted, &observed) {
             let mut heading = String::new();
@@ -79,22 +82,62 @@ pub(super) fn grade(
     ))
 }
 
+/// Returns the number of correct predictions and the number of questions. A blank is not correct.
+pub(super) fn score(exercise: &Exercise, answer: Answer<'_>) -> Result<[usize; 2], Grade> {
+    let (_, questions) = asked(exercise, learner(answer).as_deref());
+    let predictions = read_predictions(&questions, answer)?;
+    let mut correct = 0;
+    for (question, predicted) in questions.iter().zip(&predictions) {
+        if *predicted != Response::Blank {
+            let run = simulate(exercise, &question.set, Variant::Main).run(SEED)?;
+            let (observed, _) = observe(exercise, question, &run)?;
+            correct += usize::from(agrees(&question.target, predicted, &observed));
+        }
+    }
+    Ok([correct, questions.len()])
+}
+
+/// Returns the questions that a learner gets, and the number of each for `--question`.
+fn asked(exercise: &Exercise, learner: Option<&str>) -> (Vec<usize>, Vec<Question>) {
+    match learner {
+        Some(name) => personal::questions_of(exercise, name).into_iter().unzip(),
+        None => (1..).zip(questions(exercise)).unzip(),
+    }
+}
+
+/// Returns the name in an answer to personal questions.
+pub(super) fn learner(answer: Answer<'_>) -> Option<String> {
+    let read = |table: file::reader::Table<'_>| Some(read_learner(&table));
+    file::parse_with(answer.file, answer.text, "the answer", read).ok()?
+}
+
+fn read_learner(table: &file::reader::Table<'_>) -> Option<String> {
+    Some(table.optional(LEARNER)?.text(TEXT_BYTES_MAX)?.to_owned())
+}
+
 /// Describes the exercise's rules in Markdown.
-pub(super) fn describe(exercise: &Exercise) -> String {
+pub(super) fn describe(exercise: &Exercise, learner: Option<&str>) -> String {
     let mut text =
         "Read `scenario.toml`, but do not run it yet. Write your predictions in `answer.toml`.\n\
                     Each question starts from the scenario as it is given.\n\n"
             .to_owned();
-    for (index, question) in questions(exercise).iter().enumerate() {
+    for (index, question) in asked(exercise, learner).1.iter().enumerate() {
         paragraph(&mut text, &format!("{}. ", index + 1), &question.ask);
+    }
+    if learner.is_some() {
+        text += "\nThese questions are yours alone. Operations are numbered from 1, in the order in\n\
+                 which they start. The hints and the solution are about the standard questions.\n";
     }
     text
 }
 
 /// Returns the answer file with every answer left blank.
-pub(super) fn answer_sheet(exercise: &Exercise) -> String {
+pub(super) fn answer_sheet(exercise: &Exercise, learner: Option<&str>) -> String {
     let mut text = "# Replace each ? with your prediction. Keep the quotes.\n".to_owned();
-    for (question, field) in questions(exercise).iter().zip(FIELDS) {
+    if let Some(name) = learner {
+        text += &format!("\n{LEARNER} = {}\n", toml_edit::Value::from(name));
+    }
+    for (question, field) in asked(exercise, learner).1.iter().zip(FIELDS) {
         let mut comment = String::new();
         paragraph(&mut comment, "", &question.ask);
         for line in comment.lines() {
@@ -110,12 +153,12 @@ pub(super) fn answer_sheet(exercise: &Exercise) -> String {
 
 /// Returns the simulation that answers the given question.
 pub(super) fn simulation(exercise: &Exercise, number: usize) -> Result<Simulation, String> {
-    let questions = questions(exercise);
+    let questions = personal::all_questions(exercise);
     match number.checked_sub(1).and_then(|index| questions.get(index)) {
         Some(question) => Ok(simulate(exercise, &question.set, Variant::Question(number))),
         None => Err(format!(
             "there is no question {number}; expected 1 to {}",
-            questions.len()
+            question::questions(exercise).len()
         )),
     }
 }
@@ -132,6 +175,7 @@ fn read_predictions(questions: &[Question], answer: Answer<'_>) -> Result<Vec<Re
         answer.text,
         "the answer",
         |table| {
+            read_learner(&table);
             // Read every field before giving up, to report all mistakes at once.
             let predictions: Vec<_> = questions
                 .iter()

@@ -21,6 +21,7 @@ use crate::file::{ScenarioErrors, TEXT_BYTES_MAX, edit};
 /// The fields of the answer file.
 pub(super) const FIELDS: [&str; 5] = ["q1", "q2", "q3", "q4", "q5"];
 
+#[derive(Clone)]
 pub(super) struct Question {
     pub(super) ask: String,
     pub(super) set: Vec<String>,
@@ -30,6 +31,7 @@ pub(super) struct Question {
 }
 
 /// The subject of a question. Operations are numbered from 1, in order of invocation.
+#[derive(Clone)]
 pub(super) enum Target {
     Verdict(String),
     Outcome(usize),
@@ -40,6 +42,7 @@ pub(super) enum Target {
     Measure(Measurement),
 }
 
+#[derive(Clone)]
 pub(super) struct Measurement {
     pub(super) entry: &'static MeasureEntry,
     pub(super) subject: Subject,

@@ -7,10 +7,10 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, ensure};
 use clap::{Args, ValueEnum};
-use seedbed_scenarios::course::{Grade, Status};
+use seedbed_scenarios::course::{Grade, Kind, Status};
 use seedbed_scenarios::visible;
 use seedbed_text::csv::{is_formula, push_field};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::catalog::Catalog;
 use super::compile;
@@ -20,6 +20,9 @@ use super::limits::{Ending, Limits};
 use crate::cli::arguments::wildcards;
 use crate::cli::output::{print_exactly, tell};
 use crate::cli::{progress, workers};
+
+/// The points for an exercise that is passed.
+const FULL_SCORE: usize = 100;
 
 #[derive(Args, Debug)]
 #[group(id = "grading")]
@@ -33,6 +36,9 @@ pub(super) struct Options {
     /// Grade only these exercises, such as 1-5,8
     #[arg(long, value_name = "LIST", value_delimiter = ',')]
     exercises: Vec<String>,
+    /// Accept a prediction only if it was started with --learner and the name of its folder
+    #[arg(long)]
+    personal: bool,
     #[arg(long, value_name = "N", help = workers::help("The number of answers to grade in parallel"))]
     jobs: Option<NonZeroUsize>,
     #[command(flatten)]
@@ -41,7 +47,10 @@ pub(super) struct Options {
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum GradeFormat {
+    /// One row for each learner and exercise
     Csv,
+    /// One row for each learner, with a score for each exercise and the total
+    Totals,
     Json,
 }
 
@@ -55,6 +64,8 @@ struct Gradebook<'a> {
 struct Learner<'a> {
     learner: String,
     passed: usize,
+    /// The sum of the exercises' scores.
+    total: usize,
     exercises: &'a [Row],
 }
 
@@ -66,10 +77,45 @@ struct Row {
     status: Status,
     steps: Option<usize>,
     reason: String,
+    score: usize,
+}
+
+/// A grade with its points, as the child process reports it.
+#[derive(Serialize, Deserialize)]
+struct Scored {
+    #[serde(flatten)]
+    grade: Grade,
+    /// The points, out of [`FULL_SCORE`].
+    score: usize,
+}
+
+impl From<Grade> for Scored {
+    fn from(grade: Grade) -> Self {
+        let score = if grade.status == Status::Passed {
+            FULL_SCORE
+        } else {
+            0
+        };
+        Self { grade, score }
+    }
 }
 
 pub(super) fn grade(catalog: &Catalog, options: &Options) -> anyhow::Result<()> {
-    let paths = wildcards::expand(&options.folders);
+    let mut paths = wildcards::expand(&options.folders);
+    paths.retain(|path| {
+        let is_stray = path.is_file();
+        if is_stray {
+            tell(&format!(
+                "note: {} is a file, and not a learner's folder",
+                path.display()
+            ));
+        }
+        !is_stray
+    });
+    ensure!(
+        !paths.is_empty(),
+        "there is nothing to grade; expected one folder for each learner"
+    );
     let folders = paths
         .iter()
         .map(|path| submission(catalog, path))
@@ -79,7 +125,13 @@ pub(super) fn grade(catalog: &Catalog, options: &Options) -> anyhow::Result<()> 
     let bar = progress::bar(count as u64, 0);
     let rows = workers::all(count, workers::count(options.jobs), |index| {
         let exercise = exercises[index % exercises.len()];
-        let grade = grade_isolated(&folders[index / exercises.len()], exercise, options.limits)?;
+        let learner = index / exercises.len();
+        let refusal =
+            (options.personal).then(|| not_personal(&paths[learner], &folders[learner], exercise));
+        let Scored { grade, score } = match refusal.flatten() {
+            Some(grade) => grade.into(),
+            None => grade_isolated(&folders[learner], exercise, options.limits)?,
+        };
         bar.inc(1);
         Ok(Row {
             exercise: exercise.number,
@@ -88,6 +140,7 @@ pub(super) fn grade(catalog: &Catalog, options: &Options) -> anyhow::Result<()> 
             status: grade.status,
             steps: grade.steps,
             reason: grade.reason,
+            score,
         })
     });
     bar.finish_and_clear();
@@ -98,11 +151,13 @@ pub(super) fn grade(catalog: &Catalog, options: &Options) -> anyhow::Result<()> 
         .map(|(path, rows)| Learner {
             learner: path.display().to_string(),
             passed: rows.iter().filter(|it| it.status == Status::Passed).count(),
+            total: rows.iter().map(|it| it.score).sum(),
             exercises: rows,
         })
         .collect();
     print_exactly(&match options.format {
         GradeFormat::Csv => csv(&learners),
+        GradeFormat::Totals => totals(&learners),
         GradeFormat::Json => {
             serde_json::to_string(&Gradebook {
                 schema: 1,
@@ -119,8 +174,13 @@ pub(super) fn grade_one(folder: &Folder<'_>, exercise: &Exercise) -> anyhow::Res
         exercise.grader.as_build().is_none(),
         "a build exercise is not graded by simulation"
     );
-    let grade = exercise.grader.grade(file.answer(), &|_| {});
-    print_exactly(&serde_json::to_string(&grade)?)
+    let mut scored = Scored::from(exercise.grader.grade(file.answer(), &|_| {}));
+    if scored.grade.status == Status::Failed {
+        let partial =
+            (exercise.grader.as_scenario()).and_then(|it| it.partial_score(file.answer()));
+        scored.score = partial.unwrap_or(0);
+    }
+    print_exactly(&serde_json::to_string(&scored)?)
 }
 
 /// Finds the course folder of a submission. A learner may hand in either the course folder itself
@@ -144,20 +204,36 @@ fn submission<'a>(catalog: &'a Catalog, path: &Path) -> anyhow::Result<Folder<'a
         }))
 }
 
+/// Refuses a prediction that does not answer the questions of the learner after whom `path` is named.
+fn not_personal(path: &Path, folder: &Folder<'_>, exercise: &Exercise) -> Option<Grade> {
+    let scenario = exercise
+        .grader
+        .as_scenario()
+        .filter(|it| it.kind == Kind::Predict)?;
+    let named = scenario.learner_of(folder.read_answer(exercise).ok()?.answer());
+    let path = std::path::absolute(path).ok()?;
+    let expected = path.file_name()?.to_string_lossy();
+    (named.as_deref() != Some(&expected)).then(|| {
+        Grade::invalid(&format!(
+            "The answer is not for the personal questions of {expected}; expected `learner = \"{expected}\"`."
+        ))
+    })
+}
+
 fn grade_isolated(
     folder: &Folder<'_>,
     exercise: &Exercise,
     limits: Limits,
-) -> anyhow::Result<Grade> {
+) -> anyhow::Result<Scored> {
     if !folder.has_started(exercise) {
-        return Ok(Grade::new(Status::Missing, ""));
+        return Ok(Grade::new(Status::Missing, "").into());
     }
     let file = match folder.read_answer(exercise) {
         Ok(file) => file,
-        Err(error) => return Ok(Grade::invalid(&format!("{error:#}"))),
+        Err(error) => return Ok(Grade::invalid(&format!("{error:#}")).into()),
     };
     if let Some(build) = exercise.grader.as_build() {
-        return compile::grade(build, &file.text, limits, &|_| {});
+        return compile::grade(build, &file.text, limits, &|_| {}).map(Into::into);
     }
     let limits = exercise.grader.limits(limits);
     let mut command = limits.command(env::current_exe().context("can't find the seedbed program")?);
@@ -169,13 +245,14 @@ fn grade_isolated(
     }
     // The grade is on the last line, because a note may precede it.
     Ok(match limits.run(&mut command)? {
-        Ending::OverLimit(grade) => grade,
+        Ending::OverLimit(grade) => grade.into(),
         Ending::Succeeded(output) | Ending::Failed(output) => {
             serde_json::from_str(output.lines().last().unwrap_or_default()).unwrap_or_else(|_| {
                 Grade::invalid(&format!(
                     "The grader stopped on this answer: {}",
                     output.trim()
                 ))
+                .into()
             })
         }
     })
@@ -196,6 +273,23 @@ fn csv(learners: &[Learner<'_>]) -> String {
                 csv_field(&row.reason),
             );
         }
+    }
+    text
+}
+
+fn totals(learners: &[Learner<'_>]) -> String {
+    let exercises = learners[0].exercises;
+    let names = String::from_iter(exercises.iter().map(|it| format!(",{}", it.name)));
+    let mut text = format!("learner{names},passed,total,possible\n");
+    for learner in learners {
+        let scores = String::from_iter(learner.exercises.iter().map(|it| format!(",{}", it.score)));
+        text += &format!(
+            "{}{scores},{},{},{}\n",
+            csv_field(&learner.learner),
+            learner.passed,
+            learner.total,
+            FULL_SCORE * exercises.len()
+        );
     }
     text
 }

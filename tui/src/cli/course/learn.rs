@@ -3,7 +3,7 @@
 
 use std::fs;
 
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use serde_json::json;
 
 use super::catalog::Catalog;
@@ -56,8 +56,27 @@ pub(super) fn list(catalog: &Catalog, format: Format) -> anyhow::Result<()> {
     ))
 }
 
-pub(super) fn start(folder: &Folder<'_>, exercise: &Exercise) -> anyhow::Result<()> {
-    let (instructions, files) = exercise.grader.task();
+pub(super) fn start(
+    folder: &Folder<'_>,
+    exercise: &Exercise,
+    learner: Option<&str>,
+) -> anyhow::Result<()> {
+    let personal = learner.and_then(|name| exercise.grader.as_scenario()?.personal_files(name));
+    let (instructions, files) = match personal {
+        Some(files) => {
+            let kept = folder.read_answer(exercise).ok();
+            let scenario = exercise.grader.as_scenario();
+            ensure!(
+                kept.is_none_or(
+                    |it| scenario.and_then(|s| s.learner_of(it.answer())).as_deref() == learner
+                ),
+                "{} answers other questions; move its folder away, or use another --dir",
+                folder.answer_path(exercise).display()
+            );
+            (files[0].1.clone(), files)
+        }
+        None => exercise.grader.task(),
+    };
     let mut text = instructions + "\n";
     for (name, contents) in files {
         let path = folder.exercise_path(exercise).join(name);

@@ -72,7 +72,13 @@ enum Command {
         format: Format,
     },
     /// Create the files of an exercise and print its task; existing files are kept
-    Start(Selected),
+    Start {
+        #[command(flatten)]
+        selected: Selected,
+        /// In a predict exercise, ask the personal questions of the learner with this name
+        #[arg(long, value_name = "NAME")]
+        learner: Option<String>,
+    },
     /// Check an answer
     Check {
         /// The exercise's number or name [default: the one whose folder you are in, or all that you
@@ -126,7 +132,10 @@ pub(super) fn course(env: &Environment, options: &Options) -> anyhow::Result<Exi
         }
         Command::Replay { run, layout } => return replay::report(&folder, run, *layout),
         Command::List { format } => learn::list(catalog, *format),
-        Command::Start(it) => learn::start(&folder, catalog.lookup(&it.exercise)?),
+        Command::Start { selected, learner } => {
+            let exercise = catalog.lookup(&selected.exercise)?;
+            learn::start(&folder, exercise, learner.as_deref())
+        }
         Command::Hint(it) => learn::hint(&folder, catalog.lookup(&it.exercise)?),
         Command::Solution(it) => learn::solution(&folder, catalog.lookup(&it.exercise)?),
         Command::Progress => learn::progress(&folder),
