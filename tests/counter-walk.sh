@@ -15,7 +15,7 @@ press 'qq:sync⏎' 'choose or type a value'
 
 echo "The protocol's own setting, and a fault"
 press ⏎ 'From the start'
-press ⏎ '1 change: sync = true' '? no anomalies'
+press ⏎ '1 change: sync = true' 'no-lost-update' 'holds' '! 2 outages'
 press '@50ms⏎c' '2 changes' '× primary'
 
 echo "A saved branch replays to the same digest"

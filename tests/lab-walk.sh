@@ -90,6 +90,30 @@ press $'\003' 'exit status 0' 'To return to this branch: seedbed explore ddia/5-
 echo 'theme = "blue"' >"$preferences"
 start '"$SEEDBED"' 'lab.toml:1:9' 'exit status 2'
 
+echo 'tour_seen = true' >"$preferences"
+
+echo "Each subject's picture, its story, and the gain of a cure"
+start '"$SEEDBED" explore load/timelines' 'Question' '(cure)' "$last_hint"
+press J 'What happened · 1 of' '~Question'
+press A 'Cure: ' 'gain max delivery delay' '6 s → 79.2 ms'
+press $'\003' 'exit status 0'
+for picture in 'load/open-and-closed ▲p99' 'storage/b-tree-and-lsm-tree memtable' 'broker/retention committed' \
+    'partitions/ghost-entries (ghost)' 'load/shared-store goodput' 'ddia/7-8 on_call/*'; do
+    start "\"\$SEEDBED\" explore ${picture% *}" "${picture% *}  " 'Question' "$last_hint"
+    press n "${picture#* }" '~Question'
+    press $'\003' 'exit status 0'
+done
+
+echo "The catalog opens the query screen and an encoding, and returns"
+start '"$SEEDBED"' 'Start here' 'Chapter 1'
+press '/encode/avro' '► encode/avro'
+press ⏎ 'Martin' 'Press Enter to return'
+press ⏎ '► encode/avro' '~Press Enter to return'
+press $'/\025''query/' '► query/'
+press ⏎ 'Tables' '~► query/'
+press $'\021' '► query/'
+press $'\003' 'exit status 0'
+
 echo "Escape sequences in a store's values do not reach the terminal"
 "$seedbed" store --engine log --dir notes put note $'a\e[2Jb\xc2\x9b2Jc'
 start '"$SEEDBED" store --dir notes get note' 'a\x1b[2Jb\x9b2Jc' 'exit status 0'

@@ -340,6 +340,11 @@ pub trait Inspect {
         role.status()
     }
 
+    /// Returns the number of requests that the node has received and that wait for a worker.
+    fn waiting(&self) -> u64 {
+        self.delegate().map_or(0, Inspect::waiting)
+    }
+
     /// Returns whether the node has pending work. This must be cheap, because it is called after
     /// every event while a run settles.
     fn rest(&self) -> Rest {

@@ -10,6 +10,7 @@ pub mod experiment;
 pub mod export;
 pub mod families;
 pub mod file;
+pub mod lesson;
 pub mod nemesis;
 pub mod prediction;
 pub mod promises;

@@ -4,6 +4,7 @@
 mod catalog;
 mod footer;
 mod header;
+mod story;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -122,5 +123,8 @@ fn draw_lab(model: &Model, lab: &Lab, canvas: &mut Canvas<'_>) {
     }
     for (panel, area) in layout.panels() {
         panels::draw(panel, model, lab, area, canvas);
+    }
+    if let Some(area) = layout::story(model, lab) {
+        story::draw(lab, area, canvas);
     }
 }

@@ -11,10 +11,13 @@
 //!   ┌ Lag ─────────────────┐┌ In flight ───┐
 //!   ┌ Trace ───────────────────────────────┐
 //!   ┌ Timeline ────────────────────────────┐
+//!   ┌ What happened ───────┐┌ Result ──────┐   the story, which is not a panel
 //!   notice or suggestions, hints
 //! ```
 //!
-//! Unless the user has chosen the panels, space is allocated to rows in the order of [`BY_NEED`]. A
+//! Unless the user has chosen the panels, the scenario's main picture is the first row. If that is
+//! the diagram, space is allocated to the other rows in the order of [`BY_NEED`]. Any other main
+//! picture gets all the space that it can use, and the diagram gets the rest. A
 //! panel that is opened with its key is a *guest*. It replaces the least important row, or the
 //! first row if it needs a lot of space. Sizes never depend on the current time in the run, so
 //! nothing moves during playback.
@@ -159,6 +162,23 @@ pub fn lab(model: &Model, lab: &Lab) -> LabLayout {
     }
 }
 
+/// Returns the area of the story below the panels, if it is shown.
+pub(crate) fn story(model: &Model, lab: &Lab) -> Option<Rect> {
+    let (body, panels) = (regions(model).body, self::lab(model, lab));
+    let bottom = panels.panels().map(|it| it.1.bottom()).max()?;
+    Some(split_top(body, bottom - body.y).1).filter(|it| !it.is_empty())
+}
+
+/// The story gives way to the tour, to the user's own layout and to a guest.
+fn story_height(model: &Model, guest: Option<PanelId>) -> u16 {
+    match model.size.height {
+        _ if model.tour.is_some() || model.preferences.panels.is_some() || guest.is_some() => 0,
+        36.. => 9,
+        24.. => 7,
+        _ => 0,
+    }
+}
+
 /// Returns the first permanent panel, ignoring any temporarily opened panel.
 pub fn first_panel(model: &Model, lab: &Lab) -> PanelId {
     arrange(model, lab, None).rows[0][0].0
@@ -167,6 +187,7 @@ pub fn first_panel(model: &Model, lab: &Lab) -> PanelId {
 /// Lays out the permanent panels and an optional temporarily opened panel, `guest`.
 pub fn arrange(model: &Model, lab: &Lab, guest: Option<PanelId>) -> LabLayout {
     let body = divide(model, LAB_HEADER).body;
+    let body = split_top(body, body.height - story_height(model, guest)).0;
     let rows = choose_rows(model, lab, guest, body);
     let mut heights: Vec<u16> = rows
         .iter()
@@ -199,13 +220,23 @@ pub fn arrange(model: &Model, lab: &Lab, guest: Option<PanelId>) -> LabLayout {
 /// The minimum height of the first row, regardless of the user's choices.
 const FIRST_ROW_MIN: u16 = 6;
 
+/// The height that a main picture gets if it can use any, before other rows are added.
+const MAIN_HEIGHT: u16 = 22;
+/// The minimum height of the diagram below another main picture.
+const DIAGRAM_MIN: u16 = 10;
+
 /// Adds panels in order of importance for as long as they fit.
 fn choose_rows(model: &Model, lab: &Lab, guest: Option<PanelId>, body: Rect) -> Vec<Vec<PanelId>> {
     let is_wide = body.width >= WIDE;
     let chosen = model.preferences.panels.as_deref();
     let needs_room = |panel: &PanelId| matches!(panel, Storage | Sections);
-    let leading = guest.filter(|panel| needs_room(panel) || !is_wide || body.height < 24);
+    let main = Some(lab.main_panel()).filter(|it| *it != Diagram && chosen.is_none());
+    let replaces_main = |panel: &PanelId| main.is_some() && matches!(panel, Diagram | Cluster);
+    let leading = guest
+        .filter(|it| needs_room(it) || replaces_main(it) || !is_wide || body.height < 24)
+        .or(main);
     let wanted = match leading {
+        Some(_) if leading == main => &[Diagram, Cluster, Timeline][..],
         Some(Storage) if !is_wide => &[Timeline],
         Some(panel) if needs_room(&panel) => &[Nodes, Timeline, Operations, Anomalies][..],
         Some(_) => &[Operations, Timeline],
@@ -216,7 +247,9 @@ fn choose_rows(model: &Model, lab: &Lab, guest: Option<PanelId>, body: Rect) -> 
         if chosen.is_some() && leading.is_none() {
             return others.len() as u16 * HEIGHTS.start() + FIRST_ROW_MIN <= body.height;
         }
-        let first = if leading == Some(Storage) {
+        let first = if leading.is_some() && leading == main {
+            main_height(lab, body)
+        } else if leading == Some(Storage) {
             17
         } else {
             (body.height / 5 * 2).max(10)
@@ -225,11 +258,21 @@ fn choose_rows(model: &Model, lab: &Lab, guest: Option<PanelId>, body: Rect) -> 
         lines + first.min(body.height - 3) <= body.height
     };
     let mut panels: Vec<PanelId> = guest.into_iter().collect();
-    // The lag chart is empty if the leader is the only replica.
-    let is_empty = |panel| panel == Lag && lab.has_followers() && lab.view.lag.is_empty();
+    // The story takes the place of the lists and, on a small screen, of the timeline.
+    let has_story = story_height(model, guest) > 0;
+    let is_left_out = |panel| match panel {
+        // The lag chart is empty if the leader is the only replica.
+        Lag => lab.has_followers() && lab.view.lag.is_empty(),
+        Operations | Anomalies | Nodes | Trace if has_story => true,
+        Anomalies => {
+            lab.outcome.is_some() && lab.incidents().is_empty() && lab.breakdown().is_none()
+        }
+        Timeline => has_story && body.height < 16,
+        _ => false,
+    };
     for &panel in wanted
         .iter()
-        .filter(|it| chosen.is_some() || !is_empty(**it))
+        .filter(|it| chosen.is_some() || !is_left_out(**it))
     {
         panels.push(available(panel, lab));
         if !fits(&group(&panels, leading, is_wide)) {
@@ -263,16 +306,30 @@ pub fn available(panel: PanelId, lab: &Lab) -> PanelId {
     }
 }
 
+/// Returns the height that a main picture other than the diagram needs. One that can use any height
+/// leaves room for the diagram only on a very tall screen.
+fn main_height(lab: &Lab, body: Rect) -> u16 {
+    let lines = (lab.lesson.picture_lines).filter(|_| lab.main_panel() == Sections);
+    lines
+        .unwrap_or(MAIN_HEIGHT)
+        .clamp(FIRST_ROW_MIN, body.height.max(FIRST_ROW_MIN))
+}
+
 fn default_height(panel: PanelId, lab: &Lab, body: Rect) -> u16 {
     match panel {
+        Diagram | Cluster if lab.main_panel() != Diagram => body
+            .height
+            .saturating_sub(main_height(lab, body))
+            .max(DIAGRAM_MIN),
         Diagram | Cluster | Storage => 13,
         Nodes => (lab.view.nodes.len().min(6) as u16 + 3)
             .min(body.height / 3)
             .max(4),
+        Timeline if lab.view.faults.is_empty() && lab.view.reigns.is_empty() => 3,
         // The protocol's panel needs the space more, and it also lists operations.
         Timeline if !lab.has_followers() => (body.height / 9).clamp(3, 6),
         Operations | Anomalies if !lab.has_followers() => (body.height / 6).clamp(5, 8),
-        Timeline => (body.height / 7).clamp(3, 6),
+        Timeline => (body.height / 7).clamp(if body.height < 24 { 3 } else { 5 }, 6),
         Lag | InFlight | Trace => (body.height / 5 + 1).clamp(5, 7),
         Operations | Anomalies => (body.height / 5).clamp(5, 8),
         Sections => (body.height / 3).clamp(9, 16),

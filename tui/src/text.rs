@@ -14,8 +14,8 @@ mod time;
 
 pub use pattern::Pattern;
 pub use seedbed_text::layout::{fit, width};
-pub(crate) use time::moment;
 pub use time::{HOUR_NANOS, exact_millis, millis, parse_span, short};
+pub(crate) use time::{clock, moment, with_short_times};
 
 /// Returns the line with its control characters escaped.
 pub fn written_out<'a>(line: &'a Line<'_>) -> Line<'a> {

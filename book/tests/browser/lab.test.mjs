@@ -106,6 +106,25 @@ describe("the lab in the page", () => {
         assert.equal(await lab.digest(), nativeDigest(""));
     }));
 
+    test("shows each subject's picture, and the gain of a change", () => withLab(DESKTOP, async (lab) => {
+        const shows = (hasText) => lab.figure.locator(".lab-text", { hasText }).waitFor({ state: "attached" });
+        for (const [scenario, picture] of [
+            ["load/open-and-closed", "▲p99"],
+            ["storage/b-tree-and-lsm-tree", "memtable"],
+            ["partitions/ghost-entries", "(ghost)"],
+            ["broker/retention", "committed"],
+        ]) {
+            await lab.button("Catalog").click();
+            await lab.press(..."/" + scenario, "Enter");
+            await shows("Question");
+            await lab.idle();
+            await lab.press("n");
+            await shows(picture);
+        }
+        await lab.press("A");
+        await shows(/Cure: [^]*gain/);
+    }));
+
     test("takes clicks and the wheel, and reads in both themes", () => withLab(DESKTOP, async (lab, page) => {
         await page.mouse.click(...await lab.locate("follower-1"));
         await page.mouse.wheel(0, 100);

@@ -148,6 +148,8 @@ pub(crate) trait Cluster: Send + Sync {
     fn annotations(&self, run: RunContext<'_>) -> Option<Annotations>;
     /// Returns the contents of the message with this send event, if the recorder keeps them.
     fn contents(&self, send: EventId) -> Option<&dyn recorder::Contents>;
+    /// See [`Recorder::label`](recorder::Recorder::label).
+    fn message_label(&self, send: EventId) -> Option<String>;
 }
 
 impl dyn Cluster + '_ {

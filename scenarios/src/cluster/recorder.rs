@@ -43,6 +43,11 @@ pub trait Recorder<P: Process>: Send + Sync {
         None
     }
 
+    /// Returns a label for the recent message with this send event, if one says more than its kind.
+    fn label(&self, _send: EventId) -> Option<String> {
+        None
+    }
+
     /// Returns a copy of the recorder.
     fn fork(&self) -> Box<dyn Recorder<P>>;
 }
@@ -181,6 +186,13 @@ impl<'a, P: Process> RunState<'a, P> {
     /// Returns a node's process, unless the node is down.
     pub(crate) fn process(&self, node: NodeId) -> Option<&'a P> {
         self.world.process(node)
+    }
+
+    pub(crate) fn is_down(&self, node: NodeId) -> bool {
+        matches!(
+            self.world.node_state(node),
+            NodeState::Down | NodeState::Absent
+        )
     }
 
     pub(crate) fn is_paused(&self, node: NodeId) -> bool {

@@ -359,6 +359,11 @@ impl<P: Hosted> Cluster for WorldCluster<P> {
         recorders.find_map(|it| it.contents(send))
     }
 
+    fn message_label(&self, send: EventId) -> Option<String> {
+        let mut recorders = self.recording.as_ref()?.recorders.iter();
+        recorders.find_map(|it| it.label(send))
+    }
+
     fn recorded_warnings(&self, run: RunContext<'_>) -> Vec<String> {
         let mut all = Vec::new();
         self.each_recorder(run, &mut |it, state| all.extend(it.warnings(state)));

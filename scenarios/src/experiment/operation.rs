@@ -167,7 +167,13 @@ impl BranchPoint<'_> {
 
 fn write_command(table: &mut Table, scenario: &Scenario, command: &str) -> Result<(), String> {
     let (name, mut rest) = split_argument(command.trim())?;
-    let Some(verb) = VERBS.iter().find(|it| it.name.eq_ignore_ascii_case(name)) else {
+    let verb = VERBS.iter().find(|it| it.name.eq_ignore_ascii_case(name));
+    if is_bare_statement(scenario, verb, command) {
+        table.text("do", "execute");
+        table.text("statement", command.trim());
+        return Ok(());
+    }
+    let Some(verb) = verb else {
         let names: Vec<&str> = supported(scenario).map(|it| it.name).collect();
         return Err(format!(
             "expected an operation: {}",
@@ -204,6 +210,22 @@ fn write_command(table: &mut Table, scenario: &Scenario, command: &str) -> Resul
     } else {
         Err(usage())
     }
+}
+
+/// Returns whether a command is a statement without the word `execute` before it. `verb` is the kind
+/// of operation that its first word names, if any.
+fn is_bare_statement(scenario: &Scenario, verb: Option<&Verb>, command: &str) -> bool {
+    let supports = |name: &str| supported(scenario).any(|it| it.name == name);
+    let is_statement = match verb {
+        None => !command.trim().is_empty(),
+        Some(verb) if verb.name == "execute" => false,
+        // The statements of a transaction begin with the same words as single operations.
+        Some(verb) => {
+            let has_several = command.contains(';') && !command.contains('"');
+            !supports(verb.name) || (scenario.descriptor().isolation.is_some() && has_several)
+        }
+    };
+    is_statement && supports("execute")
 }
 
 /// Splits a line into its first argument and the rest.

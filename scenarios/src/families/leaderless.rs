@@ -25,6 +25,7 @@ use crate::file::cluster::Members;
 use crate::file::fields::Pass;
 use crate::file::model::{Replica, Scenario};
 use crate::history::SetMerge;
+use crate::view::MainPicture;
 
 pub(super) use seedbed_protocols::replication::leaderless::Node;
 pub use seedbed_protocols::replication::leaderless::Settings;
@@ -111,6 +112,10 @@ fn fixed_setting(old: &Settings, extensions: &Extensions, new: &Protocol) -> Opt
 }
 
 impl Family for Settings {
+    fn main_picture(&self, _: &Scenario) -> MainPicture {
+        MainPicture::Protocol
+    }
+
     fn descriptor(&self) -> Descriptor {
         Descriptor {
             abilities: &[Ability::DataTypes, Ability::Levels, Ability::CompareAndSet],

@@ -67,6 +67,7 @@ use crate::file::model::{Client, Replica, Scenario};
 use crate::file::write::text;
 use crate::file::{Protocols, reader};
 use crate::history::History;
+use crate::view::MainPicture;
 
 pub(crate) use ability::{Ability, who_can};
 pub use chain::Settings as Chain;
@@ -311,6 +312,11 @@ pub(crate) trait Family {
     /// `None` if there is no periodic repair.
     fn repair_round(&self, _: &Scenario) -> Option<Span> {
         None
+    }
+
+    /// Returns the picture that shows what a scenario is about, unless its measures suggest another.
+    fn main_picture(&self, _: &Scenario) -> MainPicture {
+        MainPicture::Messages
     }
 
     /// Returns the word that views show for a replica's role, if it differs from the usual one.

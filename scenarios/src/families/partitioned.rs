@@ -26,6 +26,7 @@ use crate::file::model::Scenario;
 use crate::file::reader::Value;
 use crate::file::{REPLICAS_MAX, TEXT_BYTES_MAX};
 use crate::view::ClusterShape;
+use crate::view::MainPicture;
 
 pub(super) use seedbed_protocols::partitioning::Node;
 pub use seedbed_protocols::partitioning::Settings;
@@ -36,6 +37,10 @@ pub(super) fn standard() -> Settings {
 }
 
 impl Family for Settings {
+    fn main_picture(&self, _: &Scenario) -> MainPicture {
+        MainPicture::Protocol
+    }
+
     fn descriptor(&self) -> Descriptor {
         Descriptor {
             abilities: &[Ability::Statements],

@@ -4,6 +4,7 @@ use seedbed_sim::{Seed, Span};
 
 use super::fields::{Pass, Scope, Shape, fields, form};
 use super::names::Names;
+use super::presentation::{self, Presentation};
 use super::reader::Table;
 use super::write::text;
 use super::{
@@ -22,6 +23,7 @@ pub(super) struct Head {
     pub(super) duration: Span,
     pub(super) settle: Option<Span>,
     pub(super) seed: Option<Seed>,
+    pub(super) presentation: Presentation,
 }
 
 /// Declares the top-level fields. Returns `false` if the file has a version that cannot be read.
@@ -57,6 +59,12 @@ pub(super) fn root_fields(pass: &mut Pass<'_>, head: &mut Head) -> bool {
         teaches: prose("teaches").or(String::new()) => head.teaches;
         /// What to change next.
         try: prose("try").or(String::new()) => head.try_next;
+        /// The question with which the lab opens.
+        question: presentation::question().optional() => head.presentation.question,
+            default: "one about the first expectation";
+        /// The picture that gets most of [the lab's screen](../lab.md#the-screen).
+        shows: presentation::shows().optional() => head.presentation.shows,
+            default: "the one that suits the protocol and the first measure";
         /// How long the scenario runs.
         duration: form::positive_duration() => head.duration,
             required: "how long it runs, such as \"2s\"";

@@ -8,6 +8,11 @@ use super::{
     ExpectationReport, NarratedReport, PROGRAM, Report, VerdictReport, run_command, short, text,
     with_settings,
 };
+use crate::lesson::Effects;
+use crate::view::Trend;
+
+/// The number of gains, and of costs, that the text lists.
+const EFFECTS_MAX: usize = 4;
 
 /// The report of a run with changed settings. Its JSON is that of [`Report`] plus the fields
 /// below.
@@ -32,6 +37,9 @@ pub struct ChangedRun {
     no_longer_checked: Vec<String>,
     #[serde(skip)]
     still_violated: Vec<String>,
+    /// What the change gained and cost in measures and answers, if that is known.
+    #[serde(skip)]
+    effects: Option<Effects>,
     /// The changed run's report with its narrative, if the narrative is available.
     #[serde(skip)]
     narrated: Option<NarratedReport>,
@@ -65,6 +73,7 @@ impl ChangedRun {
             still_violated: guarantees(Some(false), false),
             replay: replay_command(PROGRAM, &report, settings),
             report,
+            effects: None,
             narrated: None,
         }
     }
@@ -77,6 +86,15 @@ impl ChangedRun {
             replay: replay_command(report.program, &report, settings),
             narrated: Some(report),
             ..run
+        }
+    }
+
+    /// Adds what the change gained and cost to the text.
+    #[must_use]
+    pub fn with_effects(self, effects: Effects) -> Self {
+        Self {
+            effects: Some(effects),
+            ..self
         }
     }
 
@@ -160,6 +178,24 @@ impl ChangedRun {
             );
         } else if effects.iter().all(|it| it.is_empty()) {
             out.paragraph("", "It cured no violation and broke no guarantee.");
+        }
+        let Some(effects) = &self.effects else {
+            return;
+        };
+        for (label, trend) in [
+            ("gained", Trend::Better),
+            ("cost", Trend::Worse),
+            ("changed", Trend::Different),
+        ] {
+            let rows = effects.measures().filter(|it| it.trend == trend);
+            let rows = rows.map(|it| format!("{} {} → {}", it.label, it.left, it.right));
+            let rows = Vec::from_iter(rows.take(EFFECTS_MAX));
+            if !rows.is_empty() {
+                out.paragraph(&text::label(label), &rows.join("; "));
+            }
+        }
+        if let Some(sentence) = effects.nothing_changed() {
+            out.paragraph("", sentence);
         }
     }
 

@@ -6,6 +6,7 @@ use std::ops::Deref;
 use seedbed_programs::Tier;
 use serde::Serialize;
 
+use super::story::Excerpt;
 use super::{
     CheckCounts, GeneratedValues, Report, StoryLine, WIDTH_DEFAULT, sections, short, summary, text,
 };
@@ -110,6 +111,13 @@ impl NarratedReport {
             write_availability: availability(Access::Writes),
             ..Self::from(report)
         }
+    }
+
+    /// Returns the lines of the story that the short report shows, each with its text there.
+    pub(crate) fn short_story(&self) -> Vec<(&StoryLine, String)> {
+        let excerpt = Excerpt::new(self, short::STORY_LIMITS);
+        let lines = excerpt.shown();
+        (lines.map(|it| (it, self.generated_values.rename(&it.text)))).collect()
     }
 
     /// Like [`Report::to_json`], but adds `summary`, `story`, `checks`, `evidence` and, if present,

@@ -106,6 +106,7 @@ fn table(out: &mut Page, section: &ProtocolSection, view: &TableView, lines_max:
     out.line("");
     let (table, mut notes) = match &section.kind {
         SectionKind::Series(series) => (series.lines(out.columns(), 0, &width), series.legend()),
+        SectionKind::Distribution(view) => (view.lines(out.columns(), 0), Vec::new()),
         _ => (view.lines(out.columns(), lines_max, &width), Vec::new()),
     };
     for pieces in &table.lines {

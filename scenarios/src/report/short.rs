@@ -12,7 +12,7 @@ use super::{
 use crate::bounds::{self, Measured, ProtocolMeasure};
 use crate::checkers;
 
-const STORY_LIMITS: Limits = Limits {
+pub(super) const STORY_LIMITS: Limits = Limits {
     lines: 14,
     repetitions: 3,
 };

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use seedbed_sim::Instant;
+use seedbed_sim::{EventId, Instant};
 use seedbed_text::layout::width;
 use seedbed_text::words::list;
 use serde::Serialize;
@@ -61,6 +61,14 @@ impl StoryLine {
             text,
             source: Source::Event,
             topic: topic.to_owned(),
+        }
+    }
+
+    /// Returns the event that began the line's operation, if it describes one.
+    pub(crate) fn invocation(&self) -> Option<EventId> {
+        match self.source {
+            Source::Operation { invoked_event } => Some(EventId(invoked_event)),
+            _ => None,
         }
     }
 
@@ -174,7 +182,7 @@ impl<'a> Excerpt<'a> {
         text == verdict.summary || candidates.any(|it| it.at().to_string() == time.trim())
     }
 
-    fn shown(&self) -> impl Iterator<Item = &'a StoryLine> {
+    pub(super) fn shown(&self) -> impl Iterator<Item = &'a StoryLine> {
         let lines = self.story.iter().zip(&self.is_shown);
         lines.filter_map(|(line, is_shown)| is_shown.then_some(line))
     }

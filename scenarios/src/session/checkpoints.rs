@@ -5,7 +5,8 @@
 //! distance between checkpoints therefore determines the cost of a seek, and their number
 //! determines the memory cost. Both are bounded:
 //!
-//! - At most [`COUNT_MAX`] checkpoints are kept, regardless of the length of the run. A checkpoint
+//! - At most [`COUNT_MAX`] checkpoints are kept, regardless of the length of the run, and fewer
+//!   in a run with hundreds of nodes. A checkpoint
 //!   shares most of its data with its neighbours. The unshared part was measured at 0.35 MB at the
 //!   end of a run of a million events; `cargo benches --bench time_travel` prints this figure.
 //! - When the limit would be exceeded, every second checkpoint is dropped and the distance doubles.
@@ -20,6 +21,13 @@ use std::sync::Arc;
 
 /// The maximum number of checkpoints.
 pub(super) const COUNT_MAX: usize = 96;
+/// The number of checkpoints that even the largest cluster may have.
+const COUNT_MIN: usize = 16;
+
+/// The number of nodes that all checkpoints may hold together. A node that has been active since the
+/// previous checkpoint shares little with it, and takes about 6 KB.
+const NODES_MAX: usize = 12_000;
+
 /// The initial number of steps between checkpoints.
 const STEPS_MIN: u64 = 512;
 
@@ -33,6 +41,7 @@ pub(super) struct Checkpoints<T> {
     list: Vec<(u64, Arc<T>)>,
     temporary: Vec<(u64, Arc<T>)>,
     distance_steps: u64,
+    count_max: usize,
 }
 
 impl<T> Clone for Checkpoints<T> {
@@ -41,6 +50,7 @@ impl<T> Clone for Checkpoints<T> {
             list: self.list.clone(),
             temporary: self.temporary.clone(),
             distance_steps: self.distance_steps,
+            count_max: self.count_max,
         }
     }
 }
@@ -52,6 +62,15 @@ impl<T> Checkpoints<T> {
             list: vec![(0, Arc::new(beginning))],
             temporary: Vec::new(),
             distance_steps: STEPS_MIN,
+            count_max: COUNT_MAX,
+        }
+    }
+
+    /// Lowers the number of checkpoints for a run with many nodes.
+    pub(super) fn for_nodes(self, node_count: usize) -> Self {
+        Self {
+            count_max: (NODES_MAX / node_count.max(1)).clamp(COUNT_MIN, COUNT_MAX),
+            ..self
         }
     }
 
@@ -71,7 +90,7 @@ impl<T> Checkpoints<T> {
             return;
         }
         self.list.push((step, Arc::new(fork())));
-        if self.list.len() > COUNT_MAX {
+        if self.list.len() > self.count_max {
             let mut index = 0;
             self.list.retain(|_| {
                 index += 1;

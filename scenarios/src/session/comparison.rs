@@ -333,7 +333,7 @@ fn match_operations<'a>(left: &'a History, right: &'a History) -> Vec<[Option<&'
     pairs
 }
 
-fn result(operation: &Operation) -> String {
+pub(crate) fn result(operation: &Operation) -> String {
     match operation.completion() {
         Some(Completion::Ok(Some(value))) => value.to_string(),
         Some(Completion::Ok(None)) if operation.function == Function::Read => {

@@ -29,6 +29,7 @@ use super::narration::user_name;
 use super::plan::Plan;
 use super::probe::probe;
 use super::promised::read_index;
+use super::requests::RequestLog;
 use super::rest::{busy, unfinished_repair};
 use super::storage::judge_bounds;
 use super::{Injection, event_text, latent_damage, sections};
@@ -62,6 +63,8 @@ pub(super) struct Core {
     /// The latest stale reads. They are tracked only if the run is being viewed interactively and
     /// has a section that shows them.
     pub(super) stale_reads: Option<StaleReads>,
+    /// The requests so far. They are counted only if the whole trace is kept.
+    pub(super) requests: RequestLog,
     /// The highlights that the recorder has found, in runs that keep the whole trace.
     pub(super) highlights: imbl::Vector<Arc<HighlightView>>,
     /// The number of acknowledged updates that are missing at the end, if it can be measured.
@@ -132,6 +135,7 @@ impl Core {
             final_findings: None,
             stale_reads: (is_watched && cluster.places_keys()).then(StaleReads::default),
             cluster,
+            requests: RequestLog::default(),
             highlights: imbl::Vector::new(),
             loss: None,
             typing: None,
@@ -344,6 +348,9 @@ impl Core {
         if ladder.next() < history.end() {
             if let Some(stale_reads) = &mut self.stale_reads {
                 stale_reads.observe(history);
+            }
+            if plan.trace == TraceLevel::Full {
+                self.requests.observe(&plan.scenario, history);
             }
             let mut news = Vec::new();
             ladder.observe(history, &mut news);

@@ -46,10 +46,12 @@ mod plan;
 mod probe;
 mod promised;
 mod reports;
+mod requests;
 mod rest;
 mod run;
 mod sections;
 mod storage;
+mod symptoms;
 mod topology;
 mod view_cache;
 mod views;
@@ -74,7 +76,7 @@ use crate::report::{NarratedReport, Report};
 use crate::trace::TraceEvent;
 use crate::view::{
     AnomalyView, CausalityView, ClusterView, DiagramQuery, DiagramView, HighlightView,
-    IncidentView, LogLine, OperationView, ProtocolSection, View, Window,
+    IncidentView, LogLine, OperationView, ProtocolSection, StopView, View, Window,
 };
 
 /// An intervention in a run that comes from the user rather than the scenario.
@@ -264,6 +266,25 @@ pub trait Session: Send {
     /// was opened with [`Keep::Everything`]. This replays parts of the run, so cache the result.
     fn incidents(&self) -> Vec<Arc<IncidentView>> {
         Vec::new()
+    }
+
+    /// Returns what went wrong in a finished run without violating a guarantee: outages, wrong
+    /// results of queries, and missed bounds. Like [`incidents`](Self::incidents), they are sorted
+    /// by event and need [`Keep::Everything`].
+    fn symptoms(&self) -> Vec<Arc<IncidentView>> {
+        Vec::new()
+    }
+
+    /// Returns the events that the report of a finished run lists under "What happened", sorted by
+    /// event. The list is empty unless the session was opened with [`Keep::Everything`].
+    fn story(&self) -> Vec<StopView> {
+        Vec::new()
+    }
+
+    /// Returns a label for the recent message with this send event, such as its statement, if one
+    /// says more than the message's kind.
+    fn message_label(&self, _send: EventId) -> Option<String> {
+        None
     }
 
     /// Provides random access to the run, for this crate's own analyses.

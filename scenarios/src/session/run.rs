@@ -17,7 +17,7 @@ use super::evidence::Evidence;
 use super::incidents::incidents;
 use super::labels::NodeLabels;
 use super::lifecycle::Ending;
-use super::narration::{names_replicas, narrated_report};
+use super::narration::{names_replicas, narrated_report, stops};
 use super::plan::Plan;
 use super::reports::{ProofDetail, report};
 use super::storage::look;
@@ -31,7 +31,7 @@ use crate::report::{NarratedReport, Report};
 use crate::trace::TraceEvent;
 use crate::view::{
     AnomalyView, CausalityView, ClusterView, DiagramQuery, DiagramView, HighlightView,
-    IncidentView, LogLine, OperationView, ProtocolSection, View, Window,
+    IncidentView, LogLine, OperationView, ProtocolSection, StopView, View, Window,
 };
 
 /// The maximum length, in steps, of a backward seek that is considered likely to be repeated.
@@ -85,7 +85,7 @@ impl Run {
         // A run that is only needed for its report rarely seeks backwards, so a checkpoint at the
         // start is enough.
         let checkpoints = match plan.trace {
-            TraceLevel::Full => Checkpoints::new(core.clone()),
+            TraceLevel::Full => Checkpoints::new(core.clone()).for_nodes(plan.names.len()),
             _ => Checkpoints::only(core.clone()),
         };
         Self {
@@ -422,6 +422,21 @@ impl Session for Run {
 
     fn incidents(&self) -> Vec<Arc<IncidentView>> {
         incidents(&self.plan.scenario, self)
+    }
+
+    fn symptoms(&self) -> Vec<Arc<IncidentView>> {
+        super::symptoms::symptoms(&self.plan, &self.core, self)
+    }
+
+    fn story(&self) -> Vec<StopView> {
+        if self.plan.trace != TraceLevel::Full || !self.is_over() {
+            return Vec::new();
+        }
+        stops(&self.plan, &self.core)
+    }
+
+    fn message_label(&self, send: EventId) -> Option<String> {
+        self.core.cluster.message_label(send)
     }
 
     fn evidence(&self) -> Option<&dyn Evidence> {

@@ -113,7 +113,7 @@ fn node_view(plan: &Plan, core: &Core, id: NodeId) -> NodeView {
         lag_entries: lag.map(|lag| lag.entries),
         lag_bytes: lag.map(|lag| lag.bytes),
         lag_time: lag.map(|lag| lag.time),
-        queued: cluster.queued(id) as u64,
+        queued: cluster.queued(id) as u64 + process.map_or(0, Inspect::waiting),
         restarts: cluster.incarnation(id).0,
         clock_error_nanos: clocks
             .wall

@@ -189,6 +189,16 @@ impl Spec {
     }
 }
 
+impl TimeAction {
+    // Other crates may match this enum exhaustively, so the steps of the story use two values that
+    // would otherwise mean nothing.
+
+    /// Goes to the next event of the story.
+    pub const NEXT_STOP: Self = Self::MillisForward(0);
+    /// Goes to the previous event of the story.
+    pub const PREVIOUS_STOP: Self = Self::MillisBack(0);
+}
+
 impl Action {
     /// Returns the name of the action's first key, or an empty string if it has none.
     pub fn key_name(self) -> String {

@@ -20,8 +20,10 @@ const BROWSING: &[C] = &[C::Lab, C::Catalog, C::Page, C::Branches, C::Sweep];
 pub const REGISTRY: &[Spec] = &[
     // Time and anomalies.
     spec(A::Time(T::PlayPause), LAB, &[K::Char(' ')], "Play or pause", "start or stop virtual time", Some("play")),
-    spec(A::Time(T::NextAnomaly), LAB, &[K::Char('n')], "Next anomaly", "go to the next anomaly, or else stale answer or repair", Some("anomaly")),
+    spec(A::Time(T::NextAnomaly), LAB, &[K::Char('n')], "Next anomaly", "go to the next anomaly or outage, or else walk the story", Some("anomaly")),
     spec(A::Time(T::PreviousAnomaly), LAB, &[K::Char('N')], "Previous anomaly", "go back to the previous anomaly", None),
+    spec(A::Time(T::NEXT_STOP), LAB, &[K::Char('J')], "Next event of the story", "walk through what happened, up to the result", None),
+    spec(A::Time(T::PREVIOUS_STOP), LAB, &[K::Char('K')], "Previous event of the story", "walk back through what happened", None),
     spec(A::Why, LAB, &[K::Char('w')], "Why", "explain what caused the selected anomaly", Some("why")),
     spec(A::Event, LAB, &[K::Char('E')], "Causes and effects", "follow the selected or latest event back and forward", None),
     spec(A::Time(T::StepForward), LAB, &[K::Right, K::Char('l')], "Step forward", "take one step: one event, client operation or fault", Some("step")),

@@ -331,5 +331,5 @@ fn report(
                 .try_for_each(|line| writeln!(out, "{line}"))
         })?;
     }
-    source.print(report, format, layout)
+    source.print(&*session, report, format, layout)
 }

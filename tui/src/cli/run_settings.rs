@@ -2,9 +2,10 @@
 //! change fixed or broke.
 
 use seedbed_scenarios::file::{self, Scenario, edit};
+use seedbed_scenarios::lesson::{Effects, Figures};
 use seedbed_scenarios::report::{ChangedRun, NarratedReport};
 use seedbed_scenarios::search::why;
-use seedbed_scenarios::session::{self, Keep};
+use seedbed_scenarios::session::{self, Keep, Session};
 use seedbed_sim::Seed;
 
 use super::Environment;
@@ -59,6 +60,7 @@ impl Configured {
     /// runs the original scenario for comparison.
     pub(super) fn print(
         &self,
+        finished: &dyn Session,
         mut report: NarratedReport,
         format: Format,
         layout: ReportLayout,
@@ -79,14 +81,12 @@ impl Configured {
         warnings.splice(..0, self.warnings.iter().cloned());
         let width = layout.width.unwrap_or_else(output::width);
         let (text, succeeded) = if let Some(original) = &self.original {
-            let original = session::open(
-                &self.name,
-                original.clone(),
-                Seed(report.seed),
-                Keep::Digest,
-            )
-            .outcome();
-            let run = ChangedRun::narrated(&original, report, &self.settings);
+            let mut unchanged =
+                session::open(&self.name, original.clone(), Seed(seed), Keep::Digest);
+            unchanged.run_to_end();
+            let [before, after] = [&*unchanged, finished].map(|it| Figures::of(it, original));
+            let run = ChangedRun::narrated(&unchanged.outcome(), report, &self.settings)
+                .with_effects(Effects::between(&before, &after));
             let text = match format {
                 Format::Text if layout.details => run.to_detailed_text(width),
                 Format::Text => run.to_short_text(width),

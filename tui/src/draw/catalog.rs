@@ -2,6 +2,7 @@
 //! scenario.
 
 use ratatui::layout::Rect;
+use seedbed_scenarios::catalog::CATALOG;
 
 use crate::actions::Action;
 use crate::canvas::{Canvas, Target};
@@ -13,7 +14,7 @@ use crate::text;
 use crate::theme::Tint;
 
 const TOUR_TITLE: &str = "A one-minute tour of the lab";
-const TOUR_CARD: &str = "Watch a user lose sight of their own comment, ask why, change one setting, and compare the two runs. Press Enter to start.\n\nThe scenarios follow the chapters of Designing Data-Intensive Applications (DDIA). Press / to search them, as in /quorum.\n\nData models (chapter 2), indexes and encodings have their own commands: query, encode, decode and evolve.";
+const TOUR_CARD: &str = "Watch a user lose sight of their own comment, ask why, change one setting, and compare the two runs. Press Enter to start.\n\nThe scenarios follow the chapters of Designing Data-Intensive Applications (DDIA). Press / to search them, as in /quorum.\n\nData models (chapter 2) and encodings (chapter 4) use the commands query and encode.";
 
 /// The minimum width at which the card is shown beside the list.
 const SIDE_BY_SIDE: u16 = 160;
@@ -49,7 +50,11 @@ pub(super) fn draw(model: &Model, canvas: &mut Canvas<'_>) {
 fn draw_list(model: &Model, frame: Rect, canvas: &mut Canvas<'_>) {
     let catalog = &model.catalog;
     let shown = catalog.shown();
-    let count = text::counted(shown.iter().flatten().count(), "scenario", "scenarios");
+    let count = shown
+        .iter()
+        .flatten()
+        .filter(|it| CATALOG.iter().any(|entry| entry.name == it.name));
+    let count = text::counted(count.count(), "scenario", "scenarios");
     let title = match (catalog.typing, catalog.filter.is_empty()) {
         (true, _) => format!("{count} · search: {}_", catalog.filter),
         (false, false) => format!("{count} · search: {}", catalog.filter),

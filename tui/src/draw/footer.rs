@@ -61,7 +61,9 @@ fn draw_suggestions(model: &Model, mut line: Rect, canvas: &mut Canvas<'_>) {
     }
     for (index, &(number, suggestion)) in suggestions.iter().enumerate() {
         let action = Action::Suggestion(number);
-        let (key, title) = (action.key_name(), format!(" {}", suggestion.title));
+        let kind = (model.lab.as_ref()).and_then(|it| it.kind_of_suggestion(number.into()));
+        let kind = kind.map_or(String::new(), |it| format!(" ({it})"));
+        let (key, title) = (action.key_name(), format!(" {}{kind}", suggestion.title));
         let reserved = if index + 1 < suggestions.len() { 8 } else { 0 };
         if key.is_empty() || text::width(&title) + 1 + reserved > usize::from(line.width) {
             return canvas.button(&mut line, &MORE, Action::Card);

@@ -8,7 +8,7 @@ use crate::layout::{self, LabLayout, WIDE};
 use crate::model::{Lab, Model, Work};
 use crate::panels::{self, Panel};
 use crate::text;
-use crate::theme::{self, Tint};
+use crate::theme::Tint;
 
 pub(super) fn draw(model: &Model, lab: &Lab, layout: &LabLayout, canvas: &mut Canvas<'_>) {
     let header = layout::regions(model).header;
@@ -54,9 +54,7 @@ fn draw_status(model: &Model, lab: &Lab, mut line: Rect, canvas: &mut Canvas<'_>
     let view = &lab.view;
     let (verdict, tint) = match (&lab.outcome, model.progress_of(Work::Lookahead)) {
         (Some(outcome), _) if outcome.broke_off.is_some() => ("× aborts".to_owned(), Tint::Bad),
-        (Some(outcome), _) => {
-            theme::checked_verdict(outcome.incidents.len(), lab.branches.current().checks)
-        }
+        (Some(outcome), _) => lab.branches.current().verdict(outcome.incidents.len()),
         (None, Some(progress)) => (format!("… {progress}"), Tint::Dim),
         (None, None) => ("n finds anomalies".to_owned(), Tint::Dim),
     };
@@ -82,7 +80,7 @@ fn draw_status(model: &Model, lab: &Lab, mut line: Rect, canvas: &mut Canvas<'_>
         (false, Some(_)) => ("■ ended  ", Tint::Doubtful),
     };
     canvas.button(&mut line, &[state], Action::Time(TimeAction::PlayPause));
-    let (now, duration) = (view.now.to_string(), text::short(view.duration));
+    let (now, duration) = (text::clock(view.now), text::short(view.duration));
     let duration = if view.now.as_nanos() > view.duration.as_nanos() {
         format!(" ({duration} + settling)")
     } else {

@@ -56,78 +56,33 @@ pub(super) fn kind_tint(kind: MessageKind) -> Tint {
     kind.number.map_or(Tint::Dim, Tint::Category)
 }
 
-/// The legend for the kinds of message in a figure. Each kind has a distinct abbreviation, such as
-/// `a` for `append` and `ao` for `append-ok`.
-pub(super) struct Key {
-    entries: Vec<(MessageKind, String)>,
-    promoted: Vec<MessageKind>,
-}
+/// The legend for the kinds of message in a figure. It gives the colour of each, for the messages
+/// that have no room for a label.
+pub(super) struct Key(Vec<MessageKind>);
 
 impl Key {
     pub(super) fn new(kinds: &mut dyn Iterator<Item = MessageKind>) -> Self {
-        let mut entries: Vec<(MessageKind, String)> = Vec::new();
-        let order = |kind: MessageKind| (kind.number.is_none(), kind);
-        for kind in kinds {
-            if let Err(index) = entries.binary_search_by_key(&order(kind), |it| order(it.0)) {
-                entries.insert(index, (kind, String::new()));
-            }
-        }
-        for index in 0..entries.len() {
-            let name = entries[index].0.name;
-            let initials: String = name.split('-').filter_map(|it| it.chars().next()).collect();
-            let with_letter = name
-                .chars()
-                .rev()
-                .map(|letter| format!("{initials}{letter}"));
-            let mut codes = std::iter::once(initials.clone()).chain(with_letter);
-            entries[index].1 = codes
-                .find(|code| entries.iter().all(|it| it.1 != *code))
-                .unwrap_or_else(|| name.to_owned());
-        }
-        Self {
-            entries,
-            promoted: Vec::new(),
-        }
-    }
-
-    pub(super) fn code(&self, kind: MessageKind) -> &str {
-        self.entries
-            .iter()
-            .find(|it| it.0 == kind)
-            .map_or("", |it| &it.1)
-    }
-
-    /// Gives priority to a message kind whose abbreviation appears in the picture. If the legend is
-    /// too long, other kinds are dropped first.
-    pub(super) fn promote(&mut self, kind: MessageKind) {
-        self.promoted.push(kind);
+        let mut kinds = Vec::from_iter(kinds);
+        kinds.sort_unstable_by_key(|it| (it.number.is_none(), *it));
+        kinds.dedup();
+        Self(kinds)
     }
 
     /// Returns the number of columns that [`draw`](Self::draw) needs.
     pub(super) fn width(&self) -> i32 {
-        self.entries
-            .iter()
-            .map(|(kind, code)| width(code) + width(kind.name) + 3)
-            .sum()
+        self.0.iter().map(|kind| width(kind.name) + 4).sum()
     }
 
     /// Draws the legend in one row, up to the column `end`.
     pub(super) fn draw(&self, canvas: &mut Canvas<'_>, mut at: Point, end: i32) {
-        let fits = at.x + self.width() <= end + 1;
-        let (first, rest): (Vec<_>, Vec<_>) = self
-            .entries
-            .iter()
-            .partition(|it| fits || self.promoted.contains(&it.0));
-        for (kind, code) in first.into_iter().chain(rest) {
-            if at.x + width(code) + width(kind.name) + 2 > end {
+        for kind in &self.0 {
+            if at.x + width(kind.name) + 3 > end {
                 if at.x <= end {
                     canvas.text(at.offset(-1, 0), "…", Tint::Dim);
                 }
                 return;
             }
-            at.x += canvas.text(at, code, kind_tint(*kind));
-            // Without the equals sign, the legend would look like the keyboard hints.
-            at.x += canvas.text(at, "=", Tint::Dim);
+            at.x += canvas.text(at, "•", kind_tint(*kind)) + 1;
             at.x += canvas.text(at, kind.name, Tint::Dim) + 2;
         }
     }

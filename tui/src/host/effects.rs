@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
 use seedbed_scenarios::experiment::{self, Change, Variant};
+use seedbed_scenarios::lesson::{Figures, Story, explain_symptom};
 use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::{Keep, Session};
 use seedbed_scenarios::sweep::{self, Header, LiveSweep, Repeat, Seeds, Until};
@@ -11,6 +12,7 @@ use seedbed_scenarios::{catalog, file};
 use seedbed_sim::Seed;
 use serde::{Deserialize, Serialize};
 
+use super::lesson::About;
 use super::runs::{self, Branching, Opener};
 use super::tasks::{Message, Slices, once};
 use super::{Host, Stage};
@@ -86,7 +88,10 @@ impl Host {
     }
 
     fn open_from_catalog(&mut self, name: String) {
-        let entry = catalog::find(&name).expect("the interface lists only the catalog");
+        let Ok(entry) = catalog::find(&name) else {
+            self.chosen_command = Some(name);
+            return;
+        };
         if let Some(variant) = Variant::from_catalog(entry, self.nodes()) {
             return self.open_variant(variant.with_program(self.program), 1);
         }
@@ -104,7 +109,7 @@ impl Host {
 
     pub(super) fn look_ahead(&mut self, steps_max: u64) {
         if let (Some(session), Some(lab)) = (&self.session, &self.model.lab) {
-            let job = runs::lookahead(session.fork(), lab.view.duration, steps_max);
+            let job = runs::lookahead(session.fork(), lab.view.duration, steps_max, About::of(lab));
             self.tasks
                 .start(&*self.platform, Work::Lookahead, vec![job]);
         }
@@ -197,12 +202,19 @@ impl Host {
             }
             Effect::Compare(baseline) => {
                 let (variant, finished) = (variant(baseline), finished());
+                let original = lab.branches.all[0].variant.clone();
                 let job = once(move |reporter| {
                     let baseline = opener.replay(&variant, seed, Goal::End, reporter)?;
-                    let comparison = experiment::compare(&*baseline, &*finished);
+                    let mut comparison = experiment::compare(&*baseline, &*finished);
+                    let [before, after] =
+                        [&*baseline, &*finished].map(|it| Figures::of(it, original.scenario()));
+                    let bounded = before.bounded_beside(&after);
+                    (comparison.measures)
+                        .retain(|it| bounded.iter().all(|row| row.label != it.label));
+                    comparison.measures.splice(..0, bounded);
                     Ok(Message::Reply(Reply::Compared(
                         comparison,
-                        baseline.incidents().len(),
+                        Story::incidents_of(&*baseline).len(),
                     )))
                 });
                 (Work::Comparison, job)
@@ -328,8 +340,15 @@ fn explain(
             let progress = |stage: &str, runs| reporter.progress(format!("{stage}, {runs} runs"));
             stage(&variant, seed, &*finished, &incident, view, &progress);
         }
-        let view =
-            so_far.get_or_insert_with(|| why::trace(variant.scenario(), &*finished, &incident));
+        let view = so_far.get_or_insert_with(|| {
+            match explain_symptom(variant.scenario(), &*finished, &incident) {
+                Some(view) => {
+                    stages = [].iter();
+                    view
+                }
+                None => why::trace(variant.scenario(), &*finished, &incident),
+            }
+        });
         let is_complete = stages.len() == 0;
         let explanation = Explanation {
             incident: index,

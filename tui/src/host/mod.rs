@@ -10,9 +10,11 @@
 //!   typing ahead gives the same result as typing slowly.
 //! - Every run is also simulated to completion in the background. This *lookahead* finds the
 //!   anomalies, and its checkpoints make every later jump fast.
+//! - After the lookahead, the scenario's suggestions are tried, so that cures can be marked.
 //! - Only the current branch is kept running. Switching to another branch replays it.
 
 mod effects;
+mod lesson;
 mod platform;
 mod runs;
 mod tasks;
@@ -60,10 +62,14 @@ pub struct Host {
     /// since then.
     answered: Option<Query>,
     tasks: Tasks,
+    /// The reruns for the lesson. No input waits for them, and they show no progress.
+    reruns: Tasks,
     effects: VecDeque<Effect>,
     inputs: VecDeque<Input>,
     /// The last request for a scenario whose nodes the platform lacks.
     pub(crate) handover: Option<Handover>,
+    /// The entry of the catalog that the user chose, if it is a command and not a scenario.
+    pub(crate) chosen_command: Option<String>,
 }
 
 impl Host {
@@ -78,9 +84,11 @@ impl Host {
             finished: None,
             answered: None,
             tasks: Tasks::default(),
+            reruns: Tasks::default(),
             effects: VecDeque::new(),
             inputs: VecDeque::new(),
             handover: None,
+            chosen_command: None,
         }
     }
 
@@ -177,7 +185,9 @@ impl Host {
         loop {
             self.tasks.run_to_end(Work::Command);
             self.tasks.run_to_end(Work::Playback);
-            while let Some(message) = self.tasks.next_message() {
+            while let Some(message) =
+                (self.tasks.next_message()).or_else(|| self.reruns.next_message())
+            {
                 self.take(message);
             }
             self.refresh();
@@ -213,7 +223,7 @@ impl Host {
     /// Runs one slice of each background task, on a platform without threads. Returns whether there
     /// was any work.
     pub fn work(&mut self) -> bool {
-        let worked = self.tasks.run_slices();
+        let worked = self.tasks.run_slices() || self.reruns.run_slices();
         let _ = self.poll();
         worked
     }
@@ -230,7 +240,7 @@ impl Host {
 
     /// Returns whether the screen will change without any input.
     pub fn is_active(&self) -> bool {
-        self.model.is_playing() || !self.model.progress.is_empty()
+        self.model.is_playing() || !self.model.progress.is_empty() || !self.reruns.is_empty()
     }
 
     /// Cancels the work for the last input, and discards the inputs that were waiting for it.
@@ -297,18 +307,26 @@ impl Host {
                     saved.map_or_else(Reply::Refused, |()| Reply::Saved(branch, file, digest)),
                 );
             }
-            Message::Finished(session, outcome) => {
+            Message::Measured(rerun, figures) => {
+                if let Some(lab) = &mut self.model.lab {
+                    lab.record_figures(rerun, figures);
+                }
+            }
+            Message::Finished(session, results) => {
+                let (outcome, findings) = *results;
                 if let Some(lab) = &mut self.model.lab {
                     lab.branches.current_mut().record_checks(&session.outcome());
+                    findings.record(lab);
                 }
                 self.finished = Some(session);
                 receive(&mut self.model, Reply::LookedAhead(outcome));
+                self.start_reruns();
             }
         }
     }
 
     fn close(&mut self) {
-        self.tasks = Tasks::default();
+        (self.tasks, self.reruns) = Default::default();
         for session in [self.session.take(), self.finished.take()] {
             self.discard(session);
         }
@@ -338,6 +356,11 @@ impl Host {
                 return;
             }
             receive(&mut self.model, runs::answer(&**session, &query));
+            if let Some(lab) = &mut self.model.lab {
+                let sends = lab.snapshot.diagram.messages.iter().map(|it| it.event);
+                let labels = sends.filter_map(|it| Some((it, session.message_label(it)?)));
+                lab.lesson.labels = labels.collect();
+            }
             self.answered = Some(query);
         }
     }

@@ -5,16 +5,18 @@ use std::sync::Arc;
 
 use seedbed_scenarios::course::Simulation;
 use seedbed_scenarios::experiment::{self, Change, Variant};
+use seedbed_scenarios::lesson::Story;
 use seedbed_scenarios::session::{Keep, Session};
-use seedbed_scenarios::view::{View, Window};
+use seedbed_scenarios::view::{IncidentView, View, Window};
 use seedbed_sim::{EventId, Instant, Seed, Span};
 
+use super::lesson::{About, Findings};
 use super::tasks::{Message, Reporter, Slices};
 use crate::model::{Branch, Fork, Goal, Lab, Moment, Origin, Outcome, Query, Snapshot};
 use crate::update::Reply;
 
 /// The number of steps between two progress reports.
-const SLICE_STEPS: u64 = 4_096;
+pub(super) const SLICE_STEPS: u64 = 4_096;
 
 /// The maximum number of events that are simulated inline, without a task, between a key press and
 /// its frame.
@@ -188,19 +190,30 @@ fn progress(session: &dyn Session, duration: Span) -> String {
 }
 
 /// Returns a task that runs a fork to its end, giving up after `steps_max` steps.
-pub(super) fn lookahead(mut session: Box<dyn Session>, duration: Span, steps_max: u64) -> Slices {
+pub(super) fn lookahead(
+    mut session: Box<dyn Session>,
+    duration: Span,
+    steps_max: u64,
+    about: About,
+) -> Slices {
     let limit = session.position().saturating_add(steps_max);
     Box::new(move |reporter| {
         session.seek(session.position() + SLICE_STEPS);
         if !session.is_over() {
             return reporter.progress(progress(&*session, duration)) && session.position() < limit;
         }
-        reporter.send(Message::Finished(session.fork(), outcome(&*session)));
+        let story = Story::of(&*session);
+        let outcome = outcome(&*session, story.incidents.clone());
+        let findings = Findings::of(&*session, story, &about);
+        reporter.send(Message::Finished(
+            session.fork(),
+            Box::new((outcome, findings)),
+        ));
         false
     })
 }
 
-fn outcome(finished: &dyn Session) -> Outcome {
+fn outcome(finished: &dyn Session, incidents: Vec<Arc<IncidentView>>) -> Outcome {
     const COLUMNS: u16 = 200;
     let end = finished.now();
     let view = finished.view(Window {
@@ -222,7 +235,7 @@ fn outcome(finished: &dyn Session) -> Outcome {
             let margin = (last - first) / 8 + 1;
             (edge(first.saturating_sub(margin)), edge(last + 1 + margin))
         });
-    let (incidents, history) = (finished.incidents(), finished.history());
+    let history = finished.history();
     let mut witnesses = BTreeMap::new();
     for incident in incidents.iter().rev() {
         for id in incident.anomaly.iter().flat_map(|it| &it.operations) {

@@ -5,10 +5,12 @@ use std::collections::VecDeque;
 use std::panic::{self, AssertUnwindSafe};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use seedbed_scenarios::lesson::Figures;
 use seedbed_scenarios::session::Session;
 
+use super::lesson::Findings;
 use super::{Job, Platform};
-use crate::model::{Outcome, Progress, Work};
+use crate::model::{Outcome, Progress, Rerun, Work};
 use crate::update::Reply;
 
 /// A message from a task to the host.
@@ -20,7 +22,9 @@ pub(super) enum Message {
     /// A different run, together with the reply that notifies the model of the replacement.
     Replaced(Box<dyn Session>, Reply),
     /// The run at its end.
-    Finished(Box<dyn Session>, Outcome),
+    Finished(Box<dyn Session>, Box<(Outcome, Findings)>),
+    /// The figures of another run that the lesson needs.
+    Measured(Rerun, Figures),
     /// A scenario file to write, and the digest that replaying it produces.
     Save {
         branch: usize,
@@ -127,6 +131,10 @@ impl Tasks {
 
     pub(super) fn stop(&mut self, work: Work) {
         self.0.retain(|task| task.work != work);
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
     }
 
     pub(super) fn has(&self, work: Work) -> bool {

@@ -2,9 +2,12 @@
 
 use seedbed_scenarios::experiment::{Change, Variant};
 use seedbed_scenarios::file::model::Suggestion;
+use seedbed_scenarios::lesson::Figures;
 use seedbed_scenarios::report::{CheckCounts, Report};
 
 use super::Moment;
+use crate::text;
+use crate::theme::{self, Tint};
 
 /// The original scenario and every branch derived from it.
 #[derive(Clone, Debug)]
@@ -39,6 +42,10 @@ pub struct Branch {
     pub(crate) checks: CheckCounts,
     /// A clause that says what was not checked in that run and why, unless everything was.
     pub(crate) not_checked: Option<String>,
+    /// The figures of the branch at the current seed, once they are known.
+    pub(crate) figures: Option<Figures>,
+    /// The name of the incidents in that run, if they violate no guarantee.
+    pub(crate) symptom: Option<&'static str>,
     /// The file to which the branch was saved.
     pub saved_as: Option<String>,
     /// The suggestions that would have no effect on this branch.
@@ -82,6 +89,8 @@ impl Branch {
             served: 0,
             checks: CheckCounts::default(),
             not_checked: None,
+            figures: None,
+            symptom: None,
             is_named: false,
             saved_as: None,
         }
@@ -91,6 +100,17 @@ impl Branch {
     pub(crate) fn record_checks(&mut self, report: &Report) {
         self.checks = report.check_counts();
         self.not_checked = report.not_checked();
+    }
+
+    /// Returns the status text and tint for a run of this branch with `count` incidents.
+    pub(crate) fn verdict(&self, count: usize) -> (String, Tint) {
+        match self.symptom.filter(|_| count > 0) {
+            Some(name) => {
+                let counted = text::counted(count, name, &format!("{name}s"));
+                (format!("! {counted}"), Tint::Bad)
+            }
+            None => theme::checked_verdict(count, self.checks),
+        }
     }
 
     /// Returns the index of the branch from which this one was derived.
@@ -151,7 +171,7 @@ impl Branches {
     /// Clears all data that is specific to the current seed.
     pub fn forget_seed(&mut self) {
         for branch in &mut self.all {
-            branch.anomalies = None;
+            (branch.anomalies, branch.figures) = (None, None);
             if let Some(origin) = &mut branch.origin {
                 origin.fork = None;
             }

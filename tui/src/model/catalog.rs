@@ -92,8 +92,12 @@ impl Catalog {
             let scenarios = self.entries.iter().map(Some);
             return [None].into_iter().chain(scenarios).collect();
         }
-        let rank =
-            |it: &&Entry| pattern.rank(&it.name, &[&it.title, it.topic, &it.chapter, &it.teaches]);
+        let rank = |it: &&Entry| {
+            pattern.rank(
+                &it.name,
+                &[&it.title, it.topic, &it.chapter, &it.teaches, &it.try_next],
+            )
+        };
         let ranked = Pattern::best_first(self.entries.iter(), rank);
         ranked.into_iter().map(Some).collect()
     }

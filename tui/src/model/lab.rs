@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use seedbed_scenarios::experiment::Variant;
+use seedbed_scenarios::lesson::Topic;
 use seedbed_scenarios::view::{
     ComparisonView, ExpectationView, ExplanationView, FaultView, HighlightView, IncidentView,
-    NodeView, OperationView, SettingView, SweepView, View,
+    MainPicture, NodeView, OperationView, SettingView, SweepView, View,
 };
 use seedbed_sim::{EventId, Instant, NodeId, Span};
 
-use super::{Branches, Entry, Goal, Moment, Snapshot};
+use super::{Branches, Entry, Goal, Lesson, Moment, Snapshot};
 use crate::panels::{self, PanelId};
 use crate::text;
 
@@ -64,6 +65,7 @@ pub struct Lab {
     pub diagram_span: Option<Span>,
     /// The period that the lag chart shows, or `None` to fit it to the events.
     pub chart_span: Option<Span>,
+    pub(crate) lesson: Lesson,
     lists: [List; panels::CATALOG.len()],
 }
 
@@ -172,7 +174,19 @@ impl Lab {
     /// Creates the state for a newly opened run.
     pub fn new(variant: Variant, view: View) -> Self {
         let comfortable = Span::from_nanos(view.duration.as_nanos() / COMFORTABLE_SECS);
+        let topic = Topic::of(variant.scenario(), variant.text());
+        // The storage panel starts with the engines that the scenario measures.
+        let count = variant.scenario().replicas.len();
+        let (node, beside) = match topic.replicas[..] {
+            _ if topic.picture != MainPicture::Storage => (0, 0),
+            [first, second, ..] => (first, (second + count - first - 1) % count),
+            _ => (topic.replicas.first().copied().unwrap_or(0), 0),
+        };
         Self {
+            lesson: Lesson {
+                topic,
+                ..Lesson::default()
+            },
             card: Entry::new(variant.name(), variant.scenario()),
             branches: Branches::new(variant),
             view,
@@ -188,10 +202,10 @@ impl Lab {
             focus: PanelId::Diagram,
             guest: None,
             zoomed: false,
-            node: 0,
+            node,
             event: None,
             incident: 0,
-            beside: 0,
+            beside,
             section: 0,
             lag_unit: LagUnit::Entries,
             diagram_span: None,
@@ -209,6 +223,9 @@ impl Lab {
         self.comparison = None;
         self.event = None;
         self.incident = 0;
+        self.lesson.stops.clear();
+        self.lesson.last_sections.clear();
+        (self.lesson.visited, self.lesson.effects) = (None, None);
         for list in &mut self.lists {
             list.cursor = None;
             if list.matches.take().is_some() {

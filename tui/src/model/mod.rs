@@ -7,6 +7,7 @@ mod branches;
 mod catalog;
 mod command;
 mod lab;
+mod lesson;
 mod snapshot;
 
 pub use branches::{Branch, Branches, Fork, Origin};
@@ -14,6 +15,7 @@ pub use catalog::{Catalog, Entry};
 pub use command::{Command, Goal, Moment};
 pub(crate) use lab::speeds;
 pub use lab::{Bookmark, Explanation, Lab, LagUnit, List, Outcome, SPEEDS};
+pub(crate) use lesson::{Lesson, Rerun, goal_of_stop};
 pub use snapshot::{Query, Rows, RowsQuery, Snapshot};
 
 use ratatui::layout::Rect;

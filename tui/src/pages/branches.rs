@@ -5,7 +5,7 @@ use seedbed_scenarios::view::{ComparisonView, PairView, Trend};
 use super::Document;
 use crate::model::{Branches, Command, Lab, Model, Work};
 use crate::text;
-use crate::theme::{self, Tint};
+use crate::theme::Tint;
 
 /// Writes the page. Its first links are the branches, in order.
 pub(super) fn write(model: &Model, lab: &Lab, document: &mut Document) {
@@ -59,9 +59,7 @@ fn write_branch(branches: &Branches, index: usize, document: &mut Document) {
     };
     let (verdict, tint) = branch
         .anomalies
-        .map_or((String::new(), Tint::Plain), |count| {
-            theme::checked_verdict(count, branch.checks)
-        });
+        .map_or((String::new(), Tint::Plain), |count| branch.verdict(count));
     let saved = branch
         .saved_as
         .as_ref()

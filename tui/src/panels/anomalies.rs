@@ -61,7 +61,11 @@ fn draw(_: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
             None => canvas.paragraph(area, "The run has not been checked yet.", Tint::Dim),
         };
     };
-    let needed = text::wrap(&selected.summary, usize::from(area.width - 4)).len();
+    let needed = text::wrap(
+        &text::with_short_times(&selected.summary),
+        usize::from(area.width - 4),
+    )
+    .len();
     let summary_lines = needed.min(usize::from(area.height - 1)) as u16;
     let query = RowsQuery {
         cursor: Some(selected_line(lab)),
@@ -80,7 +84,7 @@ fn draw(_: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
         };
         let mut line = canvas.theme.line([
             (marker(index == lab.incident).to_owned(), Tint::Accent),
-            (format!("{:>11} ", incident.at), Tint::Dim),
+            (format!("{:>11} ", text::clock(incident.at)), Tint::Dim),
             (format!("{glyph} {}", incident.title), tint),
             (format!("  {}", incident.guarantees.join(", ")), Tint::Dim),
         ]);
@@ -98,7 +102,7 @@ fn draw(_: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
         let summary = layout::indented(layout::split_top(entry, 1).1, 4);
         canvas.paragraph(
             summary,
-            &incident.summary,
+            &text::with_short_times(&incident.summary),
             if index < passed {
                 Tint::Plain
             } else {

@@ -22,10 +22,10 @@ pub(super) const DIAGRAM: Panel = Panel {
     line_count: |_, lab, _| lab.view.nodes.len(),
     draw: |_, lab, area, canvas| {
         let selected = lab.selected_node().id;
-        let hits = diagram::draw(
+        let hits = diagram::draw_labelled(
             canvas.theme,
             &lab.view,
-            &lab.snapshot.diagram,
+            (&lab.snapshot.diagram, &lab.lesson.labels),
             selected,
             area,
             canvas.buffer,

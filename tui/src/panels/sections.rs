@@ -54,6 +54,11 @@ pub(super) const PANEL: Panel = Panel {
 const NAME_MAX: usize = 24;
 const NAME_MIN: usize = 16;
 
+/// The number of lines that a first section which can grow gets before any other is shown.
+const FIRST_LINES_MIN: usize = 9;
+/// A later section that would show fewer lines than this starts below the panel's edge.
+const GLIMPSE_LINES_MIN: usize = 5;
+
 /// Returns the title of the first section shown, if there is one.
 pub(super) fn title(lab: &Lab) -> Option<&str> {
     in_order(lab).next().map(|section| &*section.title)
@@ -69,20 +74,35 @@ fn aside(lab: &Lab) -> String {
 
 /// Returns the sections, starting with the selected one.
 fn in_order(lab: &Lab) -> impl Iterator<Item = &ProtocolSection> {
-    let sections = &lab.snapshot.sections;
+    let mut sections = Vec::from_iter(&lab.snapshot.sections);
+    let title = lab.lesson.topic.picture.section_title();
+    if let Some(main) = sections.iter().position(|it| Some(&*it.title) == title) {
+        // Measurements belong together, and so do the pictures of a protocol's state.
+        let is_measured = is_measurement(sections[main]);
+        sections.rotate_left(main);
+        sections.sort_by_key(|it| is_measurement(it) != is_measured);
+    }
     let first = lab.section % sections.len().max(1);
-    sections.iter().cycle().skip(first).take(sections.len())
+    sections.rotate_left(first);
+    sections.into_iter()
+}
+
+fn is_measurement(section: &ProtocolSection) -> bool {
+    matches!(
+        section.kind,
+        SectionKind::Series(_) | SectionKind::Distribution(_)
+    )
 }
 
 fn draw(model: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
     let Some(section) = in_order(lab).next() else {
         let words = match lab.view.step {
-            0 => "The nodes have not started yet.",
+            0 => "The nodes are starting. Press space to play.",
             _ => "This protocol has no view of its own.",
         };
         return canvas.text(area, 0, words, Tint::Dim);
     };
-    let is_chart = matches!(section.kind, SectionKind::Chart(_) | SectionKind::Series(_));
+    let is_chart = is_measurement(section) || matches!(section.kind, SectionKind::Chart(_));
     if !is_chart && !lab.zoomed && *lab.list(PanelId::Sections) == List::default() {
         return draw_cut(model, lab, section, area, canvas);
     }
@@ -116,7 +136,7 @@ fn draw_cut(
     if omitted_rows == 0 && lines.len() + notes.len() <= room {
         lines.extend(notes);
         for next in in_order(lab).skip(1) {
-            let more = titled_lines(model, next, width);
+            let more = titled_lines(model, lab, next, width);
             if lines.len() + more.len() > room {
                 break;
             }
@@ -143,10 +163,17 @@ fn draw_cut(
 fn lines(model: &Model, lab: &Lab, area: Rect) -> Vec<Line<'static>> {
     let (width, height) = (usize::from(area.width), usize::from(area.height));
     let others = in_order(lab).skip(1);
-    let others = Vec::from_iter(others.flat_map(|it| titled_lines(model, it, width)));
-    let room = height.saturating_sub(others.len());
+    let others = Vec::from_iter(others.flat_map(|it| titled_lines(model, lab, it, width)));
+    // The first section shares the panel only if the others leave it enough room.
+    let room = match height.saturating_sub(others.len()) {
+        rest if rest >= FIRST_LINES_MIN => rest,
+        _ => height,
+    };
     let first = in_order(lab).next();
-    let mut lines = first.map_or(Vec::new(), |it| section_lines(model, it, width, room));
+    let mut lines = first.map_or(Vec::new(), |it| section_lines(model, lab, it, width, room));
+    if lines.len() + others.len() > height && lines.len() + GLIMPSE_LINES_MIN > height {
+        lines.resize(lines.len().max(height), Line::default());
+    }
     lines.extend(others);
     let pattern = PanelId::Sections.pattern(lab);
     lines.retain(|line| pattern.is_empty() || pattern.matches(&[&line.to_string()]));
@@ -154,28 +181,57 @@ fn lines(model: &Model, lab: &Lab, area: Rect) -> Vec<Line<'static>> {
 }
 
 /// Returns a section's lines, preceded by a blank line and its heading.
-fn titled_lines(model: &Model, section: &ProtocolSection, width: usize) -> Vec<Line<'static>> {
+fn titled_lines(
+    model: &Model,
+    lab: &Lab,
+    section: &ProtocolSection,
+    width: usize,
+) -> Vec<Line<'static>> {
     let mut heading = vec![(section.title.clone(), Tint::Strong)];
     if !section.summary.is_empty() {
         heading.push((format!(" · {}", section.summary), Tint::Dim));
     }
     let mut lines = vec![Line::default(), model.theme.line(heading)];
-    lines.extend(section_lines(model, section, width, 0));
+    lines.extend(section_lines(model, lab, section, width, 0));
     lines
 }
 
-/// Returns a section's lines. Time series grow to fill `height` lines.
+/// Returns a section's lines. Time series and distributions grow to fill `height` lines.
 fn section_lines(
     model: &Model,
+    lab: &Lab,
     section: &ProtocolSection,
     width: usize,
     height: usize,
 ) -> Vec<Line<'static>> {
-    if let SectionKind::Series(series) = &section.kind {
-        let notes = [series.legend(), section.notes.clone()].concat();
-        let notes = note_lines(model, &notes, width);
-        let bars = series.lines(width, height.saturating_sub(notes.len()), &text::width);
-        return [table_lines(model, bars), notes].concat();
+    // Once the run has begun, the rest of it is shown too, so that scales and rows do not change.
+    let last = lab
+        .lesson
+        .last_sections
+        .iter()
+        .find(|it| it.title == section.title);
+    let whole = last.filter(|_| !lab.is_at_start());
+    let shown = whole.unwrap_or(section);
+    let mut notes = shown.notes.clone();
+    match (&section.kind, &shown.kind) {
+        (_, SectionKind::Series(series)) => {
+            let notes = note_lines(model, &[series.legend(), notes].concat(), width);
+            let height = height.saturating_sub(notes.len());
+            let bars = match whole {
+                Some(_) => series.lines_at(lab.view.now, width, height, &text::width),
+                None => series.lines(width, height, &text::width),
+            };
+            return [table_lines(model, bars), notes].concat();
+        }
+        (SectionKind::Distribution(so_far), SectionKind::Distribution(view)) => {
+            if so_far != view {
+                notes.push("grey: still to come".to_owned());
+            }
+            let notes = note_lines(model, &notes, width);
+            let bars = view.lines_after(so_far, width, height.saturating_sub(notes.len()));
+            return [table_lines(model, bars), notes].concat();
+        }
+        _ => {}
     }
     let table = lay_out(section, width, usize::MAX);
     let notes = note_lines(

@@ -118,7 +118,7 @@ fn delivering_the_late_write_brings_along_what_is_ahead_of_it() {
 #[test]
 fn a_setting_applies_from_the_start_or_forks_here() {
     let replicas = |driven: &mut TestDriver| -> Vec<String> {
-        let operations = &driven.type_keys("G").lab().snapshot.operations.items;
+        let operations = &driven.type_keys("G3").lab().snapshot.operations.items;
         operations.iter().map(|it| it.replica.clone()).collect()
     };
     let mut driven = TestDriver::at("ddia/5-3", 500, LARGE);

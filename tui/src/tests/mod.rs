@@ -4,6 +4,7 @@
 mod branches;
 mod driven;
 mod leaders;
+mod lesson;
 mod mouse;
 mod navigation;
 mod properties;

@@ -120,9 +120,10 @@ fn panels_are_chosen_resized_and_reset() {
     let mut driven = TestDriver::at("ddia/5-3", 100, LARGE);
     let area =
         |driven: &TestDriver, panel| layout::lab(&driven.host.model, driven.lab()).find(panel);
-    for (keys, panel) in [("})", PanelId::Diagram), ("4})", PanelId::Anomalies)] {
+    for (keys, panel) in [("0", PanelId::Diagram), ("4", PanelId::Anomalies)] {
+        driven.type_keys(keys).lab_mut().zoomed = false;
         let before = area(&driven, panel).unwrap();
-        let after = area(driven.type_keys(keys), panel).unwrap();
+        let after = area(driven.type_keys("})"), panel).unwrap();
         assert!(after.height == before.height + 1 && after.width > before.width);
     }
     driven.type_keys("V⏎trace⏎⎋").open("ddia/5-4");
@@ -165,6 +166,7 @@ fn short_lists_and_the_diagram_are_filtered() {
 #[test]
 fn the_selected_node_always_has_a_lane() {
     let mut driven = TestDriver::at("failover/split-brain", 500, SMALL);
+    driven.type_keys("0");
     for _ in 0..driven.lab().view.nodes.len() {
         let lab = driven.type_keys("\t").lab();
         assert!(lab.snapshot.diagram.lanes.len() < lab.view.nodes.len());
@@ -260,7 +262,7 @@ fn the_proof_of_a_final_checker_is_marked_at_its_anomaly() {
             .count()
     };
     let mut driven = TestDriver::at("quorum/two-sites", 250, LARGE);
-    assert_eq!(marks(&driven), 0);
+    assert_eq!(marks(driven.type_keys("3")), 0);
     assert_eq!(marks(driven.type_keys("n")), 2);
 }
 
@@ -269,7 +271,7 @@ fn the_diagram_shows_each_fault_once() {
     for (scenario, keys, label) in [
         ("ddia/5-3", "cG", "░down"),
         ("ddia/5-8", "n", "░down"),
-        ("quorum/two-sites", "n", "cut "),
+        ("quorum/two-sites", "n0", "cut "),
     ] {
         let diagram = TestDriver::new(scenario, LARGE).type_keys(keys).focused();
         assert_eq!(diagram.matches(label).count(), 1, "{diagram}");

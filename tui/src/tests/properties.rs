@@ -128,6 +128,8 @@ proptest! {
             driven.send(Input::Do(panel.action())).cells();
             let (model, lab) = (&driven.host.model, driven.lab());
             let (layout, body) = (layout::lab(model, lab), layout::regions(model).body);
+            let story = layout::story(model, lab).map_or(0, |it| it.height);
+            let body = layout::split_top(body, body.height - story).0;
             prop_assert!(layout.find(lab.focus).is_some());
             prop_assert!(layout.panels().all(|(_, it)| it.height >= 3 && it.width >= SMALLEST.width / 3));
             prop_assert_eq!(layout.panels().map(|(_, it)| it.area()).sum::<u32>(), body.area());

@@ -16,8 +16,8 @@ fn the_default_screen_shows_the_quorum_table() {
 }
 
 #[test]
-fn a_small_default_screen_shows_lag_if_there_are_followers() {
-    TestDriver::new("ddia/5-3", SMALL).shows("2 Lag ·");
+fn a_default_screen_shows_lag_if_there_are_followers() {
+    TestDriver::new("ddia/5-3", LARGE).shows("2 Lag ·");
     TestDriver::at("ddia/5-13", 90, SMALL)
         .shows("remains as a sibling")
         .hides("No followers");
@@ -26,21 +26,18 @@ fn a_small_default_screen_shows_lag_if_there_are_followers() {
 #[test]
 fn without_an_anomaly_n_stops_at_stale_answers_repairs_and_missed_quorums() {
     let mut driven = TestDriver::new("ddia/5-10", LARGE);
-    driven
-        .type_keys("n")
-        .shows("stale answer: replica-3 answered");
-    driven.shows("│  \"me-old.jpg\"  │").hides("→ repaired");
-    driven
-        .type_keys("n")
-        .shows("repair: replica-3 received")
-        .shows("→ repaired");
-    driven.type_keys("n").shows("This run has no anomalies");
-    driven
-        .type_keys("N")
-        .shows("stale answer: replica-3 answered");
+    driven.type_keys("nnnn");
+    driven.shows("►   902 ms  stale answer: replica-3 answered");
+    driven.hides("→ repaired");
+    driven.type_keys("nnn");
+    driven.shows("►   941 ms  repair: replica-3 received");
+    driven.shows("→ repaired");
+    driven.type_keys("nn").shows("This run has no anomalies");
+    driven.type_keys("NNNN");
+    driven.shows("►   902 ms  stale answer: replica-3 answered");
     TestDriver::new("quorum/failed-write", LARGE)
         .type_keys("n")
-        .shows("failed request: ");
+        .shows("outage: no request was served for 500 ms");
 }
 
 #[test]
@@ -52,6 +49,6 @@ fn the_diagram_of_an_anomaly_shows_the_writes_that_its_reads_returned() {
 
 #[test]
 fn time_after_the_duration_is_shown_as_settling() {
-    TestDriver::at("ddia/9-6", 1_500, SMALL).shows("1500.000 ms of 2 s");
-    TestDriver::at("ddia/9-6", 5_000, SMALL).shows("5000.000 ms (2 s + settling)");
+    TestDriver::at("ddia/9-6", 1_500, SMALL).shows("1.500 s of 2 s");
+    TestDriver::at("ddia/9-6", 5_000, SMALL).shows("5.000 s (2 s + settling)");
 }

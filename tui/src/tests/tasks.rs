@@ -86,7 +86,7 @@ fn the_cause_is_shown_before_the_reruns_and_closing_the_page_stops_them() {
 #[test]
 fn a_sweep_fills_in_as_it_runs_and_stops() {
     let mut driven = with_slow_threads("ddia/5-3");
-    slice(driven.type_keys("W+"));
+    slice(finish(&mut driven).type_keys("W+"));
     driven.shows("of 1000 seeds, running").shows("Violations");
     assert_eq!(slice(driven.type_keys(" ")), 0);
     driven.shows("of 1000 seeds, stopped");

@@ -158,7 +158,7 @@ fn a_time_event_step_seed_or_bookmark_can_be_named() {
     );
     assert_eq!(driven.type_keys("@step 2⏎m").step(), 2);
     assert!(driven.type_keys("@#40⏎").lab().view.events >= 40);
-    assert!(driven.type_keys("←").shows("◆").lab().view.events < 40);
+    assert!(driven.type_keys("←5").shows("◆").lab().view.events < 40);
     assert_eq!(driven.type_keys("'").now(), Instant::from_millis(250));
     assert_eq!(driven.type_keys("'").step(), 2);
     assert_eq!(driven.type_keys("m@book⏎").now(), Instant::from_millis(250));
@@ -175,7 +175,7 @@ fn charts_zoom_without_shortening_the_lists() {
         fitted.1 < Instant::from_millis(200),
         "the lag is over by then"
     );
-    let lab = driven.type_keys("[[[[").lab();
+    let lab = driven.type_keys("3[[[[").lab();
     let (from, to) = lab.chart_period();
     assert!(to.since(from) < Span::from_millis(13) && (from..to).contains(&lab.view.now));
     assert!(lab.snapshot.diagram.from > Instant::from_millis(800));

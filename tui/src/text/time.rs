@@ -1,6 +1,7 @@
 //! Formats times for the lab, and parses the times that users type.
 
 use seedbed_scenarios::view::ticks;
+pub use seedbed_scenarios::view::ticks::short;
 use seedbed_sim::{Instant, Span};
 
 /// The number of nanoseconds in an hour.
@@ -39,28 +40,38 @@ pub(crate) fn moment(at: Instant, run_duration: Span) -> String {
     }
 }
 
-/// Formats a span with its unit and at most three digits. For example, `3.25 ms` is unchanged and
-/// `12.345678 ms` becomes `12.3 ms`. A long span uses its two largest units, as in `3 h 30 min`.
-pub fn short(span: Span) -> String {
-    let nanos = span.as_nanos();
-    let (unit_nanos, unit) = match nanos {
-        0 => return "0".to_owned(),
-        1..1_000 => return format!("{nanos} ns"),
-        1_000..1_000_000 => (1_000, "µs"),
-        1_000_000..1_000_000_000 => (1_000_000, "ms"),
-        _ if span < Span::LONG => (1_000_000_000, "s"),
-        _ => return span.coarse().to_string(),
-    };
-    let whole = nanos / unit_nanos;
-    let decimals = match whole {
-        0..10 => 2,
-        10..100 => 1,
-        _ => 0,
-    };
-    let fraction = format!("{:03}", nanos % unit_nanos * 1_000 / unit_nanos);
-    let fraction = fraction[..decimals].trim_end_matches('0');
-    let point = if fraction.is_empty() { "" } else { "." };
-    format!("{whole}{point}{fraction} {unit}")
+/// Formats the current time. It is precise to a microsecond in the first second, where a run's steps
+/// are followed one by one, and shorter later on.
+pub(crate) fn clock(at: Instant) -> String {
+    match at.as_nanos() / 1_000_000 {
+        millis @ 1_000..10_000 => format!("{}.{:03} s", millis / 1_000, millis % 1_000),
+        10_000.. if at.since(Instant::ZERO) < Span::LONG => short(at.since(Instant::ZERO)),
+        _ => at.to_string(),
+    }
+}
+
+/// Rewrites the times in a sentence, such as `54608.298 ms`, as [`short`] does. Quoted values stay as
+/// they are.
+pub(crate) fn with_short_times(sentence: &str) -> String {
+    let (mut words, mut quotes) = (Vec::from_iter(sentence.split(' ').map(str::to_owned)), 0);
+    for index in 1..words.len() {
+        quotes += words[index - 1].matches(['"', '`']).count();
+        let (number, rest) = (&words[index - 1], &words[index]);
+        let unit = &rest[..rest
+            .find(|it: char| !it.is_alphabetic())
+            .unwrap_or(rest.len())];
+        let is_long = number.split_once('.').is_some_and(|it| it.1.len() == 3);
+        if quotes % 2 == 0
+            && is_long
+            && ["ms", "s"].contains(&unit)
+            && let Ok(span) = parse_span(&format!("{number}{unit}"))
+        {
+            words[index] = short(span) + &rest[unit.len()..];
+            words[index - 1] = "\0".to_owned();
+        }
+    }
+    words.retain(|it| it != "\0");
+    words.join(" ")
 }
 
 /// Formats an instant as milliseconds, with enough decimal places to preserve nanosecond precision.
@@ -130,6 +141,17 @@ fn scaled(number: &str, unit_nanos: u128) -> Option<u128> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn times_in_sentences_are_shortened_but_quoted_values_are_not() {
+        assert_eq!(
+            with_short_times("at 54608.298 ms, \"a 1.500 ms b\" took 3.032 s (12.500 msgs)"),
+            "at 54.6 s, \"a 1.500 ms b\" took 3.03 s (12.500 msgs)"
+        );
+        let clocks =
+            [24_749, 1_507_200, 54_608_298].map(|it| clock(Instant::from_nanos(1_000 * it)));
+        assert_eq!(clocks, ["24.749 ms", "1.507 s", "54.6 s"]);
+    }
 
     #[test]
     fn spans_are_short() {

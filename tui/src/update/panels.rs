@@ -58,7 +58,7 @@ pub(super) fn act(model: &mut Model, action: PanelAction) -> Reaction {
         PanelAction::Width(by) => return change_width(model, by.into()),
         PanelAction::Choose => return overlays::open_menu(model, MenuKind::Panels),
         PanelAction::Reset => {
-            (lab.focus, lab.guest, lab.zoomed) = (PanelId::Diagram, None, false);
+            (lab.focus, lab.guest, lab.zoomed) = (lab.main_panel(), None, false);
             model.preferences = Preferences {
                 theme: model.preferences.theme,
                 tour_seen: model.preferences.tour_seen,

@@ -12,7 +12,7 @@ use crate::model::{Branch, Command, Explanation, Lab, List, Model, Outcome, Over
 use crate::pages::PageKind;
 use crate::panels::PanelId;
 use crate::text;
-use crate::theme::{self, Tint};
+use crate::theme::Tint;
 
 /// The result of an [`Effect`](super::Effect).
 #[derive(Clone, Debug)]
@@ -58,12 +58,6 @@ pub fn receive(model: &mut Model, reply: Reply) {
         (Reply::Opened(variant, view), _) => {
             let mut lab = Lab::new(variant, *view);
             lab.focus = crate::layout::first_panel(model, &lab);
-            if lab.card.name.starts_with("storage/") {
-                model.notify(
-                    Tint::Accent,
-                    "Press 8 to see the storage engines, and space to play.",
-                );
-            }
             (model.lab, model.overlay) = (Some(lab), None);
         }
         (_, None) => {}
@@ -159,6 +153,7 @@ fn loaded(lab: &mut Lab, branch: usize, view: View) -> String {
     };
     if view.seed != lab.view.seed {
         branches.forget_seed();
+        lab.lesson.cures.clear();
     }
     if branch != branches.current {
         (lab.settings, lab.sweep) = (None, None);
@@ -213,7 +208,22 @@ fn looked_ahead(lab: &mut Lab, outcome: Outcome) -> Option<(String, Tint)> {
     let branch = lab.branches.current();
     let parent = &lab.branches.all[branch.parent()?];
     let before = parent.anomalies.filter(|_| is_new)?;
-    let (verdict, tint) = theme::checked_verdict(count, branch.checks);
+    if let Some(effects) = lab.lesson.effects.as_ref().filter(|_| count + before == 0) {
+        let rows = effects.rows.iter().take(2);
+        let rows = rows.map(|it| format!("{} {} → {}", it.label, it.left, it.right));
+        let text = (effects.nothing_changed().map(str::to_owned))
+            .unwrap_or_else(|| Vec::from_iter(rows).join("; ") + ".");
+        return Some((
+            format!("“{}”: {text} L compares; u undoes.", branch.name),
+            Tint::Strong,
+        ));
+    }
+    let (verdict, tint) = branch.verdict(count);
+    let before = match parent.symptom {
+        _ if count == 0 || before == 0 || parent.symptom == branch.symptom => before.to_string(),
+        Some(name) => text::counted(before, name, &format!("{name}s")),
+        None => text::counted(before, "anomaly", "anomalies"),
+    };
     let result = format!("{verdict} with “{}”, {before} without", branch.name);
     // A cluster that serves no requests also has no anomalies, so mention any drop in served
     // operations.

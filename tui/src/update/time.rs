@@ -1,5 +1,6 @@
 //! Handles moving to another time or seed.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use seedbed_sim::{EventId, Instant, Span};
@@ -7,8 +8,10 @@ use seedbed_sim::{EventId, Instant, Span};
 use super::overlays::open_menu;
 use super::{Effect, NOTHING, Reaction, lab};
 use crate::actions::{Action, TimeAction};
+use crate::layout;
 use crate::menus::MenuKind;
-use crate::model::{Bookmark, Goal, Lab, Model, speeds};
+use crate::model::{Bookmark, Goal, Lab, Model, goal_of_stop, speeds};
+use crate::text::with_short_times;
 use crate::theme::Tint;
 
 /// The maximum real time that one tick accounts for. Playback does not catch up on longer delays.
@@ -19,6 +22,10 @@ pub(super) fn act(model: &mut Model, action: TimeAction) -> Reaction {
     let lab = lab(model)?;
     let (now, step, seed) = (lab.view.now, lab.view.step, lab.view.seed);
     let goal = match action {
+        T::NEXT_STOP | T::PREVIOUS_STOP if lab.outcome.is_none() => {
+            return Ok(vec![Effect::AfterLookahead(Action::Time(action))]);
+        }
+        T::NEXT_STOP | T::PREVIOUS_STOP => return walk_story(model, action == T::NEXT_STOP),
         T::PlayPause | T::StepForward | T::MillisForward(_) if lab.view.ended.is_some() => {
             return Err("The run is over: g goes back to its start.".to_owned());
         }
@@ -47,7 +54,10 @@ pub(super) fn act(model: &mut Model, action: TimeAction) -> Reaction {
         T::ToStart => Goal::Step(0),
         T::ToEnd => Goal::End,
         T::NextAnomaly | T::PreviousAnomaly if lab.incidents().is_empty() => {
-            return show_highlight(model, action == T::NextAnomaly);
+            if let Some(why) = lab.breakdown() {
+                return Err(why);
+            }
+            return walk_story(model, action == T::NextAnomaly);
         }
         T::NextAnomaly => {
             match incident_here(lab).map_or(lab.incidents_passed(), |here| here + 1) {
@@ -103,7 +113,7 @@ pub(super) fn goal_at(at: Instant) -> Goal {
 
 pub(super) fn travel(lab: &mut Lab, goal: Goal) -> Reaction {
     lab.playing = false;
-    lab.event = None;
+    (lab.event, lab.lesson.visited) = (None, None);
     Ok(vec![Effect::Travel(goal)])
 }
 
@@ -127,7 +137,11 @@ pub(super) fn show_event(model: &mut Model, event: EventId, caption: String) -> 
 pub(super) fn show_incident(model: &mut Model, index: usize) -> Reaction {
     let lab = lab(model)?;
     lab.incident = index;
-    let effects = travel(lab, Goal::Event(lab.incidents()[index].event));
+    let incident = Arc::clone(&lab.incidents()[index]);
+    let effects = travel(lab, Goal::Event(incident.event));
+    let mut stops = lab.lesson.stops.iter();
+    lab.lesson.visited =
+        stops.position(|it| it.event == incident.event && it.caption.ends_with(&incident.summary));
     announce_incident(model);
     effects
 }
@@ -138,33 +152,46 @@ pub(super) fn announce_incident(model: &mut Model) {
         .as_ref()
         .and_then(|lab| lab.incidents().get(lab.incident))
     {
-        let text = format!("! {} (w asks why): {}", incident.title, incident.summary);
+        let text = format!(
+            "! {} (w asks why): {}",
+            incident.title,
+            with_short_times(&incident.summary)
+        );
         model.notify(Tint::Bad, text);
     }
 }
 
-/// In a run without anomalies, goes to the next or the previous highlight, such as a stale answer
-/// or a repair.
-fn show_highlight(model: &mut Model, is_forward: bool) -> Reaction {
+/// Goes to the next or the previous stop of the story. The last one is the result.
+fn walk_story(model: &mut Model, is_forward: bool) -> Reaction {
     let lab = lab(model)?;
-    let (all, now) = (
-        lab.outcome.as_ref().map_or(&[][..], |it| &it.highlights),
-        lab.view.events,
-    );
-    let found = if is_forward {
-        all.get(all.partition_point(|it| it.event.0 <= now))
-    } else {
-        all[..all.partition_point(|it| it.event.0 < now)].last()
+    let (count, current) = (lab.lesson.stops.len(), lab.current_stop());
+    let is_here =
+        |index: usize| (lab.lesson.stops.get(index)).is_none_or(|it| it.at == lab.view.now);
+    let index = match current {
+        _ if is_forward && lab.is_at_start() => 0,
+        None if is_forward => 0,
+        Some(index) if is_forward && index < count => index + 1,
+        Some(_) if is_forward => return no_later_stop(model),
+        Some(index) if !is_here(index) => index,
+        Some(index @ 1..) => index - 1,
+        _ => return Err("The story begins later: J goes to its first event.".to_owned()),
     };
-    let Some(highlight) = found.cloned().filter(|_| lab.breakdown().is_none()) else {
-        return no_anomalies(model);
+    let Some(stop) = lab.lesson.stops.get(index).cloned() else {
+        return travel(lab, Goal::End);
     };
-    let effects = travel(lab, Goal::Event(highlight.event));
-    model.notify(
-        Tint::Doubtful,
-        format!("{}: {}", highlight.title, highlight.summary),
-    );
+    let effects = travel(lab, goal_of_stop(&stop));
+    lab.lesson.visited = Some(index);
+    if (model.lab.as_ref()).is_some_and(|lab| layout::story(model, lab).is_none()) {
+        model.notify(Tint::Strong, with_short_times(&stop.caption));
+    }
     effects
+}
+
+fn no_later_stop(model: &mut Model) -> Reaction {
+    if lab(model)?.incidents().is_empty() {
+        return no_anomalies(model);
+    }
+    Err("This is the end of the story: K goes back.".to_owned())
 }
 
 /// Reports that the run has no anomalies. If the run was aborted, reports that instead.

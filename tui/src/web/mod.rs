@@ -145,6 +145,8 @@ impl WebLab {
         });
         host.model.notice = None;
         host.press(&link.keys)?;
+        // A short run needs one slice for its lookahead, and one for its reruns.
+        host.work();
         host.work();
         Ok(Self { host })
     }

@@ -54,6 +54,15 @@ fn plain_lines_tell_the_story_and_suggest_a_command_that_cures_it() {
 }
 
 #[test]
+fn a_changed_run_reports_its_gain_and_its_cost() {
+    let report = Bench::new().prints("run ddia/5-2 --set acknowledgement=all --width 200");
+    let line = |label| report.lines().find(|it| it.starts_with(label));
+    assert!(line("cost").expect(&report).contains("latency"), "{report}");
+    let same = Bench::new().prints("run ddia/5-3 --set routing=any-follower");
+    assert!(same.contains("Nothing changed"), "{same}");
+}
+
+#[test]
 fn a_wrong_setting_is_refused_before_the_lab_opens() {
     let bench = Bench::new();
     for (setting, told) in [

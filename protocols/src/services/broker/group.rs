@@ -736,6 +736,9 @@ impl Group {
             deliveries_of_oldest: lane.open.get_min().map_or(0, |it| it.1.deliveries),
             owner: self.members.owner(partition).filter(|_| self.is_log),
             dead_letters: lane.dead_letters,
+            offsets: topics.offsets(self.topic, partition),
+            next: lane.next,
+            committed: lane.committed,
         };
         (0..).zip(&self.lanes).map(backlog).collect()
     }

@@ -52,6 +52,12 @@ pub struct Backlog {
     pub owner: Option<NodeId>,
     /// The number of dead letters.
     pub dead_letters: u64,
+    /// The offsets of the messages that the broker holds.
+    pub offsets: std::ops::Range<u64>,
+    /// The first offset that has not been delivered.
+    pub next: u64,
+    /// The offset from which delivery continues after a failure.
+    pub committed: u64,
 }
 
 /// A broker.

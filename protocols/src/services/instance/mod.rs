@@ -398,6 +398,10 @@ impl Instance {
 }
 
 impl Inspect for Instance {
+    fn waiting(&self) -> u64 {
+        (self.state.queue.len() + self.state.mail_count) as u64
+    }
+
     fn status(&self) -> Status {
         let Gauges {
             running, waiting, ..

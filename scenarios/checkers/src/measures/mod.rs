@@ -37,6 +37,7 @@ pub use divergence::{Divergence, divergence};
 pub(crate) use loss::written;
 pub use loss::{Loss, loss, loss_with};
 pub use percentiles::Percentiles;
+pub use searches::{WrongQuery, wrong_queries};
 pub use seedbed_text::words::{grouped, plural};
 pub use stale_reads::StaleReads;
 pub(crate) use staleness::instant_of;

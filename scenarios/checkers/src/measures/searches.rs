@@ -17,6 +17,18 @@ pub(crate) struct WrongResults {
     pub(crate) missing: u64,
 }
 
+/// A scan or a search that returned the wrong keys.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct WrongQuery {
+    /// The query's operation.
+    pub operation: OperationId,
+    /// The keys that it listed although they did not match.
+    pub ghosts: Vec<String>,
+    /// The keys that it omitted although they matched.
+    pub missing: Vec<String>,
+}
+
 /// A query that has begun, with the keys that may match and those that must.
 struct OpenQuery<'a> {
     words: Vec<&'a str>,
@@ -27,6 +39,19 @@ struct OpenQuery<'a> {
 /// Counts the wrong keys, or returns `None` if no scan or search has succeeded.
 pub(crate) fn wrong_results(history: &History) -> Option<WrongResults> {
     history.operations().find(|it| query_words(it).is_some())?;
+    let mut wrong = WrongResults::default();
+    for query in wrong_queries(history) {
+        wrong.ghosts += query.ghosts.len() as u64;
+        wrong.missing += query.missing.len() as u64;
+    }
+    Some(wrong)
+}
+
+/// Returns the scans and searches with wrong results, in the order in which they ended.
+pub fn wrong_queries(history: &History) -> Vec<WrongQuery> {
+    if history.operations().all(|it| query_words(it).is_none()) {
+        return Vec::new();
+    }
     let mut events = BTreeMap::new();
     for operation in history.operations().filter(|it| !it.is_fail()) {
         events.insert(history.invoked(operation.id), operation);
@@ -37,15 +62,25 @@ pub(crate) fn wrong_results(history: &History) -> Option<WrongResults> {
     // The updates whose value each key may currently have. `None` is the initial absence.
     let mut current: BTreeMap<&str, Vec<Option<&Operation>>> = BTreeMap::new();
     let mut open: BTreeMap<OperationId, OpenQuery<'_>> = BTreeMap::new();
-    let mut wrong = WrongResults::default();
+    let mut wrong = Vec::new();
     for (place, operation) in events {
         let is_start = place == history.invoked(operation.id);
         if let Some(query) = open.remove(&operation.id) {
             let listed = operation.returned().and_then(Value::as_list);
             let listed =
                 BTreeSet::from_iter(listed.into_iter().flatten().filter_map(Value::as_text));
-            wrong.ghosts += listed.difference(&query.possible).count() as u64;
-            wrong.missing += query.certain.difference(&listed).count() as u64;
+            let only_in = |one: &BTreeSet<&str>, other: &BTreeSet<&str>| {
+                Vec::from_iter(one.difference(other).map(|it| (*it).to_owned()))
+            };
+            let ghosts = only_in(&listed, &query.possible);
+            let missing = only_in(&query.certain, &listed);
+            if !ghosts.is_empty() || !missing.is_empty() {
+                wrong.push(WrongQuery {
+                    operation: operation.id,
+                    ghosts,
+                    missing,
+                });
+            }
         } else if let Some(words) = query_words(operation) {
             open.insert(operation.id, OpenQuery::new(words, &current));
         } else if matches!(operation.function, Function::Write(_) | Function::Delete) {
@@ -63,7 +98,7 @@ pub(crate) fn wrong_results(history: &History) -> Option<WrongResults> {
             }
         }
     }
-    Some(wrong)
+    wrong
 }
 
 /// Returns the words of a scan or search that succeeded.

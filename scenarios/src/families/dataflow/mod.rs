@@ -59,6 +59,7 @@ use crate::file::model::{Client, Replica, Scenario};
 use crate::file::node::INBOX_MAX;
 use crate::file::reader::Table;
 use crate::file::write::text;
+use crate::view::MainPicture;
 
 pub(super) use fields::policy as policy_fields;
 pub(super) use nodes::client_version;
@@ -71,6 +72,22 @@ pub(super) fn standard() -> Settings {
 }
 
 impl Family for Settings {
+    fn main_picture(&self, scenario: &Scenario) -> MainPicture {
+        let has_rollouts = self.services.iter().any(|it| !it.rollouts.is_empty());
+        let has_versions = self.schemas.iter().any(|it| it.versions.len() > 1);
+        if has_rollouts || has_versions {
+            MainPicture::Protocol
+        } else if scenario.loads.is_empty() {
+            MainPicture::Messages
+        } else if self.brokers.iter().any(|it| it.is_log) {
+            MainPicture::Logs
+        } else if self.consumers.is_empty() {
+            MainPicture::Load
+        } else {
+            MainPicture::Protocol
+        }
+    }
+
     fn descriptor(&self) -> Descriptor {
         Descriptor {
             abilities: &[Ability::Statements],

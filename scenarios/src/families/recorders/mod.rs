@@ -1,7 +1,11 @@
 //! The [recorders](crate::cluster::recorder) for the families whose sections show past events.
 
 mod changes;
+pub(crate) mod clock;
 mod dataflow;
+mod index_entries;
+pub(crate) mod latency;
+pub(crate) mod load;
 mod partitions;
 mod quorums;
 mod ring;

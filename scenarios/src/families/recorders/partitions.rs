@@ -10,7 +10,7 @@ use seedbed_protocols::partitioning::{
 };
 use seedbed_sim::NodeId;
 
-use super::{columns, words};
+use super::{columns, index_entries, words};
 use crate::cluster::recorder::{Observed, Recorder, RunState, Step};
 use crate::report::text::plural;
 use crate::view::{
@@ -72,10 +72,11 @@ impl Recorder<Node> for RequestCounts {
 
     fn sections(&self, state: &State<'_>, key: &str) -> Vec<ProtocolSection> {
         let claims = claims(state);
-        vec![
-            self.chart(state, &claims, key).into(),
-            self.table(state, &claims),
-        ]
+        let mut sections = Vec::from_iter(index_entries::section(state, settings(state)));
+        sections.push(self.chart(state, &claims, key).into());
+        sections.extend((!state.scenario.loads.is_empty()).then(|| self.load(state)));
+        sections.push(self.table(state, &claims));
+        sections
     }
 
     fn fork(&self) -> Box<dyn Recorder<Node>> {
@@ -147,13 +148,49 @@ impl RequestCounts {
         let total: u64 = self.by_node.values().sum();
         let percent = (served * 100 + total / 2) / total.max(1);
         let note = match data_node(state, id) {
-            None => "down".to_owned(),
+            None if state.is_down(id) => "down".to_owned(),
+            None => "starting".to_owned(),
             Some(_) if settings(state).routers.contains(&id) => {
                 return row("routes requests".to_owned());
             }
             Some(node) => plural(node.owned().map(|it| it.1.keys).sum(), "key"),
         };
         row(format!("{note}, {percent}% of requests"))
+    }
+
+    /// Shows each node's share of the requests as a bar, so that a hot spot stands out.
+    fn load(&self, state: &State<'_>) -> ProtocolSection {
+        let total: u64 = self.by_node.values().sum();
+        let row = |id: NodeId| {
+            let served = self.by_node.get(&id).copied().unwrap_or(0);
+            let note = plural(served, "request");
+            let bar = PartView {
+                kind: PartKind::Live,
+                size: served,
+                from: 0,
+                to: served * 1_000 / total.max(1),
+                label: String::new(),
+                words: note.clone(),
+            };
+            RowView {
+                name: state.name(id).to_owned(),
+                note,
+                parts: Vec::from_iter((served > 0).then_some(bar)),
+                may_go: false,
+            }
+        };
+        let owners = state.replicas();
+        let owners = owners.filter(|it| !settings(state).routers.contains(it));
+        let chart = SectionView {
+            title: "Load by node".to_owned(),
+            aside: "each node's share of all requests".to_owned(),
+            bars: BarsView {
+                rows: owners.map(row).collect(),
+                ..BarsView::default()
+            },
+            ..SectionView::default()
+        };
+        chart.into()
     }
 
     fn table(&self, state: &State<'_>, claims: &[Claim<'_>]) -> ProtocolSection {

@@ -23,8 +23,10 @@ use crate::file::PHI_MAX;
 use crate::file::cluster::Members;
 use crate::file::fields::{Form, Meanings, Pass, fields, form, meanings};
 use crate::file::model::Scenario;
+use crate::file::model::{Expectation, ExpectedVerdict};
 use crate::file::near::quoted;
 use crate::file::reader::Table;
+use crate::view::MainPicture;
 
 pub(super) use seedbed_protocols::replication::single_leader::Node;
 pub use seedbed_protocols::replication::single_leader::Settings;
@@ -35,6 +37,21 @@ pub(super) fn standard() -> Settings {
 }
 
 impl Family for Settings {
+    fn main_picture(&self, scenario: &Scenario) -> MainPicture {
+        let loses_writes =
+            |it: &Expectation| it.check == "durability" && it.verdict == ExpectedVerdict::Violated;
+        if scenario.expectations.iter().any(loses_writes)
+            || scenario
+                .bounds
+                .iter()
+                .any(|it| it.measure == "failover-writes-lost")
+        {
+            MainPicture::Logs
+        } else {
+            MainPicture::Messages
+        }
+    }
+
     fn descriptor(&self) -> Descriptor {
         Descriptor {
             abilities: &[

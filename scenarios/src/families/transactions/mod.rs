@@ -35,6 +35,7 @@ use crate::file::cluster::Members;
 use crate::file::fields::Pass;
 use crate::file::model::Scenario;
 use crate::view::ClusterShape;
+use crate::view::MainPicture;
 
 pub(super) use seedbed_protocols::transactions::Node;
 pub use seedbed_protocols::transactions::Settings;
@@ -48,6 +49,10 @@ pub(super) fn standard() -> Settings {
 }
 
 impl Family for Settings {
+    fn main_picture(&self, _: &Scenario) -> MainPicture {
+        MainPicture::Protocol
+    }
+
     fn descriptor(&self) -> Descriptor {
         Descriptor {
             abilities: &[Ability::Statements],

@@ -81,7 +81,7 @@ impl<'a> Editor<'a> {
             let is_entry = get(&self.document, &path[..depth - 1]).is_some_and(is_array);
             let is_scalar = matches!(
                 path[0].as_str(),
-                "settle" | "seed" | "chapter" | "teaches" | "try"
+                "settle" | "seed" | "chapter" | "teaches" | "try" | "question" | "shows"
             );
             if depth == 1 && item.is_none() && !is_scalar && !PREFERRED.contains(&path[0].as_str())
             {

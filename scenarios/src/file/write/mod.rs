@@ -137,6 +137,7 @@ impl<'a> Writer<'a> {
         let states_settle =
             scenario.settle != super::SETTLE_DEFAULT || scenario.descriptor().states_settle;
         let mut head = Head {
+            presentation: Default::default(),
             title: scenario.title.clone(),
             chapter: scenario.chapter.clone(),
             teaches: scenario.teaches.clone(),

@@ -137,7 +137,7 @@ fn investigate<'a>(run: &'a Recording<'a>, incident: &'a IncidentView) -> Narrat
         IncidentKind::NoRecovery => narrative.failed_recovery(),
         IncidentKind::IsolationAnomaly => narrative.isolation_anomaly(),
         IncidentKind::BrokenAtomicity => narrative.broken_atomicity(),
-        IncidentKind::StaleIndex => {
+        IncidentKind::StaleIndex | IncidentKind::WrongResult | IncidentKind::MissedBound => {
             narrative.mention_faults(Instant::ZERO, incident.at, &|_| true);
             Some(())
         }

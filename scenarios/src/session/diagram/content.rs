@@ -127,6 +127,7 @@ impl<'a> Content<'a> {
         for bar in &mut view.operations {
             if (has_room || bar.emphasis == Emphasis::Stressed)
                 && let Some(operation) = self.source.operation_of(bar.event)
+                && (bar.emphasis != Emphasis::Dimmed || &*operation.load == "script")
             {
                 bar.labels = match self.source.history.accesses(operation.id) {
                     Some(_) if operation.executes() => transaction_labels(operation),

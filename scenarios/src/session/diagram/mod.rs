@@ -5,7 +5,7 @@
 //! index](super::causality).
 //!
 //! 1. The *story* is the set of events that must be visible: the focused witness, or the causes and
-//!    effects of the selected event.
+//!    effects of the selected event. Under a generated load, it is otherwise the latest request.
 //! 2. [`lanes`] chooses the nodes that fit and pass the [`filter`], giving priority to those in the
 //!    story.
 //! 3. [`content`] gathers their messages, operations and [`bands`], and thins out a busy window.
@@ -36,6 +36,9 @@ use crate::view::{DiagramQuery, DiagramView, PoolView, ReignView};
 /// The maximum number of a witness's operations whose messages are highlighted. The latest
 /// operations are chosen.
 const TRACED_OPERATIONS_MAX: usize = 8;
+
+/// The number of recent operations among which one is chosen to be followed.
+const FOLLOWED_SEARCH_MAX: usize = 64;
 
 /// The protocol-independent data that the diagram needs from a run.
 struct Source<'a> {
@@ -100,6 +103,9 @@ fn build(mut source: Source<'_>, query: &DiagramQuery) -> DiagramView {
     let selection = query.selected.and_then(|event| source.selection(event));
     let story = selection.as_ref().unwrap_or(&witness);
     let (lanes, lane_count) = lanes::choose(source, query, &filter, story);
+    let is_plain = selection.is_none() && witness.from.is_none() && filter.is_empty();
+    let followed = is_plain.then(|| source.followed_request(&lanes)).flatten();
+    let story = followed.as_ref().unwrap_or(story);
     let content = Content::new(source, query, &filter, story, &lanes);
     let selected = query.selected.and_then(|event| source.trace.get(event));
     let mut view = DiagramView {
@@ -217,6 +223,32 @@ impl Source<'_> {
             }
         }
         story
+    }
+
+    /// Returns the messages of the latest request of a generated load that has ended, so that the
+    /// others can be dimmed. It has no nodes and no start, so lanes and axis stay as they are.
+    fn followed_request(&self, lanes: &[NodeId]) -> Option<Story> {
+        let recent = self.history.operations().rev().take(FOLLOWED_SEARCH_MAX);
+        let mut generated = recent.filter(|it| &*it.load != "script");
+        let latest =
+            generated.find(|it| it.completed.is_some() && lanes.contains(&self.client(it)))?;
+        let end = latest.completed.as_ref()?;
+        let mut story = Story::default();
+        for event in causes(self.trace, end.by) {
+            if event > latest.invoked_by {
+                self.add(&mut story, event);
+            }
+        }
+        for event in self.index.effects(self.trace, latest.invoked_by) {
+            if self.index.origin(event) == latest.invoked_by {
+                self.add(&mut story, event);
+            }
+        }
+        self.add(&mut story, latest.invoked_by);
+        Some(Story {
+            events: story.events,
+            ..Story::default()
+        })
     }
 
     fn selection(&self, event: EventId) -> Option<Story> {

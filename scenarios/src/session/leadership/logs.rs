@@ -41,7 +41,22 @@ pub(in crate::session) fn section(
         all.extend(logs);
     }
     all.sort_by_key(|it| it.node);
-    (!all.is_empty()).then(|| section_of(&all, parts_after))
+    let mut section = (!all.is_empty()).then(|| section_of(&all, parts_after))?;
+    if !core.is_over() && plan.groups().count() == 1 {
+        section.marks.extend(commit_point(core, &all));
+    }
+    Some(section)
+}
+
+/// Marks the last entry that the latest leader may acknowledge.
+fn commit_point(core: &Core, logs: &[ReplicaLog]) -> Option<MarkView> {
+    let leaders = logs.iter();
+    let leaders = leaders.filter_map(|it| core.cluster.process(it.node)?.progress().leads);
+    let at = leaders.max_by_key(|it| it.epoch)?.acknowledged;
+    (at > 0).then(|| MarkView {
+        at,
+        words: format!("committed up to entry {at}"),
+    })
 }
 
 /// One replica's log.

@@ -11,7 +11,7 @@ pub(super) use operations::names_replicas;
 
 use std::collections::BTreeSet;
 
-use seedbed_sim::{Instant, Span};
+use seedbed_sim::{EventId, Instant, Span};
 use seedbed_text::words::list;
 
 use super::changes::{describe_assignments, describe_interception};
@@ -25,11 +25,12 @@ use crate::bounds::Amount;
 use crate::families::UNREPEATABLE;
 use crate::file::Protocols;
 use crate::file::model::{ChangeAction, Client, Load, Scenario};
-use crate::history::{Operation, without_padding};
+use crate::history::{Operation, OperationId, without_padding};
 use crate::measures::grouped;
 use crate::programs::Tier;
 use crate::report::text::nanos;
 use crate::report::{Execution, FailoverReport, GeneratedValues, NarratedReport, StoryLine};
+use crate::view::StopView;
 
 /// The interval within which milestones can share a line.
 const SAME_MOMENT: Span = Span::from_millis(20);
@@ -88,6 +89,35 @@ fn execution(plan: &Plan, core: &Core) -> Option<Execution> {
         repeatable,
         has_plain_ratios: !harness.is_first_edition(),
     })
+}
+
+/// Returns the lines that the short report shows, each at the event after which it is true.
+pub(super) fn stops(plan: &Plan, core: &Core) -> Vec<StopView> {
+    let (trace, history) = (core.cluster.trace(), &core.lifecycle.history);
+    let stop = |(line, caption): (&StoryLine, String)| {
+        // A line on an operation includes its outcome.
+        let operation = line.invocation().and_then(|event| {
+            let at = line.at();
+            let mut invoked = (0..history.count_invoked_by(at)).rev();
+            invoked.find_map(|it| {
+                Some(history.operation(OperationId(it as u32))).filter(|it| it.invoked_by == event)
+            })
+        });
+        match operation.and_then(|it| it.completed.as_ref()) {
+            Some(end) => StopView::new(end.at, end.by, caption),
+            None => {
+                let next = trace.first_at(line.at() + Span::from_nanos(1));
+                let event = EventId(next.0.saturating_sub(1).max(1));
+                let mut stop = StopView::new(line.at(), event, caption);
+                stop.is_after_event = trace.get(event).is_some_and(|it| it.at < stop.at);
+                stop
+            }
+        }
+    };
+    let report = narrated_report(plan, core);
+    let mut stops = Vec::from_iter(report.short_story().into_iter().map(stop));
+    stops.sort_by_key(|it| (it.event, it.at));
+    stops
 }
 
 /// Returns the workloads whose values are renamed in the text. A workload is excluded if a step

@@ -10,7 +10,7 @@
 //! This module does not depend on any particular section title.
 
 use seedbed_protocols::inspect::{Extent, Places, Section, State};
-use seedbed_sim::NodeId;
+use seedbed_sim::{NodeId, NodeState};
 use seedbed_text::words::plural;
 
 use crate::history::{History, without_padding};
@@ -33,7 +33,10 @@ pub(super) fn sections(
     let node = |id: NodeId| NodeSections {
         name: name(id),
         is_replica: plan.scenario.replica(id).is_some(),
-        sections: core.cluster.process(id).map(|it| it.sections(&name)),
+        sections: match core.cluster.node_state(id) {
+            NodeState::Starting => Some(Vec::new()),
+            _ => core.cluster.process(id).map(|it| it.sections(&name)),
+        },
     };
     let nodes: Vec<NodeSections> = plan
         .scenario

@@ -64,6 +64,8 @@ pub(super) fn sections(
             }
         }
     }
+    let (history, now) = (&core.lifecycle.history, core.cluster.now());
+    (core.requests.clone()).add_sections(&plan.scenario, history, now, &mut sections);
     sections
 }
 
@@ -184,10 +186,11 @@ pub(super) fn stored_values(plan: &Plan, core: &Core, key: &str) -> Vec<Option<S
         .map(|it| {
             let descriptor =
                 Some(&plan.component(it)?.descriptor).filter(|it| it.replicates_keys)?;
-            // A transaction's key can be the start of a range, or belong to another partition.
-            let has_transactions = descriptor.isolation.is_some();
+            // A key can belong to another partition, and a transaction's key can be the start of a
+            // range.
+            let may_be_elsewhere = descriptor.isolation.is_some() || descriptor.moves_keys;
             let value = &core.cluster.read_values(it, &keys)?[0];
-            let is_shown = *value != StoredValue::Absent || !has_transactions;
+            let is_shown = *value != StoredValue::Absent || !may_be_elsewhere;
             is_shown.then(|| words::stored(value, words::VALUE_CHARS_MAX))
         })
         .collect()

@@ -78,6 +78,10 @@ pub enum IncidentKind {
     StaleCache,
     /// A store is at rest, and its index disagrees with its rows.
     StaleIndex,
+    /// A scan or a search returns a key that does not match, or omits one that does.
+    WrongResult,
+    /// The run ends with a measure on the worse side of a bound that the scenario sets.
+    MissedBound,
 }
 
 impl IncidentKind {
@@ -106,6 +110,8 @@ impl IncidentKind {
             Self::LostMessage => "lost message",
             Self::StaleCache => "stale cache",
             Self::StaleIndex => "stale index",
+            Self::WrongResult => "wrong result",
+            Self::MissedBound => "missed bound",
         }
     }
 }

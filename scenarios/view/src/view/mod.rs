@@ -7,9 +7,11 @@ mod cluster;
 mod columns;
 mod comparison;
 mod diagram;
+mod distribution;
 mod graph;
 mod incidents;
 mod leaders;
+mod lesson;
 mod protocol_section;
 mod section;
 mod series;
@@ -34,9 +36,11 @@ pub use diagram::{
     ArrowView, AxisPoint, BandKind, BandView, CausalityView, Delivery, DiagramQuery, DiagramView,
     Emphasis, MessageKind, OperationBarView, TimeAxis,
 };
+pub use distribution::{Distribution, DistributionView};
 pub use graph::{GraphNode, GraphView};
 pub use incidents::{ExplanationView, IncidentKind, IncidentView, StatementView};
 pub use leaders::ReignView;
+pub use lesson::{MainPicture, StopView};
 pub use protocol_section::{HighlightView, ProtocolSection, SectionKind};
 pub use section::{MarkView, PlacesView, SectionView, Shown};
 pub use series::{FaultPeriod, Plot, Series, SeriesUnit, SeriesView};
@@ -177,7 +181,7 @@ pub struct NodeView {
     /// The time since the leader wrote the oldest entry that the node is missing, or zero if none
     /// is missing.
     pub lag_time: Option<Span>,
-    /// The number of items waiting in the node's inbox.
+    /// The number of items waiting in the node's inbox, or in its own queues and mailboxes.
     pub queued: u64,
     /// The number of times that the node has been restarted.
     pub restarts: u32,

@@ -1,4 +1,5 @@
-//! Protocol-specific sections, each of which is a table, a graph, a chart or a set of time series.
+//! Protocol-specific sections, each of which is a table, a graph, a chart, a set of time series or
+//! a set of distributions.
 //!
 //! The lab (`tui/src/panels/sections.rs`), the report (`report/sections.rs`) and the picture
 //! renderer (`draw/sections/`) draw each kind of section generically, without referring to any
@@ -6,7 +7,7 @@
 
 use seedbed_sim::{EventId, Instant};
 
-use super::{GraphView, SectionView, SeriesView, TableCell, TableView};
+use super::{DistributionView, GraphView, SectionView, SeriesView, TableCell, TableView};
 
 /// A view of a feature that only some protocol families have, such as quorums, conflicts or a hash
 /// ring.
@@ -41,6 +42,8 @@ pub enum SectionKind {
     Chart(SectionView),
     /// Quantities over time.
     Series(SeriesView),
+    /// Distributions of durations.
+    Distribution(DistributionView),
 }
 
 /// A noteworthy event that is not an anomaly, such as a stale response or a repair.
@@ -129,6 +132,7 @@ impl ProtocolSection {
             SectionKind::Table(table) => Some(table.clone()),
             SectionKind::Graph(graph) => Some(graph.to_table()),
             SectionKind::Series(series) => Some(series.to_table()),
+            SectionKind::Distribution(view) => Some(view.to_table()),
             SectionKind::Chart(_) => None,
         }
     }

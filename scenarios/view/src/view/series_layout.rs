@@ -10,6 +10,7 @@
 
 use std::collections::BTreeSet;
 
+use seedbed_sim::Instant;
 use seedbed_text::visible;
 
 use super::bars::stacked_cell;
@@ -25,6 +26,7 @@ const NAME_MAX: usize = 28;
 
 const ZERO: &str = "·";
 const FAULT: char = '░';
+const NOW: &str = "▼now";
 const FAULTS: &str = "faults";
 
 impl SeriesView {
@@ -36,7 +38,30 @@ impl SeriesView {
         height: usize,
         measure: &dyn Fn(&str) -> usize,
     ) -> TableLines {
-        let table = self.to_table();
+        self.lay_out(None, width, height, measure)
+    }
+
+    /// Like [`lines`](Self::lines), for a finished run that is being viewed at `now`. The axis marks
+    /// that moment, the latest values are those at that moment, and what follows it is quiet.
+    pub fn lines_at(
+        &self,
+        now: Instant,
+        width: usize,
+        height: usize,
+        measure: &dyn Fn(&str) -> usize,
+    ) -> TableLines {
+        let now = Some(now.as_nanos()).filter(|it| *it < self.length_ns());
+        self.lay_out(now, width, height, measure)
+    }
+
+    fn lay_out(
+        &self,
+        now_ns: Option<u64>,
+        width: usize,
+        height: usize,
+        measure: &dyn Fn(&str) -> usize,
+    ) -> TableLines {
+        let table = self.table_until(now_ns);
         let headings = ["", "latest", "peak"].map(str::to_owned);
         let mut texts = vec![headings];
         texts.extend(
@@ -54,6 +79,7 @@ impl SeriesView {
         let name = name.min(NAME_MAX).min(width / 2);
         let has_numbers = width >= name + BARS_MIN + latest + peak;
         let columns = (width - name - usize::from(has_numbers) * (latest + peak)).max(1);
+        let now_column = now_ns.map(|it| self.column_of(it, columns));
         let line = |texts: &[String; 3], middle: String, tone: Tone| {
             let mut label = texts[0].clone();
             while measure(&label) >= name && label.pop().is_some() {}
@@ -63,13 +89,18 @@ impl SeriesView {
                 numbers += &(padding(text, room) + text);
             }
             let numbers = if has_numbers { numbers.trim_end() } else { "" };
-            vec![
-                TableCell::new(label.clone() + &padding(&label, name), Tone::Plain),
-                TableCell::new(middle, tone),
-                TableCell::new(numbers, Tone::Plain),
-            ]
+            let mut cells = vec![TableCell::new(
+                label.clone() + &padding(&label, name),
+                Tone::Plain,
+            )];
+            let future = now_column.and_then(|it| middle.char_indices().nth(it + 1));
+            let (past, future) = middle.split_at(future.map_or(middle.len(), |it| it.0));
+            cells.push(TableCell::new(past, tone));
+            cells.extend((!future.is_empty()).then(|| TableCell::new(future, Tone::Quiet)));
+            cells.push(TableCell::new(numbers, Tone::Plain));
+            cells
         };
-        let mut lines = vec![line(&texts[0], self.axis(columns), Tone::Quiet)];
+        let mut lines = vec![line(&texts[0], self.axis(columns, now_column), Tone::Quiet)];
         if !self.faults.is_empty() {
             let texts = [FAULTS, "", ""].map(str::to_owned);
             lines.push(line(
@@ -128,7 +159,7 @@ impl SeriesView {
         (u128::from(at_ns) * columns as u128 / u128::from(self.length_ns())) as usize
     }
 
-    fn axis(&self, columns: usize) -> String {
+    fn axis(&self, columns: usize, now: Option<usize>) -> String {
         let step = ticks::step((self.length_ns() / columns as u64).saturating_mul(TICK_GAP_MIN));
         let mut axis = String::new();
         for at in (0..=self.length_ns() / step).map(|it| it * step) {
@@ -137,11 +168,24 @@ impl SeriesView {
                 _ => format!("╷{}", ticks::clock_label(at)),
             };
             let column = self.column_of(at, columns);
-            if axis.chars().count() <= column && column + label.chars().count() <= columns {
+            let end = column + label.chars().count();
+            let is_near_now = now.is_some_and(|it| column <= it + NOW.chars().count() && it <= end);
+            if axis.chars().count() <= column && end <= columns && !is_near_now {
                 axis = format!("{axis:column$}{label}");
             }
         }
-        axis
+        let Some(now) = now else {
+            return axis;
+        };
+        let mut cells = Vec::from_iter(format!("{axis:columns$}").chars());
+        let fits = now + NOW.chars().count() <= columns;
+        for (cell, sign) in cells[now..]
+            .iter_mut()
+            .zip(if fits { NOW } else { "▼" }.chars())
+        {
+            *cell = sign;
+        }
+        String::from_iter(cells).trim_end().to_owned()
     }
 
     /// Marks the periods of the faults, and names a fault if there is room beside its period.

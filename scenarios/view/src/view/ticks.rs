@@ -55,6 +55,30 @@ pub fn clock_label(nanos: u64) -> String {
     Span::from_nanos(nanos).clock_text(|remainder| decimal_label(remainder.as_nanos()))
 }
 
+/// Formats a span with its unit and at most three digits. For example, `3.25 ms` is unchanged and
+/// `12.345678 ms` becomes `12.3 ms`. A long span uses its two largest units, as in `3 h 30 min`.
+pub fn short(span: Span) -> String {
+    let nanos = span.as_nanos();
+    let (unit_nanos, unit) = match nanos {
+        0 => return "0".to_owned(),
+        1..1_000 => return format!("{nanos} ns"),
+        1_000..1_000_000 => (1_000, "µs"),
+        1_000_000..1_000_000_000 => (1_000_000, "ms"),
+        _ if span < Span::LONG => (1_000_000_000, "s"),
+        _ => return span.coarse().to_string(),
+    };
+    let whole = nanos / unit_nanos;
+    let decimals = match whole {
+        0..10 => 2,
+        10..100 => 1,
+        _ => 0,
+    };
+    let fraction = format!("{:03}", nanos % unit_nanos * 1_000 / unit_nanos);
+    let fraction = fraction[..decimals].trim_end_matches('0');
+    let point = if fraction.is_empty() { "" } else { "." };
+    format!("{whole}{point}{fraction} {unit}")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

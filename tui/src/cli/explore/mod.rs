@@ -1,6 +1,7 @@
 //! The `seedbed explore` and `seedbed picture` commands, which show the lab in a terminal, as plain
 //! text or as an image.
 
+mod commands;
 mod desktop;
 mod plain;
 mod preferences_file;
@@ -51,6 +52,7 @@ pub struct Options {
 pub(super) fn browse(env: &Environment) -> anyhow::Result<()> {
     let (mut host, file) = start(env, None, Parent::Catalog)?;
     host.model.catalog = Catalog::load();
+    commands::add_to(&mut host.model.catalog, env.program());
     if !host.model.preferences.tour_seen {
         let _ = host.send(Input::Do(Action::Tour));
     }

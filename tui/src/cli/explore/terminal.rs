@@ -68,7 +68,13 @@ impl Drop for Screen {
 
 /// Shows the lab in the terminal until the user quits.
 pub(super) fn run(mut host: Host, mut file: PreferencesFile) -> anyhow::Result<()> {
-    let result = event_loop(&mut Screen::open()?, &mut host, &mut file);
+    let result = loop {
+        let result = event_loop(&mut Screen::open()?, &mut host, &mut file);
+        match host.chosen_command.take() {
+            Some(name) if result.is_ok() => super::commands::run(&name)?,
+            _ => break result,
+        }
+    };
     if let Err(error) = file.store(&host.model.preferences) {
         tell(&format!("warning: preferences were not saved: {error:#}"));
     }
@@ -96,7 +102,9 @@ fn event_loop(
         } else {
             FRAME
         };
-        if await_answer(host, frame_start + patience) == Flow::Leave {
+        if await_answer(host, frame_start + patience) == Flow::Leave
+            || host.chosen_command.is_some()
+        {
             return Ok(());
         }
         crash::watch_lab(host.model.lab.as_ref());

@@ -6,7 +6,7 @@ use seedbed_sim::{Instant, NodeId};
 use super::layout::Layout;
 use crate::figures::Hit;
 use crate::figures::canvas::{Canvas, Dot, Pen, point, width};
-use crate::figures::symbols::{Key, kind_tint};
+use crate::figures::symbols::kind_tint;
 use crate::text;
 use crate::theme::Tint;
 
@@ -146,7 +146,6 @@ pub(super) fn draw(
     view: &View,
     cluster: &ClusterView,
     layout: &Layout<'_>,
-    key: &Key,
     selected: NodeId,
 ) {
     let bundles = bundles(view, cluster, layout);
@@ -214,7 +213,7 @@ pub(super) fn draw(
             label(canvas, link, count(link), *route);
         }
     }
-    draw_messages(canvas, view, cluster, layout, key, &links);
+    draw_messages(canvas, view, cluster, layout, &links);
 }
 
 /// A group of links that look alike and are drawn as one.
@@ -344,7 +343,6 @@ fn draw_messages(
     view: &View,
     cluster: &ClusterView,
     layout: &Layout<'_>,
-    key: &Key,
     links: &[(&LinkView, Route)],
 ) {
     let are_few = view.in_flight.len() <= FEW_MESSAGES && !layout.is_grid;
@@ -398,10 +396,10 @@ fn draw_messages(
             continue;
         };
         canvas.glyph(at, glyph, tint);
-        let code = kind.filter(|_| are_few).map_or("", |it| key.code(it));
-        let has_room = (1..=width(code)).all(|x| canvas.is_free(at.offset(x, 0)));
+        let name = kind.filter(|_| are_few).map_or("", |it| it.name);
+        let has_room = (1..=width(name) + 1).all(|x| canvas.is_free(at.offset(x, 0)));
         let columns = if has_room {
-            canvas.text(at.offset(1, 0), code, tint)
+            canvas.text(at.offset(1, 0), name, tint)
         } else {
             0
         };

@@ -110,7 +110,7 @@ pub fn draw(
             .iter()
             .filter_map(|it| links::kind_of(cluster, it)),
     );
-    links::draw(&mut canvas, view, cluster, &layout, &key, selected);
+    links::draw(&mut canvas, view, cluster, &layout, selected);
 
     let mut at = point(0, canvas.height - 1);
     let end = canvas.width;
@@ -236,6 +236,11 @@ fn status(node: &NodeView, member: &MemberView, value: Option<&str>) -> Vec<(Str
             .map(|it| (it, Tint::Plain)),
     );
     pieces.extend(value.map(|it| (it.to_owned(), Tint::Strong)));
+    // An instance of a service stores nothing, so its card has room for its version.
+    if node.role == "instance" && node.state == NodeState::Up && !node.doing.is_empty() {
+        let phase = node.doing.split(", ").next().unwrap_or_default();
+        pieces = vec![(phase.to_owned(), Tint::Plain)];
+    }
     pieces
 }
 

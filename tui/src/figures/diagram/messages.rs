@@ -1,16 +1,22 @@
 //! Draws messages as labelled, slanted lines between lanes.
 
+use std::collections::BTreeMap;
+
 use seedbed_scenarios::view::{ArrowView, Delivery, Emphasis};
+use seedbed_sim::EventId;
 
 use super::Plot;
 use crate::figures::Hit;
 use crate::figures::canvas::{Canvas, Dot, Pen, Point, point, width};
-use crate::figures::symbols::{Key, kind_tint};
+use crate::figures::symbols::kind_tint;
 use crate::text;
 use crate::theme::Tint;
 
 /// The maximum number of messages in flight for which arrival times are shown.
 const COUNTDOWNS_MAX: usize = 4;
+
+/// The maximum width of a label.
+const LABEL_COLUMNS_MAX: i32 = 32;
 
 /// The visible part of a message's line.
 struct Course {
@@ -139,9 +145,9 @@ fn draw_head(canvas: &mut Canvas<'_>, plot: &Plot<'_>, message: &ArrowView, cour
     }
 }
 
-/// Labels each message beside its line, with its full name if there is room and its abbreviation
-/// otherwise.
-pub(super) fn label(canvas: &mut Canvas<'_>, plot: &Plot<'_>, key: &mut Key) {
+/// Labels each message beside its line, with its entry in `labels` or else its kind. A label that does
+/// not fit is omitted, and never cut.
+pub(super) fn label(canvas: &mut Canvas<'_>, plot: &Plot<'_>, labels: &BTreeMap<EventId, String>) {
     let mut courses = courses(plot);
     if courses.iter().any(|it| it.0.emphasis != Emphasis::Dimmed) {
         courses.retain(|it| it.0.emphasis != Emphasis::Dimmed);
@@ -154,56 +160,66 @@ pub(super) fn label(canvas: &mut Canvas<'_>, plot: &Plot<'_>, key: &mut Key) {
             label_arrival(canvas, plot, message, course);
         }
     }
-    let is_sparse = courses.len() as i32 * 40 <= canvas.width * plot.axis_row;
     // One label serves all messages of a broadcast.
-    let mut named: Option<&ArrowView> = None;
+    let mut named: Option<(&ArrowView, Option<&String>)> = None;
     for (message, course) in &courses {
-        if named.is_some_and(|it| {
-            (it.kind, it.from, it.left_at) == (message.kind, message.from, message.left_at)
+        let own = labels.get(&message.event);
+        if named.is_some_and(|(it, label)| {
+            (it.kind, it.from, it.left_at, label)
+                == (message.kind, message.from, message.left_at, own)
         }) {
             continue;
         }
-        let is_shallow =
-            course.tip.x - course.start.x > 6.0 * (course.tip.y - course.start.y).abs();
-        let is_long = course.tip.x - course.start.x > 6.0 * width(message.kind.name) as f32;
-        let code = key.code(message.kind).to_owned();
-        let labels = [message.kind.name, &code];
-        for label in &labels[usize::from(!is_sparse)..] {
-            let columns = width(label);
-            let is_code = *label == labels[1];
-            let mut places = Vec::new();
-            for share in [0.5, 0.35, 0.65, 0.2, 0.8] {
-                let at = course.start.towards(course.tip, share).cell();
-                if is_code {
-                    places.push(at);
-                } else if is_shallow {
-                    places.extend([-1, 1, 0].map(|y| at.offset(-columns / 2, y)));
-                } else {
-                    places.extend([1, -columns, 2, -columns - 1, 3].map(|x| at.offset(x, 0)));
-                }
-            }
-            let (from, to) = (plot.row(message.from), plot.row(message.to));
-            places.retain(|at| {
-                at.x >= plot.left
-                    && plot.is_gap(at.y)
-                    && (from.min(to)..from.max(to)).contains(&Some(at.y))
-            });
-            let covered_max = if is_code || (is_shallow && is_long) {
-                usize::MAX
-            } else {
-                0
-            };
-            if let Some(at) = canvas.find_room(&places, columns, covered_max) {
-                canvas.text(at, label, tint(message));
-                canvas.hit(at, columns, Hit::Event(message.event));
-                named = Some(*message);
-                if is_code {
-                    key.promote(message.kind);
-                }
-                break;
-            }
+        let candidates = own
+            .map(String::as_str)
+            .into_iter()
+            .chain([message.kind.name]);
+        let mut candidates = candidates.filter(|it| width(it) <= LABEL_COLUMNS_MAX);
+        if candidates.any(|label| place_label(canvas, plot, (message, course), label)) {
+            named = Some((message, own));
         }
     }
+}
+
+/// Writes a label beside a message's line, and returns whether there was room for all of it.
+fn place_label(
+    canvas: &mut Canvas<'_>,
+    plot: &Plot<'_>,
+    (message, course): (&ArrowView, &Course),
+    label: &str,
+) -> bool {
+    let (columns, length) = (width(label), course.tip.x - course.start.x);
+    let is_shallow = length > 6.0 * (course.tip.y - course.start.y).abs();
+    let mut places = Vec::new();
+    for share in [0.5, 0.35, 0.65, 0.2, 0.8] {
+        let at = course.start.towards(course.tip, share).cell();
+        if is_shallow {
+            places.extend([-1, 1, 0].map(|y| at.offset(-columns / 2, y)));
+        } else {
+            places.extend([1, -columns, 2, -columns - 1, 3].map(|x| at.offset(x, 0)));
+        }
+    }
+    let (from, to) = (plot.row(message.from), plot.row(message.to));
+    places.retain(|at| {
+        at.x >= plot.left && plot.is_gap(at.y) && (from.min(to)..from.max(to)).contains(&Some(at.y))
+    });
+    // A label may cover dimmed lines, and a part of its own line if that is long. A message's
+    // contents matter more than any line.
+    let may_cover = message.emphasis == Emphasis::Stressed
+        || label != message.kind.name
+        || (is_shallow && length > 6.0 * columns as f32);
+    let clear = canvas.find_room(&places, columns, 0);
+    let covering = || {
+        canvas
+            .find_room(&places, columns, usize::MAX)
+            .filter(|_| may_cover)
+    };
+    let Some(at) = clear.or_else(covering) else {
+        return false;
+    };
+    canvas.text(at, label, tint(message));
+    canvas.hit(at, columns, Hit::Event(message.event));
+    true
 }
 
 fn label_arrival(canvas: &mut Canvas<'_>, plot: &Plot<'_>, message: &ArrowView, course: &Course) {

@@ -8,10 +8,12 @@ mod axis;
 mod lanes;
 mod messages;
 
+use std::collections::BTreeMap;
+
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use seedbed_scenarios::view::{DiagramView, NodeView, TimeAxis, View};
-use seedbed_sim::{Instant, NodeId};
+use seedbed_sim::{EventId, Instant, NodeId};
 
 use super::Hit;
 use super::canvas::{Canvas, Dot, point, width};
@@ -33,7 +35,7 @@ pub const LEGEND: &[(&str, &str)] = &[
     ),
     (
         "⠑⠢▼",
-        "a message, from sending to handling; the last row explains its letters",
+        "a message, from sending to handling; the last row names its colour",
     ),
     (
         "•⠠▽",
@@ -83,13 +85,32 @@ pub fn draw(
     area: Rect,
     buffer: &mut Buffer,
 ) -> Vec<(Rect, Hit)> {
+    draw_labelled(
+        theme,
+        view,
+        (diagram, &BTreeMap::new()),
+        selected,
+        area,
+        buffer,
+    )
+}
+
+/// Like [`draw`], but with labels that replace the kinds of some messages, by their send events.
+pub(crate) fn draw_labelled(
+    theme: Theme,
+    view: &View,
+    (diagram, labels): (&DiagramView, &BTreeMap<EventId, String>),
+    selected: NodeId,
+    area: Rect,
+    buffer: &mut Buffer,
+) -> Vec<(Rect, Hit)> {
     let mut canvas = Canvas::new(theme, area, buffer);
     if canvas.width < 16 || canvas.height < 3 {
         canvas.text(point(0, 0), "Too small", Tint::Dim);
         return Vec::new();
     }
     let plot = Plot::new(view, diagram, &canvas);
-    let mut key = Key::new(&mut diagram.messages.iter().map(|it| it.kind));
+    let key = Key::new(&mut diagram.messages.iter().map(|it| it.kind));
     axis::draw(&mut canvas, &plot);
     lanes::draw(&mut canvas, &plot, selected);
     lanes::draw_operations(&mut canvas, &plot);
@@ -103,7 +124,7 @@ pub fn draw(
     lanes::label_operations(&mut canvas, &plot);
     lanes::label_bands(&mut canvas, &plot);
     lanes::label_roles(&mut canvas, &plot);
-    messages::label(&mut canvas, &plot, &mut key);
+    messages::label(&mut canvas, &plot, labels);
     draw_footer(&mut canvas, &plot, &key);
     canvas.into_hits()
 }

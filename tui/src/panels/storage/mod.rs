@@ -28,6 +28,8 @@ const LABEL: usize = 11;
 
 /// The minimum width at which two nodes are shown side by side.
 pub const TWO_STORES: u16 = 98;
+/// The same in a scenario that compares two nodes, where both matter more than the details of one.
+const TWO_COMPARED: u16 = 76;
 
 pub(super) const PANEL: Panel = Panel {
     id: PanelId::Storage,
@@ -56,8 +58,14 @@ pub(super) const PANEL: Panel = Panel {
 pub fn stores(lab: &Lab, width: u16) -> [Option<NodeId>; 2] {
     let count = replica_count(lab);
     let first = if lab.node < count { lab.node } else { 0 };
+    let is_comparison = lab.lesson.topic.replicas.len() > 1;
+    let needed = if is_comparison {
+        TWO_COMPARED
+    } else {
+        TWO_STORES
+    };
     let second =
-        (count > 1 && width >= TWO_STORES).then(|| (first + 1 + lab.beside % (count - 1)) % count);
+        (count > 1 && width >= needed).then(|| (first + 1 + lab.beside % (count - 1)) % count);
     [Some(first), second].map(|index| Some(lab.view.nodes[index?].id))
 }
 
@@ -254,15 +262,22 @@ fn heading(model: &Model, store: &StorageView, width: usize) -> Line<'static> {
 /// Returns the line that shows write, read and space amplification.
 fn amplification(model: &Model, inside: &InsideView, width: usize) -> Line<'static> {
     let style = |tint| model.theme.style(tint);
-    let mut spans = vec![Span::styled("amplification  ", style(Tint::Dim))];
+    let is_narrow = width < usize::from(TWO_STORES) / 2 - 2;
+    let label = if is_narrow { "" } else { "amplification  " };
+    let mut spans = vec![Span::styled(label, style(Tint::Dim))];
     for (name, ratio) in [
         ("write", inside.write),
         ("read", inside.read),
         ("space", inside.space),
     ] {
-        spans.push(Span::raw(format!("{name} ")));
-        spans.push(Span::styled(times(ratio), style(Tint::Strong)));
-        spans.push(Span::raw("  "));
+        let (name, number) = (format!("{name} "), times(ratio));
+        // A number that is cut would be read as another.
+        if Line::from(spans.clone()).width() + name.len() + text::width(&number) > width {
+            break;
+        }
+        spans.push(Span::raw(name));
+        spans.push(Span::styled(number, style(Tint::Strong)));
+        spans.push(Span::raw(if is_narrow { " " } else { "  " }));
     }
     let taken = Line::from(spans.clone()).width();
     if taken + text::width(UNIT) <= width {

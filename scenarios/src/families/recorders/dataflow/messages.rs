@@ -107,6 +107,15 @@ impl MessageLog {
         Some(&self.messages[index.ok()?])
     }
 
+    pub(super) fn label(&self, send: EventId) -> Option<String> {
+        let index = self.messages.binary_search_by_key(&send, |it| it.send);
+        let sent = &self.messages[index.ok()?];
+        match &sent.message {
+            Message::Request(request) => sent.name_of(request),
+            _ => None,
+        }
+    }
+
     pub(super) fn annotations(&self, state: &State<'_>) -> Annotations {
         let message = |it: &Sent| {
             let label = it.describe(&Reading::outline, LABEL_CHARS_MAX);

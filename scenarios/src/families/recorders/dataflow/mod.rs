@@ -1,8 +1,9 @@
 //! Records the load, the queues, the versions and the records of services, stores and brokers.
 //!
-//! - `load.rs` counts the clients' requests in each interval of the run.
+//! - `../load.rs` counts the clients' requests in each interval of the run.
 //! - `gauges.rs` follows the nodes' queues, backlogs and phases through the same intervals.
 //! - `versions.rs` and `queues.rs` show those gauges.
+//! - `logs.rs` shows the brokers' logs and the consumers' offsets.
 //! - `messages.rs` keeps the messages of a run with a full trace, and labels its pictures.
 //! - `fields.rs` shows one record's fields beside its bytes.
 //! - `unused.rs` warns about the steps, call policies and topics that the run did not use.
@@ -12,7 +13,7 @@
 
 mod fields;
 mod gauges;
-mod load;
+mod logs;
 mod messages;
 mod queues;
 mod unused;
@@ -22,22 +23,22 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use seedbed_protocols::services::{Damage, DamageKind, Node, Note, Settings};
-use seedbed_sim::{Datum, EventId, Instant, NodeId, Span, TraceLevel};
+use seedbed_sim::{Datum, EventId, Instant, NodeId, TraceLevel};
 use seedbed_view::draw::scene::Annotations;
 
 use self::fields::Reading;
 use self::gauges::GaugeLog;
-use self::load::LoadLog;
 use self::messages::MessageLog;
 use self::unused::UsageLog;
+use super::clock::Clock;
+use super::load::LoadLog;
 use super::words;
 use crate::cluster::Hosted;
 use crate::cluster::recorder::{Contents, Observed, Recorder, RunState, Step};
-use crate::view::{Plot, ProtocolSection, SectionKind, SeriesView, ticks};
+use crate::view::{ProtocolSection, SectionKind};
 
-/// The most intervals into which a run is divided.
-const INTERVALS_MAX: u64 = 50;
-
+/// The fewest requests whose rates mean anything.
+const REQUESTS_MIN: usize = 50;
 /// The most highlights of one kind. An overload repeats an event thousands of times.
 const HIGHLIGHTS_PER_KIND: u32 = 5;
 
@@ -62,13 +63,6 @@ struct Damaged {
     damage: Arc<Damage>,
     /// The number of damages of this kind.
     count: u64,
-}
-
-/// The division of the scenario's duration into intervals of a round length.
-#[derive(Clone, Copy)]
-struct Clock {
-    interval: Span,
-    count: usize,
 }
 
 impl Recorder<Node> for DataflowLog {
@@ -101,7 +95,7 @@ impl Recorder<Node> for DataflowLog {
     fn sections(&self, state: &State<'_>, key: &str) -> Vec<ProtocolSection> {
         let gauges = self.gauges.until(state);
         let mut versions = versions::section(&gauges, state);
-        let mut load = self.load.section(state, gauges.clock);
+        let mut load = self.load_section(state, gauges.clock);
         let mut sections = Vec::from_iter(self.damages.iter().map(|it| it.section(state)));
         // The order depends only on the settings, so that it stays the same during playback.
         let (settings, has_consumers) = (settings(state), !settings(state).consumers.is_empty());
@@ -109,6 +103,7 @@ impl Recorder<Node> for DataflowLog {
         let is_upgrade = has_rollouts || (versions::has_several(settings) && !has_consumers);
         sections.extend(versions.take_if(|_| is_upgrade));
         sections.extend(load.take_if(|_| !has_consumers));
+        sections.extend(logs::section(state));
         let rest = [
             queues::over_time(&gauges, state),
             queues::consumers(state),
@@ -132,12 +127,27 @@ impl Recorder<Node> for DataflowLog {
         self.messages.contents(send)
     }
 
+    fn label(&self, send: EventId) -> Option<String> {
+        self.messages.label(send)
+    }
+
     fn fork(&self) -> Box<dyn Recorder<Node>> {
         Box::new(self.clone())
     }
 }
 
 impl DataflowLog {
+    fn load_section(&self, state: &State<'_>, clock: Clock) -> Option<ProtocolSection> {
+        if state.scenario.loads.is_empty() {
+            return None;
+        }
+        let log = self.load.until(state.history, state.now, clock);
+        // In a run about versions, the load is only background unless requests fail.
+        let is_background = log.is_uneventful() && versions::has_several(settings(state));
+        let is_reported = state.history.operation_count() >= REQUESTS_MIN && !is_background;
+        Some(log.section(clock).with_reported(is_reported))
+    }
+
     fn add_damage(&mut self, node: NodeId, damage: &Arc<Damage>, at: Instant) {
         match self
             .damages
@@ -201,26 +211,6 @@ impl Damaged {
             .with_notes(error.into_iter().chain(others).collect())
             .with_history(true)
             .with_reported(true)
-    }
-}
-
-impl Clock {
-    fn new(duration: Span) -> Self {
-        let interval = ticks::step(duration.as_nanos().div_ceil(INTERVALS_MAX));
-        Self {
-            interval: Span::from_nanos(interval),
-            count: duration.as_nanos().div_ceil(interval).max(1) as usize,
-        }
-    }
-
-    /// Returns the number of intervals that have ended at an instant.
-    fn intervals_before(self, at: Instant) -> usize {
-        (at.as_nanos() / self.interval.as_nanos()).min(self.count as u64) as usize
-    }
-
-    fn section(self, title: &str, summary: String, plots: Vec<Plot>) -> ProtocolSection {
-        let view = SeriesView::new(self.interval, self.count, plots);
-        ProtocolSection::new(title, summary, SectionKind::Series(view)).with_history(true)
     }
 }
 

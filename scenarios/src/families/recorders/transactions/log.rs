@@ -82,6 +82,12 @@ impl Log {
         self.outcome.is_empty() || self.periods.iter().any(|it| it.to.is_none())
     }
 
+    /// Returns the statement, the result or the vote that one of the transaction's messages carries.
+    pub(super) fn label(&self, send: EventId) -> Option<String> {
+        let index = self.messages.binary_search_by_key(&send, |it| it.0).ok()?;
+        self.messages[index].1.clone()
+    }
+
     pub(super) fn add_message(&mut self, send: EventId, message: &Message) {
         if self.messages.len() == ENTRIES_MAX {
             return;

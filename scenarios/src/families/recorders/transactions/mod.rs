@@ -16,7 +16,7 @@ use std::sync::Arc;
 
 use imbl::{OrdMap, Vector};
 use seedbed_protocols::transactions::{Node, Note, Partition, TransactionId};
-use seedbed_sim::{NodeId, Reason};
+use seedbed_sim::{EventId, NodeId, Reason};
 use seedbed_view::draw::scene::Annotations;
 
 use self::log::{Line, Log};
@@ -31,6 +31,9 @@ const LOGS_MAX: usize = 20_000;
 
 /// The number of recently active transactions from which the sections choose.
 const RECENT_MAX: usize = 10;
+
+/// The number of latest transactions whose messages have labels in the lab.
+const LABELLED_MAX: usize = 32;
 
 type State<'a> = RunState<'a, Node>;
 
@@ -93,6 +96,7 @@ impl Recorder<Node> for TransactionLogs {
             partitions::versions(self, state, key),
             partitions::locks(state),
         ];
+        sections[0].notes.splice(..0, partitions::in_doubt(state));
         sections.extend(state.anomaly.map(|it| dependencies::section(it, state)));
         sections
     }
@@ -108,6 +112,11 @@ impl Recorder<Node> for TransactionLogs {
             log.annotate(&mut annotations);
         }
         Some(annotations)
+    }
+
+    fn label(&self, send: EventId) -> Option<String> {
+        let mut latest = self.logs.values().rev().take(LABELLED_MAX);
+        latest.find_map(|it| it.label(send))
     }
 
     fn fork(&self) -> Box<dyn Recorder<Node>> {

@@ -170,6 +170,17 @@ pub(super) fn locks(state: &State<'_>) -> ProtocolSection {
         .with_reported(in_doubt > 0)
 }
 
+/// Returns a note for each replica that has voted to commit, and is waiting for the decision.
+pub(super) fn in_doubt(state: &State<'_>) -> Vec<String> {
+    let note = |node: NodeId| {
+        let sessions = partition(node, state)?.sessions().iter();
+        let prepared = Vec::from_iter(sessions.filter(|it| it.1.prepared.is_some()));
+        let ids = words::list(prepared.iter().map(|it| it.0));
+        (!ids.is_empty()).then(|| format!("{} is in doubt about {ids}", state.name(node)))
+    };
+    state.replicas().filter_map(note).collect()
+}
+
 fn lock_row(id: TransactionId, node: NodeId, session: &Session, state: &State<'_>) -> TableRow {
     let locked = |mode| {
         let locks = session.locks.iter().filter(move |it| it.mode == mode);
@@ -227,7 +238,7 @@ fn remove_column_if_empty(table: &mut TableView, column: usize) {
 /// Names the partitions that are down, and whose state is therefore not shown.
 fn down_notes(state: &State<'_>) -> Vec<String> {
     let partitions = state.config.settings().partitions();
-    let down = partitions.filter(|it| state.process(*it).is_none());
+    let down = partitions.filter(|it| state.is_down(*it));
     down.map(|it| format!("{} is down", state.name(it)))
         .collect()
 }

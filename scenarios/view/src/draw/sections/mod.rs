@@ -52,6 +52,7 @@ pub(super) fn draw(canvas: &mut Canvas, section: &ProtocolSection, top: f64) -> 
         SectionKind::Graph(graph) => return graph::draw(canvas, graph, y + LINE),
         SectionKind::Chart(chart) => chart::draw(canvas, chart, y),
         SectionKind::Series(view) => series::draw(canvas, view, y),
+        SectionKind::Distribution(view) => table::draw(canvas, &view.to_table(), y + 1.5 * LINE),
     };
     let footnotes = section.footnotes(section.to_table().unwrap_or_default().cells());
     if !footnotes.is_empty() {

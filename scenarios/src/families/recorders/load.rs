@@ -4,17 +4,14 @@ use std::collections::BTreeMap;
 
 use seedbed_sim::{Instant, Span};
 
-use super::{Clock, State, settings, versions};
-use crate::families::recorders::words;
+use super::clock::Clock;
+use super::words;
 use crate::history::{History, HistoryEvent, Place};
 use crate::view::{Plot, ProtocolSection, Series, SeriesUnit, Tone};
 
-/// The fewest requests whose rates mean anything.
-const REQUESTS_MIN: usize = 50;
-
 /// The requests of all clients.
 #[derive(Clone, Default)]
-pub(super) struct LoadLog {
+pub(crate) struct LoadLog {
     intervals: Vec<Interval>,
     /// The number of successful requests of the last interval that has any, by rounded latency.
     latencies: BTreeMap<Span, u64>,
@@ -35,7 +32,7 @@ struct Interval {
 
 impl LoadLog {
     /// Counts the new events of the history.
-    pub(super) fn observe(&mut self, history: &History, clock: Clock) {
+    pub(crate) fn observe(&mut self, history: &History, clock: Clock) {
         while let Some(event) = history.event(Place(self.event_count)) {
             self.event_count += 1;
             let (HistoryEvent::Invoke(id) | HistoryEvent::Complete(id)) = event;
@@ -91,19 +88,25 @@ impl LoadLog {
         self.intervals.resize(count, Interval::default());
     }
 
-    /// Returns the section, if the scenario generates load.
-    pub(super) fn section(&self, state: &State<'_>, clock: Clock) -> Option<ProtocolSection> {
-        if state.scenario.loads.is_empty() {
-            return None;
-        }
-        // The section shows only complete intervals.
+    /// Returns a copy that has only the intervals that are complete at `now`.
+    pub(crate) fn until(&self, history: &History, now: Instant, clock: Clock) -> Self {
         let mut log = self.clone();
-        log.observe(state.history, clock);
-        log.advance(clock.intervals_before(state.now));
+        log.observe(history, clock);
+        log.advance(clock.intervals_before(now));
+        log
+    }
+
+    /// Returns whether no request has failed or been repeated.
+    pub(super) fn is_uneventful(&self) -> bool {
+        self.intervals.iter().all(|it| it.failed + it.repeated == 0)
+    }
+
+    /// Shows the result of [`until`](Self::until).
+    pub(crate) fn section(&self, clock: Clock) -> ProtocolSection {
         let series = |name: &str, tone, value: &dyn Fn(&Interval) -> Option<u64>| {
-            Series::new(name, tone, log.intervals.iter().map(value).collect())
+            Series::new(name, tone, self.intervals.iter().map(value).collect())
         };
-        let total = |value: fn(&Interval) -> u64| log.intervals.iter().map(value).sum::<u64>();
+        let total = |value: fn(&Interval) -> u64| self.intervals.iter().map(value).sum::<u64>();
         let (repeated, failed) = (total(|it| it.repeated), total(|it| it.failed));
         let mut rates = vec![
             series("goodput", Tone::Good, &|it| Some(it.succeeded)),
@@ -134,9 +137,6 @@ impl LoadLog {
         ];
         let summary = "the requests that clients offered, and those that succeeded";
         let section = clock.section("Load", summary.to_owned(), plots);
-        // In a run about versions, the load is only background unless requests fail.
-        let is_background = failed + repeated == 0 && versions::has_several(settings(state));
-        let is_reported = state.history.operation_count() >= REQUESTS_MIN && !is_background;
-        Some(section.with_notes(notes).with_reported(is_reported))
+        section.with_notes(notes)
     }
 }

@@ -1,0 +1,220 @@
+//! What a change gained and what it cost, in two runs at one seed.
+
+use std::collections::BTreeMap;
+
+use super::figures::{Figures, Measure};
+use super::measures::Direction;
+use crate::bounds::Unit;
+use crate::view::{PairView, Trend};
+
+/// The number of changed answers that are listed.
+const ANSWERS_MAX: usize = 2;
+/// The percentages by which a bounded measure, and any other, must change to be listed. One seed
+/// cannot tell a small difference from chance.
+const BOUNDED_PERCENT: u64 = 5;
+const GENERAL_PERCENT: u64 = 33;
+/// The percentage by which a cure must improve the measure that a scenario is about.
+const CURE_PERCENT: u64 = 90;
+/// The shortest difference between two times that is listed, in nanoseconds.
+const TIME_DIFFERENCE_MIN: u64 = 100_000;
+
+/// The effects of a change.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Effects {
+    /// What differs, most important first. If there is both a gain and a cost, the first two rows
+    /// are one of each.
+    pub rows: Vec<PairView>,
+    /// Whether the change breaks no guarantee, and removes the violations that the scenario is about.
+    /// In a script without violations, it must remove all failures and wrong results. Under a load
+    /// without violations, it must improve the first bounded measure tenfold, and miss
+    /// no bound.
+    pub is_cure: bool,
+    /// The labels of the rows on verdicts.
+    verdict_labels: Vec<String>,
+    /// Whether both runs have the same events.
+    is_same_run: bool,
+}
+
+impl Effects {
+    /// Compares the figures of a changed run with those from before the change.
+    pub fn between(before: &Figures, after: &Figures) -> Self {
+        if let Some(why) = &after.broke_off {
+            let row = pair("the run", "ends", &format!("aborts: {why}"), Trend::Worse);
+            return Self {
+                rows: vec![row],
+                ..Self::default()
+            };
+        }
+        let mut rows = verdicts(before, after);
+        let verdict_labels = rows.iter().map(|it| it.label.clone()).collect();
+        let breaks_guarantee = rows.iter().any(|it| it.trend == Trend::Worse);
+        let (bounded, general): (Vec<_>, Vec<_>) = (before.measures.iter())
+            .filter_map(|old| Some([old, after.measure_like(old)?]))
+            .partition(|it| it[0].is_bounded);
+        let changed = |pairs: &[[&Measure; 2]], percent| {
+            Vec::from_iter(pairs.iter().filter_map(|it| measure(*it, percent)))
+        };
+        rows.extend(changed(&bounded, BOUNDED_PERCENT));
+        rows.extend(unmeasured(before, after));
+        rows.extend(answers(before, after));
+        rows.extend(changed(&general, GENERAL_PERCENT));
+        if rows.is_empty() {
+            rows = changed(&general, BOUNDED_PERCENT);
+        }
+        let position = |trend| rows.iter().position(|it| it.trend == trend);
+        if let (Some(gain), Some(cost)) = (position(Trend::Better), position(Trend::Worse)) {
+            rows[..=gain.min(cost)].rotate_right(1);
+            rows[1..=gain.max(cost)].rotate_right(1);
+        }
+
+        let is_cured = if before.has_violation() {
+            removes_violations(before, after)
+        } else if !before.has_load {
+            before.failure_count > 0 && after.failure_count == 0
+        } else {
+            let first = bounded.first().and_then(|it| measure(*it, CURE_PERCENT));
+            first.is_some_and(|it| it.trend == Trend::Better)
+                && bounded.iter().all(|it| !it[1].misses_bound)
+        };
+        Self {
+            rows,
+            is_cure: is_cured && !breaks_guarantee,
+            verdict_labels,
+            is_same_run: before.digest == after.digest,
+        }
+    }
+
+    /// Returns the rows on measures and answers, without those on verdicts.
+    pub(crate) fn measures(&self) -> impl Iterator<Item = &PairView> {
+        let rows = self.rows.iter();
+        rows.filter(|it| !self.verdict_labels.contains(&it.label))
+    }
+
+    /// Returns a sentence that says that nothing changed, if there are no rows.
+    pub fn nothing_changed(&self) -> Option<&'static str> {
+        self.rows.is_empty().then_some(if self.is_same_run {
+            "Nothing changed: the run has the same events."
+        } else {
+            "Nothing changed in the verdicts or the answers, and no measure moved by 5%."
+        })
+    }
+}
+
+impl Figures {
+    /// Returns each measure that the scenario bounds, in this run and in a changed one.
+    pub fn bounded_beside(&self, after: &Self) -> Vec<PairView> {
+        let row = |old: &Measure| {
+            let new = after.measure_like(old)?;
+            let trend = if old.text() == new.text() {
+                Trend::Same
+            } else {
+                Trend::Different
+            };
+            let similar = || pair(&old.label(), &old.text(), &new.text(), trend);
+            Some(measure([old, new], BOUNDED_PERCENT).unwrap_or_else(similar))
+        };
+        let bounded = self.measures.iter().filter(|it| it.is_bounded);
+        bounded
+            .filter_map(row)
+            .chain(unmeasured(self, after))
+            .collect()
+    }
+
+    fn measure_like(&self, other: &Measure) -> Option<&Measure> {
+        let mut all = self.measures.iter();
+        all.find(|it| it.entry.name == other.entry.name && it.subject == other.subject)
+    }
+
+    fn holds(&self, check: &str) -> Option<bool> {
+        self.verdicts.iter().find(|it| it.check == check)?.holds
+    }
+}
+
+fn pair(label: &str, left: &str, right: &str, trend: Trend) -> PairView {
+    PairView {
+        label: label.to_owned(),
+        left: left.to_owned(),
+        right: right.to_owned(),
+        trend,
+    }
+}
+
+/// Returns whether the violated guarantees that the scenario names now hold. If it names none, all
+/// violated guarantees must.
+fn removes_violations(before: &Figures, after: &Figures) -> bool {
+    let violated = before.verdicts.iter().filter(|it| it.holds == Some(false));
+    let names_some = violated.clone().any(|it| it.is_expected);
+    let mut relevant = violated.filter(|it| it.is_expected || !names_some);
+    relevant.all(|it| after.holds(&it.check) == Some(true))
+}
+
+/// Returns a row for each way in which verdicts changed. It names the first such guarantee.
+fn verdicts(before: &Figures, after: &Figures) -> Vec<PairView> {
+    let word = |holds| match holds {
+        Some(true) => "holds",
+        Some(false) => "violated",
+        None => "not checked",
+    };
+    let ways = [
+        (Some(false), Some(true), Trend::Better),
+        (Some(true), Some(false), Trend::Worse),
+        (None, Some(false), Trend::Worse),
+        (Some(false), None, Trend::Different),
+    ];
+    let row = |(old, new, trend)| {
+        let side = if new == Some(false) { after } else { before };
+        let checks = side.verdicts.iter().map(|it| &it.check);
+        let mut checks = checks.filter(|it| (before.holds(it), after.holds(it)) == (old, new));
+        let label = match (checks.next()?, checks.count()) {
+            (first, 0) => first.clone(),
+            (first, more) => format!("{first} and {more} more"),
+        };
+        Some(pair(&label, word(old), word(new), trend))
+    };
+    ways.into_iter().filter_map(row).collect()
+}
+
+/// Returns a row if the values differ by more than `percent` per cent of the larger one.
+fn measure([old, new]: [&Measure; 2], percent: u64) -> Option<PairView> {
+    let (difference, larger) = (old.number.abs_diff(new.number), old.number.max(new.number));
+    if u128::from(difference) * 100 <= u128::from(larger) * u128::from(percent)
+        || (old.entry.unit == Unit::Time && difference < TIME_DIFFERENCE_MIN)
+    {
+        return None;
+    }
+    let trend = match Direction::of(old.entry) {
+        Direction::Neutral => Trend::Different,
+        direction if (direction == Direction::LowerIsBetter) == (new.number < old.number) => {
+            Trend::Better
+        }
+        _ => Trend::Worse,
+    };
+    Some(pair(&old.label(), &old.text(), &new.text(), trend))
+}
+
+/// Returns a row for each bounded measure for which the changed run has nothing to measure.
+fn unmeasured(before: &Figures, after: &Figures) -> impl Iterator<Item = PairView> {
+    let bounded = before.measures.iter().filter(|it| it.is_bounded);
+    let gone = bounded.filter(|it| after.measure_like(it).is_none());
+    gone.map(|it| pair(&it.label(), &it.text(), "not measured", Trend::Different))
+}
+
+/// Returns the first scripted operations that have another outcome. Operations with the same label
+/// are paired in order.
+fn answers(before: &Figures, after: &Figures) -> Vec<PairView> {
+    let mut later: BTreeMap<&str, Vec<_>> = BTreeMap::new();
+    for answer in after.answers.iter().rev() {
+        later.entry(&answer.label).or_default().push(answer);
+    }
+    let rows = before.answers.iter().filter_map(|old| {
+        let new = later.get_mut(&*old.label)?.pop()?;
+        let trend = match (old.is_ok, new.is_ok) {
+            (false, true) => Trend::Better,
+            (true, false) => Trend::Worse,
+            _ => Trend::Different,
+        };
+        (old.text != new.text).then(|| pair(&old.label, &old.text, &new.text, trend))
+    });
+    rows.take(ANSWERS_MAX).collect()
+}

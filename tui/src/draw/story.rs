@@ -1,0 +1,230 @@
+//! The story below the panels: the scenario's question, the events of the run, and its result or the
+//! effects of a change.
+
+use ratatui::layout::Rect;
+use seedbed_scenarios::view::{Tone, Trend};
+use seedbed_sim::Instant;
+
+use crate::actions::{Action, TimeAction};
+use crate::canvas::{Canvas, Target};
+use crate::layout::{self, WIDE};
+use crate::model::{Command, Lab, goal_of_stop};
+use crate::panels::marker;
+use crate::text;
+use crate::theme::Tint;
+
+/// The share of a wide screen that the events get, in per cent.
+const EVENTS_PERCENT: u16 = 58;
+/// The width of an event's time.
+const TIME_COLUMNS: usize = 8;
+
+/// The result of the run, or the effects of the change that created its branch.
+struct Conclusion {
+    title: String,
+    /// Each phrase with the mark that precedes it.
+    phrases: Vec<(&'static str, String, Tint)>,
+}
+
+pub(super) fn draw(lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
+    if lab.is_at_start() && lab.branches.current == 0 {
+        return draw_question(lab, area, canvas);
+    }
+    let conclusion = Conclusion::of(lab);
+    if lab.lesson.stops.is_empty() {
+        return conclusion.draw(lab, area, canvas);
+    }
+    let (events, rest) = if area.width >= WIDE {
+        layout::split_left(area, EVENTS_PERCENT)
+    } else {
+        // The two frames share a line, and the conclusion has no lower one.
+        let wanted = conclusion.lines(usize::from(area.width) - 2).len() as u16;
+        let most = if lab.lesson.effects.is_some() { 3 } else { 2 };
+        let (top, bottom) = layout::split_top(area, area.height - wanted.clamp(1, most) - 1);
+        let taller = |it: Rect| Rect {
+            height: it.height + 1,
+            ..it
+        };
+        (taller(top), bottom)
+    };
+    draw_events(lab, events, canvas);
+    conclusion.draw(lab, rest, canvas);
+}
+
+fn draw_question(lab: &Lab, frame: Rect, canvas: &mut Canvas<'_>) {
+    let title = "Question · n finds the answer · J walks the story · i says more";
+    let area = layout::padded(canvas.frame(frame, title, false));
+    canvas.targets.push((frame, Action::Card.into()));
+    let question = &lab.lesson.topic.question;
+    let lines = text::wrap(question, area.width.into()).len() as u16;
+    let (top, rest) = layout::split_top(area, lines + u16::from(area.height > 5));
+    canvas.paragraph(top, question, Tint::Accent);
+    canvas.paragraph(rest, &lab.card.teaches.replace('\n', " "), Tint::Plain);
+}
+
+/// Draws the current event in full, and as many of its neighbours as fit on one line each.
+fn draw_events(lab: &Lab, frame: Rect, canvas: &mut Canvas<'_>) {
+    let (stops, current) = (&lab.lesson.stops, lab.current_stop());
+    let position = current.map_or(0, |it| stops.len().min(it + 1));
+    let title = format!(
+        "What happened · {position} of {} · J next, K back",
+        stops.len()
+    );
+    let area = canvas.frame(frame, &title, false);
+    canvas.on_row(frame, 0, Action::Time(TimeAction::NEXT_STOP).into());
+    let indent = TIME_COLUMNS + 4;
+    let columns = usize::from(area.width).saturating_sub(indent);
+    let caption = |index: usize| text::with_short_times(&stops[index].caption);
+    let wrapped = |index| text::wrap(&caption(index), columns).len();
+
+    let (middle, room) = (position.saturating_sub(1), usize::from(area.height));
+    let mut spare = room.saturating_sub(wrapped(middle));
+    let later = stops.len() - middle - 1;
+    // What led to an incident matters more than what follows it.
+    let share = if stops[middle].is_incident {
+        0
+    } else {
+        spare.div_ceil(2)
+    };
+    let before = middle.min(spare - later.min(share));
+    let after = later.min(spare - before);
+    spare -= before + after;
+
+    let mut rest = area;
+    for (index, stop) in stops
+        .iter()
+        .enumerate()
+        .skip(middle - before)
+        .take(before + after + 1)
+    {
+        let extra = if index == middle { usize::MAX } else { spare };
+        let extra = extra.min(wrapped(index).saturating_sub(1));
+        spare -= if index == middle { 0 } else { extra };
+        let entry;
+        (entry, rest) = layout::split_top(rest, 1 + extra.min(room) as u16);
+        let is_current = current == Some(index);
+        let tint = match stop.is_incident {
+            _ if current < Some(index) => Tint::Dim,
+            true => Tint::Bad,
+            false if is_current => Tint::Strong,
+            false => Tint::Plain,
+        };
+        let time = text::right(&text::short(stop.at.since(Instant::ZERO)), TIME_COLUMNS);
+        let line = canvas.theme.line([
+            (marker(is_current).to_owned(), Tint::Accent),
+            (time, Tint::Dim),
+            (if stop.is_incident { " !" } else { "" }.to_owned(), tint),
+        ]);
+        canvas.put(entry, 0, &line);
+        let caption_area = layout::indented(entry, indent as u16 + u16::from(stop.is_incident));
+        canvas.paragraph(caption_area, &caption(index), tint);
+        let travel = Command::Travel(goal_of_stop(stop));
+        canvas.targets.push((entry, Target::Command(travel)));
+    }
+}
+
+impl Conclusion {
+    fn of(lab: &Lab) -> Self {
+        let branch = lab.branches.current();
+        let Some(effects) = &lab.lesson.effects else {
+            let result = branch.figures.iter().flat_map(|it| it.result());
+            let phrases = result.map(|it| match it.tone {
+                Tone::Bad => ("!", it.text, Tint::Bad),
+                Tone::Good => ("✓", it.text, Tint::Good),
+                Tone::Warning => ("?", it.text, Tint::Doubtful),
+                _ => ("·", it.text, Tint::Strong),
+            });
+            return Self {
+                title: "Result of the whole run".to_owned(),
+                phrases: phrases.collect(),
+            };
+        };
+        let rows = effects.rows.iter().map(|it| {
+            let text = format!("{}: {} → {}", it.label, it.left, it.right);
+            match it.trend {
+                Trend::Better => ("gain", text, Tint::Good),
+                Trend::Worse => ("cost", text, Tint::Bad),
+                _ => ("also", text, Tint::Plain),
+            }
+        });
+        let nothing = effects.nothing_changed();
+        let nothing = nothing.map(|it| ("·", it.to_owned(), Tint::Plain));
+        let kind = if effects.is_cure {
+            "Cure"
+        } else {
+            "Experiment"
+        };
+        let suggestion = branch
+            .origin
+            .as_ref()
+            .and_then(|it| lab.card.suggestion_of(it));
+        let name = suggestion
+            .filter(|_| !branch.is_named)
+            .map_or(&branch.name, |it| &it.title);
+        Self {
+            title: format!("{kind}: {name}"),
+            phrases: rows.chain(nothing).collect(),
+        }
+    }
+
+    fn lines(&self, columns: usize) -> Vec<([String; 2], Tint)> {
+        let lines = self.phrases.iter().flat_map(|(mark, phrase, tint)| {
+            let mark = format!(" {mark} ");
+            // The values stay together on a line of their own, if they fit there.
+            let room = columns.saturating_sub(text::width(&mark));
+            let fits = |text: &str| text::width(text) < room;
+            let phrase = match phrase.split_once(": ") {
+                Some((label, values)) if !fits(phrase) && fits(label) && fits(values) => {
+                    format!("{label}:\n{values}")
+                }
+                _ => phrase.clone(),
+            };
+            let lines = text::hanging(&mark, &phrase, columns);
+            lines.into_iter().map(|it| (it, *tint))
+        });
+        lines.collect()
+    }
+
+    fn draw(&self, lab: &Lab, frame: Rect, canvas: &mut Canvas<'_>) {
+        let is_stacked = frame.width < WIDE && frame.x == 0 && !lab.lesson.stops.is_empty();
+        let area = if is_stacked {
+            let (rule, rest) = layout::split_top(frame, 1);
+            let dashes = "─".repeat(usize::from(frame.width) - 2);
+            canvas.text(rule, 0, &format!("└{dashes}┘"), Tint::Dim);
+            let title = format!(" {} ", self.title);
+            canvas.text(layout::padded(rule), 0, &title, Tint::Strong);
+            layout::padded(rest)
+        } else {
+            canvas.frame(frame, &self.title, false)
+        };
+        if lab.outcome.is_none() {
+            return canvas.text(area, 0, " The run has not been checked yet.", Tint::Dim);
+        }
+        let room = usize::from(area.height);
+        let action = match lab.lesson.effects {
+            Some(_) => Action::Branches,
+            None => Action::Time(TimeAction::ToEnd),
+        };
+        canvas.targets.push((frame, action.into()));
+        let mut lines = self.lines(area.width.into());
+        // A long first phrase must not hide the cost that follows it.
+        let first_two = self.phrases.iter().take(2);
+        let needed = first_two.map(|it| text::width(&it.1) + it.0.len() + 2);
+        if needed
+            .map(|it| it.div_ceil(area.width.max(1).into()))
+            .sum::<usize>()
+            > room
+        {
+            let cut =
+                |(mark, text, tint): &(_, String, _)| ([format!(" {mark} "), text.clone()], *tint);
+            lines = self.phrases.iter().map(cut).collect();
+        }
+        // Only whole phrases are shown.
+        let mut count = lines.len().min(room);
+        while (2..lines.len()).contains(&count) && lines[count].0[0].trim().is_empty() {
+            count -= 1;
+        }
+        for (row, ([mark, text], tint)) in (0..).zip(lines.into_iter().take(count)) {
+            canvas.text(area, row, &(mark + &text), tint);
+        }
+    }
+}

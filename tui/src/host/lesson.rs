@@ -1,0 +1,164 @@
+//! The host's work for the lesson: reading it from a finished run, and the reruns that it needs.
+
+use std::collections::VecDeque;
+
+use seedbed_scenarios::experiment::Variant;
+use seedbed_scenarios::lesson::{Figures, Story};
+use seedbed_scenarios::session::{Keep, Session};
+use seedbed_scenarios::view::{
+    IncidentKind, IncidentView, MainPicture, ProtocolSection, SectionKind, StopView,
+};
+
+use super::Host;
+use super::runs::{Opener, SLICE_STEPS};
+use super::tasks::{Message, Slices};
+use crate::model::{Lab, Rerun, Work};
+
+/// The number of events of a run above which its suggestions are not tried in the background.
+const TRIED_EVENTS_MAX: u64 = 500_000;
+/// The number of steps after which a rerun is abandoned.
+const RERUN_STEPS_MAX: u64 = 4_000_000;
+
+/// The height below which a section counts as small.
+const SMALL_LINES: usize = 12;
+
+/// The parts of the lesson that a finished run supplies.
+pub(super) struct Findings {
+    stops: Vec<StopView>,
+    figures: Figures,
+    symptom: Option<&'static str>,
+    picture_lines: Option<u16>,
+    sections: Vec<ProtocolSection>,
+}
+
+impl Findings {
+    pub(super) fn of(finished: &dyn Session, story: Story, about: &About) -> Self {
+        let is_symptom = |it: &IncidentView| {
+            it.guarantees.is_empty()
+                && matches!(
+                    it.kind,
+                    IncidentKind::Outage | IncidentKind::WrongResult | IncidentKind::MissedBound
+                )
+        };
+        let incidents = &story.incidents;
+        let symptom = incidents.first().filter(|it| is_symptom(it)).map(|first| {
+            if incidents.iter().all(|it| it.kind == first.kind) {
+                first.kind.title()
+            } else {
+                "problem"
+            }
+        });
+        let mut sections = finished.protocol_sections(None);
+        let picture_lines = picture_lines(&sections, about.picture);
+        sections.retain(|it| {
+            matches!(
+                it.kind,
+                SectionKind::Series(_) | SectionKind::Distribution(_)
+            )
+        });
+        Self {
+            figures: Figures::of(finished, about.original.scenario()),
+            symptom,
+            picture_lines,
+            sections,
+            stops: story.stops,
+        }
+    }
+
+    pub(super) fn record(self, lab: &mut Lab) {
+        (lab.lesson.stops, lab.lesson.last_sections) = (self.stops, self.sections);
+        // The layout stays as it is in other branches, unless they need more room.
+        if lab.branches.current == 0 || lab.lesson.picture_lines.is_some() {
+            lab.lesson.picture_lines = self.picture_lines.max(lab.lesson.picture_lines);
+        }
+        lab.branches.current_mut().symptom = self.symptom;
+        lab.record_figures(Rerun::Branch(lab.branches.current), self.figures);
+    }
+}
+
+/// The scenario whose lesson is being read.
+pub(super) struct About {
+    original: Variant,
+    picture: MainPicture,
+}
+
+impl About {
+    pub(super) fn of(lab: &Lab) -> Self {
+        Self {
+            original: lab.branches.all[0].variant.clone(),
+            picture: lab.lesson.topic.picture,
+        }
+    }
+}
+
+/// Estimates the height of the panel of sections from the end of the run, so that it does not change
+/// during playback. Returns `None` for a picture that grows to fill any height.
+fn picture_lines(sections: &[ProtocolSection], picture: MainPicture) -> Option<u16> {
+    let title = picture.section_title();
+    let first = sections.iter().position(|it| Some(&*it.title) == title);
+    let lines = |section: &ProtocolSection| match &section.kind {
+        SectionKind::Chart(chart) => Some(chart.bars.rows.len() + chart.facts.len() + 3),
+        SectionKind::Table(_) | SectionKind::Graph(_) => Some(section.to_table()?.rows.len() + 4),
+        _ => None,
+    };
+    let main = sections.get(first.unwrap_or(0))?;
+    let mut total = lines(main)? + 2;
+    // A small section shares the panel with the next one, if that is small too.
+    if total < SMALL_LINES {
+        let next = sections.get(first.unwrap_or(0) + 1);
+        let next = next.and_then(|it| lines(it).or(Some(it.to_table()?.rows.len() + 5)));
+        total += next.filter(|it| *it < SMALL_LINES).unwrap_or(0);
+    }
+    u16::try_from(total).ok()
+}
+
+impl Host {
+    /// Starts the runs that show what the latest change did, and which suggestions are cures.
+    pub(super) fn start_reruns(&mut self) {
+        let Some(lab) = &self.model.lab else {
+            return;
+        };
+        let original = &lab.branches.all[0].variant;
+        let is_cheap = (lab.outcome.as_ref()).is_some_and(|it| it.events <= TRIED_EVENTS_MAX)
+            && !original.scenario().cluster.protocol.needs_program();
+        let variant = |rerun| match rerun {
+            Rerun::Branch(index) => Some((rerun, lab.branches.all[index].variant.clone())),
+            Rerun::Suggestion(index) if is_cheap => {
+                let changed = original.with_settings(&lab.card.suggestions[index].set);
+                Some((rerun, changed.ok()?))
+            }
+            Rerun::Suggestion(_) => None,
+        };
+        let runs = VecDeque::from_iter(lab.missing_reruns().into_iter().filter_map(variant));
+        if !runs.is_empty() {
+            let job = reruns(runs, self.opener.clone(), lab.view.seed, original.clone());
+            (self.reruns).start(&*self.platform, Work::Lookahead, vec![job]);
+        }
+    }
+}
+
+fn reruns(
+    mut runs: VecDeque<(Rerun, Variant)>,
+    opener: Opener,
+    seed: u64,
+    original: Variant,
+) -> Slices {
+    let mut running: Option<Box<dyn Session>> = None;
+    Box::new(move |reporter| {
+        let mut budget = SLICE_STEPS;
+        while let Some((rerun, variant)) = runs.front() {
+            let session = running.get_or_insert_with(|| opener.open(variant, seed, Keep::Digest));
+            let start = session.position();
+            session.seek(start + budget);
+            if !session.is_over() {
+                return session.position() < RERUN_STEPS_MAX;
+            }
+            budget = budget.saturating_sub(session.position() - start);
+            let figures = Figures::of(&**session, original.scenario());
+            reporter.send(Message::Measured(*rerun, figures));
+            running = None;
+            runs.pop_front();
+        }
+        false
+    })
+}
