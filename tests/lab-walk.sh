@@ -39,14 +39,14 @@ press 'leader⏎' 'From the start' 'Fork here'
 press ⏎ '1 change: routing = leader' '✓ no anomalies'
 
 echo "Drag the timeline, and cut a link"
-press G '■ ended' '0 to 1 s'
+press G5 '■ ended' '┏ 5 Timeline' '0 to 1 s'
 row=$(grep -n '0 to 1 s' <<<"$screen" | cut -d: -f1)
 press $'\e'"[<0;40;${row}M"$'\e'"[<32;1;${row}M"$'\e'"[<0;1;${row}m" 'step 0 '
-press '@50ms⏎x' 'Cut leader ⇄ follower-1'
+press '0@50ms⏎x' 'Cut leader ⇄ follower-1'
 press ⏎ '2 changes' 'cut leader ⇄ follower-1'
 # Esc stops any work that is under way. The help opens only after that work is done.
 press '?' '┏ Help '
-press $'\e' '~┏ Help ' '0 to 1 s'
+press $'\e' '~┏ Help ' '┏ 0 Diagram'
 press $'\e' 'Leave this run?' 'discards 1 branch'
 press ⏎ '2 changes' '~Leave this run?'
 

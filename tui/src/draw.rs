@@ -125,6 +125,6 @@ fn draw_lab(model: &Model, lab: &Lab, canvas: &mut Canvas<'_>) {
         panels::draw(panel, model, lab, area, canvas);
     }
     if let Some(area) = layout::story(model, lab) {
-        story::draw(lab, area, canvas);
+        story::draw(lab, model.notice.is_some(), area, canvas);
     }
 }

@@ -173,6 +173,7 @@ pub(crate) fn story(model: &Model, lab: &Lab) -> Option<Rect> {
 fn story_height(model: &Model, guest: Option<PanelId>) -> u16 {
     match model.size.height {
         _ if model.tour.is_some() || model.preferences.panels.is_some() || guest.is_some() => 0,
+        40.. => 11,
         36.. => 9,
         24.. => 7,
         _ => 0,

@@ -43,7 +43,8 @@ pub(super) struct Done {
 #[derive(Clone, Debug)]
 pub(super) struct Calls {
     next: u64,
-    open: BTreeMap<u64, Open>,
+    /// The values are boxed because a map reserves room for several, in every checkpoint.
+    open: BTreeMap<u64, Box<Open>>,
     /// The budget and the breaker for each node that has been called with a policy that has one.
     peers: BTreeMap<NodeId, Peer>,
 }
@@ -110,7 +111,7 @@ impl Calls {
                 .map(|it| cx.set_timer(it, Timer::Hedge(self.next))),
             may_have_effects: false,
         };
-        self.open.insert(self.next, open);
+        self.open.insert(self.next, Box::new(open));
         let failure = self.send(self.next, policy, cx).err()?;
         self.end(self.next, Err(failure), to, cx)
     }

@@ -9,6 +9,8 @@ use crate::view::{PairView, Trend};
 
 /// The number of changed answers that are listed.
 const ANSWERS_MAX: usize = 2;
+/// The number of gains, and of costs, that a report lists.
+const REPORTED_MAX: usize = 4;
 /// The percentages by which a bounded measure, and any other, must change to be listed. One seed
 /// cannot tell a small difference from chance.
 const BOUNDED_PERCENT: u64 = 5;
@@ -47,7 +49,7 @@ impl Effects {
             };
         }
         let mut rows = verdicts(before, after);
-        let verdict_labels = rows.iter().map(|it| it.label.clone()).collect();
+        let verdict_labels: Vec<_> = rows.iter().map(|it| it.label.clone()).collect();
         let breaks_guarantee = rows.iter().any(|it| it.trend == Trend::Worse);
         let (bounded, general): (Vec<_>, Vec<_>) = (before.measures.iter())
             .filter_map(|old| Some([old, after.measure_like(old)?]))
@@ -57,10 +59,27 @@ impl Effects {
         };
         rows.extend(changed(&bounded, BOUNDED_PERCENT));
         rows.extend(unmeasured(before, after));
-        rows.extend(answers(before, after));
+        // A request that succeeds only by breaking a guarantee is no gain, and the reverse is no cost.
+        let verdict_changed = !verdict_labels.is_empty();
+        rows.extend(answers(before, after).into_iter().map(|row| PairView {
+            trend: if verdict_changed {
+                Trend::Different
+            } else {
+                row.trend
+            },
+            ..row
+        }));
         rows.extend(changed(&general, GENERAL_PERCENT));
         if rows.is_empty() {
             rows = changed(&general, BOUNDED_PERCENT);
+        }
+        // A measure can improve merely because fewer requests are served.
+        if after.failure_count > before.failure_count && !verdict_changed {
+            let gains = rows.iter_mut().filter(|it| it.trend == Trend::Better);
+            let is_bounded = |label: &str| bounded.iter().any(|it| it[0].label() == label);
+            for row in gains.filter(|it| !is_bounded(&it.label)) {
+                row.trend = Trend::Different;
+            }
         }
         let position = |trend| rows.iter().position(|it| it.trend == trend);
         if let (Some(gain), Some(cost)) = (position(Trend::Better), position(Trend::Worse)) {
@@ -85,10 +104,27 @@ impl Effects {
         }
     }
 
-    /// Returns the rows on measures and answers, without those on verdicts.
-    pub(crate) fn measures(&self) -> impl Iterator<Item = &PairView> {
-        let rows = self.rows.iter();
-        rows.filter(|it| !self.verdict_labels.contains(&it.label))
+    /// Describes the measures and answers for a report, which has the verdicts already. Each paragraph
+    /// comes with its label, which may be empty.
+    pub fn paragraphs(&self) -> Vec<(&'static str, String)> {
+        let labels = [
+            ("gained", Trend::Better),
+            ("cost", Trend::Worse),
+            ("changed", Trend::Different),
+        ];
+        let paragraph = |(label, trend)| {
+            let rows = self.rows.iter().filter(|it| it.trend == trend);
+            let rows = rows.filter(|it| !self.verdict_labels.contains(&it.label));
+            let rows = rows.map(|it| format!("{} {} → {}", it.label, it.left, it.right));
+            let rows = Vec::from_iter(rows.take(REPORTED_MAX));
+            (!rows.is_empty()).then(|| (label, rows.join("; ")))
+        };
+        let nothing = self.nothing_changed().map(|it| ("", it.to_owned()));
+        labels
+            .into_iter()
+            .filter_map(paragraph)
+            .chain(nothing)
+            .collect()
     }
 
     /// Returns a sentence that says that nothing changed, if there are no rows.

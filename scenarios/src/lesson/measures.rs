@@ -76,7 +76,7 @@ pub(crate) fn amount_text(entry: &MeasureEntry, number: u64) -> String {
         Unit::Count => grouped(number),
         Unit::Bytes => bytes(number),
         Unit::Time => ticks::short(Span::from_nanos(number)),
-        Unit::Ratio if is_share && number % 10 > 0 && (number < 100 || number > 990) => {
+        Unit::Ratio if is_share && !number.is_multiple_of(10) && !(100..=990).contains(&number) => {
             format!("{}.{}%", number / 10, number % 10)
         }
         Unit::Ratio if is_share => format!("{}%", (number + 5) / 10),

@@ -77,6 +77,23 @@ impl Story {
             stops,
         }
     }
+
+    /// Traces the cause of the first incident, and adds it to that incident's stop.
+    pub fn add_cause(&mut self, scenario: &Scenario, finished: &dyn Session) {
+        let Some(first) = self.incidents.first() else {
+            return;
+        };
+        let explanation = match first.kind {
+            IncidentKind::WrongResult | IncidentKind::MissedBound => return,
+            _ => explain_symptom(scenario, finished, first)
+                .unwrap_or_else(|| why::trace(scenario, finished, first)),
+        };
+        let mut stops = self.stops.iter_mut();
+        if let Some(stop) = stops.find(|it| it.is_incident && it.caption.ends_with(&first.summary))
+        {
+            stop.cause = Vec::from_iter(explanation.cause.into_iter().map(|it| it.text)).join(" ");
+        }
+    }
 }
 
 /// Explains one of a run's [symptoms](Session::symptoms), or returns `None` for any other incident.

@@ -42,7 +42,8 @@ pub struct Topic {
     pub question: String,
     /// The picture.
     pub picture: MainPicture,
-    /// The positions of the replicas whose measures the scenario bounds, in the file's order.
+    /// The positions of the replicas whose measures the scenario bounds, in the file's order, or else
+    /// of the first replica that has a fault.
     pub replicas: Vec<usize>,
 }
 
@@ -60,6 +61,11 @@ impl Topic {
                 let position = scenario.replicas.iter().position(|it| it.name == *name);
                 replicas.extend(position.filter(|it| !replicas.contains(it)));
             }
+        }
+        if replicas.is_empty() {
+            let faults = scenario.faults.iter().flat_map(|it| &it.faults);
+            let mut nodes = faults.flat_map(|it| it.nodes()).map(|it| it.index());
+            replicas.extend(nodes.find(|it| *it < scenario.replicas.len()));
         }
         Self {
             question: question.unwrap_or_else(|| default_question(scenario, picture)),

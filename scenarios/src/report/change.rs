@@ -8,11 +8,6 @@ use super::{
     ExpectationReport, NarratedReport, PROGRAM, Report, VerdictReport, run_command, short, text,
     with_settings,
 };
-use crate::lesson::Effects;
-use crate::view::Trend;
-
-/// The number of gains, and of costs, that the text lists.
-const EFFECTS_MAX: usize = 4;
 
 /// The report of a run with changed settings. Its JSON is that of [`Report`] plus the fields
 /// below.
@@ -37,9 +32,9 @@ pub struct ChangedRun {
     no_longer_checked: Vec<String>,
     #[serde(skip)]
     still_violated: Vec<String>,
-    /// What the change gained and cost in measures and answers, if that is known.
+    /// What the change gained and cost in measures and answers, as labels and sentences.
     #[serde(skip)]
-    effects: Option<Effects>,
+    effects: Vec<(&'static str, String)>,
     /// The changed run's report with its narrative, if the narrative is available.
     #[serde(skip)]
     narrated: Option<NarratedReport>,
@@ -73,7 +68,7 @@ impl ChangedRun {
             still_violated: guarantees(Some(false), false),
             replay: replay_command(PROGRAM, &report, settings),
             report,
-            effects: None,
+            effects: Vec::new(),
             narrated: None,
         }
     }
@@ -89,13 +84,10 @@ impl ChangedRun {
         }
     }
 
-    /// Adds what the change gained and cost to the text.
+    /// Adds what the change gained and cost to the text, as paragraphs with optional labels.
     #[must_use]
-    pub fn with_effects(self, effects: Effects) -> Self {
-        Self {
-            effects: Some(effects),
-            ..self
-        }
+    pub fn with_effects(self, effects: Vec<(&'static str, String)>) -> Self {
+        Self { effects, ..self }
     }
 
     /// Returns whether the run finished and every guarantee that the file expects to hold did hold.
@@ -179,23 +171,11 @@ impl ChangedRun {
         } else if effects.iter().all(|it| it.is_empty()) {
             out.paragraph("", "It cured no violation and broke no guarantee.");
         }
-        let Some(effects) = &self.effects else {
-            return;
-        };
-        for (label, trend) in [
-            ("gained", Trend::Better),
-            ("cost", Trend::Worse),
-            ("changed", Trend::Different),
-        ] {
-            let rows = effects.measures().filter(|it| it.trend == trend);
-            let rows = rows.map(|it| format!("{} {} → {}", it.label, it.left, it.right));
-            let rows = Vec::from_iter(rows.take(EFFECTS_MAX));
-            if !rows.is_empty() {
-                out.paragraph(&text::label(label), &rows.join("; "));
+        for (label, paragraph) in &self.effects {
+            match *label {
+                "" => out.paragraph("", paragraph),
+                _ => out.paragraph(&text::label(label), paragraph),
             }
-        }
-        if let Some(sentence) = effects.nothing_changed() {
-            out.paragraph("", sentence);
         }
     }
 

@@ -22,11 +22,11 @@ use std::sync::Arc;
 /// The maximum number of checkpoints.
 pub(super) const COUNT_MAX: usize = 96;
 /// The number of checkpoints that even the largest cluster may have.
-const COUNT_MIN: usize = 16;
+const COUNT_MIN: usize = 8;
 
 /// The number of nodes that all checkpoints may hold together. A node that has been active since the
-/// previous checkpoint shares little with it, and takes about 6 KB.
-const NODES_MAX: usize = 12_000;
+/// previous checkpoint shares little with it, and takes about 4 KB.
+const NODES_MAX: usize = 9_600;
 
 /// The initial number of steps between checkpoints.
 const STEPS_MIN: u64 = 512;

@@ -35,7 +35,10 @@ fn one_move(more: &str, seed: u64) -> Run {
 fn assert_safe_and_complete(run: &Run, case: &str) {
     assert_eq!(run.violations(), [""; 0], "{case}");
     let sections = run.session.protocol_sections(None);
-    let table = sections[1].to_table().expect("the map is a table");
+    let map = sections.iter().find(|it| it.title == "Partition map");
+    let table = map
+        .and_then(|it| it.to_table())
+        .expect("the map is a table");
     let owners = Vec::from_iter(table.rows.iter().map(|it| &it.cells[1].text));
     assert_eq!(owners, [SOURCE, TARGET], "{case}");
 }

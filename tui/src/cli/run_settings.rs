@@ -86,7 +86,7 @@ impl Configured {
             unchanged.run_to_end();
             let [before, after] = [&*unchanged, finished].map(|it| Figures::of(it, original));
             let run = ChangedRun::narrated(&unchanged.outcome(), report, &self.settings)
-                .with_effects(Effects::between(&before, &after));
+                .with_effects(Effects::between(&before, &after).paragraphs());
             let text = match format {
                 Format::Text if layout.details => run.to_detailed_text(width),
                 Format::Text => run.to_short_text(width),

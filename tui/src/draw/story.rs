@@ -2,6 +2,7 @@
 //! effects of a change.
 
 use ratatui::layout::Rect;
+use seedbed_scenarios::lesson::Figures;
 use seedbed_scenarios::view::{Tone, Trend};
 use seedbed_sim::Instant;
 
@@ -17,15 +18,19 @@ use crate::theme::Tint;
 const EVENTS_PERCENT: u16 = 58;
 /// The width of an event's time.
 const TIME_COLUMNS: usize = 8;
+/// The height of the result's frame below a cause.
+const RESULT_LINES: u16 = 4;
 
 /// The result of the run, or the effects of the change that created its branch.
 struct Conclusion {
     title: String,
+    /// The question that a result answers.
+    question: Option<String>,
     /// Each phrase with the mark that precedes it.
     phrases: Vec<(&'static str, String, Tint)>,
 }
 
-pub(super) fn draw(lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
+pub(super) fn draw(lab: &Lab, is_announced: bool, area: Rect, canvas: &mut Canvas<'_>) {
     if lab.is_at_start() && lab.branches.current == 0 {
         return draw_question(lab, area, canvas);
     }
@@ -46,8 +51,34 @@ pub(super) fn draw(lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
         };
         (taller(top), bottom)
     };
-    draw_events(lab, events, canvas);
+    match cause(lab) {
+        Some(cause) if area.width >= WIDE => {
+            // The cause matters most here, so it gets the wider side.
+            let (events, rest) = layout::split_left(area, 100 - EVENTS_PERCENT);
+            let (why, rest) = layout::split_top(rest, rest.height - RESULT_LINES);
+            draw_events(lab, events, canvas);
+            draw_cause(&cause, why, canvas);
+            return conclusion.draw(lab, rest, canvas);
+        }
+        // The notice below the story says what went wrong.
+        Some(cause) if is_announced => draw_cause(&cause, events, canvas),
+        _ => draw_events(lab, events, canvas),
+    }
     conclusion.draw(lab, rest, canvas);
+}
+
+/// Returns the cause of the incident at which the run stands, unless a change needs the room.
+fn cause(lab: &Lab) -> Option<String> {
+    let stop = lab.lesson.stops.get(lab.current_stop()?)?;
+    let is_shown =
+        stop.at == lab.view.now && !stop.cause.is_empty() && lab.lesson.effects.is_none();
+    is_shown.then(|| text::with_short_times(&stop.cause))
+}
+
+fn draw_cause(cause: &str, frame: Rect, canvas: &mut Canvas<'_>) {
+    let area = canvas.frame(frame, "Why · w says more · J and K walk the story", false);
+    canvas.paragraph(layout::padded(area), cause, Tint::Plain);
+    canvas.targets.push((frame, Action::Why.into()));
 }
 
 fn draw_question(lab: &Lab, frame: Rect, canvas: &mut Canvas<'_>) {
@@ -126,7 +157,7 @@ impl Conclusion {
     fn of(lab: &Lab) -> Self {
         let branch = lab.branches.current();
         let Some(effects) = &lab.lesson.effects else {
-            let result = branch.figures.iter().flat_map(|it| it.result());
+            let result = branch.figures.iter().flat_map(Figures::result);
             let phrases = result.map(|it| match it.tone {
                 Tone::Bad => ("!", it.text, Tint::Bad),
                 Tone::Good => ("✓", it.text, Tint::Good),
@@ -135,6 +166,7 @@ impl Conclusion {
             });
             return Self {
                 title: "Result of the whole run".to_owned(),
+                question: Some(lab.lesson.topic.question.clone()),
                 phrases: phrases.collect(),
             };
         };
@@ -162,6 +194,7 @@ impl Conclusion {
             .map_or(&branch.name, |it| &it.title);
         Self {
             title: format!("{kind}: {name}"),
+            question: None,
             phrases: rows.chain(nothing).collect(),
         }
     }
@@ -186,16 +219,29 @@ impl Conclusion {
 
     fn draw(&self, lab: &Lab, frame: Rect, canvas: &mut Canvas<'_>) {
         let is_stacked = frame.width < WIDE && frame.x == 0 && !lab.lesson.stops.is_empty();
-        let area = if is_stacked {
+        // The question is the title if it fits there, and otherwise takes spare lines.
+        let titled = (self.question.as_ref()).map(|it| format!("Result · {it}"));
+        let titled = titled.filter(|it| text::width(it) + 4 <= usize::from(frame.width));
+        let title = titled.as_ref().unwrap_or(&self.title);
+        let mut area = if is_stacked {
             let (rule, rest) = layout::split_top(frame, 1);
             let dashes = "─".repeat(usize::from(frame.width) - 2);
             canvas.text(rule, 0, &format!("└{dashes}┘"), Tint::Dim);
-            let title = format!(" {} ", self.title);
+            let title = format!(" {title} ");
             canvas.text(layout::padded(rule), 0, &title, Tint::Strong);
             layout::padded(rest)
         } else {
-            canvas.frame(frame, &self.title, false)
+            canvas.frame(frame, title, false)
         };
+        if let Some(question) = self.question.as_ref().filter(|_| titled.is_none()) {
+            let needed =
+                text::wrap(question, usize::from(area.width).saturating_sub(2)).len() as u16;
+            if area.height >= needed + RESULT_LINES {
+                let top;
+                (top, area) = layout::split_top(area, needed);
+                canvas.paragraph(layout::padded(top), question, Tint::Accent);
+            }
+        }
         if lab.outcome.is_none() {
             return canvas.text(area, 0, " The run has not been checked yet.", Tint::Dim);
         }

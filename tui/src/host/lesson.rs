@@ -14,7 +14,7 @@ use super::runs::{Opener, SLICE_STEPS};
 use super::tasks::{Message, Slices};
 use crate::model::{Lab, Rerun, Work};
 
-/// The number of events of a run above which its suggestions are not tried in the background.
+/// The number of events of a run above which no cause is traced and no suggestion is tried unasked.
 const TRIED_EVENTS_MAX: u64 = 500_000;
 /// The number of steps after which a rerun is abandoned.
 const RERUN_STEPS_MAX: u64 = 4_000_000;
@@ -32,7 +32,10 @@ pub(super) struct Findings {
 }
 
 impl Findings {
-    pub(super) fn of(finished: &dyn Session, story: Story, about: &About) -> Self {
+    pub(super) fn of(finished: &dyn Session, mut story: Story, about: &About) -> Self {
+        if finished.position() <= TRIED_EVENTS_MAX {
+            story.add_cause(about.current.scenario(), finished);
+        }
         let is_symptom = |it: &IncidentView| {
             it.guarantees.is_empty()
                 && matches!(
@@ -79,6 +82,7 @@ impl Findings {
 /// The scenario whose lesson is being read.
 pub(super) struct About {
     original: Variant,
+    current: Variant,
     picture: MainPicture,
 }
 
@@ -86,6 +90,7 @@ impl About {
     pub(super) fn of(lab: &Lab) -> Self {
         Self {
             original: lab.branches.all[0].variant.clone(),
+            current: lab.branches.current().variant.clone(),
             picture: lab.lesson.topic.picture,
         }
     }

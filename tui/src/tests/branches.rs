@@ -20,7 +20,7 @@ fn the_suggested_change_cures_the_stale_read_and_looks_like_success() {
     driven.type_keys("nw").shows("reached");
     driven
         .type_keys("A")
-        .shows("✓ no anomalies with “routing = leader”, 1 without");
+        .shows("✓ “routing = leader”: 1 anomaly → no anomalies");
     driven
         .type_keys("G")
         .hides("✗")
@@ -87,7 +87,7 @@ fn one_suggestion_replaces_another() {
 fn a_cluster_that_answers_nobody_is_no_cure() {
     TestDriver::at("ddia/5-3", 5, LARGE)
         .type_keys("c")
-        .shows("operations served: 0, 3 without");
+        .shows("operations served: 3 → 0");
 }
 
 #[test]

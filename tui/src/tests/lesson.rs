@@ -106,6 +106,18 @@ fn the_story_is_walked_to_the_result_and_back() {
 }
 
 #[test]
+fn the_first_anomaly_comes_with_its_cause() {
+    for size in [SMALL, LARGE] {
+        let mut driver = TestDriver::new("quorum/replaced-replica", size);
+        driver
+            .type_keys("n")
+            .shows("stale read")
+            .shows("empty disk");
+        driver.type_keys("K").hides("empty disk.");
+    }
+}
+
+#[test]
 fn a_small_screen_shows_the_caption_as_a_notice() {
     let mut driver = TestDriver::new("load/shared-store", layout::SMALLEST);
     driver

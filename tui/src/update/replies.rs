@@ -219,21 +219,21 @@ fn looked_ahead(lab: &mut Lab, outcome: Outcome) -> Option<(String, Tint)> {
         ));
     }
     let (verdict, tint) = branch.verdict(count);
+    let (mark, after) = verdict
+        .split_once(' ')
+        .expect("a verdict begins with a mark");
     let before = match parent.symptom {
-        _ if count == 0 || before == 0 || parent.symptom == branch.symptom => before.to_string(),
+        _ if before == 0 => "no anomalies".to_owned(),
         Some(name) => text::counted(before, name, &format!("{name}s")),
         None => text::counted(before, "anomaly", "anomalies"),
     };
-    let result = format!("{verdict} with “{}”, {before} without", branch.name);
+    let result = format!("{mark} “{}”: {before} → {after}", branch.name);
     // A cluster that serves no requests also has no anomalies, so mention any drop in served
     // operations.
     Some(match parent.served.saturating_sub(branch.served) {
         0 => (format!("{result}. L compares; u undoes."), tint),
         _ => {
-            let served = format!(
-                "operations served: {}, {} without",
-                branch.served, parent.served
-            );
+            let served = format!("operations served: {} → {}", parent.served, branch.served);
             (
                 format!("{result}; {served}. L compares; u undoes."),
                 if count == 0 { Tint::Doubtful } else { tint },

@@ -14,6 +14,9 @@ use crate::model::{Bookmark, Goal, Lab, Model, goal_of_stop, speeds};
 use crate::text::with_short_times;
 use crate::theme::Tint;
 
+/// The time before which a story's events only set the scene.
+const SCENE_END: Instant = Instant::from_nanos(2_000_000);
+
 /// The maximum real time that one tick accounts for. Playback does not catch up on longer delays.
 const TICK_MAX: Duration = Duration::from_millis(250);
 
@@ -56,6 +59,11 @@ pub(super) fn act(model: &mut Model, action: TimeAction) -> Reaction {
         T::NextAnomaly | T::PreviousAnomaly if lab.incidents().is_empty() => {
             if let Some(why) = lab.breakdown() {
                 return Err(why);
+            }
+            // The pictures are still empty at the stops that only set the scene.
+            let scene = lab.lesson.stops.partition_point(|it| it.at < SCENE_END);
+            if action == T::NextAnomaly && lab.is_at_start() {
+                return show_stop(model, scene);
             }
             return walk_story(model, action == T::NextAnomaly);
         }
@@ -176,6 +184,11 @@ fn walk_story(model: &mut Model, is_forward: bool) -> Reaction {
         Some(index @ 1..) => index - 1,
         _ => return Err("The story begins later: J goes to its first event.".to_owned()),
     };
+    show_stop(model, index)
+}
+
+fn show_stop(model: &mut Model, index: usize) -> Reaction {
+    let lab = lab(model)?;
     let Some(stop) = lab.lesson.stops.get(index).cloned() else {
         return travel(lab, Goal::End);
     };

@@ -37,6 +37,8 @@ pub struct StopView {
     pub caption: String,
     /// Whether something went wrong at this moment.
     pub is_incident: bool,
+    /// Why it went wrong, in whole sentences. It is empty if the cause was not traced.
+    pub cause: String,
 }
 
 impl MainPicture {
@@ -71,6 +73,7 @@ impl StopView {
             is_after_event: false,
             caption,
             is_incident: false,
+            cause: String::new(),
         }
     }
 }
