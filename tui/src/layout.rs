@@ -225,6 +225,8 @@ const FIRST_ROW_MIN: u16 = 6;
 const MAIN_HEIGHT: u16 = 22;
 /// The minimum height of the diagram below another main picture.
 const DIAGRAM_MIN: u16 = 10;
+/// The number of nodes for which the diagram claims room.
+const LANES_MAX: usize = 8;
 
 /// Adds panels in order of importance for as long as they fit.
 fn choose_rows(model: &Model, lab: &Lab, guest: Option<PanelId>, body: Rect) -> Vec<Vec<PanelId>> {
@@ -252,6 +254,11 @@ fn choose_rows(model: &Model, lab: &Lab, guest: Option<PanelId>, body: Rect) -> 
             main_height(lab, body)
         } else if leading == Some(Storage) {
             17
+        } else if story_height(model, guest) > 0 {
+            // Other panels must not crowd the nodes' lanes out of the diagram. Many clients share one.
+            let replicas = lab.view.nodes.partition_point(|it| it.is_replica);
+            let lanes = lab.view.nodes.len().min(replicas + 2).min(LANES_MAX) as u16;
+            (body.height / 5 * 2).max(10).max(2 * lanes + 4)
         } else {
             (body.height / 5 * 2).max(10)
         };

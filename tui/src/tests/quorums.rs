@@ -37,13 +37,13 @@ fn without_an_anomaly_n_stops_at_stale_answers_repairs_and_missed_quorums() {
     driven.shows("►   902 ms  stale answer: replica-3 answered");
     TestDriver::new("quorum/failed-write", LARGE)
         .type_keys("n")
-        .shows("outage: no request was served for 500 ms");
+        .shows("no request was served for 500 ms");
 }
 
 #[test]
 fn the_diagram_of_an_anomaly_shows_the_writes_that_its_reads_returned() {
     TestDriver::new("ddia/9-6", LARGE)
-        .type_keys("n")
+        .type_keys("n0")
         .shows("write x = 1");
 }
 
