@@ -187,7 +187,7 @@ fn charts_zoom_without_shortening_the_lists() {
 fn a_long_run_shows_and_accepts_hours_and_days() {
     let mut driven = TestDriver::new("leaders/calendar", LARGE);
     driven
-        .type_keys("@1 d 2 h 30 min⏎")
+        .type_keys("@1 d 2 h 30 min⏎5")
         .shows("1 d 2 h 30 min of 1 d 6 h")
         .shows("0 to 1 d 6 h")
         .shows("speed 1 h/s");
