@@ -6,7 +6,7 @@
 //! determines the memory cost. Both are bounded:
 //!
 //! - At most [`COUNT_MAX`] checkpoints are kept, regardless of the length of the run, and fewer
-//!   in a run with hundreds of nodes. A checkpoint
+//!   in a run with hundreds of nodes or thousands of pending messages. A checkpoint
 //!   shares most of its data with its neighbours. The unshared part was measured at 0.35 MB at the
 //!   end of a run of a million events; `cargo benches --bench time_travel` prints this figure.
 //! - When the limit would be exceeded, every second checkpoint is dropped and the distance doubles.
@@ -27,6 +27,8 @@ const COUNT_MIN: usize = 8;
 /// The number of nodes that all checkpoints may hold together. A node that has been active since the
 /// previous checkpoint shares little with it, and takes about 4 KB.
 const NODES_MAX: usize = 9_600;
+/// The number of pending messages that take as much room as a node, with their calls and timers.
+const MESSAGES_PER_NODE: usize = 8;
 
 /// The initial number of steps between checkpoints.
 const STEPS_MIN: u64 = 512;
@@ -66,12 +68,11 @@ impl<T> Checkpoints<T> {
         }
     }
 
-    /// Lowers the number of checkpoints for a run with many nodes.
-    pub(super) fn for_nodes(self, node_count: usize) -> Self {
-        Self {
-            count_max: (NODES_MAX / node_count.max(1)).clamp(COUNT_MIN, COUNT_MAX),
-            ..self
-        }
+    /// Lowers the number of checkpoints for the rest of a run that has many nodes, or many messages
+    /// that are in flight or waiting.
+    pub(super) fn limit(&mut self, node_count: usize, message_count: usize) {
+        let size = node_count.max(message_count / MESSAGES_PER_NODE).max(1);
+        self.count_max = (NODES_MAX / size).clamp(COUNT_MIN, self.count_max);
     }
 
     /// Creates a list that only ever holds the start of the run.
@@ -82,15 +83,19 @@ impl<T> Checkpoints<T> {
         }
     }
 
-    /// Stores a fork of the run at `step` if a checkpoint is due.
     #[inline]
-    pub(super) fn pass(&mut self, step: u64, fork: impl FnOnce() -> T) {
+    pub(super) fn is_due(&self, step: u64) -> bool {
         let last = self.list.last().map_or(0, |(step, _)| *step);
-        if step.saturating_sub(last) < self.distance_steps {
+        step.saturating_sub(last) >= self.distance_steps
+    }
+
+    /// Stores a fork of the run at `step` if a checkpoint is due.
+    pub(super) fn pass(&mut self, step: u64, fork: impl FnOnce() -> T) {
+        if !self.is_due(step) {
             return;
         }
         self.list.push((step, Arc::new(fork())));
-        if self.list.len() > self.count_max {
+        while self.list.len() > self.count_max {
             let mut index = 0;
             self.list.retain(|_| {
                 index += 1;
@@ -162,6 +167,16 @@ mod tests {
             }
         }
         assert_eq!(most, COUNT_MAX, "the budget is used");
+    }
+
+    #[test]
+    fn a_burst_of_messages_lowers_the_budget_for_good() {
+        let mut checkpoints = Checkpoints::new(0);
+        (1..=90 * STEPS_MIN).for_each(|step| checkpoints.pass(step, || step));
+        checkpoints.limit(10, 50_000);
+        checkpoints.limit(10, 0);
+        checkpoints.pass(91 * STEPS_MIN, || 0);
+        assert!((2..=COUNT_MIN).contains(&checkpoints.list.len()));
     }
 
     #[test]

@@ -85,7 +85,7 @@ impl Run {
         // A run that is only needed for its report rarely seeks backwards, so a checkpoint at the
         // start is enough.
         let checkpoints = match plan.trace {
-            TraceLevel::Full => Checkpoints::new(core.clone()).for_nodes(plan.names.len()),
+            TraceLevel::Full => Checkpoints::new(core.clone()),
             _ => Checkpoints::only(core.clone()),
         };
         Self {
@@ -141,7 +141,11 @@ impl Run {
             core.end(plan, Ending::Panicked(panic_message(panic.as_ref())));
             true
         });
-        if stepped {
+        if stepped && self.checkpoints.is_due(self.core.step) {
+            let cluster = &self.core.cluster;
+            let queued = self.plan.scenario.node_ids().map(|it| cluster.queued(it));
+            let pending = cluster.arrivals().len() + queued.sum::<usize>();
+            self.checkpoints.limit(self.plan.names.len(), pending);
             self.checkpoints
                 .pass(self.core.step, || Core::clone(&self.core));
         }
