@@ -1,5 +1,7 @@
 //! What a scenario is about, before it has run.
 
+use seedbed_sim::{Fault, NodeId};
+
 use super::measure_label;
 use crate::bounds::{Measured, Subject};
 use crate::checkers::{self, isolation::IsolationLevel};
@@ -64,7 +66,7 @@ impl Topic {
         }
         if replicas.is_empty() {
             let faults = scenario.faults.iter().flat_map(|it| &it.faults);
-            let mut nodes = faults.flat_map(|it| it.nodes()).map(|it| it.index());
+            let mut nodes = faults.flat_map(Fault::nodes).map(NodeId::index);
             replicas.extend(nodes.find(|it| *it < scenario.replicas.len()));
         }
         Self {

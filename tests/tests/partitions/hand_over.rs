@@ -1,6 +1,7 @@
 //! One move under load, with a crash or a lost message at each of its steps.
 
 use seedbed_protocols::partitioning::Planted;
+use seedbed_scenarios::view::ProtocolSection;
 
 use super::{CLUSTER, Run, edited};
 
@@ -37,7 +38,7 @@ fn assert_safe_and_complete(run: &Run, case: &str) {
     let sections = run.session.protocol_sections(None);
     let map = sections.iter().find(|it| it.title == "Partition map");
     let table = map
-        .and_then(|it| it.to_table())
+        .and_then(ProtocolSection::to_table)
         .expect("the map is a table");
     let owners = Vec::from_iter(table.rows.iter().map(|it| &it.cells[1].text));
     assert_eq!(owners, [SOURCE, TARGET], "{case}");
