@@ -299,18 +299,14 @@ impl Settings {
             .any(|it| *it == Remote::Read(store) || it.written_store() == Some(store))
     }
 
-    /// Returns whether any handler has a `fail` step.
-    pub fn has_fail_steps(&self) -> bool {
-        self.all_steps().any(Step::fails)
-    }
-
     fn remotes(&self) -> impl Iterator<Item = &Remote> {
-        self.all_steps().flat_map(Step::remotes)
+        let handlers = self.services.iter().flat_map(|it| &it.handlers);
+        handlers.flat_map(|it| &it.steps).flat_map(Step::remotes)
     }
 
-    fn all_steps(&self) -> impl Iterator<Item = &Step> {
-        let handlers = self.services.iter().flat_map(|it| &it.handlers);
-        handlers.flat_map(|it| &it.steps)
+    /// Returns whether a request to `endpoint` can reach a `fail` step, under any conditions.
+    pub fn may_refuse(&self, endpoint: Endpoint) -> bool {
+        self.may_reach(endpoint, Step::fails)
     }
 
     /// Returns whether a request to `endpoint` can lead to an effect, under any conditions.
@@ -329,11 +325,15 @@ impl Settings {
     }
 
     fn may_lead_to(&self, endpoint: Endpoint, is_wanted: impl Fn(&Remote) -> bool) -> bool {
+        self.may_reach(endpoint, |step| step.remotes().any(&is_wanted))
+    }
+
+    fn may_reach(&self, endpoint: Endpoint, is_wanted: impl Fn(&Step) -> bool) -> bool {
         let (mut seen, mut pending) = (BTreeSet::new(), vec![endpoint]);
         while let Some(endpoint) = pending.pop() {
             let steps = &self.services[endpoint.service].handlers[endpoint.handler].steps;
             for step in steps.iter().filter(|_| !seen.contains(&endpoint)) {
-                if step.remotes().any(&is_wanted) {
+                if is_wanted(step) {
                     return true;
                 }
                 pending.extend(self.receivers(step));

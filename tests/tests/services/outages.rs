@@ -73,8 +73,10 @@ fn healthy_keys_do_not_hide_a_lock_that_is_never_freed() {
     let holds = |settings| super::accounting::holds(&crash_with_lock(settings), "recovery");
     assert_eq!(holds("stores.db = {}"), Some(false));
     assert_eq!(holds("stores.db.lease = '1s'"), Some(true));
-    let may_refuse = "stores.db = {}\nservices.api.handlers.refuse = ['fail']";
-    assert_eq!(holds(may_refuse), None);
+    let refuser = "stores.db = {}\nservices.guard.handlers.check = ['if has banned: fail']";
+    assert_eq!(holds(refuser), Some(false));
+    let guarded = crash_with_lock(refuser).replace("put = [", "put = ['call guard', ");
+    assert_eq!(super::accounting::holds(&guarded, "recovery"), None);
     let unused_key = crash_with_lock("stores.db = {}").replace("slow k7", "slow unused");
     assert_eq!(super::accounting::holds(&unused_key, "recovery"), None);
 }

@@ -1,6 +1,5 @@
 //! Supplies the checks and measures of a system with their input.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use seedbed_protocols::inspect::StoredValue;
@@ -40,7 +39,6 @@ impl Checks for Settings {
             ..run.question
         };
         let mut system = describe(self, scenario);
-        system.has_fail_steps = self.has_fail_steps();
         if !run.journal.is_empty() {
             // The audit knows which steps ran, so the handlers' promises are not needed.
             system.promises.clear();
@@ -265,11 +263,18 @@ fn describe(settings: &Settings, scenario: &Scenario) -> dataflow::System {
                 service: index,
                 handler,
             };
-            let effects: BTreeSet<_> = settings.promised_effects(endpoint);
-            if service.handlers.len() == 1 {
-                (system.promises).insert(service.name.clone(), effects.clone());
+            let short_name = (service.handlers.len() == 1).then(|| service.name.clone());
+            for name in short_name
+                .into_iter()
+                .chain([settings.endpoint_name(endpoint)])
+            {
+                if settings.may_refuse(endpoint) {
+                    system.refusable.insert(name.clone());
+                }
+                system
+                    .promises
+                    .insert(name, settings.promised_effects(endpoint));
             }
-            (system.promises).insert(settings.endpoint_name(endpoint), effects);
         }
     }
     for it in &settings.consumers {

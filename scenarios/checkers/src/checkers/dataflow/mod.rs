@@ -147,8 +147,8 @@ pub struct System {
     pub consumers: BTreeMap<String, Consumer>,
     /// The time at which all faults were lifted.
     pub healed_at: Instant,
-    /// Whether any handler has a `fail` step, so that a refusal may be intended.
-    pub has_fail_steps: bool,
+    /// The first words of the statements that can reach a `fail` step, so that a refusal may be intended.
+    pub refusable: BTreeSet<String>,
 }
 
 /// The facts about a consumer of messages.

@@ -23,7 +23,7 @@ fn check_contents(check: &str, rows: &[(&str, &str)]) -> String {
         ]
         .into(),
         healed_at: Instant::from_millis(1_000),
-        has_fail_steps: false,
+        refusable: BTreeSet::new(),
     };
     let rows = rows.iter().map(|it| (it.0.into(), Value::from(it.1)));
     let state = FinalState {

@@ -73,7 +73,7 @@ pub(super) fn check(whole: &Aftermath<'_>, system: &System) -> Option<Judgement>
         }
         let is_proven =
             is_stuck && subset.has_stopped_working() || has_worsened && subset.is_below_normal();
-        let obstacle = if system.has_fail_steps && is_refused(last) {
+        let obstacle = if may_be_intended(last, system) {
             "a `fail` step may have refused them on purpose"
         } else if is_proven && Some(last.invoked_at) > whole.recovered_at {
             return Some(whole.violation(
@@ -127,11 +127,14 @@ fn split<'a>(whole: &Aftermath<'a>) -> BTreeMap<Scope<'a>, Subset<'a>> {
     subsets
 }
 
-fn is_refused(operation: &Operation) -> bool {
-    matches!(
-        operation.completion(),
-        Some(Completion::Fail(reason) | Completion::Info(reason)) if &**reason == "refused"
-    )
+/// Returns whether a `fail` step can explain a request's failure.
+fn may_be_intended(operation: &Operation, system: &System) -> bool {
+    let handler = statement(operation).split_ascii_whitespace().next();
+    handler.is_some_and(|it| system.refusable.contains(it))
+        && matches!(
+            operation.completion(),
+            Some(Completion::Fail(reason) | Completion::Info(reason)) if &**reason == "refused"
+        )
 }
 
 impl Scope<'_> {
