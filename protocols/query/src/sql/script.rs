@@ -58,6 +58,11 @@ pub fn parse(text: &str) -> Result<Vec<Statement>> {
         later_tables: texts.filter_map(created_table).collect(),
         ..Reader::default()
     };
+    // A dump that was shortened by hand may lack the setting by which it is otherwise recognised.
+    reader.context.is_dump = text
+        .split(['\r', '\n'])
+        .take(5)
+        .any(|it| it.trim() == "-- PostgreSQL database dump");
     let results = parts.into_iter().map(|part| reader.add(&plain, part));
     let mut errors = results.filter_map(Result::err).take(ERRORS_MAX);
     if let Some(first) = errors.next() {

@@ -79,7 +79,9 @@ pub(super) fn kind(text: &str, is_dump: bool) -> Option<&'static str> {
         }
         ["alter", "sequence", ..] if has(&["owned", "by"]) => "ALTER SEQUENCE",
         ["create", "sequence", ..] if counts_from_one(&words) => "CREATE SEQUENCE",
-        ["create", "index", ..] if is_dump && is_foreign_index(&words) => "CREATE INDEX",
+        ["create", "index", ..] if is_dump && is_foreign_index(&words) => {
+            "CREATE INDEX of an unsupported kind"
+        }
         _ => return None,
     })
 }

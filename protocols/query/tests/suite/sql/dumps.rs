@@ -99,6 +99,18 @@ fn a_dump_of_postgresql_loads_with_its_checks_and_sequences() {
 }
 
 #[test]
+fn a_dump_without_its_settings_is_recognised_by_its_first_comment() {
+    let dump = "--\n-- PostgreSQL database dump\n--\nCREATE TABLE t (a text);\n\
+                CREATE INDEX i ON t USING gin (a);\nINSERT INTO t VALUES ('x');\n";
+    each_form(dump, |script, layout| {
+        assert_eq!(
+            after_loading(script, layout, ["SELECT a FROM t"]),
+            ["[a] ('x')"]
+        );
+    });
+}
+
+#[test]
 fn statements_without_meaning_are_named() {
     let statements = sql::parse(SQLITE).unwrap();
     let kinds = Vec::from_iter(statements.iter().filter_map(Statement::skipped));
@@ -108,7 +120,7 @@ fn statements_without_meaning_are_named() {
             "PRAGMA",
             "BEGIN",
             "DELETE FROM sqlite_sequence",
-            "CREATE INDEX",
+            "CREATE INDEX of an unsupported kind",
             "COMMIT"
         ]
     );
