@@ -237,7 +237,7 @@ fn versions_in_git(
         if commit.is_unmerged() {
             console.note(&format!(
                 "note: this branch lacks commits of {name}, so what they added counts as removed; \
-                 merge or rebase first to check only your changes"
+                 to check only your changes, rebase or compare with the `git merge-base`"
             ));
         }
         find(name, Some(commit))
