@@ -209,6 +209,20 @@ fn explanations_name_the_anomaly_and_its_mechanism() {
 }
 
 #[test]
+fn a_delete_with_an_old_context_is_explained() {
+    let text = "schema = 1\ntitle = 'A delete'\nduration = '1s'\ncluster = { protocol = 'leaderless', replicas = 1 }\n\
+                client = [{ name = 'a' }, { name = 'b' }]\n\
+                step = [{ client = 'a', at = '1ms', do = 'put', key = 'x', value = '1' },\n\
+                { client = 'b', at = '2ms', do = 'put', key = 'x', value = '2' },\n\
+                { client = 'a', at = '50ms', do = 'delete', key = 'x' }]";
+    let text = explanation(text, &[]);
+    assert!(
+        text.contains("only the values that its client has seen"),
+        "{text}"
+    );
+}
+
+#[test]
 fn a_restarted_follower_serves_no_rewound_state() {
     let read = |at| format!("step+={{client='a',at='{at}',do='get',key='x',replica='follower-1'}}");
     let crash = "fault+={kind='crash',node='follower-1',at='2s',until='2100ms'}";

@@ -126,9 +126,28 @@ pub(super) fn of_leaderless(
         (IncidentKind::StaleRead, ..) => {
             return Vec::from_iter(small_quorums(settings, facts.scenario).map(|it| (None, it)));
         }
+        (_, leaderless::Conflicts::Siblings, _) => {
+            return Vec::from_iter(outdated_delete(facts).map(|it| (None, it)));
+        }
         _ => return Vec::new(),
     };
     vec![(None, text)]
+}
+
+/// Explains that a delete's context was older than a write of its key.
+fn outdated_delete(facts: &Circumstances<'_>) -> Option<String> {
+    let delete = facts.update.filter(|it| it.function == Function::Delete)?;
+    let earlier = || {
+        let all = facts.history.operations();
+        all.filter(|it| it.id < delete.id && it.key == delete.key)
+    };
+    let previous = earlier().rfind(|it| it.session == delete.session && it.is_ok())?;
+    earlier().find(|it| it.id > previous.id && it.written().is_some() && it.is_ok())?;
+    Some(format!(
+        "With siblings, a delete removes only the values that its client has seen. This client \
+         had last used the key at {}, before another client wrote it.",
+        (facts.time)(previous.invoked_at)
+    ))
 }
 
 /// Explains that quorums need not overlap, if all requests use the same numbers of replicas.

@@ -37,9 +37,9 @@ pub(super) fn find(
         Timestamps::Clock
             if !settings.commit_wait && edges().any(|it| it.kind >= DependencyKind::Session) =>
         {
-            "Timestamps come from clocks that differ, and commits do not wait for their \
-             timestamps to pass. A transaction that begins after a commit can therefore get an \
-             earlier snapshot."
+            "A timestamp can lie in the future, for example with clocks that differ, and commits do \
+             not wait for their timestamps to pass. A transaction that begins after a commit can \
+             therefore get an earlier snapshot."
         }
         Timestamps::PerPartition
             if spans_partitions

@@ -7,6 +7,7 @@ use super::reruns::{Rerun, has_anomaly};
 use super::transactions::check_level;
 use crate::checkers::dataflow::RECOVERY;
 use crate::checkers::isolation::LevelVerdict;
+use crate::checkers::ownership;
 use crate::checkers::story::quote_or_nothing;
 use crate::history::{History, Operation};
 use crate::session::evidence::{includes, missed_update};
@@ -100,6 +101,9 @@ pub(super) fn effect(
             incident.kind,
             narrative.subject().is_some_and(Operation::is_update),
         ) {
+            (IncidentKind::SplitBrain, _) if incident.guarantees == [ownership::NAME] => {
+                "no key has two owners".to_owned()
+            }
             (IncidentKind::SplitBrain, true) => {
                 "no replaced leader acknowledges a write that is then lost".to_owned()
             }
