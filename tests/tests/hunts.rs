@@ -138,6 +138,56 @@ fn a_write_that_is_acknowledged_before_any_leader_is_ready_gets_a_report() {
     );
 }
 
+/// A leader steps down when it hears from no majority, which leaves only a short time for a stale read.
+#[test]
+fn a_hunt_finds_the_stale_read_of_a_deposed_leader() {
+    let hunt = |reads| {
+        Hunt::new(&parse(&format!(
+            "schema = 1\ntitle = 'Reads'\nduration = '3s'\nnetwork.delay = '2ms'\n\
+             expect = [{{ check = 'linearizable', verdict = 'holds' }}]\n\
+             load = [{{ name = 'user', kind = 'closed', clients = 4, think = '20ms', keys.count = 1 }}]\n\
+             [cluster]\nprotocol = 'single-leader'\nreplicas = 3\nheartbeat = '30ms'\nrouting = 'leader'\n\
+             election.timeout = '90ms'\nacknowledgement = 'majority'\nreads = '{reads}'"
+        )))
+    };
+    let local = hunt("local");
+    let finding = (1..1_001).find_map(|seed| local.run(seed).1).unwrap();
+    assert_eq!(finding.check, "linearizable");
+    assert!(
+        !open_text(&finding.to_toml(), finding.seed.0)
+            .report()
+            .expectations_hold()
+    );
+    assert!(hunt("quorum").run(finding.seed.0).1.is_none());
+}
+
+#[test]
+fn a_hunt_keeps_the_properties_of_a_load_on_which_a_guarantee_depends() {
+    for (check, cluster, load) in [
+        (
+            "linearizable",
+            "protocol = 'single-leader', routing = 'own-data-at-leader'",
+            "keys = { count = 1, prefix = 'w-1/w-2/w-3/' }",
+        ),
+        (
+            "durability",
+            "protocol = 'multi-leader'",
+            "reads_percent = 0, keys = { count = 40, distribution = 'in-turn' }",
+        ),
+    ] {
+        let hunt = Hunt::new(&parse(&format!(
+            "schema = 1\ntitle = 'A load'\nduration = '2s'\ncluster = {{ replicas = 3, {cluster} }}\n\
+             expect = [{{ check = '{check}', verdict = 'holds' }}]\n\
+             load = [{{ name = 'w', kind = 'open', rate_per_second = 20, clients = 3, {load} }}]"
+        )));
+        assert_eq!(
+            (1..61).find(|it| hunt.run(*it).1.is_some()),
+            None,
+            "{check}"
+        );
+    }
+}
+
 /// A write and a later read, with no heartbeat in between.
 const SCRIPT: &str = r#"schema = 1
 title = "A write and a read"

@@ -131,13 +131,6 @@ impl Claims {
             && (verdict.undecided || self.scenario.cluster.protocol.needs_program())
     }
 
-    /// Returns whether the scenario is a script, and a run of it ended before all its steps began.
-    pub(super) fn skips_steps(&self, report: &Report) -> bool {
-        let counts = report.operations;
-        self.scenario.loads.is_empty()
-            && counts.ok + counts.fail + counts.info < self.scenario.steps.len() as u64
-    }
-
     /// Returns the violation in the report of a run of `scenario`, if it has one that counts.
     pub(super) fn finding(&self, report: &Report, mut scenario: Scenario) -> Option<Finding> {
         let verdict = report
@@ -208,4 +201,10 @@ fn holds(check: &'static str) -> Expectation {
         terms: Terms::default(),
         verdict: ExpectedVerdict::Holds,
     }
+}
+
+/// Returns whether a scenario is a script, and a run of it ended before all its steps began.
+pub(super) fn skips_steps(scenario: &Scenario, report: &Report) -> bool {
+    let counts = report.operations;
+    scenario.loads.is_empty() && counts.ok + counts.fail + counts.info < scenario.steps.len() as u64
 }

@@ -15,7 +15,7 @@ use seedbed_sim::{
 use seedbed_text::words::{grouped, list, plural};
 use serde::Serialize;
 
-use super::claims::{Claims, Finding};
+use super::claims::{Claims, Finding, skips_steps};
 use super::shrink::Hands;
 use crate::file::Scenario;
 use crate::report::Report;
@@ -137,7 +137,7 @@ impl<'a> EveryFault<'a> {
             result.undecided = Some(format!("the script does not put {check} to the test"));
             return result;
         }
-        if self.claims.skips_steps(&plain) {
+        if skips_steps(&self.claims.scenario, &plain) {
             result.undecided = Some(
                 "the run ends before all steps have begun; raise the scenario's duration"
                     .to_owned(),
@@ -187,9 +187,10 @@ impl<'a> EveryFault<'a> {
     ) -> Option<usize> {
         let mut start = 0;
         if !result.has_incomplete_runs {
-            let is_notable = |it: Report| self.stops(&it) || self.claims.skips_steps(&it);
+            let is_notable =
+                |it: Report| self.stops(&it) || skips_steps(&self.claims.scenario, &it);
             start = hands.first(count, &|it| is_notable(run(it)))?;
-            result.has_incomplete_runs = self.claims.skips_steps(&run(start));
+            result.has_incomplete_runs = skips_steps(&self.claims.scenario, &run(start));
         }
         Some(start + hands.first(count - start, &|it| self.stops(&run(start + it)))?)
     }

@@ -9,26 +9,20 @@ pub use seedbed_search::Hazard;
 use seedbed_search::strategy::{Adversary, Target};
 use seedbed_sim::{Seed, Span, Stream};
 
-use super::claims::{Claims, Finding, PROGRESS};
+use super::claims::{Claims, Finding, PROGRESS, skips_steps};
+use super::variants;
 use crate::checkers::dataflow::RECOVERY;
-use crate::families::hunting::{self, TUNING};
-use crate::file::model::{Arrivals, Load};
-use crate::file::{self, Protocols, Scenario, edit};
+use crate::families::hunting;
+use crate::file::Scenario;
 use crate::session::steered::{self, Hunted};
 use crate::sweep::{FileHeader, FileLine, HuntCoverage, HuntScope, SeedResult, Until};
-
-/// The number of tunings among which seeds choose, including the scenario's own.
-const TUNINGS: usize = 12;
-
-/// The number of operations beyond which a hunt does not raise a load.
-const OPERATIONS_MAX: u64 = 2_000;
 
 /// A scenario that is prepared for hunting.
 #[derive(Clone, Debug)]
 pub struct Hunt {
     claims: Claims,
     target: Target,
-    tunings: Vec<Scenario>,
+    variants: Vec<Scenario>,
 }
 
 impl Hunt {
@@ -41,7 +35,7 @@ impl Hunt {
         }
         Self {
             target: hunting::target(scenario),
-            tunings: tunings(&claims.scenario),
+            variants: variants::of(&claims.scenario),
             claims,
         }
     }
@@ -110,7 +104,7 @@ impl Hunt {
             .collect();
         line.hunt = Some(HuntCoverage {
             faults: hunted.faults,
-            incomplete: self.claims.skips_steps(&report),
+            incomplete: skips_steps(&self.claims.scenario, &report),
             kinds: hunted.kinds.into_iter().map(str::to_owned).collect(),
             undecided: hunted.is_cut_short || claimed().any(|it| self.claims.is_undecided(it)),
         });
@@ -132,8 +126,8 @@ impl Hunt {
         let adversary = Adversary::new(Seed(seed), self.target.clone());
         let random = &mut Stream::named(Seed(seed), "hunt/tuning");
         let mut scenario = random
-            .pick(&self.tunings)
-            .expect("the scenario's own tuning is one")
+            .pick(&self.variants)
+            .expect("the scenario itself is one")
             .clone();
         // Only a patient client sees the answer that comes after several faults.
         if random.below(3) > 0 && scenario.changes.is_empty() {
@@ -144,60 +138,8 @@ impl Hunt {
                 .max(*timeout);
         }
         for load in &mut scenario.loads {
-            scale(load, adversary.load_percent());
+            variants::scale(load, adversary.load_percent());
         }
         steered::hunt(scenario, Seed(seed), adversary, planted)
-    }
-}
-
-fn tunings(scenario: &Scenario) -> Vec<Scenario> {
-    let mut all = vec![scenario.clone()];
-    // A timed change holds a whole configuration, and an external setting may have any meaning.
-    if !scenario.changes.is_empty() || scenario.cluster.protocol.has_foreign_nodes() {
-        return all;
-    }
-    let text = file::write(scenario);
-    let with =
-        |settings: &[String]| edit::apply_among(Protocols::of(scenario), "", &text, settings).ok();
-    let assignment = |name, value| format!("cluster.{name}={value}");
-    let known = Vec::from_iter(
-        TUNING
-            .iter()
-            .filter(|(name, values)| with(&[assignment(name, values[0])]).is_some()),
-    );
-    let random = &mut Stream::named(Seed(0), "hunt/tunings");
-    for _ in (1..TUNINGS).take_while(|_| !known.is_empty()) {
-        // One draw in a few leaves the setting as it is.
-        let settings = known.iter().filter_map(|(name, values)| {
-            Some(assignment(
-                name,
-                values.get(random.below(values.len() as u64 + 1) as usize)?,
-            ))
-        });
-        all.extend(with(&Vec::from_iter(settings)).map(|it| it.1));
-    }
-    all
-}
-
-/// Changes the rate of a load to a percentage of its own.
-fn scale(load: &mut Load, percent: u64) {
-    let nanos = load.end.saturating_sub(load.start).as_nanos().max(1);
-    match &mut load.arrivals {
-        Arrivals::Open {
-            rate_per_second, ..
-        } => {
-            let own = u64::from(*rate_per_second);
-            let most = (OPERATIONS_MAX * 1_000_000_000 / nanos)
-                .min(1_000_000)
-                .max(own);
-            let rate = own * percent / 100;
-            // A load that is heavy already gets more light seeds instead.
-            *rate_per_second = if rate > most { rate / 10 } else { rate }.max(1) as u32;
-        }
-        Arrivals::Closed { think } => {
-            let least =
-                Span::from_nanos(nanos / OPERATIONS_MAX * load.clients.len() as u64).min(*think);
-            *think = Span::from_micros(think.as_nanos() / 10 / percent).max(least);
-        }
     }
 }

@@ -9,6 +9,7 @@ pub mod every_fault;
 pub mod hunt;
 pub mod shrink;
 mod timed;
+mod variants;
 pub mod why;
 
 pub use claims::Finding;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use seedbed_sim::Span;
-use seedbed_text::layout::{pad, shorten, width};
+use seedbed_text::layout::{pad, width};
 
 use super::tally::{READ_OUTAGE, Remarks, WRITE_OUTAGE};
 use super::{Rate, Shortest, SpreadRow, Summary, Until};
@@ -439,10 +439,7 @@ fn replays(out: &mut String, summary: &Summary, settings: &[String], program: &s
 }
 
 fn names<'a>(names: impl Iterator<Item = &'a str>) -> usize {
-    names
-        .map(|name| width(&shorten(name, 32)))
-        .max()
-        .unwrap_or(0)
+    names.map(width).max().unwrap_or(0)
 }
 
 /// Formats a fraction as a percentage with at least two significant digits.

@@ -52,9 +52,11 @@ impl fmt::Display for Problem {
                  a hash table, or state that outlives a run.\n{events}"
             ),
             Self::UnrepeatableHandler => f.write_str(
-"the step below had another result when it ran again. Look for real clocks, outside \
-                 randomness, the order of a hash table, or state that is shared or static."),
-Self::SharedState(events) => write!(
+                "a handler is not deterministic: the step below gave two results from the same \
+                 state. Look for real clocks, outside randomness, the order of a hash table, or \
+                 state that is shared or static.",
+            ),
+            Self::SharedState(events) => write!(
                 f,
                 "a node shares state with its clones, as through an `Arc`. Implement `Node`, or \
                  keep that state in a `Replayed`.\n{events}"

@@ -4,7 +4,7 @@
 //! ```text
 //!   seed ─┬─► conditions   slow, lossy or duplicating links and slow syncs, for the whole run
 //!         └─► either a storm of faults at random times,
-//!             or the isolation of one node after another,
+//!             or the isolation or overload of one node after another,
 //!             or rules     such as "crash a node soon after it sends a `vote`"
 //! ```
 //!
@@ -125,6 +125,7 @@ enum Style {
     Rules(NodeRules),
     Storm,
     Rotation,
+    Overload,
 }
 
 impl Adversary {
@@ -135,6 +136,7 @@ impl Adversary {
         // Without crashes, partitions must do the work of deposing one leader after another.
         let style = match random.below(100) {
             ..30 if !target.hazards.contains(&Hazard::Crashes) => Style::Rotation,
+            93.. if target.servers.len() > 1 => Style::Overload,
             85.. => Style::Storm,
             75.. if target.hazards.contains(&Hazard::Crashes) => Style::Storm,
             _ => Style::Rules(NodeRules::new(seed)),
@@ -167,13 +169,15 @@ impl Adversary {
 
     /// Returns the faults that are known before the run, in the order of their starts.
     pub fn planned_faults(&self) -> Vec<Strike> {
-        let mut faults = storm::conditions(self.seed, &self.target);
-        match self.style {
-            Style::Rules(_) => {}
-            Style::Storm => faults.extend(storm::faults(self.seed, &self.target)),
-            Style::Rotation => faults.extend(storm::rotation(self.seed, &self.target)),
-        }
-        faults
+        let (seed, target) = (self.seed, &*self.target);
+        let short_faults = match self.style {
+            Style::Rules(_) => Vec::new(),
+            Style::Storm => storm::faults(seed, target),
+            Style::Rotation => storm::rotation(seed, target),
+            // The other nodes must be healthy to get ahead of the overloaded one.
+            Style::Overload => return storm::overloads(seed, target),
+        };
+        [storm::conditions(seed, target), short_faults].concat()
     }
 
     /// Returns the rules for single messages, if this seed has any.
@@ -187,7 +191,7 @@ impl Adversary {
     pub fn react(&mut self, record: &Record, kind: Kind) -> Option<Strike> {
         match &mut self.style {
             Style::Rules(rules) => rules.react(&self.target, record, kind),
-            Style::Storm | Style::Rotation => None,
+            Style::Storm | Style::Rotation | Style::Overload => None,
         }
     }
 

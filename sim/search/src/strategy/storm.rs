@@ -125,6 +125,48 @@ pub(super) fn rotation(seed: Seed, target: &Scaled) -> Vec<Strike> {
     strikes
 }
 
+/// Overloads one node after another: it receives messages later and later, and then stops sending.
+///
+/// An isolated node times out when the others do. This one still hears from them after they have
+/// given up on it, so it goes on acting on old information.
+pub(super) fn overloads(seed: Seed, target: &Scaled) -> Vec<Strike> {
+    let random = &mut Stream::named(seed, "hunt/overloads");
+    let in_flight = in_flight(random, target);
+    let (mut nodes, mut strikes) = (target.servers.clone(), Vec::new());
+    let one_way = |from, to| LinkTarget {
+        from,
+        to,
+        direction: Direction::OneWay,
+    };
+    let mut start = Instant::ZERO;
+    while start < target.end() {
+        random.shuffle(&mut nodes);
+        // The delay grows in steps, because a single long gap would look like a failure.
+        let (extra, steps) = (target.span(random, 10, 60), 3 + random.below(6));
+        let step_at = |step: u64| start + extra.saturating_mul(step);
+        let end = step_at(steps) + target.span(random, 200, 1_000);
+        for &other in nodes[1..].iter().take(CONDITIONS_MAX) {
+            for step in 0..=steps {
+                let fault = if step < steps {
+                    Fault::Delay {
+                        link: one_way(other, nodes[0]),
+                        extra,
+                    }
+                } else {
+                    Fault::Cut {
+                        link: one_way(nodes[0], other),
+                        in_flight,
+                    }
+                };
+                strikes.extend(target.strike(fault, step_at(step), end.since(step_at(step))));
+            }
+        }
+        start = end;
+    }
+    strikes.sort_by_key(|it| it.at);
+    strikes
+}
+
 /// Draws one fault. Returns `None` if the target does not tolerate it or lacks the link or disk
 /// that it needs.
 fn fault(random: &mut Stream, target: &Scaled) -> Option<Fault> {
