@@ -532,3 +532,19 @@ fn whoever_has_had_enough_gets_the_smallest_so_far() {
         ShrinkError::Ended
     );
 }
+
+/// Waiting for a majority delays the write, so the shrunk run ends before its read.
+#[test]
+fn a_setting_that_only_keeps_a_step_from_beginning_is_no_cure() {
+    let scenario = runs::parse(
+        "schema = 1\ntitle = 'A delayed follower'\nduration = '5ms'\n\
+         cluster.protocol = 'single-leader'\nclient = [{ name = 'ann' }]\n\
+         node = [{ name = 'a' }, { name = 'b', apply.delay = '1s' }]\n\
+         step = [{ at = '0s', client = 'ann', do = 'put', key = 'x', value = '1' },\n\
+         { at = '2ms', client = 'ann', do = 'get', key = 'x', replica = 'b' }]\n\
+         expect = [{ check = 'linearizable', verdict = 'holds' }]",
+    );
+    let small = shrunk(&scenario, 1, Planted::default(), None).unwrap();
+    let subjects = Vec::from_iter(small.reasons.iter().map(|it| &it.about));
+    assert_eq!(subjects, ["step 2"], "{}", small.to_text());
+}

@@ -208,6 +208,7 @@ impl Configuration for Settings {
     fn leave_out_sizes(&mut self) {
         self.fallback_after = Span::ZERO;
         self.handoff_every = Span::ZERO;
+        self.handoff_max = None;
         self.request_timeout = Span::ZERO;
         self.virtual_nodes = 0;
     }

@@ -94,6 +94,10 @@ impl Saved {
                     .map(|it| format!("  {it}\n")),
             );
         }
+        let mut reasons = self.shrunk.iter().flat_map(|it| &it.reasons);
+        if reasons.any(|it| it.about.starts_with("setting")) {
+            text += "\nA setting might just change this run's timing. To test it, search again with --set.\n";
+        }
         let path = self.path.display();
         format!(
             "{text}\nsaved as      {path}, which fails until the bug is fixed\nreplay        {}\n",

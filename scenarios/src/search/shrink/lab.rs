@@ -11,6 +11,7 @@ use crate::checkers::{self, JudgeKind, Terms};
 use crate::file::model::{Client, Routing, Scenario, Step, When};
 use crate::history::Function;
 use crate::report::{Report, VerdictReport};
+use crate::search::claims::skips_steps;
 use crate::session::evidence::Evidence;
 use crate::session::{Keep, Session};
 use crate::view::{IncidentKind, Window};
@@ -265,8 +266,12 @@ impl<'a> Goal<'a> {
     /// verdict does not hold.
     pub(super) fn holds(&self, scenario: &Scenario) -> bool {
         self.lab.count(1);
-        let verdict = self.trial().verdict(scenario, self.seed);
-        verdict.is_some_and(|it| it.holds == Some(true))
+        let holds = |it: &Report| verdict_of(it, &self.asked.label()).holds == Some(true);
+        let passing_run = |it| self.trial().outcome(it, self.seed).filter(holds);
+        // A shrunk scenario has no time to spare, so a slower candidate may skip the decisive step.
+        let longer = with_time_for_all_steps(scenario);
+        passing_run(scenario)
+            .is_some_and(|it| !skips_steps(scenario, &it) || passing_run(&longer).is_some())
     }
 
     /// Returns whether the scenario violates the check with a few other seeds, and with an extra
@@ -394,9 +399,13 @@ impl Trial<'_> {
     /// Runs a candidate to completion, and returns the check's verdict. Returns `None` if the run
     /// was stopped or abandoned.
     fn verdict(&self, scenario: &Scenario, seed: Seed) -> Option<VerdictReport> {
+        Some(verdict_of(&self.outcome(scenario, seed)?, &self.asked.label()).clone())
+    }
+
+    fn outcome(&self, scenario: &Scenario, seed: Seed) -> Option<Report> {
         let mut run = self.start(scenario, seed)?;
         self.advance(run.as_mut(), &|_| false)?;
-        Some(verdict_of(&run.outcome(), &self.asked.label()).clone())
+        Some(run.outcome())
     }
 
     /// Returns whether a candidate violates the check, or `None` if the run was stopped or
@@ -459,6 +468,17 @@ fn advance(
         }
     }
     Some(())
+}
+
+/// Extends a scenario until each step has had time to end. Its faults end when they did before.
+fn with_time_for_all_steps(original: &Scenario) -> Scenario {
+    let mut scenario = original.clone();
+    for fault in &mut scenario.faults {
+        fault.until.get_or_insert(original.duration);
+    }
+    let timeout = scenario.cluster.client_timeout;
+    scenario.duration += timeout.saturating_mul(scenario.steps.len() as u64);
+    scenario
 }
 
 /// Returns the scenario with an extra client that periodically writes and reads its own key.
