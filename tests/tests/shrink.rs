@@ -516,6 +516,7 @@ fn whoever_has_had_enough_gets_the_smallest_so_far() {
             continue;
         };
         assert!(!part.is_least);
+        assert!((1..=runs).contains(&part.runs), "{} of {runs}", part.runs);
         let text = part.to_toml();
         assert!(text.contains("may not be minimal"), "{text}");
         assert!(

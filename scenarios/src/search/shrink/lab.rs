@@ -79,6 +79,8 @@ pub struct Lab<'a> {
     watch: &'a dyn Watch,
     keeps_design: bool,
     runs: Cell<u64>,
+    /// The number of the first candidate that did not run because the search had been stopped.
+    first_skipped: AtomicU64,
 }
 
 impl<'a> Lab<'a> {
@@ -90,6 +92,7 @@ impl<'a> Lab<'a> {
             watch: &NoWatch,
             keeps_design: true,
             runs: Cell::new(0),
+            first_skipped: AtomicU64::new(u64::MAX),
         }
     }
 
@@ -116,6 +119,12 @@ impl<'a> Lab<'a> {
     /// Returns the number of candidates tried so far.
     pub(crate) fn runs(&self) -> u64 {
         self.runs.get()
+    }
+
+    /// Like [`runs`](Self::runs), without the candidates that came after the search was stopped.
+    pub(super) fn runs_before_stop(&self) -> u64 {
+        let first_skipped = self.first_skipped.load(Ordering::Relaxed);
+        self.runs().min(first_skipped.saturating_sub(1))
     }
 
     fn count(&self, more: usize) {
@@ -222,6 +231,7 @@ impl<'a> Goal<'a> {
             open: self.lab.open,
             watch: self.lab.watch,
             runs: self.lab.runs(),
+            first_skipped: &self.lab.first_skipped,
             seed: self.seed,
             asked: self.asked,
             requirements: self.requirements,
@@ -345,6 +355,7 @@ impl<'a> Goal<'a> {
 struct Trial<'a> {
     /// The number of candidates tried so far, including this one.
     runs: u64,
+    first_skipped: &'a AtomicU64,
     open: Open<'a>,
     watch: &'a dyn Watch,
     seed: Seed,
@@ -390,6 +401,7 @@ impl Trial<'_> {
     /// Starts a run of a candidate, unless the observer has stopped the search.
     fn start(&self, scenario: &Scenario, seed: Seed) -> Option<Box<dyn Session>> {
         if self.watch.is_enough_after(self.runs) {
+            self.first_skipped.fetch_min(self.runs, Ordering::Relaxed);
             return None;
         }
         self.watch.runs();

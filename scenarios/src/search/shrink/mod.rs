@@ -294,7 +294,7 @@ pub fn shrink(
         verdict,
         reasons,
         before,
-        runs: lab.runs(),
+        runs: lab.runs_before_stop(),
         seeds,
         falls_under_any_seed: seeds.violated == SEEDS_MEASURED,
         is_sturdy,
