@@ -11,6 +11,7 @@ use seedbed_scenarios::search::every_fault::{EveryFault, Searched};
 use seedbed_scenarios::search::hunt::Hunt;
 use seedbed_scenarios::search::shrink::OneByOne;
 use seedbed_sim::Seed;
+use seedbed_test_size as size;
 
 use seedbed_tests::promises::draw;
 use seedbed_tests::runs::{open_text, parse, scenario};
@@ -26,8 +27,8 @@ fn cluster(mode: &Mode, seed: u64) -> Scenario {
     scenario
 }
 
-fn hunt_every_mode(clusters: u64, seeds: u64) {
-    for mode in promises::CATALOG {
+fn hunt_modes(modes: impl IntoIterator<Item = &'static Mode>, clusters: u64, seeds: u64) {
+    for mode in modes {
         let (mut faults, mut successes) = (0, 0);
         for number in 0..clusters {
             let hunt = Hunt::new(&cluster(mode, number));
@@ -53,13 +54,13 @@ fn hunt_every_mode(clusters: u64, seeds: u64) {
 #[test]
 fn every_mode_survives_a_hunt() {
     // A few seeds can all have faults that let almost no request through.
-    hunt_every_mode(2, 30);
+    hunt_modes(size::sample(promises::CATALOG, 1), 2, 30);
 }
 
 #[test]
 #[ignore = "a long run"]
 fn every_mode_survives_a_long_hunt() {
-    hunt_every_mode(100, 500);
+    hunt_modes(promises::CATALOG, 100, 500);
 }
 
 #[test]

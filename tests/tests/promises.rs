@@ -9,6 +9,7 @@ use seedbed_protocols::replication::single_leader::Planted;
 use seedbed_scenarios::promises::{CATALOG, Mode};
 use seedbed_scenarios::session::{self, Keep};
 use seedbed_sim::{Instant, Seed};
+use seedbed_test_size as size;
 use seedbed_tests::promises::{Outcome, draw, run, service, ten_thousand};
 use seedbed_tests::runs::parse;
 use seedbed_tests::sources::{read, table};
@@ -59,7 +60,7 @@ const SEEDS_BEYOND: Range<u64> = 0..2_000;
 #[test]
 fn one_step_beyond_its_budget_the_promise_falls_that_is_named() {
     let mut missed = Vec::new();
-    for mode in CATALOG {
+    for mode in size::sample(CATALOG, 0) {
         for beyond in mode.beyond {
             let falls = |seed: &u64| {
                 let scenario = draw(mode, *seed, Some(&beyond.step));

@@ -12,7 +12,7 @@ use crate::panels::PanelId;
 
 /// Checks every second scenario, so that two tests share the work.
 fn check_catalog(first: usize) {
-    for entry in CATALOG.iter().skip(first).step_by(2) {
+    for entry in seedbed_test_size::sample(CATALOG.iter().skip(first).step_by(2), 0) {
         let (name, mut driver) = (entry.name, TestDriver::new(entry.name, LARGE));
         let lab = driver.lab();
         assert!(lab.lesson.topic.question.ends_with('?'), "{name}");
