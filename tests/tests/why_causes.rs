@@ -410,3 +410,23 @@ fn a_write_that_a_failover_lost_violates_durability_although_it_is_overwritten()
     assert_eq!(durability.unwrap().holds, Some(false));
     assert_eq!(report.loss.unwrap().lost, report.failovers[0].lost);
 }
+
+#[test]
+fn a_second_cause_keeps_the_steps_that_it_shares_with_the_first() {
+    let (paragraphs, _) = report_causes(&Case::new("ddia/1-1", &[]));
+    assert_eq!(
+        paragraphs[1].matches(" writes lamp ").count(),
+        4,
+        "{paragraphs:?}"
+    );
+}
+
+#[test]
+fn a_lost_question_to_the_master_is_not_called_the_request() {
+    let crash = "fault+={kind='crash',node='master',at='400ms'}";
+    let (paragraphs, _) = report_causes(&Case::new("chain/middle-fails", &[crash]));
+    assert!(
+        paragraphs.concat().contains("The ask-chain message from"),
+        "{paragraphs:?}"
+    );
+}

@@ -34,6 +34,9 @@ const WORK_NOT_DONE: &[&str] = &[
     "missing-entries",
 ];
 
+/// The measures which show that a design's extra handled requests are not more of the requested work.
+const WASTED_REQUESTS: &[&str] = &["hedges", "retries", "unserved-operations"];
+
 /// The ways in which a design does less than another one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
@@ -90,6 +93,10 @@ impl Comparison {
             matches!(&it.of, Of::Falls(name) if name == REPEATED_EFFECT)
                 && falls_short(it, Better::Less, against, design)
         });
+        let other_wastes = self.measures.iter().any(|it| {
+            matches!(&it.of, Of::Measure { name, .. } if WASTED_REQUESTS.contains(&&**name))
+                && falls_short(it, Better::Less, against, design)
+        });
         for measure in &self.measures {
             let falls_short = |better| falls_short(measure, better, design, against);
             match &measure.of {
@@ -99,6 +106,7 @@ impl Comparison {
                 }
                 Of::Measure { name, .. }
                     if other_repeats && matches!(&**name, "effects" | "handled-requests") => {}
+                Of::Measure { name, .. } if other_wastes && name == "handled-requests" => {}
                 Of::Measure { name, .. }
                     if WORK_DONE.contains(&&**name) && falls_short(Better::More)
                         || WORK_NOT_DONE.contains(&&**name) && falls_short(Better::Less) =>

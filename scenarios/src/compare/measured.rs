@@ -15,6 +15,10 @@ use crate::file::model::{Expectation, ExpectedVerdict};
 use crate::report::Report;
 use crate::session::{self, Keep};
 
+/// The measures that a run rounds down to whole operations per second. A comparison takes them in
+/// thousandths, because rounding can hide a difference or enlarge it.
+pub(super) const RATES: &[&str] = &["goodput", "commits-per-second"];
+
 /// Whether lower or higher values of a measure are better.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
@@ -223,6 +227,11 @@ fn run_unguarded(name: &str, design: &Design, seed: u64) -> Ran {
     match session.measure(&asked) {
         Err(why) => broken_off(why),
         Ok(mut numbers) => {
+            for ((entry, _), number) in asked.iter().zip(&mut numbers) {
+                if RATES.contains(&entry.name) && number.is_some() {
+                    *number = bounds::commit_rate_thousandths(&session.history());
+                }
+            }
             let Report {
                 mut verdicts,
                 warnings,

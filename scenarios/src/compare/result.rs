@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Serialize, Serializer};
 
 use super::interval::interval;
-use super::measured::{Better, Compared, Ran, compared, direction, run};
+use super::measured::{Better, Compared, RATES, Ran, compared, direction, run};
 use super::{Caveat, Chosen, Design, letter, text};
 use crate::bounds::{ProtocolMeasure, Subject, Unit};
 use crate::measures::grouped;
@@ -389,6 +389,7 @@ impl MeasureDefinition {
         let is_share =
             SHARES.contains(&name) || ProtocolMeasure::find(name).is_some_and(|it| it.is_share);
         let (unit, scale) = match compared.entry.unit {
+            Unit::Count if RATES.contains(&name) => ("ones", 1e-3),
             Unit::Count => ("ones", 1.0),
             Unit::Bytes => ("bytes", 1.0),
             Unit::Time => ("ns", 1.0),

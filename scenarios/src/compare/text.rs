@@ -10,7 +10,7 @@
 use seedbed_text::layout::{shorten, width};
 
 use super::words::{amount, design, range, with};
-use super::{Better, Comparison, Finding, Measure, MeasureReport, Of, letter};
+use super::{Better, Comparison, DIFFERING_MIN, Finding, Measure, MeasureReport, Of, letter};
 use crate::bounds::ProtocolMeasure;
 use crate::measures::{grouped, plural};
 use crate::report::text::{line, measure_title, paragraph_within, section};
@@ -76,8 +76,8 @@ fn head(out: &mut String, comparison: &Comparison) {
     };
     let words = format!(
         "{runs}, and below it the difference from A at the same seeds, with 95 % confidence. A result is marked \
-         \"better\" or \"worse\" if the whole interval exceeds a thousandth of A's value and, for times, 1 µs for an \
-         operation or 1 ms for an outage, a lag or a start."
+         \"better\" or \"worse\" if at least {DIFFERING_MIN} seeds differ and the whole interval exceeds a thousandth of \
+         A's value and, for times, 1 µs for an operation or 1 ms for an outage, a lag or a start."
     );
     say(out, "", &words);
 }

@@ -96,7 +96,12 @@ impl Causes {
 
     /// Returns how an event relates to the violation that is being illustrated.
     pub(super) fn part(&self, event: EventId) -> Part {
-        match self.operation(event) {
+        self.part_within(self.operation(event), event)
+    }
+
+    /// Like [`part`](Self::part), for an event whose operation is known from elsewhere.
+    pub(super) fn part_within(&self, operation: Option<u32>, event: EventId) -> Part {
+        match operation {
             None => Part::Background,
             Some(_) if self.answers.contains(&event) => Part::Witness,
             Some(operation) if self.highlighted.contains(&operation) => Part::SetOff,

@@ -65,8 +65,18 @@ impl Comparison {
         canvas.line("lane", zero(top - 12.0), zero(y));
         canvas.end_line();
         y += PITCH;
-        let caveats = (1..self.designs.len()).filter_map(|it| self.caveat(it, 0));
-        let caveats = caveats.map(|it| format!("* Caveat: {}", it.to_text()));
+        let caveats = (1..self.designs.len()).filter_map(|design| {
+            let mut words = differing.iter().map(|it| self.finding_word(it, design));
+            let mark = if words.any(|it| it.ends_with('*')) {
+                "* "
+            } else {
+                ""
+            };
+            Some(format!(
+                "{mark}Caveat: {}",
+                self.caveat(design, 0)?.to_text()
+            ))
+        });
         let remarks = caveats.chain([told_alike(&same)]);
         for text in remarks.flat_map(|it| wrap(&it, 12.0, WIDE - 2.0 * MARGIN)) {
             canvas.text("quiet", Point { x: MARGIN, y }, Anchor::Start, &text);

@@ -6,8 +6,7 @@ use std::sync::Arc;
 use seedbed_sim::{EventId, Fault, Instant, NodeId};
 use seedbed_text::layout::excerpt;
 use seedbed_view::draw::scene::{
-    Annotations, Bar, Down, End, FaultSpan, Labels, Lane, Message, Note, Part, Reign, Scene, Wait,
-    Work,
+    Annotations, Bar, Down, End, FaultSpan, Labels, Lane, Message, Note, Reign, Scene, Wait, Work,
 };
 
 use super::causes::Causes;
@@ -87,9 +86,29 @@ pub(super) fn gather(
     add_faults(&mut scene, &view, &lane_of);
     add_reigns(&mut scene, &view, &lane_of);
     if let Some(annotations) = annotations {
-        annotate(&mut scene, annotations, &lane_of, view.now);
+        annotate(&mut scene, annotations, &lane_of, &causes, view.now);
+    } else if scene.reigns.is_empty() {
+        show_roles_in_window(&mut scene, session);
     }
     scene
+}
+
+/// Replaces the lanes' present roles with those that they had at the start and the end of the window.
+fn show_roles_in_window(scene: &mut Scene, session: &dyn Session) {
+    let mut replay = session.fork();
+    let [first, last] = [scene.from, scene.to].map(|at| {
+        let at = at.min(session.now());
+        replay.seek_time(at);
+        replay.view(Window::plain(at, at)).nodes
+    });
+    for lane in &mut scene.lanes {
+        let [first, last] = [&first, &last].map(|nodes| &nodes[lane.node.index()].role);
+        lane.role = if first == last {
+            first.clone()
+        } else {
+            format!("{first} → {last}")
+        };
+    }
 }
 
 /// Returns whether a proof mentions a replica that answered one of its operations.
@@ -315,6 +334,7 @@ fn annotate(
     scene: &mut Scene,
     mut annotations: Annotations,
     lane_of: &BTreeMap<NodeId, usize>,
+    causes: &Causes,
     now: Instant,
 ) {
     for bar in &mut scene.operations {
@@ -329,7 +349,9 @@ fn annotate(
                 continue;
             };
             // The causal graph attributes nothing that a replica's timer sends to an operation.
-            message.part = message.part.min(Part::Other);
+            message.part = message
+                .part
+                .min(causes.part_within(Some(operation.0), message.send));
             message.operation = Some(operation.0);
         }
     }
@@ -441,6 +463,7 @@ fn describe_operation(operation: &Operation, replicas: Option<&NodeLabels>) -> S
     let key = short(&operation.key);
     let function = &operation.function;
     let asked = match function.argument() {
+        Some(statement) if operation.executes() => excerpt(&operation.show(&statement), 40),
         Some(argument) => format!(
             "{} {key} = {}",
             function.name(),

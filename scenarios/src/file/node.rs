@@ -107,7 +107,8 @@ pub(crate) fn upstream(follower: NodeId, scope: Scope<'_>) -> Form<'_, Upstream>
             /// The follower to follow.
             node: scope.replica() => it.upstream, required: "the replica to follow";
             /// How long that follower may be silent before this one follows the leader instead. It
-            /// switches back when it hears from the follower again.
+            /// switches back when a heartbeat shows that the follower has caught up, which may take until
+            /// writes pause.
             leave_after: form::positive_duration().optional() => it.leave_after;
         });
     });

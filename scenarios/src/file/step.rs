@@ -43,9 +43,9 @@ const MEANINGS: Meanings = meanings! {
     "remove"
     /// Appends `value` to a list.
     "append"
-    /// Writes `value` if the key holds `expected`.
+    /// Writes `value` if the key holds `expected`. For single-leader, multi-leader and leaderless clusters.
     "compare-and-set"
-    /// Executes `statement`, in a cluster with tables.
+    /// Executes `statement`, in a cluster that takes statements.
     "execute"
 };
 

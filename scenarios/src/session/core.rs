@@ -24,7 +24,7 @@ use super::judgement::{final_findings, judge};
 use super::labels::NodeLabels;
 use super::leadership::Leadership;
 use super::lifecycle::{Ending, HostControl, Lifecycle, Phase};
-use super::milestones::{Milestone, MilestoneLog};
+use super::milestones::MilestoneLog;
 use super::narration::user_name;
 use super::plan::Plan;
 use super::probe::probe;
@@ -394,9 +394,8 @@ impl Core {
                 None => self.labels.label(id, at).to_owned(),
             };
             self.milestones
-                .record(note.kind(), note.milestone_reason(), node, || {
-                    let text = note.milestone(&name).unwrap_or_default();
-                    Milestone { at, node, text }
+                .record(note.kind(), note.milestone_reason(), at, node, || {
+                    note.milestone(&name).unwrap_or_default()
                 });
         }
         for (at, node) in log.halted.drain(..) {
@@ -405,10 +404,9 @@ impl Core {
                 .halt_reason(node)
                 .unwrap_or("it cannot continue");
             self.milestones
-                .record(Kind("halt"), String::new(), node, || {
+                .record(Kind("halt"), String::new(), at, node, || {
                     let reason = reason.strip_prefix("stopped: ").unwrap_or(reason);
-                    let text = format!("stops: {}", event_text::with_names(reason, &plan.names));
-                    Milestone { at, node, text }
+                    format!("stops: {}", event_text::with_names(reason, &plan.names))
                 });
         }
     }

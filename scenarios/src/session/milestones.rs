@@ -15,6 +15,8 @@ pub(super) struct Milestone {
     pub(super) node: NodeId,
     /// The description of the action, as a phrase that follows the node's name.
     pub(super) text: String,
+    /// The number of earlier milestones in all series, which orders those of the same instant.
+    pub(super) index: u64,
 }
 
 /// The milestones of one kind that have the same reason.
@@ -33,16 +35,18 @@ pub(super) struct MilestoneSeries {
 #[derive(Clone, Debug, Default)]
 pub(super) struct MilestoneLog {
     pub(super) series: Vec<MilestoneSeries>,
+    count: u64,
 }
 
 impl MilestoneLog {
-    /// Counts a milestone. The `milestone` closure is called only if the milestone will be kept.
+    /// Counts a milestone. The `text` closure is called only if the milestone will be kept.
     pub(super) fn record(
         &mut self,
         kind: Kind,
         reason: String,
+        at: Instant,
         node: NodeId,
-        milestone: impl FnOnce() -> Milestone,
+        text: impl FnOnce() -> String,
     ) {
         let index = self
             .series
@@ -61,8 +65,14 @@ impl MilestoneLog {
         let series = &mut self.series[index];
         series.count += 1;
         if series.first.len() < KEPT_PER_KIND {
-            Arc::make_mut(&mut series.first).push(milestone());
+            Arc::make_mut(&mut series.first).push(Milestone {
+                at,
+                node,
+                text: text(),
+                index: self.count,
+            });
         }
+        self.count += 1;
         series.count_at_first_node += u64::from(series.first[0].node == node);
     }
 }

@@ -492,3 +492,17 @@ fn a_loss_is_labelled_where_it_happened_and_the_quorums_follow_the_diagram() {
     assert!(y("✓ \"me-old.jpg\", stale → repaired") > y("Quorums"));
     stays_inside(&document);
 }
+
+#[test]
+fn lanes_have_the_roles_of_the_window() {
+    let run = finished("chain/removed-tail", 1);
+    let before = drawn(&*run, between(99, 112));
+    assert!(before.contains(">middle<") && !before.contains("spare"));
+    assert!(drawn(&*run, between(99, 900)).contains(">middle → tail<"));
+}
+
+#[test]
+fn a_retry_by_a_service_belongs_to_its_request() {
+    let picture = drawn(&*finished("rpc/charged-twice", 1), between(98, 315));
+    assert!(picture.contains("its other effects") && !picture.contains("another operation"));
+}

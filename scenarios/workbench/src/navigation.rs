@@ -89,6 +89,8 @@ while FIND NEXT job WITHIN company_jobs:
                     next = Some(job[0].clone());
                 }
             }
+            // The last call finds the end of the set without a read.
+            run.calls += 1;
             Ok(())
         },
     ),

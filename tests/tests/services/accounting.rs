@@ -408,3 +408,20 @@ fn an_effect_per_key_is_repeated_for_its_key() {
         "`charge` was applied 2 times for the key a"
     );
 }
+
+#[test]
+fn instance_time_does_not_depend_on_the_probes() {
+    for top in [String::new(), fault("crash", "api.balancer")] {
+        for interval in ["20ms", "700ms"] {
+            let parts = format!(
+                "[cluster.services.api]\ninstances = 3\nhealth_interval = '{interval}'\n\
+                 handlers.ping = ['compute 1ms']"
+            );
+            let session = run(&script(&top, &parts, &[(100, "api.ping")]), 1);
+            assert_eq!(
+                measure(&*session, "instance-time"),
+                3 * session.now().as_nanos()
+            );
+        }
+    }
+}

@@ -376,8 +376,9 @@ pub struct CheckOptions {
     /// Which order of events to trust
     #[arg(long, value_name = "ORDER", value_parser = order_parser(), default_value = "real-time")]
     pub order: Order,
-    /// The guarantees to check, separated by commas, or ladder for all [default: linearizable, or
-    /// sequential with --order session; all isolation levels for transactions]
+    /// The guarantees to check, separated by commas, or ladder for all consistency guarantees
+    /// [default: linearizable, or sequential with --order session; all isolation levels for
+    /// transactions]
     #[arg(long, value_name = "GUARANTEE")]
     pub guarantee: Option<String>,
     /// A limit for the guarantee, such as versions=2, time=50ms or outage=1s, as in a scenario's
@@ -480,7 +481,7 @@ pub struct Which {
 /// The option that selects a seed.
 #[derive(Args, Clone, Copy, Debug)]
 pub struct Seed {
-    /// The seed for all random choices [default: the scenario file's `seed`, or else 1]
+    /// The seed for all random choices [default: 1, unless a scenario file sets `seed`]
     #[arg(long, value_name = "N", default_value_t = 1, hide_default_value = true, value_parser = parse_seed)]
     pub seed: u64,
 }
@@ -579,10 +580,7 @@ fn guarantees() -> String {
     let width = check::judges().map(|it| it.name.len()).max().unwrap_or(0);
     let lines = check::judges().map(|it| format!("  {:width$}  {}", it.name, it.promise));
     let lines: Vec<String> = lines.collect();
-    format!(
-        "Guarantees, or ladder for all of them:\n{}",
-        lines.join("\n")
-    )
+    format!("Guarantees:\n{}", lines.join("\n"))
 }
 
 pub(super) fn parse_seed(text: &str) -> Result<u64, String> {

@@ -121,7 +121,7 @@ fn draw(model: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
     let Some(section) = in_order(lab).next() else {
         let words = match lab.view.step {
             0 => "The nodes are starting. Press space to play.",
-            _ => "This protocol has no view of its own.",
+            _ => "This run has nothing to show here.",
         };
         return canvas.text(area, 0, words, Tint::Dim);
     };

@@ -291,3 +291,16 @@ fn a_rerun_confirms_that_a_rollout_caused_an_outage() {
     let cause = report["cause"].to_string();
     says(&cause, &["Without the rollout of web at 2 s, a rerun"]);
 }
+
+#[test]
+fn a_comparison_keeps_the_fraction_of_a_rate() {
+    let bench = bench(BROKER);
+    let compare = "compare s.toml --set duration=2s,4s --seeds 1..2";
+    let (comparison, _) = answer(&bench, compare);
+    let mut measures = comparison["measures"].as_array().expect("a list").iter();
+    let goodput = measures.find(|it| it["title"] == "goodput").expect("a row");
+    let rate = goodput["designs"][0]["mean"].as_f64().expect("a number");
+    let (run, _) = answer(&bench, "run s.toml --set duration=2s");
+    assert!(rate.fract() > 0.0, "{goodput}");
+    assert_eq!(run["measures"]["goodput"].as_f64(), Some(rate.floor()));
+}

@@ -1,5 +1,6 @@
 //! The description of a plan that has run.
 
+use std::borrow::Cow;
 use std::ptr;
 
 use super::Executor;
@@ -130,7 +131,7 @@ impl Executor<'_, '_> {
         details.extend(
             scan.filter
                 .iter()
-                .map(|it| format!("where {}", names.show(it))),
+                .map(|it| format!("where {}", distinct_names(scan, it, names).show(it))),
         );
         let node = self.nodes.get(&ptr::from_ref(plan));
         let keys = node.map_or(&[][..], |it| &it.join_keys);
@@ -141,6 +142,24 @@ impl Executor<'_, '_> {
         }
         details
     }
+}
+
+/// Renames each of a scan's variables to `table.column` if another one in `filter` has its name.
+fn distinct_names<'a>(scan: &Scan, filter: &Expr, names: &'a Variables) -> Cow<'a, Variables> {
+    let used = filter.variables();
+    let mut distinct = Cow::Borrowed(names);
+    for &(own, column) in scan.columns.iter().filter(|it| used.contains(&it.0)) {
+        if used
+            .iter()
+            .any(|&it| it != own && names.name(it) == names.name(own))
+            && let Some(column) = scan.table.columns.get(column)
+        {
+            distinct
+                .to_mut()
+                .rename(own, format!("{}.{}", scan.table.name, column.name));
+        }
+    }
+    distinct
 }
 
 fn scans_without_index(plan: &Plan) -> bool {

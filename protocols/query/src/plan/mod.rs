@@ -238,6 +238,10 @@ impl Variables {
         Variable(self.names.len() as u32 - 1)
     }
 
+    pub(crate) fn rename(&mut self, variable: Variable, name: String) {
+        self.names[variable.0 as usize] = name;
+    }
+
     pub(crate) fn count(&self) -> usize {
         self.names.len()
     }

@@ -201,7 +201,12 @@ pub const DATAFLOW_MEASURES: &[ProtocolMeasure] = &[
     time(
         "instance-time",
         "the total time for which the instances behind balancers were switched on",
-        |it, _| it.sum_if_any("instance-time"),
+        |it, _| {
+// A balancer reports neither its own downtime nor the time after its last probe.
+let fleets = it.last_with_sum("fleet-size", "fleet-time");
+let rest = fleets.map(|(size, reported)| size.saturating_mul(it.max("run-time").saturating_sub(reported)));
+Some(rest.fold(it.sum_if_any("instance-time")?, u64::saturating_add))
+},
     ),
     count(
         "peak-instances",

@@ -29,6 +29,7 @@ pub struct Samples {
 struct Total {
     sum: u64,
     max: u64,
+    last: u64,
 }
 
 /// A measure of a whole run that is computed from [`Samples`].
@@ -357,6 +358,7 @@ impl Samples {
         let total = self.totals.entry((name, node)).or_default();
         total.sum = total.sum.saturating_add(amount);
         total.max = total.max.max(amount);
+        total.last = amount;
     }
 
     /// Records that a measure exceeds every limit, as does the time until an event that never came.
@@ -416,6 +418,21 @@ impl Samples {
         shares.max()
     }
 
+    /// Iterates over each node's last sample called `last`, with the node's sum of `sum`.
+    pub(super) fn last_with_sum(
+        &self,
+        last: &'static str,
+        sum: &'static str,
+    ) -> impl Iterator<Item = (u64, u64)> {
+        let totals = self.totals.range((last, 0)..=(last, u32::MAX));
+        totals.map(move |((_, node), total)| {
+            (
+                total.last,
+                self.totals.get(&(sum, *node)).map_or(0, |it| it.sum),
+            )
+        })
+    }
+
     pub(super) fn sum_if_any(&self, name: &'static str) -> Option<u64> {
         self.by_node(name).next().map(|_| self.sum(name))
     }
@@ -442,9 +459,16 @@ pub(super) fn commits(history: &History) -> u64 {
 }
 
 pub(super) fn commits_per_second(history: &History) -> Option<u64> {
+    Some(commit_rate_thousandths(history)? / 1_000)
+}
+
+/// Returns the acknowledged operations per second, in thousandths.
+#[doc(hidden)]
+pub fn commit_rate_thousandths(history: &History) -> Option<u64> {
     let first = history.operations().next()?.invoked_at;
     let ends = history.operations().filter_map(|it| it.completed.as_ref());
     let nanos = ends.map(|it| it.at).max()?.since(first).as_nanos();
     let second = Span::from_millis(1_000).as_nanos();
-    commits(history).saturating_mul(second).checked_div(nanos)
+    let scaled = u128::from(commits(history)) * 1_000 * u128::from(second);
+    Some(u64::try_from(scaled.checked_div(nanos.into())?).unwrap_or(u64::MAX))
 }

@@ -190,7 +190,7 @@ impl Evolution {
         let scope = if self.options.are_readers_strict {
             "Changes that do no harm are not listed."
         } else {
-            "Changes that do no harm, such as a new optional field, are not listed."
+            "Changes that do no harm are not listed."
         };
         page.paragraph(Ink::Plain, "", scope);
     }

@@ -72,6 +72,7 @@ impl Checks for Settings {
             samples.add("recovery-time", 0, time.as_nanos());
         }
         samples.add("load", 0, scenario.loads.len() as u64);
+        samples.add("run-time", 0, question.at.as_nanos());
         sample_slo(self, run, samples);
         let is_disturbed = !setting.faults.is_empty() || !scenario.nemeses.is_empty();
         let applies = |check| match check {
@@ -327,7 +328,10 @@ pub(super) fn samples(note: &Note, add: &mut dyn FnMut(&'static str, u64)) {
         Note::Provisioned { instances, span } => {
             add("instances", instances.into());
             add("instance-time", span.as_nanos() * u64::from(instances));
+            add("fleet-time", span.as_nanos());
+            add("fleet-size", instances.into());
         }
+        Note::Scaled { to, .. } => add("fleet-size", to.into()),
         Note::Published { lag, .. } => add("lag", lag),
         Note::Requeued { .. } => add("redelivery", 1),
         Note::Replayed { records, .. } => add("lag", records),

@@ -122,7 +122,7 @@ impl Hosted for Node {
             }
             Note::InDoubt { id, decider } => {
                 format!(
-                    "is in doubt about {}, keeps its locks and asks {}",
+                    "is in doubt about {}, and keeps its locks until it has the decision of {}",
                     of(id),
                     name(*decider)
                 )

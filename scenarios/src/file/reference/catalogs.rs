@@ -42,6 +42,8 @@ fn checks() -> String {
             JudgeKind::Final(_) => "always",
             JudgeKind::Live(..) => "on request, live",
             _ if check.name == checkers::invariants::NO_PANIC => "always, live",
+            _ if check.name == checkers::ownership::NAME => "for partitioned stores",
+            _ if check.name == checkers::global_index::NAME => "with a global index",
             _ if checkers::invariants::includes(check.name) => "on request and in hunts, live",
             _ if checkers::workloads::CATALOG
                 .iter()

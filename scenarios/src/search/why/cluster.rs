@@ -214,7 +214,15 @@ impl Narrative<'_> {
             .iter()
             .find(|it| matches!(it.what, What::Drop { from, .. } if from == reply.node))
         {
-            self.dropped(request, *drop);
+            if run.scenario.service(drop.node).is_some() {
+                // A client asks a service where to send its request, and does not send the request there.
+                let (sender, receiver) = (Text::node(reply.node), Text::node(drop.node));
+                let kind = run.event(drop.cause).about;
+                let loss = text!("The {kind} message from {sender} never reached {receiver}"; sender, receiver);
+                self.explain_drop(*drop, loss);
+            } else {
+                self.dropped(request, *drop);
+            }
         } else {
             let contacted: Vec<NodeId> = events
                 .iter()

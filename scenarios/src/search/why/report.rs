@@ -98,7 +98,12 @@ fn paragraphs(report: &Report, run: &Recording<'_>) -> Option<Vec<String>> {
         let account = incident.anomaly.as_ref().map_or(&[][..], |it| &it.story);
         // The last statement says whether the cause is confirmed, so every paragraph keeps its own.
         let last = statements.pop();
-        statements.retain(|it| !stated.contains(it) && !account.contains(it));
+        statements.retain(|it| !account.contains(it));
+        // Only a repeated ending is cut, because a sequence with gaps can suggest another outcome.
+        let mut ending = statements.iter().skip_while(|it| !stated.contains(it));
+        if ending.all(|it| stated.contains(it)) {
+            statements.retain(|it| !stated.contains(it));
+        }
         statements.extend(last);
         let title = capital(&incident.title);
         paragraphs.push(format!(

@@ -404,6 +404,9 @@ fn dropped(detail: u64) -> Delivery {
 
 fn labels(operation: &Operation) -> [String; 3] {
     let function = &operation.function;
+    if operation.executes() {
+        return request_labels(function.name(), operation);
+    }
     let (name, key) = (function.name(), excerpt(&operation.key, 16));
     let value = |length| match (operation.completion(), function.argument()) {
         (Some(Completion::Ok(None)), _) if !function.is_update() => " → ∅".to_owned(),

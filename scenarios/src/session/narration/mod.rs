@@ -28,7 +28,7 @@ use crate::file::model::{ChangeAction, Client, Load, Scenario};
 use crate::history::{Operation, OperationId, without_padding};
 use crate::measures::grouped;
 use crate::programs::Tier;
-use crate::report::text::nanos;
+use crate::report::text::{nanos, shown_time};
 use crate::report::{Execution, FailoverReport, GeneratedValues, NarratedReport, StoryLine};
 use crate::view::StopView;
 
@@ -39,6 +39,9 @@ const SAME_MOMENT: Span = Span::from_millis(20);
 /// line.
 const SERIES_LINES_MAX: usize = 3;
 
+/// The duration from which the stop at an operation's end also says when the operation began.
+const LONG_OPERATION: Span = Span::from_millis(10);
+
 /// Returns the report of a finished run, with its story.
 pub(super) fn narrated_report(plan: &Plan, core: &Core) -> NarratedReport {
     let report = report(plan, core, ProofDetail::Explained);
@@ -48,9 +51,10 @@ pub(super) fn narrated_report(plan: &Plan, core: &Core) -> NarratedReport {
     story.extend(changes(plan, core.cluster.now()));
     story.extend(operations::lines(&plan.scenario, core));
     story.extend(report.failovers.iter().map(failover));
-    for series in &core.milestones.series {
-        story.extend(milestones(plan, core, series));
-    }
+    let series = core.milestones.series.iter();
+    let mut lines = Vec::from_iter(series.flat_map(|it| milestones(plan, core, it)));
+    lines.sort_unstable_by_key(|(index, _)| *index);
+    story.extend(lines.into_iter().map(|(_, line)| line));
     if plan.scenario.loads.is_empty() {
         story.extend(operations::ending(
             &report,
@@ -104,6 +108,9 @@ pub(super) fn stops(plan: &Plan, core: &Core) -> Vec<StopView> {
             })
         });
         match operation.and_then(|it| it.completed.as_ref()) {
+            Some(end) if end.at.since(line.at()) >= LONG_OPERATION => {
+                StopView::new(end.at, end.by, format!("from {}, {caption}", line.at()))
+            }
             Some(end) => StopView::new(end.at, end.by, caption),
             None => {
                 let next = trace.first_at(line.at() + Span::from_nanos(1));
@@ -193,16 +200,16 @@ fn failover(failover: &FailoverReport) -> StoryLine {
     StoryLine::event(at, "failover", text)
 }
 
-/// Returns a line for each milestone. Nodes that do the same thing in quick succession share a
-/// line, and a long series is reduced to one line.
-fn milestones(plan: &Plan, core: &Core, series: &MilestoneSeries) -> Vec<StoryLine> {
+/// Returns the index and the line of each milestone. Nodes that do the same thing in quick succession
+/// share a line, and a long series is reduced to one line.
+fn milestones(plan: &Plan, core: &Core, series: &MilestoneSeries) -> Vec<(u64, StoryLine)> {
     let subject = |it: &Milestone| match plan.scenario.client(it.node) {
         Some(client) if client.user != client.name => format!("{}'s client", user_name(client)),
         _ => core.labels.label(it.node, it.at).to_owned(),
     };
     let line = |it: &Milestone, remark: String| {
         let text = format!("{} {}{remark}", subject(it), without_padding(&it.text));
-        StoryLine::event(it.at, series.kind.0, text)
+        (it.index, StoryLine::event(it.at, series.kind.0, text))
     };
     let groups = series.first.chunk_by(|one, next| {
         one.text == next.text && one.node != next.node && next.at.since(one.at) < SAME_MOMENT
@@ -228,10 +235,16 @@ fn milestones(plan: &Plan, core: &Core, series: &MilestoneSeries) -> Vec<StoryLi
             let mut nodes = BTreeSet::from([group[0].node]);
             let others = group.iter().filter(|it| nodes.insert(it.node));
             let others: Vec<String> = others.map(subject).collect();
+            let last = group[group.len() - 1].at;
+            let by = if last.since(group[0].at) >= Span::from_millis(1) {
+                format!(", by {}", shown_time(last))
+            } else {
+                String::new()
+            };
             let remark = match others.len() {
                 0 => String::new(),
-                1 => format!("; so does {}", others[0]),
-                _ => format!("; so do {}", list(&others)),
+                1 => format!("; so does {}{by}", others[0]),
+                _ => format!("; so do {}{by}", list(&others)),
             };
             line(&group[0], remark)
         })

@@ -19,7 +19,7 @@ pub const WIDE: f64 = 1_200.0;
 /// The left and right margin.
 pub const MARGIN: f64 = 20.0;
 pub(super) const TEXT_SIZE: f64 = 12.0;
-const SMALL_SIZE: f64 = 11.0;
+pub(super) const SMALL_SIZE: f64 = 11.0;
 /// The distance that a bar extends above and below its lane's line.
 const BAR_HALF: f64 = 8.0;
 /// The distance from the middle of a lane's line to the strip that marks a fault on that lane.

@@ -4,7 +4,7 @@
 use seedbed_sim::{DropReason, Instant, Span};
 
 use super::canvas::{Area, Point, width};
-use super::picture::{MARGIN, TEXT_SIZE, WIDE};
+use super::picture::{MARGIN, SMALL_SIZE, TEXT_SIZE, WIDE};
 use super::scale::Scale;
 use super::scene::{End, Message, Scene};
 use crate::view::ticks;
@@ -22,7 +22,12 @@ pub(super) struct Layout {
 impl Layout {
     pub(super) fn new(scene: &Scene, scale: Scale) -> Self {
         let names = scene.lanes.iter().map(|lane| width(&lane.name, TEXT_SIZE));
-        let left = MARGIN + names.fold(60.0, f64::max) + 14.0;
+        // A role may extend into the margin.
+        let roles = scene
+            .lanes
+            .iter()
+            .map(|lane| width(&lane.role, SMALL_SIZE) - MARGIN);
+        let left = MARGIN + names.chain(roles).fold(60.0, f64::max) + 14.0;
         let count = scene.lanes.len().max(1) as f64;
         let pitch = (640.0 / count).clamp(34.0, 92.0);
         let axis = 84.0;

@@ -135,7 +135,13 @@ impl Conflicts {
             .collect();
         let is_timed = settings.conflicts == Rule::LastWriteWins;
         let mut rows = Vec::new();
-        for (index, resolution) in shown.iter().enumerate() {
+        let mut numbered: Vec<&Resolution> = Vec::new();
+        for resolution in &shown {
+            let earlier = numbered.iter().position(|it| it.has_writes_of(resolution));
+            let index = earlier.unwrap_or_else(|| {
+                numbered.push(resolution);
+                numbered.len() - 1
+            });
             let is_disputed = shown
                 .iter()
                 .any(|it| it.has_writes_of(resolution) && it.kept != resolution.kept);
@@ -147,7 +153,8 @@ impl Conflicts {
                     None => format!("delete {key}"),
                 };
                 let mut outcome = resolution.outcome(write, settings.conflicts);
-                if is_disputed {
+                // The order of arrival can differ at replicas that saw no conflict.
+                if is_disputed || settings.conflicts == Rule::LastReceived {
                     outcome.text += &format!(" (on {replicas})");
                 }
                 let decisive = if is_timed {

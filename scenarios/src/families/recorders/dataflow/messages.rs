@@ -6,16 +6,17 @@ use imbl::{OrdMap, Vector};
 use seedbed_protocols::services::{
     DamageKind, Message, Node, Note, Operation, Phase, Place, Request, System, Version,
 };
-use seedbed_sim::{Datum, EventId, Instant, NodeId, RequestId};
+use seedbed_sim::{Datum, EventId, Instant, NodeId};
 use seedbed_text::visible;
 use seedbed_view::draw::scene::{Annotations, Period};
 
 use super::fields::Reading;
 use super::{State, milestone, settings, versions};
+use crate::checkers::dataflow::operation_of;
 use crate::cluster::recorder::{Contents, Observed, Step, StoreAccess};
 use crate::families::dataflow::client_version;
 use crate::families::recorders::words;
-use crate::history::{self, Completion, OperationId};
+use crate::history::{self, Completion};
 use crate::view::{ProtocolSection, SectionKind};
 
 /// The most messages, notes and changes of version. The oldest are discarded.
@@ -127,7 +128,7 @@ impl MessageLog {
             (
                 it.send,
                 (
-                    it.message.request().map(operation),
+                    operation(it, state).map(|it| it.id),
                     Some(label.trim_end().to_owned()),
                 ),
             )
@@ -147,11 +148,7 @@ impl MessageLog {
         let recent = self.messages.iter().rev().take(SEARCHED_MAX);
         let typed = recent.filter(|it| it.message.record().is_some_and(|it| it.schema.is_some()));
         let typed = Vec::from_iter(typed);
-        let is_selected = |it: &&&Sent| {
-            let id = it.message.request().map(operation);
-            let id = id.filter(|it| it.index() < state.history.operation_count());
-            id.is_some_and(|id| *state.history.operation(id).key == *key)
-        };
+        let is_selected = |it: &&&Sent| operation(it, state).is_some_and(|it| *it.key == *key);
         let sent = typed.iter().find(is_selected).or(typed.first())?;
         let reading = sent.reading()?;
         let summary = format!(
@@ -275,9 +272,9 @@ fn push<T: Clone>(items: &mut Vector<T>, item: T) {
     items.push_back(item);
 }
 
-/// Returns the operation of a request. They are numbered alike.
-fn operation(request: RequestId) -> OperationId {
-    OperationId(request.0 as u32)
+/// Returns the operation that a message serves.
+fn operation<'a>(sent: &Sent, state: &State<'a>) -> Option<&'a history::Operation> {
+    operation_of(state.history, sent.message.request()?)
 }
 
 fn version_of(node: NodeId, state: &State<'_>) -> Option<Version> {

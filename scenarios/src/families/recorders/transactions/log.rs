@@ -252,6 +252,9 @@ impl Log {
                 self.begin_period(node, text, state.now);
                 (format!("votes yes on {name}"), Tone::Plain)
             }
+            Note::InDoubt { decider, .. } if *decider == node => {
+                (format!("{name} in doubt"), Tone::Warning)
+            }
             Note::InDoubt { decider, .. } => {
                 let text = format!("{name} in doubt, asks {}", state.name(*decider));
                 (text, Tone::Warning)

@@ -101,7 +101,9 @@ fn segment_row(it: &SegmentView, largest: u64) -> RowView {
         (first, last) if first == last => format!("segment {first}"),
         (first, last) => format!("segment {first}–{last}"),
     };
-    let dead = it.dead_bytes.saturating_mul(100) / it.bytes.max(1);
+    // The rest of the file is framing, which is neither live nor dead.
+    let records = it.live_bytes + it.tombstone_bytes + it.dead_bytes;
+    let dead = it.dead_bytes.saturating_mul(100) / records.max(1);
     RowView {
         name: numbers,
         note: format!("{}, {dead} % dead, {}", bytes(it.bytes), segment_role(it)),

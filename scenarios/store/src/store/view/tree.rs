@@ -72,8 +72,8 @@ fn level_view(
         note: match lacking {
             0 => format!("{}, {full} % full", count(known, "page")),
             lacking => format!(
-                "{}, {full} % full, {lacking} only in the file",
-                count(known, "page")
+                "{}, {known} in memory, {full} % full",
+                count(known + lacking, "page")
             ),
         },
         pages: shown

@@ -16,7 +16,7 @@ use crate::view::{ProtocolSection, SectionKind, Tone, View};
 const TOP: f64 = 86.0;
 const LINE: f64 = 17.0;
 
-const NOTHING: &str = "This protocol has no view of its own.";
+const NOTHING: &str = "This run has nothing to show here.";
 
 /// Draws the sections of the run that `view` shows.
 pub fn picture(view: &View, sections: &[ProtocolSection]) -> Picture {
