@@ -12,7 +12,7 @@ use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::{self, Keep};
 use seedbed_sim::Seed;
 use seedbed_test_size as size;
-use seedbed_tests::runs::parse;
+use seedbed_tests::runs::{open_text, parse};
 
 use oracle::Harm;
 use runs::{CELLS, Run, Work};
@@ -53,6 +53,16 @@ fn rare_runs_agree_with_the_oracle() {
     ] {
         let run = Run::among(34, number);
         assert_eq!(CELLS[run.cell].design, design);
+        examine(&run).unwrap_or_else(|fault| panic!("run {number}: {fault}"));
+    }
+}
+
+/// In these runs every request times out behind a write to a replica that has stopped.
+#[test]
+fn a_run_without_an_acknowledgement_gets_no_verdict() {
+    for number in [1_636, 6_446] {
+        let run = Run::among(50, number);
+        assert_eq!(open_text(&run.text, number).outcome().operations.ok, 0);
         examine(&run).unwrap_or_else(|fault| panic!("run {number}: {fault}"));
     }
 }
@@ -118,6 +128,10 @@ fn examine(run: &Run) -> Result<Counts, String> {
     let reports_loss = verdicts().any(|it| it.holds == Some(false));
     let counted = report.loss.map(|it| it.lost);
     let agrees = match harm {
+        // Nothing can be lost, so neither a pass nor a violation would be right.
+        Harm::None if report.operations.ok == 0 => {
+            counted.unwrap_or(0) == 0 && verdicts().all(|it| it.outcome().is_none())
+        }
         Harm::None => {
             !reports_loss && counted.unwrap_or(0) == 0 && verdicts().any(|it| it.holds.is_some())
         }
