@@ -187,12 +187,7 @@ impl Evolution {
             "",
             &self.omissions(page.layout.limit(DETAILED_MAX)),
         );
-        let scope = if self.options.are_readers_strict {
-            "Changes that do no harm are not listed."
-        } else {
-            "Changes that do no harm are not listed."
-        };
-        page.paragraph(Ink::Plain, "", scope);
+        page.paragraph(Ink::Plain, "", "Changes that do no harm are not listed.");
     }
 
     fn write_caveats(&self, page: &mut Page) {
