@@ -34,7 +34,7 @@ const WORK_NOT_DONE: &[&str] = &[
     "missing-entries",
 ];
 
-/// The measures which show that a design's extra handled requests are not more of the requested work.
+/// The measures of duplicate and failed requests, which add load without doing useful work.
 const WASTED_REQUESTS: &[&str] = &["hedges", "retries", "unserved-operations"];
 
 /// The ways in which a design does less than another one.

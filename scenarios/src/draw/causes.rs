@@ -99,7 +99,7 @@ impl Causes {
         self.part_within(self.operation(event), event)
     }
 
-    /// Like [`part`](Self::part), for an event whose operation is known from elsewhere.
+    /// Like [`part`](Self::part), but the caller supplies the event's operation.
     pub(super) fn part_within(&self, operation: Option<u32>, event: EventId) -> Part {
         match operation {
             None => Part::Background,

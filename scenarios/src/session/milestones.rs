@@ -15,7 +15,7 @@ pub(super) struct Milestone {
     pub(super) node: NodeId,
     /// The description of the action, as a phrase that follows the node's name.
     pub(super) text: String,
-    /// The number of earlier milestones in all series, which orders those of the same instant.
+    /// A sequence number across all series, used to order milestones with the same time.
     pub(super) index: u64,
 }
 

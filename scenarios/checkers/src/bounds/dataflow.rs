@@ -4,7 +4,7 @@
 
 use super::catalog::thousandths;
 use super::samples::{commits, commits_per_second, count, share, time};
-use super::{ProtocolMeasure, Unit};
+use super::{ProtocolMeasure, Samples, Unit};
 use crate::measures::dataflow::{
     DECODING_ERROR, DERIVED_DATA, LOST_EFFECT, LOST_FIELD, LOST_MESSAGE, LOST_RECORD, LOST_UPDATE,
     REPEATED_EFFECT, STALE_CACHE,
@@ -201,12 +201,7 @@ pub const DATAFLOW_MEASURES: &[ProtocolMeasure] = &[
     time(
         "instance-time",
         "the total time for which the instances behind balancers were switched on",
-        |it, _| {
-// A balancer reports neither its own downtime nor the time after its last probe.
-let fleets = it.last_with_sum("fleet-size", "fleet-time");
-let rest = fleets.map(|(size, reported)| size.saturating_mul(it.max("run-time").saturating_sub(reported)));
-Some(rest.fold(it.sum_if_any("instance-time")?, u64::saturating_add))
-},
+        |it, _| instance_time(it),
     ),
     count(
         "peak-instances",
@@ -216,3 +211,12 @@ Some(rest.fold(it.sum_if_any("instance-time")?, u64::saturating_add))
 share("cache-hit-rate", "the share of the reads of caches that found a record", |it, _| thousandths(it.sum("cache-hit"), it.sum("cache-read"))).more_is_better(),
 count("disagreements", "records and totals that end up different from their source", |it, _| it.sum_if_any(DERIVED_DATA)).hidden_at(0),
 ];
+
+fn instance_time(samples: &Samples) -> Option<u64> {
+    // A balancer reports neither its own downtime nor the time after its last probe.
+    let fleets = samples.last_with_sum("fleet-size", "fleet-time");
+    let rest = fleets.map(|(size, reported)| {
+        size.saturating_mul(samples.max("run-time").saturating_sub(reported))
+    });
+    Some(rest.fold(samples.sum_if_any("instance-time")?, u64::saturating_add))
+}

@@ -418,7 +418,7 @@ impl Samples {
         shares.max()
     }
 
-    /// Iterates over each node's last sample called `last`, with the node's sum of `sum`.
+    /// Returns, for each node, the latest value of the sample `last` and the total of the sample `sum`.
     pub(super) fn last_with_sum(
         &self,
         last: &'static str,

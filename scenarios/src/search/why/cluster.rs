@@ -215,7 +215,7 @@ impl Narrative<'_> {
             .find(|it| matches!(it.what, What::Drop { from, .. } if from == reply.node))
         {
             if run.scenario.service(drop.node).is_some() {
-                // A client asks a service where to send its request, and does not send the request there.
+                // A message to a service may be a lookup rather than the request itself.
                 let (sender, receiver) = (Text::node(reply.node), Text::node(drop.node));
                 let kind = run.event(drop.cause).about;
                 let loss = text!("The {kind} message from {sender} never reached {receiver}"; sender, receiver);

@@ -99,7 +99,7 @@ fn paragraphs(report: &Report, run: &Recording<'_>) -> Option<Vec<String>> {
         // The last statement says whether the cause is confirmed, so every paragraph keeps its own.
         let last = statements.pop();
         statements.retain(|it| !account.contains(it));
-        // Only a repeated ending is cut, because a sequence with gaps can suggest another outcome.
+        // Drop repeated statements only from the end, because gaps would mislead the reader.
         let mut ending = statements.iter().skip_while(|it| !stated.contains(it));
         if ending.all(|it| stated.contains(it)) {
             statements.retain(|it| !stated.contains(it));

@@ -39,7 +39,7 @@ const SAME_MOMENT: Span = Span::from_millis(20);
 /// line.
 const SERIES_LINES_MAX: usize = 3;
 
-/// The duration from which the stop at an operation's end also says when the operation began.
+/// If an operation takes at least this long, its caption includes its start time.
 const LONG_OPERATION: Span = Span::from_millis(10);
 
 /// Returns the report of a finished run, with its story.
