@@ -34,9 +34,6 @@ const WORK_NOT_DONE: &[&str] = &[
     "missing-entries",
 ];
 
-/// The measures of duplicate and failed requests, which add load without doing useful work.
-const WASTED_REQUESTS: &[&str] = &["hedges", "retries", "unserved-operations"];
-
 /// The ways in which a design does less than another one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
@@ -93,10 +90,6 @@ impl Comparison {
             matches!(&it.of, Of::Falls(name) if name == REPEATED_EFFECT)
                 && falls_short(it, Better::Less, against, design)
         });
-        let other_wastes = self.measures.iter().any(|it| {
-            matches!(&it.of, Of::Measure { name, .. } if WASTED_REQUESTS.contains(&&**name))
-                && falls_short(it, Better::Less, against, design)
-        });
         for measure in &self.measures {
             let falls_short = |better| falls_short(measure, better, design, against);
             match &measure.of {
@@ -106,7 +99,9 @@ impl Comparison {
                 }
                 Of::Measure { name, .. }
                     if other_repeats && matches!(&**name, "effects" | "handled-requests") => {}
-                Of::Measure { name, .. } if other_wastes && name == "handled-requests" => {}
+                Of::Measure { name, .. }
+                    if name == "handled-requests"
+                        && self.waste_explains(measure, design, against) => {}
                 Of::Measure { name, .. }
                     if WORK_DONE.contains(&&**name) && falls_short(Better::More)
                         || WORK_NOT_DONE.contains(&&**name) && falls_short(Better::Less) =>
@@ -126,6 +121,22 @@ impl Comparison {
         }
         let lists = [&caveat.violates, &caveat.not_checked, &caveat.less_work];
         lists.iter().any(|it| !it.is_empty()).then_some(caveat)
+    }
+
+    /// Returns whether the duplicate and failed requests of `against` are enough to explain its
+    /// lead over `design` in `handled`, the measure of handled requests.
+    fn waste_explains(&self, handled: &Measure, design: usize, against: usize) -> bool {
+        let mean = |measure: &Measure, design: usize| measure.designs[design].mean.unwrap_or(0.0);
+        let excess = |wanted: &str| {
+            (self.measures.iter())
+                .find(|it| matches!(&it.of, Of::Measure { name, .. } if name == wanted))
+                .map_or(0.0, |it| mean(it, against) - mean(it, design))
+        };
+        // A failed request is assumed to cost as much as an average one.
+        let failed = excess("error-rate") * mean(handled, against);
+        let wasted = excess("hedges") + excess("retries") + failed;
+        let lead = handled.designs[design.max(against)].difference;
+        lead.is_some_and(|it| wasted >= it.low.abs().min(it.high.abs()))
     }
 
     /// Returns the word for a design's difference in a measure. An asterisk refers to a caveat.

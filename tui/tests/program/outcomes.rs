@@ -171,6 +171,20 @@ fn a_broker_that_loses_messages_is_not_better_for_handling_fewer() {
 }
 
 #[test]
+fn hedges_excuse_only_as_many_handled_requests_as_they_add() {
+    let hedged = "show load/hedging --set services.index.hedge=10ms --set duration=2s";
+    let bench = bench(&Bench::new().prints(hedged));
+    let caveats = |change| {
+        let arguments = ["compare", "s.toml", "--seeds", "1..7", "--set", change];
+        bench.answer(&arguments).0["caveats"].clone()
+    };
+    assert_eq!(caveats("services.index.hedge=10ms,2s"), json!([]));
+    let found = caveats("services.search.handlers.query=['call index x100'],['call index x10']");
+    assert_eq!(found[0]["design"], "B");
+    assert_eq!(found[0]["less_work"], json!(["handled requests"]));
+}
+
+#[test]
 fn a_comparison_repeats_a_warning_of_all_its_runs() {
     let idle = "fault+={kind='crash-after-send',node='leader',at='0s',until='900ms',number=99999}";
     let bench = bench(SYNCHRONOUS);

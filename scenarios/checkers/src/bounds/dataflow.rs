@@ -208,8 +208,18 @@ pub const DATAFLOW_MEASURES: &[ProtocolMeasure] = &[
         "the most instances that one balancer had switched on",
         |it, _| Some(it.max("instances")).filter(|it| *it > 0),
     ),
-share("cache-hit-rate", "the share of the reads of caches that found a record", |it, _| thousandths(it.sum("cache-hit"), it.sum("cache-read"))).more_is_better(),
-count("disagreements", "records and totals that end up different from their source", |it, _| it.sum_if_any(DERIVED_DATA)).hidden_at(0),
+    share(
+        "cache-hit-rate",
+        "the share of the reads of caches that found a record",
+        |it, _| thousandths(it.sum("cache-hit"), it.sum("cache-read")),
+    )
+    .more_is_better(),
+    count(
+        "disagreements",
+        "records and totals that end up different from their source",
+        |it, _| it.sum_if_any(DERIVED_DATA),
+    )
+    .hidden_at(0),
 ];
 
 fn instance_time(samples: &Samples) -> Option<u64> {
