@@ -12,7 +12,9 @@ pub(crate) const CHUNK_BYTES: usize = 4096;
 /// The contents of a file.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Chunks {
-    chunks: Vec<Arc<Vec<u8>>>,
+    /// The list is shared too. Checks read from a copy of the disk at many operations, so the cost of
+    /// a copy must not grow with the file.
+    chunks: Arc<Vec<Arc<Vec<u8>>>>,
     len: u64,
     revision: u64,
 }
@@ -48,12 +50,13 @@ impl Chunks {
     #[inline]
     pub(crate) fn append(&mut self, mut bytes: &[u8]) {
         self.len += bytes.len() as u64;
+        let chunks = Arc::make_mut(&mut self.chunks);
         while !bytes.is_empty() {
-            if self.chunks.last().is_none_or(|c| c.len() == CHUNK_BYTES) {
-                self.chunks.push(Arc::default());
+            if chunks.last().is_none_or(|c| c.len() == CHUNK_BYTES) {
+                chunks.push(Arc::default());
             }
-            let index = self.chunks.len() - 1;
-            let chunk = Arc::make_mut(&mut self.chunks[index]);
+            let index = chunks.len() - 1;
+            let chunk = Arc::make_mut(&mut chunks[index]);
             let taken = bytes.len().min(CHUNK_BYTES - chunk.len());
             let (now, later) = bytes.split_at(taken);
             reserve(chunk, taken, index > 0);
@@ -68,8 +71,9 @@ impl Chunks {
         assert!(end <= self.len, "overwriting to {end} of {}", self.len);
         self.revision += 1;
         let (mut index, mut within) = locate(offset);
+        let chunks = Arc::make_mut(&mut self.chunks);
         while !bytes.is_empty() {
-            let chunk = Arc::make_mut(&mut self.chunks[index]);
+            let chunk = Arc::make_mut(&mut chunks[index]);
             let taken = bytes.len().min(chunk.len() - within);
             let (now, later) = bytes.split_at(taken);
             chunk[within..within + taken].copy_from_slice(now);
@@ -110,7 +114,7 @@ impl Chunks {
             self.append(&zeros[..missing as usize]);
         }
         while len - self.len >= CHUNK_BYTES as u64 {
-            self.chunks.push(Arc::clone(&zeros));
+            Arc::make_mut(&mut self.chunks).push(Arc::clone(&zeros));
             self.len += CHUNK_BYTES as u64;
         }
         self.append(&zeros[..(len - self.len) as usize]);
@@ -123,18 +127,17 @@ impl Chunks {
         let (index, within) = locate(len);
         let tail_len = self.len - len;
         self.len = len;
+        let chunks = Arc::make_mut(&mut self.chunks);
         if within == 0 {
             return Tail {
                 edge: Vec::new(),
-                chunks: self.chunks.split_off(index),
+                chunks: chunks.split_off(index),
                 len: tail_len,
             };
         }
-        let chunks = self.chunks.split_off(index + 1);
-        let edge = Arc::make_mut(&mut self.chunks[index]).split_off(within);
         Tail {
-            edge,
-            chunks,
+            edge: Arc::make_mut(&mut chunks[index]).split_off(within),
+            chunks: chunks.split_off(index + 1),
             len: tail_len,
         }
     }
@@ -145,22 +148,24 @@ impl Chunks {
         self.revision += 1;
         let (index, within) = locate(len);
         self.len = len;
+        let chunks = Arc::make_mut(&mut self.chunks);
         if within > 0 {
-            self.chunks.truncate(index + 1);
-            Arc::make_mut(&mut self.chunks[index]).truncate(within);
+            chunks.truncate(index + 1);
+            Arc::make_mut(&mut chunks[index]).truncate(within);
         } else {
-            self.chunks.truncate(index);
+            chunks.truncate(index);
         }
     }
 
     /// Restores a previously removed tail. The contents must currently end where the tail was cut
     /// off.
     pub(crate) fn restore(&mut self, tail: &Tail) {
+        let chunks = Arc::make_mut(&mut self.chunks);
         if !tail.edge.is_empty() {
             let (index, _) = locate(self.len);
-            Arc::make_mut(&mut self.chunks[index]).extend_from_slice(&tail.edge);
+            Arc::make_mut(&mut chunks[index]).extend_from_slice(&tail.edge);
         }
-        self.chunks.extend(tail.chunks.iter().cloned());
+        chunks.extend(tail.chunks.iter().cloned());
         self.len += tail.len;
     }
 }
@@ -254,6 +259,10 @@ mod tests {
         let mut one = Chunks::default();
         one.append(&counting(3 * CHUNK_BYTES));
         let other = one.clone();
+        assert!(
+            one.chunks.iter().all(Arc::is_unique),
+            "a copy must not visit each chunk"
+        );
         one.overwrite(0, b"!");
         assert!(!Arc::ptr_eq(&one.chunks[0], &other.chunks[0]));
         assert!(Arc::ptr_eq(&one.chunks[1], &other.chunks[1]));
