@@ -7,8 +7,8 @@
 //!
 //! - At most [`COUNT_MAX`] checkpoints are kept, regardless of the length of the run, and fewer
 //!   in a run with hundreds of nodes or thousands of pending messages. A checkpoint
-//!   shares most of its data with its neighbours. The unshared part was measured at 0.35 MB at the
-//!   end of a run of a million events; `cargo benches --bench time_travel` prints this figure.
+//!   shares most of its data with its neighbours. `cargo benches --bench time_travel` prints the
+//!   memory of a long run, with and without its trace and checkpoints.
 //! - When the limit would be exceeded, every second checkpoint is dropped and the distance doubles.
 //!   At least half of the checkpoints remain, so a seek replays at most 2 / `COUNT_MAX` of a long
 //!   run.
