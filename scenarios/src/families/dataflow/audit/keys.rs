@@ -21,8 +21,8 @@ pub(super) struct KeyHistory<'a> {
     pub(super) writes: Vec<Write<'a>>,
     pub(super) reads: Vec<Read<'a>>,
     pub(super) cells: Vec<Cell>,
-    /// The reads and writes of each request.
-    pub(super) flows: BTreeMap<RequestId, Flow<'a>>,
+    /// The reads and writes of each request. They are boxed because the map's nodes stay half empty.
+    pub(super) flows: BTreeMap<RequestId, Box<Flow<'a>>>,
 }
 
 pub(super) struct Write<'a> {
@@ -79,10 +79,11 @@ pub(super) struct Flow<'a> {
 
 /// Returns the history of each key that was written.
 pub(super) fn replay<'a>(facts: &Facts<'a>) -> Vec<KeyHistory<'a>> {
-    let mut sorted = facts.of_records.clone();
+    let mut sorted = Vec::from_iter(&facts.of_records);
     sorted.sort_by_cached_key(|it| stable_hash(&it.fact.key));
-    let is_write =
-        |it: &Reported<'_>| it.fact.request.0 > 0 && matches!(it.fact.activity, Activity::Wrote(_));
+    let is_write = |it: &&Reported<'_>| {
+        it.fact.request.0 > 0 && matches!(it.fact.activity, Activity::Wrote(_))
+    };
     let keys = sorted.chunk_by(|a, b| a.fact.key == b.fact.key);
     let histories = keys.filter(|it| it.iter().any(is_write)).map(|reported| {
         let mut history = KeyHistory {
@@ -93,8 +94,9 @@ pub(super) fn replay<'a>(facts: &Facts<'a>) -> Vec<KeyHistory<'a>> {
             cells: Vec::new(),
             flows: BTreeMap::new(),
         };
-        reported.iter().for_each(|it| history.add(*it, facts));
+        reported.iter().for_each(|it| history.add(**it, facts));
         history.finish(facts);
+        history.shrink();
         history
     });
     histories.collect()
@@ -217,6 +219,15 @@ impl<'a> KeyHistory<'a> {
                     record.map(|it| facts.settings.describe(it)).as_deref() == row
                 });
             }
+        }
+    }
+
+    /// Frees the memory that only the replay needs, so that the next key can use it.
+    fn shrink(&mut self) {
+        for flow in self.flows.values_mut() {
+            flow.fields = Vec::new();
+            flow.reads.shrink_to_fit();
+            flow.writes.shrink_to_fit();
         }
     }
 

@@ -261,8 +261,9 @@ impl<'a> Facts<'a> {
         let mut facts = Self {
             settings,
             run,
-            of_records: Vec::new(),
-            of_messages: Vec::new(),
+            // Growing would leave copies behind, whereas unused capacity is never touched.
+            of_records: Vec::with_capacity(run.journal.len()),
+            of_messages: Vec::with_capacity(run.journal.len()),
             starts: places.iter().map(|_| Vec::new()).collect(),
             last_facts: vec![0; run.question.history.operation_count() + 1],
             contents: names.iter().map(|it| finals.get(&**it).copied()).collect(),
