@@ -56,7 +56,7 @@ fn main() {
     let mut copy = fork.fork();
     let held = region.change();
     let shallow = held.bytes_allocated as f64 - held.bytes_deallocated as f64;
-    println!("a fork at the end owns {:.2} MB", shallow / 1e6);
+    println!("a fork at the end owns {shallow:.0} bytes");
     copy.seek(0);
     let lean = session::open("long.toml", parse(long::SCENARIO), Seed(1), Keep::Digest);
     let (_, seconds, without) = run(lean);
