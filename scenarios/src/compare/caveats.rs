@@ -7,7 +7,7 @@ use seedbed_text::words::list;
 use serde::Serialize;
 
 use super::{Better, Comparison, Finding, Measure, Of, letter};
-use crate::checkers::dataflow::{RECOVERY, REPEATED_EFFECT};
+use crate::checkers::dataflow::RECOVERY;
 
 const RECOVERY_TIME: &str = "recovery-time";
 
@@ -85,11 +85,6 @@ impl Comparison {
             not_checked: Vec::new(),
             less_work: Vec::new(),
         };
-        // A design that repeats effects does more work, but no more of what was requested.
-        let other_repeats = self.measures.iter().any(|it| {
-            matches!(&it.of, Of::Falls(name) if name == REPEATED_EFFECT)
-                && falls_short(it, Better::Less, against, design)
-        });
         for measure in &self.measures {
             let falls_short = |better| falls_short(measure, better, design, against);
             match &measure.of {
@@ -97,11 +92,7 @@ impl Comparison {
                 Of::Falls(name) if measure.designs[design].runs < measure.designs[against].runs => {
                     caveat.not_checked.push(name.clone());
                 }
-                Of::Measure { name, .. }
-                    if other_repeats && matches!(&**name, "effects" | "handled-requests") => {}
-                Of::Measure { name, .. }
-                    if name == "handled-requests"
-                        && self.waste_explains(measure, design, against) => {}
+                Of::Measure { name, .. } if self.waste_explains(name, design, against) => {}
                 Of::Measure { name, .. }
                     if WORK_DONE.contains(&&**name) && falls_short(Better::More)
                         || WORK_NOT_DONE.contains(&&**name) && falls_short(Better::Less) =>
@@ -123,19 +114,29 @@ impl Comparison {
         lists.iter().any(|it| !it.is_empty()).then_some(caveat)
     }
 
-    /// Returns whether the duplicate and failed requests of `against` are enough to explain its
-    /// lead over `design` in `handled`, the measure of handled requests.
-    fn waste_explains(&self, handled: &Measure, design: usize, against: usize) -> bool {
-        let mean = |measure: &Measure, design: usize| measure.designs[design].mean.unwrap_or(0.0);
-        let excess = |wanted: &str| {
+    /// Returns whether the repeated and failed work of `against` is enough to explain its lead
+    /// over `design` in the measure with this name.
+    fn waste_explains(&self, name: &str, design: usize, against: usize) -> bool {
+        let summary = |wanted: &str, design: usize| {
             (self.measures.iter())
                 .find(|it| matches!(&it.of, Of::Measure { name, .. } if name == wanted))
-                .map_or(0.0, |it| mean(it, against) - mean(it, design))
+                .map(|it| &it.designs[design])
         };
-        // A failed request is assumed to cost as much as an average one.
-        let failed = excess("error-rate") * mean(handled, against);
-        let wasted = excess("hedges") + excess("retries") + failed;
-        let lead = handled.designs[design.max(against)].difference;
+        let mean = |name, design| summary(name, design).and_then(|it| it.mean).unwrap_or(0.0);
+        let excess = |name| mean(name, against) - mean(name, design);
+        let wasted = match name {
+            "effects" => excess("surplus-effects"),
+            "handled-requests" => {
+                // Failed requests and repeated effects are assumed to cost as much as average ones.
+                let handled = mean(name, against);
+                let surplus = excess("surplus-effects") / mean("effects", against).max(1.0);
+                // A retry that repeats an effect counts once.
+                let repeated = (excess("hedges") + excess("retries")).max(surplus * handled);
+                repeated + excess("error-rate") * handled
+            }
+            _ => return false,
+        };
+        let lead = summary(name, design.max(against)).and_then(|it| it.difference);
         lead.is_some_and(|it| wasted >= it.low.abs().min(it.high.abs()))
     }
 

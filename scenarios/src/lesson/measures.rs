@@ -18,7 +18,7 @@ const BENEFITS: &[&str] = &[
 const ACTIVITIES: &[&str] = &[
     "checkpoints", "copies-taken", "deduplicated", "effects", "failover-writes-parked", "flushes",
     "forwards", "handled-requests", "hedges", "log-slots-lost", "merges", "moves", "peak-instances",
-    "rebalances", "redirects", "restarts", "rollbacks", "splits", "tables",
+    "rebalances", "redirects", "restarts", "rollbacks", "splits", "surplus-effects", "tables",
 ];
 
 /// The direction in which a measure improves.

@@ -185,6 +185,25 @@ fn hedges_excuse_only_as_many_handled_requests_as_they_add() {
 }
 
 #[test]
+fn repeats_excuse_only_as_many_effects_as_they_add() {
+    let (answer, _) = Bench::new().answer(&[
+        "compare",
+        "rpc/charged-twice",
+        "--seeds=1..7",
+        "--set=services.payments.handlers.charge=\
+         ['effect charge in ledger','effect receipt in ledger'],['effect charge in ledger']",
+        "--set=stores.ledger.idempotency_keys=1ms,24h",
+    ]);
+    let less_work = |design| {
+        let mut caveats = answer["caveats"].as_array().unwrap().iter();
+        Some(&caveats.find(|it| it["design"] == design)?["less_work"])
+    };
+    // Neither B nor D repeats an effect, but D also sends no receipt.
+    assert_eq!(less_work("B"), None);
+    assert_eq!(less_work("D"), Some(&json!(["effects"])));
+}
+
+#[test]
 fn a_comparison_repeats_a_warning_of_all_its_runs() {
     let idle = "fault+={kind='crash-after-send',node='leader',at='0s',until='900ms',number=99999}";
     let bench = bench(SYNCHRONOUS);

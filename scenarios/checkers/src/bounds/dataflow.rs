@@ -130,6 +130,13 @@ pub const DATAFLOW_MEASURES: &[ProtocolMeasure] = &[
     )
     .hidden_at(0),
     count(
+        "surplus-effects",
+        "times that a store applied an effect that it had already applied",
+        |it, _| Some(it.sum("surplus-effect")),
+    )
+    .without_direction()
+    .hidden_at(0),
+    count(
         "lost-effects",
         "effects that acknowledged requests promised, and that are lost",
         |it, _| it.sum_if_any(LOST_EFFECT),

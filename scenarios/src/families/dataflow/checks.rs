@@ -323,7 +323,12 @@ pub(super) fn samples(note: &Note, add: &mut dyn FnMut(&'static str, u64)) {
         Note::Rejected { .. } => add("rejection", 1),
         Note::Retry { .. } => add("retry", 1),
         Note::Hedged { .. } => add("hedge", 1),
-        Note::Effect { .. } => add("effect", 1),
+        Note::Effect { count, .. } => {
+            add("effect", 1);
+            if count > 1 {
+                add("surplus-effect", 1);
+            }
+        }
         Note::Deduplicated { .. } => add("duplicate", 1),
         Note::Provisioned { instances, span } => {
             add("instances", instances.into());
