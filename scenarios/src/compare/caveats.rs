@@ -122,22 +122,26 @@ impl Comparison {
                 .find(|it| matches!(&it.of, Of::Measure { name, .. } if name == wanted))
                 .map(|it| &it.designs[design])
         };
-        let mean = |name, design| summary(name, design).and_then(|it| it.mean).unwrap_or(0.0);
-        let excess = |name| mean(name, against) - mean(name, design);
-        let wasted = match name {
-            "effects" => excess("surplus-effects"),
-            "handled-requests" => {
-                // Failed requests and repeated effects are assumed to cost as much as average ones.
-                let handled = mean(name, against);
-                let surplus = excess("surplus-effects") / mean("effects", against).max(1.0);
-                // A retry that repeats an effect counts once.
-                let repeated = (excess("hedges") + excess("retries")).max(surplus * handled);
-                repeated + excess("error-rate") * handled
+        let waste = |design| {
+            let mean = |name| summary(name, design).and_then(|it| it.mean).unwrap_or(0.0);
+            match name {
+                "effects" => Some(mean("surplus-effects")),
+                "handled-requests" => {
+                    // Failed requests and repeated effects are assumed to cost as much as average ones.
+                    let handled = mean(name);
+                    let surplus = mean("surplus-effects") / mean("effects").max(1.0);
+                    // A retry that repeats an effect counts once.
+                    let repeated = (mean("hedges") + mean("retries")).max(surplus * handled);
+                    Some(repeated + mean("error-rate") * handled)
+                }
+                _ => None,
             }
-            _ => return false,
+        };
+        let (Some(own), Some(other)) = (waste(design), waste(against)) else {
+            return false;
         };
         let lead = summary(name, design.max(against)).and_then(|it| it.difference);
-        lead.is_some_and(|it| wasted >= it.low.abs().min(it.high.abs()))
+        lead.is_some_and(|it| other - own >= it.low.abs().min(it.high.abs()))
     }
 
     /// Returns the word for a design's difference in a measure. An asterisk refers to a caveat.

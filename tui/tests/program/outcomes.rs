@@ -204,6 +204,24 @@ fn repeats_excuse_only_as_many_effects_as_they_add() {
 }
 
 #[test]
+fn retries_do_not_make_up_for_skipped_calls() {
+    let (answer, _) = Bench::new().answer(&[
+        "compare",
+        "rpc/charged-twice",
+        "--seeds=1..7",
+        "--set=step+={at='500ms',client='alice',do='execute',statement='shop.checkout order-2'}",
+        "--set=services.payments.handlers.charge=['compute 5ms']",
+        "--set=services.shop.handlers.checkout=\
+         ['call payments','call payments x6'],['call payments']",
+        "--set=services.payments.retries=0,1",
+    ]);
+    // A handles ten requests and fails half of its checkouts. D handles five, and one is a retry.
+    let mut caveats = answer["caveats"].as_array().unwrap().iter();
+    let caveat = caveats.find(|it| it["design"] == "D").expect("a caveat");
+    assert_eq!(caveat["less_work"], json!(["handled requests"]));
+}
+
+#[test]
 fn a_comparison_repeats_a_warning_of_all_its_runs() {
     let idle = "fault+={kind='crash-after-send',node='leader',at='0s',until='900ms',number=99999}";
     let bench = bench(SYNCHRONOUS);
