@@ -3,11 +3,13 @@
 
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 
+use std::fs;
 use std::path::Path;
 
 use crate::bench::{Bench, text};
 
 const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
+const NODES: &str = "scenarios/course/solutions/nodes";
 
 /// A test that tells a correct node from a wrong one.
 struct Case {
@@ -38,19 +40,18 @@ const CASES: &[Case] = &[
     Case { workload: "txn-rw-register", flags: "--node-count 2 --rate 30 --nemesis partition --nemesis-interval 1 --consistency-models read-committed --availability total", correct: "txn_register", wrong: "txn_register_every_write", check: "read-committed", story: "intermediate read" },
 ];
 
-/// Runs a command with an example node as its program, checks its exit status, and returns its
-/// output with single spaces between the words.
-fn with_node(node: &str, command: &str, status: i32) -> String {
-    let program = format!("{REPOSITORY}/scenarios/course/solutions/nodes/{node}.py");
+/// Runs a command with a program, checks its exit status, and returns its output with single
+/// spaces between the words.
+fn with_program(bench: &Bench, program: &str, command: &str, status: i32) -> String {
     let mut words: Vec<_> = command.split(' ').collect();
-    words.extend(["--bin", &program]);
-    let bench = Bench::new();
-    for name in ["churn.toml", "figure-8.toml"] {
-        let source = Path::new(REPOSITORY).join("book/src/data/raft").join(name);
-        std::fs::copy(source, bench.path(name)).expect("a scenario");
-    }
+    words.extend(["--bin", program]);
     let output = text(&bench.ends(&words, status).stdout);
     output.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+fn with_node(node: &str, command: &str, status: i32) -> String {
+    let program = format!("{REPOSITORY}/{NODES}/{node}.py");
+    with_program(&Bench::new(), &program, command, status)
 }
 
 fn check_cases(seed_count: u64) {
@@ -77,21 +78,31 @@ fn correct_nodes_pass_and_wrong_nodes_fail_with_a_story() {
     check_cases(2);
 }
 
-/// Other versions of Python draw other election timeouts from the same seed.
+/// The example of `programs/raft-bug.md`.
 #[test]
-#[ignore = "needs Python 3.11"]
+#[ignore = "needs Python"]
 fn committing_an_entry_of_an_earlier_term_loses_a_write() {
-    let sweep = with_node("raft_earlier_term", "sweep churn.toml --seeds 1..3", 1);
+    let bench = Bench::new();
+    for folder in [NODES, "book/src/data/raft"] {
+        let entries = fs::read_dir(Path::new(REPOSITORY).join(folder)).unwrap();
+        for file in entries.flatten().filter(|it| it.path().is_file()) {
+            fs::copy(file.path(), bench.path("").join(file.file_name())).unwrap();
+        }
+    }
+    let sweep = with_program(&bench, "wrong.py", "sweep churn.toml --seeds 5..7", 1);
     assert!(
         sweep.contains("1 of 2 runs violated linearizable"),
         "{sweep}"
     );
-    let shrunk = "run figure-8.toml --seed 2";
-    let report = with_node("raft_earlier_term", shrunk, 0);
-    assert!(report.contains("read k14 and got nothing"), "{report}");
-    assert!(report.contains("reached only n0 and n2"), "{report}");
-    let report = with_node("raft", shrunk, 1);
-    assert!(report.contains("linearizable holds"), "{report}");
+    // Only the nodes' random bytes differ between these seeds, as they do between interpreters.
+    for seed in [1, 6] {
+        let run = format!("run figure-8.toml --seed {seed}");
+        let report = with_program(&bench, "wrong.py", &run, 0);
+        assert!(report.contains("read k18 and got nothing"), "{report}");
+        assert!(report.contains("leader of term 7"), "{report}");
+    }
+    let report = with_program(&bench, "correct.py", "run figure-8.toml", 1);
+    assert!(report.contains("linearizable holds, on 1"), "{report}");
 }
 
 #[test]
