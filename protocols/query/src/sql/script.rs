@@ -31,6 +31,8 @@ struct Reader {
     /// The `BEGIN` of a dump of SQLite, until its `COMMIT`.
     unfinished: Option<Range<usize>>,
     are_keys_off: bool,
+    /// Whether the `COMMIT` of a dump of Python is still to come. Keys are off until then.
+    is_in_python_dump: bool,
     /// The tables that the rest of the script creates.
     later_tables: Vec<String>,
     postponed: Vec<Postponed>,
@@ -55,7 +57,7 @@ pub fn parse(text: &str) -> Result<Vec<Statement>> {
     let (plain, parts) = split::split(text)?;
     let texts = parts.iter().map(|it| &plain[it.range.clone()]);
     let mut reader = Reader {
-        later_tables: texts.filter_map(created_table).collect(),
+        later_tables: texts.clone().filter_map(created_table).collect(),
         ..Reader::default()
     };
     // A dump that was shortened by hand may lack the setting by which it is otherwise recognised.
@@ -63,6 +65,10 @@ pub fn parse(text: &str) -> Result<Vec<Statement>> {
         .split(['\r', '\n'])
         .take(5)
         .any(|it| it.trim() == "-- PostgreSQL database dump");
+    if is_python_dump(texts) {
+        reader.is_in_python_dump = true;
+        reader.set_sqlite_keys_off(true);
+    }
     let results = parts.into_iter().map(|part| reader.add(&plain, part));
     let mut errors = results.filter_map(Result::err).take(ERRORS_MAX);
     if let Some(first) = errors.next() {
@@ -74,6 +80,20 @@ pub fn parse(text: &str) -> Result<Vec<Statement>> {
     }
     reader.add_keys();
     Ok(reader.statements)
+}
+
+/// Returns whether statements start with the output of `iterdump` in Python's `sqlite3`. It has no
+/// setting or comment that marks it, so it is recognised by its exact spelling.
+fn is_python_dump<'a>(mut texts: impl Iterator<Item = &'a str> + Clone) -> bool {
+    const OTHERS: [&str; 3] = ["CREATE ", "ANALYZE \"", "DELETE FROM \"sqlite_sequence\""];
+    let is_row = |text: &str| text.starts_with("INSERT INTO \"") && text.contains("\" VALUES(");
+    if texts.next() != Some("BEGIN TRANSACTION") {
+        return false;
+    }
+    let mut body = texts.take_while(|it| *it != "COMMIT");
+    body.clone().any(|it| it.starts_with("CREATE TABLE"))
+        && body.clone().any(is_row)
+        && body.all(|text| is_row(text) || OTHERS.iter().any(|it| text.starts_with(it)))
 }
 
 /// Returns the name of the table that a statement creates, if it does.
@@ -134,17 +154,23 @@ impl Reader {
             self.unfinished = Some(range.clone());
         } else if starts_with(text, "COMMIT") || starts_with(text, "END") {
             self.unfinished = None;
+            if std::mem::take(&mut self.is_in_python_dump) {
+                self.set_sqlite_keys_off(false);
+            }
         } else if starts_with(text, "SET search_path") {
             self.context.schema = Some(value).filter(|it| !it.is_empty() && !it.starts_with('$'));
         } else if starts_with(text, "PRAGMA foreign_keys") {
-            self.are_keys_off = ["off", "0", "false", "no"]
-                .iter()
-                .any(|it| is_same_name(it, &value));
-            self.context.is_from_sqlite = true;
-            self.context.is_dump |= self.are_keys_off;
-            if !self.are_keys_off {
-                self.add_keys();
-            }
+            let off = ["off", "0", "false", "no"];
+            self.set_sqlite_keys_off(off.iter().any(|it| is_same_name(it, &value)));
+        }
+    }
+
+    fn set_sqlite_keys_off(&mut self, are_off: bool) {
+        self.are_keys_off = are_off;
+        self.context.is_from_sqlite = true;
+        self.context.is_dump |= are_off;
+        if !are_off {
+            self.add_keys();
         }
     }
 

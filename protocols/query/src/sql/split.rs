@@ -86,13 +86,16 @@ pub(super) fn words(text: &str) -> impl Iterator<Item = (usize, &str)> + Clone {
     })
 }
 
-/// Returns whether a statement starts with a phrase, whose words are separated by spaces.
+/// Returns whether a statement starts with a phrase, whose words are separated by spaces. A word
+/// in lower case is a name, which may be quoted.
 pub(super) fn starts_with(text: &str, phrase: &str) -> bool {
     let mut words = words(text);
     phrase.split(' ').all(|wanted| {
-        words
-            .next()
-            .is_some_and(|it| it.1.eq_ignore_ascii_case(wanted))
+        let is_name = wanted.starts_with(|c: char| c.is_ascii_lowercase());
+        words.next().is_some_and(|(_, word)| {
+            let word = word.trim_matches(|c| is_name && matches!(c, '"' | '`'));
+            word.eq_ignore_ascii_case(wanted)
+        })
     })
 }
 

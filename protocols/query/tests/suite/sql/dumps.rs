@@ -1,4 +1,4 @@
-//! Scripts in the forms that `sqlite3` and `pg_dump` write.
+//! Scripts in the forms that `sqlite3`, Python and `pg_dump` write.
 
 use seedbed_query::{Database, Layout, Limit, Options, Statement, sql};
 use seedbed_sim::{DiskConfig, SimDisk};
@@ -18,6 +18,18 @@ CREATE INDEX some ON Book (lower(Title)) WHERE Price > 1;
 CREATE VIEW odd AS SELECT Title + Title FROM Book;
 COMMIT;
 ";
+
+const PYTHON: &str = r#"BEGIN TRANSACTION;
+ANALYZE "sqlite_master";
+INSERT INTO "sqlite_stat1" VALUES('staff','paid','1 1');
+CREATE TABLE staff(id integer primary key autoincrement, boss int references staff, pay numeric);
+INSERT INTO "staff" VALUES(1,2,3.00000000000000044408e-01);
+INSERT INTO "staff" VALUES(2,NULL,1.5);
+CREATE INDEX paid on staff(pay) where pay > 1;
+DELETE FROM "sqlite_sequence";
+INSERT INTO "sqlite_sequence" VALUES('staff',9);
+COMMIT;
+"#;
 
 const POSTGRESQL: &str = "\\restrict abc
 SET check_function_bodies = false;
@@ -77,6 +89,36 @@ fn a_dump_of_sqlite_loads_with_its_keys_and_counters() {
         assert_eq!(found[2], "[Id] (41)");
         assert!(found[3].contains("there is no table `odd`"), "{}", found[3]);
     });
+}
+
+#[test]
+fn a_dump_of_python_loads_like_one_of_sqlite() {
+    each_form(PYTHON, |script, layout| {
+        let query = "INSERT INTO staff (pay) VALUES (1); SELECT id, pay FROM staff";
+        assert_eq!(
+            after_loading(script, layout, [query]),
+            ["[id | pay] (1, 0.30000000000000004) (2, 1.5) (10, 1)"]
+        );
+    });
+}
+
+#[test]
+fn keys_apply_to_a_change_in_or_after_what_looks_like_a_dump_of_python() {
+    for rest in [
+        "DELETE FROM t WHERE id = 1; COMMIT",
+        "COMMIT; DELETE FROM t WHERE id = 1",
+    ] {
+        let script = format!(
+            r#"BEGIN TRANSACTION;
+            CREATE TABLE t (id INT PRIMARY KEY, up INT REFERENCES t ON DELETE CASCADE);
+            INSERT INTO "t" VALUES(1,NULL); INSERT INTO "t" VALUES(2,1);
+            {rest}; SELECT count(*) n FROM t"#
+        );
+        assert_eq!(
+            with_database(Layout::Heap, |it| answer(it, &script)),
+            "[n] (0)"
+        );
+    }
 }
 
 #[test]
@@ -144,6 +186,11 @@ fn a_dump_that_is_damaged_does_not_load() {
     let cut = |script: &'static str, at| script[..script.find(at).unwrap()].to_owned();
     for (script, expected) in [
         (cut(SQLITE, "DELETE FROM"), "this transaction does not end"),
+        (cut(PYTHON, "CREATE INDEX"), "this transaction does not end"),
+        (
+            PYTHON.replace("(1,2", "(1,3"),
+            "refers to no row of `staff`",
+        ),
         (cut(POSTGRESQL, "2\t"), "the rows of this COPY do not end"),
         (
             SQLITE.replace("(7,X", "(8,X"),
