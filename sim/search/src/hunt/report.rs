@@ -1,6 +1,6 @@
 //! The results of a hunt, and their text.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use seedbed_sim::{Instant, Process, RecordKind, Seed, describe};
@@ -189,17 +189,21 @@ impl fmt::Debug for Failure {
 
 impl std::error::Error for Failure {}
 
-/// Returns the chain of causes that ends in the last event. A delivery stands for its send.
+/// Returns the chain of causes that ends in the last event. A delivery stands for its send. A node's
+/// latest crash before its event counts as a cause, because it decided what the node knew.
 pub(super) fn causes(log: &[Logged], names: &[String]) -> Vec<String> {
-    let mut lines: Vec<String> = std::iter::successors(log.last(), |it| {
-        log.get((it.heard.record.cause.0 as usize).checked_sub(1)?)
-    })
-    .filter(|it| !matches!(it.heard.record.kind, RecordKind::Send | RecordKind::Request))
-    .take(CAUSES_MAX)
-    .map(|it| event_line(it, names))
-    .collect();
-    lines.reverse();
-    lines
+    let record = |index: usize| &log[index].heard.record;
+    let crash_before = |index: usize| {
+        let node = record(index).node;
+        (0..index).rfind(|it| record(*it).kind == RecordKind::Crash && record(*it).node == node)
+    };
+    let shown: BTreeSet<usize> =
+        std::iter::successors(log.len().checked_sub(1), |it| log[*it].cause())
+            .filter(|it| !matches!(record(*it).kind, RecordKind::Send | RecordKind::Request))
+            .take(CAUSES_MAX)
+            .flat_map(|it| crash_before(it).into_iter().chain([it]))
+            .collect();
+    Vec::from_iter(shown.into_iter().map(|it| event_line(&log[it], names)))
 }
 
 pub(super) fn event_line(logged: &Logged, names: &[String]) -> String {

@@ -6,9 +6,9 @@ use std::collections::{BTreeMap, BinaryHeap};
 use seedbed_sim::invariant::Observation;
 use seedbed_sim::lockstep::Heard;
 use seedbed_sim::{
-    Distribution, EventId, Fault, FaultId, Instant, Invariant, Kind, NetworkSpec, NodeId, NodeSpec,
-    Observer, Outcome, PathKey, Process, Record, RecordKind, RequestId, ScheduledMessage, Seed,
-    Span, Stream, TraceLevel, World, WorldSpec, describe,
+    Distribution, EventId, Fault, FaultId, Instant, Invariant, Kind, MessageName, MessageSent,
+    NetworkSpec, NodeId, NodeSpec, Observer, Outcome, PathKey, Process, Record, RecordKind,
+    RequestId, ScheduledMessage, Seed, Span, Stream, TraceLevel, World, WorldSpec, describe,
 };
 
 use super::{Hunt, Summary};
@@ -57,6 +57,8 @@ pub(super) struct Run<'a, P: Process> {
 pub(super) struct Logged {
     pub(super) heard: Heard,
     pub(super) contents: String,
+    /// Whether the event is the send of a message that has arrived.
+    is_delivered: bool,
 }
 
 #[derive(Clone)]
@@ -155,6 +157,7 @@ impl<'a, P: Process> Run<'a, P> {
     /// Makes the run keep its [`log`](Self::log).
     pub(super) fn logging(mut self) -> Self {
         self.watcher.log = Some(Vec::new());
+        self.world.log_messages();
         self
     }
 
@@ -324,7 +327,24 @@ impl<'a, P: Process> Run<'a, P> {
     /// Returns the inputs so far, in chronological order. Replaying them gives the same run.
     pub(super) fn past_inputs(&self) -> Vec<Input<P>> {
         let mut inputs = self.inputs.clone();
-        inputs.retain(|it| matches!(it, Input::Fate(..)) || it.at() <= self.world.now());
+        let key = |it: MessageName| (it.from, it.to, it.kind, it.number);
+        let departure = |it: &MessageSent| {
+            let send = self.log().get(log_index(it.sent_by)?)?;
+            Some((key(it.name), send.heard.record.at))
+        };
+        let departures = self
+            .world
+            .messages()
+            .map(|all| BTreeMap::from_iter(all.iter().filter_map(departure)));
+        inputs.retain_mut(|input| match (input, &departures) {
+            // Among other inputs, the message may leave at another time, or never.
+            (Input::Fate(at, fate), Some(departures)) => {
+                let left_at = departures.get(&key(fate.message));
+                left_at.inspect(|it| *at = **it).is_some()
+            }
+            (Input::Fate(..), None) => true,
+            (other, _) => other.at() <= self.world.now(),
+        });
         inputs.extend(
             self.world
                 .chosen_fates()
@@ -400,6 +420,17 @@ impl<P: Process> Input<P> {
     }
 }
 
+impl Logged {
+    /// Returns the position of the event's cause in the log.
+    pub(super) fn cause(&self) -> Option<usize> {
+        log_index(self.heard.record.cause)
+    }
+}
+
+fn log_index(event: EventId) -> Option<usize> {
+    (event.0 as usize).checked_sub(1)
+}
+
 impl<P: Process> Watcher<P> {
     fn check(&mut self, observation: &Observation<'_, P>) {
         if self.problem.is_none() {
@@ -415,6 +446,17 @@ impl<P: Process> Watcher<P> {
     fn log_contents(&mut self, contents: &dyn std::fmt::Debug) {
         if let Some(last) = self.open_log().and_then(|it| it.last_mut()) {
             last.contents = format!("{contents:?}");
+        }
+    }
+
+    /// Marks the last event, a delivery, if its message has arrived before.
+    fn log_repeat(&mut self) {
+        if let Some((last, earlier)) = self.open_log().and_then(|it| it.split_last_mut())
+            && let Some(send) = last.cause().and_then(|it| earlier.get_mut(it))
+            && send.heard.record.kind == RecordKind::Send
+            && std::mem::replace(&mut send.is_delivered, true)
+        {
+            last.contents += " (a repeat)";
         }
     }
 }
@@ -444,6 +486,7 @@ impl<P: Process> Observer<P> for Watcher<P> {
                     hash: 0,
                 },
                 contents: String::new(),
+                is_delivered: false,
             });
         }
     }
@@ -460,6 +503,7 @@ impl<P: Process> Observer<P> for Watcher<P> {
 
     fn on_message(&mut self, _: EventId, from: NodeId, to: NodeId, message: &P::Message) {
         self.log_contents(message);
+        self.log_repeat();
         self.check(&Observation::Message(from, to, message));
     }
 

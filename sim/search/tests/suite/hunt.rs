@@ -78,12 +78,56 @@ fn a_missing_sync_shrinks_to_two_requests_and_the_faults_between_them() {
             .filter(|it| it.contains("request"))
             .count();
         assert!(requests == 2 && failure.inputs.len() <= 4, "{failure}");
+        assert!(failure.to_string().contains("n0 crashes"), "{failure}");
         hunt(script)
             .invariant(unique_notes())
             .without(Hazard::Crashes)
             .find()
             .unwrap();
     }
+}
+
+#[test]
+fn a_repeated_message_is_marked_and_has_its_time_in_the_shrunk_run() {
+    // The nodes count in turns. Only a late repeat fails, so shrinking removes the earlier delays.
+    let script: Script<u64> = |highest, event, cx| {
+        let other = NodeId(1 - cx.node().0);
+        match event {
+            Event::Boot if other.0 == 1 => cx.send(other, 1.into()),
+            Event::Message(number) => {
+                if number > 20 {
+                    cx.note(number.into());
+                }
+                if (*highest + 1..40).contains(&number) {
+                    *highest = number;
+                    cx.send(other, (number + 1).into());
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    };
+    let mut repeats = 0;
+    for seed in 0..20 {
+        let failure = Hunt::new([script; 2])
+            .invariant(unique_notes())
+            .without(Hazard::Crashes)
+            .first_seed(seed * 100)
+            .shrinking_events(3_000)
+            .find()
+            .unwrap_err();
+        assert!(failure.to_string().contains("(a repeat)"), "{failure}");
+        for (time, _) in failure
+            .inputs
+            .iter()
+            .filter_map(|it| it.split_once("repeat the"))
+        {
+            let is_send = |it: &String| it.starts_with(time) && it.contains(" sends ");
+            assert!(failure.trace.iter().any(is_send), "{failure}");
+            repeats += 1;
+        }
+    }
+    assert!(repeats > 0);
 }
 
 #[test]
