@@ -253,6 +253,9 @@ fn redis(mut pairs: Vec<Pair>) -> Outcome<Vec<Pair>> {
                 format!("{save} {}", pair.value)
             };
             pair.value.clone_from(&save);
+        } else if pair.name == "rename-command" {
+            let command = pair.value.split_whitespace().next();
+            pair.value = command.unwrap_or_default().to_lowercase();
         } else if pair.name == "sentinel" {
             let line = std::mem::take(&mut pair.value);
             let words = Vec::from_iter(line.split_whitespace());

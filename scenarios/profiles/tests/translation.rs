@@ -1,6 +1,6 @@
 //! Tests the readers and the rules, on files in the style of each system.
 
-use seedbed_profiles::{Config, Expansion, Profile};
+use seedbed_profiles::{Config, Expansion, Profile, Treatment};
 
 /// Files with their profile, and a plain setting that they must give.
 const FILES: [(&str, &str, &str); 11] = [
@@ -165,6 +165,26 @@ fn settings_that_are_not_modelled_withhold_checks_until_they_are_ignored() {
         assert!(
             expansion.withheld.is_empty() && expansion.caveats.concat().contains(name),
             "{name}"
+        );
+    }
+}
+
+#[test]
+fn a_renamed_command_is_irrelevant_only_if_no_failover_needs_it() {
+    const HARMLESS: &str = "rename-command FLUSHALL \"\"\nrename-command keys hunter2\n";
+    for (line, expected) in [
+        ("", Treatment::Irrelevant),
+        ("rename-command CONFIG debug", Treatment::NotModelled),
+        (
+            "sentinel rename-command keys CONFIG x",
+            Treatment::NotModelled,
+        ),
+    ] {
+        let config = read("redis-sentinel", &format!("{HARMLESS}{line}\n{HARMLESS}")).unwrap();
+        assert_eq!(
+            config.entries()["rename-command"].treatment,
+            expected,
+            "{line}"
         );
     }
 }

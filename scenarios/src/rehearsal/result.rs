@@ -30,6 +30,8 @@ pub(super) struct Row {
     pub(super) figures: BTreeMap<&'static str, Option<Range>>,
     pub(super) command: String,
     pub(super) advice: Option<Advice>,
+    /// The other changes that reduce the same figure, the most helpful first.
+    pub(super) alternatives: Vec<Advice>,
 }
 
 #[derive(Clone, Copy, Debug, Serialize)]
@@ -91,6 +93,10 @@ impl Rehearsal {
                 .iter()
                 .zip(seeds.from..seeds.to)
                 .max_by_key(|it| harm(it.0));
+            let mut advice = runs
+                .helpful(index)
+                .into_iter()
+                .map(|it| runs.advice(index, it));
             Row {
                 failure,
                 figures: (0..FIGURES.len())
@@ -100,7 +106,8 @@ impl Rehearsal {
                     "{command} --open {failure} --seed {}",
                     worst.map_or(seeds.from, |it| it.1)
                 ),
-                advice: runs.advice(index),
+                advice: advice.next(),
+                alternatives: advice.collect(),
             }
         };
         let aborted = self
@@ -187,9 +194,9 @@ impl Runs<'_> {
         })
     }
 
-    /// Returns the change that most reduces the most important figure that any change reduces. It
-    /// must not worsen a more important one, or lack a figure that the unchanged design has.
-    fn advice(&self, row: usize) -> Option<Advice> {
+    /// Returns the designs that reduce the most important figure that any reduces, the best first.
+    /// They must not worsen a more important one, or lack a figure that the unchanged design has.
+    fn helpful(&self, row: usize) -> Vec<usize> {
         let (changes, rows) = (&self.rehearsal.changes, 0..self.rehearsal.rows.len());
         let is_measured = |design: &usize| {
             rows.clone().all(|row| {
@@ -205,7 +212,14 @@ impl Runs<'_> {
                     .find_map(|rank| Some((rank, self.shift(row, design, PRIORITY[rank])?)))?;
                 (shift.to < shift.from).then_some((rank, shift.to as u64, design))
             });
-        let (.., design) = helpful.min()?;
+        let mut helpful = Vec::from_iter(helpful);
+        helpful.sort_unstable();
+        let best = helpful.iter().take_while(|it| it.0 == helpful[0].0);
+        best.map(|it| it.2).collect()
+    }
+
+    fn advice(&self, row: usize, design: usize) -> Advice {
+        let (changes, rows) = (&self.rehearsal.changes, 0..self.rehearsal.rows.len());
         let cost = |figure| {
             let mut shifts = [row]
                 .into_iter()
@@ -216,11 +230,11 @@ impl Runs<'_> {
         let shifts = PRIORITY
             .into_iter()
             .filter_map(|it| self.shift(row, design, it));
-        Some(Advice {
+        Advice {
             set: changes[design - 1].assignments.clone(),
             gains: shifts.filter(|it| it.to < it.from).collect(),
             costs: (0..FIGURES.len()).filter_map(cost).collect(),
             risk: changes[design - 1].risk.clone(),
-        })
+        }
     }
 }

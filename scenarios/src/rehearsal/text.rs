@@ -4,7 +4,7 @@ use seedbed_text::layout::{Grid, width};
 use seedbed_text::words::grouped;
 use seedbed_text::wrap::wrap;
 
-use super::result::{Findings, Range, Row, Shift};
+use super::result::{Advice, Findings, Range, Row, Shift};
 use super::{FAILURES, FIGURES};
 use crate::compare::words;
 use crate::measures::plural;
@@ -115,6 +115,14 @@ fn advice(row: &Row) -> Vec<(&'static str, String)> {
         };
         return vec![("change", text.to_owned())];
     };
+    let others = row.alternatives.iter().flat_map(|it| change("or", it, row));
+    change("change", advice, row)
+        .into_iter()
+        .chain(others)
+        .collect()
+}
+
+fn change(label: &'static str, advice: &Advice, row: &Row) -> [(&'static str, String); 3] {
     let describe = |it: &Shift| {
         let [from, to] = [it.from, it.to].map(|mean| amount(it.unit, mean));
         let place = (it.failure != row.failure).then(|| format!(" in {}", it.failure));
@@ -122,8 +130,8 @@ fn advice(row: &Row) -> Vec<(&'static str, String)> {
     };
     let set = advice.set.iter().map(|it| it.trim_start_matches("config."));
     let costs = Vec::from_iter(advice.costs.iter().map(describe).chain(advice.risk.clone()));
-    vec![
-        ("change", Vec::from_iter(set).join(", ")),
+    [
+        (label, Vec::from_iter(set).join(", ")),
         (
             "gain",
             Vec::from_iter(advice.gains.iter().map(describe)).join("; "),

@@ -234,6 +234,10 @@ fn a_rehearsal_finds_the_split_brain_of_redis_and_a_cure() {
     }
     let isolated = &answer["failures"][2];
     assert_eq!(isolated["advice"]["set"][0], "config.WAIT=1");
+    assert_eq!(
+        isolated["alternatives"][0]["set"][0],
+        "config.min-replicas-to-write=1"
+    );
     assert!(
         isolated["advice"]["costs"]
             .to_string()
