@@ -262,6 +262,10 @@ fn a_commit_supplies_the_old_files_and_their_imports() {
             "git has no commit",
         ),
         (
+            "cd repo && seedbed evolve api --against ''",
+            "--against is empty",
+        ),
+        (
             "cd shallow && seedbed evolve api --against HEAD~1",
             "this clone is shallow",
         ),
@@ -296,7 +300,11 @@ fn the_steps_for_ci_in_the_manual_work() {
     // The workflow's command runs in a full clone of a branch.
     let step = section
         .lines()
-        .find_map(|it| it.strip_prefix("- run: "))
+        .find_map(|it| {
+            it.trim()
+                .strip_prefix("- run: ")
+                .filter(|it| it.starts_with("seedbed"))
+        })
         .unwrap();
     script(
         &bench,
@@ -310,8 +318,20 @@ fn the_steps_for_ci_in_the_manual_work() {
     let schema = "runner/schemas/order.proto";
     bench.put(schema, &bench.get(schema).replace("int32", "string"));
     says(
-        &script(&bench, &format!("cd runner && {step}"), 1),
-        &["::error file=schemas/order.proto,line=3,"],
+        &script(
+            &bench,
+            &format!("cd runner && {step} --accepted none.toml 2>&1"),
+            1,
+        ),
+        &[
+            "::error file=schemas/order.proto,line=3,",
+            "none.toml does not exist",
+        ],
+    );
+    bench.put(schema, &bench.get(schema).replace("= 2", "= ?"));
+    says(
+        &script(&bench, &format!("cd runner && {step} >&2"), 2),
+        &["::error file=schemas/order.proto,line=4,"],
     );
 }
 

@@ -5,6 +5,7 @@
 use seedbed_text::visible;
 
 use super::{Evolution, Source, steps};
+use crate::Mistake;
 use crate::page::shorten;
 
 impl Evolution {
@@ -70,6 +71,29 @@ impl Evolution {
             "::notice title=Scope::Compared as {}. {}\n",
             self.overall.format.title(),
             data(&self.omissions(usize::MAX))
+        )
+    }
+}
+
+impl Mistake {
+    /// Writes the error as an annotation. `in_repository` converts a file's path to one that starts
+    /// at the repository's root, or returns `None` if the working tree has no such file.
+    pub fn github(&self, in_repository: &dyn Fn(&str) -> Option<String>) -> String {
+        let position = match self {
+            Self::Located(it) => in_repository(&it.file).map(|file| {
+                format!(
+                    "file={},line={},col={},",
+                    property(&file),
+                    it.line,
+                    it.column
+                )
+            }),
+            Self::Plain(_) => None,
+        };
+        let text = Vec::from_iter(self.to_string().lines().map(data)).join("%0A");
+        format!(
+            "::error {}title=Invalid input::{text}\n",
+            position.unwrap_or_default()
         )
     }
 }

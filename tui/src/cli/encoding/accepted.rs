@@ -81,6 +81,16 @@ impl AcceptedFile {
         })
     }
 
+    /// Says if the file does not exist, because its name may be misspelled.
+    pub(super) fn note_if_missing(&self, console: &Console) {
+        if !console.resolve(&self.path).exists() {
+            let file = self.path.display();
+            console.note(&format!(
+                "note: {file} does not exist, so nothing is accepted"
+            ));
+        }
+    }
+
     /// Warns about the entries that match nothing. They fail no check, because every entry becomes
     /// one of them once its change is merged.
     pub(super) fn warn_of_unused(&self, evolutions: &[Evolution], console: &Console) {

@@ -7,7 +7,7 @@ use std::rc::Rc;
 use anyhow::{anyhow, bail};
 use seedbed_inspector::encoding::evolve::{self, Direction, Options, ThriftProtocol};
 use seedbed_inspector::encoding::schema::{Language, Sources};
-use seedbed_inspector::{Evolution, Version};
+use seedbed_inspector::{Evolution, Mistake, Version};
 use seedbed_scenarios::families::upgrade_scenario;
 
 use super::accepted::AcceptedFile;
@@ -24,6 +24,33 @@ use crate::cli::exit::Exit;
 use crate::cli::output::is_closed_pipe;
 
 pub(super) fn evolve(arguments: &Evolve, console: &Console) -> anyhow::Result<Exit> {
+    let mut top = std::env::var_os("GITHUB_WORKSPACE").map(PathBuf::from);
+    let result = compare(arguments, &mut top, console);
+    if let (Err(error), EvolveOutput::Github) = (&result, &arguments.format)
+        && let Some(mistake) = error.downcast_ref::<Mistake>()
+    {
+        let place = |path: &str| {
+            let is_on_disk = console.resolve(Path::new(path)).is_file();
+            is_on_disk.then(|| path_in(top.as_deref(), path, console))
+        };
+        // The error itself is reported whether or not this succeeds.
+        let _ = console.print(&mistake.github(&place));
+    }
+    result
+}
+
+/// Returns a path relative to `top`, or unchanged if it is not under it.
+fn path_in(top: Option<&Path>, path: &str, console: &Console) -> String {
+    let inside = top.and_then(|top| git::path_under(top, &console.resolve(Path::new(path))));
+    inside.unwrap_or_else(|| path.to_owned())
+}
+
+/// Prints the comparison. If it opens a repository, it sets `top` to the repository's root.
+fn compare(
+    arguments: &Evolve,
+    top: &mut Option<PathBuf>,
+    console: &Console,
+) -> anyhow::Result<Exit> {
     let scenario_file = console.image_file(arguments.scenario.as_deref(), arguments.force)?;
     let accepted = arguments
         .accepted
@@ -34,7 +61,6 @@ pub(super) fn evolve(arguments: &Evolve, console: &Console) -> anyhow::Result<Ex
     let paths = wildcards::expand(&paths);
     let paths: Vec<_> = paths.iter().map(|it| it.to_string_lossy()).collect();
     let mut paths: Vec<&str> = paths.iter().map(|it| &**it).collect();
-    let mut top = std::env::var_os("GITHUB_WORKSPACE").map(PathBuf::from);
     let mut is_complete = false;
     let found = if arguments.against.is_empty() {
         versions_on_disk(&paths, arguments, console)?
@@ -46,7 +72,7 @@ pub(super) fn evolve(arguments: &Evolve, console: &Console) -> anyhow::Result<Ex
                 .is_some_and(|it| it.is_empty())
         };
         is_complete = arguments.exclude.is_empty() && paths.iter().any(is_top);
-        top = Some(repository.top.clone());
+        *top = Some(repository.top.clone());
         versions_in_git(&repository, &paths, arguments, console)?
     };
     let required: Vec<_> = arguments
@@ -77,6 +103,9 @@ pub(super) fn evolve(arguments: &Evolve, console: &Console) -> anyhow::Result<Ex
         }
         evolutions = Vec::from_iter(evolutions.into_iter().map(|it| it.accepting(&file.reasons)));
         file.warn_of_unused(&evolutions, console);
+        if evolutions.iter().any(|it| rank(it) > 0) {
+            file.note_if_missing(console);
+        }
     }
     let worst = evolutions.iter().rev().max_by_key(|it| rank(it));
     let worst = worst.expect("there is a language");
@@ -86,12 +115,7 @@ pub(super) fn evolve(arguments: &Evolve, console: &Console) -> anyhow::Result<Ex
         let text = text.map_err(|error| anyhow!("can't write a scenario: {error}"))?;
         file.write(|out| out.write_all(text.as_bytes()))?;
     }
-    let in_repository = |path: &str| {
-        let inside = top
-            .as_deref()
-            .and_then(|top| git::path_under(top, &console.resolve(Path::new(path))));
-        inside.unwrap_or_else(|| path.to_owned())
-    };
+    let in_repository = |path: &str| path_in(top.as_deref(), path, console);
     let each = |write: &dyn Fn(&Evolution) -> String| Vec::from_iter(evolutions.iter().map(write));
     let printed = match arguments.format {
         EvolveOutput::Text => {

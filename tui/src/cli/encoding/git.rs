@@ -147,6 +147,12 @@ impl Drop for Repository {
 
 impl Commit {
     pub(super) fn find(repository: &Rc<Repository>, name: &str) -> anyhow::Result<Self> {
+        if name.is_empty() {
+            bail!(
+                "--against is empty; expected a branch, tag or commit\n  \
+                 = help: check the variable or the command that supplies it"
+            );
+        }
         let Some(object) = repository.object(&format!("{name}^{{commit}}"))? else {
             let help = if repository.is_shallow {
                 "this clone is shallow; fetch the commit, or use `fetch-depth: 0` in GitHub Actions"
