@@ -211,7 +211,7 @@ pub(super) const BTREE: &[Setting] = settings! {
     DURABILITY;
     /// how many 4,096-byte pages are kept in memory
     pool_pages: number(1..=1024 * KIB, btree.pool_pages);
-    /// how much log triggers a checkpoint, in a tree of up to 16 MiB
+    /// how much log triggers a checkpoint; a tree over 16 MiB also waits for its own size, up to 256 MiB
     checkpoint_log_bytes: number(1..=1024 * GIB, btree.checkpoint_log_bytes);
     /// how much log is kept for log shipping once recovery no longer needs it
     log_kept_bytes: number(0..=1024 * GIB, btree.log_kept_bytes);
