@@ -92,6 +92,17 @@ fn loads_and_files_run_in_order_and_only_results_are_printed() {
 }
 
 #[test]
+fn only_a_script_for_sqlite_gets_a_note_on_its_dialect() {
+    for (script, has_note) in [
+        ("PRAGMA foreign_keys=OFF; SELECT 1", true),
+        ("BEGIN; SELECT 1", false),
+    ] {
+        let notes = text(&bench().ends(&[script], 0).stderr);
+        assert_eq!(notes.contains("ILIKE"), has_note, "{notes}");
+    }
+}
+
+#[test]
 fn standard_input_holds_rows_or_statements() {
     let bench = bench();
     let rows = piped(

@@ -69,6 +69,11 @@ pub(crate) trait Bind: Send + Sync {
         None
     }
 
+    /// See [`Statement::caveat`].
+    fn caveat(&self) -> Option<&str> {
+        None
+    }
+
     /// Returns the syntax of [`Statement::rounds`].
     fn rounds(&self) -> Option<Arc<dyn Bind>> {
         None
@@ -189,6 +194,12 @@ impl Statement {
     /// does nothing.
     pub fn skipped(&self) -> Option<&str> {
         self.syntax.skipped()
+    }
+
+    /// Returns how answers can differ from those of another system, if the statement shows that
+    /// its script was written for one.
+    pub fn caveat(&self) -> Option<&str> {
+        self.syntax.caveat()
     }
 
     /// For a Datalog goal, returns a query for the facts that each round of its rules derives.

@@ -101,8 +101,9 @@ impl<'a> Binder<'a> {
         let call = self.call_parts(written, is_same_name(&name.value, "count"))?;
         let Some((name, callee, counts)) = callees().find(|it| is_same_name(it.0, &name.value))
         else {
-            if is_same_name(&name.value, "now") {
-                return Err(self.source.refuse(&self.position, "NOW"));
+            let foreign = ["NOW", "JSON_EXTRACT"];
+            if let Some(phrase) = foreign.iter().find(|it| is_same_name(it, &name.value)) {
+                return Err(self.source.refuse(&self.position, phrase));
             }
             let known = callees().map(|it| it.0);
             return Err(Error::unknown("function", &name.value, known).at(name.range()));

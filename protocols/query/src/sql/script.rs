@@ -119,7 +119,14 @@ impl Reader {
         }
         if let Some(kind) = skipped::kind(text, self.context.is_dump) {
             self.note_setting(text, &range);
-            self.push(range, Skipped(kind));
+            let is_from_sqlite = self.context.is_from_sqlite;
+            self.push(
+                range,
+                Skipped {
+                    kind,
+                    is_from_sqlite,
+                },
+            );
             return Ok(());
         }
         if let Some(bulk) = Bulk::parse(plain, &range, data.as_ref(), &self.context)? {

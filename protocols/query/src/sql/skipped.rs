@@ -7,7 +7,10 @@ use crate::plan::Command;
 use crate::{Options, Result};
 
 /// A statement that does nothing, with the name of its kind.
-pub(super) struct Skipped(pub(super) &'static str);
+pub(super) struct Skipped {
+    pub(super) kind: &'static str,
+    pub(super) is_from_sqlite: bool,
+}
 
 /// The beginnings of statements that are always skipped. A function only matters if something calls
 /// it, and that fails.
@@ -120,10 +123,17 @@ impl Bind for Skipped {
     }
 
     fn skipped(&self) -> Option<&str> {
-        Some(self.0)
+        Some(self.kind)
+    }
+
+    fn caveat(&self) -> Option<&str> {
+        self.is_from_sqlite.then_some(
+            "unlike in SQLite, LIKE heeds case, and ILIKE ignores it; \
+             the book's SQL reference lists the other differences",
+        )
     }
 
     fn bind(&self, _: &Catalog, _: &Options) -> Result<Command> {
-        Ok(Command::Nothing(format!("skipped {}", self.0)))
+        Ok(Command::Nothing(format!("skipped {}", self.kind)))
     }
 }

@@ -74,9 +74,10 @@ impl Runner<'_> {
         Ok(())
     }
 
-    /// Returns the statements to run, and prints a note that counts the skipped ones.
+    /// Returns the statements to run, and prints notes on the skipped ones and on the dialect.
     fn meaningful(self, script: &Script) -> impl Iterator<Item = &Statement> {
-        if let Some(note) = script.skipped() {
+        let caveat = script.statements().iter().find_map(Statement::caveat);
+        for note in script.skipped().as_deref().into_iter().chain(caveat) {
             self.note(&format!("note: {}: {note}", script.name()));
         }
         script

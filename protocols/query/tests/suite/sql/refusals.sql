@@ -19,7 +19,7 @@ DROP SCHEMA s
 ALTER TABLE t RENAME TO u
 --> error at «RENAME»: `RENAME` is not supported. The book's SQL reference lists what is supported.
 CREATE TABLE u (a TEXT COLLATE NOCASE)
---> error at «COLLATE»: `COLLATE` is not supported. Text is compared by its bytes. Use lower(…) to ignore case.
+--> error at «COLLATE»: `COLLATE` is not supported. Text is compared by its bytes. Remove the clause, and compare lower(…) to ignore case.
 CREATE INDEX i ON t (a) WHERE a > 0
 --> error at «WHERE»: unexpected `WHERE`; expected the end of the statement
 INSERT OR IGNORE INTO t VALUES (1, 'a')
@@ -65,7 +65,9 @@ SELECT 1 MINUS SELECT 1
 
 -- Expressions.
 SELECT a FROM t ORDER BY b COLLATE NOCASE
---> error at «COLLATE»: `COLLATE` is not supported. Text is compared by its bytes. Use lower(…) to ignore case.
+--> error at «COLLATE»: `COLLATE` is not supported. Text is compared by its bytes. Remove the clause, and compare lower(…) to ignore case.
+SELECT json_extract(b, '$.a') FROM t
+--> error at «json_extract»: `JSON_EXTRACT` is not supported. Use document ->> '$.path'.
 SELECT b GLOB 'a' FROM t
 --> error at «GLOB»: `GLOB` is not supported. Use LIKE, ~ or matches(text, query).
 SELECT b REGEXP 'a' FROM t
