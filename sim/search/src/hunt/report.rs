@@ -210,7 +210,10 @@ pub(super) fn event_line(logged: &Logged, names: &[String]) -> String {
     let (record, contents) = (&logged.heard.record, &logged.contents);
     let (node, peer, detail) = (record.node, record.peer, record.detail);
     let text = match record.kind {
-        RecordKind::Send => format!("{node} sends to {peer}: {contents}"),
+        RecordKind::Send => {
+            let left_at = Instant::from_nanos(detail).as_millis_f64();
+            format!("{node} sends to {peer}: {contents} (leaves at {left_at:.3} ms)")
+        }
         RecordKind::Deliver => format!("{node} gets from {peer}: {contents}"),
         RecordKind::Invoke => format!("{node} gets request r{detail}: {contents}"),
         RecordKind::Request => format!("{node} handles r{detail}"),

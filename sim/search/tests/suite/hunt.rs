@@ -131,6 +131,29 @@ fn a_repeated_message_is_marked_and_has_its_time_in_the_shrunk_run() {
 }
 
 #[test]
+fn a_message_that_waits_for_a_sync_shows_when_it_leaves() {
+    let script: Script<()> = |(), event, cx| {
+        count("write sync", event, cx)?;
+        if let Event::Request(_) = event {
+            cx.note(0.into());
+            cx.send(NodeId(0), 0.into());
+        }
+        Ok(())
+    };
+    let trace = hunt(script)
+        .invariant(unique_notes())
+        .find()
+        .unwrap_err()
+        .trace;
+    let (noted_at, _) = trace.last().unwrap().split_once("n0 notes").unwrap();
+    let send = trace.iter().rfind(|it| it.contains(" sends ")).unwrap();
+    assert!(
+        send.ends_with(&format!("(leaves at {})", noted_at.trim())),
+        "{trace:#?}"
+    );
+}
+
+#[test]
 fn a_process_that_is_searched_exhaustively_can_be_hunted() {
     let hunt = || {
         Hunt::new([3; 4])
