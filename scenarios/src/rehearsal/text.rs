@@ -4,6 +4,7 @@ use seedbed_text::layout::{Grid, width};
 use seedbed_text::words::grouped;
 use seedbed_text::wrap::wrap;
 
+use super::failures::EMPTY;
 use super::result::{Advice, Findings, Range, Row, Shift};
 use super::{FAILURES, FIGURES};
 use crate::compare::words;
@@ -110,6 +111,9 @@ fn advice(row: &Row) -> Vec<(&'static str, String)> {
             .all(|it| row.figures[it.0].is_some_and(|it| it.max == 0));
         let text = if is_harmless {
             "none is needed"
+        } else if row.failure == EMPTY && row.figures["writes lost"].is_some_and(|it| it.max > 0) {
+            "none of the usual ones helps; if followers copy an empty leader, all earlier writes \
+             are lost, so keep it down until it has been replaced"
         } else {
             "none of the usual ones helps"
         };

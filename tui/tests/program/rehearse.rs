@@ -252,6 +252,20 @@ fn a_rehearsal_finds_the_split_brain_of_redis_and_a_cure() {
 }
 
 #[test]
+fn the_text_gives_other_cures_and_one_that_is_not_a_setting() {
+    let bench = Bench::new();
+    bench.put("redis.conf", REDIS);
+    let report = bench.prints("rehearse redis.conf --seeds 1..2 --rate 2");
+    let report = Vec::from_iter(report.split_whitespace()).join(" ");
+    for cure in [
+        "or min-replicas-to-write=1",
+        "keep it down until it has been replaced",
+    ] {
+        assert!(report.contains(cure), "{report}");
+    }
+}
+
+#[test]
 fn the_default_failure_outlasts_a_failover() {
     let bench = Bench::new();
     for (system, loses) in [
