@@ -77,7 +77,7 @@ pub const SETTINGS: &[Setting<Settings>] = settings! {
     /// how often a replica removes versions that no snapshot needs
     vacuum_interval: duration();
     /// the first key of each partition after the first, such as `["m"]`. The first replicas hold
-    /// one partition each, and any others are read replicas
+    /// one partition each
     splits: structured("one partition");
     /// how a transaction commits on several partitions. `two-phase`: a coordinator collects votes
     /// and logs its decision. `percolator`: the commit of the first written partition is the
