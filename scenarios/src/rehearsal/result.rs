@@ -194,8 +194,9 @@ impl Runs<'_> {
         })
     }
 
-    /// Returns the designs that reduce the most important figure that any reduces, the best first.
-    /// They must not worsen a more important one, or lack a figure that the unchanged design has.
+    /// Finds the most important figure that can be reduced, and returns the designs that reduce it,
+    /// best first. They must not worsen a more important figure, or lack one that the unchanged
+    /// design has.
     fn helpful(&self, row: usize) -> Vec<usize> {
         let (changes, rows) = (&self.rehearsal.changes, 0..self.rehearsal.rows.len());
         let is_measured = |design: &usize| {

@@ -31,7 +31,7 @@ struct Reader {
     /// The `BEGIN` of a dump of SQLite, until its `COMMIT`.
     unfinished: Option<Range<usize>>,
     are_keys_off: bool,
-    /// Whether the `COMMIT` of a dump of Python is still to come. Keys are off until then.
+    /// Whether the reader is inside a dump from Python. Foreign keys are off until its `COMMIT`.
     is_in_python_dump: bool,
     /// The tables that the rest of the script creates.
     later_tables: Vec<String>,

@@ -15,10 +15,8 @@ impl Evolution {
         let level = if self.passes() { "notice" } else { "error" };
         let summary = self.summary().join(" ");
         let mut out = format!("::{level} title=Schema change::{summary}\n");
-        let position = |source: Source<'_>| {
-            let file = property(&in_repository(source.path));
-            format!("file={file},line={},col={}", source.line, source.column)
-        };
+        let position =
+            |source: Source<'_>| location(&in_repository(source.path), source.line, source.column);
         for assumption in self.other_assumptions() {
             out += &format!("::notice title=Assumption::{assumption}\n");
         }
@@ -80,14 +78,9 @@ impl Mistake {
     /// at the repository's root, or returns `None` if the working tree has no such file.
     pub fn github(&self, in_repository: &dyn Fn(&str) -> Option<String>) -> String {
         let position = match self {
-            Self::Located(it) => in_repository(&it.file).map(|file| {
-                format!(
-                    "file={},line={},col={},",
-                    property(&file),
-                    it.line,
-                    it.column
-                )
-            }),
+            Self::Located(it) => {
+                in_repository(&it.file).map(|file| location(&file, it.line, it.column) + ",")
+            }
             Self::Plain(_) => None,
         };
         let text = Vec::from_iter(self.to_string().lines().map(data)).join("%0A");
@@ -96,6 +89,10 @@ impl Mistake {
             position.unwrap_or_default()
         )
     }
+}
+
+fn location(file: &str, line: usize, column: usize) -> String {
+    format!("file={},line={line},col={column}", property(file))
 }
 
 /// Escapes one line of a message.

@@ -190,7 +190,7 @@ impl fmt::Debug for Failure {
 impl std::error::Error for Failure {}
 
 /// Returns the chain of causes that ends in the last event. A delivery stands for its send. A node's
-/// latest crash before its event counts as a cause, because it decided what the node knew.
+/// latest crash before its event counts as a cause, because it determines what the node knew.
 pub(super) fn causes(log: &[Logged], names: &[String]) -> Vec<String> {
     let record = |index: usize| &log[index].heard.record;
     let crash_before = |index: usize| {

@@ -337,7 +337,7 @@ impl<'a, P: Process> Run<'a, P> {
             .messages()
             .map(|all| BTreeMap::from_iter(all.iter().filter_map(departure)));
         inputs.retain_mut(|input| match (input, &departures) {
-            // Among other inputs, the message may leave at another time, or never.
+            // After shrinking, the message may be sent at a different time, or not at all.
             (Input::Fate(at, fate), Some(departures)) => {
                 let left_at = departures.get(&key(fate.message));
                 left_at.inspect(|it| *at = **it).is_some()

@@ -89,7 +89,7 @@ fn a_missing_sync_shrinks_to_two_requests_and_the_faults_between_them() {
 
 #[test]
 fn a_repeated_message_is_marked_and_has_its_time_in_the_shrunk_run() {
-    // The nodes count in turns. Only a late repeat fails, so shrinking removes the earlier delays.
+    // The nodes take turns counting. Only a late repeat fails, so shrinking removes earlier delays.
     let script: Script<u64> = |highest, event, cx| {
         let other = NodeId(1 - cx.node().0);
         match event {

@@ -81,7 +81,7 @@ impl AcceptedFile {
         })
     }
 
-    /// Says if the file does not exist, because its name may be misspelled.
+    /// Prints a note if the file does not exist, because its name may be misspelled.
     pub(super) fn note_if_missing(&self, console: &Console) {
         if !console.resolve(&self.path).exists() {
             let file = self.path.display();

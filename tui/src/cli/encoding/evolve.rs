@@ -39,7 +39,7 @@ pub(super) fn evolve(arguments: &Evolve, console: &Console) -> anyhow::Result<Ex
     result
 }
 
-/// Returns a path relative to `top`, or unchanged if it is not under it.
+/// Makes a path relative to `top`. A path outside `top` is returned unchanged.
 fn path_in(top: Option<&Path>, path: &str, console: &Console) -> String {
     let inside = top.and_then(|top| git::path_under(top, &console.resolve(Path::new(path))));
     inside.unwrap_or_else(|| path.to_owned())
