@@ -8,10 +8,19 @@ use seedbed::cli::course;
 use seedbed_scenarios::file::reference;
 use std::fmt;
 
+/// Explains a failure that a reader who types the command sees, but that the excerpt leaves out.
+const STATUS_NOTE: &str =
+    "\n(The exit status is 1, because the edited file still expects the original result.)\n";
+
 /// A source of reports, pictures and scenario files.
 pub trait Lab {
     /// Returns the report of a run, or the requested part of it, as the program prints it.
     fn run(&self, run: &Run) -> Result<ReportText, String>;
+    /// Returns whether a run misses an expectation of its scenario. The default suits a source
+    /// whose scenarios have no expectations.
+    fn misses_expectation(&self, _run: &Run) -> Result<bool, String> {
+        Ok(false)
+    }
     /// Returns the text of a scenario's file.
     fn show(&self, scenario: &str) -> Result<String, String>;
     /// Returns a PNG of the lab, as HTML.
@@ -115,7 +124,12 @@ fn block<'a>(
                     &format!("{ellipsis}{}\n{ellipsis}", text.trim_end()),
                 )
             };
-            Ok(layout("wide", &report.wide) + &layout("narrow", &report.narrow))
+            let mut text = layout("wide", &report.wide) + &layout("narrow", &report.narrow);
+            let omits_status = run.part.as_ref().is_some_and(|it| it != "Expectations");
+            if omits_status && run.change.is_some() && lab.misses_expectation(run)? {
+                text += STATUS_NOTE;
+            }
+            Ok(text)
         }
         Directive::Screen(screen) => Ok(html(&lab.screen(screen)?)),
         Directive::Lab(screen) => lab.figure(screen),

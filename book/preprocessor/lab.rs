@@ -145,6 +145,12 @@ impl Lab for Catalog {
         })
     }
 
+    fn misses_expectation(&self, run: &Run) -> Result<bool, String> {
+        let edited = (run.scenario.as_str(), run.change.as_ref());
+        let session = self.open(edited, &run.file_name(), run.seed, Keep::Digest)?;
+        Ok(!session.narrated_report().expectations_hold())
+    }
+
     fn show(&self, scenario: &str) -> Result<String, String> {
         let entry = catalog::find(scenario).map_err(|unknown| unknown.to_string())?;
         Ok(entry.text.to_owned())
@@ -374,6 +380,19 @@ mod tests {
                     .into()
             )
         );
+    }
+
+    #[test]
+    fn an_excerpt_that_omits_a_failing_exit_status_explains_it() {
+        let has_note = |routing: &str, part: &str| {
+            let edit = format!(r#"change='routing = "any-follower"' to='routing = "{routing}"'"#);
+            let page = crate::expand(&format!("{{{{#run ddia/5-3 {edit} {part}}}}}"), &Catalog);
+            page.unwrap().contains("expects the original result")
+        };
+        assert!(has_note("leader", "part=Timeline"));
+        assert!(!has_note("any-follower", "part=Timeline"));
+        assert!(!has_note("leader", "part=Expectations"));
+        assert!(!has_note("leader", ""));
     }
 
     #[test]
