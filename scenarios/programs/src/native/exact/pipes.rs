@@ -1,12 +1,20 @@
 //! The tracer's ends of a node's standard streams. None of them blocks.
 
 use std::collections::VecDeque;
-use std::os::fd::OwnedFd;
+use std::fs::File;
+use std::os::fd::{AsRawFd, OwnedFd};
 use std::process::Child;
 
-use rustix::io::{ioctl_fionbio, ioctl_fionread, read, write};
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use rustix::io::{ioctl_fionbio, ioctl_fionread, read, retry_on_intr, write};
 
 use crate::native::streams::{Stream, Streams};
+
+/// The longest wait for a pipe to close. A node can keep its own input open for writing.
+const CLOSE_WAIT_MAX: Timespec = Timespec {
+    tv_sec: 5,
+    tv_nsec: 0,
+};
 
 #[derive(Default)]
 pub(super) struct Pipes {
@@ -65,7 +73,21 @@ impl Pipes {
 
     /// Closes standard input, and returns whether the program had left any of it unread.
     pub(super) fn close_input(&mut self) -> bool {
-        let in_pipe = self.input.take().and_then(|it| ioctl_fionread(it).ok());
+        let in_pipe = self.input.as_ref().and_then(|it| ioctl_fionread(it).ok());
+        if let Some(input) = self.input.take() {
+            close_and_wait(input);
+        }
         in_pipe.unwrap_or(0) > 0 || !self.queued.is_empty()
+    }
+}
+
+/// Closes a pipe, and waits until its reader can see the end. A process that another thread is
+/// starting holds a copy of `writer` until it executes its program.
+fn close_and_wait(writer: OwnedFd) {
+    let reader = File::open(format!("/proc/self/fd/{}", writer.as_raw_fd()));
+    drop(writer);
+    if let Ok(reader) = reader {
+        let mut hangup = [PollFd::new(&reader, PollFlags::HUP)];
+        let _ = retry_on_intr(|| poll(&mut hangup, Some(&CLOSE_WAIT_MAX)));
     }
 }
