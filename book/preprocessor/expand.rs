@@ -8,7 +8,7 @@ use seedbed::cli::course;
 use seedbed_scenarios::file::reference;
 use std::fmt;
 
-/// Explains a failure that a reader who types the command sees, but that the excerpt leaves out.
+/// The note below an excerpt that omits its run's failing exit status.
 const STATUS_NOTE: &str =
     "\n(The exit status is 1, because the edited file still expects the original result.)\n";
 
