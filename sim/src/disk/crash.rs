@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::Spent;
 use super::directory::Ino;
-use super::images::{CrashImages, CrashPolicy};
+use super::images::{CrashImages, CrashPolicy, CrashState};
 use super::inode::Inode;
 use super::sim_disk::{SimDisk, SyncTarget};
 use crate::{DiskFaultKind, Instant, SyncTicket};
@@ -171,10 +171,23 @@ impl SimDisk {
             self.keep_named_files();
             return;
         }
+        let (images, state) = self.draw_crash(at);
+        *self = images.image(&state);
+    }
+
+    /// Describes what the last crash loses, with a phrase for each file and each change of a name.
+    /// Returns `None` if there was no crash since the disk was last used.
+    pub fn crash_losses(&self) -> Option<Vec<String>> {
+        let (images, state) = self.draw_crash(self.crashed_at?);
+        Some(images.losses(&state))
+    }
+
+    /// Returns the states that the crash at `at` may leave, and the one that it does leave.
+    fn draw_crash(&self, at: Instant) -> (CrashImages, CrashState) {
         let images = CrashImages::of_crashed(self.clone());
         let stream = |file: &str| self.stream(&format!("crash/{}/{file}", at.as_nanos()));
         let state = images.draw_apart(self.crash_policy, stream);
-        *self = images.image(&state);
+        (images, state)
     }
 
     /// Finalises the changes that were durable at the time of the crash, and then clears the

@@ -219,6 +219,9 @@ pub(super) fn event_line(logged: &Logged, names: &[String]) -> String {
         RecordKind::Request => format!("{node} handles r{detail}"),
         RecordKind::Reply => format!("{node} answers r{detail}: {contents}"),
         RecordKind::Timer if logged.heard.kind == UNNAMED => format!("{node}: timer"),
+        RecordKind::Crash if !contents.is_empty() => {
+            format!("{node} crashes, and loses {contents}")
+        }
         RecordKind::Note => format!("{node} notes: {contents}"),
         _ => describe::event(record, logged.heard.kind, &|it| &names[it.index()]),
     };

@@ -52,7 +52,7 @@ pub(super) struct Run<'a, P: Process> {
     watcher: Watcher<P>,
 }
 
-/// An event, with the `Debug` text of its message, note, request or reply.
+/// An event, with the `Debug` text of its message, note, request or reply, or with what a crash lost.
 #[derive(Clone)]
 pub(super) struct Logged {
     pub(super) heard: Heard,
@@ -76,6 +76,10 @@ struct Watcher<P: Process> {
     kinds: BTreeMap<&'static str, u64>,
     /// The events up to the problem, if they are kept.
     log: Option<Vec<Logged>>,
+    /// The positions in the log of the crashes whose nodes are still down.
+    open_crashes: BTreeMap<NodeId, usize>,
+    /// Whether the current step has logged a crash or another fault.
+    has_new_fault: bool,
 }
 
 impl<'a, P: Process> Run<'a, P> {
@@ -148,6 +152,8 @@ impl<'a, P: Process> Run<'a, P> {
                 successes: 0,
                 kinds: BTreeMap::new(),
                 log: None,
+                open_crashes: BTreeMap::new(),
+                has_new_fault: false,
             },
         };
         inputs.into_iter().for_each(|it| run.add(it));
@@ -244,6 +250,9 @@ impl<'a, P: Process> Run<'a, P> {
             self.world.advance_to(at);
             self.perform(due);
         }
+        if std::mem::take(&mut self.watcher.has_new_fault) {
+            self.log_crash_losses();
+        }
         while let Some(strike) = self.watcher.triggered.pop() {
             self.add(Input::Fault(strike));
         }
@@ -255,6 +264,17 @@ impl<'a, P: Process> Run<'a, P> {
                     .get_or_insert(Problem::Halt(node, why.to_owned()));
             }
         }
+    }
+
+    /// Adds what each crash loses to the log. A second fault can change that until the node restarts.
+    fn log_crash_losses(&mut self) {
+        let log = self.watcher.log.as_mut().expect("a fault was logged");
+        self.watcher.open_crashes.retain(|node, index| {
+            let losses = self.world.disk(*node).crash_losses();
+            losses
+                .map(|it| log[*index].contents = it.join(", "))
+                .is_some()
+        });
     }
 
     fn has_disk_errors(&self, node: NodeId) -> bool {
@@ -488,6 +508,13 @@ impl<P: Process> Observer<P> for Watcher<P> {
                 contents: String::new(),
                 is_delivered: false,
             });
+            let index = log.len() - 1;
+            match record.kind {
+                RecordKind::Crash => _ = self.open_crashes.insert(record.node, index),
+                RecordKind::Boot => _ = self.open_crashes.remove(&record.node),
+                _ => {}
+            }
+            self.has_new_fault |= matches!(record.kind, RecordKind::Crash | RecordKind::Fault);
         }
     }
 

@@ -88,6 +88,36 @@ fn a_missing_sync_shrinks_to_two_requests_and_the_faults_between_them() {
 }
 
 #[test]
+fn a_crash_says_what_it_loses() {
+    let cases = [
+        (
+            0,
+            r#", and loses the new file "count" (directory not synced)"#,
+        ),
+        (3, r#", and loses changes to "count" (not synced)"#),
+    ];
+    for (counter, losses) in cases {
+        let hunt = hunt(UNSAFE_COUNTERS[counter]).invariant(unique_notes());
+        let report = hunt.find().unwrap_err().to_string();
+        assert!(
+            report.contains(&format!("n0 crashes{losses}\n")),
+            "{report}"
+        );
+    }
+    let notes_each_boot: Script<()> = |(), event, cx| {
+        if matches!(event, Event::Boot) && cx.node() == NodeId(0) {
+            cx.note(u64::MAX.into());
+        }
+        Ok(())
+    };
+    let failure = hunt(notes_each_boot)
+        .invariant(unique_notes())
+        .find()
+        .unwrap_err();
+    assert!(failure.to_string().contains("n0 crashes\n"), "{failure}");
+}
+
+#[test]
 fn a_repeated_message_is_marked_and_has_its_time_in_the_shrunk_run() {
     // The nodes take turns counting. Only a late repeat fails, so shrinking removes earlier delays.
     let script: Script<u64> = |highest, event, cx| {

@@ -167,6 +167,30 @@ impl CrashImages {
     pub fn describe(&self, state: &CrashState) -> String {
         state::describe(&self.files, &self.names, state)
     }
+
+    /// Describes only the changes that do not wholly survive in a crash state.
+    pub(super) fn losses(&self, state: &CrashState) -> Vec<String> {
+        let files = self
+            .files
+            .iter()
+            .zip(&state.files)
+            .filter_map(|(file, state)| {
+                let mut changes = file.choices().zip(&state.changes);
+                (changes.any(|(change, kept)| !kept.is_all_of(change)))
+                    .then(|| format!("changes to {:?} (not synced)", file.name))
+            });
+        let names = self.names.iter().zip(&state.names);
+        let names = (names.filter(|(_, survives)| !**survives))
+            .map(|(redo, _)| match &redo.change {
+                NameRedoChange::Create(name, _) => format!("the new file {name:?}"),
+                NameRedoChange::Remove(name, _) => format!("the removal of {name:?}"),
+                NameRedoChange::Rename { from, to, .. } => {
+                    format!("the renaming of {from:?} to {to:?}")
+                }
+            })
+            .map(|it| it + " (directory not synced)");
+        files.chain(names).collect()
+    }
 }
 
 impl OpenFile {

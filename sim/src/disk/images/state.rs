@@ -68,6 +68,14 @@ impl ChangeState {
         }
     }
 
+    /// Returns whether every byte of a write survives, or the length that another change sets.
+    pub(super) fn is_all_of(&self, change: &RedoChange) -> bool {
+        match change {
+            RedoChange::Write { bytes, .. } => self.kept == Self::whole(bytes.len()).kept,
+            _ => self.length,
+        }
+    }
+
     /// Adds a surviving range after the existing ones.
     pub(super) fn keep(&mut self, range: Range<usize>) {
         match self.kept.last_mut() {
