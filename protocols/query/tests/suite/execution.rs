@@ -30,6 +30,23 @@ fn a_recursion_reads_its_table_once_and_not_in_every_round() {
 }
 
 #[test]
+fn a_key_is_not_scanned_for_rows_that_lie_all_over_the_heap() {
+    let mut disk = disk();
+    let mut database = open(&mut disk, Layout::Heap);
+    let set_up = "CREATE TABLE lines (sale INTEGER, item INTEGER, note TEXT, PRIMARY KEY (sale, item));
+        INSERT INTO lines WITH RECURSIVE up(n) AS (SELECT 0 UNION ALL SELECT n + 1 FROM up WHERE n < 2999)
+        SELECT n / 3, n % 50, 'a note that makes the row wider than its key' FROM up";
+    database.execute(set_up).unwrap();
+    let mut reads = |condition| {
+        let query = format!("SELECT * FROM lines WHERE {condition}");
+        run_cold(&mut database, &query).cost.reads
+    };
+    let scan = reads("note = 'x'");
+    assert_eq!(reads("item = 11"), scan);
+    assert!(reads("sale BETWEEN 100 AND 200") * 3 < scan);
+}
+
+#[test]
 fn a_limit_ends_an_endless_recursion() {
     let mut disk = disk();
     let mut database = open(&mut disk, Layout::Heap);

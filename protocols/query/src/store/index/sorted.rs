@@ -237,7 +237,13 @@ fn fetch_cost(
     if !is_in_arrival_order {
         return scattered;
     }
-    scattered.min(estimator.read_cost(ranges, rows, estimator.rows(), estimator.row_bytes()))
+    // Only a condition on the first part brings the rows together. The others thin them out.
+    let on_first = request
+        .conditions
+        .iter()
+        .filter(|it| it.field == first.field);
+    let spanned = estimator.rows() * estimator.selectivity(on_first);
+    scattered.min(estimator.read_cost(ranges, spanned, estimator.rows(), estimator.row_bytes()))
 }
 
 impl IndexWriter for SortedWriter {
