@@ -245,6 +245,12 @@ impl<'d> Database<'d> {
         self.store.stored_bytes()
     }
 
+    /// Returns the size of the files without the free pages of B-trees, which later writes reuse.
+    /// It is exact after [`Database::settle`].
+    pub fn used_bytes(&self) -> u64 {
+        self.store.used_bytes()
+    }
+
     /// Checks that every index, and every view that is kept on write, matches its tables.
     ///
     /// # Errors

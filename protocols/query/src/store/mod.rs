@@ -281,6 +281,13 @@ impl<'d> Store<'d> {
         self.kv.engines.counters().stored_bytes
     }
 
+    /// Returns that size without free pages.
+    pub(crate) fn used_bytes(&self) -> u64 {
+        // A page can be free before it has reached its file.
+        self.stored_bytes()
+            .saturating_sub(self.kv.engines.free_page_bytes())
+    }
+
     fn statistics(&self, table: &Table) -> &Statistics {
         &self.metadata.statistics[&table.id]
     }

@@ -71,6 +71,8 @@ pub struct Outcome {
     pub setup: Cost,
     /// The size of the files after the set-up.
     pub stored_bytes: u64,
+    /// That size without free pages, in which a new index may fit without enlarging a file.
+    pub used_bytes: u64,
     /// One measurement for each of the comparison's statements.
     pub measurements: Vec<Measurement>,
 }
@@ -215,6 +217,7 @@ fn measure<E: From<Error> + From<Box<Diagnostic>>>(
         indexes: structures(&database),
         setup: database.cost() - opened,
         stored_bytes: database.stored_bytes(),
+        used_bytes: database.used_bytes(),
         ..Outcome::default()
     };
     outcome.indexes.retain(|name| !existing.contains(name));

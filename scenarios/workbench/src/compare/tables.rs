@@ -63,7 +63,7 @@ impl Comparison {
                 size(cost.written_bytes),
                 grouped(cost.syncs),
                 time(cost.time()),
-                size(outcome.stored_bytes),
+                size(outcome.used_bytes),
             ]
         })
     }
@@ -228,6 +228,7 @@ impl Comparison {
                 "indexes": outcome.indexes,
                 "setup": json::cost(&outcome.setup),
                 "stored_bytes": outcome.stored_bytes,
+                "used_bytes": outcome.used_bytes,
                 "statements": measurements.collect::<Vec<_>>(),
             })
         });

@@ -82,6 +82,23 @@ fn an_index_trades_writes_and_space_for_reads() {
     );
 }
 
+#[test]
+fn an_index_that_fits_in_free_pages_still_takes_space() {
+    let delete = "DELETE FROM t WHERE id > 800";
+    let scripts = [delete, &format!("{delete}; CREATE INDEX by_n ON t (n)")];
+    let scripts = scripts.map(|it| Script::parse("i", it).unwrap());
+    let designs = Design::all(&[Layout::Clustered], &[TableEngine::default()], &scripts);
+    let comparison = compare(&designs[1..], "SELECT 1");
+    let [plain, indexed] = &comparison.outcomes[..] else {
+        panic!("two designs");
+    };
+    assert_eq!(indexed.stored_bytes, plain.stored_bytes);
+    assert!(indexed.used_bytes > plain.used_bytes);
+    let text = comparison.render(Format::Text, 80);
+    let space = |line| text.lines().nth(line).unwrap().rsplit("  ").next();
+    assert_ne!(space(3), space(4), "{text}");
+}
+
 fn ask(sample: &str, scale: u64, question: &Question) -> Comparison {
     let sample = sample::find(sample).unwrap();
     let mut workload = Workload::<Box<dyn std::error::Error>> {

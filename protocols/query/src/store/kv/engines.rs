@@ -9,7 +9,7 @@ use seedbed_sim::{Disk, DiskCounters, DiskError};
 use seedbed_storage::pages::PAGE_BYTES;
 use seedbed_storage::{
     Bounds, Change, Engine, EngineError, EngineKind, EngineOptions, Lsn, Row, ScanDirection,
-    open_engine,
+    Structure, open_engine,
 };
 
 use super::positions::{self, Positions};
@@ -286,6 +286,18 @@ impl<'d> Engines<'d> {
             self.recorded = current;
         }
         Ok(())
+    }
+
+    /// Returns the size of the free pages in the files of B-trees.
+    pub(crate) fn free_page_bytes(&self) -> u64 {
+        let pages = self
+            .instances
+            .values()
+            .map(|it| match it.engine.inspect().structure {
+                Structure::Tree(tree) => u64::from(tree.free_pages),
+                _ => 0,
+            });
+        pages.sum::<u64>() * PAGE_BYTES as u64
     }
 
     pub(crate) fn empty_caches(&mut self) {
