@@ -7,6 +7,9 @@ use seedbed_text::near::{alternatives, nearest, quoted};
 
 use crate::{Position, Profile, Setting, files};
 
+/// The ways in which a variable begins in a template for a shell, Jinja, Helm or ERB.
+const PLACEHOLDER_MARKS: [&str; 3] = ["$", "{{", "<%"];
+
 /// The configuration of a real cluster. It holds no value that was not translated.
 #[derive(Clone, Debug)]
 pub struct Config {
@@ -111,9 +114,16 @@ impl Config {
             if translated.contains(&name) || old.is_some_and(|it| it.position.is_none()) {
                 continue;
             }
-            let treatment = self
-                .treatment(&name, &pair.value)
-                .map_err(|it| pair.position.locate(it))?;
+            let treatment = self.treatment(&name, &pair.value).map_err(|problem| {
+                if PLACEHOLDER_MARKS.iter().any(|it| pair.value.contains(it)) {
+                    pair.position.error(
+                        &format!("`{name}` has a placeholder instead of a value"),
+                        &format!("the file as the server reads it, or `--set config.{name}=VALUE`"),
+                    )
+                } else {
+                    Box::new(pair.position.locate(problem))
+                }
+            })?;
             if let Treatment::Translated(_) = treatment {
                 translated.push(name.clone());
                 if let Some(other) = old

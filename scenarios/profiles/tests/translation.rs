@@ -200,6 +200,33 @@ fn an_invalid_value_is_reported_with_its_position_and_what_was_expected() {
 }
 
 #[test]
+fn a_placeholder_is_reported_with_the_way_to_set_its_value() {
+    for (profile, name, text) in [
+        (
+            "redis-sentinel",
+            "down-after-milliseconds",
+            "sentinel down-after-milliseconds main ${DOWN_AFTER}",
+        ),
+        (
+            "postgresql",
+            "wal_sender_timeout",
+            "wal_sender_timeout = '{{ timeout }}'",
+        ),
+        ("patroni", "ttl", "ttl: <%= @ttl %>"),
+    ] {
+        let error = read(profile, text).unwrap_err();
+        let option = format!("--set config.{name}=VALUE");
+        assert!(
+            error.contains("placeholder") && error.contains(&option),
+            "{error}"
+        );
+        let mut config = defaults(profile);
+        config.set(name, "60").unwrap();
+        config.add_file("file", text).unwrap();
+    }
+}
+
+#[test]
 fn files_must_agree_unless_the_value_is_set() {
     let mut config = read("patroni", "ttl: 40").unwrap();
     assert!(config.add_file("other", "ttl: 50").is_err());
