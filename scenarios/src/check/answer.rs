@@ -238,7 +238,7 @@ impl Answer {
         &self.help
     }
 
-    /// Returns the result for each requested guarantee, weakest first.
+    /// Returns the result for each requested guarantee, in the order of the report.
     pub fn rungs(&self) -> &[Rung] {
         &self.rungs
     }

@@ -9,7 +9,7 @@ use super::Rung;
 /// A checker's entry in the catalog.
 pub type Judge = &'static CatalogEntry;
 
-/// Iterates over all checkers that can be requested, weakest first.
+/// Iterates over all checkers that can be requested, in the order of the report.
 pub fn all() -> impl Iterator<Item = Judge> {
     // Liveness needs a running system to probe, so it cannot be checked from a history. Atomicity
     // needs final contents that identify their writes. A file does not mark the final requests of a

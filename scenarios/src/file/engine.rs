@@ -123,7 +123,7 @@ pub(super) fn maintenance_fields(pass: &mut Pass<'_>, it: &mut Maintenance) {
     fields!(pass, "maintenance" {
         /// How many entries are applied between two slices.
         every_entries: form::integer(1..=ENTRIES_MAX).optional() => it.every_entries,
-            default: "at each checkpoint";
+            default: "depends on the protocol";
         /// Roughly how many bytes a slice reads and writes.
         slice_bytes: form::integer(1..=SLICE_BYTES_MAX) => it.slice_bytes;
     });
