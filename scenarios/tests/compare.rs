@@ -221,6 +221,14 @@ at = "1s"
 "#;
 
 #[test]
+fn designs_of_different_durations_get_a_warning() {
+    for (setting, is_warned) in [("duration=2s,3s", true), ("client_timeout=1s,2s", false)] {
+        let warnings = compared_in(BUSY, &[setting], "1..2").warnings;
+        assert_eq!(warnings[0].contains("differ in `duration`"), is_warned);
+    }
+}
+
+#[test]
 fn served_and_unserved_operations_are_all_that_was_asked_for() {
     let comparison = compared_in(BUSY, &["client_timeout=500ms,2s,30s"], "1..4");
     let served = means(&comparison, "served operations");

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use seedbed_text::words::plural;
 use serde::{Serialize, Serializer};
 
 use super::interval::interval;
 use super::measured::{Better, Compared, RATES, Ran, compared, direction, run};
 use super::{Caveat, Chosen, Design, letter, text};
 use crate::bounds::{ProtocolMeasure, Subject, Unit};
-use crate::measures::grouped;
 use crate::report::outcomes::were_not_checked;
 use crate::sweep::Seeds;
 
@@ -213,6 +213,7 @@ impl Comparison {
             warnings: Vec::new(),
         };
         comparison.warn(ran);
+        comparison.warnings.splice(..0, unequal_durations(designs));
         comparison
     }
 
@@ -243,10 +244,10 @@ impl Comparison {
             let of_runs = runs.iter().filter(|it| it.never_begun > 0).count();
             if never_begun > 0 {
                 warnings.push(format!(
-                    "{}: {} operations never began, in {of_runs} of {} runs: they were still waiting for a free client \
+                    "{}: {} never began, in {of_runs} of {} runs: they were still waiting for a free client \
                      at the end. They count as unserved, and latencies leave them out",
                     design.letter,
-                    grouped(never_begun),
+                    plural(never_begun, "operation"),
                     runs.len()
                 ));
             }
@@ -307,6 +308,13 @@ fn with_directions<S: Serializer>(all: &[Measure], out: S) -> Result<S::Ok, S::E
         measure,
         direction: measure.direction(),
     }))
+}
+
+/// Returns a warning if the designs do not all run for the same time.
+fn unequal_durations(designs: &[Design]) -> Option<String> {
+    let mut pairs = designs.windows(2);
+    let warning = "the designs differ in `duration`, which alone can make one look better or worse";
+    (pairs.any(|it| it[0].scenario.duration != it[1].scenario.duration)).then(|| warning.to_owned())
 }
 
 /// Returns the warnings that a design's runs give at every seed. Each names its designs, unless all

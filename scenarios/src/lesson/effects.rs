@@ -41,12 +41,16 @@ pub struct Effects {
     pub is_cure: bool,
     /// Whether the change drops work and gets no consistency in return. It is then no cure.
     pub is_harmful: bool,
+    /// Whether the changed run is shorter. It is then no cure, because it may end before the problem.
+    pub is_shorter: bool,
     /// The labels of the measures whose missed bounds the change cures.
     cured_bounds: Vec<String>,
     /// The labels of the rows on verdicts.
     verdict_labels: Vec<String>,
     /// Whether both runs have the same events.
     is_same_run: bool,
+    /// Whether the runs differ in duration.
+    has_other_duration: bool,
 }
 
 impl Effects {
@@ -66,7 +70,9 @@ impl Effects {
             .filter_map(|old| Some([old, after.measure_like(old)?]))
             .partition(|it| it[0].is_bounded);
         let changed = |pairs: &[[&Measure; 2]], percent| {
-            Vec::from_iter(pairs.iter().filter_map(|it| measure(*it, percent)))
+            let mut rows = Vec::from_iter(pairs.iter().filter_map(|it| measure(*it, percent)));
+            before.discount_other_duration(after, &mut rows);
+            rows
         };
         rows.extend(changed(&bounded, BOUNDED_PERCENT));
         rows.extend(unmeasured(before, after));
@@ -82,7 +88,8 @@ impl Effects {
         }));
         let others = changed(&general, GENERAL_PERCENT);
         let is_listed = (rows.iter().chain(&others)).any(|it| it.label == "unserved operations");
-        if drops_requests(before, after) && !is_listed {
+        let has_other_duration = after.duration != before.duration;
+        if drops_requests(before, after) && !is_listed && !has_other_duration {
             let [old, new] = [before, after].map(|it| grouped(it.served_count));
             rows.push(pair("operations served", &old, &new, Trend::Worse));
         }
@@ -125,12 +132,15 @@ impl Effects {
         let loses_check = (before.verdicts.iter())
             .any(|it| it.is_expected && it.holds.is_some() && after.holds(&it.check).is_none());
         let is_harmful = is_harmful(before, after);
-        let is_cure = is_cured && !breaks_guarantee && !loses_check && !is_harmful;
+        let is_shorter = after.duration < before.duration;
+        let is_cure = is_cured && !breaks_guarantee && !loses_check && !is_harmful && !is_shorter;
         missed.retain(|it| is_cure && is_gain(it));
         Self {
             rows,
             is_cure,
             is_harmful,
+            is_shorter,
+            has_other_duration,
             cured_bounds: missed,
             verdict_labels,
             is_same_run: before.digest == after.digest,
@@ -152,11 +162,13 @@ impl Effects {
             let rows = Vec::from_iter(rows.take(REPORTED_MAX));
             (!rows.is_empty()).then(|| (label, rows.join("; ")))
         };
-        let nothing = self.nothing_changed().map(|it| ("", it.to_owned()));
+        let remark = self.nothing_changed().or(self
+            .has_other_duration
+            .then_some("The runs differ in `duration`, so no measure counts as a gain or a cost."));
         (self.cured_bounds.iter())
             .map(|it| ("cured", format!("the missed bound on {it}")))
             .chain(labels.into_iter().filter_map(paragraph))
-            .chain(nothing)
+            .chain(remark.map(|it| ("", it.to_owned())))
             .collect()
     }
 
@@ -190,7 +202,18 @@ impl Figures {
             .collect()
     }
 
-    /// Marks as merely different each gain that comes from dropped work or hides a stall.
+    /// Marks each gain and cost among these measures as merely different, if the runs differ in
+    /// duration. A longer run adds to every total, and dilutes a fault in every share and percentile.
+    pub fn discount_other_duration(&self, after: &Self, measures: &mut [PairView]) {
+        if self.duration != after.duration {
+            for row in measures.iter_mut().filter(|it| it.trend != Trend::Same) {
+                row.trend = Trend::Different;
+            }
+        }
+    }
+
+    /// Marks as merely different each gain that comes from dropped work or a shorter run, or that
+    /// hides a stall.
     pub fn discount_gains(&self, after: &Self, rows: &mut [PairView]) {
         let outage = Span::from_nanos(after.total("longest-outage"));
         for row in rows.iter_mut().filter(|it| it.trend == Trend::Better) {
@@ -201,7 +224,7 @@ impl Figures {
             if is_downtime && after.longest_stall >= outage + HIDDEN_STALL_MIN {
                 row.right += &format!(", but a stall of {}", ticks::short(after.longest_stall));
                 row.trend = Trend::Different;
-            } else if is_of_survivors || is_harmful(self, after) {
+            } else if is_of_survivors || is_harmful(self, after) || after.duration < self.duration {
                 row.trend = Trend::Different;
             }
         }
@@ -233,10 +256,21 @@ fn pair(label: &str, left: &str, right: &str, trend: Trend) -> PairView {
     }
 }
 
-/// Returns whether fewer operations succeed, and not merely because fewer are made.
+/// Returns whether fewer operations succeed, and not merely because fewer are made. Under a load
+/// it compares rates, so that a longer run cannot make up for the loss.
 fn drops_requests(before: &Figures, after: &Figures) -> bool {
-    after.served_count < before.served_count
-        && after.total("unserved-operations") > before.total("unserved-operations")
+    let compare = |count: fn(&Figures) -> u64| {
+        let scaled = |own: &Figures, other: &Figures| {
+            let factor = if own.has_load {
+                other.duration.as_nanos()
+            } else {
+                1
+            };
+            u128::from(count(own)) * u128::from(factor)
+        };
+        scaled(after, before).cmp(&scaled(before, after))
+    };
+    compare(|it| it.served_count).is_lt() && compare(|it| it.total("unserved-operations")).is_gt()
 }
 
 /// Returns whether a change drops requests, or makes dead letters of most, without restoring a

@@ -42,6 +42,7 @@ const NAMED_MAX: usize = 3;
 #[derive(Clone, Debug, Default)]
 pub struct Figures {
     pub(super) digest: u64,
+    pub(super) duration: Span,
     /// The guarantees that the scenario names, and then the others.
     pub(super) verdicts: Vec<Verdict>,
     /// The measures that the scenario bounds, and then general ones.
@@ -128,6 +129,7 @@ impl Figures {
         });
         Self {
             digest: finished.digest(),
+            duration: finished.duration(),
             verdicts,
             measures: measures.collect(),
             answers: answers(&history)

@@ -33,6 +33,9 @@ pub struct ChangedRun {
     /// Whether the change drops work, so that the guarantees in `cured` are no evidence of a cure.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     drops_work: bool,
+    /// Whether the changed run is shorter, so that it may have ended before those violations.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_shorter: bool,
     #[serde(skip)]
     still_violated: Vec<String>,
     /// What the change gained and cost in measures and answers, as labels and sentences.
@@ -73,6 +76,7 @@ impl ChangedRun {
             report,
             effects: Vec::new(),
             drops_work: false,
+            is_shorter: false,
             narrated: None,
         }
     }
@@ -98,6 +102,12 @@ impl ChangedRun {
     #[must_use]
     pub fn with_dropped_work(self, drops_work: bool) -> Self {
         Self { drops_work, ..self }
+    }
+
+    /// Says whether the changed run has a shorter `duration`.
+    #[must_use]
+    pub fn with_shorter_run(self, is_shorter: bool) -> Self {
+        Self { is_shorter, ..self }
     }
 
     /// Returns whether the run finished and every guarantee that the file expects to hold did hold.
@@ -139,7 +149,7 @@ impl ChangedRun {
     pub(super) fn render_effects(&self, out: &mut Page) {
         out.section("What the change did at this seed");
         let none = Vec::new();
-        let (cured, masked) = if self.drops_work {
+        let (cured, masked) = if self.drops_work || self.is_shorter {
             (&none, &self.cured)
         } else {
             (&self.cured, &none)
@@ -154,12 +164,13 @@ impl ChangedRun {
                 out.paragraph(&text::label(label), &items.join(", "));
             }
         }
+        let (doubt, reason) = if self.is_shorter {
+            ("unproven", "no longer violated, but the run is shorter")
+        } else {
+            ("no cure", "no longer violated, but the change drops work")
+        };
         for (label, items, remark) in [
-            (
-                "no cure",
-                masked,
-                "no longer violated, but the change drops work",
-            ),
+            (doubt, masked, reason),
             (
                 "VIOLATED",
                 &self.newly_violated,
@@ -210,6 +221,8 @@ impl ChangedRun {
             "With this change, no guarantee was checked (exit status 0)."
         } else if self.succeeded() && self.report.bound_counts().not_checked > 0 {
             "With this change, no guarantee is violated unexpectedly, but a bound was not checked (exit status 0)."
+        } else if self.succeeded() && self.report.check_counts().violated > 0 {
+            "With this change, a guarantee is violated, but none that is expected to hold (exit status 0)."
         } else if self.succeeded() {
             "With this change, every expected guarantee holds (exit status 0)."
         } else {

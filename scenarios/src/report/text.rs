@@ -259,9 +259,11 @@ pub(super) fn split_time(line: &str) -> Option<(&str, &str)> {
     is_time.then(|| (&line[..end], &line[end + 2..]))
 }
 
-/// Writes the protocol's own measures, omitting those that are zero.
+/// Writes the protocol's own measures, omitting those that are zero. A recovery time of zero is
+/// shown, because a system that never recovers has none.
 pub(super) fn measures(out: &mut Page, report: &NarratedReport) {
-    let shown = report.measures.iter().filter(|(_, it)| it.number > 0);
+    let shown =
+        (report.measures.iter()).filter(|(name, it)| it.number > 0 || *name == "recovery-time");
     let Some(names) = shown.clone().map(|(name, _)| width(name)).max() else {
         return;
     };

@@ -13,6 +13,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use seedbed_sim::{Distribution, FaultId, Instant, NodeId, Seed, Span, Stream};
+use seedbed_text::words::counted;
 
 use self::finals::Finals;
 use self::free::FreeClients;
@@ -259,20 +260,21 @@ impl Driver {
         let told = [
             (
                 self.turned_away,
-                "operations never began: all clients were busy and the queue was full",
+                "operation",
+                "all clients were busy and the queue was full",
             ),
             (
                 self.too_late,
-                "operations never began: they were still waiting for a free client when the run ended; latencies leave them out",
+                "operation",
+                "they were still waiting for a free client when the run ended; latencies leave them out",
             ),
-            (
-                steps,
-                "scripted steps never began: the run ended before they were due",
-            ),
+            (steps, "scripted step", "the run ended before they were due"),
         ];
-        let told = told.into_iter().filter(|(count, _)| *count > 0);
-        told.map(|(count, what)| format!("{count} {what}"))
-            .collect()
+        let told = told.into_iter().filter(|(count, ..)| *count > 0);
+        told.map(|(count, noun, why)| {
+            format!("{} never began: {why}", counted(count as usize, noun))
+        })
+        .collect()
     }
 
     /// Handles a scripted step that is due. Returns the client and the operation to start, or

@@ -65,7 +65,7 @@ use std::any::Any;
 use std::sync::Arc;
 
 use seedbed_sim::lockstep::Heard;
-use seedbed_sim::{EventId, Fault, FaultId, Instant, MessageSent, NodeId, Seed, TraceLevel};
+use seedbed_sim::{EventId, Fault, FaultId, Instant, MessageSent, NodeId, Seed, Span, TraceLevel};
 use seedbed_view::draw::scene::Annotations;
 
 pub(crate) use self::driver::first_key;
@@ -309,6 +309,11 @@ pub trait Session: Send {
 
     /// Returns the history so far. It shares its pages with the session's own history.
     fn history(&self) -> History;
+
+    /// Returns the scenario's `duration`.
+    fn duration(&self) -> Span {
+        self.view(Window::plain(self.now(), self.now())).duration
+    }
 
     /// Returns the [caveats](Scenario::caveats) of the scenario.
     fn caveats(&self) -> Vec<String> {

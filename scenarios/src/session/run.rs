@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use seedbed_search::panics;
 use seedbed_sim::lockstep::Heard;
-use seedbed_sim::{EventId, Fault, FaultId, Instant, MessageSent, NodeId, TraceLevel};
+use seedbed_sim::{EventId, Fault, FaultId, Instant, MessageSent, NodeId, Span, TraceLevel};
 use seedbed_view::draw::scene::Annotations;
 
 use super::checkpoints::{Checkpoints, Size};
@@ -459,6 +459,10 @@ impl Session for Run {
 
     fn operations(&self) -> Vec<Operation> {
         self.core.lifecycle.history.operations().cloned().collect()
+    }
+
+    fn duration(&self) -> Span {
+        self.plan.scenario.duration
     }
 
     fn caveats(&self) -> Vec<String> {

@@ -99,7 +99,8 @@ impl Configured {
             let effects = Effects::between(&before, &after);
             let run = ChangedRun::narrated(&unchanged.outcome(), report, &self.settings)
                 .with_effects(effects.paragraphs())
-                .with_dropped_work(effects.is_harmful);
+                .with_dropped_work(effects.is_harmful)
+                .with_shorter_run(effects.is_shorter);
             let text = match format {
                 Format::Text if layout.details => run.to_detailed_text(width),
                 Format::Text => run.to_short_text(width),

@@ -212,6 +212,7 @@ impl Host {
                     (comparison.measures)
                         .retain(|it| bounded.iter().all(|row| row.label != it.label));
                     comparison.measures.splice(..0, bounded);
+                    before.discount_other_duration(&after, &mut comparison.measures);
                     before.discount_gains(&after, &mut comparison.measures);
                     Ok(Message::Reply(Reply::Compared(
                         comparison,

@@ -99,6 +99,27 @@ fn dropping_work_is_no_cure() {
 }
 
 #[test]
+fn another_duration_gains_and_costs_nothing() {
+    for duration in ["duration=60ms", "duration=6s"] {
+        let mut driver = changed(OVERLOAD, &[duration]);
+        driver.shows("Experiment: ").hides(" gain ").hides(" cost ");
+    }
+}
+
+#[test]
+fn a_longer_run_does_not_hide_dropped_work() {
+    let settings = [
+        "services.web.queue=0",
+        "services.web.work=150ms",
+        "services.web.retries=0",
+        "duration=12s",
+    ];
+    changed(RETRIES, &settings)
+        .shows("Experiment: ")
+        .hides(" gain ");
+}
+
+#[test]
 fn a_missed_bound_is_cured_only_by_meeting_it() {
     let lenient = OVERLOAD.replace("100ms", "1s");
     let faster = ["services.web.work=16ms"];

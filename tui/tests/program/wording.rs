@@ -112,6 +112,51 @@ consumers.c = { topic = "q", handler = "bill.b" }
 }
 
 #[test]
+fn a_longer_run_is_not_charged_for_its_length() {
+    let report = Bench::new().prints("run rpc/retry-storm --set duration=35s");
+    says(
+        &report,
+        &[
+            "not cured recovery",
+            "differ in `duration`",
+            "a guarantee is violated, but none",
+        ],
+    );
+    assert!(!report.contains(" cost "), "{report}");
+}
+
+#[test]
+fn a_run_that_ends_before_the_violation_is_not_called_a_cure() {
+    let bench = Bench::new();
+    bench.put("late.toml", r#"schema = 1
+title = "A follower is cut off late in the run"
+duration = "2s"
+load = [{ name = "v", kind = "open", rate_per_second = 20, clients = 1, reads_percent = 50, keys = { count = 1 } }]
+fault = [{ kind = "cut", from = "leader", to = "follower-1", at = "1s" }]
+expect = [{ check = "read-your-writes", verdict = "violated" }]
+cluster = { protocol = "single-leader", replicas = 2, routing = "any-follower" }
+"#);
+    let command = ["run", "late.toml", "--set", "duration=1001ms"];
+    let report = bench.prints(&command);
+    says(
+        &report,
+        &["unproven read-your-writes", "the run is shorter"],
+    );
+    assert!(
+        !report.contains("cured") && !report.contains("gained"),
+        "{report}"
+    );
+    assert_eq!(bench.answer(&command).0["is_shorter"], true);
+}
+
+#[test]
+fn an_immediate_recovery_has_a_recovery_time() {
+    let report =
+        Bench::new().prints("run rpc/retry-storm --set services.database.drop_expired=true");
+    says(&report, &["recovery-time 0 ns"]);
+}
+
+#[test]
 fn a_bound_that_describes_the_anomaly_does_not_fail_its_cure() {
     let report = Bench::new().prints("run failover/parked-writes --set acknowledgement=majority");
     says(
