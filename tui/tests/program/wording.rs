@@ -157,6 +157,14 @@ fn an_immediate_recovery_has_a_recovery_time() {
 }
 
 #[test]
+fn a_queue_above_its_limit_is_explained() {
+    let bench = Bench::new();
+    let report = bench.prints("run rpc/retry-storm --set services.database.queue=100");
+    says(&report, &["so it can exceed `queue`"]);
+    assert!(!bench.prints("run rpc/retry-storm").contains("exceed"));
+}
+
+#[test]
 fn a_bound_that_describes_the_anomaly_does_not_fail_its_cure() {
     let report = Bench::new().prints("run failover/parked-writes --set acknowledgement=majority");
     says(

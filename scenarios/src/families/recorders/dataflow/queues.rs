@@ -31,9 +31,11 @@ pub(super) fn over_time(samples: &Samples<'_>, state: &State<'_>) -> Option<Prot
         });
         backlogs.extend(Some(dead).filter(is_used));
     }
+    let mut exceeds_limit = false;
     for (index, service) in settings.services.iter().enumerate() {
         let name = format!("{} queue", service.name);
         let queue = series(name, Tone::Warning, &|it| it.queues[index].peak);
+        exceeds_limit |= queue.peak() > Some(u64::from(service.queue));
         queues.extend(Some(queue).filter(is_used));
     }
     let is_reported = backlogs.iter().chain(&queues).any(is_used);
@@ -59,8 +61,12 @@ pub(super) fn over_time(samples: &Samples<'_>, state: &State<'_>) -> Option<Prot
         "each value is the highest in an interval of {}",
         samples.clock.interval
     );
+    let mut notes = vec![note];
+    if exceeds_limit {
+        notes.push("a queue covers all instances, and requests that a paused one has not read, so it can exceed `queue`".to_owned());
+    }
     let section = samples.clock.section("Queues", summary.join(" · "), plots);
-    (!summary.is_empty()).then(|| section.with_notes(vec![note]).with_reported(is_reported))
+    (!summary.is_empty()).then(|| section.with_notes(notes).with_reported(is_reported))
 }
 
 /// Returns the current backlog of each consumer and partition, if there are consumers.
