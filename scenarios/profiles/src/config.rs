@@ -104,7 +104,7 @@ impl Config {
     /// Returns the first syntax error, invalid value, or value that differs from another file's.
     pub fn add_file(&mut self, file: &str, text: &str) -> Result<(), Box<Diagnostic>> {
         // A file's last value counts, so read backwards and keep the first.
-        let mut translated = Vec::new();
+        let (mut translated, mut placeholders) = (Vec::new(), Vec::new());
         for pair in files::read(self.profile.name(), file, text)?
             .into_iter()
             .rev()
@@ -114,16 +114,14 @@ impl Config {
             if translated.contains(&name) || old.is_some_and(|it| it.position.is_none()) {
                 continue;
             }
-            let treatment = self.treatment(&name, &pair.value).map_err(|problem| {
-                if PLACEHOLDER_MARKS.iter().any(|it| pair.value.contains(it)) {
-                    pair.position.error(
-                        &format!("`{name}` has a placeholder instead of a value"),
-                        &format!("the file as the server reads it, or `--set config.{name}=VALUE`"),
-                    )
-                } else {
-                    Box::new(pair.position.locate(problem))
+            let treatment = match self.treatment(&name, &pair.value) {
+                Err(_) if PLACEHOLDER_MARKS.iter().any(|it| pair.value.contains(it)) => {
+                    translated.push(name.clone());
+                    placeholders.push((name, pair.position));
+                    continue;
                 }
-            })?;
+                other => other.map_err(|it| pair.position.locate(it))?,
+            };
             if let Treatment::Translated(_) = treatment {
                 translated.push(name.clone());
                 if let Some(other) = old
@@ -149,7 +147,20 @@ impl Config {
                 );
             }
         }
-        Ok(())
+        let Some((name, position)) = placeholders.last() else {
+            return Ok(());
+        };
+        let options = placeholders
+            .iter()
+            .rev()
+            .map(|it| format!("--set config.{}=VALUE", it.0));
+        Err(position.error(
+            &format!("`{name}` has a placeholder instead of a value"),
+            &format!(
+                "the file as the server reads it, or `{}`",
+                Vec::from_iter(options).join(" ")
+            ),
+        ))
     }
 
     /// Records that the cluster has a setting that is not modelled, unless it was already given.

@@ -227,6 +227,16 @@ fn a_placeholder_is_reported_with_the_way_to_set_its_value() {
 }
 
 #[test]
+fn one_error_names_all_placeholders_of_a_file() {
+    let error = read("patroni", "ttl: $TTL\nloop_wait: $WAIT").unwrap_err();
+    let options = "--set config.ttl=VALUE --set config.loop_wait=VALUE";
+    assert!(
+        error.starts_with("file:1:") && error.contains(options),
+        "{error}"
+    );
+}
+
+#[test]
 fn files_must_agree_unless_the_value_is_set() {
     let mut config = read("patroni", "ttl: 40").unwrap();
     assert!(config.add_file("other", "ttl: 50").is_err());
