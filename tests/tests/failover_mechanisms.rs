@@ -145,7 +145,7 @@ fn a_setting_that_would_have_no_effect_is_refused() {
         (
             ARBITER,
             "arbiter_quorum = 2",
-            "needs at least that many arbiters",
+            "needs at least that many arbiters, and a quorum of 2 among 1 can never fail over",
         ),
         (
             ARBITER,

@@ -75,6 +75,21 @@ fn edits_reach_nodes_plain_settings_and_other_spellings() {
 }
 
 #[test]
+fn a_declared_arbiter_takes_its_timeout_from_the_configuration_unless_it_has_one() {
+    let services = |timeout: &str| {
+        let text = scenario(&format!(
+            "like = 'redis-sentinel'\nconfig.quorum = 1\n[[service]]\nname = 's'\nkind = 'arbiter'\n{timeout}"
+        ));
+        let set = ["config.down-after-milliseconds=4000".to_owned()];
+        let (_, scenario) = edit::apply("", &text, &set).unwrap_or_else(|it| panic!("{it}"));
+        scenario.services
+    };
+    assert_eq!(services("").len(), 1);
+    assert_eq!(services(""), services("timeout = '4s'"));
+    assert_ne!(services(""), services("timeout = '5s'"));
+}
+
+#[test]
 fn mistakes_are_reported_where_they_are() {
     let bench = Bench::new();
     bench.put("redis.conf", "port 1\nmin-replicas-to-write 7");

@@ -181,7 +181,10 @@ pub(in crate::families) fn check_requirements(
         ],
     );
     require(
-        "at least that many arbiters",
+        &format!(
+            "at least that many arbiters, and a quorum of {} among {arbiters} can never fail over",
+            quorum.unwrap_or(0)
+        ),
         quorum.is_none_or(|it| it as usize <= arbiters),
         &["arbiter_quorum"],
     );

@@ -24,11 +24,11 @@ impl System {
             .filter(|it| tree["cluster"].get_ref().get(&***it).is_some());
         let mut overridden = Vec::from_iter(stated.map(|it| format!("`{it}`")));
         let mut arbiters = String::new();
-        if array(tree, "service")
-            .iter()
-            .any(|it| string(it, "kind") == Some("arbiter"))
-        {
+        if array(tree, "service").iter().any(is_arbiter) {
             overridden.push("arbiters".to_owned());
+            if let Some((_, timeout)) = &expansion.arbiter {
+                arbiters = format!("[service]\ntimeout = \"{timeout}\"\n");
+            }
         } else if let Some((name, timeout)) = &expansion.arbiter {
             let table = |name: &str| {
                 format!(
@@ -79,7 +79,8 @@ pub(in crate::file) fn merge<'a>(tree: &mut DeTable<'a>, defaults: &'a str) -> R
     span
 }
 
-/// Adds the values that `table` lacks, and appends services.
+/// Adds the values that `table` lacks. An array of services is appended, and a single table holds
+/// the defaults of the file's own arbiters.
 fn fill<'a>(table: &mut DeTable<'a>, defaults: DeTable<'a>) {
     for (key, default) in defaults {
         let Some(own) = table.get_mut(&key) else {
@@ -94,9 +95,20 @@ fn fill<'a>(table: &mut DeTable<'a>, defaults: DeTable<'a>) {
             (DeValue::Array(own), DeValue::Array(more)) if key.get_ref() == "service" => {
                 more.into_iter().for_each(|it| own.push(it));
             }
+            (DeValue::Array(own), DeValue::Table(rest)) if key.get_ref() == "service" => {
+                for arbiter in own.iter_mut().filter(|it| is_arbiter(it)) {
+                    if let DeValue::Table(arbiter) = arbiter.get_mut() {
+                        fill(arbiter, rest.clone());
+                    }
+                }
+            }
             _ => {}
         }
     }
+}
+
+fn is_arbiter(service: &Node<'_>) -> bool {
+    string(service, "kind") == Some("arbiter")
 }
 
 pub(super) fn array<'t, 'a>(tree: &'t DeTable<'a>, key: &str) -> &'t [Node<'a>] {
