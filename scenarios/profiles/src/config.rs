@@ -7,7 +7,7 @@ use seedbed_text::near::{alternatives, nearest, quoted};
 
 use crate::{Position, Profile, Setting, files};
 
-/// The ways in which a variable begins in a template for a shell, Jinja, Helm or ERB.
+/// The opening delimiters of variables in shell, Jinja, Helm and ERB templates.
 const PLACEHOLDER_MARKS: [&str; 3] = ["$", "{{", "<%"];
 
 /// The configuration of a real cluster. It holds no value that was not translated.

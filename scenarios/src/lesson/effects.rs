@@ -41,7 +41,8 @@ pub struct Effects {
     pub is_cure: bool,
     /// Whether the change drops work and gets no consistency in return. It is then no cure.
     pub is_harmful: bool,
-    /// Whether the changed run is shorter. It is then no cure, because it may end before the problem.
+    /// Whether the changed run is shorter. If so, it is not a cure, because it may end before the
+    /// problem occurs.
     pub is_shorter: bool,
     /// The labels of the measures whose missed bounds the change cures.
     cured_bounds: Vec<String>,

@@ -33,7 +33,7 @@ pub struct ChangedRun {
     /// Whether the change drops work, so that the guarantees in `cured` are no evidence of a cure.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     drops_work: bool,
-    /// Whether the changed run is shorter, so that it may have ended before those violations.
+    /// Whether the changed run is shorter, and so may have ended before a violation could occur.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     is_shorter: bool,
     #[serde(skip)]

@@ -281,9 +281,9 @@ impl<'d> Store<'d> {
         self.kv.engines.counters().stored_bytes
     }
 
-    /// Returns that size without free pages.
+    /// Returns the total size of the files, excluding free pages.
     pub(crate) fn used_bytes(&self) -> u64 {
-        // A page can be free before it has reached its file.
+        // A page can be freed before it is first written to disk.
         self.stored_bytes()
             .saturating_sub(self.kv.engines.free_page_bytes())
     }

@@ -71,7 +71,7 @@ pub struct Outcome {
     pub setup: Cost,
     /// The size of the files after the set-up.
     pub stored_bytes: u64,
-    /// That size without free pages, in which a new index may fit without enlarging a file.
+    /// The size of the files, excluding free pages. It grows even if a new index reuses free pages.
     pub used_bytes: u64,
     /// One measurement for each of the comparison's statements.
     pub measurements: Vec<Measurement>,

@@ -52,7 +52,8 @@ pub(super) struct Run<'a, P: Process> {
     watcher: Watcher<P>,
 }
 
-/// An event, with the `Debug` text of its message, note, request or reply, or with what a crash lost.
+/// An event, with the `Debug` text of its message, note, request or reply. For a crash, the text
+/// describes the lost data.
 #[derive(Clone)]
 pub(super) struct Logged {
     pub(super) heard: Heard,
@@ -266,7 +267,7 @@ impl<'a, P: Process> Run<'a, P> {
         }
     }
 
-    /// Adds what each crash loses to the log. A second fault can change that until the node restarts.
+    /// Logs the data lost in each crash. Until the node restarts, another fault can change the loss.
     fn log_crash_losses(&mut self) {
         let log = self.watcher.log.as_mut().expect("a fault was logged");
         self.watcher.open_crashes.retain(|node, index| {

@@ -68,7 +68,7 @@ impl ChangeState {
         }
     }
 
-    /// Returns whether every byte of a write survives, or the length that another change sets.
+    /// Returns whether the whole change survives: all bytes of a write, or else the new file length.
     pub(super) fn is_all_of(&self, change: &RedoChange) -> bool {
         match change {
             RedoChange::Write { bytes, .. } => self.kept == Self::whole(bytes.len()).kept,

@@ -237,7 +237,7 @@ fn fetch_cost(
     if !is_in_arrival_order {
         return scattered;
     }
-    // Only a condition on the first part brings the rows together. The others thin them out.
+    // Only conditions on the first key part narrow the range of heap pages to read.
     let on_first = request
         .conditions
         .iter()
