@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use seedbed_sim::Span;
+use seedbed_sim::{Instant, Span};
 
 use super::figures::{Figures, Measure};
 use super::measures::Direction;
@@ -91,7 +91,7 @@ impl Effects {
         let is_listed = (rows.iter().chain(&others)).any(|it| it.label == "unserved operations");
         let has_other_duration = after.duration != before.duration;
         if drops_requests(before, after) && !is_listed && !has_other_duration {
-            let [old, new] = [before, after].map(|it| grouped(it.served_count));
+            let [old, new] = [before, after].map(|it| grouped(it.served_count()));
             rows.push(pair("operations served", &old, &new, Trend::Worse));
         }
         rows.extend(others);
@@ -238,6 +238,21 @@ impl Figures {
             .map_or(0, |it| it.number)
     }
 
+    fn served_count(&self) -> u64 {
+        self.served_at.len() as u64
+    }
+
+    fn served_before(&self, end: Instant) -> usize {
+        self.served_at.iter().filter(|it| **it < end).count()
+    }
+
+    /// Counts the unserved operations that were due before `end`. Those that never began have no
+    /// recorded time, so they all count.
+    fn unserved_before(&self, end: Instant) -> u64 {
+        let later = self.unserved_due_at.iter().filter(|it| **it >= end).count();
+        (self.total("unserved-operations")).saturating_sub(later as u64)
+    }
+
     fn measure_like(&self, other: &Measure) -> Option<&Measure> {
         let mut all = self.measures.iter();
         all.find(|it| it.entry.name == other.entry.name && it.subject == other.subject)
@@ -257,32 +272,36 @@ fn pair(label: &str, left: &str, right: &str, trend: Trend) -> PairView {
     }
 }
 
-/// Returns whether fewer operations succeed, and not merely because fewer are made. Under a load
-/// it compares rates, so that a longer run cannot make up for the loss.
+/// Returns whether fewer operations succeed, and not merely because fewer are made. Loads of
+/// different durations are compared over the period that they share.
 fn drops_requests(before: &Figures, after: &Figures) -> bool {
-    let compare = |count: fn(&Figures) -> u64| {
-        let scaled = |own: &Figures, other: &Figures| {
-            let factor = if own.has_load {
-                other.duration.as_nanos()
-            } else {
-                1
-            };
-            u128::from(count(own)) * u128::from(factor)
-        };
-        scaled(after, before).cmp(&scaled(before, after))
+    let end = if before.has_load && before.duration != after.duration {
+        Instant::ZERO + before.duration.min(after.duration)
+    } else {
+        Instant::NEVER
     };
-    compare(|it| it.served_count).is_lt() && compare(|it| it.total("unserved-operations")).is_gt()
+    after.served_before(end) < before.served_before(end)
+        && after.unserved_before(end) > before.unserved_before(end)
+}
+
+/// Returns whether a change adds dead letters for more than half of the served requests.
+fn drops_messages(before: &Figures, after: &Figures) -> bool {
+    let mut usual = before.total("dead-letters");
+    if before.duration != after.duration {
+        // A request can publish a message even if it fails.
+        let [old, new] = [before, after].map(|it| it.served_at.len() + it.unserved_due_at.len());
+        usual = usual.saturating_mul(new as u64) / old.max(1) as u64;
+    }
+    after.total("dead-letters") > usual + after.served_count() / 2
 }
 
 /// Returns whether a change drops requests, or makes dead letters of most, without restoring a
 /// guarantee other than those of progress.
 fn is_harmful(before: &Figures, after: &Figures) -> bool {
-    let drops_messages =
-        after.total("dead-letters") > before.total("dead-letters") + after.served_count / 2;
     let gains_consistency = (before.verdicts.iter())
         .filter(|it| !PROGRESS.iter().any(|name| it.check.contains(name)))
         .any(|it| it.holds == Some(false) && after.holds(&it.check) == Some(true));
-    (drops_requests(before, after) || drops_messages) && !gains_consistency
+    (drops_requests(before, after) || drops_messages(before, after)) && !gains_consistency
 }
 
 /// Returns whether the violated guarantees that the scenario names now hold. If it names none, all

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use seedbed_sim::Span;
+use seedbed_sim::{Instant, Span};
 use seedbed_text::words::list;
 
 use super::stalls::longest_stall;
@@ -52,8 +52,10 @@ pub struct Figures {
     pub(super) has_load: bool,
     /// The number of operations that did not succeed or had a wrong result.
     pub(super) failure_count: usize,
-    /// The number of operations that succeeded.
-    pub(super) served_count: u64,
+    /// The time at which each successful operation ended.
+    pub(super) served_at: Vec<Instant>,
+    /// The time at which each other operation of the history was due.
+    pub(super) unserved_due_at: Vec<Instant>,
     pub(super) longest_stall: Span,
     pub(super) bounds: CheckCounts,
     /// A clause that says which guarantees were not checked, and why.
@@ -127,6 +129,13 @@ impl Figures {
                 is_bounded: index < bounded_count,
             })
         });
+        let (mut served_at, mut unserved_due_at) = (Vec::new(), Vec::new());
+        for operation in history.operations() {
+            match &operation.completed {
+                Some(completed) if operation.is_ok() => served_at.push(completed.at),
+                _ => unserved_due_at.push(operation.intended_at),
+            }
+        }
         Self {
             digest: finished.digest(),
             duration: finished.duration(),
@@ -138,7 +147,8 @@ impl Figures {
             has_load: !about.loads.is_empty(),
             failure_count: (report.operations.fail + report.operations.info) as usize
                 + wrong_queries(&history).len(),
-            served_count: report.operations.ok,
+            served_at,
+            unserved_due_at,
             longest_stall: longest_stall(&history),
             bounds: report.bound_counts(),
             not_checked: report.not_checked(),

@@ -126,6 +126,33 @@ fn a_longer_run_is_not_charged_for_its_length() {
 }
 
 #[test]
+fn another_duration_alone_drops_no_work() {
+    let bench = Bench::new();
+    let scenario = r#"schema = 1
+title = "Every order ends as a dead letter"
+duration = "1s"
+load = [{ name = "v", kind = "open", rate_per_second = 40, clients = 20, statements = ["shop.order o-{number}"] }]
+FAULT
+[cluster]
+protocol = "services"
+client_timeout = "200ms"
+services.shop.handlers.order = ["publish q"]
+services.bill.handlers.b = ["fail"]
+brokers.q.kind = "log"
+consumers.c = { topic = "q", handler = "bill.b", max_deliveries = 1 }
+"#;
+    let pause = r#"fault = [{ at = "500ms", kind = "pause", node = "shop-1" }]"#;
+    for fault in ["", pause] {
+        bench.put("shop.toml", &scenario.replace("FAULT", fault));
+        for duration in ["duration=700ms", "duration=4s"] {
+            let answer = bench.answer(&["run", "shop.toml", "--set", duration]).0;
+            assert_eq!(answer["settings"][0], duration);
+            assert_eq!(answer.get("drops_work"), None, "{fault} {duration}");
+        }
+    }
+}
+
+#[test]
 fn a_run_that_ends_before_the_violation_is_not_called_a_cure() {
     let bench = Bench::new();
     bench.put("late.toml", r#"schema = 1
