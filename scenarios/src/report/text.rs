@@ -259,11 +259,11 @@ pub(super) fn split_time(line: &str) -> Option<(&str, &str)> {
     is_time.then(|| (&line[..end], &line[end + 2..]))
 }
 
-/// Writes the protocol's own measures, omitting those that are zero. A recovery time of zero is
-/// shown, because a system that never recovers has none.
+/// Writes the protocol's own measures. Most are omitted if they are zero.
 pub(super) fn measures(out: &mut Page, report: &NarratedReport) {
-    let shown =
-        (report.measures.iter()).filter(|(name, it)| it.number > 0 || *name == "recovery-time");
+    let shown = report.measures.iter().filter(|(name, it)| {
+        it.number > 0 || ProtocolMeasure::find(name).is_some_and(|it| it.shows_zero)
+    });
     let Some(names) = shown.clone().map(|(name, _)| width(name)).max() else {
         return;
     };

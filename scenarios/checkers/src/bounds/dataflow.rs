@@ -48,6 +48,7 @@ pub const DATAFLOW_MEASURES: &[ProtocolMeasure] = &[
         "the time from the end of the last fault or burst until goodput was normal, if it ever was",
         |it, _| it.sum_if_any("recovery-time"),
     )
+    .showing_zero()
     .ranked(),
     ProtocolMeasure::new(
         Unit::Ratio,

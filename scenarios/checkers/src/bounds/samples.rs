@@ -51,6 +51,8 @@ pub struct ProtocolMeasure {
     pub counts: &'static str,
     /// The value that means that nothing happened, at which reports omit the measure.
     pub hidden_at: Option<u64>,
+    /// Whether a report's text shows a value of zero, because that differs from having no value.
+    pub shows_zero: bool,
     take: Take,
 }
 
@@ -299,6 +301,7 @@ impl ProtocolMeasure {
             is_ranked: false,
             counts: "",
             hidden_at: None,
+            shows_zero: false,
             take,
         }
     }
@@ -320,6 +323,11 @@ impl ProtocolMeasure {
 
     pub(super) const fn ranked(mut self) -> Self {
         self.is_ranked = true;
+        self
+    }
+
+    pub(super) const fn showing_zero(mut self) -> Self {
+        self.shows_zero = true;
         self
     }
 
