@@ -244,8 +244,8 @@ impl Comparison {
             let of_runs = runs.iter().filter(|it| it.never_begun > 0).count();
             if never_begun > 0 {
                 warnings.push(format!(
-                    "{}: {} never began, in {of_runs} of {} runs: they were still waiting for a free client \
-                     at the end. They count as unserved, and latencies leave them out",
+                    "{}: {} never began, in {of_runs} of {} runs: no client became free before the end. \
+                     Such operations count as unserved, and latencies leave them out",
                     design.letter,
                     plural(never_begun, "operation"),
                     runs.len()

@@ -266,9 +266,9 @@ impl Driver {
             (
                 self.too_late,
                 "operation",
-                "they were still waiting for a free client when the run ended; latencies leave them out",
+                "no client became free before the run ended; latencies cover only operations that began",
             ),
-            (steps, "scripted step", "the run ended before they were due"),
+            (steps, "scripted step", "the run ended too early"),
         ];
         let told = told.into_iter().filter(|(count, ..)| *count > 0);
         told.map(|(count, noun, why)| {
