@@ -44,6 +44,9 @@ pub struct Effects {
     /// Whether the changed run is shorter. If so, it is not a cure, because it may end before the
     /// problem occurs.
     pub is_shorter: bool,
+    /// Whether the changed run is longer, leaves requests unserved in the added time, and gets no
+    /// consistency in return. If so, it is not a cure, because the change may be the cause.
+    pub has_later_failures: bool,
     /// The labels of the measures whose missed bounds the change cures.
     cured_bounds: Vec<String>,
     /// The labels of the rows on verdicts.
@@ -134,13 +137,16 @@ impl Effects {
             .any(|it| it.is_expected && it.holds.is_some() && after.holds(&it.check).is_none());
         let is_harmful = is_harmful(before, after);
         let is_shorter = after.duration < before.duration;
-        let is_cure = is_cured && !breaks_guarantee && !loses_check && !is_harmful && !is_shorter;
+        let has_later_failures = has_later_failures(before, after);
+        let is_unproven = loses_check || is_shorter || has_later_failures;
+        let is_cure = is_cured && !breaks_guarantee && !is_harmful && !is_unproven;
         missed.retain(|it| is_cure && is_gain(it));
         Self {
             rows,
             is_cure,
             is_harmful,
             is_shorter,
+            has_later_failures,
             has_other_duration,
             cured_bounds: missed,
             verdict_labels,
@@ -213,19 +219,23 @@ impl Figures {
         }
     }
 
-    /// Marks as merely different each gain that comes from dropped work or a shorter run, or that
+    /// Marks as merely different each gain that may come from dropped work or a shorter run, or that
     /// hides a stall.
     pub fn discount_gains(&self, after: &Self, rows: &mut [PairView]) {
         let outage = Span::from_nanos(after.total("longest-outage"));
+        let drops_requests = drops_requests(self, after);
+        let gains_nothing = after.duration < self.duration
+            || is_harmful(self, after)
+            || has_later_failures(self, after);
         for row in rows.iter_mut().filter(|it| it.trend == Trend::Better) {
             let is_downtime = ["outage", "outages", "unavailable time"]
                 .iter()
                 .any(|it| row.label.ends_with(it));
-            let is_of_survivors = row.label.contains("latency") && drops_requests(self, after);
+            let is_of_survivors = row.label.contains("latency") && drops_requests;
             if is_downtime && after.longest_stall >= outage + HIDDEN_STALL_MIN {
                 row.right += &format!(", but a stall of {}", ticks::short(after.longest_stall));
                 row.trend = Trend::Different;
-            } else if is_of_survivors || is_harmful(self, after) || after.duration < self.duration {
+            } else if is_of_survivors || gains_nothing {
                 row.trend = Trend::Different;
             }
         }
@@ -251,6 +261,13 @@ impl Figures {
     fn unserved_before(&self, end: Instant) -> u64 {
         let later = self.unserved_due_at.iter().filter(|it| **it >= end).count();
         (self.total("unserved-operations")).saturating_sub(later as u64)
+    }
+
+    /// Returns whether an operation that was due at `start` or later is unserved. Those that never
+    /// began were still waiting when the run ended, so they count too.
+    fn has_unserved_from(&self, start: Instant) -> bool {
+        let earlier = self.unserved_due_at.iter().filter(|it| **it < start);
+        self.total("unserved-operations") > earlier.count() as u64
     }
 
     fn measure_like(&self, other: &Measure) -> Option<&Measure> {
@@ -295,13 +312,25 @@ fn drops_messages(before: &Figures, after: &Figures) -> bool {
     after.total("dead-letters") > usual + after.served_count() / 2
 }
 
-/// Returns whether a change drops requests, or makes dead letters of most, without restoring a
-/// guarantee other than those of progress.
-fn is_harmful(before: &Figures, after: &Figures) -> bool {
-    let gains_consistency = (before.verdicts.iter())
+/// Returns whether a change restores a guarantee other than those of progress.
+fn gains_consistency(before: &Figures, after: &Figures) -> bool {
+    (before.verdicts.iter())
         .filter(|it| !PROGRESS.iter().any(|name| it.check.contains(name)))
-        .any(|it| it.holds == Some(false) && after.holds(&it.check) == Some(true));
-    (drops_requests(before, after) || drops_messages(before, after)) && !gains_consistency
+        .any(|it| it.holds == Some(false) && after.holds(&it.check) == Some(true))
+}
+
+/// Returns whether a change drops requests, or makes dead letters of most, and gains no consistency.
+fn is_harmful(before: &Figures, after: &Figures) -> bool {
+    (drops_requests(before, after) || drops_messages(before, after))
+        && !gains_consistency(before, after)
+}
+
+/// Returns whether a longer run leaves requests unserved after the original duration, and gains no
+/// consistency. The original run cannot show whether it would have served them.
+fn has_later_failures(before: &Figures, after: &Figures) -> bool {
+    after.duration > before.duration
+        && after.has_unserved_from(Instant::ZERO + before.duration)
+        && !gains_consistency(before, after)
 }
 
 /// Returns whether the violated guarantees that the scenario names now hold. If it names none, all

@@ -36,6 +36,9 @@ pub struct ChangedRun {
     /// Whether the changed run is shorter, and so may have ended before a violation could occur.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     is_shorter: bool,
+    /// Whether the changed run is longer and leaves requests unserved in the added time.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    has_later_failures: bool,
     #[serde(skip)]
     still_violated: Vec<String>,
     /// What the change gained and cost in measures and answers, as labels and sentences.
@@ -77,6 +80,7 @@ impl ChangedRun {
             effects: Vec::new(),
             drops_work: false,
             is_shorter: false,
+            has_later_failures: false,
             narrated: None,
         }
     }
@@ -108,6 +112,16 @@ impl ChangedRun {
     #[must_use]
     pub fn with_shorter_run(self, is_shorter: bool) -> Self {
         Self { is_shorter, ..self }
+    }
+
+    /// Says whether the changed run is longer, leaves requests unserved in the added time, and gets
+    /// no consistency in return.
+    #[must_use]
+    pub fn with_later_failures(self, has_later_failures: bool) -> Self {
+        Self {
+            has_later_failures,
+            ..self
+        }
     }
 
     /// Returns whether the run finished and every guarantee that the file expects to hold did hold.
@@ -146,10 +160,27 @@ impl ChangedRun {
         }
     }
 
+    /// Returns the label and the reason, if the guarantees in `cured` are no evidence of a cure.
+    fn doubt(&self) -> Option<(&'static str, &'static str)> {
+        if self.is_shorter {
+            Some(("unproven", "no longer violated, but the run is shorter"))
+        } else if self.drops_work {
+            Some(("no cure", "no longer violated, but the change drops work"))
+        } else if self.has_later_failures {
+            Some((
+                "unproven",
+                "no longer violated, but requests go unserved in the added time; put the longer \
+                 `duration` in the file to compare runs of equal length",
+            ))
+        } else {
+            None
+        }
+    }
+
     pub(super) fn render_effects(&self, out: &mut Page) {
         out.section("What the change did at this seed");
         let none = Vec::new();
-        let (cured, masked) = if self.drops_work || self.is_shorter {
+        let (cured, masked) = if self.doubt().is_some() {
             (&none, &self.cured)
         } else {
             (&self.cured, &none)
@@ -164,11 +195,7 @@ impl ChangedRun {
                 out.paragraph(&text::label(label), &items.join(", "));
             }
         }
-        let (doubt, reason) = if self.is_shorter {
-            ("unproven", "no longer violated, but the run is shorter")
-        } else {
-            ("no cure", "no longer violated, but the change drops work")
-        };
+        let (doubt, reason) = self.doubt().unwrap_or_default();
         for (label, items, remark) in [
             (doubt, masked, reason),
             (

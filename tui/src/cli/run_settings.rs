@@ -100,7 +100,8 @@ impl Configured {
             let run = ChangedRun::narrated(&unchanged.outcome(), report, &self.settings)
                 .with_effects(effects.paragraphs())
                 .with_dropped_work(effects.is_harmful)
-                .with_shorter_run(effects.is_shorter);
+                .with_shorter_run(effects.is_shorter)
+                .with_later_failures(effects.has_later_failures);
             let text = match format {
                 Format::Text if layout.details => run.to_detailed_text(width),
                 Format::Text => run.to_short_text(width),

@@ -120,6 +120,21 @@ fn a_longer_run_does_not_hide_dropped_work() {
 }
 
 #[test]
+fn failures_in_the_added_time_leave_a_cure_unproven() {
+    let repair = [
+        "services.web.retries=0",
+        "services.web.queue=2",
+        "services.web.work=2ms",
+        "duration=8s",
+    ];
+    changed(RETRIES, &repair).shows("Cure: ");
+    let pause = "fault+={ at = '5s', until = '6s', kind = 'pause', node = 'web-1' }";
+    changed(RETRIES, &[&repair[..], &[pause]].concat())
+        .shows("Experiment: ")
+        .hides(" gain ");
+}
+
+#[test]
 fn a_missed_bound_is_cured_only_by_meeting_it() {
     let lenient = OVERLOAD.replace("100ms", "1s");
     let faster = ["services.web.work=16ms"];

@@ -222,9 +222,12 @@ fn looked_ahead(lab: &mut Lab, outcome: Outcome) -> Option<(String, Tint)> {
     let (mark, after) = verdict
         .split_once(' ')
         .expect("a verdict begins with a mark");
-    let (mark, tint) = match &lab.lesson.effects {
-        Some(effects) if effects.is_harmful && count == 0 => ("?", Tint::Doubtful),
-        _ => (mark, tint),
+    let is_doubtful = (lab.lesson.effects.as_ref())
+        .is_some_and(|it| it.is_harmful || it.is_shorter || it.has_later_failures);
+    let (mark, tint) = if is_doubtful && count == 0 {
+        ("?", Tint::Doubtful)
+    } else {
+        (mark, tint)
     };
     let before = parent.incidents_text(before);
     let result = format!("{mark} “{}”: {before} → {after}", branch.name);

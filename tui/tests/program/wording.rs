@@ -153,6 +153,37 @@ consumers.c = { topic = "q", handler = "bill.b", max_deliveries = 1 }
 }
 
 #[test]
+fn a_longer_run_that_fails_in_the_added_time_is_not_called_a_cure() {
+    let bench = Bench::new();
+    bench.put("shop.toml", r#"schema = 1
+title = "Every message fails"
+duration = "2s"
+load = [{ name = "v", kind = "open", rate_per_second = 15, clients = 100, statements = ["shop.order o-{number}"] }]
+expect = [{ check = "no-stuck-consumer", verdict = "violated" }]
+[cluster]
+protocol = "services"
+client_timeout = "10s"
+services.shop = { workers = 1, queue = 25, handlers.order = ["compute", "publish q"] }
+services.bill.handlers = { broken = ["fail"], repaired = ["compute"] }
+brokers.q.kind = "log"
+consumers.c = { topic = "q", handler = "bill.broken" }
+"#);
+    let repair = "run shop.toml --set consumers.c.handler=bill.repaired --set duration=20s";
+    says(&bench.prints(repair), &["cured no-stuck-consumer"]);
+
+    // The queue overflows only after the first two seconds.
+    let slower = format!("{repair} --set services.shop.work=130ms");
+    let report = bench.prints(&slower);
+    says(
+        &report,
+        &["unproven no-stuck-consumer", "in the added time"],
+    );
+    assert!(!report.contains("cured"), "{report}");
+    let answer = bench.answer(&Vec::from_iter(slower.split(' '))).0;
+    assert_eq!(answer["has_later_failures"], true);
+}
+
+#[test]
 fn a_run_that_ends_before_the_violation_is_not_called_a_cure() {
     let bench = Bench::new();
     bench.put("late.toml", r#"schema = 1
