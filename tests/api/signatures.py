@@ -6,32 +6,17 @@ The file calls each function, takes each struct and enum apart, implements each 
 each type's traits. `book/src/contributing/releasing.md` has the command that writes the input.
 """
 
-import json
 import re
 import sys
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import replace
-from pathlib import Path
 
+from items import Libraries
 from syntax import Json, Syntax, Unnamed, parameters, variant
 
 NO_GENERICS: Json = {"params": [], "where_predicates": []}
 UNSTABLE_TRAITS = ("Freeze", "StructuralPartialEq", "TrivialClone", "UnsafeUnpin")
-
-
-def public_items(crate: Json, module: Json, prefix: str) -> Iterator[tuple[str, Json]]:
-    """Yields the path and the definition of each item that the crate itself defines."""
-    for identifier in module["inner"]["module"]["items"]:
-        item = crate["index"][str(identifier)]
-        path = f"{prefix}::{item['name']}"
-        if use := item["inner"].get("use"):
-            item = crate["index"].get(str(use["id"]))
-            path = prefix if use["is_glob"] else f"{prefix}::{use['name']}"
-        if item and "module" in item["inner"]:
-            yield from public_items(crate, item, path)
-        elif item:
-            yield path, item
 
 
 def members(syntax: Syntax, identifiers: list[int | None]) -> list[Json]:
@@ -164,13 +149,9 @@ def checks(syntax: Syntax, path: str, item: Json, outer: Json) -> Iterator[str]:
 def main() -> None:
     public_paths: dict[tuple[str, ...], str] = {}
     items = []
-    for file in sys.argv[1:]:
-        crate = json.loads(Path(file).read_bytes())
-        root = crate["index"][str(crate["root"])]
-        for path, item in public_items(crate, root, root["name"]):
-            definition = tuple(crate["paths"][str(item["id"])]["path"])
-            if public_paths.setdefault(definition, path) == path:
-                items.append((Syntax(crate, public_paths), path, item))
+    for path, item in Libraries(sys.argv[1:]).public_items():
+        if public_paths.setdefault(item.definition(), path) == path:
+            items.append((Syntax(item.crate, public_paths), path, item.json))
     lines = (line for it in items for line in checks(*it, NO_GENERICS) if line)
     for line in dict.fromkeys(lines):
         print(f"const _: () = {{ {line} }};")

@@ -27,6 +27,8 @@ class Syntax:
     elided_lifetime: str = "'_"
 
     def name(self, identifier: int) -> str:
+        if str(identifier) not in self.crate["paths"]:
+            raise Unnamed("a hidden item")
         path = self.crate["paths"][str(identifier)]["path"]
         if path[0] in ("std", "core", "alloc"):
             return f"std::{path[1]}::{path[-1]}"
