@@ -288,8 +288,8 @@ fn a_file_of_another_sweep_or_one_that_is_wrong_is_not_gone_on_with() {
     );
     refuses(
         resume,
-        &good.replace("\"0.1.0\"", "\"0.0.1\""),
-        "program version 0.0.1, not",
+        &good.replace(env!("CARGO_PKG_VERSION"), "0.0.1"),
+        "program version 0.0, not",
     );
     refuses(
         resume,
@@ -558,7 +558,7 @@ fn shards_that_do_not_go_together_are_refused_by_file_and_line_and_nothing_is_wr
         ),
         (
             "1.jsonl version.jsonl 3.jsonl",
-            "version.jsonl:1: program version 9.0.1.0, where 1.jsonl has program version 0.1.0",
+            "version.jsonl:1: program version 9.0, where 1.jsonl has program version 0.1",
         ),
         (
             "1.jsonl torn.jsonl 3.jsonl",

@@ -122,8 +122,8 @@ fn same_sweep(found: &FileHeader, wanted: &FileHeader) -> Result<(), String> {
     let pairs = [
         (
             "program version",
-            found.program.clone(),
-            wanted.program.clone(),
+            found.series().to_owned(),
+            wanted.series().to_owned(),
         ),
         ("seeds", found.seeds.to_string(), wanted.seeds.to_string()),
         ("until", found.until.to_string(), wanted.until.to_string()),
