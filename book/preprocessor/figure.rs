@@ -4,7 +4,7 @@
 use base64::prelude::*;
 use seedbed::text::explore_command;
 use seedbed::web::{Link, Screen};
-use seedbed_lab::Module;
+use seedbed_book_lab::Module;
 use seedbed_scenarios::visible::markup;
 
 /// Returns the lab's HTML as a single block without blank lines, which would end the block in

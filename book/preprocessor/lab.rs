@@ -171,7 +171,7 @@ impl Lab for Catalog {
     }
 
     fn figure(&self, screen: &Screen) -> Result<String, String> {
-        let module = seedbed_lab::Module::for_scenario(&screen.scenario)?;
+        let module = seedbed_book_lab::Module::for_scenario(&screen.scenario)?;
         Ok(figure::html(
             &link(screen),
             module,

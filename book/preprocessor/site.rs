@@ -8,7 +8,7 @@ use std::{env, fs};
 use anyhow::{Context, ensure};
 use base64::prelude::*;
 use miniz_oxide::deflate::compress_to_vec_zlib;
-use seedbed_lab::Module;
+use seedbed_book_lab::Module;
 
 use crate::links;
 

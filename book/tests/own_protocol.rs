@@ -9,6 +9,7 @@ use seedbed_scenarios::file::{self, Scenario};
 use seedbed_scenarios::session::{self, Keep};
 use seedbed_scenarios::sweep::{self, Header, Repeat, Seeds, Summary, Tally, Until};
 use seedbed_sim::Seed;
+use seedbed_test_size::{chosen, size};
 use tempfile::TempDir;
 
 use crate::counter::Node;
@@ -31,7 +32,9 @@ fn parse(text: &str) -> Scenario {
 
 /// Runs a seed sweep by calling the libraries directly, without starting the program.
 fn sweep(text: &str) -> Summary {
-    let (scenario, seeds) = (parse(text), Seeds { from: 1, to: 101 });
+    // Seed 16 loses an update unless the counter syncs.
+    let (from, to) = size((11, 21), (1, 101));
+    let (scenario, seeds) = (parse(text), Seeds { from, to });
     let open = |seed| session::open(NAME, scenario.clone(), Seed(seed), Keep::Digest);
     let mut tally = Tally::new(Header::new(NAME, text, &scenario, seeds, Until::All));
     for seed in seeds.from..seeds.to {
@@ -69,23 +72,6 @@ impl Folder {
         let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
         assert_eq!(output.status.code(), Some(status), "{arguments}: {text}");
         text
-    }
-}
-
-#[test]
-fn the_chapter_shows_what_the_program_prints() {
-    let (folder, chapter) = (Folder::new(), CHAPTER.replace('\r', ""));
-    let (_, second_part) = chapter.split_once("\n## Sweep it").expect("a heading");
-    let prompt = format!("$ {CARGO_RUN}");
-    let blocks: Vec<&str> = second_part.split(&prompt).skip(1).collect();
-    assert_eq!(blocks.len(), 3, "a sweep, a shrink and a comparison");
-    for block in blocks {
-        let (block, _) = block.split_once("```").expect("the block ends");
-        let (arguments, shown) = block.split_once('\n').expect("a command and its output");
-        let printed = String::from_utf8(folder.run(arguments).stdout).expect("text");
-        for excerpt in shown.split("…\n") {
-            assert!(printed.contains(excerpt), "{arguments} prints:\n{printed}");
-        }
     }
 }
 
@@ -157,7 +143,7 @@ fn the_examples_in_the_help_start_this_program() {
     let names: Vec<&str> = names.collect();
     assert!(names.contains(&"sweep"), "{overview}");
     for name in names {
-        for flag in ["-h", "--help"] {
+        for flag in chosen(["-h", "--help"], |it| *it == "--help" || name == "sweep") {
             let help = folder.prints(&format!("{name} {flag}"), 0);
             assert!(help.contains(&format!("  {CARGO_RUN}{name}")), "{help}");
             assert!(!help.contains("seedbed "), "{help}");
@@ -230,28 +216,6 @@ fn a_shrunk_file_has_one_operation_and_two_crashes_and_replays() {
 }
 
 #[test]
-fn the_counter_opens_in_the_lab_in_a_real_terminal() {
-    if Command::new("tmux").arg("-V").output().is_err() {
-        writeln!(io::stderr(), "skipped: the walk through the lab needs tmux").unwrap();
-        return;
-    }
-    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/counter-walk.sh");
-    for size in [["120", "40"], ["80", "24"]] {
-        let walk = Command::new("bash")
-            .args([script, PROGRAM])
-            .args(size)
-            .output()
-            .unwrap();
-        let output = [walk.stdout, walk.stderr].concat();
-        assert!(
-            walk.status.success(),
-            "{}",
-            String::from_utf8_lossy(&output)
-        );
-    }
-}
-
-#[test]
 fn syncing_repairs_it() {
     let summary = sweep(&synced());
     assert_eq!(summary.first_failing, None);
@@ -316,4 +280,49 @@ fn mistakes_in_the_file_are_reported_with_their_place() {
         assert!(errors.contains("counter.toml:"), "{errors}");
     }
     assert!(file::parse(NAME, UNSYNCED).is_err());
+}
+
+mod ci {
+    use super::*;
+
+    #[test]
+    #[ignore = "the chapter's commands run hundreds of seeds; .ci/run runs it"]
+    fn the_chapter_shows_what_the_program_prints() {
+        let (folder, chapter) = (Folder::new(), CHAPTER.replace('\r', ""));
+        let (_, second_part) = chapter.split_once("\n## Sweep it").expect("a heading");
+        let prompt = format!("$ {CARGO_RUN}");
+        let blocks: Vec<&str> = second_part.split(&prompt).skip(1).collect();
+        assert_eq!(blocks.len(), 3, "a sweep, a shrink and a comparison");
+        for block in blocks {
+            let (block, _) = block.split_once("```").expect("the block ends");
+            let (arguments, shown) = block.split_once('\n').expect("a command and its output");
+            let printed = String::from_utf8(folder.run(arguments).stdout).expect("text");
+            for excerpt in shown.split("…\n") {
+                assert!(printed.contains(excerpt), "{arguments} prints:\n{printed}");
+            }
+        }
+    }
+
+    #[test]
+    #[ignore = "drives tmux through a long walk; .ci/run runs it"]
+    fn the_counter_opens_in_the_lab_in_a_real_terminal() {
+        if Command::new("tmux").arg("-V").output().is_err() {
+            writeln!(io::stderr(), "skipped: the walk through the lab needs tmux").unwrap();
+            return;
+        }
+        let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/counter-walk.sh");
+        for size in chosen([["120", "40"], ["80", "24"]], |it| it[0] == "80") {
+            let walk = Command::new("bash")
+                .args([script, PROGRAM])
+                .args(size)
+                .output()
+                .unwrap();
+            let output = [walk.stdout, walk.stderr].concat();
+            assert!(
+                walk.status.success(),
+                "{}",
+                String::from_utf8_lossy(&output)
+            );
+        }
+    }
 }

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use rayon::prelude::*;
 use seedbed_scenarios::{catalog, course};
+use seedbed_test_size::size;
 
 fn source() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("src")
@@ -133,26 +134,6 @@ fn every_whole_scenario_in_a_page_is_one_that_the_program_reads() {
 }
 
 #[test]
-fn every_generated_block_and_picture_is_current() {
-    let all = seedbed_book::pages().unwrap().into_par_iter();
-    let mut stale: Vec<_> = all
-        .flat_map_iter(|it| it.stale_files().unwrap().into_keys())
-        .collect();
-    stale.extend(seedbed_book::unused_pictures().unwrap());
-    assert!(
-        stale.is_empty(),
-        "run `cargo book --refresh` for {stale:#?}"
-    );
-    for (page, text) in pages(&source()) {
-        assert!(
-            !text.contains("{{#"),
-            "{} has a directive without its output",
-            page.display()
-        );
-    }
-}
-
-#[test]
 fn every_page_of_the_course_has_a_lab_or_runs_commands() {
     let summary = fs::read_to_string(source().join("SUMMARY.md")).expect("a summary");
     let chapters: Vec<String> = summary
@@ -195,6 +176,13 @@ fn scenarios_and_exercises(page: &str) -> (BTreeSet<String>, BTreeSet<usize>) {
         for run in runs.split('`').skip(1).step_by(2) {
             if let Some(arguments) = run.strip_prefix("seedbed ") {
                 let is_query = arguments.starts_with("query ");
+                // These samples take seconds to load.
+                let is_slow = ["shop", "grocery", "migration"]
+                    .iter()
+                    .any(|it| arguments.contains(&format!("--sample {it} ")));
+                if is_slow && size(true, false) {
+                    continue;
+                }
                 let directive = if is_query { "query" } else { "encoding" };
                 let block = format!("{{{{#{directive} }}}}\n```sh\n{run}\n```\n");
                 let expanded = seedbed_book::expand(&block, &seedbed_book::Catalog);
@@ -323,4 +311,29 @@ fn links_and_headings_are_found_where_they_are() {
     assert_eq!(broken(&page, text, "#two"), None);
     assert!(broken(&page, text, "#three").is_some());
     assert!(broken(&page, text, "nowhere.md").is_some());
+}
+
+mod ci {
+    use super::*;
+
+    #[test]
+    #[ignore = "runs every example of the book; .ci/run runs it"]
+    fn every_generated_block_and_picture_is_current() {
+        let all = seedbed_book::pages().unwrap().into_par_iter();
+        let mut stale: Vec<_> = all
+            .flat_map_iter(|it| it.stale_files().unwrap().into_keys())
+            .collect();
+        stale.extend(seedbed_book::unused_pictures().unwrap());
+        assert!(
+            stale.is_empty(),
+            "run `cargo book --refresh` for {stale:#?}"
+        );
+        for (page, text) in pages(&source()) {
+            assert!(
+                !text.contains("{{#"),
+                "{} has a directive without its output",
+                page.display()
+            );
+        }
+    }
 }

@@ -1,19 +1,12 @@
 #![doc = include_str!("../README.md")]
 
-mod blocking_engine;
-#[path = "../storage/src/golden.rs"]
-#[cfg(test)]
-mod golden;
-pub mod inspect;
-pub mod kv;
-#[doc(hidden)]
-pub mod layers;
-pub mod partitioning;
 pub mod replication;
-pub mod services;
-pub mod settings;
-mod short_duration;
-pub mod transactions;
 
+pub use seedbed_base::{inspect, kv, settings};
 pub use seedbed_crdt::{crdt, merge, ot, versioning};
+#[doc(hidden)]
+pub use seedbed_layers as layers;
+pub use seedbed_partitioning as partitioning;
+pub use seedbed_services as services;
 pub use seedbed_storage as storage;
+pub use seedbed_transactions as transactions;

@@ -14,7 +14,13 @@ fn an_exported_history_is_judged_as_the_run_was() {
     use seedbed_scenarios::check::{Asked, Case, Verdict, judge, model_of};
     use seedbed_scenarios::checkers::{self, Setting};
     use seedbed_scenarios::import::{Hints, read};
-    for entry in size::sample(catalog::CATALOG, 0) {
+    #[rustfmt::skip]
+    let short = [
+        "ddia/5-3", "ddia/5-4", "ddia/5-9", "ddia/9-1", "ddia/9-6", "disk/undone-delete",
+        "failover/lost-writes", "chain/relaxed-reads", "quorum/failed-write", "routing/users",
+        "partitions/lost-hand-over",
+    ];
+    for entry in size::chosen(catalog::CATALOG, |it| short.contains(&it.name)) {
         let scenario = file::parse("catalog.toml", entry.text).expect("it is sound");
         let mut session = session::open("catalog.toml", scenario, Seed(1), Keep::Digest);
         session.run_to_end();

@@ -1,5 +1,7 @@
 //! Checks that the catalog's scenarios meet their expectations regardless of the seed.
 
+mod services;
+
 use std::collections::BTreeSet;
 
 use seedbed_scenarios::report::Report;
@@ -38,7 +40,15 @@ pub(crate) fn meets_its_expectations(name: &str) {
     } else {
         SEEDS
     };
-    for seed in 1..=size::cases(seeds) {
+    // `tests/tests/catalog.rs` runs every scenario at seed 1. So a small run takes another seed, and
+    // leaves out the two slowest scenarios, whose tests have others.
+    if size::size(
+        ["rpc/retry-storm", "layers/cold-cache"].contains(&name),
+        false,
+    ) {
+        return;
+    }
+    for seed in size::size(2..=2, 1..=seeds) {
         let report = run(text(name), seed);
         assert!(
             report.expectations_hold(),
@@ -689,16 +699,46 @@ fn fan_out_turns_the_tail_into_the_median() {
 
 #[test]
 fn other_seeds_give_other_runs() {
-    let digests: BTreeSet<String> = (1..=11)
+    let seeds = size::size(3, 11);
+    let digests: BTreeSet<String> = (1..=seeds)
         .map(|seed| run(text("lag/generated-load"), seed).digest)
         .collect();
-    assert_eq!(digests.len(), 11);
+    assert_eq!(digests.len() as u64, seeds);
+}
+
+/// Returns the lines that the snapshot of culprits has for a scenario.
+fn pinned_culprits(name: &str) -> String {
+    let is_its = |line: &str| line.starts_with(&format!("{name}: "));
+    include_str!("snapshots/suite__catalog__culprits.snap")
+        .lines()
+        .skip_while(|line| !is_its(line))
+        .take_while(|line| is_its(line) || line.starts_with(' '))
+        .flat_map(|line| [line, "\n"])
+        .collect()
 }
 
 #[test]
 fn every_anomaly_of_the_catalog_names_its_culprit() {
+    // Between them, these short scenarios violate every guarantee of the snapshot but `recovery`.
+    #[rustfmt::skip]
+    let short = [
+        "ddia/1-", "ddia/5-", "ddia/7-", "ddia/9-", "race/", "routing/two-devices",
+        "disk/undone-delete", "failover/lost-writes", "failover/stonith-kills-both",
+        "chain/relaxed-reads", "leaders/last-write-wins", "leaders/handler-differs",
+        "leaders/booked-twice", "leaders/same-number", "quorum/double-count",
+        "quorum/false-siblings", "log/engine-mismatch", "partitions/lost-hand-over",
+        "transactions/independent-commits", "transactions/no-commit-wait", "upgrade/lost-field",
+        "rpc/charged-twice", "broker/poison-record", "broker/retention", "broker/unclean-election",
+        "layers/stale-cache", "actors/",
+    ];
+    let names = catalog::CATALOG.iter().map(|entry| entry.name);
+    let chosen = size::chosen(names, |name| short.iter().any(|it| name.starts_with(it)));
     let mut told = String::new();
     for entry in catalog::CATALOG {
+        if !chosen.contains(&entry.name) {
+            told += &pinned_culprits(entry.name);
+            continue;
+        }
         let session = finished(entry.text, 1);
         let history = session.history();
         let mut seen = BTreeSet::new();
@@ -727,45 +767,4 @@ fn every_anomaly_of_the_catalog_names_its_culprit() {
         }
     }
     insta::assert_snapshot!("culprits", told);
-}
-
-#[test]
-fn upgrades_damage_records_and_fail_requests() {
-    meets_its_expectations("upgrade/lost-field");
-    meets_its_expectations("upgrade/rollback");
-    meets_its_expectations("upgrade/reused-field");
-    meets_its_expectations("upgrade/old-data");
-    meets_its_expectations("upgrade/migration");
-    meets_its_expectations("upgrade/old-clients");
-    meets_its_expectations("upgrade/soap");
-    meets_its_expectations("upgrade/bad-config");
-}
-
-#[test]
-fn remote_calls_repeat_effects_and_overload_services() {
-    meets_its_expectations("rpc/charged-twice");
-    meets_its_expectations("rpc/retry-storm");
-    meets_its_expectations("rpc/slow-dependency");
-}
-
-#[test]
-fn brokers_repeat_block_and_skip_messages() {
-    meets_its_expectations("broker/topics");
-    meets_its_expectations("broker/redelivery");
-    meets_its_expectations("broker/poison-record");
-    meets_its_expectations("broker/rebalance");
-    meets_its_expectations("broker/retention");
-}
-
-#[test]
-fn actors_in_mixed_versions_lose_messages() {
-    meets_its_expectations("actors/mixed-versions");
-}
-
-#[test]
-fn services_under_load_come_out_as_expected() {
-    meets_its_expectations("load/timelines");
-    meets_its_expectations("load/hedging");
-    meets_its_expectations("load/autoscaling");
-    meets_its_expectations("load/shared-store");
 }

@@ -2,6 +2,7 @@
 
 use seedbed_scenarios::compare::*;
 use seedbed_scenarios::sweep::Seeds;
+use seedbed_test_size::size;
 
 /// A scenario in which a client writes and reads, and only the delays are random.
 const FILE: &str = r#"schema = 1
@@ -38,6 +39,11 @@ fn made(settings: &str) -> Result<Vec<String>, String> {
         chosen.join(", ")
     };
     Ok(designs.iter().map(describe).collect())
+}
+
+/// Returns enough seeds to prove a clear difference.
+fn enough_seeds() -> &'static str {
+    size("1..11", "1..31")
 }
 
 fn compared(settings: &[&str], seeds: &str) -> Comparison {
@@ -125,7 +131,7 @@ fn what_can_not_be_compared_is_refused_in_words() {
 
 #[test]
 fn a_majority_costs_writes_a_round_trip_and_reads_nothing() {
-    let comparison = compared(&["acknowledgement=asynchronous,majority"], "1..31");
+    let comparison = compared(&["acknowledgement=asynchronous,majority"], enough_seeds());
     assert_eq!(
         finding(&comparison, "write latency, p50", 1),
         Finding::Worse
@@ -138,13 +144,16 @@ fn a_majority_costs_writes_a_round_trip_and_reads_nothing() {
         .collect();
     assert!(titles.contains(&"read latency, p99") && titles.contains(&"convergence violations"));
     // Swapping the designs reverses the finding.
-    let turned = compared(&["acknowledgement=majority,asynchronous"], "1..31");
+    let turned = compared(&["acknowledgement=majority,asynchronous"], enough_seeds());
     assert_eq!(finding(&turned, "write latency, p50", 1), Finding::Better);
 }
 
 #[test]
 fn who_serves_more_is_better_and_what_nobody_did_is_absent() {
-    let comparison = compared(&["rate_per_second=100,200", "reads_percent=0"], "1..31");
+    let comparison = compared(
+        &["rate_per_second=100,200", "reads_percent=0"],
+        enough_seeds(),
+    );
     assert_eq!(
         finding(&comparison, "served operations", 1),
         Finding::Better
@@ -179,7 +188,7 @@ fn a_comparison_reads_well_in_80_columns() {
 
 #[test]
 fn a_picture_is_well_formed_and_tells_itself_in_words() {
-    let comparison = compared(&["acknowledgement=asynchronous,majority"], "1..31");
+    let comparison = compared(&["acknowledgement=asynchronous,majority"], enough_seeds());
     let svg = comparison.to_svg(seedbed_scenarios::draw::Theme::Auto);
     let document = roxmltree::Document::parse(&svg).expect("an SVG document");
     let text_of = |tag| {
@@ -311,7 +320,14 @@ at_most = "1s"
 
 #[test]
 fn what_the_file_bounds_is_compared() {
-    let comparison = compared_in(KEPT, &["retention.count=50,5000"], "1..8");
+    let file = KEPT.replace(
+        "rate_per_second = 200",
+        size(
+            "rate_per_second = 200\nstart = \"900ms\"\nend = \"1700ms\"",
+            "rate_per_second = 200",
+        ),
+    );
+    let comparison = compared_in(&file, &["retention.count=50,5000"], "1..8");
     assert_eq!(means(&comparison, "copies taken of follower-1"), [1.0, 0.0]);
     assert_eq!(
         finding(&comparison, "copies taken of follower-1", 1),
@@ -387,7 +403,7 @@ key = "x"
 #[test]
 fn nanoseconds_make_no_design_worse() {
     let settings = ["acknowledgement.commit=at-once,when-confirmed"];
-    let comparison = compared_in(SHOWN, &settings, "1..21");
+    let comparison = compared_in(SHOWN, &settings, size("1..11", "1..21"));
     let found = |wanted| {
         let found = comparison.measures.iter().filter(|measure| {
             let difference = measure.designs[1].difference;
@@ -410,7 +426,7 @@ fn what_matters_to_nobody_is_the_same_and_what_matters_is_not() {
         "delay = \"1ms\"",
     );
     let latency = |delays: &str| {
-        let comparison = compared_in(&file, &[delays], "1..21");
+        let comparison = compared_in(&file, &[delays], size("1..11", "1..21"));
         let measure = comparison
             .measures
             .iter()
@@ -418,7 +434,7 @@ fn what_matters_to_nobody_is_the_same_and_what_matters_is_not() {
         let difference = measure.expect("writes").designs[1]
             .difference
             .expect("both have it");
-        assert_eq!(difference.differing, 20);
+        assert_eq!(difference.differing, size(10, 20));
         difference.finding
     };
     assert_eq!(latency("network.delay=1000us,1000200ns"), Finding::Same);

@@ -7,6 +7,7 @@ use std::fs;
 use seedbed_scenarios::catalog;
 use seedbed_scenarios::course::{self, Answer, EXERCISES, Exercise, Grade, Kind, Status, Variant};
 use seedbed_scenarios::session::{self, Keep};
+use seedbed_test_size::chosen;
 use toml_edit::DocumentMut;
 
 const DATA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/course");
@@ -17,6 +18,18 @@ fn exercise(slug: &str) -> &'static Exercise {
 
 fn of_kind(kind: Kind) -> impl Iterator<Item = &'static Exercise> {
     EXERCISES.iter().filter(move |it| it.kind == kind)
+}
+
+/// The exercises that a small run grades. These are the cheapest of each kind.
+#[rustfmt::skip]
+const CHEAP: &[&str] = &[
+    "lost-reply", "missing-comment", "statement-log", "lost-order", "five-levels", "in-doubt",
+    "two-timeouts", "client-timeout", "skewed-clock", "break-the-quorum", "drifting-clocks",
+    "index-follows", "early-acknowledgement", "moving-snapshot", "forgotten-decision",
+];
+
+fn to_grade(kind: Kind) -> Vec<&'static Exercise> {
+    chosen(of_kind(kind), |it| CHEAP.contains(&it.slug))
 }
 
 fn answer(text: &str) -> Answer<'_> {
@@ -42,10 +55,10 @@ fn assert_grade(exercise: &Exercise, text: &str, status: Status, told: &str) {
     );
 }
 
-/// Grades the solution, the skeleton and the wrong answers of every exercise of a kind.
+/// Grades the solution, the skeleton and the wrong answers of the exercises of a kind.
 fn grade_all(kind: Kind, skeleton_is_told: &str) {
     let mut surprises = Vec::new();
-    for exercise in of_kind(kind) {
+    for exercise in to_grade(kind) {
         let slug = exercise.slug;
         let file =
             fs::read_to_string(format!("{DATA}/solutions/{slug}/wrong.toml")).expect("a file");
@@ -134,7 +147,7 @@ fn every_exercise_on_disk_is_listed_and_has_its_texts() {
 
 #[test]
 fn the_replay_of_a_found_bug_shows_it_and_the_solution_is_at_par() {
-    for exercise in of_kind(Kind::Find) {
+    for exercise in to_grade(Kind::Find) {
         let text = exercise.answer_with(exercise.solution);
         let grade = grade(exercise, &text);
         let steps = grade.steps.expect(exercise.slug);

@@ -28,6 +28,10 @@ fn history(scenario: &str, engine: &str, seed: u64) -> Vec<String> {
     let old = "engine = \"log\"\n";
     assert_eq!(text.matches(old).count(), 1, "{scenario} names its engine");
     let text = text.replace(old, &format!("engine = \"{engine}\"\n{INSTANT}\n"));
+    let text = text.replace(
+        "[[load]]\n",
+        size::size("[[load]]\noperations = 250\n", "[[load]]\n"),
+    );
     let scenario = file::parse(scenario, &text).unwrap_or_else(|errors| panic!("{errors}"));
     let mut session = session::open("engines.toml", scenario, Seed(seed), Keep::Digest);
     session.run_to_end();

@@ -5,6 +5,7 @@ use seedbed_scenarios::file;
 use seedbed_scenarios::history::Function;
 use seedbed_scenarios::trace::What;
 use seedbed_sim::Instant;
+use seedbed_test_size::size;
 
 use crate::catalog::meets_its_expectations;
 use crate::runs::{changed, finished, holds, run, text};
@@ -57,10 +58,10 @@ fn writes_resume_while_a_leader_is_down_only_with_eviction() {
 fn no_leader_finds_a_conflict_in_a_storm() {
     let storm = r#"nemesis = [{ faults = ["crash", "crash-at-disk-operation", "pause", "cut", "partition", "delay", "loss", "clock-drift"], rate_per_minute = 120, lasts = { from = "100ms", to = "2s" }, at_most = 2 }]"#;
     let engines = ["log", "hash", "lsm", "btree", "cow"];
-    for (seed, engine) in (1..=20).zip(engines.iter().cycle()) {
+    for (seed, engine) in (1..=size(5, 20)).zip(engines.iter().cycle()) {
         let settings =
             format!("evict_after = '300ms'\nconflicts = 'siblings'\nengine = '{engine}'");
-        let text = cluster(3 + seed % 3, &settings, storm);
+        let text = cluster(3 + seed % size(2, 3), &settings, storm);
         let run = finished(&text, seed.into());
         let report = run.report();
         for check in ["convergence", "liveness"] {

@@ -7,6 +7,7 @@ use seedbed_sim::{Fault, Seed, Span};
 use seedbed_scenarios::file::{Scenario, parse};
 use seedbed_scenarios::nemesis::{Drawn, all_kinds, draw, made_explicit};
 use seedbed_scenarios::session::{Keep, Session, open};
+use seedbed_test_size::size;
 
 const CLUSTER: &str = "
 schema = 1
@@ -146,7 +147,8 @@ fn every_kind_strikes_its_targets_only() {
         "targets = [\"follower-1\", \"follower-3\"]\nrate_per_minute = 600\nlasts = \"10ms\"\n";
     for kind in all_kinds() {
         let text = format!("[[nemesis]]\nfaults = [\"{}\"]\n{two}", kind.name);
-        let scenario = scenario(&text);
+        let cluster = CLUSTER.replace("60s", size("1s", "60s"));
+        let scenario = parse("test.toml", &(cluster + &text)).expect("it is sound");
         let drawn = only(&scenario, 1);
         assert!(!drawn.faults.is_empty(), "{kind:?}");
         for timed in &drawn.faults {
@@ -176,7 +178,7 @@ fn a_run_with_its_nemesis_made_explicit_is_the_same_run() {
         "[[load]]\nname = \"u\"\nkind = \"open\"\nrate_per_second = 5\nclients = 3\n\
          [[nemesis]]\nname = \"storm\"\nfaults = \"all\"\nrate_per_minute = 40\nlasts = { from = \"10ms\", to = \"3s\" }\n",
     );
-    for seed in 1..=3 {
+    for seed in 1..=size(1, 3) {
         let drawn = draw(&scenario, Seed(seed));
         let explicit = made_explicit(scenario.clone(), &drawn);
         assert!(explicit.nemeses.is_empty() && !explicit.faults.is_empty());

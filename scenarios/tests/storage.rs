@@ -4,6 +4,7 @@ use seedbed_scenarios::file;
 use seedbed_scenarios::session::{self, Keep, Session};
 use seedbed_scenarios::view::{ShapeView, StorageView, Window};
 use seedbed_sim::{Instant, NodeId, Seed, Span};
+use seedbed_test_size::size;
 
 /// A scenario with a B-tree leader, an LSM tree follower and a hash-indexed log follower. The last
 /// of these crashes and restarts.
@@ -128,11 +129,11 @@ fn a_replica_that_is_down_shows_nothing_of_its_storage_and_what_it_recovered_whe
 fn going_back_shows_storage_as_it_was() {
     let mut run = open();
     let mut seen = Vec::new();
-    for millis in (0..2_000).step_by(50) {
+    for millis in (0..size(1_200, 2_000)).step_by(size(150, 50)) {
         run.run_until(at(millis));
         seen.push((run.position(), all(run.as_ref())));
     }
-    assert_ne!(seen[3].1, seen[20].1);
+    assert_ne!(seen[size(1, 3)].1, seen[size(7, 20)].1);
     for (step, shown) in seen.iter().rev() {
         run.seek(*step);
         assert_eq!(&all(run.as_ref()), shown, "step {step}");
@@ -146,7 +147,9 @@ fn who_looks_at_storage_changes_nothing() {
     let mut alone = open();
     let end = Instant::ZERO + Span::from_secs(2);
     while watched.now() < end && watched.step() {
-        all(watched.as_ref());
+        if watched.position().is_multiple_of(size(50, 1)) {
+            all(watched.as_ref());
+        }
         alone.step();
     }
     assert_eq!(watched.digest(), alone.digest());

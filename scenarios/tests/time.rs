@@ -3,6 +3,7 @@
 use seedbed_scenarios::catalog;
 use seedbed_scenarios::session::{self, Injection, Keep};
 use seedbed_sim::{Fault, Instant, NodeId, Seed};
+use seedbed_test_size::size;
 
 /// Checks that the timers and messages left by a crash, which are discarded when due, do not cause
 /// later events to run early.
@@ -14,12 +15,13 @@ fn what_comes_to_nothing_draws_nothing_later_forward() {
     session
         .inject(Injection::Inject(Fault::Crash { node: NodeId(2) }))
         .expect("a replica can crash");
-    for millis in 501..1_500 {
+    let end = size(700, 1_500);
+    for millis in 501..end {
         let asked = Instant::from_millis(millis);
         session.run_until(asked);
         assert_eq!(session.now(), asked);
     }
-    for millis in (400..1_500).rev().step_by(7) {
+    for millis in (400..end).rev().step_by(size(37, 7)) {
         let asked = Instant::from_millis(millis);
         session.seek_time(asked);
         assert_eq!(session.now(), asked);

@@ -4,6 +4,7 @@ use seedbed_scenarios::catalog::CATALOG;
 use seedbed_scenarios::file::{self, edit};
 use seedbed_scenarios::session::{self, Keep};
 use seedbed_sim::Seed;
+use seedbed_test_size::size;
 
 const LOAD: &str = r#"load = [{ name = "users", kind = "closed", clients = 3, think = "20ms", keys = { count = 2 } }]"#;
 const NODES: &str = r#"node = [{ name = "a" }, { name = "b" }, { name = "c" }]"#;
@@ -12,8 +13,9 @@ const MASTER: &str = r#"service = [{ name = "master", kind = "master", timeout =
 /// Returns a short scenario that runs a workload on three replicas, with `assignments` applied.
 fn scenario(protocol: &str, assignments: &[&str]) -> (String, file::Scenario) {
     let service = if protocol == "chain" { MASTER } else { "" };
+    let duration = size("120ms", "300ms");
     let text = format!(
-        "schema = 1\ntitle = \"t\"\nduration = \"300ms\"\n{LOAD}\n{NODES}\n{service}\n[cluster]\nprotocol = \"{protocol}\"\n"
+        "schema = 1\ntitle = \"t\"\nduration = \"{duration}\"\n{LOAD}\n{NODES}\n{service}\n[cluster]\nprotocol = \"{protocol}\"\n"
     );
     let assignments: Vec<String> = assignments.iter().map(ToString::to_string).collect();
     edit::apply("t.toml", &text, &assignments).unwrap_or_else(|error| panic!("{error}"))
@@ -25,13 +27,8 @@ fn warnings(protocol: &str, assignments: &[&str]) -> Vec<String> {
 }
 
 /// Returns the digest and the history of a run.
-fn run(protocol: &str, assignments: &[&str]) -> (String, Vec<String>) {
-    let run = session::open(
-        "t",
-        scenario(protocol, assignments).1,
-        Seed(3),
-        Keep::Digest,
-    );
+fn run(scenario: file::Scenario) -> (String, Vec<String>) {
+    let run = session::open("t", scenario, Seed(3), Keep::Digest);
     let digest = run.report().digest.to_string();
     (digest, run.history().json_lines().collect())
 }
@@ -97,18 +94,19 @@ const UNUSED: &[(&str, &[&str], &str, &str)] = &[
 fn a_setting_that_is_reported_as_unused_leaves_the_digest_unchanged() {
     for (protocol, base, name, assignment) in UNUSED {
         let changed = [base, &[*assignment][..]].concat();
-        assert_eq!(warnings(protocol, base), [""; 0], "{base:?}");
-        let found = warnings(protocol, &changed);
+        let (unchanged, changed) = (scenario(protocol, base), scenario(protocol, &changed));
+        assert_eq!(
+            file::warnings(&unchanged.0, &unchanged.1),
+            [""; 0],
+            "{base:?}"
+        );
+        let found = file::warnings(&changed.0, &changed.1);
         let start = format!("`{name}` has no effect");
         assert!(
             matches!(&found[..], [only] if only.starts_with(&start)),
             "{assignment}: {found:?}"
         );
-        assert_eq!(
-            run(protocol, base).0,
-            run(protocol, &changed).0,
-            "{assignment}"
-        );
+        assert_eq!(run(unchanged.1).0, run(changed.1).0, "{assignment}");
     }
 }
 
@@ -119,8 +117,8 @@ fn an_unused_clock_leaves_the_history_unchanged() {
     let changed = ["conflicts=siblings", "cluster.clock=lamport"];
     assert_eq!(warnings("multi-leader", &changed).len(), 1);
     assert_eq!(
-        run("multi-leader", &changed).1,
-        run("multi-leader", &changed[..1]).1
+        run(scenario("multi-leader", &changed).1).1,
+        run(scenario("multi-leader", &changed[..1]).1).1
     );
 }
 

@@ -99,5 +99,5 @@ fn assert_same_view(what: &str, mut one: View, mut other: View) {
 
 /// Returns the command that reproduces a run, for a failing test to print.
 pub fn replay(name: &str, seed: u64) -> String {
-    format!("cargo run -p seedbed -- explore {name} --seed {seed}")
+    format!("cargo run -- explore {name} --seed {seed}")
 }

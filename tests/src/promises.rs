@@ -261,7 +261,7 @@ impl Outcome {
     pub fn told(&self, seed: u64) -> String {
         format!(
             "save the file below as promise.toml and run\n\
-             cargo run -p seedbed -- explore ./promise.toml --seed {seed}\n{}\n{}",
+             cargo run -- explore ./promise.toml --seed {seed}\n{}\n{}",
             file::write(&self.scenario),
             self.report.to_text()
         )

@@ -13,6 +13,23 @@ use seedbed_scenarios::session::Keep;
 use seedbed_tests::runs::open;
 use seedbed_tests::sources::{all, root};
 
+/// Returns whether a small run of a test over the catalog tries this scenario. These are a short
+/// scenario of each family, and one with a generated load.
+pub(crate) fn is_cheap(name: &str) -> bool {
+    [
+        "failover/lost-writes",
+        "routing/users",
+        "chain/removed-tail",
+        "log/triggers",
+        "leaders/siblings",
+        "quorum/zombie-delete",
+        "partitions/lost-hand-over",
+        "transactions/percolator-crash",
+        "broker/redelivery",
+    ]
+    .contains(&name)
+}
+
 #[test]
 fn every_scenario_of_the_catalog_comes_out_as_before() {
     let mut told = String::new();
@@ -65,6 +82,10 @@ fn no_file_in_the_folder_of_the_catalog_is_forgotten() {
     let mut files = Vec::new();
     for chapter in std::fs::read_dir(&folder).expect("the catalog's folder") {
         let chapter = chapter.expect("an entry").path();
+        // The folder is also a crate.
+        if chapter.is_file() || chapter.ends_with("src") {
+            continue;
+        }
         for file in std::fs::read_dir(&chapter).expect("a chapter's folder") {
             let file = file.expect("an entry").path().with_extension("");
             let name = file.strip_prefix(&folder).expect("it is in the folder");

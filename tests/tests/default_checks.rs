@@ -6,6 +6,7 @@ use seedbed_scenarios::report::Report;
 use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::{self, Keep, Session};
 use seedbed_sim::Seed;
+use seedbed_test_size as size;
 
 const PARTITIONS: &str = r#"
 schema = 1
@@ -271,7 +272,7 @@ fn no_isolation_level_cures_a_disk_that_loses_commits_under_load() {
         &[load, lies, crash, "duration=500ms", "client_timeout=50ms"],
     )
     .1;
-    let causes = (1..=8).flat_map(|seed| {
+    let causes = (1..=size::cases(8)).flat_map(|seed| {
         let open = || session::open("test.toml", scenario.clone(), Seed(seed), Keep::Everything);
         let mut session = open();
         session.run_to_end();

@@ -12,10 +12,10 @@ use seedbed_tests::runs::{changed, everything, node, open, open_text, scenario};
 type Run = Box<dyn Session>;
 
 /// Calls `test` for each catalog scenario, using one of a few seeds. `test` receives a completed
-/// run and a message to print on failure. In a quick run, the tests take turns at the scenarios.
-fn each_run(turn: usize, test: impl Fn(&str, u64, &Run, &str)) {
+/// run and a message to print on failure.
+fn each_run(test: impl Fn(&str, u64, &Run, &str)) {
     let runs = CATALOG.iter().zip([1, 2, 77].into_iter().cycle());
-    for (entry, seed) in size::sample(runs, turn) {
+    for (entry, seed) in size::chosen(runs, |it| crate::catalog::is_cheap(it.0.name)) {
         let mut straight = open(entry.name, seed, Keep::Everything);
         straight.run_to_end();
         test(entry.name, seed, &straight, &replay(entry.name, seed));
@@ -24,7 +24,7 @@ fn each_run(turn: usize, test: impl Fn(&str, u64, &Run, &str)) {
 
 #[test]
 fn the_same_seed_twice_is_the_same_run() {
-    each_run(0, |name, seed, straight, replay| {
+    each_run(|name, seed, straight, replay| {
         let mut again = open(name, seed, Keep::Everything);
         again.run_to_end();
         assert_same(replay, straight.as_ref(), again.as_ref());
@@ -34,7 +34,7 @@ fn the_same_seed_twice_is_the_same_run() {
 
 #[test]
 fn a_run_that_keeps_only_its_digest_is_the_same() {
-    each_run(1, |name, seed, straight, replay| {
+    each_run(|name, seed, straight, replay| {
         let mut lean = open(name, seed, Keep::Digest);
         lean.run_to_end();
         assert_same(replay, straight.as_ref(), lean.as_ref());
@@ -44,7 +44,7 @@ fn a_run_that_keeps_only_its_digest_is_the_same() {
 
 #[test]
 fn stepping_counts_every_step_and_ends_where_running_ends() {
-    each_run(2, |name, seed, straight, replay| {
+    each_run(|name, seed, straight, replay| {
         let mut stepped = open(name, seed, Keep::Everything);
         let mut steps = 0;
         while stepped.step() {
@@ -57,7 +57,7 @@ fn stepping_counts_every_step_and_ends_where_running_ends() {
 
 #[test]
 fn running_in_slices_stops_exactly_where_it_was_told_and_ends_the_same() {
-    each_run(3, |name, seed, straight, replay| {
+    each_run(|name, seed, straight, replay| {
         let mut sliced = open(name, seed, Keep::Everything);
         let mut until = Instant::ZERO;
         while !sliced.is_over() {
@@ -75,7 +75,7 @@ fn running_in_slices_stops_exactly_where_it_was_told_and_ends_the_same() {
 
 #[test]
 fn forks_do_not_disturb_each_other() {
-    each_run(4, |name, seed, straight, replay| {
+    each_run(|name, seed, straight, replay| {
         let middle = straight.position() / 2;
         let mut original = open(name, seed, Keep::Everything);
         original.seek(middle);
@@ -95,7 +95,7 @@ fn forks_do_not_disturb_each_other() {
 
 #[test]
 fn a_place_looks_the_same_however_one_gets_there() {
-    each_run(5, |name, seed, straight, replay| {
+    each_run(|name, seed, straight, replay| {
         let last = straight.position();
         let mut back = straight.fork();
         for place in [last * 3 / 4, last / 2, last / 3, 1, 0] {
@@ -118,7 +118,7 @@ fn a_place_looks_the_same_however_one_gets_there() {
 
 #[test]
 fn an_instant_looks_the_same_however_one_gets_there() {
-    each_run(6, |name, seed, straight, replay| {
+    each_run(|name, seed, straight, replay| {
         let end = straight.now().as_nanos();
         let mut back = straight.fork();
         for per_mille in [999, 750, 500, 501, 100, 0] {
@@ -136,7 +136,7 @@ fn an_instant_looks_the_same_however_one_gets_there() {
 
 #[test]
 fn jumping_from_anomaly_to_anomaly_ends_the_same() {
-    each_run(7, |name, seed, straight, replay| {
+    each_run(|name, seed, straight, replay| {
         let mut jumping = open(name, seed, Keep::Everything);
         let mut found = 0;
         while jumping.run_to_anomaly() {
@@ -179,7 +179,7 @@ fn inject_faults(run: &mut Run, last: u64) -> FaultId {
 
 #[test]
 fn what_a_person_did_happens_again_after_going_back() {
-    each_run(8, |name, seed, straight, replay| {
+    each_run(|name, seed, straight, replay| {
         let mut run = open(name, seed, Keep::Everything);
         inject_faults(&mut run, straight.position());
         let meddled = run.fork();
@@ -190,13 +190,9 @@ fn what_a_person_did_happens_again_after_going_back() {
             "{replay}: a crash of the leader changes the run"
         );
         let end = run.fork();
-        for place in [
-            run.position() - 1,
-            straight.position() / 3 + 1,
-            straight.position() / 3,
-            5,
-            0,
-        ] {
+        let third = straight.position() / 3;
+        let places = [run.position() - 1, third + 1, third, 5, 0];
+        for place in size::chosen(places, |it| [third + 1, third].contains(it)) {
             run.seek(place);
             assert_eq!(run.position(), place, "{replay}");
             assert_same_report(
@@ -223,7 +219,7 @@ fn what_a_person_did_happens_again_after_going_back() {
 
 #[test]
 fn what_a_person_does_after_going_back_forgets_what_they_did_later() {
-    each_run(9, |name, seed, straight, replay| {
+    each_run(|name, seed, straight, replay| {
         let last = straight.position();
         let mut run = open(name, seed, Keep::Everything);
         inject_faults(&mut run, last);
@@ -246,8 +242,9 @@ fn what_a_person_does_after_going_back_forgets_what_they_did_later() {
 
 #[test]
 fn ten_seeds_of_the_generated_load_are_ten_runs() {
+    let name = size::size("routing/users", "lag/generated-load");
     let digest = |seed| {
-        let mut run = open("lag/generated-load", seed, Keep::Digest);
+        let mut run = open(name, seed, Keep::Digest);
         run.run_to_end();
         run.digest()
     };

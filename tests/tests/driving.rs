@@ -5,6 +5,7 @@ use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed};
 use seedbed_scenarios::session::{self, Injection, Keep, Session};
 use seedbed_sim::{Direction, Fault, FaultId, InFlight, Instant, LinkTarget, NodeId, Seed, Span};
+use seedbed_test_size as size;
 use seedbed_tests::compare::{assert_same, assert_same_report};
 use seedbed_tests::runs::{everything, parse};
 
@@ -220,7 +221,7 @@ fn plain(seed: u64, deeds: &[AppliedInjection]) -> Run {
 
 proptest! {
     #![proptest_config(Config {
-        cases: 48,
+        cases: size::size(6, 48),
         rng_seed: RngSeed::Fixed(1),
         failure_persistence: None,
         max_shrink_iters: 500,

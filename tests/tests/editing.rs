@@ -11,7 +11,9 @@ use seedbed_scenarios::file::{self, Scenario};
 use seedbed_scenarios::report::Report;
 use seedbed_scenarios::view::SettingView;
 use seedbed_sim::{LinkSpec, NodeId};
+use seedbed_test_size as size;
 use seedbed_tests::runs::{open_text, parse};
+use seedbed_tests::sources::read;
 
 const FILE: &str = r#"# head
 schema = 1
@@ -243,6 +245,8 @@ const ANY_ASSIGNMENT: &str = concat!(
 );
 
 proptest! {
+    #![proptest_config(ProptestConfig::with_cases(size::cases(ProptestConfig::default().cases)))]
+
     #[test]
     fn no_typed_text_panics(
         text in prop::sample::select(&[FILE, SITES][..]),
@@ -319,7 +323,8 @@ fn options_of_a_large_scenario_are_bounded() {
 fn listed_values_have_a_meaning_and_apply_or_are_refused_with_a_reason() {
     let mut seen = BTreeSet::new();
     let (mut applied, mut refused) = (0, Vec::new());
-    for entry in CATALOG {
+    let small = ["ddia/5-3", "ddia/5-10", "ddia/7-1"];
+    for entry in size::chosen(CATALOG, |it| small.contains(&it.name)) {
         let scenario = parse(entry.text);
         for setting in options(entry.text) {
             let SettingView {
@@ -363,8 +368,9 @@ fn listed_values_have_a_meaning_and_apply_or_are_refused_with_a_reason() {
             }
         }
     }
+    // Most refusals concern settings that every scenario has, so a small run has a larger share.
     assert!(
-        applied > 500 && refused.len() * 10 < applied,
+        applied > size::size(100, 500) && refused.len() * size::size(5, 10) < applied,
         "{applied} applied: {refused:#?}"
     );
 }
@@ -393,7 +399,8 @@ fn every_suggestion_of_the_catalog_changes_the_run_and_flips_the_same_verdicts()
         verdicts.map(|it| it.check.clone()).collect()
     };
     let mut flips = String::new();
-    for entry in CATALOG {
+    let entries = size::chosen(CATALOG, |it| crate::catalog::is_cheap(it.name));
+    for entry in &entries {
         let suggestions = parse(entry.text).suggestions;
         assert!((1..=3).contains(&suggestions.len()), "{}", entry.name);
         assert_eq!(
@@ -416,7 +423,24 @@ fn every_suggestion_of_the_catalog_changes_the_run_and_flips_the_same_verdicts()
             }
         }
     }
-    insta::assert_snapshot!("suggestions_at_seed_1", flips);
+    if entries.len() == CATALOG.len() {
+        insta::assert_snapshot!("suggestions_at_seed_1", flips);
+    } else {
+        assert_eq!(flips, pinned_flips(crate::catalog::is_cheap));
+    }
+}
+
+/// Returns the lines of the snapshot of suggestions that belong to the chosen scenarios.
+fn pinned_flips(is_chosen: fn(&str) -> bool) -> String {
+    let snapshot = read("tests/tests/snapshots/suite__editing__suggestions_at_seed_1.snap");
+    let mut is_kept = false;
+    let lines = snapshot.split_inclusive('\n').filter(|line| {
+        if let Some((name, _)) = line.split_once(": ") {
+            is_kept = is_chosen(name);
+        }
+        is_kept
+    });
+    lines.collect()
 }
 
 #[test]

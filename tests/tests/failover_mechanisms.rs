@@ -122,7 +122,7 @@ expect = [{ check = "convergence", verdict = "holds" }, { check = "liveness", ve
         ),
     ] {
         let text = scenario(services, &format!("{common}, {settings}"), nemesis);
-        for seed in 0..size::cases(60) {
+        for seed in 0..size::size(3, 60) {
             let report = open_text(&text, seed).report();
             assert!(
                 report.expectations.iter().all(|it| it.met == Some(true)),

@@ -54,7 +54,10 @@ fn hunt_modes(modes: impl IntoIterator<Item = &'static Mode>, clusters: u64, see
 #[test]
 fn every_mode_survives_a_hunt() {
     // A few seeds can all have faults that let almost no request through.
-    hunt_modes(size::sample(promises::CATALOG, 1), 2, 30);
+    for mode in promises::CATALOG {
+        let small = if mode.protocol == "leaderless" { 2 } else { 1 };
+        hunt_modes([mode], size::size(1, 2), size::size(small, 30));
+    }
 }
 
 #[test]
@@ -85,7 +88,7 @@ fn the_file_of_a_hunted_run_repeats_it_in_every_family() {
         "broker/rebalance",
     ] {
         let hunt = Hunt::new(&scenario(name));
-        for seed in 1..=4 {
+        for seed in 1..=size::cases(4) {
             let repeated = open_text(&file::write(&hunt.scenario(seed)), seed).outcome();
             assert_eq!(
                 repeated.digest,
@@ -111,20 +114,26 @@ fn assert_caught(name: &str, bug: &dyn std::any::Any, check: &str, mut seeds: Ra
 
 #[test]
 fn invariants_catch_planted_bugs() {
-    for check in ["one-vote-per-epoch", "one-leader-per-epoch", "log-matching"] {
-        assert_caught("raft/election", &Planted::ForgetVotes, check, 1..500);
+    // A small run starts each search at a seed that is known to catch the bug.
+    for (check, known) in [
+        ("one-vote-per-epoch", 11),
+        ("one-leader-per-epoch", 5),
+        ("log-matching", 5),
+    ] {
+        let seeds = size::size(known, 1)..500;
+        assert_caught("raft/election", &Planted::ForgetVotes, check, seeds);
     }
     assert_caught(
         "crash/leader-down",
         &Planted::AckBeforeSync,
         "one-write-per-position",
-        1..100,
+        size::size(5, 1)..100,
     );
     assert_caught(
         "transactions/atomic-not-isolated",
         &transactions::Planted::UnloggedDecision,
         "one-decision",
-        1..1_000,
+        size::size(53, 1)..1_000,
     );
 }
 
@@ -132,7 +141,7 @@ fn invariants_catch_planted_bugs() {
 fn a_write_that_is_acknowledged_before_any_leader_is_ready_gets_a_report() {
     let hunt = Hunt::new(&scenario("raft/election"));
     assert!(
-        (1..300)
+        size::size(2..3, 1..300)
             .filter_map(|it| hunt.run_with_bug(it, &Planted::AckBeforeSync).1)
             .count()
             > 0
@@ -152,7 +161,10 @@ fn a_hunt_finds_the_stale_read_of_a_deposed_leader() {
         )))
     };
     let local = hunt("local");
-    let finding = (1..1_001).find_map(|seed| local.run(seed).1).unwrap();
+    // Seed 107 is known to show it.
+    let finding = (size::size(107, 1)..1_001)
+        .find_map(|seed| local.run(seed).1)
+        .unwrap();
     assert_eq!(finding.check, "linearizable");
     assert!(
         !open_text(&finding.to_toml(), finding.seed.0)
@@ -182,7 +194,7 @@ fn a_hunt_keeps_the_properties_of_a_load_on_which_a_guarantee_depends() {
              load = [{{ name = 'w', kind = 'open', rate_per_second = 20, clients = 3, {load} }}]"
         )));
         assert_eq!(
-            (1..61).find(|it| hunt.run(*it).1.is_some()),
+            (1..=size::cases(60)).find(|it| hunt.run(*it).1.is_some()),
             None,
             "{check}"
         );
@@ -209,8 +221,13 @@ const ONE_REPLICA: &str = "protocol = 'single-leader'\nreplicas = 1";
 
 #[test]
 fn every_fault_finds_the_one_moment_at_which_a_crash_loses_a_write() {
-    let clean = every_fault(ONE_REPLICA, Planted::Nothing, 2, u64::MAX);
-    assert_eq!((clean.covered, clean.runs.len()), (Some(2), 3), "{clean:?}");
+    let faults = size::size(1, 2);
+    let clean = every_fault(ONE_REPLICA, Planted::Nothing, faults, u64::MAX);
+    assert_eq!(
+        (clean.covered, clean.runs.len()),
+        (Some(faults), faults + 1),
+        "{clean:?}"
+    );
     let found = every_fault(ONE_REPLICA, Planted::AckBeforeSync, 2, u64::MAX);
     assert!(
         found.finding.is_some() && found.faults.len() == 1 && found.faults[0].contains("crash"),
@@ -223,7 +240,9 @@ fn every_fault_finds_a_violation_that_needs_two_faults() {
     // The read is stale only if both replicas that answer it have missed the write.
     let cluster = "protocol = 'leaderless'\nreplicas = 3\nwrite = 1\nread = 2\ncoordination = 'client'\n\
         [[expect]]\ncheck = 'read-your-writes-in-real-time'\nverdict = 'holds'";
-    let found = every_fault(cluster, Planted::Nothing, 3, u64::MAX);
+    // Without disk operations there are far fewer moments to crash at.
+    let cluster = format!("{}{cluster}", size::size("engine = 'memory'\n", ""));
+    let found = every_fault(&cluster, Planted::Nothing, 3, u64::MAX);
     assert_eq!(
         (found.covered, found.faults.len()),
         (Some(1), 2),

@@ -5,6 +5,7 @@ use seedbed_encoding::evolve::{Direction, Options, Verdict, compare, drop_undesc
 use seedbed_encoding::text::notation;
 use seedbed_encoding::{Codec, Format, Schema};
 use seedbed_sim::{Seed, Stream};
+use seedbed_test_size as size;
 use serde_json::{Value as Json, json};
 
 const NAMES: [&str; 3] = ["a", "b", "other"];
@@ -299,7 +300,7 @@ fn check_pairs(count: u64) {
 
 #[test]
 fn verdicts_agree_with_an_independent_validator() {
-    check_pairs(300);
+    check_pairs(size::size(12, 300));
 }
 
 #[test]

@@ -49,7 +49,7 @@ fn hunt_safe_combinations(seeds: u64) {
 
 #[test]
 fn safe_combinations_survive_a_hunt() {
-    hunt_safe_combinations(size::cases(60));
+    hunt_safe_combinations(size::size(1, 60));
 }
 
 #[test]
@@ -61,9 +61,16 @@ fn safe_combinations_survive_a_long_hunt() {
 #[test]
 fn hunts_catch_a_leader_that_answers_before_it_has_committed() {
     let bug = Planted::AnswerBeforeCommit;
-    for name in ["group-store", "log", "transactions", "partitions"] {
+    // A small run starts at a seed that is known to catch the bug.
+    for (name, known) in [
+        ("group-store", 41),
+        ("log", 40),
+        ("transactions", 9),
+        ("partitions", 9),
+    ] {
         let hunt = Hunt::new(&safe(name));
-        let seed = (1..3_000).find(|it| hunt.run_with_bug(*it, &bug).1.is_some());
+        let seed =
+            (size::size(known, 1)..3_000).find(|it| hunt.run_with_bug(*it, &bug).1.is_some());
         assert!(
             seed.is_some_and(|it| hunt.run(it).1.is_none()),
             "{bug:?} in {name}"

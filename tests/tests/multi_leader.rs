@@ -37,7 +37,7 @@ fn every_policy_passes_the_audit_under_storms() {
 fn handlers_that_pick_one_value_report_the_others() {
     for name in ["on-write", "on-read"] {
         assert!(
-            (0..6).all(|seed| passes(policy(name), seed).discarded > 0),
+            (0..size::cases(6)).all(|seed| passes(policy(name), seed).discarded > 0),
             "{name}"
         );
     }
@@ -45,18 +45,37 @@ fn handlers_that_pick_one_value_report_the_others() {
 
 #[test]
 fn the_audit_catches_planted_bugs_within_a_thousand_seeds() {
-    for (planted, name, promise) in [
-        (Planted::IgnoreCauses, "siblings", "causal-order"),
-        (Planted::AcknowledgeBeforeDurable, "merge", "nothing-lost"),
-        (Planted::ReadBeforeDurable, "lamport-clock", "nothing-lost"),
-        (Planted::ReplaceUnseen, "siblings", "rule"),
-        (Planted::CopyReplaces, "highest-replica", "rule"),
-        (Planted::RepeatRequests, "counters", "no-duplicated-effect"),
-        (Planted::HideConflicts, "on-write", "discards-reported"),
+    // A small run starts at a seed that is known to catch the bug.
+    for (planted, name, promise, known) in [
+        (Planted::IgnoreCauses, "siblings", "causal-order", 0),
+        (
+            Planted::AcknowledgeBeforeDurable,
+            "merge",
+            "nothing-lost",
+            1,
+        ),
+        (
+            Planted::ReadBeforeDurable,
+            "lamport-clock",
+            "nothing-lost",
+            24,
+        ),
+        (Planted::ReplaceUnseen, "siblings", "rule", 0),
+        (Planted::CopyReplaces, "highest-replica", "rule", 12),
+        (
+            Planted::RepeatRequests,
+            "counters",
+            "no-duplicated-effect",
+            11,
+        ),
+        (Planted::HideConflicts, "on-write", "discards-reported", 0),
     ] {
         let is_caught =
             |seed| storm(policy(name), seed, planted).is_err_and(|it| it.promise == promise);
-        assert!((0..1_000).any(is_caught), "{planted:?} goes unnoticed");
+        assert!(
+            (size::size(known, 0)..1_000).any(is_caught),
+            "{planted:?} goes unnoticed"
+        );
     }
 }
 

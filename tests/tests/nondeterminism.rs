@@ -203,7 +203,8 @@ fn a_payload_in_hash_order_is_caught_though_the_records_are_the_same() {
 #[test]
 fn every_scenario_of_the_catalog_is_the_same_run_twice() {
     let seeds = [3, 1, 77, 1_000_003, 2].into_iter().cycle();
-    for (entry, seed) in size::sample(CATALOG.iter().zip(seeds), 5) {
+    let runs = CATALOG.iter().zip(seeds);
+    for (entry, seed) in size::chosen(runs, |it| crate::catalog::is_cheap(it.0.name)) {
         let run = || open(entry.name, seed, Keep::Digest);
         if let Err(difference) = determinism::check(run(), run()) {
             panic!("{}\n{difference}", replay(entry.name, seed));

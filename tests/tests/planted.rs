@@ -73,7 +73,7 @@ impl Case {
     }
 
     fn holds_up(&self) {
-        for seed in 1..=size::cases(HEALTHY_SEEDS) {
+        for seed in 1..=size::size(1, HEALTHY_SEEDS) {
             let report = self.run(seed, Planted::Nothing);
             for verdict in report.verdicts.iter().filter(|verdict| {
                 // A client that reads from a lagging follower does not always see its own writes.

@@ -14,9 +14,6 @@ use seedbed_tests::promises::{Outcome, draw, run, service, ten_thousand};
 use seedbed_tests::runs::parse;
 use seedbed_tests::sources::{read, table};
 
-/// The seeds at which each mode is tested in a normal test run.
-const SEEDS: Range<u64> = 0..6;
-
 /// Runs a mode at the given seeds and returns the number of acknowledged operations.
 fn keeps_its_promises(mode: &Mode, seeds: impl IntoIterator<Item = u64>) -> u64 {
     let mut acknowledged = 0;
@@ -37,8 +34,12 @@ fn keeps_its_promises(mode: &Mode, seeds: impl IntoIterator<Item = u64>) -> u64 
 #[test]
 fn every_mode_keeps_its_promises_inside_its_budget() {
     for mode in CATALOG {
-        let acknowledged = keeps_its_promises(mode, SEEDS);
-        assert!(acknowledged > 500, "{}: {acknowledged}", mode.name);
+        let acknowledged = keeps_its_promises(mode, 0..size::cases(6));
+        assert!(
+            acknowledged > size::size(83, 500),
+            "{}: {acknowledged}",
+            mode.name
+        );
     }
 }
 
@@ -78,10 +79,11 @@ fn one_step_beyond_its_budget_the_promise_falls_that_is_named() {
 
 /// Counts the acknowledged updates that start after the nodes in `down` have been down for a while.
 fn acknowledged_without(mode: &Mode, down: &[&str]) -> usize {
+    let think = size::size("400ms", "10ms");
     let mut text = format!(
         "schema = 1\ntitle = \"Some are down\"\nduration = \"4s\"\n\
          [cluster]\nprotocol = \"{}\"\nreplicas = 3\n{}\n{}\
-         [[load]]\nname = \"writer\"\nkind = \"closed\"\nclients = 3\nthink = \"10ms\"\n\
+         [[load]]\nname = \"writer\"\nkind = \"closed\"\nclients = 3\nthink = \"{think}\"\n\
          keys = {{ count = 10, distribution = \"uniform\" }}\nreads_percent = 0\n",
         mode.protocol,
         mode.cluster,

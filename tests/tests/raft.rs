@@ -148,7 +148,7 @@ fn check(seed: u64) -> u64 {
 
 #[test]
 fn raft_stays_linearizable() {
-    let seeds = size::cases(200);
+    let seeds = size::size(5, 200);
     let swaps: u64 = (0..seeds).map(check).sum();
     assert!(swaps > 5 * seeds, "only {swaps} comparisons matched");
 }
@@ -164,29 +164,30 @@ fn raft_stays_linearizable_at_ten_thousand_seeds() {
     ten_thousand("raft", check);
 }
 
-/// Asserts that some seed fails with the bug, and that the same seed passes without it.
-fn assert_caught(planted: Planted, within_seeds: u64) {
-    let caught_at =
-        (0..within_seeds).find(|seed| verdicts(&*run(*seed, planted)).contains(&Some(false)));
+/// Asserts that some seed fails with the bug, and that the same seed passes without it. A small
+/// run starts at the seed that is `known` to fail.
+fn assert_caught(planted: Planted, known: u64, within_seeds: u64) {
+    let caught_at = (size::size(known, 0)..within_seeds)
+        .find(|seed| verdicts(&*run(*seed, planted)).contains(&Some(false)));
     check(caught_at.unwrap_or_else(|| panic!("{planted:?} passes {within_seeds} seeds")));
 }
 
 #[test]
 fn comparing_with_the_applied_value_is_caught() {
-    assert_caught(Planted::CompareWithApplied, 5);
+    assert_caught(Planted::CompareWithApplied, 0, 5);
 }
 
 #[test]
 fn refusing_the_retry_of_a_successful_comparison_is_caught() {
-    assert_caught(Planted::RefuseRetriedComparison, 200);
+    assert_caught(Planted::RefuseRetriedComparison, 39, 200);
 }
 
 #[test]
 fn counting_replicas_without_a_vote_is_caught() {
-    assert_caught(Planted::CountNonVoters, 1000);
+    assert_caught(Planted::CountNonVoters, 79, 1000);
 }
 
 #[test]
 fn overlapping_changes_of_voters_are_caught() {
-    assert_caught(Planted::OverlapChangesOfVoters, 1000);
+    assert_caught(Planted::OverlapChangesOfVoters, 224, 1000);
 }

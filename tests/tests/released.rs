@@ -10,6 +10,7 @@ use seedbed_scenarios::session::{self, Keep};
 use seedbed_scenarios::store::rows::{Spelling, line};
 use seedbed_scenarios::store::{Opening, Range, Store};
 use seedbed_sim::{FileDisk, Seed};
+use seedbed_test_size as size;
 use seedbed_tests::sources::root;
 
 fn released(folder: &str) -> PathBuf {
@@ -34,12 +35,20 @@ fn released_scenario_files_come_out_as_they_expect() {
     let chapters = entries(&folder);
     let files: Vec<PathBuf> = chapters.iter().flat_map(|it| entries(it)).collect();
     assert_eq!(files.len(), 74);
-    let mut others = Vec::new();
-    for path in files {
+    let scenarios = files.iter().map(|path| {
         let name = path.strip_prefix(&folder).expect("a file of the folder");
         let name = name.to_string_lossy().replace('\\', "/");
-        let text = std::fs::read_to_string(&path).expect("a scenario");
+        let text = std::fs::read_to_string(path).expect("a scenario");
         let scenario = file::parse(&name, &text).unwrap_or_else(|errors| panic!("{errors}"));
+        (name, scenario)
+    });
+    let is_small = |name: &str| {
+        name.starts_with("ddia/")
+            || CORRECTED.contains(&name)
+            || crate::catalog::is_cheap(name.trim_end_matches(".toml"))
+    };
+    let mut others = Vec::new();
+    for (name, scenario) in size::chosen(scenarios, |it| is_small(&it.0)) {
         let report = session::open(&name, scenario, Seed(1), Keep::Digest).report();
         if !report.expectations_hold() {
             others.push(name);

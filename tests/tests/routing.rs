@@ -5,11 +5,15 @@ use seedbed_protocols::replication::single_leader::Planted;
 use seedbed_scenarios::checkers::{Question, Setting, Terms, find};
 use seedbed_scenarios::session::{Keep, Session, open_planted};
 use seedbed_sim::Seed;
+use seedbed_test_size as size;
 use seedbed_tests::runs::{changed, open_text, parse, scenario};
 
 const SEEDS: std::ops::RangeInclusive<u64> = 1..=30;
-/// The seeds for scenarios that have thousands of events.
-const FEW_SEEDS: std::ops::RangeInclusive<u64> = 1..=8;
+
+/// Returns the seeds for scenarios that have thousands of events.
+fn few_seeds() -> std::ops::RangeInclusive<u64> {
+    1..=size::size(2, 8)
+}
 
 /// Returns whether a guarantee held in a finished run.
 fn holds(run: &dyn Session, check: &str) -> bool {
@@ -81,7 +85,7 @@ fn each_strategy_keeps_what_it_promises_and_no_more() {
     ];
     for (routing, keeps, breaks) in cases {
         let text = users(routing);
-        let runs = FEW_SEEDS.map(|seed| {
+        let runs = few_seeds().map(|seed| {
             let mut run = open_text(&text, seed);
             run.run_to_end();
             run
@@ -148,7 +152,7 @@ fn a_token_keeps_monotonic_reads_through_a_failover() {
 fn without_a_cap_reads_are_as_old_as_the_follower() {
     let cap = "routing = { strategy = \"lag-cap\", lag_max = \"100ms\", ask_every = \"20ms\" }";
     let text = changed("routing/lag-cap", cap, "routing = \"any-follower\"");
-    for seed in FEW_SEEDS {
+    for seed in few_seeds() {
         let report = open_text(&text, seed).report();
         let mut expectations = report.expectations.iter();
         let staleness = expectations.find(|it| it.expect.starts_with("bounded-staleness"));
@@ -181,7 +185,7 @@ fn a_device_that_is_cut_off_from_the_store_is_not_heard_of() {
 
 /// Returns whether a planted bug makes the scenario fail its expectation for `check` at some seed.
 fn is_caught(text: &str, planted: Planted, check: &str) -> bool {
-    FEW_SEEDS.into_iter().any(|seed| {
+    few_seeds().any(|seed| {
         let run = open_planted("planted", parse(text), Seed(seed), Keep::Digest, planted);
         let report = run.report();
         let mut expectations = report.expectations.iter();

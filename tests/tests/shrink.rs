@@ -11,6 +11,7 @@ use seedbed_scenarios::search::shrink::{Hands, Lab, OneByOne, ShrinkError, Shrun
 use seedbed_scenarios::session::{Keep, Session, open_planted};
 use seedbed_scenarios::sweep::{self, Outcome, Repeat};
 use seedbed_sim::Seed;
+use seedbed_test_size as size;
 use seedbed_tests::faulty::{self, Work};
 use seedbed_tests::runs;
 
@@ -50,15 +51,47 @@ fn shrunk(
     shrink("faulty.toml", scenario, Seed(seed), keep, &lab)
 }
 
+/// Returns the file of the faulty cluster without its faults. A small run has a tenth of the time,
+/// and fewer keys, so that clients still meet the same key again.
+fn before_faults() -> String {
+    let text = faulty::before(Work::Usual);
+    let short = text
+        .replace("\"3s\"", "\"300ms\"")
+        .replace("count = 200", "count = 30");
+    size::size(short, text)
+}
+
+/// Returns the faulty cluster. In a small run, each replica crashes once and one also pauses.
+fn faulty_cluster() -> Scenario {
+    let faults = r#"fault = [
+  { at = "40ms", until = "60ms", kind = "pause", node = "follower-1" },
+  { at = "130ms", until = "160ms", kind = "crash", node = "follower-1" },
+  { at = "170ms", until = "200ms", kind = "crash", node = "follower-2" },
+  { at = "260ms", until = "280ms", kind = "crash", node = "leader" },
+]"#;
+    let small = runs::parse(&format!("{faults}{}", before_faults()));
+    size::size(small, faulty::cluster(Work::Usual))
+}
+
+/// Returns the file of `lag/generated-load`, which a small run shortens.
+fn generated_load() -> String {
+    let duration = size::size("duration = \"300ms\"", "duration = \"2s\"");
+    runs::changed("lag/generated-load", "duration = \"2s\"", duration)
+}
+
 fn is_found_shrunk_and_explained(planted: Planted, check: &str) -> Shrunk {
-    let scenario = faulty::cluster(Work::Usual);
+    let scenario = faulty_cluster();
     let seed = swept(&scenario, planted, check);
     let seed = seed.unwrap_or_else(|| panic!("no seed below 1,000 shows {planted:?}"));
     let small = shrunk(&scenario, seed, planted, Some(check)).expect("it falls");
     let text = small.to_toml();
     let scenario = file::parse("small.toml", &text).unwrap_or_else(|e| panic!("{e}\n{text}"));
     assert_eq!(scenario, small.scenario, "{text}");
-    assert!(small.before.operations > 1_000, "{:?}", small.before);
+    assert!(
+        small.before.operations > size::size(100, 1_000),
+        "{:?}",
+        small.before
+    );
     let size = scenario.steps.len() + scenario.faults.len() + scenario.messages.len();
     assert!(size <= 10, "{text}");
     assert!(!small.reasons.is_empty(), "{text}");
@@ -152,7 +185,7 @@ fn a_follower_that_answers_before_its_recovery_ends() {
 
 #[test]
 fn a_stale_read_is_explained_by_the_change_that_was_still_in_flight() {
-    let scenario = runs::scenario("lag/generated-load");
+    let scenario = runs::parse(&generated_load());
     let keep = Some("read-your-writes-in-real-time");
     let small = shrunk(&scenario, 1, Planted::Nothing, keep).expect("it falls");
     nothing_can_go_and_nothing_disturbs_it(&small, Planted::Nothing);
@@ -196,8 +229,8 @@ fn shrunk_stale_reads(network: &str) -> Vec<String> {
     let scenario = runs::parse(&UNEVEN.replace("NETWORK", network));
     let check = "read-your-writes-in-real-time";
     let keeps = |seed: &u64| falls(&scenario, *seed, Planted::Nothing, check);
-    let mut texts = Vec::new();
-    for seed in (0..200).filter(keeps).take(6) {
+    let (mut texts, count) = (Vec::new(), size::size(1, 6));
+    for seed in (0..200).filter(keeps).take(count) {
         let small = shrunk(&scenario, seed, Planted::Nothing, Some(check)).expect("it falls");
         let text = small.to_toml();
         assert!(small.scenario.steps.len() <= 3, "{text}");
@@ -213,7 +246,7 @@ fn shrunk_stale_reads(network: &str) -> Vec<String> {
         }
         texts.push(text);
     }
-    assert_eq!(texts.len(), 6, "few seeds show it");
+    assert_eq!(texts.len(), count, "few seeds show it");
     texts
 }
 
@@ -249,7 +282,7 @@ impl Hands for LastFirst {
 
 #[test]
 fn the_result_does_not_hang_on_who_runs_the_candidates() {
-    let scenario = runs::scenario("lag/generated-load");
+    let scenario = runs::parse(&generated_load());
     let open = |scenario, seed, keep| open_planted("t", scenario, seed, keep, Planted::Nothing);
     let shrink = |hands: &dyn Hands| {
         let lab = Lab::new(&open, hands);
@@ -284,15 +317,18 @@ fn what_holds_can_not_be_shrunk_and_what_is_no_check_not_be_kept() {
 /// listing them.
 #[test]
 fn nemeses_find_planted_bugs_that_nobody_planned_for() {
-    let nemesis = r#"
+    let (rarest, commonest, longest) = size::size((1_800, 3_600, "50ms"), (60, 600, "500ms"));
+    let nemesis = format!(
+        r#"
 [[nemesis]]
 faults = ["crash", "pause", "cut", "partition", "delay"]
-rate_per_minute = { from = 60, to = 600 }
-lasts = { from = "10ms", to = "500ms" }
+rate_per_minute = {{ from = {rarest}, to = {commonest} }}
+lasts = {{ from = "10ms", to = "{longest}" }}
 at_most = 2
 swarm = true
-"#;
-    let scenario = runs::parse(&format!("{}{nemesis}", faulty::before(Work::Usual)));
+"#
+    );
+    let scenario = runs::parse(&format!("{}{nemesis}", before_faults()));
     for (planted, check) in [
         (Planted::AckBeforeSync, "durability"),
         (Planted::SkipEntryAfterReconnect, "convergence"),
@@ -448,7 +484,7 @@ node = "leader"
 
 #[test]
 fn clients_go_on_reading_by_the_rule_that_they_had() {
-    let scenario = runs::scenario("lag/generated-load");
+    let scenario = runs::parse(&generated_load());
     let small = shrunk(&scenario, 1, Planted::Nothing, None).expect("it falls");
     let routing = |scenario: &Scenario| scenario.clients[0].routing;
     assert_eq!(routing(&small.scenario), routing(&scenario));
@@ -469,7 +505,7 @@ fn cost_of_shrinking(scenario: &Scenario, check: &str) -> (Shrunk, u64) {
 #[test]
 fn a_long_run_is_shrunk_by_short_ones() {
     let mut costs = Vec::new();
-    for seconds in [5, 10] {
+    for seconds in size::size([4, 6], [5, 10]) {
         let (small, cost) = cost_of_shrinking(&faulty::wiped_twice(seconds), "durability");
         assert!(small.before.operations > (seconds - 2) * 250);
         assert!(small.after.operations <= 3, "{}", small.to_toml());
@@ -499,7 +535,7 @@ impl Watch for Patience {
 
 #[test]
 fn whoever_has_had_enough_gets_the_smallest_so_far() {
-    let scenario = faulty::cluster(Work::Usual);
+    let scenario = faulty_cluster();
     let planted = Planted::SkipEntryAfterReconnect;
     let seed = swept(&scenario, planted, "convergence").expect("a seed shows it");
     let open = |scenario, seed, keep| open_planted("t", scenario, seed, keep, planted);
@@ -511,7 +547,7 @@ fn whoever_has_had_enough_gets_the_smallest_so_far() {
     let whole = ended_after(u64::MAX).expect("it falls");
     assert!(whole.is_least && !whole.to_toml().contains("may not be minimal"));
     let mut sizes = Vec::new();
-    for runs in [20, 40, 80] {
+    for runs in size::size([7, 10, 20], [20, 40, 80]) {
         let Ok(part) = ended_after(runs) else {
             continue;
         };

@@ -11,6 +11,7 @@ use seedbed_scenarios::search::shrink::{Lab, OneByOne, Shrunk, Watch, shrink};
 use seedbed_scenarios::session::{self, Keep};
 use seedbed_scenarios::view::IncidentKind;
 use seedbed_sim::Seed;
+use seedbed_test_size as size;
 use seedbed_tests::runs;
 
 const SEED: Seed = Seed(1);
@@ -231,7 +232,7 @@ fn a_shrunk_file_runs_and_shows_the_same_violation() {
             assert!(!text.contains(table), "{table} is not needed in\n{text}");
         }
         let mut runner = TestRunner::new(Config {
-            cases: 4,
+            cases: size::cases(4),
             max_shrink_iters: 0,
             failure_persistence: None,
             rng_seed: RngSeed::Fixed(1),
@@ -257,11 +258,12 @@ fn every_table_of_a_scenario_is_in_a_base_or_its_additions() {
     // The reference documentation has a row for each field. The fields collected here are the
     // file's tables and the lists of tables in `[cluster]`.
     let mut tables = BTreeSet::new();
-    for page in protocols
+    let pages = protocols
         .iter()
         .map(String::as_str)
-        .chain(["scenario", "cluster"])
-    {
+        .chain(["scenario", "cluster"]);
+    let small = ["scenario", "cluster/leaderless", "cluster/multi-leader"];
+    for page in size::chosen(pages, |it| small.contains(it)) {
         let ending = if page == "scenario" {
             "table"
         } else {
@@ -381,12 +383,16 @@ fn one_kind_of_incident_does_not_shrink_to_another() {
 
 #[test]
 fn faults_of_every_kind_can_be_written_down() {
-    let nemesis = r#"nemesis+={ faults = "all", rate_per_minute = 1200, lasts = { from = "1ms", to = "300ms" }, at_most = 4, start = "300ms" }"#;
+    // A small run draws as many faults in one scenario as a full run does in four.
+    let (rate, longest) = size::size((4_800, "75ms"), (1_200, "300ms"));
+    let nemesis = format!(
+        r#"nemesis+={{ faults = "all", rate_per_minute = {rate}, lasts = {{ from = "1ms", to = "{longest}" }}, at_most = 4, start = "300ms" }}"#
+    );
     let base = &BASES[0];
-    for name in ["a", "b", "c", "d"] {
+    for name in size::chosen(["a", "b", "c", "d"], |it| *it == "a") {
         // A nemesis's random stream depends on its name.
         let assignments = [
-            nemesis.to_owned(),
+            nemesis.clone(),
             format!("nemesis.1.name={name}"),
             "expect+={ check = \"linearizable\", verdict = \"holds\" }".to_owned(),
         ];

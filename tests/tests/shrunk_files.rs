@@ -11,6 +11,7 @@ use seedbed_scenarios::search::shrink::{Lab, OneByOne, ShrinkError, Shrunk, shri
 use seedbed_scenarios::session::{self, Keep};
 use seedbed_scenarios::sweep::{Header, Until};
 use seedbed_sim::{Distribution, Seed};
+use seedbed_test_size as size;
 use seedbed_tests::runs;
 
 const FAMILIES: [&str; 8] = [
@@ -162,7 +163,8 @@ verdict = "holds"
 #[test]
 fn a_file_that_depends_on_its_seed_carries_it_and_states_the_share_that_a_sweep_finds() {
     let scenario = runs::parse(FAILOVERS);
-    let mut all = (2..100).filter_map(|seed| shrunk(&scenario, seed).ok());
+    // Seed 33 is known to give such a file.
+    let mut all = (size::size(33, 2)..100).filter_map(|seed| shrunk(&scenario, seed).ok());
     let small = all.find(|it| !violates(&report(&it.scenario, 1), &it.label()));
     let small = small.expect("a file that does not reproduce at the default seed");
     let (text, label) = (small.to_toml(), small.label());

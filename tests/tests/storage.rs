@@ -49,17 +49,15 @@ fn a_disk_that_lies_about_syncs_is_found_out() {
     }
 }
 
-/// The number of stores to damage for each engine. `DAMAGES` sets how many times each store is
-/// damaged.
+/// The number of stores to damage for each engine.
 const DAMAGED_STORES: u64 = 10;
-const DAMAGES: usize = 20;
 
 #[test]
 fn a_damaged_store_gives_the_right_rows_or_is_refused_and_a_salvage_keeps_what_can_be_read() {
-    let mut violations = Vec::new();
+    let (mut violations, damages) = (Vec::new(), size::size(8, 20));
     for entry in durable() {
         for seed in 0..size::cases(DAMAGED_STORES) {
-            match caught(|| damage::check_seed(entry.kind, Planted::Nothing, seed, DAMAGES)) {
+            match caught(|| damage::check_seed(entry.kind, Planted::Nothing, seed, damages)) {
                 Ok(tried) => println!("{}, seed {seed}: {tried:?}", entry.name),
                 Err(violation) => violations.push(violation.0),
             }

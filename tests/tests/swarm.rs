@@ -160,14 +160,14 @@ fn broken(text: &str, report: &Report) -> Vec<String> {
 #[test]
 fn whatever_is_drawn_the_protocol_keeps_its_promises() {
     let mut operations = 0;
-    for seed in 1..=size::cases(SEEDS) {
+    for seed in 1..=size::size(10, SEEDS) {
         let text = scenario(seed);
         let report = run(&text, seed, Planted::Nothing);
         let broken = broken(&text, &report);
         assert!(
             broken.is_empty(),
             "{broken:?}: save the file below as swarm.toml and run\n\
-             cargo run -p seedbed -- explore ./swarm.toml --seed {seed}\n{text}\n{}",
+             cargo run -- explore ./swarm.toml --seed {seed}\n{text}\n{}",
             report.to_text()
         );
         assert_eq!(report.ended, "healed and settled", "seed {seed}\n{text}");

@@ -103,7 +103,7 @@ fn starts_with(text: &str, suffix: &str) -> bool {
 #[test]
 fn names_made_of_our_phrases_are_unchanged_in_every_report() {
     let (mut unchanged, mut changed) = (0, Vec::new());
-    for entry in size::sample(CATALOG, 2) {
+    for entry in size::chosen(CATALOG, |it| crate::catalog::is_cheap(it.name)) {
         let (text, suffixes) = renamed(entry.text, &mut Stream::named(Seed(1), entry.name));
         if suffixes.is_empty() {
             continue;
@@ -121,7 +121,10 @@ fn names_made_of_our_phrases_are_unchanged_in_every_report() {
         }
     }
     assert!(changed.is_empty(), "{}", changed.join("\n"));
-    assert!(unchanged > size::cases(10_000), "only {unchanged} names");
+    assert!(
+        unchanged > size::size(400, 10_000),
+        "only {unchanged} names"
+    );
 }
 
 #[test]
@@ -130,8 +133,9 @@ fn a_deposed_leader_is_labelled_but_no_key_that_mentions_it() {
         .expect("a scenario")
         .text;
     let key = quoted_after(original, "\nkey = \"")[0];
-    for phrase in PHRASES {
-        let name = format!("{OPENING} {phrase} {CLOSING}");
+    // A small run puts all the phrases into one key.
+    for phrases in PHRASES.chunks(size::size(PHRASES.len(), 1)) {
+        let name = format!("{OPENING} {} {CLOSING}", phrases.join(" "));
         let text = original.replace(&format!("\"{key}\""), &format!("\"{name}\""));
         let all = reports(&Case::of_text("renamed.toml", &text, &[])).concat();
         assert!(all.contains("leader (deposed)") && all.contains(&name));

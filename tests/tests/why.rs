@@ -10,6 +10,7 @@ use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::{Injection, Keep, Session};
 use seedbed_scenarios::view::{ExplanationView, IncidentView, LogLine, StatementView};
 use seedbed_sim::{Fault, NodeId, Seed};
+use seedbed_test_size as size;
 
 const SEED: Seed = Seed(1);
 
@@ -264,7 +265,8 @@ fn every_expected_violation_in_the_catalog_has_an_incident_and_a_cause() {
         .filter(|it| it.text.contains("verdict = \"violated\""))
         .collect();
     assert!(entries.len() > 50);
-    for entry in entries {
+    let is_small = |name: &str| name.starts_with("ddia/") || crate::catalog::is_cheap(name);
+    for entry in size::chosen(entries, |it| is_small(it.name)) {
         let (name, case) = (entry.name, Case::new(entry.name, &[]));
         assert!(case.incidents.is_sorted_by_key(|it| it.event), "{name}");
         for finding in case.run.findings() {

@@ -3,9 +3,11 @@
 
 use std::cell::Cell;
 
+use seedbed_scenarios::report::Report;
 use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::Keep;
 use seedbed_sim::Seed;
+use seedbed_test_size as size;
 
 use crate::shrink_tables::GROW_AND_SHRINK;
 use crate::why::Case;
@@ -288,17 +290,16 @@ fn a_slow_link_is_named_and_an_ordinary_one_is_not() {
 
 /// Returns the causes in a run's report, and the number of reruns needed to find them.
 fn report_causes(case: &Case) -> (Vec<String>, u32) {
+    causes_in(&case.run.outcome(), case)
+}
+
+fn causes_in(report: &Report, case: &Case) -> (Vec<String>, u32) {
     let reruns = Cell::new(0);
     let open = || {
         reruns.set(reruns.get() + 1);
         case.variant.open(Seed(1), Keep::Everything)
     };
-    let causes = why::causes(
-        &case.run.outcome(),
-        case.variant.scenario(),
-        &open,
-        "THE LAB",
-    );
+    let causes = why::causes(report, case.variant.scenario(), &open, "THE LAB");
     (causes, reruns.get())
 }
 
@@ -322,7 +323,11 @@ fn a_report_has_the_cause_that_the_lab_finds() {
 
 #[test]
 fn a_report_beyond_the_budget_refers_to_the_lab() {
-    let (paragraphs, reruns) = report_causes(&Case::new("ddia/5-3", &["duration=40m"]));
+    // In a small run, the report only claims the events of a long run.
+    let case = Case::new("ddia/5-3", &[size::size("duration=1s", "duration=40m")]);
+    let mut report = case.run.outcome();
+    report.events *= size::size(2_400, 1);
+    let (paragraphs, reruns) = causes_in(&report, &case);
     assert!(
         paragraphs[0].ends_with("THE LAB") && reruns == 0,
         "{paragraphs:?}"

@@ -17,9 +17,9 @@ use seedbed_scenarios::report::{PROGRAM, run_command};
 use seedbed_scenarios::visible;
 use seedbed_sim::Instant;
 
-use crate::actions::Key;
-use crate::model::Lab;
-use crate::text;
+use seedbed_lab::actions::Key;
+use seedbed_lab::model::Lab;
+use seedbed_lab::text;
 
 /// The place to report bugs, as named in the crash message.
 const REPORT_TO: &str = "the project's issue tracker";
@@ -229,8 +229,39 @@ fn replay(watched: &Watched) -> String {
 
 #[cfg(test)]
 mod tests {
+    use seedbed_lab::host::{Flow, Host, Platform};
+    use seedbed_lab::layout::Size;
+    use seedbed_lab::model::{Goal, Model, Parent};
+    use seedbed_lab::theme::Theme;
+    use seedbed_lab::update::Input;
+    use seedbed_scenarios::experiment::Variant;
+    use seedbed_sim::Instant;
+
     use super::*;
-    use crate::tests::{LARGE, TestDriver};
+    use crate::cli::source::Source;
+
+    struct NoThreads;
+
+    impl Platform for NoThreads {}
+
+    /// Opens a scenario at a time, and types keys.
+    fn lab_at(scenario: &str, millis: u64, keys: &str) -> Lab {
+        let size = Size {
+            width: 120,
+            height: 40,
+        };
+        let model = Model::new(size, Theme::Mono, Parent::Shell);
+        let mut host = Host::new(model, Box::new(NoThreads));
+        let text = Source::find(scenario).unwrap().text().unwrap();
+        host.open(Variant::parse(scenario, &text).unwrap(), 1, None);
+        host.finish();
+        host.seek(Goal::Time(Instant::from_millis(millis)));
+        for key in keys.chars() {
+            assert_eq!(host.send(Input::Key(Key::from(key))), Flow::GoOn);
+            host.finish();
+        }
+        host.model.lab.unwrap()
+    }
 
     fn told(lab: Option<&Lab>) -> String {
         replay(&Watched {
@@ -249,9 +280,7 @@ mod tests {
             "'my file'\\''s.toml'"
         };
         assert!(told(None).contains(&format!("    seedbed run {file} --seed 7\n")));
-        let mut driven = TestDriver::at("ddia/5-3", 30, LARGE);
-        driven.type_keys(":routing=leader⏎⏎");
-        let told = told(Some(driven.lab()));
+        let told = told(Some(&lab_at("ddia/5-3", 30, ":routing=leader⏎⏎")));
         assert!(
             told.contains("explore ddia/5-3 --seed 1 --set routing=leader --at 30ms\n"),
             "{told}"
@@ -261,8 +290,7 @@ mod tests {
 
     #[test]
     fn branches_besides_the_current_one_are_rescued() {
-        let mut driven = TestDriver::at("ddia/5-3", 30, LARGE);
-        let lines = rescue(driven.type_keys("Au:heartbeat=7ms⏎⏎u").lab()).unwrap();
+        let lines = rescue(&lab_at("ddia/5-3", 30, "Au:heartbeat=7ms⏎⏎u")).unwrap();
         assert_eq!(lines.len(), 2);
         assert!(
             lines[0].contains("--set routing=leader") && lines[1].contains("--set heartbeat=7ms"),
@@ -272,15 +300,14 @@ mod tests {
 
     #[test]
     fn an_unsaved_branch_is_rescued() {
-        let mut driven = TestDriver::at("ddia/5-3", 30, LARGE);
-        driven.type_keys("c@50ms⏎");
-        let told = told(Some(driven.lab()));
+        let lab = lab_at("ddia/5-3", 30, "c@50ms⏎");
+        let told = told(Some(&lab));
         let file = told
             .split([' ', '\''])
             .find(|it| it.ends_with(".toml"))
             .unwrap();
-        let replayed = TestDriver::at(file, 50, LARGE);
+        let replayed = lab_at(file, 50, "");
         std::fs::remove_file(file).unwrap();
-        assert_eq!(replayed.digest(), driven.digest());
+        assert_eq!(replayed.snapshot.digest, lab.snapshot.digest);
     }
 }

@@ -1,3 +1,3 @@
-//! The lab's module `groups`. [`seedbed_lab::GROUPS`] lists its protocols.
+//! The lab's module `groups`. [`seedbed_book_lab::GROUPS`] lists its protocols.
 
-seedbed_lab::exports!(seedbed_lab::GROUPS);
+seedbed_book_lab::exports!(seedbed_book_lab::GROUPS);

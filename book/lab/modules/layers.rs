@@ -1,3 +1,3 @@
-//! The lab's module `layers`. [`seedbed_lab::LAYERS`] lists its protocols.
+//! The lab's module `layers`. [`seedbed_book_lab::LAYERS`] lists its protocols.
 
-seedbed_lab::exports!(seedbed_lab::LAYERS);
+seedbed_book_lab::exports!(seedbed_book_lab::LAYERS);

@@ -1,3 +1,3 @@
-//! The lab's module `multi-leader`. [`seedbed_lab::MODULES`] lists its protocols.
+//! The lab's module `multi-leader`. [`seedbed_book_lab::MODULES`] lists its protocols.
 
-seedbed_lab::exports!(seedbed_lab::MULTI_LEADER);
+seedbed_book_lab::exports!(seedbed_book_lab::MULTI_LEADER);

@@ -1,3 +1,3 @@
-//! The lab's module `partitioned`. [`seedbed_lab::MODULES`] lists its protocols.
+//! The lab's module `partitioned`. [`seedbed_book_lab::MODULES`] lists its protocols.
 
-seedbed_lab::exports!(seedbed_lab::PARTITIONED);
+seedbed_book_lab::exports!(seedbed_book_lab::PARTITIONED);

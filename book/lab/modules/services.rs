@@ -1,3 +1,3 @@
-//! The lab's module `services`. [`seedbed_lab::MODULES`] lists its protocols.
+//! The lab's module `services`. [`seedbed_book_lab::MODULES`] lists its protocols.
 
-seedbed_lab::exports!(seedbed_lab::SERVICES);
+seedbed_book_lab::exports!(seedbed_book_lab::SERVICES);

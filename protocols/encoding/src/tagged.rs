@@ -1,8 +1,9 @@
 //! What Protobuf and Thrift share: numbered fields, numbered enums, and files that import others.
 
 use std::cmp::Reverse;
-use std::collections::btree_map::Entry;
-use std::collections::{BTreeMap, BTreeSet};
+
+use seedbed_ordered::map::Entry;
+use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
 
 use crate::error::{Error, Result};
 use crate::schema::{
@@ -18,11 +19,11 @@ pub(crate) struct FileSet<'a> {
     /// The number of files that were asked for. They come before those that are only imported.
     pub(crate) requested: usize,
     /// The identity of every path that was tried, with its position in `files` if it exists.
-    positions: BTreeMap<String, Option<usize>>,
+    positions: SortedMap<String, Option<usize>>,
     /// The paths that were asked for, by their last parts.
-    by_name: BTreeMap<&'a str, Vec<&'a str>>,
+    by_name: SortedMap<&'a str, Vec<&'a str>>,
     /// The identities of the files that must not be read.
-    left_out: BTreeSet<String>,
+    left_out: SortedSet<String>,
 }
 
 /// The result of looking for an import.
@@ -35,14 +36,14 @@ pub(crate) enum Found {
 
 impl<'a> FileSet<'a> {
     pub(crate) fn open(sources: &'a Sources, paths: &'a [String]) -> Result<Self> {
-        let (mut files, mut positions) = (Vec::new(), BTreeMap::new());
+        let (mut files, mut positions) = (Vec::new(), SortedMap::new());
         for path in paths {
             if let Entry::Vacant(entry) = positions.entry(sources.files.identity(path)) {
                 entry.insert(Some(files.len()));
                 files.push(sources.open(path)?);
             }
         }
-        let mut by_name: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        let mut by_name: SortedMap<_, Vec<_>> = SortedMap::new();
         for path in paths.iter().chain(&sources.left_out) {
             by_name.entry(file_name(path)).or_default().push(&**path);
         }
@@ -125,8 +126,8 @@ pub(crate) fn locate(error: Error, files: &[SourceFile], location: &Location) ->
 
 /// Checks that no two fields have the same name or number.
 pub(crate) fn check_fields(record: &RecordType, files: &[SourceFile]) -> Result<()> {
-    let mut names = BTreeSet::new();
-    let mut numbers = BTreeMap::new();
+    let mut names = SortedSet::new();
+    let mut numbers = SortedMap::new();
     for field in &record.fields {
         let (name, number) = (&field.name, number(field));
         let error = if !names.insert(name) {
@@ -144,7 +145,7 @@ pub(crate) fn check_fields(record: &RecordType, files: &[SourceFile]) -> Result<
 
 /// Checks that no two symbols have the same name.
 pub(crate) fn check_symbols(enumeration: &EnumType, files: &[SourceFile]) -> Result<()> {
-    let mut names = BTreeSet::new();
+    let mut names = SortedSet::new();
     match (enumeration.symbols.iter()).find(|symbol| !names.insert(&symbol.name)) {
         Some(symbol) => Err(locate(defined_twice(&symbol.name), files, &symbol.location)),
         None => Ok(()),
@@ -164,7 +165,7 @@ pub(crate) fn fields_by_number<'a>(
     ty: &'a RecordType,
     record: &'a Record,
 ) -> Result<Vec<(&'a Field, &'a Value)>> {
-    let mut values = BTreeMap::new();
+    let mut values = SortedMap::new();
     for (name, value) in &record.fields {
         let known = ty.fields.iter().map(|field| field.name.as_str());
         let position = (ty.named(name)).ok_or_else(|| Error::unknown("field", name, known))?;
@@ -174,7 +175,7 @@ pub(crate) fn fields_by_number<'a>(
     let mut fields: Vec<_> = (values.into_iter())
         .map(|(position, value)| (&ty.fields[position], value))
         .collect();
-    fields.sort_by_key(|(field, _)| field.number);
+    fields.order_by_key(|(field, _)| field.number);
     Ok(fields)
 }
 
@@ -235,7 +236,7 @@ pub(crate) fn text_or_bytes(bytes: &[u8]) -> Value {
 
 /// Keeps one entry for each key, at its first position and with its last value.
 pub(crate) fn distinct(entries: Vec<(Value, Value)>) -> Vec<(Value, Value)> {
-    let mut positions = BTreeMap::new();
+    let mut positions = SortedMap::new();
     let mut kept: Vec<(Value, Value)> = Vec::new();
     for (key, value) in entries {
         // Values have no order, but their descriptions have.
@@ -250,7 +251,7 @@ pub(crate) fn distinct(entries: Vec<(Value, Value)>) -> Vec<(Value, Value)> {
 
 /// Keeps the first of equal items.
 pub(crate) fn distinct_items(mut items: Vec<Value>) -> Vec<Value> {
-    let mut seen = BTreeSet::new();
+    let mut seen = SortedSet::new();
     items.retain(|item| seen.insert(format!("{item:?}")));
     items
 }

@@ -1,7 +1,8 @@
 //! The values that every format encodes.
 
-use std::collections::BTreeMap;
 use std::fmt;
+
+use seedbed_ordered::SortedMap;
 
 use crate::error::Error;
 
@@ -201,7 +202,7 @@ impl From<usize> for Step {
 
 /// Groups values by their names. The groups are in the order in which the names first appear.
 pub(crate) fn grouped<N: Ord + Clone, V>(pairs: impl Iterator<Item = (N, V)>) -> Vec<(N, Vec<V>)> {
-    let mut positions = BTreeMap::new();
+    let mut positions = SortedMap::new();
     let mut groups: Vec<(N, Vec<V>)> = Vec::new();
     for (name, value) in pairs {
         let position = *positions.entry(name.clone()).or_insert(groups.len());

@@ -29,6 +29,7 @@
 
 use std::sync::Arc;
 
+use seedbed_ordered::SortSlice;
 use seedbed_sim::{Instant, Span};
 
 use crate::history::{Function, History, Operation, Value};
@@ -217,7 +218,7 @@ pub fn failovers(history: &History, reigns: &[Reign], parked: &[Parked]) -> Vec<
 /// Returns the leadership terms sorted by epoch.
 pub fn by_epoch(reigns: &[Reign]) -> Vec<&Reign> {
     let mut reigns: Vec<&Reign> = reigns.iter().collect();
-    reigns.sort_by_key(|reign| (reign.epoch, reign.from));
+    reigns.order_by_key(|reign| (reign.epoch, reign.from));
     reigns
 }
 

@@ -2,13 +2,13 @@
 //! earlier ones.
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use seedbed_checkers::history::{
     Completed, Completion, Function, History, HistoryEvent, Invocation, Operation, OperationId,
     Place, ProcessId, Reason, SessionId,
 };
+use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
 use seedbed_sim::{EventId, Instant};
 use seedbed_text::near::quoted;
 
@@ -53,11 +53,11 @@ pub(super) struct Builder {
     lines: Vec<u64>,
     faults: Vec<FaultMark>,
     /// Maps each process number in the file to its thread.
-    processes: BTreeMap<i64, u32>,
+    processes: SortedMap<i64, u32>,
     threads: Vec<Thread>,
-    sessions: BTreeMap<SessionName, SessionId>,
+    sessions: SortedMap<SessionName, SessionId>,
     users: Vec<Arc<str>>,
-    nodes: BTreeSet<Arc<str>>,
+    nodes: SortedSet<Arc<str>>,
     load: Arc<str>,
     no_key: Arc<str>,
     /// Whether keys are numbers, and the line that established this.
@@ -76,11 +76,11 @@ impl Builder {
             ends,
             lines: Vec::new(),
             faults: Vec::new(),
-            processes: BTreeMap::new(),
+            processes: SortedMap::new(),
             threads: Vec::new(),
-            sessions: BTreeMap::new(),
+            sessions: SortedMap::new(),
             users: Vec::new(),
-            nodes: BTreeSet::new(),
+            nodes: SortedSet::new(),
             load: "file".into(),
             no_key: "".into(),
             keys_are_numbers: None,
@@ -236,7 +236,7 @@ impl Builder {
                 },
             )
             .collect();
-        self.faults.sort_by_key(|fault| fault.at);
+        self.faults.order_by_key(|fault| fault.at);
         for fault in &mut self.faults {
             fault.before = Place(times.partition_point(|&time| time < fault.at) as u32);
         }

@@ -14,6 +14,7 @@ use std::borrow::Cow;
 use std::ops::Range;
 
 use seedbed_checkers::history::Value;
+use seedbed_ordered::SortSlice;
 use seedbed_text::diagnostic::Problem;
 
 use super::forms::Dialect;
@@ -132,7 +133,7 @@ impl Data<'_> {
             Self::List(nodes) => Value::List(list(nodes)?.into()),
             Self::Set(nodes) => {
                 let mut elements = list(nodes)?;
-                elements.sort_unstable();
+                elements.order();
                 Value::List(elements.into())
             }
             Self::Number | Self::Map(_) => return None,

@@ -15,10 +15,10 @@
 //! ambiguous is rejected.
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
 use std::fmt;
 
 use seedbed_checkers::history::{SetMerge, Value};
+use seedbed_ordered::SortedSet;
 use seedbed_text::diagnostic::{Origin, Problem};
 use seedbed_text::json::{find_field, syntax_problem};
 use seedbed_text::near::{alternatives, nearest, quoted};
@@ -64,7 +64,7 @@ pub(super) struct Reader {
     /// The number of events that the header declares.
     promised: Option<u64>,
     begun: bool,
-    harmless: BTreeSet<String>,
+    harmless: SortedSet<String>,
     ignored: IgnoredFields,
     set_merge: Option<SetMerge>,
 }
@@ -76,7 +76,7 @@ impl Reader {
             tuples: Tuples::new("`[key, value]`"),
             promised: None,
             begun: false,
-            harmless: BTreeSet::new(),
+            harmless: SortedSet::new(),
             ignored: IgnoredFields::default(),
             set_merge: None,
         }

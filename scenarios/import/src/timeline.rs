@@ -15,8 +15,7 @@
 //! exactly when another ends is treated as concurrent with it. The line order of such a file is not
 //! evidence of any stricter ordering. Only the events of a single process keep their order.
 
-use std::collections::BTreeMap;
-
+use seedbed_ordered::{SortSlice, SortedMap};
 use seedbed_text::diagnostic::Origin;
 
 use super::builder::{Builder, Ends, without_time};
@@ -156,15 +155,15 @@ impl Timeline {
 /// Sorts events by time. See the [module](self) documentation for the order of events at the same
 /// instant.
 fn sort(events: &mut [Unsorted]) {
-    events.sort_by_key(|it| it.event.time);
-    let mut last: BTreeMap<i64, (i64, u32)> = BTreeMap::new();
+    events.order_by_key(|it| it.event.time);
+    let mut last: SortedMap<i64, (i64, u32)> = SortedMap::new();
     for it in &mut *events {
         let time = it.event.time.unwrap_or_default().cast_signed();
         let is_end = it.event.kind != Kind::Invoke;
         it.rank = rank(last.get(&it.event.process).copied(), time, is_end);
         last.insert(it.event.process, (time, it.rank));
     }
-    events.sort_by_key(|it| (it.event.time, it.rank, it.event.kind != Kind::Invoke));
+    events.order_by_key(|it| (it.event.time, it.rank, it.event.kind != Kind::Invoke));
 }
 
 /// Returns an event's rank among the events at the same instant. Invocations come before

@@ -5,11 +5,11 @@
 
 #![allow(clippy::disallowed_types, reason = "forks may run on several threads")]
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use seedbed_ordered::{SortedMap, SortedSet};
 use xxhash_rust::xxh3::xxh3_128;
 
 use crate::{Event, Input, Instance, Output, Problem, Program, Remark, Tier};
@@ -73,11 +73,11 @@ pub(crate) struct Tree {
     /// The steps in the order in which they were taken, so each follows its parent.
     pub(crate) steps: Vec<Step>,
     /// The index of the step that leads to each position.
-    pub(crate) indexes: BTreeMap<Position, usize>,
+    pub(crate) indexes: SortedMap<Position, usize>,
     /// The idle instances, least recently used first.
     live: Vec<Live>,
     /// The positions at which instances were killed to make room.
-    evicted: BTreeSet<Position>,
+    evicted: SortedSet<Position>,
     /// The number of times that such an instance was needed again.
     regrets: usize,
 }
@@ -206,7 +206,7 @@ impl Record {
     /// Returns the files of the nodes that are running. Each path begins with a node's name.
     pub fn files(&self) -> Vec<(PathBuf, Vec<u8>)> {
         let tree = self.tree();
-        let latest = BTreeMap::from_iter(tree.live.iter().map(|it| (&*it.node, it)));
+        let latest = SortedMap::from_iter(tree.live.iter().map(|it| (&*it.node, it)));
         let mut all = Vec::new();
         for (node, live) in latest {
             let files = live.instance.files().into_iter();

@@ -2,9 +2,10 @@
 
 #![allow(clippy::disallowed_types, reason = "runs may be on several threads")]
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::panic::RefUnwindSafe;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
+
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use crate::{Input, Output, Program, Record};
 
@@ -17,7 +18,7 @@ pub struct Records(Source);
 
 #[derive(Debug)]
 enum Source {
-    Program(Arc<dyn Program>, Mutex<BTreeMap<u64, Weak<Record>>>),
+    Program(Arc<dyn Program>, Mutex<SortedMap<u64, Weak<Record>>>),
     Isolated(Arc<dyn Program>),
     Saved(Arc<Record>),
 }
@@ -80,7 +81,7 @@ impl Record {
 /// Returns a copy of a name that lasts as long as the process. Each distinct name is stored once,
 /// so callers must limit their number.
 pub fn intern(name: &str) -> &'static str {
-    static NAMES: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
+    static NAMES: Mutex<SortedSet<&'static str>> = Mutex::new(SortedSet::new());
     let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);
     let known = names.get(name).copied();
     let name = known.unwrap_or_else(|| Box::leak(name.into()));

@@ -2,7 +2,9 @@
 //! with the settings.
 
 use crate::runs::{changed, holds, run, text};
+use seedbed_scenarios::file::edit;
 use seedbed_scenarios::report::Report;
+use seedbed_test_size::size;
 
 /// Returns the value of one of a replica's measures. Measures are stored either as whole numbers or
 /// in thousandths.
@@ -17,13 +19,21 @@ fn measured(report: &Report, node: &str, measure: &str) -> f64 {
     }
 }
 
+/// Runs a scenario at seed 1. In a small run, its load ends after `operations`.
+fn run_up_to(text: &str, operations: u32) -> Report {
+    let limit = format!("load.1.operations={operations}");
+    let (text, _) = edit::apply("catalog.toml", text, &size(vec![limit], vec![]))
+        .unwrap_or_else(|error| panic!("{error}"));
+    run(&text, 1)
+}
+
 #[test]
 fn page_images_and_checkpoints_are_most_of_what_a_b_tree_writes() {
     let name = "storage/b-tree-and-lsm-tree";
     let old = "checkpoint_log_bytes = 131072";
     let without = changed(name, "full_page_images = true", "full_page_images = false");
     let seldom = changed(name, old, "checkpoint_log_bytes = 1048576");
-    let times = |text: &str| measured(&run(text, 1), "b-tree", "write-amplification");
+    let times = |text: &str| measured(&run_up_to(text, 1_400), "b-tree", "write-amplification");
     let (with, without, seldom) = (times(text(name)), times(&without), times(&seldom));
     assert!(
         with > 2.0 * without && without > seldom,
@@ -65,7 +75,7 @@ fn larger_slices_of_compaction_make_longer_tails() {
     let name = "storage/compaction-in-slices";
     let larger = changed(name, "slice_bytes = 16384", "slice_bytes = 262144");
     let p99 = |text: &str| {
-        let report = run(text, 1);
+        let report = run_up_to(text, 1_200);
         let mut latencies = report.latencies.iter();
         latencies.find(|it| it.f == "write").expect("writes").p99_us
     };
@@ -103,7 +113,12 @@ fn without_compaction_little_is_written_and_much_must_be_looked_at() {
 fn a_copy_on_write_tree_pays_for_each_checkpoint() {
     let name = "storage/crash-recovery";
     let often = changed(name, "checkpoint_entries = 256", "checkpoint_entries = 16");
-    let written = |text: &str| measured(&run(text, 1), "copy-on-write", "written-bytes");
+    let written = |text: &str| {
+        // A crash resets the count, and a short load is over by then.
+        let (without_crashes, _) = text.split_once("[[fault]]").expect("faults");
+        let report = run_up_to(size(without_crashes, text), 600);
+        measured(&report, "copy-on-write", "written-bytes")
+    };
     assert!(written(&often) > 5.0 * written(text(name)));
 }
 
@@ -114,7 +129,7 @@ fn a_tree_that_changes_no_page_in_use_has_no_page_to_tear() {
         .lines()
         .find(|it| it.starts_with("engine = { kind"));
     let cow = changed(name, line.expect("a B-tree"), "engine = \"cow\"");
-    for seed in 1..=10 {
+    for seed in 1..=size(1, 10) {
         assert_eq!(holds(&run(&cow, seed), "liveness"), Some(true), "{seed}");
     }
 }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use seedbed_scenarios::export::chrome;
 use seedbed_scenarios::session::Session;
 use seedbed_scenarios::trace::What;
+use seedbed_test_size::chosen;
 use serde_json::Value;
 
 use super::finished;
@@ -37,16 +38,19 @@ fn track(event: &Value) -> (u64, u64) {
     (number("pid"), number("tid"))
 }
 
-const RUNS: [(&str, u64); 4] = [
-    ("ddia/5-2", 1),
-    ("ddia/5-4", 7),
-    ("lag/crash-catch-up", 1),
-    ("lag/generated-load", 2),
-];
+fn runs() -> Vec<(&'static str, u64)> {
+    let runs = [
+        ("ddia/5-2", 1),
+        ("ddia/5-4", 7),
+        ("lag/crash-catch-up", 1),
+        ("lag/generated-load", 2),
+    ];
+    chosen(runs, |(name, _)| *name != "lag/generated-load")
+}
 
 #[test]
 fn events_have_the_fields_of_their_phase_and_come_in_order() {
-    for (name, seed) in RUNS {
+    for (name, seed) in runs() {
         let document = document(finished(name, seed).as_ref());
         assert_eq!(document["displayTimeUnit"], "ns");
         let mut last = 0;
@@ -78,7 +82,7 @@ fn events_have_the_fields_of_their_phase_and_come_in_order() {
 
 #[test]
 fn slices_have_durations_and_nest_on_their_threads() {
-    for (name, seed) in RUNS {
+    for (name, seed) in runs() {
         let document = document(finished(name, seed).as_ref());
         let mut open: BTreeMap<(u64, u64), Vec<u64>> = BTreeMap::new();
         for slice in phase(&document, "X") {
@@ -99,7 +103,7 @@ fn slices_have_durations_and_nest_on_their_threads() {
 
 #[test]
 fn every_flow_begins_once_and_ends_once_after_that_on_slices() {
-    for (name, seed) in RUNS {
+    for (name, seed) in runs() {
         let session = finished(name, seed);
         let document = document(session.as_ref());
         let slices: Vec<_> = phase(&document, "X")

@@ -6,6 +6,7 @@ use roxmltree::{Document, Node};
 use seedbed_scenarios::draw::{Around, DrawError, Frame, Theme, choose, svg, timeline};
 use seedbed_scenarios::session::Session;
 use seedbed_sim::Instant;
+use seedbed_test_size::{chosen, size};
 
 use super::{finished, finished_file};
 
@@ -79,14 +80,15 @@ fn stays_inside(document: &Document<'_>) {
 
 #[test]
 fn every_scenario_gives_a_well_formed_picture_for_both_sorts_of_pages() {
-    for name in [
+    let names = [
         "ddia/5-2",
         "ddia/5-3",
         "ddia/5-4",
         "lag/crash-catch-up",
         "lag/generated-load",
-    ] {
-        for seed in [1, 2] {
+    ];
+    for name in chosen(names, |name| *name != "lag/generated-load") {
+        for seed in 1..=size(1, 2) {
             let session = finished(name, seed);
             let whole = Frame::Between {
                 from: None,

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use seedbed_scenarios::history::Operation;
 use seedbed_scenarios::report::Report;
 use seedbed_sim::Instant;
+use seedbed_test_size::size;
 
 use crate::runs::{changed, finished, holds, run};
 
@@ -81,7 +82,7 @@ fn clients_find_the_new_leader_though_they_give_up_before_it_leads() {
         (elects, format!("{crash}{reads}")),
         (&elects.replace('3', "5"), format!("{lost}{crash}{reads}")),
     ] {
-        for seed in 1..=10 {
+        for seed in 1..=size(3, 10) {
             let answered = answered_by(&scenario(cluster, &tables), seed, 8);
             assert!(
                 answered.len() >= 3 && answered.iter().all(Option::is_some),
@@ -216,7 +217,7 @@ fn who_asks_first_whether_it_could_win_unseats_nobody() {
     let timeout = "timeout = \"300ms\"";
     let asks_first = format!("{timeout}, pre_vote = true");
     let text = changed("failover/returning-member", timeout, &asks_first);
-    for seed in 1..=50 {
+    for seed in 1..=size(3, 50) {
         let report = run(&text, seed);
         assert!(
             report.failovers.is_empty(),
@@ -226,7 +227,7 @@ fn who_asks_first_whether_it_could_win_unseats_nobody() {
     }
     // A dead leader is still replaced.
     let text = format!("{text}\n{}", crash("leader", "3s", None));
-    for seed in 1..=50 {
+    for seed in 1..=size(3, 50) {
         let report = run(&text, seed);
         assert_eq!(
             report.failovers.len(),

@@ -4,6 +4,7 @@ use seedbed_sim::Span;
 
 use super::{all, find, latencies, latency, quorum, report};
 use seedbed_scenarios::prediction::{Latencies, Quorums};
+use seedbed_test_size::size;
 
 /// Returns the probability of a stale read with three replicas and `r = w = 1`. All latencies are
 /// exponential. The write latency W has a mean of 1/`rate`, and the others have a mean of 1.
@@ -32,7 +33,11 @@ fn exponential_latencies_give_the_exact_probability() {
         assert!((1.0 - exact - published).abs() < 0.01, "{exact}");
         let exponential = |mean| format!("{{ distribution = \"exponential\", mean = \"{mean}\" }}");
         let latencies = latencies(&exponential(mean), &exponential("1ms"));
-        let report = report(Quorums::One(quorum(3, 1, 1)), latencies, 200_000);
+        let report = report(
+            Quorums::One(quorum(3, 1, 1)),
+            latencies,
+            size(80_000, 200_000),
+        );
         let prediction = &report.predictions[0];
         for tenths in [0_u32, 1, 5, 20] {
             let later = exact * (-rate * f64::from(tenths) / 10.0).exp();

@@ -4,6 +4,7 @@ use seedbed_sim::{Seed, Span};
 
 use super::{LNKD_DISK, LNKD_SSD, all, latencies, quorum, report};
 use seedbed_scenarios::prediction::{Experiment, Model, Quorums, Report, Sites, Tally};
+use seedbed_test_size::size;
 
 /// Adds measurements to the report by simulating `writes` writes for each quorum.
 fn measured(mut report: Report, writes: u64) -> Report {
@@ -55,14 +56,18 @@ fn assert_alike(report: &Report) {
 
 #[test]
 fn the_simulator_agrees_with_the_prediction_for_solid_state_disks() {
-    let report = report(all(3), latencies(LNKD_SSD, LNKD_SSD), 200_000);
-    assert_alike(&measured(report, 1_500));
+    let report = report(all(3), latencies(LNKD_SSD, LNKD_SSD), size(30_000, 200_000));
+    assert_alike(&measured(report, size(100, 1_500)));
 }
 
 #[test]
 fn the_simulator_agrees_with_the_prediction_for_spinning_disks() {
-    let report = report(all(3), latencies(LNKD_DISK, LNKD_SSD), 200_000);
-    assert_alike(&measured(report, 1_500));
+    let report = report(
+        all(3),
+        latencies(LNKD_DISK, LNKD_SSD),
+        size(30_000, 200_000),
+    );
+    assert_alike(&measured(report, size(100, 1_500)));
 }
 
 /// Three sites are 10 ms apart and have one replica each, and messages take 1 ms. A client that
@@ -77,7 +82,7 @@ fn reads_in_another_site_are_stale_until_the_write_has_got_there() {
     let model = model.across(sites);
     let mut tally = Tally::new(&model);
     tally.add(&model.simulate(0));
-    let report = measured(model.report(&tally), 1_000);
+    let report = measured(model.report(&tally), size(400, 1_000));
     let fresh = |millis| report.predictions[0].fresh(Span::from_millis(millis)).value;
     assert!((fresh(0) - 1.0 / 3.0).abs() < 0.01, "{}", fresh(0));
     assert_eq!((fresh(7), fresh(8)), (fresh(0), 1.0));

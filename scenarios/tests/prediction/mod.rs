@@ -49,7 +49,11 @@ fn all(n: usize) -> Quorums {
 }
 
 fn report(quorums: Quorums, latencies: Latencies, samples: u64) -> Report {
-    let model = Model::new(quorums, latencies, samples, Seed(1)).expect("a number of samples");
+    report_at(1, quorums, latencies, samples)
+}
+
+fn report_at(seed: u64, quorums: Quorums, latencies: Latencies, samples: u64) -> Report {
+    let model = Model::new(quorums, latencies, samples, Seed(seed)).expect("a number of samples");
     let mut tally = Tally::new(&model);
     for batch in 0..model.batches() {
         tally.add(&model.simulate(batch));

@@ -15,7 +15,7 @@ fn a_write_is_lost_only_if_the_disk_lies_and_the_leader_crashes() {
         "kind = \"slow-disk\"\npercent = 100",
     );
     let up = changed("lag/lost-write", "kind = \"crash\"", "kind = \"pause\"");
-    for seed in 1..=20 {
+    for seed in 1..=size::cases(20) {
         for text in [&honest, &up] {
             assert_eq!(holds(&run(text, seed), "durability"), Some(true), "{seed}");
         }
@@ -52,7 +52,7 @@ fn routing_takes_the_anomalies_of_a_load_away_one_by_one() {
         "\"sticky-follower\"",
     );
     let leader = changed("lag/generated-load", "\"any-follower\"", "\"leader\"");
-    for seed in 1..=10 {
+    for seed in 1..=size::cases(10) {
         let report = run(&sticky, seed);
         assert_eq!(
             holds(&report, "monotonic-reads-in-real-time"),
@@ -146,25 +146,29 @@ fn the_leader_answers_though_the_asynchronous_follower_is_down_and_not_without_t
 }
 
 /// Counts how many of the leader's two restarts find a torn tail, summed over several seeds.
-fn torn_tails(text: &str) -> usize {
+fn torn_tails(text: &str, seeds: u64) -> usize {
     let is_torn = |event: &TraceEvent| event.about == "dropped-torn-tail";
     let torn = |seed| finished(text, seed).events().filter(is_torn).count();
-    (1..=10).map(torn).sum()
+    (1..=seeds).map(torn).sum()
 }
 
 #[test]
 fn a_tail_is_torn_where_crashes_tear_and_only_there() {
     let tears = text("disk/torn-tail");
-    let count = torn_tails(tears);
-    assert!((5..=20).contains(&count), "{count} of 20 restarts");
+    let seeds = size::cases(10);
+    let (count, restarts) = (torn_tails(tears, seeds), 2 * seeds as usize);
+    assert!(
+        (restarts.div_ceil(4)..=restarts).contains(&count),
+        "{count} of {restarts} restarts"
+    );
     let keeps = changed("disk/torn-tail", "\"torn-garbage\"", "\"keep\"");
-    assert_eq!(torn_tails(&keeps), 0);
+    assert_eq!(torn_tails(&keeps, seeds), 0);
 }
 
 #[test]
 fn a_single_replica_on_an_honest_disk_loses_nothing() {
     let text = changed("disk/lying-disk", "disk = { syncs = \"lying\" }", "");
-    for seed in 1..=20 {
+    for seed in 1..=size::cases(20) {
         assert_eq!(holds(&run(&text, seed), "durability"), Some(true), "{seed}");
     }
 }
@@ -173,7 +177,7 @@ fn a_single_replica_on_an_honest_disk_loses_nothing() {
 fn a_leader_whose_disk_lied_finds_followers_ahead_of_it_and_stops() {
     let text = changed("disk/failed-sync", "\"sync-error\"", "\"lying-sync\"");
     let text = text.replace("count = 1\n", "");
-    for seed in 1..=10 {
+    for seed in 1..=size::cases(10) {
         let session = finished(&text, seed);
         let is_halt = |event: &TraceEvent| matches!(event.what, What::Halt { .. });
         let halts: Vec<TraceEvent> = session.events().filter(is_halt).collect();

@@ -7,8 +7,7 @@
 //! The programs have the calls of IMS and of CODASYL in a simplified spelling. Each call reads
 //! one row of a clustered table. The real systems address records by their place on the disk.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
 use seedbed_query::{Database, Error, Layout, Options, Result, Value};
 use seedbed_sim::{Seed, Stream};
 use seedbed_text::layout::Grid;
@@ -157,7 +156,7 @@ fn jobs() -> Vec<Job> {
 
 /// Stores each segment under the names of its ancestors, so that a tree is one range of keys.
 fn store_hierarchy(database: &mut Database<'_>, jobs: &[Job], key: usize) -> Result<String> {
-    let mut rows = BTreeSet::new();
+    let mut rows = SortedSet::new();
     for job in jobs {
         let mut path = String::new();
         for name in [&job.fields[key], &job.fields[1 - key], &job.person] {
@@ -180,7 +179,7 @@ fn store_hierarchy(database: &mut Database<'_>, jobs: &[Job], key: usize) -> Res
 /// Stores each job in two sets. One is a ring of pointers from its owner, which is a company or a
 /// title. Of the person's set, only the pointer to the owner is kept.
 fn store_network(database: &mut Database<'_>, jobs: &[Job], key: usize) -> Result<String> {
-    let (mut rows, mut first) = (BTreeSet::new(), BTreeMap::new());
+    let (mut rows, mut first) = (SortedSet::new(), SortedMap::new());
     let row = |cells: [&str; 4]| cells.map(str::to_owned).to_vec();
     for (number, job) in jobs.iter().enumerate() {
         let (id, owner) = (format!("job {number:04}"), &job.fields[key]);
@@ -222,7 +221,11 @@ fn store_tables(database: &mut Database<'_>, jobs: &[Job], key: usize) -> Result
     database.execute(&index).map(drop)
 }
 
-fn store(database: &mut Database<'_>, definition: &str, rows: BTreeSet<Vec<String>>) -> Result<()> {
+fn store(
+    database: &mut Database<'_>,
+    definition: &str,
+    rows: SortedSet<Vec<String>>,
+) -> Result<()> {
     database.execute(&format!("CREATE TABLE {definition}"))?;
     let name = definition.split(' ').next().unwrap_or_default();
     let table = database.catalog().table(name)?.clone();
@@ -246,7 +249,7 @@ fn measure(
             (run.calls, run.printed) = (1, names.map(|it| it[0].to_string()).collect());
             Ok(())
         };
-        let mut answers = BTreeSet::new();
+        let mut answers = SortedSet::new();
         for (kind, body) in [
             ("program", &program as &dyn Fn(&mut Run<'_, '_>) -> _),
             ("SQL", &select),
@@ -265,7 +268,7 @@ fn measure(
             let reads = (run.database.cost() - before).reads;
             let [names, calls, reads] = [run.printed.len() as u64, run.calls, reads].map(grouped);
             rows.push([format!("{field} {kind}"), names, calls, reads]);
-            run.printed.sort_unstable();
+            run.printed.order();
             answers.insert(run.printed);
         }
         if answers.len() != 1 {

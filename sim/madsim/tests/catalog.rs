@@ -9,6 +9,7 @@ use seedbed_scenarios::file::parse;
 use seedbed_scenarios::report::Report;
 use seedbed_scenarios::session::{Keep, open};
 use seedbed_sim::{Instant, Kind, MessageFate, MessageName, NodeId, ScheduledMessage, Seed};
+use seedbed_test_size::chosen;
 
 /// Scenarios whose expected result occurs only if a message arrives within a few milliseconds,
 /// which this host cannot guarantee. The result must occur for at least one of three seeds. All
@@ -48,7 +49,7 @@ fn expected(report: &Report) -> Vec<(String, Option<bool>)> {
 /// Runs a minimal protocol family, which implements only the required features.
 #[test]
 fn the_least_that_a_family_can_be_runs_here_too() {
-    let text = include_str!("../../../scenarios/src/families/echo/echo.toml");
+    let text = include_str!("../../../scenarios/model/src/families/echo/echo.toml");
     let scenario = parse("echo.toml", text).unwrap_or_else(|errors| panic!("{errors}"));
     let report = run("echo", scenario, Seed(1)).unwrap_or_else(|why| panic!("{why}"));
     assert!(!report.expectations.is_empty());
@@ -72,7 +73,15 @@ fn the_catalogs_scenarios_come_to_the_same_verdicts_as_in_the_world() {
 fn compare_every_second(first: usize) {
     let mut differences = Vec::new();
     let scenarios = catalog::CATALOG.iter().zip((1..=3).cycle());
-    for (entry, turn) in scenarios.skip(first).step_by(2) {
+    // A small run takes the first scenario of each folder, and DDIA's figures.
+    let folder = |name: &'static str| name.split('/').next();
+    let scenarios = chosen(scenarios, |(entry, _)| {
+        let mut alike = catalog::CATALOG
+            .iter()
+            .filter(|it| folder(it.name) == folder(entry.name));
+        alike.next() == Some(entry) || folder(entry.name) == Some("ddia")
+    });
+    for (entry, turn) in scenarios.into_iter().skip(first).step_by(2) {
         // This host cannot decide the fate of an individual message, and has no layered nodes.
         if !entry.load().messages.is_empty() || entry.load().cluster.protocol.is_layered() {
             continue;

@@ -16,7 +16,7 @@ const ATOMIC: [&str; 2] = [
     // A handler's context notes that its clock was read, and must remain `Sync`.
     "sim/src/context.rs",
     // The workers of a shrink count their finished runs.
-    "scenarios/src/search/shrink/lab.rs",
+    "scenarios/explain/src/search/shrink/lab.rs",
 ];
 /// The files that may each contain one of the forbidden words.
 const EXCEPTIONS: [(&str, &str); 10] = [
@@ -32,7 +32,7 @@ const EXCEPTIONS: [(&str, &str); 10] = [
     ("scenarios/programs/src/record.rs", "Mutex"),
     ("scenarios/programs/src/runs.rs", "Mutex"),
     // The workers of a sweep share a tally of finished runs, which no run reads.
-    ("scenarios/src/sweep/effects.rs", "Mutex"),
+    ("scenarios/explain/src/sweep/effects.rs", "Mutex"),
     // The index of a schema's fields is built on first use, from the fields alone.
     ("protocols/encoding/src/schema/index.rs", "OnceLock"),
     // The word is in the list of JavaScript's keywords that are refused.

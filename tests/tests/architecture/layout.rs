@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use seedbed_tests::sources::{Source, all, production, read, root};
+use seedbed_tests::sources::{Source, all, read, root};
 
 use super::{
     INCLUDE_README, PAGE, TOP_FOLDERS, crates, libraries, page_says, rows, sources, table,
@@ -12,14 +12,24 @@ use super::{
 
 #[test]
 fn the_page_lists_the_imports_of_each_manifest() {
-    page_says("A crate imports only the crates that are listed beside it.");
+    page_says("A crate imports only the crates that are listed beside it");
+    page_says("The table omits imports of `codec`, `ordered`, `sim` and `text`.");
+    let position = |name: &str| rows().position(|(it, _)| it.rsplit('/').next() == Some(name));
     for (folder, listed) in rows().filter(|(_, imports)| *imports != "any") {
         let own = |header: &str| {
             let all = table(folder, header);
-            let names = all
-                .iter()
-                .filter_map(|(name, _)| name.strip_prefix("seedbed-"));
-            Vec::from_iter(names).join(", ")
+            let mut names = Vec::from_iter(
+                all.iter()
+                    .filter_map(|(name, _)| name.strip_prefix("seedbed-")),
+            );
+            // Even the omitted crates must come earlier in the table.
+            let place = rows().position(|(it, _)| it == folder);
+            assert!(names.iter().all(|it| position(it) < place), "{folder}");
+            names.retain(|it| !["codec", "ordered", "sim", "text"].contains(it));
+            if listed == "its subfolders" {
+                names.retain(|it| !root().join(folder).join(it).is_dir());
+            }
+            names.join(", ")
         };
         let mut imports = own("[dependencies]");
         let manifest = read(&format!("{folder}/Cargo.toml"));
@@ -28,6 +38,7 @@ fn the_page_lists_the_imports_of_each_manifest() {
                 imports += &format!("; natively also {}", own(header));
             }
         }
+        let listed = listed.trim_start_matches("its subfolders");
         assert_eq!(listed, imports, "the page and {folder}/Cargo.toml");
     }
 }
@@ -46,7 +57,7 @@ fn the_page_lists_every_crate_of_the_workspace() {
         .chain(["sim/madsim"])
         .collect();
     assert_eq!(members, rows().map(|(folder, _)| folder).collect());
-    assert_eq!(libraries().count(), 19);
+    assert_eq!(libraries().count(), 39);
 }
 
 #[test]
@@ -157,24 +168,29 @@ fn every_folder_of_modules_begins_with_its_chapter() {
     }
 }
 
-/// A unit-test binary compiles all the code that its tests reach. One such test makes it compile
-/// the nodes of every protocol again.
 #[test]
-fn no_unit_test_of_the_scenarios_opens_a_session() {
-    let products = production("scenarios/src");
-    for source in all("scenarios/src") {
-        let tests = if products.iter().any(|it| it.path == source.path) {
-            let inline = source.text.split_once("#[cfg(test)]\nmod tests {");
-            inline.map_or("", |(_, tests)| tests)
-        } else {
-            &source.code
-        };
-        for name in ["session::open", "Nodes::ALL"] {
-            assert!(
-                !tests.contains(name),
-                "{}: move the test that uses {name} to scenarios/tests/",
-                source.path
-            );
-        }
+fn no_crate_is_too_large() {
+    page_says("has at most 40,000 lines of code without its tests");
+    for crate_name in crates() {
+        let code = String::from_iter(sources(crate_name).iter().map(|it| it.code.clone() + "\n"));
+        let lines = code.lines().filter(|line| !line.is_empty()).count();
+        assert!(lines <= 40_000, "{crate_name} has {lines} lines");
+    }
+}
+
+/// Cargo would compile such a crate a second time for nothing. With `test = false`, it would
+/// silently skip a test that somebody adds.
+#[test]
+fn a_library_has_a_test_binary_exactly_if_it_has_unit_tests() {
+    for crate_name in libraries() {
+        let sources = all(&format!("{crate_name}/src"));
+        let has_tests = sources
+            .iter()
+            .any(|it| it.text.lines().any(|line| line.trim() == "#[test]"));
+        let is_off = table(crate_name, "[lib]").contains(&("test".to_owned(), "false".to_owned()));
+        assert_ne!(
+            has_tests, is_off,
+            "`test = false` in {crate_name}/Cargo.toml"
+        );
     }
 }

@@ -110,7 +110,7 @@ fn checkers_see_the_history_alone() {
 
 #[test]
 fn reports_are_made_of_facts_and_not_of_runs() {
-    let reports = production("scenarios/src/report");
+    let reports = production("scenarios/report/src/report");
     have_no_word(&reports, &["seedbed_protocols"]);
     name_only(&reports, "seedbed_sim", &["EventId", "Instant", "Span"]);
     name_only(
@@ -176,22 +176,15 @@ fn bounds_are_held_against_facts_and_not_against_runs() {
 fn only_the_cluster_knows_the_world() {
     page_says("In `scenarios`, only `cluster` knows the world.");
     for source in sources_under("scenarios") {
-        let is_cluster = source.path.starts_with("scenarios/src/cluster/");
+        let is_cluster = source.path.starts_with("scenarios/model/src/cluster/");
         assert!(is_cluster || !source.has_word("World"), "{}", source.path);
     }
 }
 
 #[test]
-fn the_layers_below_a_session_do_not_import_it() {
-    page_says("`file`, `families` and `cluster` do not import `session`.");
-    for layer in ["file", "families", "cluster"] {
-        for source in production(&format!("scenarios/src/{layer}")) {
-            let imports = source.names_of("crate");
-            assert!(!imports.contains("session"), "{}", source.path);
-        }
-    }
+fn the_cluster_imports_no_family() {
     page_says("`cluster` imports no family, and from `file` only the model.");
-    let cluster = production("scenarios/src/cluster");
+    let cluster = production("scenarios/model/src/cluster");
     name_only(&cluster, "crate", &["checkers", "file", "history", "view"]);
     name_only(&cluster, "crate::file", &["model"]);
 }
@@ -200,20 +193,20 @@ fn the_layers_below_a_session_do_not_import_it() {
 fn sessions_are_compiled_once_for_all_protocols() {
     page_says("Sessions are not generic over a protocol.");
     let is_generic = |source: &Source| source.has_word("Hosted") || source.has_word("Process");
-    let generic: Vec<String> = production("scenarios/src/session")
+    let generic: Vec<String> = production("scenarios/session/src/session")
         .into_iter()
         .filter(is_generic)
         .map(|source| source.path)
         .collect();
-    assert_eq!(generic, ["scenarios/src/session/host.rs"]);
+    assert_eq!(generic, ["scenarios/session/src/session/host.rs"]);
 }
 
 #[test]
 fn one_folder_of_the_session_tracks_leaders() {
     page_says("A session tracks leadership terms only in `session/leadership/`.");
-    let (leadership, others): (Vec<Source>, Vec<Source>) = ["session", "cluster"]
+    let (leadership, others): (Vec<Source>, Vec<Source>) = ["session/src", "model/src/cluster"]
         .into_iter()
-        .flat_map(|it| production(&format!("scenarios/src/{it}")))
+        .flat_map(|it| production(&format!("scenarios/{it}")))
         .partition(|source| source.path.contains("/leadership/"));
     let types = ["Reign", "Reigns", "Failover", "Vacancy", "Parked"];
     for name in types {
@@ -226,8 +219,12 @@ fn one_folder_of_the_session_tracks_leaders() {
 fn outside_of_the_families_nobody_names_a_protocol() {
     page_says("nothing in `scenarios` or the program names a protocol");
     let is_variant = |name: &String| name.starts_with(char::is_uppercase);
-    let all = [sources_under("scenarios"), sources("tui")].concat();
-    let is_family = |source: &&Source| source.path.starts_with("scenarios/src/families/");
+    let all = [sources_under("scenarios"), sources_under("tui")].concat();
+    let is_family = |source: &&Source| {
+        ["scenarios/model/src/families/", "scenarios/hosts/"]
+            .iter()
+            .any(|it| source.path.starts_with(it))
+    };
     let (families, others): (Vec<&Source>, Vec<&Source>) = all.iter().partition(is_family);
     let named = |source: &Source| -> Vec<String> {
         let variants = ["Protocol", "ServiceKind"].map(|it| source.names_of(it));
@@ -289,9 +286,9 @@ fn only_sessions_make_views() {
         .iter()
         // Views of engine internals are built in one place, for both replicas and standalone
         // stores.
-        .filter(|path| !path.starts_with("scenarios/src/session/"))
+        .filter(|path| !path.starts_with("scenarios/session/src/session/"))
         // A family's recorder builds that family's sections for a session.
-        .filter(|path| !path.starts_with("scenarios/src/families/recorders/"))
+        .filter(|path| !path.starts_with("scenarios/hosts/src/recorders/"))
         .filter(|path| !path.starts_with("scenarios/store/src/store/view/"))
         // An engine's chart is derived from its view, and not from a run.
         .filter(|path| *path != "scenarios/view/src/view/storage.rs")
@@ -306,7 +303,7 @@ fn the_program_draws_views_and_computes_no_meaning() {
     page_says(
         "From `sim`, the program uses only basic types (identifiers, times, faults, the seed) and the real directory that it lends to an engine.",
     );
-    let program = sources("tui");
+    let program = sources_under("tui");
     have_no_word(&program, &["seedbed_protocols"]);
     let words = [
         "Instant",
@@ -324,11 +321,11 @@ fn the_program_draws_views_and_computes_no_meaning() {
     ];
     name_only(&program, "seedbed_sim", &words);
     let panels = ["panels", "figures", "pages"]
-        .map(|it| production(&format!("tui/src/{it}")))
+        .map(|it| production(&format!("tui/lab/src/{it}")))
         .concat();
     name_only(&panels, "seedbed_scenarios", &["view"]);
     name_only(
-        &production("tui/src/figures"),
+        &production("tui/lab/src/figures"),
         "seedbed_scenarios",
         &["view"],
     );
@@ -353,9 +350,9 @@ fn what_is_drawn_and_updated_does_no_input_or_output() {
         ];
         parts
             .iter()
-            .any(|part| source.path.starts_with(&format!("tui/src/{part}")))
+            .any(|part| source.path.starts_with(&format!("tui/lab/src/{part}")))
     };
-    let pure: Vec<Source> = sources("tui").into_iter().filter(pure).collect();
+    let pure: Vec<Source> = sources("tui/lab").into_iter().filter(pure).collect();
     assert!(
         pure.len() > 10,
         "the interface has moved; tell this test where to"

@@ -4,6 +4,7 @@ use seedbed_scenarios::catalog::CATALOG;
 use seedbed_scenarios::experiment::{Change, MessageAction, operation_examples};
 use seedbed_scenarios::nemesis::all_kinds;
 use seedbed_sim::{Fault, FaultId, Instant, NodeId, Span};
+use seedbed_test_size as size;
 
 use super::{Branch, from_now, small};
 
@@ -30,7 +31,8 @@ fn message(index: usize, action: MessageAction) -> Change {
 fn changes_keep_the_past_of_every_catalog_scenario() {
     let kinds: Vec<_> = all_kinds().collect();
     let mut intercepted = 0;
-    for (number, entry) in CATALOG.iter().enumerate() {
+    let entries = size::chosen(CATALOG, |it| crate::catalog::is_cheap(it.name));
+    for (number, entry) in entries.iter().enumerate() {
         let mut branch = Branch::of(entry.name);
         let scenario = branch.variant.scenario().clone();
         branch.run.seek([0, 1, 14, 23, 60, 150, 400][number % 7]);
@@ -61,7 +63,7 @@ fn changes_keep_the_past_of_every_catalog_scenario() {
         branch = branch.change(&branch.operation(&examples[number % examples.len()].0));
         branch.change(&from_now(&["client_timeout=777ms"]));
     }
-    assert!(intercepted > 40, "{intercepted}");
+    assert!(intercepted > size::size(1, 40), "{intercepted}");
 }
 
 #[test]
@@ -218,7 +220,7 @@ fn a_client_of_a_load_performs_operations_and_keeps_its_pace() {
 fn every_example_succeeds_in_every_family() {
     for name in [
         "ddia/5-3",
-        "chain/reads-anywhere",
+        size::size("chain/middle-fails", "chain/reads-anywhere"),
         "log/statements-diverge",
         "ddia/5-13",
         "leaders/siblings",

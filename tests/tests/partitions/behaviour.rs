@@ -3,6 +3,7 @@
 use seedbed_protocols::partitioning::Planted;
 use seedbed_scenarios::catalog;
 use seedbed_scenarios::file::edit;
+use seedbed_test_size as size;
 
 use super::storms::storm;
 use super::{CLUSTER, Run, edited};
@@ -23,7 +24,7 @@ fn queries(statements: &str, start: &str) -> String {
 #[test]
 fn scans_and_local_searches_are_exact_during_storms() {
     let load = queries(r#"["scan k2 k7", "find user"]"#, "0ms");
-    for seed in 1..=12 {
+    for seed in 1..=size::size(3, 12) {
         let run = Run::new(storm(seed, &["index=local", &load]), seed, Planted::None);
         let wrong = ["ghost-entries", "missing-entries"].map(|it| run.measure(it));
         assert_eq!(wrong, [0, 0], "seed {seed}");
@@ -42,7 +43,7 @@ fn a_global_index_catches_up_after_a_storm() {
         "nemesis.2.end=200ms",
         &load,
     ];
-    for seed in 1..=12 {
+    for seed in 1..=size::size(3, 12) {
         let run = Run::new(storm(seed, &settings), seed, Planted::None);
         let wrong = ["ghost-entries", "missing-entries"].map(|it| run.measure(it));
         assert_eq!(wrong, [0, 0], "seed {seed}");

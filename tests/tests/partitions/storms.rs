@@ -2,6 +2,7 @@
 
 use seedbed_protocols::partitioning::Planted;
 use seedbed_scenarios::file::Scenario;
+use seedbed_test_size as size;
 
 use super::{CLUSTER, Run, edited};
 
@@ -80,7 +81,7 @@ fn sweep(seeds: impl Iterator<Item = u64>) {
 #[test]
 fn moves_lose_no_write_and_share_no_key() {
     // The stride visits every value of each setting.
-    sweep((1..=40).map(|it| it * 7));
+    sweep((1..=size::size(18, 40)).map(|it| it * 7));
 }
 
 #[test]

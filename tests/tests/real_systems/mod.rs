@@ -9,6 +9,7 @@ use seedbed_scenarios::history::Operation;
 use seedbed_scenarios::report::Report;
 use seedbed_scenarios::session::{Keep, open};
 use seedbed_sim::{Instant, Seed};
+use seedbed_test_size as size;
 use seedbed_tests::runs::parse;
 use seedbed_tests::sources::{read, root};
 use serde_json::Value;
@@ -20,7 +21,16 @@ const CHECKS: [&str; 4] = [
     "convergence",
     "monotonic-reads-in-real-time",
 ];
-const SEEDS: u64 = 20;
+/// The experiments of a small run, which cover every system and every kind of figure.
+const SMALL: [&str; 7] = [
+    "etcd-serializable",
+    "etcd-kill",
+    "redis-empty-restart",
+    "redis-kill-eager",
+    "pg-async",
+    "patroni-kill",
+    "mongo-majority",
+];
 const PAGE: &str = "book/src/real-systems.md";
 const MARKER: &str = "<!-- The test real_systems writes the rest of this page. -->\n";
 
@@ -63,7 +73,7 @@ impl Results {
     fn simulated(system: &str, experiment: &Value) -> Self {
         let (scenario, mut results) =
             (parse(&scenario::write(system, experiment)), Self::default());
-        for seed in 1..=SEEDS {
+        for seed in 1..=size::size(1, 20) {
             let mut run = open("experiment", scenario.clone(), Seed(seed), Keep::Digest);
             run.run_to_end();
             let report = run.report();
@@ -174,10 +184,10 @@ fn the_profiles_agree_with_the_recordings_as_the_book_says() {
     for system in SYSTEMS {
         let file = read(&format!("tests/real-systems/experiments/{system}.json"));
         let experiments: Value = serde_json::from_str(&file).expect("valid JSON");
-        for it in list(&experiments)
+        let conclusive = list(&experiments)
             .iter()
-            .filter(|it| it["inconclusive"].is_null())
-        {
+            .filter(|it| it["inconclusive"].is_null());
+        for it in size::chosen(conclusive, |it| SMALL.contains(&text(&it["name"]))) {
             let (name, main) = (text(&it["name"]), text(&it["main"]));
             let (real, model) = (Results::recorded(it), Results::simulated(system, it));
             let violated = Vec::from_iter(model.violated.iter().copied());
@@ -224,18 +234,32 @@ fn the_profiles_agree_with_the_recordings_as_the_book_says() {
         &known,
         &predicted,
     );
-    if std::env::var("INSTA_UPDATE").is_ok_and(|it| it == "always") {
+    let is_whole = size::size(false, true);
+    if is_whole && std::env::var("INSTA_UPDATE").is_ok_and(|it| it == "always") {
         std::fs::write(root().join(PAGE), &new).expect("a writable page");
     }
     assert_eq!(differences, [""; 0]);
     assert!(
-        known.count >= 31 && known.count - known.agreeing <= 2,
+        known.count >= size::size(6, 31) && known.count - known.agreeing <= size::size(0, 2),
         "{new}"
     );
-    assert!(
-        read(PAGE) == new,
-        "run this test with INSTA_UPDATE=always to write:\n{new}"
-    );
+    if is_whole {
+        assert!(
+            read(PAGE) == new,
+            "run this test with SEEDBED_TESTS=full and INSTA_UPDATE=always to write:\n{new}"
+        );
+    } else {
+        for row in known.rows.lines().chain(predicted.rows.lines()) {
+            let is_same = |it| without_simulated(it) == without_simulated(row);
+            assert!(old.lines().any(is_same), "{PAGE} lacks {row}");
+        }
+    }
+}
+
+/// Returns the cells of a row except the simulated figure, which depends on the number of seeds.
+fn without_simulated(row: &str) -> Vec<&str> {
+    let cells = row.rsplit(" | ").enumerate();
+    cells.filter(|it| it.0 != 2).map(|it| it.1).collect()
 }
 
 fn page(prose: &str, known: &Table, predicted: &Table) -> String {

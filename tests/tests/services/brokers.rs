@@ -6,6 +6,7 @@ use std::ops::RangeInclusive;
 use seedbed_protocols::services::Planted;
 use seedbed_scenarios::session::{Keep, open_with_bug};
 use seedbed_sim::{Seed, Stream};
+use seedbed_test_size as size;
 use seedbed_tests::runs::parse;
 
 use super::measure;
@@ -195,7 +196,7 @@ impl Design {
 #[test]
 fn each_design_keeps_its_promises_under_faults() {
     for design in DESIGNS {
-        design.sweep(1..=30);
+        design.sweep(1..=size::size(4, 30));
     }
 }
 

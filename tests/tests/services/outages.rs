@@ -1,6 +1,7 @@
 //! Runs the book's reconstructions of public post-mortems.
 
 use seedbed_scenarios::file::edit;
+use seedbed_test_size as size;
 use seedbed_tests::runs::parse;
 use seedbed_tests::sources::read;
 
@@ -13,7 +14,7 @@ fn each_outage_occurs_and_its_first_remedy_prevents_it() {
         let text = read(&format!("book/src/dataflow/outages/{name}.toml"));
         let scenario = parse(&text);
         let (cured, _) = edit::apply(name, &text, &scenario.suggestions[0].set).unwrap();
-        for seed in 1..=3 {
+        for seed in 1..=size::cases(3) {
             let report = run(&text, seed).report();
             assert!(report.expectations_hold(), "{}", report.to_text());
             let report = run(&cured, seed).report();

@@ -1,5 +1,7 @@
 //! Compares simulated queues with the formulas of queueing theory.
 
+use seedbed_test_size as size;
+
 use super::{measure, run};
 
 /// The rate at which one worker serves requests, per second.
@@ -91,9 +93,9 @@ fn check_fan_out(requests: u32, tolerance: f64) {
 #[test]
 fn short_runs_are_near_the_formulas() {
     assert_close("Erlang C", erlang_c(10, 800.0), 0.409, 0.001);
-    check_queue(1, 50, 30_000, 1, 0.08);
+    check_queue(1, 50, size::size(4_000, 30_000), 1, 0.08);
     check_queue(3, 180, 30_000, 1, 0.08);
-    check_fan_out(600, 0.08);
+    check_fan_out(size::size(40, 600), 0.08);
 }
 
 /// The waits of successive requests are correlated, so the mean converges slowly at 80% utilisation.

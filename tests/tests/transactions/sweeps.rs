@@ -83,11 +83,30 @@ fn each_design_keeps_its_guarantee_under_faults() {
     }
 }
 
+/// Returns seeds that are known to show, together, all the anomalies that a design permits.
+fn known_seeds(design: &Design) -> &'static [u64] {
+    match design.name {
+        "read-uncommitted" => &[101, 10, 4, 482],
+        "read-committed" | "repeatable-read" => &[114, 22, 10],
+        "repeatable-read-checked" => &[19, 74],
+        "snapshot" => &[4, 74],
+        "read-replicas" => &[74],
+        "partitioned-read-replicas" => &[74, 19],
+        "independent" => &[3],
+        "two-phase-snapshot" | "oracle" => &[19, 17],
+        "percolator" => &[19, 3],
+        "clock-snapshot" => &[19, 7],
+        "no-commit-wait" => &[7],
+        _ => &[],
+    }
+}
+
 #[test]
 fn each_anomaly_that_a_design_permits_occurs() {
     for design in DESIGNS {
         let mut missing = design.permits.to_vec();
-        let all_occur = (1..=1_000).any(|seed| {
+        let known = size::size(known_seeds(design), &[]).iter().copied();
+        let all_occur = known.chain(1..=1_000).any(|seed| {
             let anomalies = run(design, seed, Planted::Nothing).anomalies;
             missing.retain(|it| !anomalies.contains(*it));
             missing.is_empty()

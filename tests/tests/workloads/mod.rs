@@ -15,6 +15,7 @@ use seedbed_scenarios::report::NarratedReport;
 use seedbed_scenarios::search::shrink::{self, Lab, OneByOne};
 use seedbed_scenarios::session::{self, Keep};
 use seedbed_sim::{Instant, Seed};
+use seedbed_test_size as size;
 use serde_json::{Value as Json, json};
 
 /// Each workload that nodes must cooperate on, and the check that fails if they do not.
@@ -98,7 +99,7 @@ fn damaged(
 fn a_correct_program_passes_every_workload_under_faults() {
     for (workload, _) in WORKLOADS.into_iter().chain([("echo", "")]) {
         let scenario = scenario(&Fake::new(Design::Central), &text(workload, NEMESIS));
-        let reports = [1, 2, 3].map(|seed| run(&scenario, seed));
+        let reports = Vec::from_iter((1..=size::cases(3)).map(|seed| run(&scenario, seed)));
         for report in &reports {
             assert_eq!(
                 failures(report),
@@ -117,7 +118,8 @@ fn a_correct_program_passes_every_workload_under_faults() {
 #[test]
 fn nodes_that_share_nothing_fail_and_the_run_shrinks_to_a_few_requests() {
     for (workload, check) in WORKLOADS {
-        let scenario = scenario(&Fake::new(Design::Local), &text(workload, ""));
+        let text = text(workload, "").replace("\"1s\"", size::size("\"250ms\"", "\"1s\""));
+        let scenario = scenario(&Fake::new(Design::Local), &text);
         let open = |scenario, seed, keep| session::open("test.toml", scenario, seed, keep);
         let lab = Lab::new(&open, &OneByOne);
         let shrunk = shrink::shrink("test.toml", &scenario, Seed(1), None, &lab).unwrap();

@@ -2,6 +2,7 @@
 
 use seedbed_scenarios::programs::{Output, Problem};
 use seedbed_scenarios::report::NarratedReport;
+use seedbed_test_size as size;
 use serde_json::{Value as Json, json};
 
 use super::fake::{Design, Fake, write};
@@ -43,7 +44,7 @@ fn assert_fails(report: &NarratedReport, check: &str, words: &str) {
 fn a_correct_program_passes_under_faults_and_nodes_that_share_nothing_fail() {
     for (workload, check) in WORKLOADS {
         let correct = scenario(&Fake::new(Design::Central), &text(workload, NEMESIS));
-        for seed in 1..=3 {
+        for seed in 1..=size::cases(3) {
             assert_eq!(
                 failures(&run(&correct, seed)),
                 [""; 0],
@@ -68,13 +69,14 @@ fn true_errors_hold_when_many_slow_requests_overlap_on_one_key() {
         r#""datagram", delay = { distribution = "uniform", low = "1ms", high = "20ms" }"#,
     );
     let (scenario, mut refused) = (scenario(&Fake::new(Design::Proxy("lin-kv")), &text), 0);
-    for seed in 1..=100 {
+    let seeds = size::size(4, 100);
+    for seed in 1..=seeds {
         let report = run(&scenario, seed);
         let verdict = report.verdicts.iter().find(|it| it.check == "true-errors");
         assert_eq!(verdict.unwrap().holds, Some(true), "seed {seed}");
         refused += report.operations.fail;
     }
-    assert!(refused > 100, "{refused}");
+    assert!(refused > seeds, "{refused}");
 }
 
 #[test]

@@ -22,8 +22,8 @@ use super::{
     compare, course, encoding, exit, explore, predict, program, query, shrink, store, sweep, test,
     workers,
 };
-use crate::layout::{SMALLEST, Size};
-use crate::text::parse_span;
+use seedbed_lab::layout::{SMALLEST, Size};
+use seedbed_lab::text::parse_span;
 
 const EXAMPLES: &str = "Examples:
   seedbed                        choose a scenario and watch it

@@ -16,7 +16,7 @@ use super::exit::Exit;
 use super::output::OutputFile;
 use super::source::{self};
 use crate::crash;
-use crate::model::Model;
+use seedbed_lab::model::Model;
 
 #[cfg(feature = "png")]
 mod png;
@@ -89,7 +89,10 @@ pub(super) fn write_image(bytes: &[u8], out: Option<&OutputFile>) -> anyhow::Res
 
 /// Renders the lab's screen in the format implied by the name of the output file.
 pub(super) fn screen(model: &Model, path: Option<&Path>) -> anyhow::Result<Vec<u8>> {
-    let (cells, title) = (crate::draw::screen(model), crate::draw::title(model));
+    let (cells, title) = (
+        seedbed_lab::draw::screen(model),
+        seedbed_lab::draw::title(model),
+    );
     encode_screen(&cells, &title, path)
 }
 
@@ -100,9 +103,9 @@ pub(super) fn encode_screen(
     path: Option<&Path>,
 ) -> anyhow::Result<Vec<u8>> {
     match by_name(path) {
-        ImageFormat::Svg => Ok(crate::picture::svg(cells, title).into_bytes()),
+        ImageFormat::Svg => Ok(seedbed_lab::picture::svg(cells, title).into_bytes()),
         #[cfg(feature = "png")]
-        ImageFormat::Png => Ok(crate::picture::png(cells)),
+        ImageFormat::Png => Ok(seedbed_lab::picture::png(cells)),
         #[cfg(not(feature = "png"))]
         ImageFormat::Png => {
             bail!("no PNG can be drawn: this program was built without the feature `png`")

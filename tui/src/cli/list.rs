@@ -8,7 +8,7 @@ use super::Environment;
 use super::arguments::Format;
 use super::exit::Exit;
 use super::output::print_as;
-use crate::model::{Catalog, Entry};
+use seedbed_lab::model::{Catalog, Entry};
 
 /// The version of the list's JSON format.
 const SCHEMA: u32 = 1;

@@ -71,7 +71,7 @@ pub struct Options {
     )]
     pub sites: Vec<usize>,
     /// The extra latency of a message between sites
-    #[arg(long, value_name = "TIME", requires = "sites", value_parser = crate::text::parse_span)]
+    #[arg(long, value_name = "TIME", requires = "sites", value_parser = seedbed_lab::text::parse_span)]
     pub between_sites: Option<Span>,
     /// Also measure a simulated leaderless cluster, with this many writes for each r and w
     #[arg(

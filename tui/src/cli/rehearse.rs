@@ -23,7 +23,7 @@ use super::exit::Exit;
 use super::output::{self, print_as, print_file};
 use super::source::Source;
 use super::{Environment, explore, progress, workers};
-use crate::text::parse_span;
+use seedbed_lab::text::parse_span;
 
 pub(super) const NAME: &str = "rehearse";
 

@@ -14,7 +14,7 @@ use super::exit::Exit;
 use super::finding;
 use super::output::{self, print_as};
 use super::source::Source;
-use crate::text::explore_command_for;
+use seedbed_lab::text::explore_command_for;
 
 /// A scenario with the command-line settings applied.
 pub(super) struct Configured {

@@ -18,7 +18,7 @@ use rayon::prelude::*;
 use seedbed_scenarios::search::shrink::Hands;
 use seedbed_scenarios::sweep::{Order, Ordered, Seeds, Until};
 
-use crate::host::Job;
+use seedbed_lab::host::Job;
 
 /// An executor that runs shrinking candidates on several threads. The choice of candidate does not
 /// depend on the number of threads.

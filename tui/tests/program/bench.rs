@@ -4,6 +4,8 @@ use std::fs;
 use std::path::PathBuf;
 use std::process::{Command, Output, Stdio};
 
+use seedbed_scenarios::{catalog, file};
+use seedbed_test_size::size;
 use serde_json::Value;
 
 /// A temporary folder in which the program is run.
@@ -120,6 +122,25 @@ impl Bench {
         let answer = serde_json::from_slice(&output.stdout)
             .unwrap_or_else(|_| panic!("{arguments:?}: {}", text(&output.stderr)));
         (answer, output.status.code().expect("an exit status"))
+    }
+
+    /// Returns the scenario to run for the catalog's `name`. In a small run, this is a file in which
+    /// `settings` reduce the work.
+    pub(crate) fn lighter(&self, name: &'static str, settings: &[&str]) -> &'static str {
+        let scenario = size("light.toml", name);
+        if scenario != name {
+            let text = catalog::find(name).expect("a scenario").text;
+            let settings = Vec::from_iter(settings.iter().map(ToString::to_string));
+            let (text, _) = file::edit::apply(name, text, &settings).expect("valid settings");
+            self.put(scenario, &text);
+        }
+        scenario
+    }
+
+    /// Returns a scenario with a random load and stale reads.
+    pub(crate) fn generated_load(&self) -> &'static str {
+        // So short a run does not show the expected anomalies at every seed.
+        self.lighter("lag/generated-load", &["duration=200ms", "expect="])
     }
 
     pub(crate) fn path(&self, name: &str) -> PathBuf {

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Stdio;
 
-use seedbed_test_size as size;
+use seedbed_test_size::{chosen, size};
 use serde_json::Value;
 
 use crate::bench::{Bench, text};
@@ -44,7 +44,14 @@ fn the_list_names_scenarios_that_can_be_shown_and_run() {
     let plain = bench.prints(&["list"]);
     let scenarios = listed["scenarios"].as_array().expect("a list");
     assert!(scenarios.len() >= 5);
-    for scenario in size::sample(scenarios, 0) {
+    let cheap = [
+        "ddia/5-4",
+        "ddia/5-13",
+        "ddia/6-4",
+        "ddia/7-8",
+        "rpc/charged-twice",
+    ];
+    for scenario in chosen(scenarios, |it| cheap.iter().any(|name| it["name"] == *name)) {
         let name = scenario["name"].as_str().expect("a name");
         assert!(plain.contains(name), "{name}");
         assert!(
@@ -107,9 +114,10 @@ fn a_shown_scenario_runs_as_a_file_just_as_it_does_from_the_catalog() {
 #[test]
 fn the_same_command_prints_the_same_bytes_and_another_seed_another_digest() {
     let bench = Bench::new();
+    let (load, seeds) = (bench.generated_load(), size(2, 11));
     for arguments in [
-        &["run", "lag/generated-load"][..],
-        &["run", "lag/generated-load", "--format", "json"],
+        &["run", load][..],
+        &["run", load, "--format", "json"],
         &["picture", "ddia/5-3", "--at", "50ms"],
         &["list", "--format", "json"],
     ] {
@@ -119,24 +127,17 @@ fn the_same_command_prints_the_same_bytes_and_another_seed_another_digest() {
             "{arguments:?}"
         );
     }
-    let mut digests: Vec<String> = (1..=11)
+    let mut digests: Vec<String> = (1..=seeds)
         .map(|seed| {
             let seed = seed.to_string();
-            let arguments = [
-                "run",
-                "lag/generated-load",
-                "--format",
-                "json",
-                "--seed",
-                &seed,
-            ];
+            let arguments = ["run", load, "--format", "json", "--seed", &seed];
             let report: Value = serde_json::from_str(&bench.prints(&arguments)).expect("JSON");
             report["digest"].as_str().expect("a digest").to_owned()
         })
         .collect();
     digests.sort();
     digests.dedup();
-    assert_eq!(digests.len(), 11);
+    assert_eq!(digests.len(), seeds);
 }
 
 #[test]
@@ -454,8 +455,9 @@ fn a_regression_test_fails_at_its_own_seed_unless_another_is_given() {
         &["shrink"],
     ] {
         let with = |seed: &[&str]| bench.prints(&[command, &["test.toml"], seed].concat());
-        assert_eq!(with(&[]), with(&["--seed", "7"]), "{command:?}");
-        assert_ne!(with(&[]), with(&["--seed", "1"]), "{command:?}");
+        let own = with(&[]);
+        assert_eq!(own, with(&["--seed", "7"]), "{command:?}");
+        assert_ne!(own, with(&["--seed", "1"]), "{command:?}");
     }
 }
 
@@ -657,7 +659,7 @@ fn windows_and_files_that_make_no_sense_are_refused_before_anything_is_drawn() {
 fn a_closed_pipe_ends_the_program_quietly() {
     let bench = Bench::new();
     for arguments in [
-        &["run", "lag/generated-load"][..],
+        &["run", bench.generated_load()][..],
         &["show", "ddia/5-3"],
         &["list", "--format", "json"],
         &["picture", "ddia/5-3"],

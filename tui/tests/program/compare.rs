@@ -1,6 +1,7 @@
 //! End-to-end tests of `seedbed compare`, covering its output with any number of threads and its
 //! errors for invalid settings.
 
+use seedbed_test_size::size;
 use serde_json::Value;
 
 use crate::bench::Bench;
@@ -10,9 +11,9 @@ const SETTINGS: &str = "--set acknowledgement=asynchronous,majority";
 #[test]
 fn the_same_bytes_come_out_whatever_the_threads() {
     let bench = Bench::new();
+    let (load, seeds) = (bench.generated_load(), size("1..3", "1..5"));
     for format in ["text", "json"] {
-        let compare =
-            format!("compare lag/generated-load {SETTINGS} --seeds 1..5 --format {format}");
+        let compare = format!("compare {load} {SETTINGS} --seeds {seeds} --format {format}");
         let one = bench.prints(&format!("{compare} --jobs 1 --svg 1.svg"));
         let three = bench.prints(&format!("{compare} --jobs 3 --svg 3.svg"));
         assert_eq!(one, three);

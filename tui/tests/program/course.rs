@@ -5,6 +5,7 @@ use std::fs;
 use std::process::Command;
 
 use seedbed_scenarios::course::{EXERCISES, Exercise, Kind, lookup};
+use seedbed_test_size::chosen;
 use serde_json::Value;
 use toml_edit::DocumentMut;
 
@@ -386,83 +387,98 @@ fn replay_accepts_exactly_the_questions_that_its_error_states() {
 
 #[test]
 fn every_prediction_has_as_many_personal_questions_as_standard_ones() {
-    for exercise in EXERCISES.iter().filter(|it| it.kind == Kind::Predict) {
+    let predictions = EXERCISES.iter().filter(|it| it.kind == Kind::Predict);
+    let cheap = [
+        "lost-reply",
+        "missing-comment",
+        "sloppy-quorum",
+        "five-levels",
+        "in-doubt",
+    ];
+    for exercise in chosen(predictions, |it| cheap.contains(&it.slug)) {
         let (_, sheet) = exercise.personal_task("ann").unwrap().1.pop().unwrap();
         let count = |text: &str| text.matches("\"?\"").count();
         assert_eq!(count(&sheet), count(&exercise.skeleton()), "{sheet}");
     }
 }
 
-#[test]
-#[cfg(target_os = "linux")]
-fn runaway_code_harms_no_other_learner() {
-    let bench = bench();
-    let cases = [
-        ("loop {}", "over-limit", "time limit"),
-        (
-            "{ std::hint::black_box(vec![1_u8; 256 << 20]); panic!() }",
-            "over-limit",
-            "memory limit",
-        ),
-        ("std::process::exit(0)", "failed", "exited before"),
-        ("no_such_name", "invalid", "does not compile"),
-    ];
-    let name = "version-vector";
-    for (index, (body, ..)) in cases.iter().enumerate() {
-        let source = exercise(name).skeleton().replace("todo!(", "runaway!(");
-        // The macro goes after the crate's inner attributes and documentation.
-        let (head, rest) = source.split_once("\n///").expect("a documented item");
-        let source =
-            format!("{head}\nmacro_rules! runaway {{ ($($any:tt)*) => {{ {body} }} }}\n///{rest}");
-        hand_in(&bench, &index.to_string(), name, source);
-    }
-    hand_in(&bench, "good", name, solved(name));
-    let rows = rows(&bench.prints(&format!(
-        "grade 0 1 2 3 good --exercises {name} --time-limit 2 --memory-limit 128 --format json"
-    )));
-    for (row, (_, status, reason)) in rows.iter().zip(cases) {
-        assert_eq!(row["status"], status, "{row}");
-        assert!(row["reason"].to_string().contains(reason), "{row}");
-    }
-    assert_eq!(rows[4]["status"], "passed");
-}
+mod ci {
+    use super::*;
 
-#[test]
-fn only_right_code_passes_the_build_exercises() {
-    let bench = bench();
-    for exercise in EXERCISES.iter().filter(|it| it.kind == Kind::Build) {
-        let slug = exercise.slug;
-        let check = |source: &str, status, told: &str| {
-            hand_in(&bench, HOME, slug, source);
-            let output = text(&bench.ends(&["check", slug], status).stdout);
-            assert!(
-                unwrapped(&output).contains(&unwrapped(told)),
-                "{slug}: expected {told:?} in\n{output}"
+    #[test]
+    #[ignore = "calls rustc; .ci/run runs it"]
+    #[cfg(target_os = "linux")]
+    fn runaway_code_harms_no_other_learner() {
+        let bench = bench();
+        let cases = [
+            ("loop {}", "over-limit", "time limit"),
+            (
+                "{ std::hint::black_box(vec![1_u8; 256 << 20]); panic!() }",
+                "over-limit",
+                "memory limit",
+            ),
+            ("std::process::exit(0)", "failed", "exited before"),
+            ("no_such_name", "invalid", "does not compile"),
+        ];
+        let name = "version-vector";
+        for (index, (body, ..)) in cases.iter().enumerate() {
+            let source = exercise(name).skeleton().replace("todo!(", "runaway!(");
+            // The macro goes after the crate's inner attributes and documentation.
+            let (head, rest) = source.split_once("\n///").expect("a documented item");
+            let source = format!(
+                "{head}\nmacro_rules! runaway {{ ($($any:tt)*) => {{ {body} }} }}\n///{rest}"
             );
-        };
-        check(exercise.solution, 0, "All hidden tests pass");
-        check(&exercise.skeleton(), 1, "todo!() at src/lib.rs:");
-        let folder = format!(
-            "{}/../scenarios/course/solutions/{slug}/wrong",
-            env!("CARGO_MANIFEST_DIR")
-        );
-        for entry in fs::read_dir(folder).expect("wrong answers") {
-            let path = entry.expect("an entry").path();
-            let patch: DocumentMut = fs::read_to_string(&path)
-                .expect("a file")
-                .parse()
-                .expect("TOML");
-            let field = |name: &str| patch[name].as_str().expect("a string");
-            assert_eq!(
-                exercise.solution.matches(field("find")).count(),
-                1,
-                "{path:?}"
+            hand_in(&bench, &index.to_string(), name, source);
+        }
+        hand_in(&bench, "good", name, solved(name));
+        let rows = rows(&bench.prints(&format!(
+            "grade 0 1 2 3 good --exercises {name} --time-limit 2 --memory-limit 128 --format json"
+        )));
+        for (row, (_, status, reason)) in rows.iter().zip(cases) {
+            assert_eq!(row["status"], status, "{row}");
+            assert!(row["reason"].to_string().contains(reason), "{row}");
+        }
+        assert_eq!(rows[4]["status"], "passed");
+    }
+
+    #[test]
+    #[ignore = "calls rustc; .ci/run runs it"]
+    fn only_right_code_passes_the_build_exercises() {
+        let bench = bench();
+        for exercise in EXERCISES.iter().filter(|it| it.kind == Kind::Build) {
+            let slug = exercise.slug;
+            let check = |source: &str, status, told: &str| {
+                hand_in(&bench, HOME, slug, source);
+                let output = text(&bench.ends(&["check", slug], status).stdout);
+                assert!(
+                    unwrapped(&output).contains(&unwrapped(told)),
+                    "{slug}: expected {told:?} in\n{output}"
+                );
+            };
+            check(exercise.solution, 0, "All hidden tests pass");
+            check(&exercise.skeleton(), 1, "todo!() at src/lib.rs:");
+            let folder = format!(
+                "{}/../scenarios/course/solutions/{slug}/wrong",
+                env!("CARGO_MANIFEST_DIR")
             );
-            check(
-                &exercise.solution.replace(field("find"), field("replace")),
-                1,
-                field("told"),
-            );
+            for entry in fs::read_dir(folder).expect("wrong answers") {
+                let path = entry.expect("an entry").path();
+                let patch: DocumentMut = fs::read_to_string(&path)
+                    .expect("a file")
+                    .parse()
+                    .expect("TOML");
+                let field = |name: &str| patch[name].as_str().expect("a string");
+                assert_eq!(
+                    exercise.solution.matches(field("find")).count(),
+                    1,
+                    "{path:?}"
+                );
+                check(
+                    &exercise.solution.replace(field("find"), field("replace")),
+                    1,
+                    field("told"),
+                );
+            }
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use seedbed_test_size::size;
 use serde_json::{Value, json};
 
 use crate::bench::{Bench, text};
@@ -315,8 +316,9 @@ fn text_from_a_schema_cannot_begin_a_github_command() {
 #[test]
 fn hundreds_of_findings_stay_readable() {
     let bench = Bench::of(&["evolve", "old.proto", "new.proto"]);
+    let count = size(100, 300);
     for (file, ty) in [("old.proto", "int32"), ("new.proto", "int64")] {
-        let messages = (0..300).map(|it| format!("message M{it} {{ {ty} n = 1; }}\n"));
+        let messages = (0..count).map(|it| format!("message M{it} {{ {ty} n = 1; }}\n"));
         bench.put(
             file,
             &format!("syntax = \"proto3\";\n{}", messages.collect::<String>()),
@@ -327,13 +329,16 @@ fn hundreds_of_findings_stay_readable() {
     says(
         &report,
         &[
-            "300 causes",
+            &format!("{count} causes"),
             "40. M39.n: forward lossy (new.proto:41)",
-            "260 more causes",
+            &format!("{} more causes", count - 40),
         ],
     );
     assert!(report.lines().count() < 200, "{report}");
-    says(&text(&bench.ends("--details", 1).stdout), &["300. M299.n"]);
+    says(
+        &text(&bench.ends("--details", 1).stdout),
+        &[&format!("{count}. M{}.n", count - 1)],
+    );
 }
 
 #[test]

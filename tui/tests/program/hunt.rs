@@ -1,8 +1,8 @@
 //! End-to-end tests of `sweep --hunt` and `sweep --every-fault`.
 
-use crate::bench::{Bench, text};
+use seedbed_test_size::size;
 
-const UNSAFE: &str = "sweep raft/election --hunt --set acknowledgement=asynchronous";
+use crate::bench::{Bench, text};
 
 fn output(bench: &Bench, command: &str, status: i32) -> String {
     Vec::from_iter(text(&bench.ends(command, status).stdout).split_whitespace()).join(" ")
@@ -11,22 +11,33 @@ fn output(bench: &Bench, command: &str, status: i32) -> String {
 #[test]
 fn a_hunt_ends_with_a_file_that_fails_until_the_design_is_fixed() {
     let bench = Bench::new();
-    bench.put("election-failure.toml", "mine");
-    let report = output(&bench, UNSAFE, 1);
+    let scenario = bench.lighter(
+        "raft/election",
+        &[
+            "step.3.at=500ms",
+            "duration=600ms",
+            "settle=1s",
+            "suggestion=",
+        ],
+    );
+    let stem = size("light-failure", "election-failure");
+    let hunt = format!("sweep {scenario} --hunt --set acknowledgement=asynchronous");
+    bench.put(&format!("{stem}.toml"), "mine");
+    let report = output(&bench, &hunt, 1);
     assert!(
-        report.contains("Shrunk in") && report.contains("saved as election-failure.2.toml"),
+        report.contains("Shrunk in") && report.contains(&format!("saved as {stem}.2.toml")),
         "{report}"
     );
-    assert_eq!(bench.get("election-failure.toml"), "mine");
-    bench.ends("run election-failure.2.toml", 1);
+    assert_eq!(bench.get(&format!("{stem}.toml")), "mine");
+    bench.ends(&format!("run {stem}.2.toml"), 1);
     bench.ends(
-        "run election-failure.2.toml --set acknowledgement=majority",
+        &format!("run {stem}.2.toml --set acknowledgement=majority"),
         0,
     );
 
     let json = output(
         &bench,
-        &format!("{UNSAFE} --shrink-seconds 0 --save whole.toml --format json"),
+        &format!("{hunt} --shrink-seconds 0 --save whole.toml --format json"),
         1,
     );
     assert_eq!(
@@ -39,7 +50,8 @@ fn a_hunt_ends_with_a_file_that_fails_until_the_design_is_fixed() {
 #[test]
 fn the_shards_of_a_clean_hunt_merge_and_say_what_never_happened() {
     let bench = Bench::new();
-    let hunt = "sweep raft/election --hunt --seeds 1..41";
+    let seeds = size("1..17", "1..41");
+    let hunt = format!("sweep raft/election --hunt --seeds {seeds}");
     let whole = output(&bench, &format!("{hunt} --out whole.jsonl"), 0);
     assert!(
         whole.contains(" fired, ")
@@ -64,7 +76,9 @@ fn the_shards_of_a_clean_hunt_merge_and_say_what_never_happened() {
     );
     assert!(
         bench
-            .refuses("sweep raft/election --seeds 1..41 --until first --out whole.jsonl --resume")
+            .refuses(&format!(
+                "sweep raft/election --seeds {seeds} --until first --out whole.jsonl --resume"
+            ))
             .contains("--hunt")
     );
 }
@@ -92,7 +106,8 @@ fn a_hunt_without_work_is_undecided() {
 #[test]
 fn every_fault_tells_a_complete_cure_from_one_that_only_seems_to_work() {
     let bench = Bench::new();
-    let search = "sweep ddia/5-3 --every-fault 1 --set";
+    let scenario = bench.lighter("ddia/5-3", &["heartbeat=500ms"]);
+    let search = format!("sweep {scenario} --every-fault 1 --set");
     let report = output(&bench, &format!("{search} routing=leader"), 0);
     assert!(
         report.contains("no combination of up to 1 fault")

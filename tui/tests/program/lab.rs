@@ -3,12 +3,9 @@
 use std::io::{self, Write};
 use std::process::Command;
 
-use crate::bench::{Bench, text};
+use seedbed_test_size::chosen;
 
-#[test]
-fn the_whole_walk_works_in_a_real_terminal() {
-    walk("lab-walk.sh");
-}
+use crate::bench::{Bench, text};
 
 #[test]
 fn the_query_screen_works_in_a_real_terminal() {
@@ -21,7 +18,7 @@ fn walk(script: &str) {
         return;
     }
     let script = format!("{}/../tests/{script}", env!("CARGO_MANIFEST_DIR"));
-    for size in [["120", "40"], ["80", "24"]] {
+    for size in chosen([["120", "40"], ["80", "24"]], |it| it[0] == "80") {
         let walk = Command::new("bash")
             .args([&script, env!("CARGO_BIN_EXE_seedbed")])
             .args(size)
@@ -73,5 +70,15 @@ fn a_wrong_setting_is_refused_before_the_lab_opens() {
         let refusal = bench.refuses(&["explore", "ddia/5-3", "--set", setting]);
         assert!(refusal.contains(told), "{refusal}");
         assert_eq!(refusal.matches("error:").count(), 1, "{refusal}");
+    }
+}
+
+mod ci {
+    use super::*;
+
+    #[test]
+    #[ignore = "drives tmux through a long walk; .ci/run runs it"]
+    fn the_whole_walk_works_in_a_real_terminal() {
+        walk("lab-walk.sh");
     }
 }

@@ -1,6 +1,7 @@
 //! Tests that no command presents a guarantee that was not checked as one that holds, or a design
 //! that does less as a better one.
 
+use seedbed_test_size::size;
 use serde_json::{Value, json};
 
 use crate::bench::{Bench, text};
@@ -172,8 +173,10 @@ fn a_broker_that_loses_messages_is_not_better_for_handling_fewer() {
 
 #[test]
 fn hedges_excuse_only_as_many_handled_requests_as_they_add() {
-    let hedged = "show load/hedging --set services.index.hedge=10ms --set duration=2s";
-    let bench = bench(&Bench::new().prints(hedged));
+    let duration = size("500ms", "2s");
+    let hedged =
+        format!("show load/hedging --set services.index.hedge=10ms --set duration={duration}");
+    let bench = bench(&Bench::new().prints(&hedged));
     let caveats = |change| {
         let arguments = ["compare", "s.toml", "--seeds", "1..7", "--set", change];
         bench.answer(&arguments).0["caveats"].clone()
@@ -338,7 +341,9 @@ fn a_lost_disk_is_not_explained_as_weak_isolation() {
 
 #[test]
 fn a_rerun_confirms_that_a_rollout_caused_an_outage() {
-    let (report, _) = answer(&Bench::new(), "run upgrade/bad-config");
+    let bench = Bench::new();
+    let scenario = bench.lighter("upgrade/bad-config", &["load.1.rate_per_second=8"]);
+    let (report, _) = answer(&bench, &format!("run {scenario}"));
     let cause = report["cause"].to_string();
     says(&cause, &["Without the rollout of web at 2 s, a rerun"]);
 }

@@ -4,6 +4,7 @@
 use std::fs;
 use std::path::Path;
 
+use seedbed_test_size::{chosen, size};
 use serde_json::Value;
 
 use crate::bench::Bench;
@@ -13,10 +14,15 @@ const EXPONENTIAL: &str = "{distribution=\"exponential\",mean=\"5ms\"}";
 #[test]
 fn the_same_bytes_come_out_whatever_the_threads() {
     let bench = Bench::new();
-    for format in ["text", "json"] {
+    // Both sizes have more than one batch of samples and of simulated writes.
+    let work = size(
+        "--r 1 --w 1 --samples 33000 --simulate=510",
+        "--all --samples 100000 --simulate=600",
+    );
+    for format in chosen(["text", "json"], |it| *it == "json") {
         let predict = format!(
-            "predict --n 3 --all --write-latency {EXPONENTIAL} --ack-latency 1ms \
-             --samples 100000 --simulate=600 --format {format} --force"
+            "predict --n 3 {work} --write-latency {EXPONENTIAL} --ack-latency 1ms \
+             --format {format} --force"
         );
         let one = bench.prints(&format!("{predict} --jobs 1 --svg 1.svg"));
         let three = bench.prints(&format!("{predict} --jobs 3 --svg 3.svg"));
@@ -159,24 +165,6 @@ fn arguments(line: &str) -> Vec<&str> {
 }
 
 #[test]
-fn the_book_shows_what_the_program_prints() {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../book/src/staleness.md");
-    let page = fs::read_to_string(page).expect("the page");
-    let examples = page.split("```console\n$ seedbed ").skip(1);
-    let mut count = 0;
-    for example in examples {
-        let (example, _) = example.split_once("\n```").expect("the end of a block");
-        let (command, output) = example.split_once('\n').unwrap_or((example, ""));
-        if !output.is_empty() {
-            count += 1;
-            let printed = Bench::new().prints(&arguments(command));
-            assert_eq!(printed.trim_end(), output, "{command}");
-        }
-    }
-    assert!(count > 0, "the page shows no output");
-}
-
-#[test]
 fn the_interpretation_of_a_file_is_noted_beside_the_answer() {
     let bench = Bench::new();
     bench.put(
@@ -193,4 +181,27 @@ fn the_interpretation_of_a_file_is_noted_beside_the_answer() {
         note.starts_with("note: ping.txt: read as the output of ping"),
         "{note}"
     );
+}
+
+mod ci {
+    use super::*;
+
+    #[test]
+    #[ignore = "the page's commands draw many samples; .ci/run runs it"]
+    fn the_book_shows_what_the_program_prints() {
+        let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../book/src/staleness.md");
+        let page = fs::read_to_string(page).expect("the page");
+        let examples = page.split("```console\n$ seedbed ").skip(1);
+        let mut count = 0;
+        for example in examples {
+            let (example, _) = example.split_once("\n```").expect("the end of a block");
+            let (command, output) = example.split_once('\n').unwrap_or((example, ""));
+            if !output.is_empty() {
+                count += 1;
+                let printed = Bench::new().prints(&arguments(command));
+                assert_eq!(printed.trim_end(), output, "{command}");
+            }
+        }
+        assert!(count > 0, "the page shows no output");
+    }
 }

@@ -5,6 +5,7 @@ use seedbed_scenarios::file::{self, Protocols, edit};
 use seedbed_scenarios::profiles::Profile;
 use seedbed_scenarios::session::Keep;
 use seedbed_sim::Seed;
+use seedbed_test_size::size;
 
 use crate::bench::{Bench, text};
 
@@ -146,10 +147,14 @@ fn a_password_reaches_no_output() {
         "my.toml",
         &(scenario(&format!("{FROM_FILE}\nconfig_ignore = ['new-secret']")) + RESTART),
     );
+    let rehearse = size(
+        "rehearse redis.conf --seeds 1..2 --rate 1",
+        "rehearse redis.conf",
+    );
     let mut all = String::new();
     for (command, status) in [
-        ("rehearse redis.conf", 3),
-        ("rehearse redis.conf --format json", 3),
+        (rehearse, 3),
+        (&format!("{rehearse} --format json"), 3),
         ("rehearse redis.conf --show leader-killed", 0),
         ("rehearse redis-latin.conf", 2),
         ("rehearse redis-open.conf", 2),
@@ -229,8 +234,14 @@ fn a_withheld_check_never_passes_and_every_report_says_why() {
 fn a_rehearsal_finds_the_split_brain_of_redis_and_a_cure() {
     let bench = Bench::new();
     bench.put("redis.conf", REDIS);
-    let (answer, status) =
-        bench.answer(&["rehearse", "redis.conf", "--seeds", "1..3", "--rate", "2"]);
+    let (answer, status) = bench.answer(&[
+        "rehearse",
+        "redis.conf",
+        "--seeds",
+        size("1..2", "1..3"),
+        "--rate",
+        "2",
+    ]);
     assert_eq!(status, 0);
     let least = |row: usize, figure: &str| {
         answer["failures"][row]["figures"][figure]["min"]

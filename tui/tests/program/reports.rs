@@ -2,6 +2,8 @@
 
 use std::fmt::Write as _;
 
+use seedbed_test_size::size;
+
 use crate::bench::{Bench, text};
 use crate::wording::says;
 
@@ -108,6 +110,12 @@ fn a_long_script_is_condensed_but_keeps_what_differs() {
     assert_eq!(json["story"][0]["at_ms"], 10.0);
 }
 
+/// Returns the first paragraph of the cause in a run's JSON report.
+fn cause(arguments: &[&str]) -> Option<String> {
+    let (report, _) = Bench::new().answer(&[&["run"], arguments].concat());
+    report["cause"][0].as_str().map(str::to_owned)
+}
+
 #[test]
 fn an_anomaly_comes_with_its_cause_in_text_and_json() {
     let bench = Bench::new();
@@ -118,18 +126,8 @@ fn an_anomaly_comes_with_its_cause_in_text_and_json() {
         "Verdicts",
     ];
     says_in_order(&bench.prints(&["run", "ddia/5-3"]), &phrases);
-    let cause = |arguments: &[&str]| {
-        let output = bench.seedbed(&[&["run", "--format", "json"], arguments].concat()[..]);
-        let report: serde_json::Value = serde_json::from_slice(&output.stdout).expect("a report");
-        report["cause"][0].as_str().map(str::to_owned)
-    };
     assert!(cause(&["quorum/zombie-delete"]).is_some_and(|it| it.contains("tombstone")));
     assert_eq!(cause(&["ddia/5-3", "--set", "routing=leader"]), None);
-    let too_long = cause(&["ddia/5-3", "--set", "duration=45m"]).expect("a paragraph");
-    assert!(
-        too_long.ends_with("seedbed explore ddia/5-3 --seed 1 --set duration=45m"),
-        "{too_long}"
-    );
 }
 
 #[test]
@@ -141,13 +139,14 @@ fn long_runs_are_told_in_hours_and_days() {
 
 /// Returns a scenario with writers and readers, in which the fault blocks only the writers.
 fn blocked_writes(cluster: &str, node: &str, expectations: &str) -> String {
+    let (clients, think) = size((1, "200ms"), (2, "50ms"));
     format!(
         r#"duration = "5s"
 cluster = {{ {cluster}, client_timeout = "300ms" }}
 fault = [{{ kind = "crash", node = "{node}", at = "1s", until = "4s" }}]
 load = [
-  {{ name = "writers", kind = "closed", clients = 2, think = "50ms", reads_percent = 0, keys = {{ count = 20 }} }},
-  {{ name = "readers", kind = "closed", clients = 2, think = "50ms", reads_percent = 100, keys = {{ count = 20 }} }},
+  {{ name = "writers", kind = "closed", clients = {clients}, think = "{think}", reads_percent = 0, keys = {{ count = 20 }} }},
+  {{ name = "readers", kind = "closed", clients = {clients}, think = "{think}", reads_percent = 100, keys = {{ count = 20 }} }},
 ]
 expect = [{expectations}]
 "#
@@ -206,7 +205,15 @@ fn reads_that_succeed_do_not_hide_an_outage_of_writes() {
 fn writes_that_are_only_late_count_when_the_check_is_about_writes() {
     let bench = Bench::new();
     let of_writes = "[[expect]]\ncheck = \"availability\"\noperation = \"write\"\noutage = \"200ms\"\nverdict = \"violated\"\n";
-    let scenario = bench.prints("show chain/middle-fails") + of_writes;
+    let chain = bench.lighter(
+        "chain/middle-fails",
+        &[
+            "load.user.rate_per_second=25",
+            "load.user.clients=8",
+            "duration=1600ms",
+        ],
+    );
+    let scenario = bench.prints(&["show", chain]) + of_writes;
     bench.put("my.toml", &scenario);
     says(
         &bench.prints("run my.toml"),
@@ -276,7 +283,7 @@ load = [{ name = "shop", kind = "closed", clients = 1, operations = 4, keys = { 
 #[test]
 fn generated_values_are_not_named_like_users() {
     let bench = Bench::new();
-    let report = bench.prints("run lag/generated-load --history h.jsonl");
+    let report = bench.prints(&["run", bench.generated_load(), "--history", "h.jsonl"]);
     says(&report, &["user-4 writes k0 = value 29;"]);
     assert!(!report.contains("\"user-"), "{report}");
     assert!(bench.get("h.jsonl").contains("\"user-29"));
@@ -364,4 +371,18 @@ fn a_picture_shows_latency_as_a_histogram() {
     let svg = Bench::new().prints("draw load/open-and-closed --logs 3s");
     assert!(svg.matches(" requests</title>").count() > 2, "{svg}");
     says(&svg, &[">p50<", ">p99<", ">10 ms<"]);
+}
+
+mod ci {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs a run of more than 300,000 events; .ci/run runs it"]
+    fn a_run_that_is_too_large_for_a_cause_refers_to_the_lab() {
+        let too_long = cause(&["ddia/5-3", "--set", "duration=45m"]).expect("a paragraph");
+        assert!(
+            too_long.ends_with("seedbed explore ddia/5-3 --seed 1 --set duration=45m"),
+            "{too_long}"
+        );
+    }
 }

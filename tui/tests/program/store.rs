@@ -6,6 +6,7 @@ use std::io::{BufRead, BufReader};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
+use seedbed_test_size::size;
 use serde_json::Value;
 
 use crate::bench::{Bench, text};
@@ -251,9 +252,10 @@ fn a_file_that_is_gone_is_missed_whichever_it_is() {
 
 #[test]
 fn a_backup_is_whole_while_a_load_goes_on() {
+    let count = size(3_000, 60_000);
     for engine in engines() {
         let bench = bench();
-        bench.put("rows.jsonl", &rows(60_000));
+        bench.put("rows.jsonl", &rows(count));
         let mut load = bench
             .command(&["--engine", engine, "load", "rows.jsonl", "--acknowledge"])
             .stdout(Stdio::piped())
@@ -267,9 +269,12 @@ fn a_backup_is_whole_while_a_load_goes_on() {
         // Keep draining the output, or the process would block when writing.
         std::io::copy(&mut told, &mut std::io::sink()).unwrap();
         assert!(load.wait().unwrap().success());
-        assert!((1_000..=60_000).contains(&copied), "{engine}: {copied}");
+        assert!(
+            (1_000..=count as u64).contains(&copied),
+            "{engine}: {copied}"
+        );
         assert_eq!(count_in(&bench.path("copy")), copied, "{engine}");
-        assert_eq!(bench.prints(&["count"]), "60000\n");
+        assert_eq!(bench.prints(&["count"]), format!("{count}\n"));
         let files = fs::read_dir(bench.path("s")).unwrap();
         let mut names = files.map(|file| file.unwrap().file_name());
         assert!(names.all(|name| !name.to_str().unwrap().starts_with("BACKUP")));
@@ -355,9 +360,9 @@ fn policies_are_compared_without_a_store() {
     };
     let small = [
         "--writes",
-        "20000",
+        size("2000", "20000"),
         "--keys",
-        "5000",
+        size("500", "5000"),
         "--memtable-bytes",
         "4096",
     ];
@@ -389,16 +394,23 @@ fn policies_are_compared_without_a_store() {
 #[test]
 fn crash_images_of_a_real_directory_are_opened_and_a_lying_disk_is_found_out() {
     let bench = bench();
+    let images: u64 = size(40, 200);
     for engine in engines() {
         let arguments = [
-            "--engine", engine, "crash", "--images", "200", "--steps", "20",
+            "--engine",
+            engine,
+            "crash",
+            "--images",
+            &images.to_string(),
+            "--steps",
+            "20",
         ];
         let answer = bench_json(&bench, &arguments);
         assert_eq!(
             (&answer["engine"], &answer["violation"]),
             (&engine.into(), &Value::Null)
         );
-        assert!(answer["images"].as_u64().unwrap() >= 200, "{answer}");
+        assert!(answer["images"].as_u64().unwrap() >= images, "{answer}");
         assert!(answer["real_images"].as_u64().unwrap() > 0, "{answer}");
         assert_eq!(fs::read_dir(bench.path("s")).unwrap().count(), 0);
     }

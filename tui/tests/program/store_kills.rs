@@ -13,6 +13,7 @@ use std::io::{BufRead, BufReader};
 use std::process::Stdio;
 
 use seedbed_sim::{Seed, Stream};
+use seedbed_test_size::size;
 use serde_json::Value;
 
 use crate::bench::Bench;
@@ -28,8 +29,8 @@ struct Run {
 fn a_process_that_is_killed_loses_nothing_that_it_has_acknowledged() {
     for engine in seedbed_scenarios::store::engines() {
         let run = Run {
-            rows: 12_000,
-            kills: 3,
+            rows: size(2_000, 12_000),
+            kills: size(2, 3),
             seed: 1,
         };
         run.kill_again_and_again(engine);
@@ -65,7 +66,8 @@ impl Run {
         let mut acknowledged = 0;
         for round in 1..=self.kills {
             bench.put("rows.jsonl", &self.file(round));
-            let batches = 1 + random.below(self.rows as u64 / 1000) as usize;
+            // A small run has so few batches that it must not wait for the last.
+            let batches = 1 + random.below(self.rows as u64 / 1000 - size(1, 0)) as usize;
             let rows = kill_after(&bench, engine, batches);
             assert!(
                 rows > 0,

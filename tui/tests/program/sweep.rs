@@ -5,6 +5,7 @@ use std::fs::{self, OpenOptions};
 use std::io::Write;
 use std::process::Stdio;
 
+use seedbed_test_size::{chosen, size};
 use serde_json::Value;
 
 use crate::bench::{Bench, text};
@@ -76,9 +77,10 @@ fn lines(file: &str) -> Vec<Value> {
 #[test]
 fn shards_merged_are_the_whole_byte_by_byte_whatever_the_threads() {
     let bench = Bench::with_coin();
+    let seeds = size("5..11", "5..72");
     for (scenario, status) in [("coin.toml", 1), ("ddia/5-4", 0)] {
         for until in ["all", "first"] {
-            let sweep = format!("sweep {scenario} --seeds 5..72 --until {until} --force");
+            let sweep = format!("sweep {scenario} --seeds {seeds} --until {until} --force");
             let whole = bench.says(&format!("{sweep} --out whole.jsonl --jobs 1"), status);
             for (shard, jobs) in [(1, 3), (2, 1), (3, 2)] {
                 let shard = format!("{sweep} --shard {shard}/3 --out {shard}.jsonl --jobs {jobs}");
@@ -131,15 +133,14 @@ fn the_file_has_a_header_and_a_line_for_each_seed_that_says_what_run_says() {
 #[test]
 fn a_sweep_counts_what_fails_and_finds_the_first_and_the_shortest() {
     let bench = Bench::with_coin();
-    let told = bench.says(
-        "sweep coin.toml --seeds 1..301 --out s.jsonl --format json",
-        1,
-    );
+    let (seeds, margin) = size((45, 2), (300, 20));
+    let sweep = format!("sweep coin.toml --seeds 1..{}", seeds + 1);
+    let told = bench.says(&format!("{sweep} --out s.jsonl --format json"), 1);
     let summary: Value = serde_json::from_str(&told).expect("JSON");
     let lines = lines(&bench.get("s.jsonl"));
     let failing: Vec<&Value> = lines.iter().filter(|l| l["failing"] == true).collect();
     assert!(
-        failing.len() > 20 && failing.len() < 280,
+        failing.len() > margin && failing.len() < seeds - margin,
         "{}",
         failing.len()
     );
@@ -154,7 +155,7 @@ fn a_sweep_counts_what_fails_and_finds_the_first_and_the_shortest() {
     );
     let first = failing[0]["seed"].as_u64().expect("a seed");
 
-    let until = bench.says("sweep coin.toml --seeds 1..301 --until first", 1);
+    let until = bench.says(&format!("{sweep} --until first"), 1);
     assert!(
         until.contains(&format!("Seed {first} is the first that fails")),
         "{until}"
@@ -177,7 +178,7 @@ fn a_sweep_counts_what_fails_and_finds_the_first_and_the_shortest() {
 #[test]
 fn checking_determinism_changes_nothing_that_is_said() {
     let bench = Bench::with_coin();
-    let sweep = "sweep lag/generated-load --seeds 1..4";
+    let sweep = &format!("sweep {} --seeds 1..4", bench.generated_load());
     let checked = format!("{sweep} --check-determinism");
     assert_eq!(bench.says(sweep, 0), bench.says(&checked, 0));
     let run = "run ddia/5-3 --seed 4";
@@ -196,9 +197,11 @@ fn a_sweep_that_was_cut_off_anywhere_goes_on_to_the_same_bytes() {
         let ends: Vec<usize> = ends.map(|(at, _)| at).collect();
         // Truncate the file before, at and after each line ending, in the middle of the header, and
         // to zero length.
-        let cuts = ends
-            .iter()
-            .flat_map(|end| [end - 1, *end, end + 1, end + 2]);
+        let cuts = chosen(&ends, |end| {
+            [ends[0], ends[1], whole.len() - 1].contains(end)
+        })
+        .into_iter()
+        .flat_map(|end| [end - 1, *end, end + 1, end + 2]);
         for cut in cuts.chain([0, 1, 40]).filter(|cut| *cut <= whole.len()) {
             fs::write(bench.path("s.jsonl"), &whole[..cut]).expect("a file");
             assert_eq!(
@@ -227,7 +230,10 @@ fn a_sweep_that_was_cut_off_anywhere_goes_on_to_the_same_bytes() {
 #[test]
 fn a_sweep_that_was_killed_goes_on_to_the_same_bytes() {
     let bench = Bench::with_coin();
-    let sweep = "sweep lag/generated-load --seeds 1..121 --jobs 2";
+    let (sweep, bytes) = size(
+        ("sweep ddia/5-4 --seeds 1..25 --jobs 2", 2_000),
+        ("sweep lag/generated-load --seeds 1..121 --jobs 2", 10_000),
+    );
     bench.says(&format!("{sweep} --out whole.jsonl"), 0);
     let mut child = bench
         .command(&format!("{sweep} --out killed.jsonl"))
@@ -235,7 +241,7 @@ fn a_sweep_that_was_killed_goes_on_to_the_same_bytes() {
         .spawn()
         .expect("it starts");
     let size = || fs::metadata(bench.path("killed.jsonl")).map_or(0, |found| found.len());
-    while size() < 10_000 {
+    while size() < bytes {
         std::thread::yield_now();
     }
     child.kill().expect("it can be killed");
@@ -676,19 +682,24 @@ fn who_closes_the_pipe_has_seen_enough() {
     std::io::stdout().flush().expect("nothing");
 }
 
-/// Checks the book's example of a scenario and the output of its sweep.
-#[test]
-fn the_books_page_shows_what_the_program_prints() {
-    let bench = Bench::with_coin();
-    let page = include_str!("../../../book/src/sweeps.md");
-    let page = page.split_once("## An example").expect("a heading").1;
-    let block = |begins: &str| {
-        let rest = page.split_once(begins).expect("the page has it").1;
-        rest.split_once("```").expect("the block ends").0
-    };
-    bench.put("early-read.toml", block("```toml\n"));
-    let (command, shown) = block("```console\n$ seedbed ")
-        .split_once('\n')
-        .expect("its output");
-    assert_eq!(bench.says(command, 1), shown);
+mod ci {
+    use super::*;
+
+    /// Checks the book's example of a scenario and the output of its sweep.
+    #[test]
+    #[ignore = "the page's command sweeps a thousand seeds; .ci/run runs it"]
+    fn the_books_page_shows_what_the_program_prints() {
+        let bench = Bench::with_coin();
+        let page = include_str!("../../../book/src/sweeps.md");
+        let page = page.split_once("## An example").expect("a heading").1;
+        let block = |begins: &str| {
+            let rest = page.split_once(begins).expect("the page has it").1;
+            rest.split_once("```").expect("the block ends").0
+        };
+        bench.put("early-read.toml", block("```toml\n"));
+        let (command, shown) = block("```console\n$ seedbed ")
+            .split_once('\n')
+            .expect("its output");
+        assert_eq!(bench.says(command, 1), shown);
+    }
 }

@@ -1,5 +1,6 @@
 //! Tests the program's commands on runs of the `transactions` protocol.
 
+use seedbed_test_size::size;
 use serde_json::Value;
 
 use crate::bench::Bench;
@@ -79,6 +80,14 @@ fn bench(rest: &str) -> Bench {
     bench
 }
 
+/// Like [`bench`], for a scenario with a load, which a small run ends early.
+fn bench_with_load(rest: &str) -> Bench {
+    let bench = Bench::new();
+    let head = HEAD.replace("400ms", size("80ms", "400ms"));
+    bench.put("t.toml", &format!("{head}{rest}"));
+    bench
+}
+
 /// Joins the lines of wrapped text.
 fn unwrapped(text: &str) -> String {
     Vec::from_iter(text.split_whitespace()).join(" ")
@@ -138,7 +147,7 @@ fn an_exported_history_gets_the_verdicts_of_its_run() {
         ];
         let expects =
             levels.map(|it| format!("[[expect]]\ncheck = \"{it}\"\nverdict = \"holds\"\n"));
-        let bench = bench(&format!(
+        let bench = bench_with_load(&format!(
             "isolation = \"{isolation}\"\n{BANK}{}",
             expects.concat()
         ));
@@ -159,7 +168,7 @@ fn an_exported_history_gets_the_verdicts_of_its_run() {
 
 #[test]
 fn a_load_draws_distinct_keys_and_every_client_runs_every_statement() {
-    let bench = bench(&BANK.replace("count = 3", "count = 2, distribution = \"zipf\""));
+    let bench = bench_with_load(&BANK.replace("count = 3", "count = 2, distribution = \"zipf\""));
     bench.prints("run t.toml --history h.jsonl");
     let mut kinds = std::collections::BTreeSet::new();
     for line in bench
@@ -180,7 +189,7 @@ fn a_load_draws_distinct_keys_and_every_client_runs_every_statement() {
 
 #[test]
 fn a_comparison_shows_costs_beside_anomalies() {
-    let bench = bench(&format!("retries = 2\n{BANK}"));
+    let bench = bench_with_load(&format!("retries = 2\n{BANK}"));
     let command =
         "compare t.toml --set isolation=read-committed,snapshot --seeds 1..4 --format json";
     let comparison: Value = serde_json::from_str(&bench.prints(command)).expect("JSON");
@@ -206,7 +215,7 @@ fn a_comparison_shows_costs_beside_anomalies() {
 
 #[test]
 fn a_generated_run_is_shrunk_to_a_few_transactions() {
-    let bench = bench(BANK);
+    let bench = bench_with_load(BANK);
     let output = bench.prints("shrink t.toml --seed 1 --out small.toml");
     assert_contains(
         &output,

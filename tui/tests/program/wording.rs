@@ -13,6 +13,21 @@ pub(crate) fn says(output: &str, phrases: &[&str]) {
     }
 }
 
+/// Runs `rpc/retry-storm` with `options`, and returns the report. A small run has much less
+/// load, a slower database, and no suggestions for the explanation to try.
+fn retry_storm(options: &str) -> String {
+    let bench = Bench::new();
+    let slower = [
+        "load.visitor.rate_per_second=14",
+        "load.visitor.clients=50",
+        "services.database.workers=1",
+        "services.database.work=50ms",
+        "suggestion=",
+    ];
+    let scenario = bench.lighter("rpc/retry-storm", &slower);
+    bench.prints(&format!("run {scenario} {options}"))
+}
+
 #[test]
 fn a_cured_file_says_that_its_expectation_is_out_of_date() {
     let bench = Bench::new();
@@ -113,7 +128,7 @@ consumers.c = { topic = "q", handler = "bill.b" }
 
 #[test]
 fn a_longer_run_is_not_charged_for_its_length() {
-    let report = Bench::new().prints("run rpc/retry-storm --set duration=35s");
+    let report = retry_storm("--set duration=35s");
     says(
         &report,
         &[
@@ -209,17 +224,15 @@ cluster = { protocol = "single-leader", replicas = 2, routing = "any-follower" }
 
 #[test]
 fn an_immediate_recovery_has_a_recovery_time() {
-    let report =
-        Bench::new().prints("run rpc/retry-storm --set services.database.drop_expired=true");
+    let report = retry_storm("--set services.database.drop_expired=true");
     says(&report, &["recovery-time 0 ns"]);
 }
 
 #[test]
 fn a_queue_above_its_limit_is_explained() {
-    let bench = Bench::new();
-    let report = bench.prints("run rpc/retry-storm --set services.database.queue=100");
+    let report = retry_storm("--set services.database.queue=100");
     says(&report, &["so it can exceed `queue`"]);
-    assert!(!bench.prints("run rpc/retry-storm").contains("exceed"));
+    assert!(!retry_storm("").contains("exceed"));
 }
 
 #[test]

@@ -1,10 +1,10 @@
 //! Reads Avro's binary encoding. The writer's schema gives the layout of the bytes, and the
 //! reader's schema gives the shape of the result.
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use seedbed_codec::varint::{unzigzag, zigzag};
+use seedbed_ordered::SortedMap;
 
 use super::allowance::Allowance;
 use super::decimal;
@@ -83,7 +83,7 @@ pub(super) struct Decoder {
     /// Whether the current value is in a field that the reader lacks.
     skipping: bool,
     /// For a writer's and a reader's record, the reader's position of each of the writer's fields.
-    targets: BTreeMap<(usize, usize), Rc<[Option<usize>]>>,
+    targets: SortedMap<(usize, usize), Rc<[Option<usize>]>>,
 }
 
 impl Decoder {
@@ -92,7 +92,7 @@ impl Decoder {
             allowance: Allowance::new(),
             counted: 0,
             skipping: false,
-            targets: BTreeMap::new(),
+            targets: SortedMap::new(),
         }
     }
 
@@ -254,7 +254,7 @@ impl Decoder {
         input: &mut Input<'_, '_>,
     ) -> Result<Value> {
         let mut entries: Vec<(Value, Value)> = Vec::new();
-        let mut positions = BTreeMap::new();
+        let mut positions = SortedMap::new();
         blocks(input, "map", self.role(Role::Length), &mut |input| {
             input.inside(entries.len(), |input| {
                 let length = length(input, self.role(Role::Length))?;

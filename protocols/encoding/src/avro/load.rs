@@ -6,8 +6,9 @@
 //! A self-contained `.avsc` file repeats the types that it shares with others, so several files may
 //! define one name. Each then uses its own definition.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use super::defaults::Defaults;
 use super::idl;
@@ -76,7 +77,7 @@ pub(super) enum Syntax {
 
 /// Unless it is `strict`, it accepts invalid names and defaults.
 pub(crate) fn load(sources: &Sources, paths: &[String], strict: bool) -> Result<Schema> {
-    let mut seen = BTreeSet::new();
+    let mut seen = SortedSet::new();
     let mut queue = Vec::new();
     for path in paths
         .iter()
@@ -121,7 +122,7 @@ pub(crate) fn load(sources: &Sources, paths: &[String], strict: bool) -> Result<
 fn companion(
     sources: &Sources,
     name: &str,
-    seen: &BTreeSet<String>,
+    seen: &SortedSet<String>,
 ) -> Option<(SourceFile, Document)> {
     let short = name.rsplit('.').next()?;
     let mut paths = sources.files.companions();
@@ -184,9 +185,9 @@ struct Loader<'a> {
     strict: bool,
     declarations: Vec<Declaration<'a>>,
     /// The position of the declaration of each name in each file.
-    by_file: BTreeMap<(String, usize), usize>,
+    by_file: SortedMap<(String, usize), usize>,
     /// The first declaration of each name, and another one that differs from it.
-    by_name: BTreeMap<String, (usize, Option<usize>)>,
+    by_name: SortedMap<String, (usize, Option<usize>)>,
 }
 
 impl<'a> Loader<'a> {
@@ -195,8 +196,8 @@ impl<'a> Loader<'a> {
             files,
             strict,
             declarations: Vec::new(),
-            by_file: BTreeMap::new(),
-            by_name: BTreeMap::new(),
+            by_file: SortedMap::new(),
+            by_name: SortedMap::new(),
         }
     }
 
@@ -224,7 +225,7 @@ impl<'a> Loader<'a> {
             (schema.definitions)
                 .push(definition.map_err(|it| it.in_file(&files[declaration.file]))?);
         }
-        let mut names = BTreeSet::new();
+        let mut names = SortedSet::new();
         for (file, document) in documents.iter().enumerate().take(requested) {
             let roots = self.roots(document, scope(file));
             let roots = roots.map_err(|error| error.in_file(&files[file]))?;
@@ -348,7 +349,7 @@ impl<'a> Loader<'a> {
 
     fn record(&self, node: &Node, scope: Scope<'_>) -> Result<RecordType> {
         let mut record = RecordType::default();
-        let mut names = BTreeSet::new();
+        let mut names = SortedSet::new();
         for node in required(node, "fields")?.array()? {
             let name_node = required(node, "name")?;
             let name = self.member_name(name_node, "field", &mut names)?;
@@ -362,7 +363,7 @@ impl<'a> Loader<'a> {
 
     fn enumeration(&self, node: &Node, scope: Scope<'_>) -> Result<EnumType> {
         let mut ty = EnumType::default();
-        let mut names = BTreeSet::new();
+        let mut names = SortedSet::new();
         for (node, number) in required(node, "symbols")?.array()?.iter().zip(0..) {
             ty.symbols.push(Symbol {
                 name: self.member_name(node, "symbol", &mut names)?.into(),
@@ -409,7 +410,7 @@ impl<'a> Loader<'a> {
 
     fn union(&self, nodes: &[Node], scope: Scope<'_>) -> Result<Type> {
         let mut branches = Vec::new();
-        let mut names = BTreeSet::new();
+        let mut names = SortedSet::new();
         for node in nodes {
             let error = |message| Error::new(message).at(node.span.clone());
             let branch = self.ty(node, scope)?;
@@ -468,7 +469,7 @@ impl<'a> Loader<'a> {
         &self,
         node: &'n Node,
         noun: &str,
-        names: &mut BTreeSet<&'n str>,
+        names: &mut SortedSet<&'n str>,
     ) -> Result<&'n str> {
         let name = node.string()?;
         self.check_name(name, node)?;

@@ -2,7 +2,7 @@
 //!
 //! The decoder applies these rules to bytes, and `evolve` applies them to types.
 
-use std::collections::BTreeMap;
+use seedbed_ordered::SortedMap;
 
 use crate::schema::{Definition, EnumType, Kind, RecordType, Type, Typed};
 
@@ -43,7 +43,7 @@ pub(crate) fn exact_match<'r>(writer: Typed<'_>, reader: Typed<'r>) -> Option<&'
 /// Names take precedence over the reader's aliases, and no field is read twice.
 pub(crate) fn field_sources(writer: &RecordType, reader: &RecordType) -> Vec<Option<usize>> {
     let names = writer.fields.iter().map(|field| field.name.as_str());
-    let mut unread: BTreeMap<&str, usize> = names.zip(0..).collect();
+    let mut unread: SortedMap<&str, usize> = names.zip(0..).collect();
     let mut sources: Vec<_> = (reader.fields.iter())
         .map(|field| unread.remove(field.name.as_str()))
         .collect();

@@ -1,6 +1,6 @@
 //! Compares JSON documents whose top is not a schema, by the schemas that they define.
 
-use std::collections::BTreeSet;
+use seedbed_ordered::SortedSet;
 
 use super::calls::{Services, unread};
 use super::roots::{Pair, location};
@@ -58,7 +58,7 @@ pub(super) fn open<'a>(
             let file = location(schemas[1], pair[1]).file;
             services.api([old, new], &Location { file, span: 0..0 });
         }
-        let members = BTreeSet::from_iter(old.unread.keys().chain(new.unread.keys()));
+        let members = SortedSet::from_iter(old.unread.keys().chain(new.unread.keys()));
         if members.is_empty() && old.is_data() && new.is_data() {
             rest.not_compared
                 .push(format!("{file}, which has no keyword of a schema"));

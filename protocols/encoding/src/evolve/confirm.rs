@@ -5,7 +5,8 @@
 //! shows the same harm: one from the root, else the whole record, else the reduced one.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+
+use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
 
 use super::walk::{Doubt, Walk, enclose};
 use super::{Finding, Harm, Replay, Verdict, Versions, Witness, samples};
@@ -28,7 +29,7 @@ pub(super) fn settle(mut walk: Walk<'_>, findings: &mut Vec<Finding>) -> Verdict
     };
     // For each cause, the finding with the worst proved harm, and the worst harm that is possible.
     let mut causes: Vec<(Finding, Verdict)> = Vec::new();
-    let mut positions = BTreeMap::new();
+    let mut positions = SortedMap::new();
     for doubt in doubts {
         let key = [&doubt.finding.old, &doubt.finding.new].map(|it| (it.file, it.span.start));
         let kind = (prover.walk.versions.format == Format::Json).then_some(doubt.finding.kind);
@@ -73,7 +74,7 @@ pub(super) fn settle(mut walk: Walk<'_>, findings: &mut Vec<Finding>) -> Verdict
         };
         findings.push(finding);
     }
-    findings[first..].sort_by_key(|it| Reverse(it.verdict));
+    findings[first..].order_by_key(|it| Reverse(it.verdict));
     if is_decided { worst } else { Verdict::Unknown }
 }
 
@@ -180,7 +181,7 @@ impl Prover<'_> {
         if let Value::Record(record) = candidate {
             names.extend(record.fields.iter().map(|it| it.0.clone()));
         }
-        names.sort();
+        names.order();
         names.dedup();
         let originals = [versions.old, versions.new];
         let mut copies = (self.copies.take()).unwrap_or_else(|| originals.map(Schema::clone));
@@ -245,7 +246,7 @@ fn reduce(definition: &Definition, names: &[String]) -> Definition {
     let Kind::Record(record) = &definition.kind else {
         return definition.clone();
     };
-    let kept = BTreeSet::from_iter(names.iter().filter_map(|it| record.named(it)));
+    let kept = SortedSet::from_iter(names.iter().filter_map(|it| record.named(it)));
     let reduced = RecordType {
         fields: kept
             .into_iter()

@@ -2,8 +2,9 @@
 //! first difference in the written value.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 use std::slice;
+
+use seedbed_ordered::SortedMap;
 
 use crate::protobuf::{self, entry_type};
 use crate::schema::{EnumType, Field, Kind, Language, Logical, RecordType, Schema, Type, Typed};
@@ -18,7 +19,7 @@ pub fn in_content(written: &Value, read: &Value) -> Option<Path> {
     match (written, read) {
         _ if written == read => None,
         (Value::Record(written), Value::Record(read)) => {
-            let mut unmatched: BTreeMap<_, _> =
+            let mut unmatched: SortedMap<_, _> =
                 read.fields.iter().map(|it| (&it.0, &it.1)).collect();
             for (name, value) in &written.fields {
                 let read = unmatched.remove(name);
@@ -83,7 +84,7 @@ pub(super) fn in_field(sides: [(&Schema, &Field, Option<&Value>); 2]) -> Option<
 pub(super) fn partners(writer: &RecordType, reader: &RecordType) -> Vec<Option<usize>> {
     let aliases = (reader.fields.iter().enumerate())
         .flat_map(|(position, field)| field.aliases.iter().map(move |it| (it, position)));
-    let aliases: BTreeMap<_, _> = aliases.rev().collect();
+    let aliases: SortedMap<_, _> = aliases.rev().collect();
     type Rule<'r> = &'r dyn Fn(&Field) -> Option<usize>;
     let rules: [Rule<'_>; 4] = [
         &|field| reader.named(&field.name),

@@ -8,7 +8,7 @@
 //!
 //! A repeated name or `$id` in a JSON Schema is only a warning, in either version.
 
-use std::collections::BTreeSet;
+use seedbed_ordered::SortedSet;
 
 use super::calls::unread;
 use super::roots::counterparts;
@@ -29,7 +29,7 @@ pub(super) fn of([old, new]: [&Schema; 2]) -> Gaps {
     let mut gaps = Gaps::default();
     let [old_texts, new_texts] = [old, new].map(|schema| {
         let mistakes = schema.outline.mistakes.iter();
-        BTreeSet::from_iter(mistakes.map(|it| &schema.files[it.location.file].text))
+        SortedSet::from_iter(mistakes.map(|it| &schema.files[it.location.file].text))
     });
     let (in_old, in_new) = (counterparts([new, old]), counterparts([old, new]));
     let [old_minor, new_minor] = [old, new].map(|schema| {
@@ -38,7 +38,7 @@ pub(super) fn of([old, new]: [&Schema; 2]) -> Gaps {
             .mistakes
             .iter()
             .filter(|it| it.effect != Effect::Unread);
-        BTreeSet::from_iter(minor.map(|it| &it.error.message))
+        SortedSet::from_iter(minor.map(|it| &it.error.message))
     });
     for Mistake {
         location,
@@ -112,7 +112,7 @@ pub(super) fn of([old, new]: [&Schema; 2]) -> Gaps {
             });
         }
     }
-    let missing = BTreeSet::from_iter(
+    let missing = SortedSet::from_iter(
         [old, new]
             .into_iter()
             .flat_map(|it| &it.outline.missing_imports),
@@ -132,7 +132,7 @@ pub(super) fn hidden([old, new]: [&Schema; 2]) -> impl Fn(&Location) -> bool {
         .mistakes
         .iter()
         .filter(|it| it.effect == Effect::Unread);
-    let unread = BTreeSet::from_iter(unread.map(|it| it.location.file));
+    let unread = SortedSet::from_iter(unread.map(|it| it.location.file));
     let in_new = counterparts([old, new]);
     move |location| !unread.is_empty() && unread.contains(&in_new(location).file)
 }

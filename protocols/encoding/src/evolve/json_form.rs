@@ -2,7 +2,9 @@
 //!
 //! There is no codec for that form here, so the findings have no witness.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
+
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use super::calls::unread;
 use super::difference::{enum_type, partners};
@@ -44,7 +46,7 @@ pub(super) struct Comparison<'a> {
     schemas: [&'a Schema; 2],
     /// The pairs of messages that are still to be compared, each with its path.
     pending: VecDeque<([&'a Type; 2], String)>,
-    seen: BTreeSet<[&'a Type; 2]>,
+    seen: SortedSet<[&'a Type; 2]>,
     pub(super) findings: Vec<Finding>,
     pub(super) warnings: Vec<Warning>,
 }
@@ -64,7 +66,7 @@ pub(super) fn compare<'a>(
         direction,
         schemas: direction.orient(schemas),
         pending: VecDeque::new(),
-        seen: BTreeSet::new(),
+        seen: SortedSet::new(),
         findings: Vec::new(),
         warnings: Vec::new(),
     };
@@ -93,7 +95,7 @@ impl<'a> Comparison<'a> {
         // A parser accepts a field under either name.
         let own = reader.fields.iter().map(|it| (it.name.clone(), it));
         let by_name =
-            BTreeMap::from_iter(own.chain(reader.fields.iter().map(|it| (json_name(it), it))));
+            SortedMap::from_iter(own.chain(reader.fields.iter().map(|it| (json_name(it), it))));
         for (field, partner) in writer.fields.iter().zip(partners(writer, reader)) {
             let (name, partner) = (json_name(field), partner.map(|it| &reader.fields[it]));
             let target = by_name.get(&name).copied();

@@ -55,7 +55,6 @@ mod walk;
 mod warnings;
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
 
 pub use difference::{in_content as difference_in_content, in_meaning as difference_in_meaning};
 pub use examples::{Examples, examples};
@@ -69,6 +68,7 @@ use crate::schema::{Language, Schema};
 use calls::Services;
 use reading::{Reading, Survey};
 use roots::Pair;
+use seedbed_ordered::{SortSlice, SortedSet};
 use walk::Walk;
 
 const SERVERS_FIRST: &str = "New clients are assumed never to call old servers (--servers-first).";
@@ -164,7 +164,7 @@ pub fn compare(old: &Schema, new: &Schema, options: &Options) -> Result<Report> 
         std::mem::take(&mut readings[0].survey)
     };
     let mut findings = Vec::from_iter(readings.iter_mut().flat_map(|it| it.findings.drain(..)));
-    findings.sort_by_key(|it| (it.direction, Reverse(it.verdict)));
+    findings.order_by_key(|it| (it.direction, Reverse(it.verdict)));
 
     let (mut unpaired, mut enums) = (rest.unpaired, survey.enums.clone());
     if is_whole {
@@ -208,7 +208,7 @@ pub fn compare(old: &Schema, new: &Schema, options: &Options) -> Result<Report> 
     not_compared.extend((!is_whole && !old.outline.services.is_empty()).then(|| "services".into()));
     not_compared.extend(warnings::removed_fields(schemas, &survey.records));
     not_compared.extend(out_of_scope(versions).iter().map(|it| (*it).to_owned()));
-    let assumptions = BTreeSet::from_iter(readings.iter().flat_map(|it| &it.assumptions));
+    let assumptions = SortedSet::from_iter(readings.iter().flat_map(|it| &it.assumptions));
     let [backward, forward, rewrite] = readings.each_ref().map(|it| it.verdict);
     let [removed, added] = unpaired;
     Ok(Report {

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::ops::RangeInclusive;
 
 use seedbed_codec::varint::unzigzag;
+use seedbed_ordered::SortSlice;
 
 use super::advice::{Cause, MISREAD, NARROWED, NOT_TEXT, SKIPPED, UNPARSED};
 use super::difference::enum_type;
@@ -122,7 +123,7 @@ pub(super) fn oneofs<'s>(
         |a: &Field, b: &Field| a.number != b.number && (a.oneof.is_none() || a.oneof != b.oneof);
     for (name, mut members) in reader.oneofs.iter().zip(groups) {
         // The member with the highest number is written last, and displaces the others.
-        members.sort_by_key(|it| std::cmp::Reverse(it.0.number));
+        members.order_by_key(|it| std::cmp::Reverse(it.0.number));
         let rival = members.iter().find(|it| can_coexist(it.0, members[0].0));
         let Some(&rival) = rival else { continue };
         let has_moved = |it: &&(&Field, _)| it.0.oneof.is_none_or(|at| writer.oneofs[at] != *name);

@@ -1,6 +1,6 @@
 //! Applies all rules about values to the types that travel in one direction.
 
-use std::collections::BTreeSet;
+use seedbed_ordered::SortedSet;
 
 use super::roots::Pair;
 use super::walk::Walk;
@@ -11,7 +11,7 @@ use crate::schema::Language;
 pub(super) struct Reading {
     pub(super) verdict: Verdict,
     pub(super) findings: Vec<Finding>,
-    pub(super) assumptions: BTreeSet<&'static str>,
+    pub(super) assumptions: SortedSet<&'static str>,
     /// The warnings about Protobuf's JSON form.
     pub(super) warnings: Vec<Warning>,
     pub(super) survey: Survey,
@@ -22,7 +22,7 @@ pub(super) struct Reading {
 #[derive(Default)]
 pub(super) struct Survey {
     pub(super) records: Vec<[usize; 2]>,
-    pub(super) enums: BTreeSet<[usize; 2]>,
+    pub(super) enums: SortedSet<[usize; 2]>,
     pub(super) warnings: Vec<Warning>,
 }
 

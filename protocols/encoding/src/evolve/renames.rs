@@ -3,7 +3,9 @@
 //! Such a rename looks like a removed field and an added one with a default. It is no error, but
 //! new code silently reads the default in place of every old value.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
+
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use super::walk::{Site, Walk};
 use crate::avro::resolution::{branches, first_match};
@@ -16,14 +18,14 @@ pub(super) fn warn(
     [writer, reader]: [&RecordType; 2],
     partners: &[Option<usize>],
 ) {
-    let mut removed: BTreeMap<_, VecDeque<_>> = BTreeMap::new();
+    let mut removed: SortedMap<_, VecDeque<_>> = SortedMap::new();
     for (position, field) in writer.fields.iter().enumerate() {
         if partners[position].is_none() {
             let name = walk.writer.type_name(&field.ty);
             removed.entry(name).or_default().push_back(position);
         }
     }
-    let kept: BTreeSet<_> = partners.iter().flatten().collect();
+    let kept: SortedSet<_> = partners.iter().flatten().collect();
     let added = reader.fields.iter().enumerate();
     // Renamed fields usually keep their order, and most keep their types.
     let (mut pairs, mut others) = (Vec::new(), Vec::new());
@@ -57,14 +59,14 @@ pub(super) fn warn(
 #[derive(Default)]
 struct Candidates<'a> {
     /// The branches of the fields' types, grouped by their short names. Unnamed types are under "".
-    by_name: BTreeMap<&'a str, BTreeMap<String, Branch<'a>>>,
-    taken: BTreeSet<usize>,
+    by_name: SortedMap<&'a str, SortedMap<String, Branch<'a>>>,
+    taken: SortedSet<usize>,
 }
 
 /// A type, and the positions of the fields that can hold it.
 struct Branch<'a> {
     typed: Typed<'a>,
-    positions: BTreeSet<usize>,
+    positions: SortedSet<usize>,
 }
 
 impl<'a> Candidates<'a> {
@@ -75,7 +77,7 @@ impl<'a> Candidates<'a> {
                 let group = self.by_name.entry(name).or_default();
                 let branch = group.entry(field.schema.type_name(ty)).or_insert(Branch {
                     typed,
-                    positions: BTreeSet::new(),
+                    positions: SortedSet::new(),
                 });
                 branch.positions.insert(position);
             }
@@ -87,7 +89,7 @@ impl<'a> Candidates<'a> {
         let mut readable = Vec::new();
         for name in short_names(reader).into_iter().chain([""]) {
             let group = self.by_name.get_mut(name).into_iter();
-            for Branch { typed, positions } in group.flat_map(BTreeMap::values_mut) {
+            for Branch { typed, positions } in group.flat_map(SortedMap::values_mut) {
                 while positions.first().is_some_and(|it| self.taken.contains(it)) {
                     positions.pop_first();
                 }
@@ -101,8 +103,8 @@ impl<'a> Candidates<'a> {
 }
 
 /// Returns the names and aliases of the named types in a type, without namespaces, or else "".
-fn short_names(typed: Typed<'_>) -> BTreeSet<&str> {
-    let mut names = BTreeSet::new();
+fn short_names(typed: Typed<'_>) -> SortedSet<&str> {
+    let mut names = SortedSet::new();
     typed.ty.visit_names(&mut |position| {
         let definition = &typed.schema.definitions[position];
         let all = definition.aliases.iter().chain([&definition.name]);

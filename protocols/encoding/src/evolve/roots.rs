@@ -1,6 +1,6 @@
 //! Pairs the top types of two versions.
 
-use std::collections::{BTreeMap, BTreeSet};
+use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
 
 use super::Root;
 use crate::error::{Error, Result};
@@ -49,7 +49,7 @@ pub(super) fn nothing_in_common(tops: &[Pair<'_>]) -> Error {
 /// Returns a function that finds the start of the new file that stands for an old declaration's.
 /// That is the file of the same name whose path ends most alike, or else the first.
 pub(super) fn counterparts([old, new]: [&Schema; 2]) -> impl Fn(&Location) -> Location {
-    let mut by_name: BTreeMap<_, Vec<usize>> = BTreeMap::new();
+    let mut by_name: SortedMap<_, Vec<usize>> = SortedMap::new();
     for (position, file) in new.files.iter().enumerate() {
         by_name
             .entry(file_name(&file.path))
@@ -74,7 +74,7 @@ fn shared_ending(one: &str, other: &str) -> usize {
 /// Pairs old and new declarations by name. Each is given with the position of its file. If several
 /// have one name, those pair whose paths end most alike.
 pub(super) fn namesakes(schemas: [&Schema; 2], all: &[Vec<(&str, usize)>; 2]) -> Vec<[usize; 2]> {
-    let mut groups: BTreeMap<&str, [BTreeMap<&str, usize>; 2]> = BTreeMap::new();
+    let mut groups: SortedMap<&str, [SortedMap<&str, usize>; 2]> = SortedMap::new();
     for side in [0, 1] {
         for (position, &(name, file)) in all[side].iter().enumerate() {
             groups.entry(name).or_default()[side].insert(&schemas[side].files[file].path, position);
@@ -101,7 +101,7 @@ pub(super) fn namesakes(schemas: [&Schema; 2], all: &[Vec<(&str, usize)>; 2]) ->
             });
         }
     }
-    pairs.sort_unstable();
+    pairs.order();
     pairs
 }
 
@@ -113,7 +113,7 @@ pub(super) fn unpaired(
 ) -> [Vec<Root>; 2] {
     [0, 1].map(|side| {
         let nested = records.iter().map(|pair| Type::Named(pair[side]));
-        let paired: BTreeSet<_> = roots
+        let paired: SortedSet<_> = roots
             .iter()
             .map(|pair| pair[side].clone())
             .chain(nested)
@@ -158,7 +158,7 @@ pub(super) fn pair_all<'a>(old: &'a Schema, new: &'a Schema) -> Vec<Pair<'a>> {
     };
     let package = |name: &'a str| &name[..name.len() - short(name).len()];
     let [old_packages, new_packages] =
-        [old, new].map(|it| BTreeSet::from_iter(it.roots.iter().map(|it| package(&it.0))));
+        [old, new].map(|it| SortedSet::from_iter(it.roots.iter().map(|it| package(&it.0))));
     // Two packages that both versions have can each have a type of their own with a common name.
     let are_unrelated = |old: &'a str, new: &'a str| {
         let [from, to] = [old, new].map(package);
@@ -166,7 +166,7 @@ pub(super) fn pair_all<'a>(old: &'a Schema, new: &'a Schema) -> Vec<Pair<'a>> {
     };
     let rules: [fn(&str) -> &str; 2] = [|name| name, short];
     for key in rules {
-        let mut free: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
+        let mut free: SortedMap<&str, Vec<usize>> = SortedMap::new();
         for (position, (name, _)) in old.roots.iter().enumerate().filter(|it| !taken[it.0]) {
             free.entry(key(name)).or_default().push(position);
         }
@@ -210,15 +210,15 @@ pub(super) fn pair_all<'a>(old: &'a Schema, new: &'a Schema) -> Vec<Pair<'a>> {
 }
 
 /// Returns the position of each root that is the only one in the files of its name.
-fn sole_roots(schema: &Schema) -> BTreeMap<&str, usize> {
-    let mut by_file = BTreeMap::new();
+fn sole_roots(schema: &Schema) -> SortedMap<&str, usize> {
+    let mut by_file = SortedMap::new();
     for (position, (_, ty)) in schema.roots.iter().enumerate() {
         if let Type::Named(_) = ty {
             let name = file_name(&schema.files[location(schema, ty).file].path);
             (by_file.entry(name).and_modify(|it| *it = None)).or_insert(Some(position));
         }
     }
-    BTreeMap::from_iter(
+    SortedMap::from_iter(
         by_file
             .into_iter()
             .filter_map(|(name, it)| Some((name, it?))),

@@ -3,6 +3,8 @@
 //! A candidate is *partial*: its records have only the fields that matter, and its maps are lists
 //! of such records with a `key` and a `value`. [`complete`] adds the least that makes it valid.
 
+use seedbed_ordered::SortSlice;
+
 use crate::input::DEPTH_MAX;
 use crate::json_schema::{Sampler, Shape};
 use crate::protobuf::zero;
@@ -173,7 +175,7 @@ impl<'a> Builder<'a> {
             }
             Type::Union(branches) => {
                 let mut branches: Vec<_> = branches.iter().collect();
-                branches.sort_by_key(|it| (**it != Type::Null, self.schema.record(it).is_some()));
+                branches.order_by_key(|it| (**it != Type::Null, self.schema.record(it).is_some()));
                 branches.into_iter().find_map(|branch| {
                     let name = self.schema.branch_name(branch);
                     let inner = partial.map_or(Some(None), |it| it.get(&name).map(Some))?;

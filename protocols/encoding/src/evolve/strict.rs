@@ -3,8 +3,10 @@
 //! They are findings if readers are strict. Otherwise the report states the behaviour that it
 //! assumes, wherever real programs have lacked it. `json/drops.rs` finds such changes in JSON Schema.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::{mem, ptr};
+
+use seedbed_ordered::SortedSet;
 
 use super::calls::unread;
 use super::difference::partners;
@@ -68,7 +70,7 @@ impl<'w> Search<'w, '_> {
     fn numbers(&mut self) {
         let walk = self.walk;
         let is_protobuf = walk.writer.language == Language::Protobuf;
-        for pair in BTreeSet::from_iter(walk.records().chain(walk.enums.iter().copied())) {
+        for pair in SortedSet::from_iter(walk.records().chain(walk.enums.iter().copied())) {
             let types = pair.map(Type::Named);
             let unknown = match self.kinds(types.each_ref()) {
                 [Some(Kind::Record(writer)), Some(Kind::Record(reader))] => {
@@ -137,7 +139,7 @@ impl<'w> Search<'w, '_> {
         let walk = self.walk;
         let roots = walk.nodes.iter().filter(|it| it.parent.is_none());
         let mut pending = VecDeque::from_iter(roots.map(|it| it.types.each_ref()));
-        let mut seen = BTreeSet::new();
+        let mut seen = SortedSet::new();
         while let Some(types) = pending.pop_front() {
             if !seen.insert(types) {
                 continue;

@@ -3,6 +3,8 @@
 
 use std::mem::discriminant;
 
+use seedbed_ordered::SortSlice;
+
 use super::advice::{Cause, SKIPPED};
 use super::difference::{self, enum_type, partners, same_symbol};
 use super::walk::{Mode, Risk, Site, Walk};
@@ -112,7 +114,7 @@ fn is_found_enum(walk: &Walk<'_>, fields: [&Field; 2]) -> bool {
 /// have the fields that once had these numbers.
 fn reservations(walk: &mut Walk<'_>, site: &Site<'_>, [old, new]: [&RecordType; 2]) {
     let mut kept = new.reserved.clone();
-    kept.sort_by_key(|it| it.start);
+    kept.order_by_key(|it| it.start);
     for range in &old.reserved {
         let mut freed = range.start;
         for next in &kept {

@@ -1,6 +1,6 @@
 //! Visits each pair of records that meet, breadth first from all roots, and collects the doubts.
 
-use std::collections::BTreeSet;
+use seedbed_ordered::SortedSet;
 
 use super::advice::{Cause, Context};
 use super::roots::{Pair, location};
@@ -17,11 +17,11 @@ pub(super) struct Walk<'a> {
     pub(super) reader: &'a Schema,
     pub(super) nodes: Vec<Node>,
     pub(super) doubts: Vec<Doubt>,
-    pub(super) assumptions: BTreeSet<&'static str>,
+    pub(super) assumptions: SortedSet<&'static str>,
     pub(super) warnings: Vec<Warning>,
     /// The writer's and the reader's definition of each pair of numbered enums that meet.
-    pub(super) enums: BTreeSet<[usize; 2]>,
-    seen: BTreeSet<([usize; 2], Mode)>,
+    pub(super) enums: SortedSet<[usize; 2]>,
+    seen: SortedSet<([usize; 2], Mode)>,
 }
 
 /// A pair of roots, or a pair of records that is reached from one.
@@ -112,10 +112,10 @@ impl<'a> Walk<'a> {
             reader,
             nodes: roots.iter().map(root).collect(),
             doubts: Vec::new(),
-            assumptions: BTreeSet::new(),
+            assumptions: SortedSet::new(),
             warnings: Vec::new(),
-            enums: BTreeSet::new(),
-            seen: BTreeSet::new(),
+            enums: SortedSet::new(),
+            seen: SortedSet::new(),
         };
         if writer.language == Language::JsonSchema {
             json::run(&mut walk, roots);

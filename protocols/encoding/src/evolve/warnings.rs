@@ -1,7 +1,8 @@
 //! Finds the changes that leave the bytes readable, but may change what they mean.
 
-use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
+
+use seedbed_ordered::{SortSlice, SortedSet};
 
 use super::collections::collection;
 use super::difference::{enum_type, partners};
@@ -17,12 +18,12 @@ use crate::tagged::file_name;
 /// Warns about the removed types that no other type contained.
 pub(super) fn of_removed(schemas: [&Schema; 2], removed: &[Root]) -> Vec<Warning> {
     let (old, counterpart) = (schemas[0], counterparts(schemas));
-    let outermost = BTreeSet::from_iter(old.outermost_roots().into_iter().map(|it| &it.0));
+    let outermost = SortedSet::from_iter(old.outermost_roots().into_iter().map(|it| &it.0));
     let is_minor = |(name, ty): &&(String, Type)| {
         let is_data = collection(old, ty).is_some_and(Collection::is_data);
         is_data || !outermost.contains(name)
     };
-    let minor = BTreeSet::from_iter(old.roots.iter().filter(is_minor).map(|it| &it.0));
+    let minor = SortedSet::from_iter(old.roots.iter().filter(is_minor).map(|it| &it.0));
     let warning = |root: &Root| Warning {
         new: counterpart(&root.location),
         message: format!(
@@ -83,8 +84,8 @@ pub(super) fn of_headers([old, new]: [&Schema; 2]) -> Vec<Warning> {
 /// Returns the enums of Protobuf or Thrift that `met` in a field, or that have the same name.
 pub(super) fn enum_pairs(
     [old, new]: [&Schema; 2],
-    met: &BTreeSet<[usize; 2]>,
-) -> BTreeSet<[usize; 2]> {
+    met: &SortedSet<[usize; 2]>,
+) -> SortedSet<[usize; 2]> {
     let enums = [old, new].map(|schema| {
         let definitions = schema.definitions.iter().enumerate();
         let enums = definitions.filter(|it| matches!(it.1.kind, Kind::Enum(_)));
@@ -179,7 +180,7 @@ pub(super) fn of_enum(schemas: [&Schema; 2], pair: [usize; 2], is_used: bool) ->
 /// Warns about the pairs of records of Protobuf or Thrift.
 pub(super) fn of_records(versions: Versions<'_>, pairs: &[[usize; 2]]) -> Vec<Warning> {
     let schemas = [versions.old, versions.new];
-    let names = schemas.map(|it| BTreeSet::from_iter(it.definitions.iter().map(|it| &*it.name)));
+    let names = schemas.map(|it| SortedSet::from_iter(it.definitions.iter().map(|it| &*it.name)));
     let mut all = Vec::from_iter(pairs.iter().flat_map(|it| of_fields(versions, &names, *it)));
     for pair in pairs
         .iter()
@@ -201,7 +202,7 @@ pub(super) fn of_records(versions: Versions<'_>, pairs: &[[usize; 2]]) -> Vec<Wa
 }
 
 /// The names of the definitions of each version.
-type Names<'a> = [BTreeSet<&'a str>; 2];
+type Names<'a> = [SortedSet<&'a str>; 2];
 
 /// Warns about the fields of two records that have the same number.
 fn of_fields(versions: Versions<'_>, names: &Names<'_>, pair: [usize; 2]) -> Vec<Warning> {
@@ -252,7 +253,7 @@ fn checked_string([old, new]: [&Field; 2]) -> Option<String> {
 /// Lists the fields that new code no longer reads, although old code may send them.
 pub(super) fn removed_fields(schemas: [&Schema; 2], pairs: &[[usize; 2]]) -> Option<String> {
     const NAMED_MAX: usize = 5;
-    let mut removed = BTreeSet::new();
+    let mut removed = SortedSet::new();
     for pair in pairs {
         let records = [0, 1].map(|side| schemas[side].record(&Type::Named(pair[side])));
         let [Some(old), Some(new)] = records else {
@@ -376,7 +377,7 @@ struct Reserved(Vec<RangeInclusive<i32>>);
 impl Reserved {
     fn of(enumeration: &EnumType) -> Self {
         let mut ranges = enumeration.reserved.clone();
-        ranges.sort_by_key(|it| *it.start());
+        ranges.order_by_key(|it| *it.start());
         ranges.dedup_by(|next, kept| {
             let touches = *next.start() <= kept.end().saturating_add(1);
             if touches {

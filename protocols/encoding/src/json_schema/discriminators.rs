@@ -3,7 +3,7 @@
 //! It stands beside a choice, or in a parent that other components extend with `allOf`. Any other
 //! reference to such a parent means a choice of its subtypes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use super::documents::{Target, address, attribute};
 use super::keywords::{requiring, restrict};
@@ -17,11 +17,11 @@ use crate::value::Value;
 #[derive(Default)]
 pub(super) struct Inheritance<'a> {
     /// The components that extend each parent directly, with their files.
-    heirs: BTreeMap<usize, Vec<(usize, &'a Member)>>,
+    heirs: SortedMap<usize, Vec<(usize, &'a Member)>>,
     /// The items of their `allOf`.
-    links: BTreeSet<usize>,
+    links: SortedSet<usize>,
     /// The position of the choice of each parent's subtypes.
-    choices: BTreeMap<(usize, Role), Option<usize>>,
+    choices: SortedMap<(usize, Role), Option<usize>>,
     /// The branches, each with the subschema that demands its tag.
     tags: Vec<[usize; 2]>,
 }
@@ -146,8 +146,8 @@ impl<'a> Loader<'a> {
     }
 
     /// Returns the components that extend a parent, by name. The parent counts if a tag is mapped to it.
-    fn descendants(&self, parent: Target<'a>) -> BTreeMap<&'a str, Target<'a>> {
-        let (mut found, mut pending) = (BTreeMap::new(), vec![parent.1]);
+    fn descendants(&self, parent: Target<'a>) -> SortedMap<&'a str, Target<'a>> {
+        let (mut found, mut pending) = (SortedMap::new(), vec![parent.1]);
         while let Some(node) = pending.pop() {
             for (file, heir) in self
                 .inheritance
@@ -175,7 +175,7 @@ impl<'a> Loader<'a> {
 
 /// Describes the `discriminator` of a parent. A choice of its subtypes elsewhere depends on it too.
 pub(super) fn describe(node: &Node) -> Option<String> {
-    let tags = BTreeSet::from_iter(mapping(node).map(|(tag, target)| format!("{tag}: {target}")));
+    let tags = SortedSet::from_iter(mapping(node).map(|(tag, target)| format!("{tag}: {target}")));
     let tags = Vec::from_iter(tags).join(", ");
     Some(format!(
         "{} = {{{tags}}}",

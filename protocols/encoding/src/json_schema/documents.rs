@@ -1,6 +1,6 @@
 //! Reads the files of a JSON Schema, and finds the targets of references.
 
-use std::collections::{BTreeMap, BTreeSet};
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use super::keywords::is_set;
 use crate::error::{Error, Result};
@@ -22,9 +22,9 @@ pub(super) struct Document {
     /// The error about the first name that an object repeats. The last value counts.
     pub(super) repeat: Option<Error>,
     /// The path of each file that a reference names, if that file exists.
-    imports: BTreeMap<String, String>,
+    imports: SortedMap<String, String>,
     /// The same for the files that are meant only if no schema has that name as its `$id`.
-    guesses: BTreeMap<String, String>,
+    guesses: SortedMap<String, String>,
 }
 
 /// A JSON value, and the position of its document.
@@ -32,12 +32,12 @@ pub(super) type Target<'a> = (usize, &'a Node);
 
 /// Reads the files at `paths`, followed by those that they refer to.
 pub(super) fn read(sources: &Sources, paths: &[String]) -> Result<Vec<Document>> {
-    let mut seen: BTreeSet<_> = paths.iter().map(|path| join("", path)).collect();
+    let mut seen: SortedSet<_> = paths.iter().map(|path| join("", path)).collect();
     let mut files = (paths.iter().map(|path| sources.open(path))).collect::<Result<Vec<_>>>()?;
     let mut documents = Vec::new();
     while let Some(file) = files.get(documents.len()).cloned() {
         let (root, repeat) = parse(&file, sources.is_tolerant)?;
-        let mut names = BTreeSet::new();
+        let mut names = SortedSet::new();
         visit(&root, &mut |node| {
             names.extend(
                 REFERENCES
@@ -46,7 +46,7 @@ pub(super) fn read(sources: &Sources, paths: &[String]) -> Result<Vec<Document>>
                     .map(|it| split(it).0),
             );
         });
-        let (mut imports, mut guesses) = (BTreeMap::new(), BTreeMap::new());
+        let (mut imports, mut guesses) = (SortedMap::new(), SortedMap::new());
         for name in names.into_iter().filter(|it| !it.is_empty()) {
             // A name that is not a file may be an `$id`. If not, `Resolver::resolve` reports it.
             let Some((imported, is_certain)) = import(sources, &file.path, name) else {
@@ -135,20 +135,20 @@ fn is_yaml(file: &SourceFile) -> bool {
 #[derive(Default)]
 pub(super) struct Resolver<'a> {
     documents: &'a [Document],
-    paths: BTreeMap<String, usize>,
+    paths: SortedMap<String, usize>,
     /// The subschemas that have an `$id`, under its full URL.
-    ids: BTreeMap<String, Vec<Target<'a>>>,
+    ids: SortedMap<String, Vec<Target<'a>>>,
     /// The same under each suffix of that URL after a slash.
-    suffixes: BTreeMap<String, Vec<Target<'a>>>,
+    suffixes: SortedMap<String, Vec<Target<'a>>>,
     /// For each reference, the innermost subschema with an `$id` around it, or else the root.
-    bases: BTreeMap<usize, &'a Node>,
+    bases: SortedMap<usize, &'a Node>,
     /// The full URL of each subschema that has an `$id`.
-    urls: BTreeMap<usize, String>,
+    urls: SortedMap<usize, String>,
     /// The subschemas with each `$dynamicAnchor`. Those with a `$recursiveAnchor` have an empty name.
-    dynamic: BTreeMap<&'a str, Vec<Target<'a>>>,
+    dynamic: SortedMap<&'a str, Vec<Target<'a>>>,
     /// The members and the anchors of objects.
-    members: BTreeMap<(usize, &'a str), &'a Node>,
-    anchors: BTreeMap<(usize, &'a str), &'a Node>,
+    members: SortedMap<(usize, &'a str), &'a Node>,
+    anchors: SortedMap<(usize, &'a str), &'a Node>,
 }
 
 impl<'a> Resolver<'a> {
@@ -296,11 +296,11 @@ impl<'a> Resolver<'a> {
             Content::Array(items) => items.get(name.parse::<usize>().ok()?),
             _ => {
                 let name = name.replace("~1", "/").replace("~0", "~");
-                let members: &BTreeMap<(_, &str), &'a Node> = &self.members;
+                let members: &SortedMap<(_, &str), &'a Node> = &self.members;
                 members.get(&(address(node), &name)).copied()
             }
         };
-        let anchors: &BTreeMap<(_, &str), &'a Node> = &self.anchors;
+        let anchors: &SortedMap<(_, &str), &'a Node> = &self.anchors;
         let found = match fragment.strip_prefix('/') {
             Some(pointer) => pointer.split('/').try_fold(base, step),
             None if fragment.is_empty() => Some(base),

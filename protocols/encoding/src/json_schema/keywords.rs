@@ -1,6 +1,6 @@
 //! Reads the keywords of one subschema.
 
-use std::collections::BTreeMap;
+use seedbed_ordered::{SortSlice, SortedMap};
 
 use super::documents::{Target, attribute};
 use super::load::{Loader, Role};
@@ -412,13 +412,13 @@ pub(super) fn is_set(node: &Node, flag: &str) -> bool {
 pub(super) fn requiring(names: &[&str]) -> JsonType {
     let mut ty = JsonType::allowing(OBJECT);
     ty.limits.required = names.iter().map(|it| (*it).to_owned()).collect();
-    ty.limits.required.sort();
+    ty.limits.required.order();
     ty
 }
 
 fn sorted(members: &[Member]) -> Vec<&Member> {
     let mut sorted = Vec::from_iter(members);
-    sorted.sort_by_key(|it| &it.name);
+    sorted.order_by_key(|it| &it.name);
     sorted
 }
 
@@ -444,7 +444,7 @@ fn named_types(node: &Node) -> Result<Types> {
 /// Applies `enum` or `const`.
 pub(super) fn restrict(ty: &mut JsonType, values: impl IntoIterator<Item = Value>) {
     let limits = &mut ty.limits;
-    let mut values = BTreeMap::from_iter(values.into_iter().map(|it| (key(&it), it)));
+    let mut values = SortedMap::from_iter(values.into_iter().map(|it| (key(&it), it)));
     values.retain(|key, _| limits.values.as_ref().is_none_or(|it| it.contains_key(key)));
     limits.excluded |= !values
         .values()

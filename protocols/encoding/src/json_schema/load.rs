@@ -1,7 +1,9 @@
 //! Converts each subschema that a root can reach to a [`JsonType`].
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
+
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use super::discriminators::Inheritance;
 use super::documents::{self, Document, Resolver, Target, address};
@@ -20,9 +22,9 @@ pub(crate) fn load(sources: &Sources, paths: &[String]) -> Result<Schema> {
         documents: &documents,
         resolver: Resolver::new(&documents),
         definitions: Vec::new(),
-        positions: BTreeMap::new(),
+        positions: SortedMap::new(),
         pending: VecDeque::new(),
-        patterns: BTreeMap::new(),
+        patterns: SortedMap::new(),
         inheritance: Inheritance::default(),
         outline: Outline::default(),
     };
@@ -99,10 +101,10 @@ pub(super) struct Loader<'a> {
     pub(super) resolver: Resolver<'a>,
     definitions: Vec<Definition>,
     /// The position in `definitions` for the address of each subschema's JSON.
-    positions: BTreeMap<(usize, Role), usize>,
+    positions: SortedMap<(usize, Role), usize>,
     /// The subschemas that have a position, but have not been converted.
     pending: VecDeque<(usize, Target<'a>, Role)>,
-    patterns: BTreeMap<&'a str, Option<Arc<Pattern>>>,
+    patterns: SortedMap<&'a str, Option<Arc<Pattern>>>,
     pub(super) inheritance: Inheritance<'a>,
     pub(super) outline: Outline,
 }
@@ -207,7 +209,7 @@ impl<'a> Loader<'a> {
             let is_allowed = |it: &&Value| branch.limits.excluded & ValueType::of(it).bit() == 0;
             values.extend(listed.values().filter(is_allowed).cloned());
         }
-        let are_distinct = BTreeSet::from_iter(values.iter().map(key)).len() == values.len();
+        let are_distinct = SortedSet::from_iter(values.iter().map(key)).len() == values.len();
         if are_distinct && !choice.is_condition() {
             let span = choice.location.span.clone();
             let own = self.get_mut(position);
@@ -298,7 +300,7 @@ impl<'a> Loader<'a> {
 
     /// Lists a subschema and those of its `$ref` and `allOf`.
     pub(super) fn all(&self, position: usize) -> impl Iterator<Item = &JsonType> {
-        let (mut pending, mut seen) = (vec![position], BTreeSet::new());
+        let (mut pending, mut seen) = (vec![position], SortedSet::new());
         std::iter::from_fn(move || {
             let ty = self.get(pending.pop()?);
             pending.extend(ty.all.iter().filter(|it| seen.insert(**it)));

@@ -35,9 +35,10 @@ mod shape;
 mod strings;
 mod validate;
 
-use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
+
+use seedbed_ordered::{SortSlice, SortedMap};
 
 pub(crate) use declared::{first_missing, is_map};
 pub(crate) use load::load;
@@ -56,7 +57,7 @@ use crate::value::Value;
 #[derive(Clone, Debug, Default)]
 pub struct JsonType {
     pub(crate) limits: Limits,
-    pub(crate) properties: BTreeMap<String, usize>,
+    pub(crate) properties: SortedMap<String, usize>,
     pattern_properties: Vec<(Arc<Pattern>, usize)>,
     /// The subschema for other properties, unless it is absent or `true`.
     additional: Option<usize>,
@@ -73,9 +74,9 @@ pub struct JsonType {
     /// The [`key`] of its `default`, which restricts nothing.
     pub(crate) default: Option<String>,
     /// The position of each keyword.
-    keywords: BTreeMap<String, Range<usize>>,
+    keywords: SortedMap<String, Range<usize>>,
     /// The position of each name in `required`.
-    required_spans: BTreeMap<String, Range<usize>>,
+    required_spans: SortedMap<String, Range<usize>>,
 }
 
 /// The constraints of a subschema that need no other subschema.
@@ -84,7 +85,7 @@ pub(crate) struct Limits {
     /// The types that the subschema rules out, also through its references and choices.
     excluded: Types,
     /// The values of `enum` and `const`, each under its [`key`].
-    values: Option<BTreeMap<String, Value>>,
+    values: Option<SortedMap<String, Value>>,
     bounds: Vec<Bound>,
     string_length: Length,
     array_length: Length,
@@ -243,7 +244,7 @@ fn key(value: &Value) -> String {
         Value::Record(record) => {
             let member = |(name, value): &(String, _)| format!("{name:?}:{}", key(value));
             let mut members: Vec<_> = record.fields.iter().map(member).collect();
-            members.sort();
+            members.order();
             format!("{{{}}}", members.join(","))
         }
         scalar => integer(scalar).map_or_else(|| scalar.to_string(), |it| it.to_string()),

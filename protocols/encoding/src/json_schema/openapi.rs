@@ -4,7 +4,7 @@
 //! with names such as `query:limit`. A parameter of the path is named by its position, and a header
 //! in lower case, because that is all that the other side sees.
 
-use std::collections::{BTreeMap, BTreeSet};
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use super::documents::{Target, attribute};
 use super::keywords::{is_set, requiring};
@@ -23,7 +23,7 @@ const METHODS: [&str; 9] = [
 const WAYS_MAX: usize = 16;
 
 /// The operations of a document, under their methods and their paths without the parameters' names.
-pub(crate) type Api = BTreeMap<String, Operation>;
+pub(crate) type Api = SortedMap<String, Operation>;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Operation {
@@ -34,10 +34,10 @@ pub(crate) struct Operation {
     pub(crate) request: HttpMessage,
     pub(crate) is_body_required: bool,
     /// The replies under their statuses, which include ranges such as `2XX`, and `DEFAULT`.
-    pub(crate) replies: BTreeMap<String, HttpMessage>,
+    pub(crate) replies: SortedMap<String, HttpMessage>,
     /// The sets of credentials and scopes, of which a client needs one.
-    pub(crate) security: Vec<BTreeSet<String>>,
-    pub(crate) servers: BTreeSet<String>,
+    pub(crate) security: Vec<SortedSet<String>>,
+    pub(crate) servers: SortedSet<String>,
 }
 
 #[derive(Clone, Debug)]
@@ -45,11 +45,11 @@ pub(crate) struct HttpMessage {
     pub(crate) location: Location,
     pub(crate) parameters: Type,
     /// The way in which each parameter writes an array or an object.
-    pub(crate) styles: BTreeMap<String, Style>,
+    pub(crate) styles: SortedMap<String, Style>,
     /// Other details of how values are written, by their subjects.
-    pub(crate) details: BTreeMap<String, String>,
+    pub(crate) details: SortedMap<String, String>,
     /// The schema of the body for each media type.
-    pub(crate) bodies: BTreeMap<String, Type>,
+    pub(crate) bodies: SortedMap<String, Type>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -61,7 +61,7 @@ pub(crate) struct Style {
 }
 
 /// The parameters of a message, each with its declaration and whether it is required.
-type Parameters<'a> = BTreeMap<String, (Target<'a>, bool)>;
+type Parameters<'a> = SortedMap<String, (Target<'a>, bool)>;
 
 /// A path item, a webhook or a callback.
 struct PathItem<'a> {
@@ -145,7 +145,7 @@ impl<'a> Loader<'a> {
                 format!("{position}"),
             );
         }
-        let mut replies = BTreeMap::new();
+        let mut replies = SortedMap::new();
         for member in self.members(own, "responses")? {
             let reply = self.follow((own.0, &member.value))?;
             let mut headers = Parameters::new();
@@ -171,9 +171,9 @@ impl<'a> Loader<'a> {
             .iter()
             .map(|it| self.credentials(it, scopes[2]));
         let mut security = security.collect::<Result<Vec<_>>>()?.concat();
-        let mut servers = BTreeSet::from_iter(list("servers").iter().filter_map(server_url));
+        let mut servers = SortedSet::from_iter(list("servers").iter().filter_map(server_url));
         servers.extend(servers.is_empty().then(|| "/".to_owned()));
-        security.extend(security.is_empty().then(BTreeSet::new));
+        security.extend(security.is_empty().then(SortedSet::new));
         Ok(Operation {
             name: name.to_owned(),
             is_reversed,
@@ -223,7 +223,7 @@ impl<'a> Loader<'a> {
         let required = parameters.iter().filter(|it| it.1.1);
         let mut object = requiring(&Vec::from_iter(required.map(|it| it.0.as_str())));
         object.limits.is_record = true;
-        let (mut styles, mut details) = (BTreeMap::new(), BTreeMap::new());
+        let (mut styles, mut details) = (SortedMap::new(), SortedMap::new());
         for (name, &(target, _)) in parameters {
             let content = self.members(target, "content")?.next();
             let holder = content.map_or(target.1, |it| &it.value);
@@ -250,7 +250,7 @@ impl<'a> Loader<'a> {
                 );
             }
         }
-        let mut bodies = BTreeMap::new();
+        let mut bodies = SortedMap::new();
         if let Some((file, body)) = body {
             for Member {
                 name: media, value, ..
@@ -305,8 +305,8 @@ impl<'a> Loader<'a> {
         &self,
         requirement: &Node,
         (file, top): Target<'a>,
-    ) -> Result<Vec<BTreeSet<String>>> {
-        let mut ways = vec![BTreeSet::new()];
+    ) -> Result<Vec<SortedSet<String>>> {
+        let mut ways = vec![SortedSet::new()];
         for Member { name, value, .. } in requirement.object().unwrap_or_default() {
             let scheme = top
                 .get("components")
@@ -323,8 +323,8 @@ impl<'a> Loader<'a> {
                 .unwrap_or_default()
                 .iter()
                 .flat_map(Node::string);
-            let scopes = BTreeSet::from_iter(scopes.map(|it| format!("scope {it}")));
-            let with = |way: &BTreeSet<String>, kind: &String| {
+            let scopes = SortedSet::from_iter(scopes.map(|it| format!("scope {it}")));
+            let with = |way: &SortedSet<String>, kind: &String| {
                 way.iter().chain(&scopes).chain([kind]).cloned().collect()
             };
             ways = Vec::from_iter(

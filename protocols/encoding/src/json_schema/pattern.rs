@@ -3,13 +3,13 @@
 //! An expression is rewritten in the syntax of `regex-automata`, in which `\d`, `\w` and `.` would
 //! mean something else. Lookaround, backreferences, flags and Unicode properties are not supported.
 
-use std::collections::BTreeSet;
 use std::iter::Peekable;
 use std::str::Chars;
 
 use regex_automata::Input;
 use regex_automata::hybrid::dfa::DFA;
 use regex_automata::nfa::thompson::{Config, WhichCaptures};
+use seedbed_ordered::SortedSet;
 
 /// The most memory that the automaton of one expression may take.
 const AUTOMATON_BYTES_MAX: usize = 2 << 20;
@@ -38,7 +38,7 @@ pub(crate) struct Pattern {
     pub(crate) text: String,
     pub(super) automaton: DFA,
     /// The characters that the expression may treat differently from their predecessors.
-    pub(super) boundaries: BTreeSet<char>,
+    pub(super) boundaries: SortedSet<char>,
 }
 
 impl Pattern {
@@ -46,7 +46,7 @@ impl Pattern {
     pub(super) fn new(text: &str) -> Option<Self> {
         let mut rewriter = Rewriter {
             rest: text.chars().peekable(),
-            boundaries: BTreeSet::new(),
+            boundaries: SortedSet::new(),
         };
         let rewritten = rewriter.expression()?;
         let config = Config::new()
@@ -83,7 +83,7 @@ enum Atom {
 
 struct Rewriter<'a> {
     rest: Peekable<Chars<'a>>,
-    boundaries: BTreeSet<char>,
+    boundaries: SortedSet<char>,
 }
 
 impl Rewriter<'_> {

@@ -1,7 +1,8 @@
 //! Recognises the subschemas that are identical in both versions, with all that they refer to.
 
-use std::collections::BTreeMap;
 use std::mem::discriminant;
+
+use seedbed_ordered::SortedMap;
 
 use super::{Choice, JsonType, Opaque, Selector, Subschema};
 
@@ -10,7 +11,7 @@ type Pair<'a> = [Subschema<'a>; 2];
 /// The answers so far. Each pair of subschemas is examined once.
 #[derive(Default)]
 pub(crate) struct Sameness<'a> {
-    answers: BTreeMap<Pair<'a>, bool>,
+    answers: SortedMap<Pair<'a>, bool>,
     compares_defaults: bool,
 }
 
@@ -18,13 +19,13 @@ impl<'a> Sameness<'a> {
     /// Returns a comparison that also treats a changed `default` as a difference.
     pub(crate) fn with_defaults() -> Self {
         Self {
-            answers: BTreeMap::new(),
+            answers: SortedMap::new(),
             compares_defaults: true,
         }
     }
 
     pub(crate) fn subschemas(&mut self, first: Pair<'a>) -> bool {
-        let mut users: BTreeMap<Pair<'a>, Vec<Pair<'a>>> = BTreeMap::new();
+        let mut users: SortedMap<Pair<'a>, Vec<Pair<'a>>> = SortedMap::new();
         let (mut pending, mut different) = (vec![first], Vec::new());
         while let Some(pair) = pending.pop() {
             if let Some(is_same) = self.answers.get(&pair) {

@@ -3,7 +3,7 @@
 //! A value is first built for the flat constraints alone. If it is not valid, the search tries each
 //! branch of a choice, or changes one member so that a refused subschema no longer matches.
 
-use std::collections::{BTreeMap, BTreeSet};
+use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
 
 use super::{Fit, Shape, Subschema, ValueType, View, float, integer, key};
 use crate::input::DEPTH_MAX;
@@ -46,12 +46,12 @@ pub(crate) struct Wish {
 }
 
 /// For some members of a value, the subschemas that they must not satisfy.
-type Refusals<'a> = BTreeMap<Step, BTreeSet<Subschema<'a>>>;
+type Refusals<'a> = SortedMap<Step, SortedSet<Subschema<'a>>>;
 
 #[derive(Default)]
 pub(crate) struct Sampler<'a> {
     /// The samples so far, each with the steps that it took.
-    known: BTreeMap<Shape<'a>, (Value, u64)>,
+    known: SortedMap<Shape<'a>, (Value, u64)>,
     steps_left: u64,
     /// The steps of all samples.
     pub(crate) steps_taken: u64,
@@ -142,7 +142,7 @@ impl<'a> Sampler<'a> {
         let (shape, ty) = (view.shape(), view.ty);
         let is_violated = |choice: &&_| {
             let mut alone = view.clone();
-            (alone.choices, alone.refused) = (vec![**choice], BTreeSet::new());
+            (alone.choices, alone.refused) = (vec![**choice], SortedSet::new());
             !alone.check(built).is_ok_and(|it| it <= Fit::Presumed)
         };
         if let Some(&choice) = view.choices.iter().find(is_violated) {
@@ -162,9 +162,9 @@ impl<'a> Sampler<'a> {
             ValueType::Array => vec![Step::Index(0)],
             ValueType::Object => {
                 let names = parts.iter().flat_map(|it| it.names());
-                let names = BTreeSet::from_iter(names.chain(view.names()).chain(["other"]));
+                let names = SortedSet::from_iter(names.chain(view.names()).chain(["other"]));
                 let mut names = Vec::from_iter(names);
-                names.sort_by_key(|it| (built.get(it).is_none(), !view.declares(it)));
+                names.order_by_key(|it| (built.get(it).is_none(), !view.declares(it)));
                 names.into_iter().map(Step::from).collect()
             }
             _ => return None,
@@ -223,7 +223,7 @@ impl<'a> Sampler<'a> {
 
     fn object(&mut self, view: &View<'a>, wish: &Wish, refusals: &Refusals<'a>) -> Option<Value> {
         let mut members = Vec::new();
-        let mut steps = BTreeSet::from_iter(view.required().into_iter().map(Step::from));
+        let mut steps = SortedSet::from_iter(view.required().into_iter().map(Step::from));
         steps.extend(refusals.keys().cloned());
         if let Some((step @ Step::Field(name), value)) = &wish.member {
             view.child(step).check(value).ok()?;
@@ -241,10 +241,10 @@ impl<'a> Sampler<'a> {
         }
         let count = wish.length.max(view.length().min);
         if (members.len() as u64) < count {
-            let mut used = BTreeSet::from_iter(members.iter().map(|it| it.0.clone()));
+            let mut used = SortedSet::from_iter(members.iter().map(|it| it.0.clone()));
             used.extend(wish.absent.clone());
             let declared = view.names().into_iter().map(str::to_owned);
-            let patterned = view.other_names(&[], &BTreeSet::new()).strings;
+            let patterned = view.other_names(&[], &SortedSet::new()).strings;
             let invented = patterned
                 .into_iter()
                 .chain((1..=count).map(|it| format!("p{it}")));
@@ -307,11 +307,11 @@ fn text(view: &View<'_>, wish: &Wish, is_good: &dyn Fn(&Value) -> bool) -> Optio
     }
     let involved = Vec::from_iter(view.involved().into_iter().map(|it| &it.get().limits));
     let lists = involved.iter().filter_map(|it| it.values.as_ref());
-    let listed = lists.flat_map(BTreeMap::values).filter_map(Value::as_str);
+    let listed = lists.flat_map(SortedMap::values).filter_map(Value::as_str);
     strings.excluded.extend(listed);
     let patterns = Vec::from_iter(involved.iter().filter_map(|it| it.pattern.as_deref()));
     let lengths = involved.iter().map(|it| it.string_length);
-    let lengths = BTreeSet::from_iter(lengths.flat_map(|it| [it.min, it.max.saturating_add(1)]));
+    let lengths = SortedSet::from_iter(lengths.flat_map(|it| [it.min, it.max.saturating_add(1)]));
     let kinds = lengths
         .iter()
         .flat_map(|it| strings.within(*it, u64::MAX).kinds(&patterns).strings);
@@ -346,7 +346,7 @@ impl View<'_> {
                 .map(Subschema::get)
             {
                 limits.extend(part.limits.bounds.iter().map(|it| &it.limit));
-                limits.extend(part.limits.values.iter().flat_map(BTreeMap::values));
+                limits.extend(part.limits.values.iter().flat_map(SortedMap::values));
                 limits.extend(&part.examples);
             }
             limits.retain(|it| float(it).is_some());

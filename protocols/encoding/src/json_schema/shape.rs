@@ -1,8 +1,9 @@
 //! The subschemas that apply to one value.
 
 use std::cmp::Ordering;
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
+
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use super::{Bound, Choice, JsonType, Length, Opaque, Pattern, Selector, ValueType};
 use crate::schema::{Kind, Location, Schema, Type, Typed};
@@ -27,9 +28,9 @@ pub(crate) struct Subschema<'a> {
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Shape<'a> {
     /// A value must satisfy all of these.
-    pub(crate) parts: BTreeSet<Subschema<'a>>,
+    pub(crate) parts: SortedSet<Subschema<'a>>,
     /// A value must satisfy none of these.
-    pub(crate) refused: BTreeSet<Subschema<'a>>,
+    pub(crate) refused: SortedSet<Subschema<'a>>,
 }
 
 /// The values of one type in a shape, with all references followed.
@@ -38,7 +39,7 @@ pub(crate) struct View<'a> {
     pub(crate) ty: ValueType,
     /// The subschemas that apply, with the innermost last.
     pub(crate) parts: Vec<Subschema<'a>>,
-    pub(crate) refused: BTreeSet<Subschema<'a>>,
+    pub(crate) refused: SortedSet<Subschema<'a>>,
     /// The choices that are still open, each with the subschema that has it.
     pub(crate) choices: Vec<(Subschema<'a>, &'a Choice)>,
     pub(crate) opaque: Vec<(Subschema<'a>, &'a Opaque)>,
@@ -47,7 +48,7 @@ pub(crate) struct View<'a> {
 impl Schema {
     /// Returns the keywords of a JSON Schema that validation ignores, in the order of the source.
     pub fn unchecked_keywords(&self) -> Vec<(&'static str, Location)> {
-        let mut found = BTreeMap::new();
+        let mut found = SortedMap::new();
         for definition in &self.definitions {
             let Kind::Json(ty) = &definition.kind else {
                 continue;
@@ -171,7 +172,7 @@ impl<'a> FromIterator<Subschema<'a>> for Shape<'a> {
     fn from_iter<I: IntoIterator<Item = Subschema<'a>>>(parts: I) -> Self {
         Self {
             parts: parts.into_iter().collect(),
-            refused: BTreeSet::new(),
+            refused: SortedSet::new(),
         }
     }
 }
@@ -247,7 +248,7 @@ impl<'a> Shape<'a> {
             choices: Vec::new(),
             opaque: Vec::new(),
         };
-        let mut seen = BTreeSet::new();
+        let mut seen = SortedSet::new();
         let mut pending = Vec::from_iter(self.parts.iter().copied());
         while !pending.is_empty() {
             while let Some(part) = pending.pop() {
@@ -289,8 +290,8 @@ impl<'a> Shape<'a> {
 
     /// Returns every subschema that can apply to a value of a type, in whichever branch. It stays
     /// out of those that are refused.
-    pub(crate) fn reach(&self, ty: ValueType) -> BTreeSet<Subschema<'a>> {
-        let mut reached = BTreeSet::new();
+    pub(crate) fn reach(&self, ty: ValueType) -> SortedSet<Subschema<'a>> {
+        let mut reached = SortedSet::new();
         let mut pending = Vec::from_iter(self.parts.iter().copied());
         while let Some(part) = pending.pop() {
             if part.allows(ty) && !self.refused.contains(&part) && reached.insert(part) {
@@ -308,7 +309,7 @@ impl<'a> View<'a> {
     fn decide(
         &mut self,
         (owner, choice): (Subschema<'a>, &'a Choice),
-        known: &BTreeSet<Subschema<'a>>,
+        known: &SortedSet<Subschema<'a>>,
         pending: &mut Vec<Subschema<'a>>,
     ) {
         let ty = self.ty;
@@ -348,7 +349,7 @@ impl<'a> View<'a> {
     }
 
     /// Returns every subschema that can decide whether a value is valid, including refused ones.
-    pub(crate) fn involved(&self) -> BTreeSet<Subschema<'a>> {
+    pub(crate) fn involved(&self) -> SortedSet<Subschema<'a>> {
         Shape::from_iter(self.parts.iter().chain(&self.refused).copied()).reach(self.ty)
     }
 
@@ -395,18 +396,18 @@ impl<'a> View<'a> {
         Shape::from_iter(parts.filter_map(|it| Some(it.at(it.property_names?))))
     }
 
-    pub(crate) fn required(&self) -> BTreeSet<&'a str> {
+    pub(crate) fn required(&self) -> SortedSet<&'a str> {
         let is_withheld = |name: &str| {
             let parts = self.parts.iter();
             let mut declared = parts.filter_map(|it| Some(it.at(*it.properties.get(name)?)));
             declared.any(|it| it.limits.is_withheld)
         };
         let names = self.types().flat_map(|it| &it.limits.required);
-        BTreeSet::from_iter(names.map(String::as_str).filter(|it| !is_withheld(it)))
+        SortedSet::from_iter(names.map(String::as_str).filter(|it| !is_withheld(it)))
     }
 
     /// Returns the names in `properties` and in `required`.
-    pub(crate) fn names(&self) -> BTreeSet<&'a str> {
+    pub(crate) fn names(&self) -> SortedSet<&'a str> {
         self.parts.iter().flat_map(|it| it.names()).collect()
     }
 

@@ -3,11 +3,10 @@
 //! The search is breadth first over the states of all automata, with one character for each range
 //! that they cannot tell apart. If it ends without a string of some kind, there is none.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use regex_automata::Input;
 use regex_automata::hybrid::LazyStateID;
 use regex_automata::hybrid::dfa::Cache;
+use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
 
 use super::{Length, Pattern, ValueType, View};
 use crate::value::Value;
@@ -20,7 +19,7 @@ const STEPS_MAX: usize = 500_000;
 pub(crate) struct Strings<'a> {
     pub(crate) patterns: Vec<&'a Pattern>,
     pub(crate) length: Length,
-    pub(crate) excluded: BTreeSet<&'a str>,
+    pub(crate) excluded: SortedSet<&'a str>,
 }
 
 /// The strings that a search has found, and whether it was complete.
@@ -54,17 +53,17 @@ impl<'a> View<'a> {
         Strings {
             patterns: self.patterns(),
             length: self.length(),
-            excluded: BTreeSet::new(),
+            excluded: SortedSet::new(),
         }
     }
 
     /// Finds a name of each kind that an object treats differently, apart from those in `declared`.
     /// It also tells apart those that `others` do.
-    pub(crate) fn other_names(&self, others: &[&Pattern], declared: &BTreeSet<&'a str>) -> Found {
+    pub(crate) fn other_names(&self, others: &[&Pattern], declared: &SortedSet<&'a str>) -> Found {
         let names = self.property_names().view(ValueType::String);
         let own = self.parts.iter().flat_map(|it| it.name_patterns());
         let mut patterns = Vec::from_iter(own.chain(others.iter().copied()));
-        patterns.sort_by_key(|it| &it.text);
+        patterns.order_by_key(|it| &it.text);
         patterns.dedup();
         let mut other = String::from("other");
         while declared.contains(&*other) {
@@ -154,7 +153,7 @@ impl Strings<'_> {
             length: 0,
             prefix: Some(String::new()),
         };
-        let (mut seen, mut kinds) = (BTreeSet::from([start.clone()]), BTreeSet::new());
+        let (mut seen, mut kinds) = (SortedSet::from([start.clone()]), SortedSet::new());
         // Each node has its state, its length, and the node and the character that led to it.
         let mut nodes = vec![(start, 0, 0, '\0')];
         for at in 0..STEPS_MAX / alphabet.len() {
@@ -198,7 +197,7 @@ impl Strings<'_> {
     /// Appends a character, if an excluded string begins with the result.
     fn prefix(&self, start: &str, character: char) -> Option<String> {
         let prefix = format!("{start}{character}");
-        let excluded: &BTreeSet<&str> = &self.excluded;
+        let excluded: &SortedSet<&str> = &self.excluded;
         let next = excluded.range(&*prefix..).next();
         next.is_some_and(|it| it.starts_with(&prefix))
             .then_some(prefix)
@@ -206,7 +205,7 @@ impl Strings<'_> {
 
     /// Returns the most readable character of each range, in order of readability.
     fn alphabet(&self, patterns: &[&Pattern]) -> Vec<char> {
-        let mut boundaries = BTreeSet::from(['\0']);
+        let mut boundaries = SortedSet::from(['\0']);
         boundaries.extend(patterns.iter().flat_map(|it| &it.boundaries));
         let used = self.excluded.iter().flat_map(|it| it.chars());
         boundaries.extend(used.flat_map(|it| (it..=char::MAX).take(2)));
@@ -214,7 +213,7 @@ impl Strings<'_> {
             .chain('0'..='9')
             .chain('A'..='Z')
             .chain('!'..='~');
-        let mut chosen = BTreeMap::new();
+        let mut chosen = SortedMap::new();
         let mut alphabet = Vec::new();
         for character in readable
             .chain([' ', 'é'])

@@ -1,7 +1,8 @@
 //! Checks a value against subschemas.
 
 use std::cmp::Ordering;
-use std::collections::{BTreeMap, BTreeSet};
+
+use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
 
 use super::{Bound, Choice, Length, Selector, Shape, Subschema, ValueType, View};
 use super::{float, integer, key};
@@ -28,7 +29,7 @@ pub(crate) enum Fit {
 struct Validator<'a> {
     /// The result for each branch and the address of a value. Without them, nested choices would
     /// take exponential time.
-    known: BTreeMap<(Subschema<'a>, usize), Result<Fit>>,
+    known: SortedMap<(Subschema<'a>, usize), Result<Fit>>,
     nesting: usize,
 }
 
@@ -151,7 +152,7 @@ impl<'a> Validator<'a> {
     fn array(&mut self, view: &View<'a>, items: &[Value]) -> Result<Fit> {
         view.check_length(items.len())?;
         let shapes = Vec::from_iter((0..=view.prefix_length()).map(|it| view.child(&it.into())));
-        let (mut fit, mut seen) = (Fit::Certain, BTreeSet::new());
+        let (mut fit, mut seen) = (Fit::Certain, SortedSet::new());
         for (index, item) in items.iter().enumerate() {
             let shape = &shapes[index.min(shapes.len() - 1)];
             fit = fit.max(self.shape(shape, item).map_err(|it| it.inside(index))?);
@@ -207,7 +208,7 @@ impl<'a> Validator<'a> {
         }
         let results = Vec::from_iter(branches.iter().map(|it| self.branch(*it, value)));
         let mut fits = Vec::from_iter(results.iter().flatten().copied());
-        fits.sort_unstable();
+        fits.order();
         let keyword = choice.keyword;
         match (choice.selector, &fits[..]) {
             (Selector::AtLeastOne, [best, ..]) | (_, [best]) => Ok(*best),

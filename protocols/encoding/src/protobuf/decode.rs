@@ -4,9 +4,8 @@
 //! merged, and those of a repeated field are joined, whether they are packed or not. A field whose
 //! number or wire type does not fit the schema is kept as an unknown field.
 
-use std::collections::BTreeMap;
-
 use seedbed_codec::varint::unzigzag;
+use seedbed_ordered::SortedMap;
 
 use super::encode::push_tag;
 use super::raw::{Raw, Tag, length};
@@ -31,9 +30,9 @@ pub(crate) fn decode(typed: Option<Typed<'_>>, input: &mut Input<'_, '_>) -> Res
 #[derive(Default)]
 struct Message {
     /// The fields that are set, by their position in the type.
-    slots: BTreeMap<usize, Slot>,
+    slots: SortedMap<usize, Slot>,
     /// The field that is set in each oneof.
-    oneofs: BTreeMap<usize, usize>,
+    oneofs: SortedMap<usize, usize>,
     unknown: Vec<u8>,
     /// The offset after the last field, where a missing field is reported.
     end: usize,

@@ -3,12 +3,12 @@
 //! Only the parser of `protox` is used. Its linker interprets custom options, which takes time
 //! that is quadratic in a file's size, and recurses without a limit.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use miette::Diagnostic;
 use protox::file::{File, FileResolver, GoogleFileResolver};
 use protox::prost_reflect::prost_types::FileDescriptorProto;
+use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
 
 use super::editions;
 use super::features::Features;
@@ -47,8 +47,8 @@ pub(super) struct Missing {
 /// Parses every file of the set, and adds the files that they import.
 pub(super) fn parse_all(sources: &Sources, set: &mut FileSet<'_>) -> Result<Vec<Parsed>> {
     let mut parsed = Vec::new();
-    let mut built_in_positions = BTreeMap::new();
-    let mut built_in_descriptors = BTreeMap::new();
+    let mut built_in_positions = SortedMap::new();
+    let mut built_in_descriptors = SortedMap::new();
     while let Some(file) = set.files.get(parsed.len()).cloned() {
         let (descriptor, has_edition) = match built_in_descriptors.remove(&parsed.len()) {
             Some(descriptor) => (descriptor, false),
@@ -111,7 +111,7 @@ impl Parsed {
         if text.is_empty() {
             locations.clear();
         }
-        locations.sort_by(|a, b| a.path.cmp(&b.path));
+        locations.order_by(|a, b| a.path.cmp(&b.path));
         let line_ends = text.match_indices('\n').map(|(offset, _)| offset + 1);
         // The first line of a file with an edition is the one that was put before it.
         let first_lines = std::iter::repeat_n(0, 1 + usize::from(has_edition));
@@ -135,8 +135,8 @@ impl Parsed {
 
     /// Returns the files whose definitions this one can use: itself, its imports, and whatever
     /// those pass on with `import public`.
-    pub(super) fn visible(&self, all: &[Self]) -> BTreeSet<usize> {
-        let mut visible = BTreeSet::from([self.position]);
+    pub(super) fn visible(&self, all: &[Self]) -> SortedSet<usize> {
+        let mut visible = SortedSet::from([self.position]);
         let mut pending = Vec::from_iter(self.imports.iter().flatten().copied());
         while let Some(position) = pending.pop() {
             if visible.insert(position) {
@@ -151,7 +151,7 @@ impl Parsed {
     pub(super) fn missing<'a>(
         &self,
         all: &'a [Self],
-        visible: &BTreeSet<usize>,
+        visible: &SortedSet<usize>,
     ) -> Vec<&'a Missing> {
         let of_file = |&file: &usize| {
             let missing = all[file].missing.iter();

@@ -3,7 +3,6 @@
 //! An extension becomes a field of the message that it extends, named `[package.name]` as in
 //! Protobuf's text format.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use protox::prost_reflect::prost_types::field_descriptor_proto::{Label, Type as Declared};
@@ -11,6 +10,7 @@ use protox::prost_reflect::prost_types::{
     DescriptorProto, EnumDescriptorProto, FieldDescriptorProto, MethodDescriptorProto,
     ServiceDescriptorProto, UninterpretedOption,
 };
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use super::editions;
 use super::features::Features;
@@ -50,7 +50,7 @@ pub(crate) fn load(sources: &Sources, paths: &[String]) -> Result<Schema> {
     let mut linker = Linker {
         sources,
         missing: missing.collect(),
-        placeholders: BTreeMap::new(),
+        placeholders: SortedMap::new(),
         schema: Schema {
             language: Language::Protobuf,
             files: set.files,
@@ -59,8 +59,8 @@ pub(crate) fn load(sources: &Sources, paths: &[String]) -> Result<Schema> {
             outline: Default::default(),
         },
         visible,
-        names: BTreeMap::new(),
-        packages: BTreeMap::new(),
+        names: SortedMap::new(),
+        packages: SortedMap::new(),
         pending: Vec::new(),
     };
     for (position, file) in parsed.iter().enumerate() {
@@ -108,13 +108,13 @@ struct Linker<'a> {
     /// For each file, the missing files whose definitions it could use.
     missing: Vec<Vec<&'a Missing>>,
     /// The position of the definition that stands for each type of a missing file.
-    placeholders: BTreeMap<String, usize>,
+    placeholders: SortedMap<String, usize>,
     /// For each file, the files whose definitions it can use.
-    visible: Vec<BTreeSet<usize>>,
+    visible: Vec<SortedSet<usize>>,
     /// The positions of the definitions, by their full name and their file.
-    names: BTreeMap<String, BTreeMap<usize, usize>>,
+    names: SortedMap<String, SortedMap<usize, usize>>,
     /// The files in or below each package.
-    packages: BTreeMap<&'a str, BTreeSet<usize>>,
+    packages: SortedMap<&'a str, SortedSet<usize>>,
     pending: Vec<PendingField<'a>>,
 }
 
@@ -199,10 +199,10 @@ impl<'a> Linker<'a> {
             ..RecordType::default()
         };
         let owner = Some(self.define(scope, Kind::Record(record))?);
-        let entries: BTreeMap<_, _> = (message.nested_type.iter().filter(|it| is_map_entry(it)))
+        let entries: SortedMap<_, _> = (message.nested_type.iter().filter(|it| is_map_entry(it)))
             .map(|entry| (entry.name(), entry))
             .collect();
-        let reserved_names: BTreeSet<_> = message.reserved_name.iter().collect();
+        let reserved_names: SortedSet<_> = message.reserved_name.iter().collect();
         for (index, descriptor) in (0..).zip(&message.field) {
             let location = scope.location(&[MEMBER, index]);
             if descriptor
@@ -251,7 +251,7 @@ impl<'a> Linker<'a> {
             ..EnumType::default()
         };
         let allows_aliases = options.and_then(|it| flag(&it.uninterpreted_option, "allow_alias"));
-        let mut numbers = BTreeSet::new();
+        let mut numbers = SortedSet::new();
         for (index, value) in (0..).zip(&declared.value) {
             let (number, location) = (value.number(), scope.location(&[MEMBER, index]));
             let error = if index == 0 && number != 0 && enumeration.open {

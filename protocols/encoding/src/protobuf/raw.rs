@@ -1,6 +1,6 @@
 //! The wire structure: tags, and fields that no schema describes.
 
-use std::collections::BTreeMap;
+use seedbed_ordered::SortedMap;
 
 use super::{NUMBER_MAX, Wire, widen};
 use crate::error::Result;
@@ -94,7 +94,7 @@ impl Raw {
     /// Reads a message as a record whose names are field numbers. A number that occurs more than
     /// once has a list.
     pub(super) fn message(self, input: &mut Input<'_, '_>, group: Option<i32>) -> Result<Value> {
-        let mut fields: BTreeMap<i32, Vec<Value>> = BTreeMap::new();
+        let mut fields: SortedMap<i32, Vec<Value>> = SortedMap::new();
         while let Some(tag) = Tag::next(input, group)? {
             let value = self.field(input, tag)?;
             fields.entry(tag.number).or_default().push(value);

@@ -1,12 +1,11 @@
 //! Reads the option `google.api.http`, by which a gateway offers a gRPC method over HTTP.
 
-use std::collections::BTreeSet;
-
 use protox::prost_reflect::prost_types::MethodDescriptorProto;
+use seedbed_ordered::SortedSet;
 
 /// Lists what an HTTP client of a method relies on: routes such as `GET /v1/shelves/*`, and the
 /// fields that are the bodies.
-pub(super) fn routes(method: &MethodDescriptorProto) -> BTreeSet<String> {
+pub(super) fn routes(method: &MethodDescriptorProto) -> SortedSet<String> {
     let mut settings = Vec::new();
     for option in method
         .options

@@ -1,6 +1,6 @@
 //! Converts a value as a user writes it to the canonical form of a type.
 
-use std::collections::BTreeMap;
+use seedbed_ordered::SortedMap;
 
 use super::{EnumType, Field, Kind, Language, Presence, RecordType, Schema, Type, Typed};
 use crate::error::{Error, Result};
@@ -67,7 +67,7 @@ impl Schema {
 
     fn conform_record(&self, record_type: &RecordType, record: &Record) -> Result<Value> {
         let given = record.fields.iter().map(|(name, it)| (name.as_str(), it));
-        let mut given: BTreeMap<_, _> = given.collect();
+        let mut given: SortedMap<_, _> = given.collect();
         let mut values: Vec<_> = (record_type
             .fields
             .iter()
@@ -82,7 +82,7 @@ impl Schema {
             let known = record_type.fields.iter().map(|it| it.name.as_str());
             return Err(Error::unknown("field", name, known).inside(name));
         }
-        let mut chosen = BTreeMap::new();
+        let mut chosen = SortedMap::new();
         let mut fields = Vec::new();
         for (field, value) in record_type.fields.iter().zip(values) {
             let name = field.name.as_str();

@@ -1,7 +1,8 @@
 //! Finds fields and symbols by name or number in logarithmic time.
 
-use std::collections::BTreeMap;
 use std::sync::OnceLock;
+
+use seedbed_ordered::SortedMap;
 
 use super::{EnumType, Presence, RecordType, Symbol};
 
@@ -11,8 +12,8 @@ pub(crate) struct Index(OnceLock<Tables>);
 
 #[derive(Debug, Default)]
 struct Tables {
-    names: BTreeMap<String, usize>,
-    numbers: BTreeMap<i32, usize>,
+    names: SortedMap<String, usize>,
+    numbers: SortedMap<i32, usize>,
     required_or_defaulted: Vec<usize>,
 }
 

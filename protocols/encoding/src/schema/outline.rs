@@ -1,7 +1,7 @@
 //! The declarations that only a comparison of versions needs: services, the parts of a JSON
 //! document that its top schema does not reach, and what could not be read.
 
-use std::collections::{BTreeMap, BTreeSet};
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use super::{Location, Type};
 use crate::error::Error;
@@ -13,15 +13,15 @@ pub(crate) struct Outline {
     /// The number of definitions, at the end of all, that stand for Thrift's arguments and results.
     pub(crate) generated_count: usize,
     /// The JSON documents whose top is not a schema, by the position of their root's definition.
-    pub(crate) collections: BTreeMap<usize, Collection>,
+    pub(crate) collections: SortedMap<usize, Collection>,
     /// The positions of OpenAPI's messages and components.
-    pub(crate) api_types: BTreeSet<usize>,
+    pub(crate) api_types: SortedSet<usize>,
     /// The header of each JSON document, in the order of the files.
     pub(crate) headers: Vec<Header>,
     pub(crate) mistakes: Vec<Mistake>,
-    pub(crate) missing_imports: BTreeSet<String>,
+    pub(crate) missing_imports: SortedSet<String>,
     /// The positions of the empty messages that stand for the types in missing imports.
-    pub(crate) placeholders: BTreeSet<usize>,
+    pub(crate) placeholders: SortedSet<usize>,
 }
 
 /// The parts of a JSON document that validators and other schemas depend on.
@@ -75,7 +75,7 @@ pub(crate) struct Method {
     /// A `oneway` method of Thrift has none.
     pub(crate) reply: Option<Message>,
     /// The routes and bodies with which a gateway offers it over HTTP.
-    pub(crate) routes: BTreeSet<String>,
+    pub(crate) routes: SortedSet<String>,
 }
 
 /// A request or a reply.
@@ -91,11 +91,11 @@ pub(crate) struct Collection {
     /// The operations, if it is an OpenAPI document.
     pub(crate) api: Option<Api>,
     /// The schemas that it defines, by name, unless an operation uses them.
-    pub(crate) schemas: BTreeMap<String, Type>,
+    pub(crate) schemas: SortedMap<String, Type>,
     /// The names of the schemas that an operation uses.
-    pub(crate) used: BTreeSet<String>,
+    pub(crate) used: SortedSet<String>,
     /// The members that describe data in a form that is not read, each with its canonical text.
-    pub(crate) unread: BTreeMap<String, (String, Location)>,
+    pub(crate) unread: SortedMap<String, (String, Location)>,
 }
 
 impl Collection {

@@ -1,9 +1,10 @@
 //! Access to the files of a schema. The caller decides whether they come from a disk, a git commit
 //! or memory.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
+
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use super::Language;
 use crate::error::{Error, Result};
@@ -45,7 +46,7 @@ pub struct Sources {
     /// The language of the files, if their extensions are not to decide it.
     pub language: Option<Language>,
     /// The paths of the files with mistakes.
-    pub(crate) left_out: BTreeSet<String>,
+    pub(crate) left_out: SortedSet<String>,
 }
 
 /// The path and text of a schema's file. Cloning it is cheap.
@@ -68,14 +69,14 @@ impl Sources {
             is_complete: false,
             is_old: false,
             language: None,
-            left_out: BTreeSet::new(),
+            left_out: SortedSet::new(),
         }
     }
 
     /// Creates sources from paths and their texts.
     pub fn in_memory<'a>(files: impl IntoIterator<Item = (&'a str, &'a str)>) -> Self {
         let files = files.into_iter();
-        let files: BTreeMap<String, String> =
+        let files: SortedMap<String, String> =
             (files.map(|(path, text)| (path.into(), text.into()))).collect();
         Self::new(Rc::new(files), Vec::new())
     }
@@ -102,7 +103,7 @@ impl Sources {
     }
 }
 
-impl Files for BTreeMap<String, String> {
+impl Files for SortedMap<String, String> {
     fn read(&self, path: &str) -> Result<Option<String>> {
         Ok(self.get(path).cloned())
     }

@@ -4,7 +4,7 @@
 //! in a cell has commas between its items. The decoder returns rows of strings, because nothing in
 //! the bytes gives a type or marks a header.
 
-use std::collections::BTreeMap;
+use seedbed_ordered::SortedMap;
 
 use super::tree::unexpected;
 use super::{members, plain_text};
@@ -45,7 +45,7 @@ fn rows(value: &Value) -> Result<Vec<Vec<String>>> {
         Value::Record(_) | Value::Map(_) => std::slice::from_ref(value),
         other => return Err(other.mismatch("a record, or a list of records or rows")),
     };
-    let mut columns = BTreeMap::new();
+    let mut columns = SortedMap::new();
     let mut header = Vec::new();
     let mut rows = Vec::new();
     for (index, item) in items.iter().enumerate() {

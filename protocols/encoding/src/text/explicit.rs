@@ -5,7 +5,7 @@
 //! | a float that is not finite | `{"$numberDouble": "NaN"}` |
 //! | a map, or a record whose text would be read as something else | `{"$map": [[key, value], …]}` |
 
-use std::collections::BTreeSet;
+use seedbed_ordered::SortedSet;
 
 use crate::value::{Record, Value};
 
@@ -61,7 +61,7 @@ pub fn unmark(value: &mut Value) {
 }
 
 fn is_misread(record: &Record) -> bool {
-    let mut names = BTreeSet::new();
+    let mut names = SortedSet::new();
     matches!(&record.fields[..], [(name, _)] if [FLOAT, MAP, "$hex"].contains(&&**name))
         || (record.fields.iter()).any(|it| it.0 == "$unknown" || !names.insert(&it.0))
 }

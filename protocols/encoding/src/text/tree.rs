@@ -1,7 +1,8 @@
 //! The JSON parser. It keeps the position of every value, and reads integers exactly.
 
-use std::collections::BTreeMap;
 use std::ops::Range;
+
+use seedbed_ordered::SortedMap;
 
 use crate::error::{Error, Result};
 use crate::input::{Input, Role};
@@ -161,7 +162,7 @@ impl Dialect {
 
     fn members(self, input: &mut Input<'_, '_>) -> Result<Vec<Member>> {
         let mut members: Vec<Member> = Vec::new();
-        let mut positions = BTreeMap::new();
+        let mut positions = SortedMap::new();
         while self.has_next(input, members.len(), "}", "end of object")? {
             self.skip_space(input)?;
             let start = input.offset();

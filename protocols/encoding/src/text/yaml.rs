@@ -1,7 +1,6 @@
 //! Reads YAML as the JSON that it stands for, with the position of every value.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use seedbed_ordered::{SortedMap, SortedSet};
 use yaml_rust2::Yaml;
 use yaml_rust2::parser::{Event, Parser};
 use yaml_rust2::scanner::{Marker, TScalarStyle};
@@ -20,7 +19,7 @@ pub(crate) fn parse(text: &str) -> Result<Node> {
         text,
         parser: Parser::new_from_str(text),
         cursor: (1, 0, 0),
-        anchors: BTreeMap::new(),
+        anchors: SortedMap::new(),
         copied: 0,
     };
     let mut document: Option<Node> = None;
@@ -46,7 +45,7 @@ struct Reader<'a> {
     parser: Parser<std::str::Chars<'a>>,
     /// The line, the column and the offset of the last marker.
     cursor: (usize, usize, usize),
-    anchors: BTreeMap<usize, Node>,
+    anchors: SortedMap<usize, Node>,
     copied: usize,
 }
 
@@ -137,7 +136,7 @@ impl Reader<'_> {
 
     /// Reads a mapping. The parser puts its `start` after the first key, and this corrects that.
     fn members(&mut self, depth: usize, start: &mut usize) -> Result<Vec<Member>> {
-        let (mut members, mut merged, mut names) = (Vec::new(), Vec::new(), BTreeSet::new());
+        let (mut members, mut merged, mut names) = (Vec::new(), Vec::new(), SortedSet::new());
         loop {
             let (name, name_span) = match self.next()? {
                 (Event::MappingEnd, _) => break,

@@ -1,7 +1,7 @@
 //! Evaluates the defaults of fields. A literal has no type of its own: `1` can be a boolean, a
 //! double or an enum's symbol, and `{…}` a map or a struct.
 
-use std::collections::BTreeMap;
+use seedbed_ordered::SortedMap;
 
 use super::link::{Linker, Namespace, fields};
 use super::syntax::{Body, Constant, Item, Literal};
@@ -119,7 +119,7 @@ impl Linker<'_> {
     ) -> Result<Value> {
         let item = self.defined[position];
         self.spend(record.fields.len(), depth, &item.location)?;
-        let mut constants = BTreeMap::new();
+        let mut constants = SortedMap::new();
         if record.oneofs.is_empty() || entries.is_empty() {
             let defaults = fields(item).iter().map(|field| field.default.as_ref());
             constants.extend(

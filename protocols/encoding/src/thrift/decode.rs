@@ -4,9 +4,8 @@
 //! container get no such check: like Apache's generated code, the decoder reads the items as the
 //! schema says. Without a schema, the names of fields are their ids.
 
-use std::collections::BTreeMap;
-
 use seedbed_codec::varint::{unzigzag, zigzag};
+use seedbed_ordered::SortedMap;
 
 use super::{COMPACT_TRUE, STOP, Wire, weight};
 use crate::codec::Format;
@@ -117,7 +116,7 @@ impl Decoder {
     fn record(&mut self, typed: Option<Typed<'_>>, input: &mut Input<'_, '_>) -> Result<Value> {
         let ty = typed.and_then(|it| it.schema.record(it.ty));
         // The keys are positions in the type, or ids if there is none.
-        let mut values = BTreeMap::new();
+        let mut values = SortedMap::new();
         let mut previous = 0;
         while let Some(header) = self.peek_header(previous, input)? {
             previous = header.id;
@@ -162,7 +161,7 @@ impl Decoder {
     }
 
     /// Fills in the defaults, and checks that the required fields are set.
-    fn complete(&mut self, ty: &RecordType, values: &mut BTreeMap<i64, Value>) -> Result<()> {
+    fn complete(&mut self, ty: &RecordType, values: &mut SortedMap<i64, Value>) -> Result<()> {
         if !ty.oneofs.is_empty() && !values.is_empty() {
             return Ok(());
         }

@@ -4,7 +4,8 @@
 //! names. A definition therefore has its bare name, unless several files define that name.
 
 use std::cell::{Cell, OnceCell};
-use std::collections::BTreeMap;
+
+use seedbed_ordered::SortedMap;
 
 use super::syntax::{self, Body, Document, FieldSyntax, Item, TypeSyntax};
 use crate::error::{Error, Result};
@@ -38,7 +39,7 @@ pub(crate) fn load(sources: &Sources, paths: &[String]) -> Result<Schema> {
         let document = document.map_err(|error| error.in_file(&file))?;
         let mut folders = vec![file.path.rsplit_once('/').map_or("", |(folder, _)| folder)];
         folders.extend(sources.include_paths.iter().map(String::as_str));
-        let mut prefixes = BTreeMap::new();
+        let mut prefixes = SortedMap::new();
         for path in &document.includes {
             let position = match set.find(&file.path, &folders, &path.text)? {
                 Found::At(position) => Ok(position),
@@ -77,9 +78,9 @@ pub(super) struct Linker<'a> {
     /// The folder that contains all requested files.
     root: OnceCell<&'a str>,
     /// For each file, the files that it includes, by the prefix of their names.
-    includes: Vec<BTreeMap<String, usize>>,
+    includes: Vec<SortedMap<String, usize>>,
     /// The items of all files, by their file and name. Constants have names of their own.
-    names: BTreeMap<(usize, Namespace, &'a str), (&'a Item, usize)>,
+    names: SortedMap<(usize, Namespace, &'a str), (&'a Item, usize)>,
     /// The structs and enums, in the order of [`Schema::definitions`].
     pub(super) defined: Vec<&'a Item>,
     /// Whether any type is `uuid`, whose definition follows the others.
@@ -98,9 +99,9 @@ impl<'a> Linker<'a> {
     fn new(
         files: &'a [SourceFile],
         documents: &'a [Document],
-        includes: Vec<BTreeMap<String, usize>>,
+        includes: Vec<SortedMap<String, usize>>,
     ) -> Result<Self> {
-        let mut names = BTreeMap::new();
+        let mut names = SortedMap::new();
         let mut defined = Vec::new();
         for item in documents.iter().flat_map(|document| &document.items) {
             let namespace = match item.body {
@@ -135,7 +136,7 @@ impl<'a> Linker<'a> {
         name: &str,
     ) -> Option<(&'a Item, usize)> {
         let (file, name) = self.file_and_name(file, name)?;
-        let names: &BTreeMap<(usize, Namespace, &str), _> = &self.names;
+        let names: &SortedMap<(usize, Namespace, &str), _> = &self.names;
         names.get(&(file, kind, name)).copied()
     }
 
@@ -185,7 +186,7 @@ impl<'a> Linker<'a> {
     }
 
     fn definitions(&self, requested: usize) -> Result<Vec<Definition>> {
-        let mut counts = BTreeMap::new();
+        let mut counts = SortedMap::new();
         for item in &self.defined {
             *counts.entry(&item.name).or_insert(0) += 1;
         }
@@ -276,7 +277,7 @@ impl<'a> Linker<'a> {
         let included = self.includes[file]
             .iter()
             .map(|(name, &file)| (file, format!("{name}.")));
-        let prefixes: BTreeMap<_, _> = included.chain([(file, String::new())]).collect();
+        let prefixes: SortedMap<_, _> = included.chain([(file, String::new())]).collect();
         (self.names.keys().filter(|key| key.1 == Namespace::Types))
             .filter_map(|(file, _, name)| Some(format!("{}{name}", prefixes.get(file)?)))
             .collect()

@@ -1,7 +1,7 @@
 //! Resolves services. As in generated code, a method's arguments form one struct. Its result and
 //! its exceptions form another, in which the result is the field `success` with the id 0.
 
-use std::collections::BTreeMap;
+use seedbed_ordered::SortedMap;
 
 use super::link::Linker;
 use super::syntax::{Document, Item, ServiceSyntax};
@@ -11,7 +11,7 @@ use crate::schema::outline::{Message, Method, Service};
 use crate::schema::{Definition, Kind, Schema, Type};
 
 /// The services by their file and name, each with its own methods.
-type Declared<'a> = BTreeMap<(usize, &'a str), (&'a ServiceSyntax, Result<Vec<Method>>)>;
+type Declared<'a> = SortedMap<(usize, &'a str), (&'a ServiceSyntax, Result<Vec<Method>>)>;
 
 impl Linker<'_> {
     /// Resolves the structs of all methods once, so that the definitions include what they use.
@@ -31,7 +31,7 @@ impl Linker<'_> {
         requested: usize,
     ) {
         let (mut declared, first) = (Declared::new(), schema.definitions.len());
-        let mut counts = BTreeMap::new();
+        let mut counts = SortedMap::new();
         for service in documents.iter().flat_map(|it| &it.services) {
             let methods = self.own_methods(schema, service);
             declared.insert((service.location.file, &service.name), (service, methods));

@@ -2,6 +2,8 @@
 
 use std::ops::Range;
 
+use seedbed_ordered::SortSlice;
+
 use crate::error::{Error, Result};
 use crate::input::{DEPTH_MAX, too_deep};
 use crate::schema::lexer::{Lexer, TokenKind};
@@ -259,7 +261,7 @@ impl Parser<'_> {
             self.lexer.eat("xsd_nillable");
             self.end_of_declaration()?;
         }
-        fields.sort_by_key(|field| field.id.max(0));
+        fields.order_by_key(|field| field.id.max(0));
         Ok(fields)
     }
 

@@ -4,6 +4,7 @@ use seedbed_encoding::evolve::{Options, Report, UnknownFields, Verdict, compare}
 use seedbed_encoding::schema::Sources;
 use seedbed_encoding::text::notation;
 use seedbed_encoding::{Place, Schema};
+use seedbed_test_size::size;
 
 /// Reads a schema in which single quotes stand for double ones.
 fn schema(text: &str) -> Schema {
@@ -604,12 +605,12 @@ fn many_branches_and_conditions_stay_within_the_budget() {
         })
     };
     check(
-        &constants(500),
-        &constants(501),
+        &constants(size(50, 500)),
+        &constants(size(51, 501)),
         "ok error error enum-changed",
     );
     let conditions = |ty: &str| {
-        list("allOf", 20, &|it| {
+        list("allOf", size(8, 20), &|it| {
             format!(
                 "{{'if':{{'required':['k'],'properties':{{'k':{{'const':{it}}}}}}},'then':{{'properties':{{'v':{{'type':'{ty}'}}}}}}}}"
             )

@@ -1,15 +1,15 @@
 //! Traversal of plans and expressions.
 
-use std::collections::BTreeSet;
+use seedbed_ordered::SortedSet;
 
 use super::{Edge, Expr, JoinMethod, Plan, Subquery, SubqueryKind, Variable};
 
 /// The things that a plan or an expression uses and does not define.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct References {
-    pub(crate) variables: BTreeSet<Variable>,
+    pub(crate) variables: SortedSet<Variable>,
     /// The identifiers of relations.
-    pub(crate) relations: BTreeSet<u32>,
+    pub(crate) relations: SortedSet<u32>,
 }
 
 /// Defines the shared or the mutable form of each method that lists the parts of a node.
@@ -200,7 +200,7 @@ impl Expr {
     }
 
     /// Returns the variables that the expression uses, including those that its subqueries use.
-    pub(crate) fn variables(&self) -> BTreeSet<Variable> {
+    pub(crate) fn variables(&self) -> SortedSet<Variable> {
         let mut references = References::default();
         references.add_expr(self);
         references.variables

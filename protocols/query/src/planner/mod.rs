@@ -22,8 +22,9 @@ mod relations;
 mod scans;
 mod simplify;
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
+
+use seedbed_ordered::SortedMap;
 
 pub(crate) use scans::{condition, request};
 
@@ -45,12 +46,12 @@ const ELEMENTS: f64 = 4.0;
 struct Planner<'a, 'd> {
     store: &'a Store<'d>,
     /// The estimated number of distinct values of the variables that come from tables.
-    distinct: BTreeMap<Variable, f64>,
+    distinct: SortedMap<Variable, f64>,
     variables: &'a mut Variables,
     /// The estimates for each relation that has been planned.
-    relations: BTreeMap<u32, relations::Size>,
+    relations: SortedMap<u32, relations::Size>,
     /// The relations before planning, of which a read with a bound column can get a copy.
-    definitions: BTreeMap<u32, Rc<Relation>>,
+    definitions: SortedMap<u32, Rc<Relation>>,
     /// The number of such copies.
     copies: u32,
     /// The relations whose recursive step is being planned.
@@ -83,10 +84,10 @@ struct Preference {
 pub(crate) fn optimise(store: &Store<'_>, plan: Plan, variables: &mut Variables) -> Plan {
     let mut planner = Planner {
         store,
-        distinct: BTreeMap::new(),
+        distinct: SortedMap::new(),
         variables,
-        relations: BTreeMap::new(),
-        definitions: BTreeMap::new(),
+        relations: SortedMap::new(),
+        definitions: SortedMap::new(),
         copies: 0,
         recursing: Vec::new(),
         is_subquery: false,

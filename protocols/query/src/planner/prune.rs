@@ -1,12 +1,12 @@
 //! Removal of the columns that nothing uses.
 
-use std::collections::BTreeSet;
+use seedbed_ordered::SortedSet;
 
 use crate::plan::{JoinMethod, Plan, Variable};
 
 /// Removes outputs that are not `needed` where that saves work. The others keep their order.
-pub(super) fn prune(plan: &mut Plan, needed: &BTreeSet<Variable>) {
-    let mut used = BTreeSet::new();
+pub(super) fn prune(plan: &mut Plan, needed: &SortedSet<Variable>) {
+    let mut used = SortedSet::new();
     match plan {
         Plan::Project { columns, .. } => columns.retain(|it| needed.contains(&it.0)),
         Plan::Group(group) => group.aggregates.retain(|it| needed.contains(&it.0)),

@@ -2,6 +2,8 @@
 
 use std::mem;
 
+use seedbed_ordered::SortSlice;
+
 use super::{Planner, split_late};
 use crate::plan::{Expr, Plan, Subquery, SubqueryKind};
 use crate::{Value, exec};
@@ -131,7 +133,7 @@ fn normalise(expr: Expr) -> Expr {
         Expr::And(list) => Expr::And(flatten(list, |it| matches!(it, Expr::And(_)))),
         Expr::Or(list) => Expr::Or(flatten(list, |it| matches!(it, Expr::Or(_)))),
         Expr::In(operand, mut list) if list.iter().all(is_constant) => {
-            list.sort_by(|a, b| a.as_constant().cmp(&b.as_constant()));
+            list.order_by(|a, b| a.as_constant().cmp(&b.as_constant()));
             Expr::In(operand, list)
         }
         other => other,

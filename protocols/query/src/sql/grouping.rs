@@ -4,9 +4,9 @@
 //! variable in place of each aggregate. Then every part that equals a key is replaced by the key's
 //! variable. An input column that remains is an error.
 
-use std::collections::BTreeMap;
 use std::ops::Range;
 
+use seedbed_ordered::{SortSlice, SortedMap};
 use sqlparser::ast;
 
 use super::binder::{Binder, Scope, find_column};
@@ -22,7 +22,7 @@ pub(super) struct Grouping {
     keys: Vec<(Variable, Expr)>,
     aggregates: Vec<(Variable, Aggregate)>,
     /// The input columns that appear outside aggregates, each with its last position.
-    uses: BTreeMap<Variable, Range<usize>>,
+    uses: SortedMap<Variable, Range<usize>>,
     /// The position of an input column that is not a key and that a subquery refers to.
     captured: Option<Range<usize>>,
     /// Whether there is a single grouping set, which has all of the keys.
@@ -156,7 +156,7 @@ impl<'a> Binder<'a> {
         self.check_groupings(left.len() * right.len())?;
         let union = |a: &[usize], b: &[usize]| {
             let mut keys = [a, b].concat();
-            keys.sort_unstable();
+            keys.order();
             keys.dedup();
             keys
         };

@@ -5,9 +5,9 @@
 //!   a FULL JOIN b    a LEFT JOIN b, and then the rows of b that match no row of a
 //! ```
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use seedbed_ordered::SortedMap;
 use sqlparser::ast::{self, Ident, JoinConstraint, JoinOperator};
 
 use super::binder::{Binder, ScopeColumn, find_column, simple_name};
@@ -246,7 +246,7 @@ impl<'a> Binder<'a> {
             });
         let relations = Vec::from_iter(relations);
         let all = outputs.concat();
-        let copies = BTreeMap::from_iter(
+        let copies = SortedMap::from_iter(
             all.iter()
                 .map(|&it| (it, self.variable_for(&Expr::Variable(it), ""))),
         );

@@ -10,8 +10,7 @@
 //! Each piece is then parsed in the same way, and the binder looks up its tree by position. This
 //! also keeps the parser from retrying a faulty subquery as something else and blaming that.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use seedbed_ordered::{SortedMap, SortedSet};
 use sqlparser::ast::{self, Expr, Query};
 use sqlparser::keywords::Keyword;
 use sqlparser::parser::{Parser, ParserError};
@@ -25,8 +24,8 @@ use crate::Result;
 /// The trees of a statement's pieces, by the position of their first tokens.
 #[derive(Default)]
 pub(super) struct Pieces {
-    operands: BTreeMap<usize, Expr>,
-    subqueries: BTreeMap<usize, Box<Query>>,
+    operands: SortedMap<usize, Expr>,
+    subqueries: SortedMap<usize, Box<Query>>,
 }
 
 /// A piece that has been skipped, as a range of token indexes.
@@ -51,7 +50,7 @@ impl Pieces {
             end: source.tokens.len(),
             is_subquery: false,
         };
-        let (mut pieces, mut pending) = (Self::default(), BTreeSet::new());
+        let (mut pieces, mut pending) = (Self::default(), SortedSet::new());
         let mut result = whole.parse(source, &mut pending, grammar);
         while let Some(piece) = pending.pop_first() {
             let position = source.range_of(piece.start).start;
@@ -110,7 +109,7 @@ impl Piece {
     fn parse<T>(
         self,
         source: &Source,
-        pending: &mut BTreeSet<Self>,
+        pending: &mut SortedSet<Self>,
         grammar: impl FnOnce(&mut Parser) -> Result<T, ParserError>,
     ) -> Result<T> {
         let (mut tokens, mut subqueries) = (Vec::new(), Vec::new());

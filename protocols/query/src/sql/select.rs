@@ -4,9 +4,9 @@
 //!   FROM ─► WHERE ─► GROUP BY ─► HAVING ─► windows ─► select list ─► DISTINCT ─► ORDER BY
 //! ```
 
-use std::collections::BTreeSet;
 use std::ops::Range;
 
+use seedbed_ordered::SortedSet;
 use sqlparser::ast::{self, Ident, SelectItem, SelectItemQualifiedWildcardKind as Qualifier};
 
 use super::binder::{Binder, Rows, Scope, counted, simple_name, unknown_qualifier};
@@ -197,7 +197,7 @@ impl<'a> Binder<'a> {
 
     /// Computes values. A column of the input keeps its variable, the first time that it appears.
     pub(super) fn project(&mut self, input: Plan, values: Vec<Expr>, names: &[String]) -> Plan {
-        let mut available: BTreeSet<Variable> = input.outputs().into_iter().collect();
+        let mut available: SortedSet<Variable> = input.outputs().into_iter().collect();
         let column = |(value, name): (Expr, &String)| match value {
             Expr::Variable(variable) if available.remove(&variable) => (variable, value),
             _ => (self.variable_for(&value, name), value),

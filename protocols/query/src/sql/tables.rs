@@ -1,5 +1,6 @@
 //! `CREATE TABLE` and `ALTER TABLE`: columns, their defaults, and constraints.
 
+use seedbed_ordered::SortSlice;
 use sqlparser::ast::Ident;
 
 use super::binder::{Binder, Rows, counted};
@@ -50,7 +51,7 @@ impl<'a> Binder<'a> {
         // A foreign key may refer to a key of its own table that is declared after it.
         let mut constraints = Vec::from_iter(create.all_constraints());
         constraints.retain(|it| !left_out.contains(&it.start.start));
-        constraints.sort_by_key(|it| matches!(it.kind, ConstraintKind::References(_)));
+        constraints.order_by_key(|it| matches!(it.kind, ConstraintKind::References(_)));
         for constraint in constraints {
             self.add_constraint(&mut table, constraint)?;
         }

@@ -4,6 +4,7 @@ use seedbed_query::{Database, Error, Options, Report, Result, TableEngine, Value
 use seedbed_sim::{
     CrashImages, CrashPolicy, Disk, DiskConfig, OpenMode, RecordingDisk, Seed, SimDisk, Stream,
 };
+use seedbed_test_size::{chosen, size};
 
 use crate::store::{answer, disk};
 
@@ -66,7 +67,9 @@ fn load(database: &mut Database<'_>, ids: std::ops::Range<i64>) -> Result<Report
 fn a_load_that_fills_the_disk_gives_its_space_back() {
     for engine in durable_engines() {
         // The B-tree runs out of space before, during and after its first checkpoint.
-        for capacity_bytes in [500_000, 900_000, 1_300_000, 1_700_000, 2_100_000] {
+        let capacities = [500_000, 900_000, 1_300_000, 1_700_000, 2_100_000];
+        let is_small = |bytes: &u64| *bytes == 500_000 || engine.name() == "btree";
+        for capacity_bytes in chosen(capacities, is_small) {
             let case = format!("{engine} on {capacity_bytes} bytes");
             let mut disk = disk_of(capacity_bytes);
             create(&mut disk, engine);
@@ -188,7 +191,8 @@ fn a_crash_is_not_mistaken_for_damage() {
         );
         command(&mut disk, engine, "VACUUM");
         let last = disk.disk().clone();
-        for boundary in disk.take_boundaries().into_iter().chain([last]) {
+        let boundaries = disk.take_boundaries().into_iter().step_by(size(5, 1));
+        for boundary in boundaries.chain([last]) {
             let images = CrashImages::of(&boundary, boundary.now());
             for policy in [CrashPolicy::Drop, CrashPolicy::Drawn] {
                 let mut image = images.image(&images.draw(policy, &mut random));

@@ -1,6 +1,7 @@
 //! The planner and the executor, seen through SQL: how much work a query takes, and where it stops.
 
 use seedbed_query::{Database, Layout, Options};
+use seedbed_test_size::size;
 
 use crate::store::{answer, disk, fill, open, plan, run_cold};
 
@@ -73,7 +74,7 @@ fn an_index_join_of_many_rows_reads_each_key_once_and_agrees_with_a_hash_join() 
     for layout in [Layout::Heap, Layout::Clustered] {
         let mut disk = disk();
         let mut database = open(&mut disk, layout);
-        fill(&mut database, 20_000);
+        fill(&mut database, size(4_000, 20_000));
         let set_up = "CREATE INDEX by_a ON t (a) INCLUDE (b);
             CREATE TABLE few AS SELECT id AS n, nullif(id % 9, 0) * 1.0 AS k FROM t WHERE id < 18";
         database.execute(set_up).unwrap();

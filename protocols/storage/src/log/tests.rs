@@ -5,6 +5,7 @@ use seedbed_sim::{
     Chance, DiskConfig, DiskFault, DiskFaultKind, FaultId, FilePattern, NodeId, Seed, SimDisk,
     SlowOperations, Span, Stream,
 };
+use seedbed_test_size::size;
 
 use super::*;
 use crate::tests::failing::FailingDisk;
@@ -117,7 +118,7 @@ fn a_simulated_scan_cannot_be_told_from_a_real_one_under_any_fault() {
         },
     ];
     let faults = faults.into_iter().map(Some).chain([None]);
-    for (seed, fault) in (0..36).zip(faults.cycle()) {
+    for (seed, fault) in (0..size(12, 36)).zip(faults.cycle()) {
         let (mut real, mut simulated) = (Store::new(seed, false), Store::new(seed, true));
         let expected = real.exercise(seed, fault);
         for (step, result) in simulated.exercise(seed, fault).iter().enumerate() {

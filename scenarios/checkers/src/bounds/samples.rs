@@ -3,8 +3,7 @@
 //! A protocol reports *samples*, such as one lock wait and its length. A run keeps only their
 //! totals, from which a [`ProtocolMeasure`] computes its value.
 
-use std::collections::BTreeMap;
-
+use seedbed_ordered::SortedMap;
 use seedbed_sim::Span;
 
 use super::catalog::thousandths;
@@ -19,7 +18,7 @@ use crate::measures::stable_latencies;
 pub struct Samples {
     /// The measures that the samples support. The list is empty if the host collects no notes.
     measures: &'static [ProtocolMeasure],
-    totals: BTreeMap<(&'static str, u32), Total>,
+    totals: SortedMap<(&'static str, u32), Total>,
     damage: DamageLog,
     /// The measures that exceed every limit, each with the reason.
     unbounded: Vec<(&'static str, &'static str)>,

@@ -19,6 +19,7 @@
 //! themselves, faults are inputs to the run, so no replica is consulted. `recovery` is not checked
 //! if the times of faults were not recorded. The check takes O(n log n) time.
 
+use seedbed_ordered::SortSlice;
 use seedbed_sim::{Instant, Span};
 
 use crate::history::{Operation, OperationId};
@@ -76,7 +77,7 @@ fn check_only(question: &Question<'_>, access: Option<Access>) -> Result<Ruling,
         .operations()
         .filter(|it| includes(access, it) && !it.is_ok() && it.completed.is_some())
         .collect();
-    failed.sort_by_key(|it| (it.completed.as_ref().map(|it| it.at), it.id));
+    failed.order_by_key(|it| (it.completed.as_ref().map(|it| it.at), it.id));
     let judge = Judge {
         question,
         access,
@@ -115,7 +116,7 @@ fn check_only(question: &Question<'_>, access: Option<Access>) -> Result<Ruling,
             Err(_) => {}
         }
     }
-    witnesses.sort_by_key(|witness| witness.at);
+    witnesses.order_by_key(|witness| witness.at);
     Ok(Ruling::from_witnesses(witnesses, 0))
 }
 
@@ -307,7 +308,7 @@ fn ended(operation: &Operation) -> Instant {
 /// lasts until the end of the run.
 fn clear_stretches(faults: &[Disturbance]) -> Vec<(Instant, Option<Instant>)> {
     let mut faults: Vec<&Disturbance> = faults.iter().collect();
-    faults.sort_by_key(|it| it.from);
+    faults.order_by_key(|it| it.from);
     let mut clear = Vec::new();
     // This is the time at which the last of the faults seen so far ends.
     let mut held_to = Some(Instant::ZERO);

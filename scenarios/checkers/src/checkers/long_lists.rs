@@ -1,7 +1,7 @@
 //! Formatting of lists in violation reports. When a list is long, whole elements are replaced by a
 //! count, as in `["milk", "eggs", … 7 more]`.
 
-use std::collections::BTreeMap;
+use seedbed_ordered::SortedMap;
 
 use super::story;
 use crate::history::Value;
@@ -36,10 +36,10 @@ fn fitting(list: &[Value]) -> usize {
 
 /// Finds the lists whose abbreviations would hide a difference from another list, and maps each
 /// such list to the index of its first differing element.
-pub(super) fn first_differences(mut lists: Vec<&Value>) -> BTreeMap<Value, usize> {
+pub(super) fn first_differences(mut lists: Vec<&Value>) -> SortedMap<Value, usize> {
     lists.sort_unstable();
     lists.dedup();
-    let mut differences = BTreeMap::new();
+    let mut differences = SortedMap::new();
     // After sorting, the most similar list is a neighbour.
     for pair in lists.windows(2) {
         let [one, other] = [pair[0], pair[1]].map(|it| it.as_list().unwrap_or_default());

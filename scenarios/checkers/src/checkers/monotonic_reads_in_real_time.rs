@@ -19,7 +19,7 @@
 //! list once every read that began before the last-invoked write was seen has finished. Only
 //! concurrent writes remain, so each event costs one lookup and a scan of a short list.
 
-use std::collections::BTreeMap;
+use seedbed_ordered::SortedMap;
 
 use crate::history::{Function, History, HistoryEvent, OperationId, Place, Source};
 
@@ -42,7 +42,7 @@ pub(super) struct MonotonicReads {
     seen: PerSession<SeenWrites>,
     /// The reads in progress in sessions that had already seen a write. Each read is paired with
     /// the last-invoked write that its session had seen when the read began.
-    open_reads: BTreeMap<OperationId, Sighting>,
+    open_reads: SortedMap<OperationId, Sighting>,
     deletes: Deletes,
 }
 

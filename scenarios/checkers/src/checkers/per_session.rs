@@ -1,7 +1,6 @@
 //! A map with a value for each session and key, stored in pages that forks share.
 
-use std::collections::BTreeMap;
-
+use seedbed_ordered::SortedMap;
 use triomphe::Arc;
 
 use crate::history::pages::Pages;
@@ -10,7 +9,7 @@ use crate::history::{KeyId, SessionId};
 /// A map with a value for each session and key.
 #[derive(Clone, Debug)]
 pub(super) struct PerSession<T> {
-    sessions: Pages<Arc<BTreeMap<KeyId, T>>>,
+    sessions: Pages<Arc<SortedMap<KeyId, T>>>,
 }
 
 impl<T> Default for PerSession<T> {

@@ -15,8 +15,9 @@
 //! surely before the last one. The state is therefore one number per session and key, and each
 //! event costs one lookup.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
+
+use seedbed_ordered::SortedMap;
 
 use crate::history::{
     Function, History, HistoryEvent, Operation, OperationId, Place, SessionId, Source,
@@ -60,11 +61,11 @@ pub(super) struct ReadYourWrites {
     promise: Promise,
     /// Each user's first session. If the guarantee applies to users, this session stands in for all
     /// of the user's sessions.
-    users: BTreeMap<Arc<str>, SessionId>,
+    users: SortedMap<Arc<str>, SessionId>,
     /// The last-invoked acknowledged update for each session and key.
     floors: PerSession<Option<OperationId>>,
     /// The reads in progress, each with the update that it must see.
-    open_reads: BTreeMap<OperationId, OperationId>,
+    open_reads: SortedMap<OperationId, OperationId>,
     deletes: Deletes,
 }
 

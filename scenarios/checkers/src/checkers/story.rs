@@ -1,7 +1,6 @@
 //! Formats witnesses as stories, in which each operation is a sentence with its virtual time.
 
-use std::collections::BTreeMap;
-
+use seedbed_ordered::SortedMap;
 use seedbed_sim::{Instant, Span};
 use seedbed_text::visible;
 pub(super) use seedbed_text::words::capital;
@@ -50,10 +49,10 @@ pub(super) struct StoryFormat<'a> {
     pub(super) clock: Clock<'a>,
     /// The long values that would look identical if truncated. Each maps to the index of the first
     /// character at which it differs from the most similar value.
-    differs_from: BTreeMap<String, usize>,
+    differs_from: SortedMap<String, usize>,
     /// The long lists that would look identical if truncated, each with the index of its first
     /// differing element.
-    list_differs_from: BTreeMap<Value, usize>,
+    list_differs_from: SortedMap<Value, usize>,
 }
 
 impl<'a> StoryFormat<'a> {
@@ -67,7 +66,7 @@ impl<'a> StoryFormat<'a> {
         let mut texts: Vec<String> = texts.filter(|it| is_long(it)).collect();
         texts.sort_unstable();
         texts.dedup();
-        let mut differs_from = BTreeMap::new();
+        let mut differs_from = SortedMap::new();
         // After sorting, the most similar text is a neighbour.
         for pair in texts.windows(2) {
             if shorten(&pair[0]) != shorten(&pair[1]) {

@@ -1,7 +1,7 @@
 //! Explanations for an observed value that no successful write produced. Such a value is a list of
 //! siblings, the value of a failed write, or a value that was never written.
 
-use std::collections::BTreeMap;
+use seedbed_ordered::SortedMap;
 
 use super::story::quote_update;
 use crate::history::{Function, History, Operation, OperationId, Value};
@@ -36,7 +36,7 @@ pub(super) fn failed_source(
         }
         _ => observer.returned(),
     }?;
-    let mut candidates: BTreeMap<&Value, Option<OperationId>> =
+    let mut candidates: SortedMap<&Value, Option<OperationId>> =
         with_elements(seen).map(|value| (value, None)).collect();
     for value in initial.into_iter().flat_map(with_elements) {
         candidates.remove(value);

@@ -1,15 +1,15 @@
 //! The names under which explanations show replicas whose roles change.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use seedbed_ordered::SortedMap;
 use seedbed_sim::Instant;
 
 use super::Operation;
 
 /// The labels that replicas have had, such as `leader (deposed)`. They affect no verdict.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Labels(Arc<BTreeMap<String, Vec<Label>>>);
+pub struct Labels(Arc<SortedMap<String, Vec<Label>>>);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Label {

@@ -43,9 +43,9 @@ pub use padding::without_padding;
 pub use value::Value;
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use seedbed_ordered::SortedSet;
 use seedbed_sim::{EventId, Instant};
 
 use index::{Index, hash};
@@ -150,7 +150,7 @@ pub struct History {
     /// The first operation whose key does not identify what it changes.
     first_beyond_keys: Option<OperationId>,
     /// The compare-and-sets that failed because the key held a different value.
-    mismatches: BTreeSet<OperationId>,
+    mismatches: SortedSet<OperationId>,
     set_merge: Option<SetMerge>,
     /// Whether the store's statements are queries, which change nothing.
     statements_only_read: bool,

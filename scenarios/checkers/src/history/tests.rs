@@ -1,4 +1,5 @@
 use proptest::prelude::*;
+use seedbed_test_size::size;
 
 use super::sketch::{Sketch, write};
 use super::*;
@@ -58,6 +59,8 @@ fn grow(sketch: &mut Sketch, (kind, which, value): (u8, u8, u8)) {
 }
 
 proptest! {
+    #![proptest_config(ProptestConfig::with_cases(size(64, 256)))]
+
     #[test]
     fn a_history_that_was_cut_is_as_if_the_rest_had_never_been(
         steps in prop::collection::vec(any::<(u8, u8, u8)>(), 0..60),

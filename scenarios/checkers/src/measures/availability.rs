@@ -46,8 +46,7 @@
 //! The recovery time objective (RTO) used by operators is a bound on the longest outage that
 //! clients see.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
 use seedbed_sim::{Instant, Span};
 use serde::{Deserialize, Serialize};
 
@@ -180,7 +179,7 @@ pub fn all_outages(history: &History) -> Vec<(Outage, Option<Access>)> {
         let hidden = outages_of(history, access).into_iter().filter(is_hidden);
         candidates.extend(hidden.map(|outage| (outage, Some(access))));
     }
-    candidates.sort_by_key(|(outage, _)| outage.from);
+    candidates.order_by_key(|(outage, _)| outage.from);
     // If a read outage and a write outage overlap, only the longer one is kept.
     let mut all: Vec<(Outage, Option<Access>)> = Vec::new();
     for (outage, access) in candidates {
@@ -195,7 +194,7 @@ pub fn all_outages(history: &History) -> Vec<(Outage, Option<Access>)> {
         .into_iter()
         .filter(|it| overlapping(&hidden, *it).is_empty());
     all.extend(visible.map(|Interval { from, to }| (Outage { from, to }, None)));
-    all.sort_by_key(|(outage, _)| outage.from);
+    all.order_by_key(|(outage, _)| outage.from);
     all
 }
 
@@ -261,7 +260,7 @@ fn add_final_waits<'a>(
     served: &[Interval],
     successes: impl Iterator<Item = &'a Operation>,
 ) {
-    let (mut answers, mut fastest) = (Vec::new(), BTreeMap::new());
+    let (mut answers, mut fastest) = (Vec::new(), SortedMap::new());
     for operation in successes {
         let (at, function) = (waiting(operation).to, operation.function.name());
         let took = at.since(operation.invoked_at);
@@ -308,14 +307,14 @@ fn is_abort(history: &History, operation: &Operation) -> bool {
 /// access within the streak show the pace. The longest gap between them may be an outage, so the
 /// usual pause is the second longest.
 fn drop_isolated(history: &History, unserved: &mut Vec<&Operation>) {
-    let ids: BTreeSet<OperationId> = unserved.iter().map(|it| it.id).collect();
-    let mut isolated = BTreeSet::new();
+    let ids: SortedSet<OperationId> = unserved.iter().map(|it| it.id).collect();
+    let mut isolated = SortedSet::new();
     for access in [Access::Reads, Access::Writes] {
         if !unserved.iter().any(|it| access.includes(it)) {
             continue;
         }
         let (mut served, mut streaks) = (Vec::new(), Vec::new());
-        let mut open: BTreeMap<SessionId, Vec<&Operation>> = BTreeMap::new();
+        let mut open: SortedMap<SessionId, Vec<&Operation>> = SortedMap::new();
         for operation in history.operations().filter(|it| access.includes(it)) {
             if ids.contains(&operation.id) {
                 open.entry(operation.session).or_default().push(operation);
@@ -355,8 +354,8 @@ fn drop_isolated(history: &History, unserved: &mut Vec<&Operation>) {
 }
 
 /// Returns, for each function, the latency above which an operation counts as hung.
-fn patience(history: &History) -> BTreeMap<&'static str, Span> {
-    let mut taken: BTreeMap<&'static str, Vec<Span>> = BTreeMap::new();
+fn patience(history: &History) -> SortedMap<&'static str, Span> {
+    let mut taken: SortedMap<&'static str, Vec<Span>> = SortedMap::new();
     for operation in history.operations().filter(|it| it.is_ok()) {
         let answered = operation.completed.as_ref().expect("it is acknowledged");
         let took = answered.at.since(operation.invoked_at);

@@ -6,7 +6,7 @@
 //! while the query ran. A listed key is a *ghost* if none of those values matches. A key is
 //! *missing* if it is not listed although all of them match. This takes O(keys) time per query.
 
-use std::collections::{BTreeMap, BTreeSet};
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use crate::history::{Function, History, Operation, OperationId, Value};
 
@@ -32,8 +32,8 @@ pub struct WrongQuery {
 /// A query that has begun, with the keys that may match and those that must.
 struct OpenQuery<'a> {
     words: Vec<&'a str>,
-    possible: BTreeSet<&'a str>,
-    certain: BTreeSet<&'a str>,
+    possible: SortedSet<&'a str>,
+    certain: SortedSet<&'a str>,
 }
 
 /// Counts the wrong keys, or returns `None` if no scan or search has succeeded.
@@ -52,7 +52,7 @@ pub fn wrong_queries(history: &History) -> Vec<WrongQuery> {
     if history.operations().all(|it| query_words(it).is_none()) {
         return Vec::new();
     }
-    let mut events = BTreeMap::new();
+    let mut events = SortedMap::new();
     for operation in history.operations().filter(|it| !it.is_fail()) {
         events.insert(history.invoked(operation.id), operation);
         if operation.is_ok() {
@@ -60,16 +60,16 @@ pub fn wrong_queries(history: &History) -> Vec<WrongQuery> {
         }
     }
     // The updates whose value each key may currently have. `None` is the initial absence.
-    let mut current: BTreeMap<&str, Vec<Option<&Operation>>> = BTreeMap::new();
-    let mut open: BTreeMap<OperationId, OpenQuery<'_>> = BTreeMap::new();
+    let mut current: SortedMap<&str, Vec<Option<&Operation>>> = SortedMap::new();
+    let mut open: SortedMap<OperationId, OpenQuery<'_>> = SortedMap::new();
     let mut wrong = Vec::new();
     for (place, operation) in events {
         let is_start = place == history.invoked(operation.id);
         if let Some(query) = open.remove(&operation.id) {
             let listed = operation.returned().and_then(Value::as_list);
             let listed =
-                BTreeSet::from_iter(listed.into_iter().flatten().filter_map(Value::as_text));
-            let only_in = |one: &BTreeSet<&str>, other: &BTreeSet<&str>| {
+                SortedSet::from_iter(listed.into_iter().flatten().filter_map(Value::as_text));
+            let only_in = |one: &SortedSet<&str>, other: &SortedSet<&str>| {
                 Vec::from_iter(one.difference(other).map(|it| (*it).to_owned()))
             };
             let ghosts = only_in(&listed, &query.possible);
@@ -112,10 +112,10 @@ fn query_words(operation: &Operation) -> Option<Vec<&str>> {
 }
 
 impl<'a> OpenQuery<'a> {
-    fn new(words: Vec<&'a str>, current: &BTreeMap<&'a str, Vec<Option<&Operation>>>) -> Self {
+    fn new(words: Vec<&'a str>, current: &SortedMap<&'a str, Vec<Option<&Operation>>>) -> Self {
         let mut query = Self {
             words,
-            possible: BTreeSet::new(),
+            possible: SortedSet::new(),
             certain: current.keys().copied().collect(),
         };
         for (key, updates) in current {

@@ -8,8 +8,7 @@
 //! kept and on the pairs that stay together, because keeping every word is easy if words may be
 //! placed anywhere.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use seedbed_ordered::{SortedMap, SortedSet};
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::checkers::FinalState;
@@ -47,7 +46,7 @@ pub fn typing(history: &History, state: &FinalState, loads: &[&str]) -> Option<T
 /// words may have been removed deliberately.
 pub fn lost_words(history: &History, state: &FinalState, loads: &[&str]) -> Option<u64> {
     let words = typed_words(history, state, loads)?;
-    let updated_otherwise: BTreeSet<&str> = history
+    let updated_otherwise: SortedSet<&str> = history
         .operations()
         .filter(|it| it.is_update() && typed(it, loads).is_none())
         .map(|it| &*it.key)
@@ -78,8 +77,8 @@ fn words_of(text: &str) -> impl Iterator<Item = Word<'_>> + Clone {
 /// sibling that has the most copies of it.
 #[derive(Default)]
 struct FinalText<'a> {
-    copies: BTreeMap<Word<'a>, u64>,
-    neighbours: BTreeSet<(Word<'a>, Word<'a>)>,
+    copies: SortedMap<Word<'a>, u64>,
+    neighbours: SortedSet<(Word<'a>, Word<'a>)>,
 }
 
 impl<'a> FinalText<'a> {
@@ -95,7 +94,7 @@ impl<'a> FinalText<'a> {
         });
         let mut this = Self::default();
         for text in siblings.iter().filter_map(Value::as_text) {
-            let mut copies: BTreeMap<Word<'_>, u64> = BTreeMap::new();
+            let mut copies: SortedMap<Word<'_>, u64> = SortedMap::new();
             for word in words_of(text) {
                 *copies.entry(word).or_default() += 1;
             }
@@ -118,12 +117,12 @@ fn typed_words<'a>(
     if loads.is_empty() || state.unsettled.is_some() || state.replicas.is_empty() {
         return None;
     }
-    let mut finals: BTreeMap<&str, FinalText<'_>> = BTreeMap::new();
+    let mut finals: SortedMap<&str, FinalText<'_>> = SortedMap::new();
     // The session that typed each word, and whether the word has been counted.
-    let mut authors: BTreeMap<Word<'_>, (u32, bool)> = BTreeMap::new();
+    let mut authors: SortedMap<Word<'_>, (u32, bool)> = SortedMap::new();
     // The last acknowledged text for each session and key. All of its words have already been
     // processed.
-    let mut acknowledged: BTreeMap<(u32, &str), &str> = BTreeMap::new();
+    let mut acknowledged: SortedMap<(u32, &str), &str> = SortedMap::new();
     let mut words = Vec::new();
     for (operation, text) in history.operations().filter_map(|it| typed(it, loads)) {
         let (key, session) = (&*operation.key, operation.session.0);

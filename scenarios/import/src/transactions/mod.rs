@@ -21,11 +21,10 @@
 mod fields;
 mod scanner;
 
-use std::collections::BTreeMap;
-
 use seedbed_checkers::checkers::Order;
 use seedbed_checkers::checkers::isolation::{Access, Outcome, Transactions};
 use seedbed_checkers::history::{OperationId, SessionId, Value};
+use seedbed_ordered::SortedMap;
 use seedbed_text::diagnostic::{Origin, Problem};
 
 use super::event::Kind;
@@ -57,11 +56,11 @@ pub(super) struct Reader {
     dialect: Dialect,
     imported: ImportedTransactions,
     /// The open transaction of each process.
-    open: BTreeMap<Value, Open>,
+    open: SortedMap<Value, Open>,
     /// The open transactions without a process, oldest first.
     anonymous: Vec<Open>,
     /// The sessions that have a name, and those that are a process.
-    sessions: [BTreeMap<Value, SessionId>; 2],
+    sessions: [SortedMap<Value, SessionId>; 2],
     session_count: u32,
     /// Whether the first event was an invocation.
     has_invocations: Option<bool>,
@@ -93,7 +92,7 @@ impl Reader {
                 order: Order::RealTime,
                 lines: Vec::new(),
             },
-            open: BTreeMap::new(),
+            open: SortedMap::new(),
             anonymous: Vec::new(),
             sessions: Default::default(),
             session_count: 0,

@@ -6,6 +6,7 @@
 use seedbed_checkers::checkers::isolation::{Access, IsolationLevel, tagged};
 use seedbed_checkers::history::Value;
 use seedbed_sim::{Seed, Stream};
+use seedbed_test_size::chosen;
 
 use crate::{check, verdicts};
 
@@ -335,11 +336,12 @@ impl History {
     }
 }
 
-fn compare(count: u64) {
+fn compare(seeds: Vec<u64>) {
+    let count = seeds.len() as u64;
     let mut undecided = 0;
     // For each level, the number of histories in which it is the first that is violated.
     let mut first_violations = vec![0; IsolationLevel::ALL.len()];
-    for seed in 0..count {
+    for seed in seeds {
         let history = generate(seed);
         let text = history.to_json();
         let report = check(&text);
@@ -372,12 +374,14 @@ fn compare(count: u64) {
 }
 
 #[test]
-fn ten_thousand_small_histories_agree_with_exhaustive_search() {
-    compare(10_000);
+fn small_histories_agree_with_exhaustive_search() {
+    // Few histories violate only the two strongest levels. These three do.
+    let rare = [854, 975, 8_003];
+    compare(chosen(0..10_000, |seed| *seed < 800 || rare.contains(seed)));
 }
 
 #[test]
 #[ignore = "takes a minute"]
 fn many_more_small_histories_agree_with_exhaustive_search() {
-    compare(500_000);
+    compare(Vec::from_iter(0..500_000));
 }

@@ -2,6 +2,7 @@
 
 use seedbed_checkers::checkers::isolation::{IsolationLevel, LevelVerdict};
 use seedbed_checkers::checkers::{Budget, Order};
+use seedbed_test_size::size;
 
 use crate::store::{Mode, Workload};
 use crate::{check, read, verdicts};
@@ -9,7 +10,7 @@ use crate::{check, read, verdicts};
 fn history(mode: Mode, has_lists: bool, seed: u64) -> String {
     let workload = Workload {
         mode,
-        transactions: 1_500,
+        transactions: size(500, 1_500),
         keys: 12,
         has_lists,
         is_json: seed % 2 == 1,

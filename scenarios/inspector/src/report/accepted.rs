@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use seedbed_encoding::evolve::{Verdict, Warning};
+use seedbed_ordered::SortSlice;
 
 use super::{Cause, Evolution};
 use crate::page::count;
@@ -112,7 +113,7 @@ impl Evolution {
     fn objection(&self, cause: &Cause<'_>) -> Objection {
         // The order of a cause's findings depends on the requirement, which the texts must not.
         let mut findings = cause.findings.clone();
-        findings.sort_by_key(|it| it.direction);
+        findings.order_by_key(|it| it.direction);
         let (first, old) = (findings[0], cause.old);
         Objection {
             texts: [

@@ -23,6 +23,7 @@ use seedbed_encoding::evolve::{
 };
 use seedbed_encoding::schema::{Language, Location};
 use seedbed_encoding::{Format, Schema, Value};
+use seedbed_ordered::SortSlice;
 
 pub use accepted::Objection;
 
@@ -185,11 +186,11 @@ impl Evolution {
         }
         overall
             .warnings
-            .sort_by(|a, b| warning_key(a).cmp(&warning_key(b)));
+            .order_by(|a, b| warning_key(a).cmp(&warning_key(b)));
         overall
             .warnings
             .dedup_by(|a, b| warning_key(a) == warning_key(b));
-        overall.assumptions.sort_unstable();
+        overall.assumptions.order();
         overall.assumptions.dedup();
         let mut listed = BTreeSet::new();
         overall.not_compared.retain(|it| listed.insert(it.clone()));
@@ -408,14 +409,14 @@ impl Evolution {
             }
         }
         let cause = |((version, ..), mut findings): ((usize, _, _), Vec<_>)| {
-            findings.sort_by_key(|it: &&Finding| rank(it));
+            findings.order_by_key(|it: &&Finding| rank(it));
             Cause {
                 old: &self.versions[version],
                 findings,
             }
         };
         let mut causes: Vec<_> = groups.into_iter().map(cause).collect();
-        causes.sort_by_key(|it| rank(it.findings[0]));
+        causes.order_by_key(|it| rank(it.findings[0]));
         causes
     }
 }

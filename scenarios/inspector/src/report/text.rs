@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use seedbed_encoding::evolve::{Direction, UnknownFields, Verdict};
+use seedbed_ordered::SortSlice;
 
 use super::{Cause, Evolution, MATRIX_MAX, Version, steps};
 use crate::page::{Ink, Layout, Page, count, shorten, shorten_start, widest};
@@ -275,7 +276,7 @@ fn write_kinds(page: &mut Page, causes: &[Cause<'_>]) {
         *counts.entry(cause.findings[0].kind).or_insert(0_usize) += 1;
     }
     let mut counts: Vec<_> = counts.into_iter().collect();
-    counts.sort_by_key(|&(_, count)| std::cmp::Reverse(count));
+    counts.order_by_key(|&(_, count)| std::cmp::Reverse(count));
     let counts: Vec<_> = counts
         .iter()
         .map(|(kind, count)| format!("{count} {kind}"))

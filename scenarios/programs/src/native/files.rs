@@ -4,6 +4,8 @@ use std::fs::{self, Metadata};
 use std::io;
 use std::path::{Path, PathBuf};
 
+use seedbed_ordered::SortSlice;
+
 /// The most bytes of a node's files that are saved with a run.
 const SAVED_BYTES_MAX: u64 = 64 << 20;
 
@@ -14,7 +16,7 @@ pub(super) fn list(root: &Path) -> io::Result<Vec<(PathBuf, Metadata)>> {
         if metadata.is_dir() {
             let entries = fs::read_dir(path)?.map(|it| Ok(it?.path()));
             let mut paths = io::Result::<Vec<_>>::from_iter(entries)?;
-            paths.sort();
+            paths.order();
             for path in paths {
                 let metadata = path.symlink_metadata()?;
                 all.push((path, metadata));

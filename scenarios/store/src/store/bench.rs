@@ -322,6 +322,7 @@ impl Measured {
 #[cfg(test)]
 mod tests {
     use seedbed_sim::{DiskConfig, SimDisk};
+    use seedbed_test_size::size;
 
     use super::super::{Opening, engines};
     use super::*;
@@ -363,8 +364,10 @@ mod tests {
 
     #[test]
     fn every_engine_answers_every_workload_rightly() {
-        for engine in engines() {
-            for workload in CATALOG {
+        // Each bench first generates 1 MiB of values, so in a small run the engines take turns.
+        let stride = size(3, 1);
+        for (turn, engine) in engines().into_iter().enumerate() {
+            for workload in CATALOG.iter().skip(turn % stride).step_by(stride) {
                 let measured = bench(engine, workload, &OPTIONS).to_json();
                 assert_eq!(measured["operations"], 400, "{engine} {}", workload.name);
                 assert_eq!(measured["microseconds"]["p50"], 1.0);

@@ -253,14 +253,16 @@ fn chart(samples: &[Sample], of: fn(&Sample) -> f64, highest: f64) -> String {
 
 #[cfg(test)]
 mod tests {
+    use seedbed_test_size::size;
+
     use super::*;
 
     fn comparison() -> Comparison {
         let levelled = Policy::tiny_levelled();
         let tiered = Policy::Tiered(Tiered::default());
         let options = SimulationOptions {
-            writes: 20_000,
-            keys: 5_000,
+            writes: size(6_000, 20_000),
+            keys: size(1_500, 5_000),
             memtable_bytes: 4096,
             table_bytes: 4096,
             ..SimulationOptions::default()
@@ -282,7 +284,7 @@ mod tests {
         assert!(last(tiered, "write_amplification") > last(never, "write_amplification"));
         assert!(last(levelled, "space_amplification") < last(never, "space_amplification"));
         assert!(last(never, "runs") > last(tiered, "runs") * 5.0);
-        assert_eq!(last(never, "writes"), 20_000.0);
+        assert_eq!(last(never, "writes"), size(6_000.0, 20_000.0));
         let same = compare(&[Policy::Never], &comparison.options, 7).to_json();
         assert_eq!(same["policies"][0], json["policies"][never]);
         let other = compare(&[Policy::Never], &comparison.options, 8).to_json();

@@ -2,6 +2,7 @@ use std::ops::ControlFlow;
 
 use bytes::Bytes;
 use seedbed_sim::{Disk, DiskConfig, OpenMode, Seed, SimDisk, Stream};
+use seedbed_test_size::size;
 use seedbed_view::draw::Theme;
 
 use super::rows::{Form, KeyValue, Reader, Spelling, Table, cells, line, read};
@@ -497,13 +498,15 @@ fn a_copy_has_all_rows_and_a_salvage_of_a_sound_store_too() {
     }
 }
 
-/// Checks that a hundred small loads of the same rows do not leave a hundred copies of the data, or
-/// a log that every command must reread.
+/// Checks that many small loads of the same rows do not leave as many copies of the data, or a log
+/// that every command must reread.
 #[test]
-fn a_hundred_small_loads_of_the_same_rows_take_less_than_three_times_the_data() {
+fn many_small_loads_of_the_same_rows_take_less_than_three_times_the_data() {
     // Random values cannot be compressed.
     let mut random = Stream::named(Seed(1), "noise");
-    let noise: Vec<u8> = (0..1 << 20).map(|_| random.below(256) as u8).collect();
+    let noise: Vec<u8> = (0..size(1 << 19, 1 << 20))
+        .map(|_| random.below(256) as u8)
+        .collect();
     let noise = Bytes::from(noise);
     for engine in engines().into_iter().filter(|it| *it != "log") {
         let mut disk = disk();
@@ -511,7 +514,7 @@ fn a_hundred_small_loads_of_the_same_rows_take_less_than_three_times_the_data() 
             let at = (row * 503 + round * 7919) as usize % (noise.len() - 500);
             noise.slice(at..at + 500)
         };
-        for round in 0..100 {
+        for round in 0..size(6, 100) {
             let rows = (0..1_000_u32).map(|row| KeyValue {
                 key: format!("k{row:05}").into(),
                 value: value(row, round),

@@ -1,7 +1,7 @@
 //! Draws the caption below the lanes, which consists of the explanation of the violation, the
 //! legend and a list of omissions.
 
-use std::collections::BTreeSet;
+use seedbed_ordered::SortedSet;
 
 use super::canvas::{Anchor, Area, Canvas, Point, width, wrap};
 use super::picture::{MARGIN, WIDE, badge};
@@ -54,7 +54,7 @@ pub(super) fn description(scene: &Scene) -> String {
             lost => format!("{lost} of them lost"),
         }
     );
-    let clients: BTreeSet<usize> = scene.operations.iter().map(|bar| bar.lane).collect();
+    let clients: SortedSet<usize> = scene.operations.iter().map(|bar| bar.lane).collect();
     text.push_str(&format!(
         " {} of {}.",
         count(scene.operations.len(), "operation", "operations"),
@@ -184,7 +184,7 @@ impl Pen<'_> {
         );
         self.told(&heading, preface, &focus.story, focus.operations.len());
         if !scene.others.is_empty() {
-            let names: BTreeSet<&str> =
+            let names: SortedSet<&str> =
                 scene.others.iter().map(|(_, name)| name.as_str()).collect();
             let names: Vec<&str> = names.into_iter().collect();
             let text = format!(

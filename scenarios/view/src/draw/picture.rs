@@ -1,7 +1,6 @@
 //! Lays out the contents of a time window as shapes.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
 use seedbed_sim::{DropReason, Group, Instant};
 
 use super::canvas::{Anchor, Area, Canvas, Point, Room, width};
@@ -63,9 +62,9 @@ struct Drawing<'a> {
     room: Room,
     labels: Vec<Label>,
     /// The number of messages to draw for each `Part`.
-    counts: BTreeMap<Part, usize>,
+    counts: SortedMap<Part, usize>,
     /// The message losses that already have a label.
-    losses: BTreeSet<(&'static str, usize, &'static str)>,
+    losses: SortedSet<(&'static str, usize, &'static str)>,
 }
 
 /// Draws the scene, with `sections` below it.
@@ -76,8 +75,8 @@ pub fn draw(scene: &Scene, scale: Scale, sections: &[ProtocolSection]) -> Pictur
         canvas: Canvas::default(),
         room: Room::default(),
         labels: Vec::new(),
-        counts: BTreeMap::new(),
-        losses: BTreeSet::new(),
+        counts: SortedMap::new(),
+        losses: SortedSet::new(),
     };
     let kept = thin::keep(scene);
     for message in &kept.messages {
@@ -703,7 +702,7 @@ impl Drawing<'_> {
     /// Draws the labels that fit, in order of importance.
     fn place_labels(&mut self) {
         let mut labels = std::mem::take(&mut self.labels);
-        labels.sort_by_key(|label| label.rank);
+        labels.order_by_key(|label| label.rank);
         for label in labels {
             let long = label.width();
             let area = |spot: &Point| Area {

@@ -4,6 +4,7 @@
 //! overlapping vertical lines. A fitted axis therefore shortens and marks each long wait between
 //! two events.
 
+use seedbed_ordered::SortSlice;
 use seedbed_sim::Instant;
 
 use super::scene::{End, Message, Part, Scene};
@@ -63,7 +64,7 @@ impl Scale {
         );
         times.extend(scene.faults.iter().flat_map(|it| [it.from, it.to]));
         times.retain(|it| (scene.from..=scene.to).contains(it));
-        times.sort_unstable();
+        times.order();
         times.dedup();
         let (mut points, mut shortened, mut length) = (vec![(scene.from, 0.0)], Vec::new(), 0.0);
         for pair in times.windows(2) {
@@ -109,7 +110,7 @@ fn median_delay<'a>(messages: impl Iterator<Item = &'a Message>) -> Option<u64> 
     let mut delays: Vec<u64> = arrived
         .map(|it| it.end_at.since(it.left_at).as_nanos())
         .collect();
-    delays.sort_unstable();
+    delays.order();
     let median = *delays.get(delays.len() / 2)?;
     Some(if median == 0 {
         INSTANT_MESSAGE_NS

@@ -1,7 +1,7 @@
 //! Protocol-specific sections, each of which is a table, a graph, a chart, a set of time series,
 //! a set of distributions or a set of storage engines.
 //!
-//! The lab (`tui/src/panels/sections.rs`), the report (`report/sections.rs`) and the picture
+//! The lab (`tui/lab/src/panels/sections.rs`), the report (`report/sections.rs`) and the picture
 //! renderer (`draw/sections/`) draw each kind of section generically, without referring to any
 //! section by name. `session/sections/` explains how sections are produced.
 

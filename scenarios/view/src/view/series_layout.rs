@@ -8,8 +8,7 @@
 //!   api-1    1111111111××22222222222222222  version 2
 //! ```
 
-use std::collections::BTreeSet;
-
+use seedbed_ordered::{SortSlice, SortedSet};
 use seedbed_sim::Instant;
 use seedbed_text::visible;
 
@@ -132,7 +131,7 @@ impl SeriesView {
     pub fn legend(&self) -> Vec<String> {
         let mut legend = Vec::new();
         for (plot, series) in self.all_series() {
-            for value in BTreeSet::from_iter(series.values.iter().flatten()) {
+            for value in SortedSet::from_iter(series.values.iter().flatten()) {
                 let entry = match &plot.unit {
                     SeriesUnit::States(states) => {
                         let (mark, name) = &states[*value as usize];
@@ -151,7 +150,7 @@ impl SeriesView {
                 }
             }
         }
-        legend.sort_unstable();
+        legend.order();
         legend
     }
 

@@ -12,6 +12,7 @@
 //! The rows of boxes are defined in [`boxes`](super::boxes). Their positions are in thousandths, so
 //! a renderer can scale them to the available width.
 
+use seedbed_ordered::SortSlice;
 use seedbed_sim::{Instant, NodeId};
 
 use super::boxes::{BarsView, FactView, PartKind, PartView, RowView};
@@ -185,7 +186,7 @@ impl TreeLevelView {
         };
         let mut parts = Vec::from_iter((0..).zip(&self.pages).map(part));
         // The path is drawn last, so that it stays visible when pages share a column.
-        parts.sort_by_key(|it| it.kind == PartKind::Other);
+        parts.order_by_key(|it| it.kind == PartKind::Other);
         RowView {
             name: self.name.clone(),
             note: match self.before + self.after {

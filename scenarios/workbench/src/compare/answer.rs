@@ -1,8 +1,8 @@
 //! Compares the answers of different languages, which give the same facts in different shapes.
 
-use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
+use seedbed_ordered::{SortSlice, SortedSet};
 use seedbed_query::{Language, Sink, Value};
 use seedbed_sim::stable_hash;
 use serde_json::Value as Json;
@@ -25,7 +25,7 @@ pub(super) struct AnswerDigest {
     language: Language,
     agreement: Agreement,
     sum: u64,
-    seen: BTreeSet<u64>,
+    seen: SortedSet<u64>,
 }
 
 impl AnswerDigest {
@@ -34,7 +34,7 @@ impl AnswerDigest {
             language,
             agreement,
             sum: 0,
-            seen: BTreeSet::new(),
+            seen: SortedSet::new(),
         }
     }
 
@@ -48,7 +48,7 @@ impl Sink for AnswerDigest {
 
     fn row(&mut self, row: Vec<Value>) -> ControlFlow<()> {
         let mut values = scalars(self.language, &row);
-        values.sort_unstable();
+        values.order();
         match self.agreement {
             Agreement::Rows => self.sum = self.sum.wrapping_add(hash_values(&values)),
             Agreement::Values => self.seen.extend(values.chunks(1).map(hash_values)),

@@ -16,9 +16,9 @@ mod picture;
 mod question;
 mod tables;
 
-use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
+use seedbed_ordered::SortedSet;
 use seedbed_query::{
     Cost, Database, Error, Layout, Options, Report, Rows, Sink, TableEngine, Value,
 };
@@ -173,7 +173,7 @@ impl Comparison {
     /// Returns whether every design gave the same rows for the statement at this position.
     pub fn agrees_on(&self, statement: usize) -> bool {
         let results = self.outcomes.iter().map(|it| &it.measurements[statement]);
-        let different: BTreeSet<_> = results.map(|it| it.digest).collect();
+        let different: SortedSet<_> = results.map(|it| it.digest).collect();
         different.len() <= 1
     }
 

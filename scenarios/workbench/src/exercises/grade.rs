@@ -2,6 +2,7 @@
 
 use std::ops::ControlFlow;
 
+use seedbed_ordered::SortSlice;
 use seedbed_query::catalog::Table;
 use seedbed_query::{Database, Language, Report, Rows, Sink, TableEngine, Value, sql};
 use seedbed_sim::{Seed, stable_hash};
@@ -250,7 +251,7 @@ fn flatten(rows: &mut Rows, language: Language, answer: Language) {
         .iter_mut()
         .for_each(|row| *row = scalars(language, row));
     if matches!(answer, Language::Pipeline | Language::MapReduce) {
-        rows.rows.iter_mut().for_each(|row| row.sort_unstable());
+        rows.rows.iter_mut().for_each(|row| row.order());
         rows.columns = vec![format!(
             "{} (below, numbers come first)",
             rows.columns.join(", ")
@@ -260,8 +261,8 @@ fn flatten(rows: &mut Rows, language: Language, answer: Language) {
 
 /// Compares two results, ignoring the order of their rows.
 fn difference(mut actual: Rows, mut expected: Rows) -> Option<Difference> {
-    actual.rows.sort();
-    expected.rows.sort();
+    actual.rows.order();
+    expected.rows.order();
     if actual.rows == expected.rows {
         return None;
     }

@@ -1,8 +1,8 @@
 //! Infers the type of a column from all of its values, and converts values to a type.
 
-use std::collections::BTreeSet;
 use std::ops::Range;
 
+use seedbed_ordered::SortedSet;
 use seedbed_query::catalog::Column;
 use seedbed_query::{Type, Value};
 use seedbed_text::diagnostic::Problem;
@@ -39,7 +39,7 @@ pub(super) struct Profile {
     pub(super) blanks: u64,
     /// The number of values that are [`MARKERS`], and their spellings.
     pub(super) missing: u64,
-    pub(super) markers: BTreeSet<String>,
+    pub(super) markers: SortedSet<String>,
     pub(super) booleans: u64,
     /// The number of values such as `12%` and `007`, which resemble numbers but stay text.
     near_numbers: u64,

@@ -1,6 +1,6 @@
 //! The names of tables and columns that come from files.
 
-use std::collections::BTreeSet;
+use seedbed_ordered::SortedSet;
 
 /// Returns the table's name for a file's name without its extension. It needs no quotes in SQL,
 /// unless it is a keyword.
@@ -31,8 +31,8 @@ pub(crate) fn in_sql(name: &str) -> String {
 /// Returns a different name for each heading. An empty one becomes `column_N`, and a repeated one
 /// gets a number.
 pub(super) fn distinct(headings: &[&str]) -> Vec<String> {
-    let written: BTreeSet<String> = headings.iter().map(|it| it.to_ascii_lowercase()).collect();
-    let mut taken = BTreeSet::new();
+    let written: SortedSet<String> = headings.iter().map(|it| it.to_ascii_lowercase()).collect();
+    let mut taken = SortedSet::new();
     let mut names = Vec::new();
     for (index, &heading) in headings.iter().enumerate() {
         let base = match heading {

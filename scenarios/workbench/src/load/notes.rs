@@ -1,7 +1,6 @@
 //! The notes on how a file's columns are read.
 
-use std::collections::BTreeSet;
-
+use seedbed_ordered::SortedSet;
 use seedbed_query::Type;
 use seedbed_text::near::quoted;
 
@@ -106,7 +105,7 @@ pub(super) fn on_conversions(columns: &[(&FileColumn, Type)]) -> Vec<String> {
 }
 
 fn on_missing_values(columns: &[(&FileColumn, Type)]) -> Option<String> {
-    let (mut markers, mut counts) = (BTreeSet::new(), Vec::new());
+    let (mut markers, mut counts) = (SortedSet::new(), Vec::new());
     for &(column, kind) in columns {
         let profile = &column.profile;
         if profile.missing > 0 && column.notation.has_markers(kind) {

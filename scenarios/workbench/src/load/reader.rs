@@ -1,9 +1,9 @@
 //! Reads the rows of a table or of JSON as cells, without interpreting their text.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 use std::ops::Range;
 
+use seedbed_ordered::SortedMap;
 use seedbed_text::csv::{FIELDS_MAX, Field, Separator};
 use seedbed_text::diagnostic::{Diagnostic, Origin, Problem};
 use seedbed_text::json;
@@ -71,7 +71,7 @@ pub(super) struct Excerpt {
 pub(super) struct Headings {
     pub(super) names: Vec<(String, Excerpt)>,
     /// The position of each name in lower case, for JSON Lines.
-    positions: BTreeMap<String, usize>,
+    positions: SortedMap<String, usize>,
 }
 
 /// A cursor over the rows of a file.

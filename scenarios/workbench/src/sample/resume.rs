@@ -4,8 +4,7 @@
 //! The scale is the number of users, and user 251 is the book's. A document also has a copy of the
 //! name of its region, which makes it quick to read and slow to rename.
 
-use std::collections::BTreeSet;
-
+use seedbed_ordered::SortedSet;
 use seedbed_query::Value;
 use seedbed_sim::{Seed, Stream};
 use serde_json::json;
@@ -282,7 +281,7 @@ impl Graph for Network {
         let network = *self;
         Box::new(self.profiles().flat_map(move |it| {
             // Triples are a set, so two positions with one employer give one edge.
-            let employers: BTreeSet<u64> = it.positions.iter().map(|job| job.1).collect();
+            let employers: SortedSet<u64> = it.positions.iter().map(|job| job.1).collect();
             let jobs = (employers.into_iter())
                 .map(move |number| WORKED_AT.edge(it.id, network.employer_vertex(number)));
             jobs.chain([LIVES_IN.edge(it.id, network.region_vertex(it.region))])

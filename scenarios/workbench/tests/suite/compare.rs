@@ -1,6 +1,7 @@
 //! Comparisons of designs.
 
 use seedbed_sim::Seed;
+use seedbed_test_size::size;
 use seedbed_workbench::compare::{Comparison, Design, Question, Task, Workload};
 use seedbed_workbench::query::{Database, Error, Layout, Options, TableEngine, Value};
 use seedbed_workbench::render::Format;
@@ -125,7 +126,11 @@ fn ask_own(queries: &[&str]) -> Comparison {
 #[test]
 fn the_formulations_of_every_question_agree_and_fit_80_columns() {
     for sample in sample::CATALOG {
-        for (named, scale) in sample.questions.iter().flat_map(|it| [(it, 0), (it, 400)]) {
+        for (named, scale) in sample
+            .questions
+            .iter()
+            .flat_map(|it| [(it, 0), (it, size(100, 400))])
+        {
             let comparison = ask(sample.name, scale, &named.parse().unwrap());
             let text = comparison.render(Format::Text, 80);
             assert!(comparison.agrees(), "{text}");

@@ -1,6 +1,7 @@
 //! Every solution must pass, and every starter and wrong answer must fail for the expected reason.
 
 use seedbed_sim::Seed;
+use seedbed_test_size::{chosen, size};
 use seedbed_workbench::exercises::{CATALOG, Exercise, MODEL_CATALOG, Status};
 use seedbed_workbench::query::{Database, Options, Value};
 use seedbed_workbench::{DISK_BYTES_DEFAULT, sample, simulated_disk};
@@ -23,18 +24,22 @@ fn assert_grade(slug: &str, answer: &str, status: Status, reason: &str) {
 }
 
 /// Grades the solution, the starter, and wrong answers. Each wrong answer is a text in the solution,
-/// its replacement, and the reason why the result fails.
+/// its replacement, and the reason why the result fails. Every grade loads the exercise's sample, so
+/// a small run grades only the solution and the first wrong answer.
 #[track_caller]
 fn check(slug: &str, starter_reason: &str, wrong: &[(&str, &str, &str)]) {
     let Exercise {
         solution, starter, ..
     } = exercise(slug);
     assert_grade(slug, solution, Status::Passed, "");
-    assert_grade(slug, starter, Status::Failed, starter_reason);
+    let mut failing = Vec::new();
     for (right, mistake, reason) in wrong {
         assert_eq!(solution.matches(right).count(), 1, "{right}");
-        let answer = solution.replace(right, mistake);
-        assert_grade(slug, &answer, Status::Failed, reason);
+        failing.push((solution.replace(right, mistake), *reason));
+    }
+    failing.push(((*starter).to_owned(), starter_reason));
+    for (answer, reason) in failing.iter().take(size(1, usize::MAX)) {
+        assert_grade(slug, answer, Status::Failed, reason);
     }
 }
 
@@ -128,10 +133,10 @@ fn a_load_must_clean_the_rows_and_use_columns() {
         "etl",
         "listing returns",
         &[
+            ("AS day", "AS placed", "no column `day`"),
             ("upper(c.country)", "c.country", "wrong values"),
             (", 'returned'", "", "rows instead of"),
             ("'columns'", "'heap'", "country reads"),
-            ("AS day", "AS placed", "no column `day`"),
         ],
     );
 }
@@ -218,7 +223,11 @@ fn an_answer_cannot_avoid_the_work() {
 
 #[test]
 fn a_runaway_answer_is_stopped() {
-    let answer = "SELECT count(*) FROM fact_sales a, fact_sales b, dim_date c";
+    // The limit on the rows of a result takes less work to reach than the limit on polls.
+    let answer = size(
+        "SELECT 1 FROM fact_sales a, fact_sales b",
+        "SELECT count(*) FROM fact_sales a, fact_sales b, dim_date c",
+    );
     assert_grade("star-query", answer, Status::OverLimit, "far too many rows");
 }
 
@@ -318,7 +327,7 @@ fn a_fixed_depth_fails_on_the_deeper_hidden_data() {
         LEFT JOIN within c ON c.place = b.larger
         WHERE (SELECT vertex FROM name WHERE name = 'France') IN (l.place, a.larger, b.larger, c.larger)";
     let changed = |slug, from, to| (slug, exercise(slug).solution.replace(from, to));
-    for (slug, answer) in [
+    let answers = [
         ("recursive-sql", joins.to_owned()),
         changed("any-depth", "*0..]", "*0..9]"),
         changed("optional-spouse", ":livesIn / :within*", "(:livesIn | :livesIn / :within | :livesIn / :within / :within)"),
@@ -328,7 +337,8 @@ fn a_fixed_depth_fails_on_the_deeper_hidden_data() {
             "near(Larger). near(A) :- name(A, 'Africa'). near(B) :- within(B, A), name(A, 'Africa').
              near(C) :- within(C, B), within(B, A), name(A, 'Africa').",
         ),
-    ] {
+    ];
+    for (slug, answer) in chosen(answers, |it| it.0 == "recursive-sql") {
         assert_grade(slug, &answer, Status::Failed, "nested much more deeply");
     }
 }

@@ -1,6 +1,7 @@
 //! The generated data sets.
 
 use seedbed_sim::Seed;
+use seedbed_test_size::size;
 use seedbed_workbench::sample::{self, CATALOG};
 
 use crate::{answer, literals, with_database};
@@ -61,7 +62,7 @@ fn every_grocery_sale_refers_to_its_dimensions() {
 #[test]
 fn only_lucy_has_moved_from_the_united_states_to_europe() {
     let migration = sample::find("migration").unwrap();
-    for (scale, seed) in [(0, 1), (3_000, 1), (8_000, 2)] {
+    for (scale, seed) in [(0, 1), (size(300, 3_000), 1), (size(800, 8_000), 2)] {
         with_database("", |database| {
             migration
                 .load(database, scale, Seed(seed), &mut |_| {})

@@ -2,6 +2,7 @@ use std::hash::Hash;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use seedbed_search::*;
+use seedbed_test_size::chosen;
 
 use crate::models::two_phase_commit::{self, Phase, TwoPhase};
 use crate::scripted::*;
@@ -12,10 +13,10 @@ fn search<S: State + Hash>(nodes: usize, script: Script<S>) -> Exhaustive<Script
 
 #[test]
 fn two_phase_commit_has_the_published_numbers_of_states() {
-    assert_eq!(
-        [3, 5, 6].map(|it| two_phase_commit::search(it).run().states),
-        [288, 8_832, 50_816]
-    );
+    let published = [(3, 288), (5, 8_832), (6, 50_816)];
+    for (participants, states) in chosen(published, |it| it.0 <= 5) {
+        assert_eq!(two_phase_commit::search(participants).run().states, states);
+    }
 }
 
 #[test]

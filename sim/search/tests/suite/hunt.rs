@@ -9,13 +9,20 @@ use crate::models::{raft, register, two_phase_commit};
 use crate::scripted::*;
 
 fn hunt<S: State>(script: Script<S>) -> Hunt<Scripted<S>> {
-    Hunt::new([script]).requests(|_, _| ()).events(30_000)
+    Hunt::new([script])
+        .requests(|_, _| ())
+        .events(size::size(5_000, 30_000))
+        .shrinking_events(size::size(15_000, 3_000_000))
 }
 
 #[test]
 fn each_planted_bug_is_found() {
-    for bug in raft::BUGS {
+    // A small run starts each hunt at the first seed that shows its bug.
+    let raft_seeds: [u64; raft::BUGS.len()] = [9, 36, 23, 14, 3, 20, 45, 1, 79];
+    let register_seeds: [u64; register::BUGS.len()] = [11, 3, 27, 78, 739];
+    for (bug, seed) in raft::BUGS.into_iter().zip(raft_seeds) {
         let failure = raft::hunt(Some(bug))
+            .first_seed(size::size(seed, 1))
             .shrinking_events(0)
             .find()
             .expect_err(&format!("{bug:?}"));
@@ -24,8 +31,9 @@ fn each_planted_bug_is_found() {
             "{failure}"
         );
     }
-    for bug in register::BUGS {
+    for (bug, seed) in register::BUGS.into_iter().zip(register_seeds) {
         let failure = register::hunt(Some(bug))
+            .first_seed(size::size(seed, 1))
             .events(3_000_000)
             .shrinking_events(0)
             .find()
@@ -188,7 +196,8 @@ fn a_process_that_is_searched_exhaustively_can_be_hunted() {
     let hunt = || {
         Hunt::new([3; 4])
             .invariant(two_phase_commit::agreement())
-            .events(100_000)
+            .events(size::size(10_000, 100_000))
+            .shrinking_events(size::size(15_000, 3_000_000))
     };
     assert!(matches!(
         hunt().find().unwrap_err().problem,
@@ -287,12 +296,24 @@ fn a_hunt_that_tests_nothing_does_not_pass() {
     })
     .duration(Span::from_secs(100))
     .without(Hazard::Crashes);
+    // A hunt repeats its first two runs to check determinism, which is slow for an endless run. So a
+    // small run starts at seed 8: this draw makes seeds 8 and 9 idle, and leaves seed 10 endless.
+    let (endless, seed) = if size::size(true, false) {
+        let varied = endless.vary(|random, scripts| {
+            if random.below(2) == 0 {
+                scripts[0] = |(), _, _| Ok(());
+            }
+        });
+        (varied.first_seed(8).events(100_000), 10)
+    } else {
+        (endless, 1)
+    };
     assert!(
         endless
             .find()
             .unwrap()
             .to_string()
-            .contains("seed 1 was cut short")
+            .contains(&format!("seed {seed} was cut short"))
     );
 }
 

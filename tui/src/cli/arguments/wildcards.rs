@@ -4,6 +4,8 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use seedbed_ordered::SortSlice;
+
 /// Replaces each path that contains `*` or `?` with its matches, sorted by name. A path that exists
 /// or has no matches is left unchanged.
 pub(in crate::cli) fn expand(paths: &[PathBuf]) -> Vec<PathBuf> {
@@ -36,7 +38,7 @@ fn find(pattern: &Path) -> Vec<PathBuf> {
         }
     }
     found.retain(|path| path.symlink_metadata().is_ok());
-    found.sort();
+    found.order();
     found
 }
 

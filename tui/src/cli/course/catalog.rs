@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow, bail, ensure};
+use seedbed_ordered::SortSlice;
 use seedbed_scenarios::course::{Answer, Files};
 use seedbed_workbench::near::{nearest, quoted};
 
@@ -118,7 +119,7 @@ fn load_folder(root: &Path) -> anyhow::Result<Vec<Exercise>> {
     }
     ensure!(!names.is_empty(), "{} is empty", parent.display());
     // Every number has three digits, so this is also the order of the numbers.
-    names.sort_unstable();
+    names.order();
     let absolute = root.canonicalize()?;
     let topic = absolute.file_name().unwrap_or_default().to_string_lossy();
     let (topic, names) = keep((topic.into_owned(), names));

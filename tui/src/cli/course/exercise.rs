@@ -2,6 +2,7 @@
 //! lab links neither the database nor the inspector.
 
 use seedbed_inspector::exercises as encoding;
+use seedbed_ordered::SortSlice;
 use seedbed_scenarios::course::{self, Kind, ProgramExercise};
 use seedbed_workbench::exercises::{self as sql, wrapped};
 
@@ -36,7 +37,7 @@ pub(super) fn built_in() -> Vec<Exercise> {
             .map(Exercise::from),
     );
     all.extend(encoding::CATALOG.iter().map(Exercise::from));
-    all.sort_by_key(|it| it.number);
+    all.order_by_key(|it| it.number);
     all
 }
 

@@ -37,7 +37,7 @@ use self::limits::Limits;
 use super::Environment;
 use super::arguments::{Format, ReportLayout};
 use super::exit::Exit;
-use crate::text::parse_span;
+use seedbed_lab::text::parse_span;
 
 pub(super) const EXAMPLES: &str = "Examples:
   seedbed course list

@@ -8,7 +8,7 @@ use seedbed_scenarios::draw::{Anchor, Area, Look, Paint, Pen, Picture, Point, Sh
 use ttf_parser::{Face, GlyphId};
 use zeno::{Command, Join, PathBuilder, Stroke, Style};
 
-use crate::picture::raster::{Outline, Pixels, font};
+use seedbed_lab::picture::raster::{Outline, Pixels, font};
 
 /// The number of pixels per picture unit.
 const SCALE: f32 = 2.0;

@@ -1,6 +1,5 @@
 //! The commands `seedbed encode` and `seedbed decode`.
 
-use std::collections::BTreeSet;
 use std::io::{self, IsTerminal};
 
 use anyhow::{bail, ensure};
@@ -9,6 +8,7 @@ use seedbed_inspector::encoding::schema::Typed;
 use seedbed_inspector::encoding::text::notation;
 use seedbed_inspector::encoding::{Error, Format, Framing, Schema};
 use seedbed_inspector::{Decoder, Encoder, Layout, Mistake, decode_text, sample};
+use seedbed_ordered::SortedSet;
 use seedbed_scenarios::draw::{Picture, Theme};
 
 use super::arguments::{Decode, DecodeOutput, Display, Encode, EncodeOutput, Lookup};
@@ -176,7 +176,7 @@ fn load(path: &str, lookup: &Lookup, console: &Console) -> anyhow::Result<Schema
         _ => Store::new(console, None).load(&[path], &lookup.include)?,
     };
     let unchecked = schema.unchecked_keywords().into_iter().map(|it| it.0);
-    let unchecked = Vec::from_iter(BTreeSet::from_iter(unchecked)).join(", ");
+    let unchecked = Vec::from_iter(SortedSet::from_iter(unchecked)).join(", ");
     if !unchecked.is_empty() {
         console.note(&format!(
             "warning: these keywords of {path} are not checked: {unchecked}"

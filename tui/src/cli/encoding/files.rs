@@ -1,7 +1,6 @@
 //! Reads records, encoded bytes and schemas, from the disk or from a git commit.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, IsTerminal, Read};
 use std::path::{Path, PathBuf};
@@ -13,6 +12,7 @@ use seedbed_inspector::encoding::protobuf::descriptor_set;
 use seedbed_inspector::encoding::schema::{Files, Sources};
 use seedbed_inspector::encoding::{self, Schema};
 use seedbed_inspector::{Mistake, decode_text};
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use super::git::{Commit, normal, path_under};
 use super::search::{Project, Search};
@@ -31,7 +31,7 @@ pub(super) struct Store {
     /// The commit that supplies the files inside its repository.
     commit: Option<Commit>,
     /// The texts of the files in descriptor sets.
-    unpacked: RefCell<BTreeMap<String, String>>,
+    unpacked: RefCell<SortedMap<String, String>>,
     /// The files that git ignores. A search skips them, and a commit takes them from the disk.
     ignored: Option<Rc<Ignored>>,
     /// The reason why a file could not be read, which [`Files::read`] cannot return in full.
@@ -39,7 +39,7 @@ pub(super) struct Store {
 }
 
 /// The root of a repository, and the paths in it that git ignores.
-pub(super) struct Ignored(pub(super) PathBuf, pub(super) BTreeSet<String>);
+pub(super) struct Ignored(pub(super) PathBuf, pub(super) SortedSet<String>);
 
 /// An item of a folder.
 pub(super) struct Entry {

@@ -4,7 +4,6 @@
 //! none can be taken for an option.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::{Component, Path, PathBuf};
 use std::process::{Child, ChildStdout, Command, Stdio};
@@ -12,6 +11,7 @@ use std::rc::Rc;
 
 use anyhow::{Context, bail, ensure};
 use seedbed_inspector::encoding::text::notation;
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use super::files::{BYTES_MAX, Entry};
 
@@ -28,7 +28,7 @@ pub(super) struct Commit {
     pub(super) name: String,
     id: String,
     /// The object IDs of listed paths. Git finds an ID at once, but searches folders for a path.
-    listed: RefCell<BTreeMap<String, String>>,
+    listed: RefCell<SortedMap<String, String>>,
 }
 
 struct Object {
@@ -75,7 +75,7 @@ impl Repository {
     }
 
     /// Lists the untracked files and folders that git ignores, as paths from the top.
-    pub(super) fn ignored_paths(&self) -> anyhow::Result<BTreeSet<String>> {
+    pub(super) fn ignored_paths(&self) -> anyhow::Result<SortedSet<String>> {
         let options = [
             "-z",
             "--others",

@@ -1,9 +1,8 @@
 //! Finds the schema files of a project, and the folders in which their imports start.
 
-use std::collections::BTreeSet;
-
 use anyhow::ensure;
 use seedbed_inspector::encoding::schema::Language;
+use seedbed_ordered::{SortSlice, SortedSet};
 
 use super::buf;
 use super::files::{Entry, Store, tidy};
@@ -74,7 +73,7 @@ impl Search<'_> {
             tidy(paths[0]),
             self.store.commit_name().unwrap_or_default()
         );
-        project.files.sort();
+        project.files.order();
         project.files.dedup();
         Ok(project)
     }
@@ -112,7 +111,7 @@ impl Search<'_> {
     /// Lists the files that have the extension of a schema language.
     fn candidates(&self, top: &str, project: &mut Project) -> anyhow::Result<Vec<String>> {
         let (mut files, mut folders) = (Vec::new(), vec![top.to_owned()]);
-        let mut not_built = BTreeSet::new();
+        let mut not_built = SortedSet::new();
         while let Some(folder) = folders.pop() {
             let inside = |name: &String| tidy(&format!("{folder}/{name}"));
             let entries = self.store.list(&folder)?.unwrap_or_default();

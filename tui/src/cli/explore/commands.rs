@@ -8,7 +8,7 @@ use anyhow::Context;
 use seedbed_workbench::sample;
 
 use crate::cli::output::tell;
-use crate::model::{Catalog, Entry};
+use seedbed_lab::model::{Catalog, Entry};
 
 const MODELS: &str = "Chapter 2: Data models and query languages";
 const ENCODINGS: &str = "Chapter 4: Encodings";

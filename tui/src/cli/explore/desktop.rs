@@ -12,8 +12,8 @@ use seedbed_scenarios::visible;
 
 use crate::cli::output::OutputFile;
 use crate::cli::workers;
-use crate::host::{Job, Platform, Stage};
-use crate::picture;
+use seedbed_lab::host::{Job, Platform, Stage};
+use seedbed_lab::picture;
 
 /// The platform for `seedbed explore`. When a job ends, it unparks the thread that started it.
 #[derive(Clone, Copy, Debug)]

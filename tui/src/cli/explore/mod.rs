@@ -22,14 +22,15 @@ use seedbed_sim::{Instant, Span};
 use self::preferences_file::PreferencesFile;
 use super::source::{self};
 use super::{Environment, colours_are_wanted};
-use crate::actions::Action;
-use crate::host::{Headless, Host};
-use crate::layout::{SMALLEST, Size};
-use crate::model::{Catalog, Goal, Model, Parent};
-use crate::text::parse_span;
-use crate::theme::{Theme, Tint};
-use crate::update::Input;
-use crate::{crash, draw, picture, tour};
+use crate::crash;
+use seedbed_lab::actions::Action;
+use seedbed_lab::host::{Headless, Host};
+use seedbed_lab::layout::{SMALLEST, Size};
+use seedbed_lab::model::{Catalog, Goal, Model, Parent};
+use seedbed_lab::text::parse_span;
+use seedbed_lab::theme::{Theme, Tint};
+use seedbed_lab::update::Input;
+use seedbed_lab::{draw, picture, tour};
 
 /// The options of `seedbed explore`.
 #[derive(Args, Debug, Default)]
@@ -256,13 +257,22 @@ fn theme_of_terminal() -> Theme {
 mod tests {
     use seedbed_scenarios::course::{self, Answer, EXERCISES, Kind};
     use seedbed_scenarios::session::Keep;
+    use seedbed_test_size::chosen;
 
     use super::*;
 
     #[test]
     fn the_lab_runs_an_exercise_as_the_grader_does() {
         let at = Instant::from_millis(300);
-        for exercise in EXERCISES.iter().filter(|it| it.kind != Kind::Build) {
+        let simulated = EXERCISES.iter().filter(|it| it.kind != Kind::Build);
+        let cheap = [
+            "lost-reply",
+            "client-timeout",
+            "early-acknowledgement",
+            "sloppy-quorum",
+            "five-levels",
+        ];
+        for exercise in chosen(simulated, |it| cheap.contains(&it.slug)) {
             let answer = Answer {
                 file: "answer.toml",
                 text: &exercise.skeleton(),
@@ -288,5 +298,26 @@ mod tests {
                 exercise.folder()
             );
         }
+    }
+
+    #[test]
+    fn a_page_shows_what_the_program_draws() {
+        use seedbed_lab::web::{Link, WebLab};
+
+        let size = Size {
+            width: 110,
+            height: 34,
+        };
+        let parameters = [
+            ("scenario", "ddia/5-4"),
+            ("seed", "7"),
+            ("at_ms", "70"),
+            ("keys", "jc>"),
+        ];
+        let parameters = parameters.map(|(name, value)| (name.to_owned(), value.to_owned()));
+        let lab = WebLab::open(&Link::from_parameters(&parameters).unwrap(), size).unwrap();
+        let at = Some(Span::from_millis(70));
+        let native = draw_picture("ddia/5-4", 7, at, size, "jc>").unwrap();
+        assert_eq!(lab.screen().svg, native);
     }
 }

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use seedbed_ordered::SortSlice;
 use seedbed_scenarios::experiment::Variant;
 use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::{Keep, Session};
@@ -14,8 +15,8 @@ use seedbed_sim::{Instant, Seed};
 
 use super::Desktop;
 use crate::cli::output::print;
-use crate::host::Platform;
-use crate::text;
+use seedbed_lab::host::Platform;
+use seedbed_lab::text;
 
 /// The maximum number of operations to list. For a longer run, only faults, leaders and anomalies
 /// are listed.
@@ -96,7 +97,7 @@ fn print_timeline(
     let mut events = events(&view);
     let anomalies = incidents.iter().take(ANOMALIES_MAX);
     events.extend(anomalies.map(|it| (it.at, format!("anomaly, {}: {}", it.title, it.summary))));
-    events.sort_by_key(|(at, _)| *at);
+    events.order_by_key(|(at, _)| *at);
     for (at, event) in events {
         let stop = if event.ends_with(['.', '!', '?']) {
             ""
@@ -179,7 +180,8 @@ fn print_explanation(
 }
 
 fn print_and_clear(explanation: &mut ExplanationView) -> anyhow::Result<()> {
-    for (heading, statements) in crate::pages::explanation_parts(&std::mem::take(explanation)) {
+    for (heading, statements) in seedbed_lab::pages::explanation_parts(&std::mem::take(explanation))
+    {
         if !statements.is_empty() {
             say(&format!("{heading}:"))?;
         }

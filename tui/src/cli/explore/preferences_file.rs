@@ -11,9 +11,9 @@ use seedbed_scenarios::file::Diagnostic;
 use toml_edit::{Document, DocumentMut, InlineTable, Item, Key, Value};
 
 use crate::cli::output::OutputFile;
-use crate::panels::{CATALOG, PanelId};
-use crate::preferences::{HEIGHTS, Preferences, WIDTHS};
-use crate::text;
+use seedbed_lab::panels::{CATALOG, PanelId};
+use seedbed_lab::preferences::{HEIGHTS, Preferences, WIDTHS};
+use seedbed_lab::text;
 
 /// The preferences file, together with the values last read from it or written to it.
 #[derive(Debug)]
@@ -209,7 +209,7 @@ fn panel_name(panel: PanelId) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::theme::Theme;
+    use seedbed_lab::theme::Theme;
 
     #[test]
     fn a_change_keeps_comments_and_what_another_lab_wrote() {

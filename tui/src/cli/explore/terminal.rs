@@ -18,15 +18,15 @@ use ratatui::backend::CrosstermBackend;
 use ratatui::layout::Position;
 
 use super::preferences_file::PreferencesFile;
-use crate::actions::Key;
 use crate::cli::output::tell;
 use crate::crash;
-use crate::draw::draw;
-use crate::host::{Flow, Host};
-use crate::layout::Size;
-use crate::model::Work;
-use crate::theme::Tint;
-use crate::update::Input;
+use seedbed_lab::actions::Key;
+use seedbed_lab::draw::draw;
+use seedbed_lab::host::{Flow, Host};
+use seedbed_lab::layout::Size;
+use seedbed_lab::model::Work;
+use seedbed_lab::theme::Tint;
+use seedbed_lab::update::Input;
 
 /// The interval between frames during playback.
 const FRAME: Duration = Duration::from_millis(33);

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::bail;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgMatches, Args, FromArgMatches, ValueEnum, value_parser};
+use seedbed_ordered::SortSlice;
 use seedbed_workbench::DISK_BYTES_DEFAULT;
 use seedbed_workbench::load::{self, DateOrder, Decimal};
 use seedbed_workbench::navigation::Model;
@@ -211,7 +212,7 @@ impl Arguments {
         let indices = ["load", "file", "sample"].map(|id| matches.indices_of(id));
         let indices = indices.into_iter().flatten().flatten();
         let mut setup: Vec<_> = indices.zip(loads.chain(files).chain(samples)).collect();
-        setup.sort_by_key(|(index, _)| *index);
+        setup.order_by_key(|(index, _)| *index);
         arguments.setup = setup.into_iter().map(|(_, request)| request).collect();
         arguments.screen.seed = arguments.seed;
         arguments.check()?;

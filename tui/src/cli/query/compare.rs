@@ -1,8 +1,7 @@
 //! `seedbed query --compare`.
 
-use std::collections::BTreeSet;
-
 use anyhow::bail;
+use seedbed_ordered::SortedSet;
 use seedbed_workbench::compare::{Comparison, Design, Question, Task, Workload};
 use seedbed_workbench::near::{alternatives, quoted};
 use seedbed_workbench::query::{Database, Error, Layout};
@@ -33,7 +32,7 @@ pub(super) fn compare(arguments: &Arguments, console: &Console) -> anyhow::Resul
         detail: Detail::Notes,
     };
     note_unused_design(arguments, console);
-    let mut keyless = BTreeSet::new();
+    let mut keyless = SortedSet::new();
     let mut workload = Workload {
         options: &arguments.options(),
         disk: &mut || match &arguments.dir {

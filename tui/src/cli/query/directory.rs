@@ -5,6 +5,7 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 use anyhow::{Context, bail};
+use seedbed_ordered::SortSlice;
 use seedbed_sim::{FileDisk, ReadOnlyDisk};
 use seedbed_workbench::query::{Database, Options};
 use seedbed_workbench::{Disk, directory};
@@ -91,7 +92,7 @@ fn check(path: &Path, access: Access) -> anyhow::Result<()> {
         names.push(entry?.file_name().to_string_lossy().into_owned());
     }
     names.retain(|name| name != FileDisk::LOCK_NAME);
-    names.sort();
+    names.order();
     if directory::has_tables(&names).map_err(advised)? {
         directory::claim(&mut ReadOnlyDisk::open(path)?).map_err(advised)?;
     } else if access == Access::Read {
@@ -103,7 +104,7 @@ fn check(path: &Path, access: Access) -> anyhow::Result<()> {
 /// Removes the files of a database without tables, and the folders that were created for it.
 fn remove(mut disk: Box<dyn Disk>, path: &Path, new_folders: &[&Path]) -> anyhow::Result<()> {
     let mut names = disk.list()?;
-    names.sort_by_key(|name| name == directory::MARKER);
+    names.order_by_key(|name| name == directory::MARKER);
     for name in names {
         disk.remove(&name)?;
     }

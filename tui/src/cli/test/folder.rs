@@ -1,11 +1,11 @@
 //! The folder in which a run is saved: `STORE/WORKLOAD/NUMBER`, to which `STORE/latest` links.
 
-use std::collections::BTreeMap;
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use anyhow::Context;
+use seedbed_ordered::SortedMap;
 use seedbed_scenarios::history::History;
 use seedbed_scenarios::programs::Record;
 
@@ -96,7 +96,7 @@ fn write_files(run: &Path, contents: &Contents<'_>) -> io::Result<()> {
         run.join(HISTORY_FILE),
         String::from_iter(lines.map(|it| it + "\n")),
     )?;
-    let (mut files, mut result) = (BTreeMap::new(), Ok(()));
+    let (mut files, mut result) = (SortedMap::new(), Ok(()));
     contents.record.for_each_step(&mut |node, _, output| {
         let create = || {
             fs::File::create(logs.join(format!("{node}.log")))

@@ -1,8 +1,7 @@
 //! Translates the arguments of `seedbed test` into the text of a scenario file.
 
-use std::collections::BTreeSet;
-
 use anyhow::ensure;
+use seedbed_ordered::{SortSlice, SortedSet};
 use seedbed_scenarios::checkers::isolation::IsolationLevel;
 use seedbed_scenarios::families::Program;
 use seedbed_scenarios::file::{self, CLIENTS_MAX, FAULTS_MAX, LOAD_OPERATIONS_MAX};
@@ -13,7 +12,7 @@ use super::arguments::{Arguments, Concurrency, LatencyShape, NODES_MAX, Nemesis}
 pub(super) fn text(arguments: &Arguments) -> anyhow::Result<String> {
     let names = arguments.node_names();
     ensure!(
-        BTreeSet::from_iter(&names).len() == names.len() && names.len() as u64 <= NODES_MAX,
+        SortedSet::from_iter(&names).len() == names.len() && names.len() as u64 <= NODES_MAX,
         "--nodes takes at most {NODES_MAX} names, each only once"
     );
     ensure!(
@@ -25,7 +24,7 @@ pub(super) fn text(arguments: &Arguments) -> anyhow::Result<String> {
         text += &load(arguments)?;
     }
     let mut nemeses = arguments.nemesis.clone();
-    nemeses.sort_unstable();
+    nemeses.order();
     nemeses.dedup();
     for kind in nemeses {
         text += &nemesis(kind, arguments)?;

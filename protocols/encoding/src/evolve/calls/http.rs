@@ -1,7 +1,7 @@
 //! The rules of OpenAPI's operations. A call finds its operation by the method and the path, and a
 //! client finds the schema of a reply by its status and media type.
 
-use std::collections::BTreeMap;
+use seedbed_ordered::SortedMap;
 
 use super::{Part, Services, Subject, paths};
 use crate::evolve::{Direction, Warning};
@@ -102,7 +102,7 @@ impl<'a> Services<'a> {
 
     /// A client must know each status of success. It can treat an unknown error like any other.
     fn statuses(&mut self, part: Part, operations: [&'a Operation; 2]) {
-        let (name, mut pairs) = (&operations[1].name, BTreeMap::new());
+        let (name, mut pairs) = (&operations[1].name, SortedMap::new());
         for direction in DIRECTIONS {
             let [writer, reader] = direction.orient(operations);
             for (status, reply) in &writer.replies {

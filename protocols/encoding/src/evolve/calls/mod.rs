@@ -15,7 +15,7 @@
 mod http;
 mod paths;
 
-use std::collections::BTreeMap;
+use seedbed_ordered::SortedMap;
 
 use super::reading::Reading;
 use super::roots::{Pair, counterparts, namesakes};
@@ -98,7 +98,7 @@ impl<'a> Services<'a> {
         }
         let counterpart = counterparts(schemas);
         let methods = |it: &'a Service| it.methods.iter().flatten().map(|it| &it.name);
-        let heirs = BTreeMap::from_iter(
+        let heirs = SortedMap::from_iter(
             added
                 .iter()
                 .flat_map(|it| methods(it).map(|name| (name, *it))),
@@ -216,8 +216,8 @@ impl<'a> Services<'a> {
         let (Ok(old_methods), Ok(new_methods)) = (&old.methods, &new.methods) else {
             return self.unread_service(services);
         };
-        let mut unpaired = BTreeMap::from_iter(new_methods.iter().rev().map(|it| (&it.name, it)));
-        let own = BTreeMap::from_iter(old_methods.iter().rev().map(|it| (&it.name, it)));
+        let mut unpaired = SortedMap::from_iter(new_methods.iter().rev().map(|it| (&it.name, it)));
+        let own = SortedMap::from_iter(old_methods.iter().rev().map(|it| (&it.name, it)));
         for method in own.into_values() {
             let partner = unpaired.remove(&method.name);
             let subject = Subject {

@@ -1,7 +1,7 @@
 //! Finds the new paths of OpenAPI that take calls away from an old one. A server prefers a literal
 //! segment to a parameter, so `/users/me` hides the user `me` of `/users/{name}`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use crate::evolve::Warning;
 use crate::json_schema::openapi::Operation;
@@ -10,9 +10,9 @@ use crate::schema::Schema;
 
 /// Warns about each of the `added` operations that hides one of those in the `old` schema.
 pub(super) fn shadows(old: &Schema, kept: &[&Operation], added: &[&Operation]) -> Vec<Warning> {
-    let by_segments = BTreeMap::from_iter(kept.iter().map(|it| (segments(it), *it)));
+    let by_segments = SortedMap::from_iter(kept.iter().map(|it| (segments(it), *it)));
     let forms = by_segments.keys().map(|it| it.iter().map(Option::is_some));
-    let forms = BTreeSet::from_iter(forms.map(Vec::from_iter));
+    let forms = SortedSet::from_iter(forms.map(Vec::from_iter));
     let mut warnings = Vec::new();
     for operation in added.iter().filter(|it| !it.is_reversed) {
         let own = segments(operation);

@@ -5,7 +5,8 @@
 //! needs a branch that accepts the whole case. Without one, the most similar branch gets the blame.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+
+use seedbed_ordered::{SortSlice, SortedSet};
 
 use super::advice::Cause;
 use super::proofs::Prover;
@@ -59,7 +60,7 @@ impl<'a> Prover<'a> {
         {
             open.clear();
         }
-        open.sort_by_key(|it| it.1.is_condition());
+        open.order_by_key(|it| it.1.is_condition());
         if let Some(wanted) = read.choices.iter().find(|it| !it.1.is_condition()) {
             let alternatives = open.iter().filter(|it| !it.1.is_condition());
             let distance = |it: &&OpenChoice<'a>| {
@@ -233,7 +234,7 @@ impl<'a> Prover<'a> {
                 viable.push(((!is_same, Reverse(shared_names(written, branch))), branch));
             }
         }
-        viable.sort_by_key(|it| it.0);
+        viable.order_by_key(|it| it.0);
         viable.into_iter().map(|it| it.1).collect()
     }
 }
@@ -277,7 +278,7 @@ pub(super) fn split<'a>(
 fn shared_names<'a>(written: &View<'a>, branch: Subschema<'a>) -> usize {
     let (reach, names) = (branch.shape().reach(written.ty), written.names());
     let own = reach.iter().flat_map(|it| it.names());
-    BTreeSet::from_iter(own.filter(|it| names.contains(it))).len()
+    SortedSet::from_iter(own.filter(|it| names.contains(it))).len()
 }
 
 /// Says whether a branch of a choice says anything about the subject of an obligation.

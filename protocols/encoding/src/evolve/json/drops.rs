@@ -3,7 +3,7 @@
 //! A strict reader fails on such a property, so the rules then apply in every direction. They only
 //! concern values that the reader's schema accepts. The goals have [`Mode::Kept`].
 
-use std::collections::BTreeSet;
+use seedbed_ordered::SortedSet;
 
 use super::advice::Cause;
 use super::choices::{OpenChoice, SPLITS_MAX, split};
@@ -21,7 +21,7 @@ pub(super) struct Context<'a> {
     /// Whether a subschema further out may reject a value that has lost a property.
     is_guarded: bool,
     /// The reader's subschemas that may apply here too, because they are in other branches.
-    others: BTreeSet<Subschema<'a>>,
+    others: SortedSet<Subschema<'a>>,
 }
 
 /// Returns the value that old code writes back. If that is invalid only for lack of a property that

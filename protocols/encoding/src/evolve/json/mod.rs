@@ -25,8 +25,6 @@ mod proofs;
 mod rules;
 mod warnings;
 
-use std::collections::BTreeSet;
-
 pub(super) use drops::{check_declared, lost_property, rewrite};
 pub(super) use warnings::warnings;
 
@@ -39,6 +37,7 @@ use crate::schema::{Location, Type, Typed};
 use crate::value::{Step, Value};
 use advice::Cause;
 use proofs::Prover;
+use seedbed_ordered::SortedSet;
 
 /// The number of goals that may be examined for each subschema, and in addition to those. Only
 /// choices, `allOf` and the keywords beside a `$ref` can make many more goals than subschemas.
@@ -75,8 +74,8 @@ pub(super) fn run(walk: &mut Walk<'_>, roots: &[Pair<'_>]) {
             .map(|it| versions.new.type_name(it[1]))
             .collect(),
         nodes: Vec::new(),
-        seen: BTreeSet::new(),
-        shown: BTreeSet::new(),
+        seen: SortedSet::new(),
+        shown: SortedSet::new(),
         doubts: Vec::new(),
     };
     let goals = Vec::from_iter(roots.iter().map(|it| root_goal(versions, direction, *it)));
@@ -207,9 +206,9 @@ struct Search<'a> {
     /// The names of the roots.
     names: Vec<String>,
     nodes: Vec<Node<'a>>,
-    seen: BTreeSet<Goal<'a>>,
+    seen: SortedSet<Goal<'a>>,
     /// The kinds and the locations of the findings that have a value with the worst harm.
-    shown: BTreeSet<(&'static str, [(usize, usize); 2])>,
+    shown: SortedSet<(&'static str, [(usize, usize); 2])>,
     doubts: Vec<super::walk::Doubt>,
 }
 

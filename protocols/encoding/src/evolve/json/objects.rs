@@ -1,6 +1,6 @@
 //! Compares the properties of two objects.
 
-use std::collections::BTreeSet;
+use seedbed_ordered::SortedSet;
 
 use super::advice::Cause;
 use super::proofs::Prover;
@@ -13,9 +13,9 @@ use crate::value::{Step, Value};
 /// are declared.
 pub(super) struct Senders<'a> {
     /// Those that may apply, or `None` if the writer may send anything.
-    parts: Option<BTreeSet<Subschema<'a>>>,
+    parts: Option<SortedSet<Subschema<'a>>>,
     /// Those that certainly apply.
-    certain: BTreeSet<Subschema<'a>>,
+    certain: SortedSet<Subschema<'a>>,
 }
 
 /// The name of a property. One that neither version declares stands for all of its kind.
@@ -29,7 +29,7 @@ impl<'a> Senders<'a> {
         let Mode::Declared(others) = mode else {
             return Self {
                 parts: None,
-                certain: BTreeSet::new(),
+                certain: SortedSet::new(),
             };
         };
         let mut shape = written.shape();

@@ -3,7 +3,7 @@
 //! A goal is assumed while its obligations are examined. That is sound, because a goal can only
 //! recur for a value that is further in. If the proof fails, its assumptions are withdrawn.
 
-use std::collections::{BTreeMap, BTreeSet};
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use super::objects::Senders;
 use super::{Goal, Mode, Obligation, Purpose};
@@ -20,11 +20,11 @@ pub(super) struct Prover<'a> {
     /// The number of goals that may still be examined.
     budget: usize,
     /// The goals that are proved or assumed, also in their order.
-    assumed: BTreeSet<Goal<'a>>,
+    assumed: SortedSet<Goal<'a>>,
     trail: Vec<Goal<'a>>,
-    failed: BTreeSet<Goal<'a>>,
+    failed: SortedSet<Goal<'a>>,
     nesting: usize,
-    void: BTreeMap<(Shape<'a>, u8), bool>,
+    void: SortedMap<(Shape<'a>, u8), bool>,
 }
 
 impl<'a> Prover<'a> {
@@ -32,11 +32,11 @@ impl<'a> Prover<'a> {
         Self {
             sameness: Sameness::default(),
             budget,
-            assumed: BTreeSet::new(),
+            assumed: SortedSet::new(),
             trail: Vec::new(),
-            failed: BTreeSet::new(),
+            failed: SortedSet::new(),
             nesting: 0,
-            void: BTreeMap::new(),
+            void: SortedMap::new(),
         }
     }
 

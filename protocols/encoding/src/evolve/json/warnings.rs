@@ -3,7 +3,9 @@
 //!
 //! It compares all that the two versions can say about each place in a value, in whichever branch.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
+
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use super::{Mode, root_goal};
 use crate::evolve::roots::Pair;
@@ -41,7 +43,7 @@ const ANNOTATIONS: [Annotation; 4] = [
 ];
 
 /// The old and the new subschemas that can apply to one place.
-type Parts<'a> = [BTreeSet<Subschema<'a>>; 2];
+type Parts<'a> = [SortedSet<Subschema<'a>>; 2];
 
 pub(in crate::evolve) fn warnings(versions: Versions<'_>, roots: &[Pair<'_>]) -> Vec<Warning> {
     let size = versions.old.definitions.len() + versions.new.definitions.len();
@@ -55,7 +57,7 @@ pub(in crate::evolve) fn warnings(versions: Versions<'_>, roots: &[Pair<'_>]) ->
         )
     }));
     let (mut sameness, mut seen, mut warnings) =
-        (Sameness::with_defaults(), BTreeSet::new(), Vec::new());
+        (Sameness::with_defaults(), SortedSet::new(), Vec::new());
     while let Some((shapes, only_declared, name)) = pending.pop_front() {
         let [old, new] = shapes.each_ref().map(|it| &it.parts);
         let is_same = old.len() == new.len()
@@ -122,7 +124,7 @@ fn steps(parts: &Parts<'_>) -> Vec<Step> {
         .iter()
         .flatten()
         .flat_map(|it| it.get().properties.keys());
-    let mut names = BTreeSet::from_iter(declared.cloned());
+    let mut names = SortedSet::from_iter(declared.cloned());
     let mut other = String::from("*");
     while !names.insert(other.clone()) {
         other.push('*');
@@ -209,14 +211,14 @@ fn closed([old, new]: &Parts<'_>, object: &str) -> Option<Warning> {
 /// Warns when a default is changed, added or removed, because some validators fill defaults in.
 fn changed_default(parts: &Parts<'_>, name: &str) -> Option<Warning> {
     let [old, new] = parts.each_ref().map(|it| {
-        BTreeMap::from_iter(
+        SortedMap::from_iter(
             it.iter()
                 .filter_map(|it| Some((it.get().default.as_ref()?, *it))),
         )
     });
     let before = old.keys().find(|it| !new.contains_key(*it));
     let after = new.iter().find(|it| !old.contains_key(it.0));
-    let is_described = |parts: &BTreeSet<Subschema<'_>>| parts.iter().any(|it| !it.is_trivial());
+    let is_described = |parts: &SortedSet<Subschema<'_>>| parts.iter().any(|it| !it.is_trivial());
     if before.is_none() && after.is_none()
         || (old.is_empty() || new.is_empty()) && !parts.iter().all(is_described)
     {
@@ -250,7 +252,7 @@ fn annotations(parts: &Parts<'_>, name: &str) -> Vec<Warning> {
     let warning = |(get, keyword, effect): &Annotation| {
         let [old, new] = parts.each_ref().map(|it| {
             let texts = it.iter().filter_map(|it| get(&it.get().limits).as_ref());
-            let texts = BTreeSet::from_iter(texts.map(|it| format!("`{it}`")));
+            let texts = SortedSet::from_iter(texts.map(|it| format!("`{it}`")));
             Some(Vec::from_iter(texts).join(" or "))
                 .filter(|it| !it.is_empty())
                 .unwrap_or("not stated".into())

@@ -7,6 +7,7 @@ use proptest::prelude::*;
 use proptest::sample::Index;
 use proptest::test_runner::{Config, TestRunner};
 use seedbed_encoding::text::notation::hex;
+use seedbed_test_size::size;
 use targets::{Target, names};
 
 #[test]
@@ -15,7 +16,9 @@ fn valid_inputs_are_accepted_and_their_prefixes_do_no_harm() {
         let target = Target::new(name);
         for seed in &target.seeds {
             assert!(target.check(seed), "{name}: {}", hex(seed));
-            let refused = (0..seed.len()).filter(|&end| !target.check(&seed[..end]));
+            let refused = (0..seed.len())
+                .step_by(size(3, 1))
+                .filter(|&end| !target.check(&seed[..end]));
             assert!(refused.count() > 0, "{name} accepts every prefix");
         }
     }
@@ -35,7 +38,7 @@ fn random_edits_do_no_harm() {
         let target = Target::new(name);
         let config = Config {
             failure_persistence: None,
-            ..Config::with_cases(1_000)
+            ..Config::with_cases(size(150, 1_000))
         };
         let result = TestRunner::new(config).run(&edits, |(seed, edits)| {
             let mut input = seed.get(&target.seeds).clone();

@@ -1,6 +1,7 @@
 //! Tests of schemas with many roots, long chains and deep types.
 
 use seedbed_encoding::evolve::{Direction, Options, Report, compare};
+use seedbed_test_size::size;
 
 use super::{report, schema, verdicts};
 
@@ -79,14 +80,15 @@ fn a_record_that_is_too_large_to_build_has_a_reduced_witness() {
 
 #[test]
 fn the_witnesses_of_a_wide_record_are_not_all_as_large_as_it() {
-    let wide = |ty: &str| String::from_iter((0..COUNT).map(|at| format!("{ty} c{at};")));
+    let count = size(600, COUNT);
+    let wide = |ty: &str| String::from_iter((0..count).map(|at| format!("{ty} c{at};")));
     let report = report("avro", &wide("int"), &wide("string"));
-    assert_eq!(report.findings.len(), 3 * COUNT);
+    assert_eq!(report.findings.len(), 3 * count);
     let sizes = report
         .findings
         .iter()
         .map(|it| it.witness.as_ref().unwrap().replay.bytes.len());
-    assert!(sizes.sum::<usize>() < 100 * 3 * COUNT);
+    assert!(sizes.sum::<usize>() < 100 * 3 * count);
 }
 
 #[test]

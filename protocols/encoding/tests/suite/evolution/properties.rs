@@ -7,23 +7,24 @@ use seedbed_encoding::evolve::{
     Direction, Finding, Options, ThriftProtocol, UnknownFields, Verdict, compare, replay,
 };
 use seedbed_encoding::schema::{Kind, Language, Type, Typed};
+use seedbed_test_size::size;
 
 use crate::random::{self, Draft, Random};
 
 #[test]
 fn protobuf_verdicts_hold_for_random_values() {
-    check_pairs(Language::Protobuf, 300);
+    check_pairs(Language::Protobuf, size(40, 300));
 }
 
 #[test]
 fn thrift_verdicts_hold_for_random_values() {
-    check_pairs(Language::Thrift, 300);
+    check_pairs(Language::Thrift, size(40, 300));
 }
 
 #[test]
 fn avro_verdicts_hold_for_random_values() {
     // Most edits make Avro fail, so it takes more pairs to find as many harmless ones.
-    check_pairs(Language::Avro, 900);
+    check_pairs(Language::Avro, size(90, 900));
 }
 
 #[test]

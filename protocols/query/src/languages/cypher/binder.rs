@@ -1,7 +1,8 @@
 //! Translates a chain of clauses into a plan.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
+
+use seedbed_ordered::SortedMap;
 
 use super::functions::call;
 use super::graph::Entity;
@@ -34,7 +35,7 @@ pub(super) struct Binder<'a> {
 /// The things that an expression can refer to.
 #[derive(Clone, Default)]
 pub(super) struct Scope {
-    pub(super) names: BTreeMap<String, Binding>,
+    pub(super) names: SortedMap<String, Binding>,
     /// The keys and aggregates of a grouping, which stand for any expression that is written alike.
     pub(super) grouped: Vec<(Expression, Binding)>,
 }

@@ -1,6 +1,6 @@
 //! `CREATE`. The plan computes the properties of the new vertices and edges for each row.
 
-use std::collections::BTreeMap;
+use seedbed_ordered::SortedMap;
 
 use super::binder::{Binder, Binding};
 use super::expression::text;
@@ -17,7 +17,7 @@ use crate::{Error, Result, Value};
 pub(super) struct Creation<'p> {
     news: Vec<New<'p>>,
     /// The position in the row of each variable, including the new ones.
-    names: BTreeMap<String, usize>,
+    names: SortedMap<String, usize>,
 }
 
 /// A vertex or an edge that is created for each row.
@@ -35,7 +35,7 @@ impl Binder<'_> {
         patterns: &'p [Pattern],
         columns: &mut Vec<Expr>,
     ) -> Result<Creation<'p>> {
-        let mut names: BTreeMap<_, _> = self.scope.names.keys().cloned().zip(0..).collect();
+        let mut names: SortedMap<_, _> = self.scope.names.keys().cloned().zip(0..).collect();
         let mut news = Vec::new();
         for pattern in patterns {
             let mut vertices = Vec::new();
@@ -82,7 +82,7 @@ impl Binder<'_> {
     fn declare(
         &mut self,
         new: &New<'_>,
-        names: &mut BTreeMap<String, usize>,
+        names: &mut SortedMap<String, usize>,
         columns: &mut Vec<Expr>,
     ) -> Result<()> {
         let (element, mut operands) = (new.element, Vec::new());

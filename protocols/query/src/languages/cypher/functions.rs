@@ -1,8 +1,9 @@
 //! The functions and operators that the plan does not have. An operand of the wrong type gives null.
 
 use std::cmp::Ordering;
-use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
+
+use seedbed_ordered::SortedSet;
 
 use super::graph::{Entity, LABEL, PROPERTIES};
 use super::values::{self, Shape, compare, equals, is_list, list, shape};
@@ -175,7 +176,7 @@ fn function(name: &str) -> Function {
             Ok(parts.map_or(Value::Null, |it| scalar(it.1)))
         },
         "distinct" => |it| {
-            let mut seen = BTreeSet::new();
+            let mut seen = SortedSet::new();
             list(
                 &elements(&it[0])
                     .filter(|it| seen.insert(values::key(it)))

@@ -4,7 +4,7 @@
 //! variable length is a recursion, which needs vertices to start from. The scans on its two sides
 //! form two *parts* of the pattern, and the more selective part is computed first to supply them.
 
-use std::collections::BTreeMap;
+use seedbed_ordered::SortedMap;
 
 use super::binder::{Binder, Binding};
 use super::expression::{equality, is_null, not};
@@ -45,9 +45,9 @@ pub(super) struct Matcher<'m, 'a> {
     /// The predicates that are not in a plan yet.
     pub(super) conditions: Vec<Expr>,
     /// The identifiers of the vertices and edges that earlier clauses have bound.
-    bound: BTreeMap<&'m str, Expr>,
+    bound: SortedMap<&'m str, Expr>,
     /// The column that stands for each named vertex in joins.
-    vertices: BTreeMap<&'m str, Expr>,
+    vertices: SortedMap<&'m str, Expr>,
     /// Every edge, with its identifier or those of its path.
     edges: Vec<(&'m EdgePattern, Expr)>,
     walks: Vec<Walk<'m>>,
@@ -59,7 +59,7 @@ pub(super) struct Matcher<'m, 'a> {
 type Matched = (Plan, Vec<Expr>);
 
 impl<'m, 'a> Matcher<'m, 'a> {
-    pub(super) fn new(binder: &'m mut Binder<'a>, bound: BTreeMap<&'m str, Expr>) -> Self {
+    pub(super) fn new(binder: &'m mut Binder<'a>, bound: SortedMap<&'m str, Expr>) -> Self {
         Self {
             binder,
             parts: Vec::new(),

@@ -1,9 +1,10 @@
 //! Statements that change the graph. The clauses before an updating clause run to the end, then it
 //! applies to each of their rows in turn, and then the clauses after it continue from those rows.
 
-use std::collections::BTreeMap;
 use std::slice;
 use std::sync::Arc;
+
+use seedbed_ordered::SortedMap;
 
 use super::binder::{Binder, Binding};
 use super::functions::stored_map;
@@ -226,7 +227,7 @@ fn assigned(element: &Value, change: &Change, value: Value) -> Result<Value> {
     values::from_columns(entity, &columns)
 }
 
-fn properties_in(value: &Value) -> Result<BTreeMap<String, Value>> {
+fn properties_in(value: &Value) -> Result<SortedMap<String, Value>> {
     match values::shape(value) {
         Shape::Map(entries) => Ok(entries),
         Shape::Entity(_) => Ok(values::raw_entries(&values::field(value, PROPERTIES))),

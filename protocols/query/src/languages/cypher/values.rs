@@ -5,9 +5,9 @@
 //! `$path`, lists its vertices and edges in turn.
 
 use std::cmp::Ordering;
-use std::collections::{BTreeMap, BTreeSet};
 use std::iter;
 
+use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
 use seedbed_storage::VALUE_BYTES_MAX;
 
 use super::graph::{Entity, HEAD, LABEL, PROPERTIES, TAIL};
@@ -45,7 +45,7 @@ pub(super) enum Shape<'v> {
     Number,
     String(&'v str),
     List(Vec<Value>),
-    Map(BTreeMap<String, Value>),
+    Map(SortedMap<String, Value>),
     Entity(Entity),
     Path(Vec<Value>),
 }
@@ -119,16 +119,16 @@ pub(super) fn field(value: &Value, position: usize) -> Value {
     })
 }
 
-fn entries(map: &Value) -> BTreeMap<String, Value> {
+fn entries(map: &Value) -> SortedMap<String, Value> {
     entries_as(map, scalar)
 }
 
 /// Returns the entries of a map as JSON, which is written back with the same digits.
-pub(super) fn raw_entries(map: &Value) -> BTreeMap<String, Value> {
+pub(super) fn raw_entries(map: &Value) -> SortedMap<String, Value> {
     entries_as(map, |it| Value::Json(it.into()))
 }
 
-fn entries_as(map: &Value, convert: fn(&str) -> Value) -> BTreeMap<String, Value> {
+fn entries_as(map: &Value, convert: fn(&str) -> Value) -> SortedMap<String, Value> {
     let mut items = items(
         map.as_text()
             .and_then(|it| it.strip_prefix('{'))
@@ -139,7 +139,7 @@ fn entries_as(map: &Value, convert: fn(&str) -> Value) -> BTreeMap<String, Value
 
 /// Returns the value of the column `label` for some labels.
 pub(super) fn label<'l>(labels: impl Iterator<Item = &'l str>) -> Value {
-    let labels = Vec::from_iter(BTreeSet::from_iter(labels));
+    let labels = Vec::from_iter(SortedSet::from_iter(labels));
     if labels.is_empty() {
         Value::Null
     } else {
@@ -162,7 +162,7 @@ pub(super) fn list(items: &[Value]) -> Result<Value> {
 
 /// Creates a map from keys and values in turn.
 pub(super) fn map(operands: &[Value]) -> Result<Value> {
-    let entries: BTreeMap<_, _> = operands.chunks(2).map(|it| (&it[0], &it[1])).collect();
+    let entries: SortedMap<_, _> = operands.chunks(2).map(|it| (&it[0], &it[1])).collect();
     let entry = |(key, value): (&Value, &Value)| format!("{}:{}", key.to_json(), value.to_json());
     container('{', &mut entries.into_iter().map(entry), '}')
 }
@@ -362,7 +362,7 @@ pub(super) fn json(value: &Value) -> String {
                 );
             }
             let mut labels: Vec<_> = labels(&label).map(|it| Value::text(it).to_json()).collect();
-            labels.sort_unstable();
+            labels.order();
             format!(
                 "{{\"labels\":[{}],\"properties\":{properties}}}",
                 labels.join(",")

@@ -1,8 +1,9 @@
 //! Inserts, updates and deletes the rows of the two tables.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 use std::sync::Arc;
+
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use super::binder::Binder;
 use super::graph::{Entity, HEAD, LABEL, PROPERTIES, TAIL};
@@ -24,10 +25,10 @@ struct Changes {
     last_id: Option<i64>,
     created: usize,
     /// The current state of each changed element, by its identifier.
-    updated: BTreeMap<Value, Value>,
+    updated: SortedMap<Value, Value>,
     /// The identifiers of the changed elements that have not been written to the table yet.
-    unsaved: BTreeSet<Value>,
-    deleted: BTreeSet<Value>,
+    unsaved: SortedSet<Value>,
+    deleted: SortedSet<Value>,
 }
 
 /// One of the two tables, and the position in it of each of [`Entity::columns`].
@@ -85,7 +86,7 @@ impl<'s> Writer<'s> {
         let Some(taken) = taken.filter(|&it| it >= id) else {
             return Ok(id);
         };
-        self.delete_rows(target, &BTreeSet::from([id.into()]))?;
+        self.delete_rows(target, &SortedSet::from([id.into()]))?;
         self.insert_row(target, after(taken)?, columns)
     }
 
@@ -164,7 +165,7 @@ impl<'s> Writer<'s> {
             let mut columns = target.rows(&mut binder, &ids);
             let mut new = columns[..columns.len() - 1].to_vec();
             for index in [LABEL, PROPERTIES] {
-                let (mut fields, mut position) = (BTreeMap::new(), None);
+                let (mut fields, mut position) = (SortedMap::new(), None);
                 for id in &ids {
                     let field = values::field(&self.changes[entity as usize].updated[id], index);
                     position = target.position_for(index, &field)?;
@@ -192,7 +193,7 @@ impl<'s> Writer<'s> {
             let elements = elements
                 .iter()
                 .filter(|it| values::entity(it) == Some(entity));
-            BTreeSet::from_iter(elements.map(|it| values::field(it, 0)))
+            SortedSet::from_iter(elements.map(|it| values::field(it, 0)))
         });
         for end in [TAIL, HEAD].into_iter().filter(|_| !vertices.is_empty()) {
             let mut binder = Binder::new(self.session.catalog());
@@ -219,7 +220,7 @@ impl<'s> Writer<'s> {
         Ok(())
     }
 
-    fn delete_rows(&mut self, target: &Target, ids: &BTreeSet<Value>) -> Result<()> {
+    fn delete_rows(&mut self, target: &Target, ids: &SortedSet<Value>) -> Result<()> {
         let mut binder = Binder::new(self.session.catalog());
         let columns = target.rows(&mut binder, ids);
         let (table, rows) = (Arc::clone(&target.table), binder.query(Vec::new(), columns));
@@ -301,7 +302,7 @@ impl Target {
 
     /// Plans a search for the rows with these identifiers. It outputs their columns and the row
     /// number.
-    fn rows(&self, binder: &mut Binder<'_>, ids: &BTreeSet<Value>) -> Vec<Expr> {
+    fn rows(&self, binder: &mut Binder<'_>, ids: &SortedSet<Value>) -> Vec<Expr> {
         let positions = (0..self.table.columns.len()).chain([ROW_NUMBER]);
         let outputs = Vec::from_iter(positions.map(|it| (binder.variables.add("old"), it)));
         let columns = Vec::from_iter(outputs.iter().map(|it| Expr::Variable(it.0)));
@@ -311,7 +312,7 @@ impl Target {
     }
 }
 
-fn is_among(value: &Expr, ids: &BTreeSet<Value>) -> Expr {
+fn is_among(value: &Expr, ids: &SortedSet<Value>) -> Expr {
     Expr::In(
         Box::new(value.clone()),
         ids.iter().cloned().map(Expr::Constant).collect(),

@@ -1,6 +1,6 @@
 //! The relations of a program, and the order in which they are computed.
 
-use std::collections::{BTreeMap, BTreeSet};
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use super::syntax::{Atom, Literal, Rule};
 use crate::{Error, Result};
@@ -10,7 +10,7 @@ const RELATIONS_MAX: usize = 100;
 const RULES_MAX: usize = 1_000;
 
 pub(super) struct Program {
-    pub(super) relations: BTreeMap<String, Definition>,
+    pub(super) relations: SortedMap<String, Definition>,
     /// The groups of relations that depend on each other. Each reads only itself and earlier ones.
     pub(super) strata: Vec<Vec<String>>,
 }
@@ -21,7 +21,7 @@ pub(super) struct Definition {
     pub(super) facts: Vec<Atom>,
     pub(super) rules: Vec<Rule>,
     /// The relation itself, and those of the program that it depends on, directly or not.
-    pub(super) needs: BTreeSet<String>,
+    pub(super) needs: SortedSet<String>,
 }
 
 impl Program {
@@ -41,7 +41,7 @@ impl Program {
             }
         }
         // Relations depend on each other exactly if they need the same ones.
-        let mut strata: BTreeMap<_, Vec<String>> = BTreeMap::new();
+        let mut strata: SortedMap<_, Vec<String>> = SortedMap::new();
         for name in names {
             let needs = &relations[&name].needs;
             strata.entry((needs.len(), needs)).or_default().push(name);
@@ -74,8 +74,8 @@ impl Program {
     }
 }
 
-fn definitions(rules: Vec<Rule>) -> Result<BTreeMap<String, Definition>> {
-    let (mut relations, mut rule_count) = (BTreeMap::new(), 0);
+fn definitions(rules: Vec<Rule>) -> Result<SortedMap<String, Definition>> {
+    let (mut relations, mut rule_count) = (SortedMap::new(), 0);
     for rule in rules {
         let (name, span) = (rule.head.relation.clone(), rule.head.span.clone());
         let definition = relations.entry(name).or_insert_with(|| Definition {

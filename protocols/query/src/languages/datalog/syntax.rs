@@ -1,7 +1,8 @@
 //! The grammar of Datalog, and the check that every variable gets a value.
 
-use std::collections::BTreeSet;
 use std::ops::Range;
+
+use seedbed_ordered::SortedSet;
 
 use crate::languages::lexer::{Cursor, Dialect, Token, unsupported};
 use crate::plan::Comparison;
@@ -194,7 +195,7 @@ fn check_count(count: usize, things: &str, span: Range<usize>) -> Result<()> {
 /// Checks that every variable gets its values from a positive atom, directly or through `=`. Any
 /// other variable would range over all possible values.
 fn check_safety(head: &[Term], body: &[Literal]) -> Result<()> {
-    let mut bound = BTreeSet::new();
+    let mut bound = SortedSet::new();
     for literal in body {
         if let Literal::Positive(atom) = literal {
             bound.extend(atom.terms.iter().filter_map(Term::name));

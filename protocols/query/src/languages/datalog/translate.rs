@@ -7,8 +7,9 @@
 //! round. A rule with several recursive atoms therefore has one variant for each, in which that atom
 //! reads the new facts and the others read all facts so far.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use super::Goal;
 use super::strata::Program;
@@ -34,13 +35,13 @@ struct Translator<'a> {
     /// The stratum that is being translated.
     current: &'a [String],
     /// The depth of the plan of each stratum that has been translated.
-    depths: BTreeMap<usize, usize>,
+    depths: SortedMap<usize, usize>,
     /// The greatest depth of the current stratum's rules.
     depth: usize,
 }
 
 /// The values of the variables of a rule.
-type Scope<'r> = BTreeMap<&'r str, Expr>;
+type Scope<'r> = SortedMap<&'r str, Expr>;
 
 pub(super) fn query(goal: &Goal, catalog: &Catalog) -> Result<Query> {
     let program = &*goal.program;
@@ -51,12 +52,12 @@ pub(super) fn query(goal: &Goal, catalog: &Catalog) -> Result<Query> {
         types: Types::default(),
         relation_count: program.strata.len() as u32,
         current: &[],
-        depths: BTreeMap::new(),
+        depths: SortedMap::new(),
         depth: 0,
     };
     let atoms = goal.body.iter().filter_map(Literal::atom);
     let definitions = atoms.filter_map(|it| program.relations.get(&it.relation));
-    let needed: BTreeSet<&String> = definitions.flat_map(|it| &it.needs).collect();
+    let needed: SortedSet<&String> = definitions.flat_map(|it| &it.needs).collect();
     let mut relations = Vec::new();
     for (position, stratum) in program.strata.iter().enumerate() {
         if needed.contains(&stratum[0]) {

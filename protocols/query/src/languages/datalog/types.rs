@@ -3,7 +3,7 @@
 //! A program writes these values as text, in any spelling that SQL accepts. The type of a column
 //! therefore follows its values through the rules, and decides how the other operand is read.
 
-use std::collections::BTreeMap;
+use seedbed_ordered::SortedMap;
 
 use super::syntax::Atom;
 use crate::exec::library::dates::AMONG_DATES;
@@ -13,9 +13,9 @@ use crate::{Error, Result, Type, Value, exec, sql};
 /// The types of the variables and arguments that hold dates, times, intervals or bytes.
 #[derive(Default)]
 pub(super) struct Types {
-    variables: BTreeMap<Variable, Type>,
+    variables: SortedMap<Variable, Type>,
     /// The type of each argument, by the name of its relation and its position.
-    arguments: BTreeMap<(String, usize), Type>,
+    arguments: SortedMap<(String, usize), Type>,
 }
 
 impl Types {

@@ -1,6 +1,6 @@
 //! Checks the names and the statements of a function before it runs.
 
-use std::collections::BTreeSet;
+use seedbed_ordered::SortedSet;
 
 use super::syntax::{Instruction, Kind, Node, Over};
 use crate::languages::lexer::unsupported;
@@ -25,7 +25,7 @@ pub(super) enum Place {
 
 pub(super) fn check_all<'s>(
     body: &'s [Instruction],
-    known: &mut BTreeSet<&'s str>,
+    known: &mut SortedSet<&'s str>,
     place: Place,
 ) -> Result<()> {
     for instruction in body {
@@ -72,7 +72,7 @@ pub(super) fn check_all<'s>(
     Ok(())
 }
 
-fn check(node: &Node, known: &BTreeSet<&str>) -> Result<()> {
+fn check(node: &Node, known: &SortedSet<&str>) -> Result<()> {
     let operands = match &node.kind {
         Kind::Constant(_) | Kind::Date(_) => &[][..],
         Kind::Variable(name) if known.contains(&**name) => &[],

@@ -13,7 +13,7 @@
 //! A column takes precedence over the remainder unless it is NULL, so SQL removes a field from the
 //! remainder when it assigns to the field's column.
 
-use std::collections::BTreeMap;
+use seedbed_ordered::SortedMap;
 
 use super::extended;
 use super::json::{self, Builder};
@@ -159,7 +159,7 @@ impl Table {
         old: &Value,
         new: &Value,
     ) -> Result<Vec<Value>> {
-        let old: BTreeMap<_, _> = json::fields(json::text(old)).collect();
+        let old: SortedMap<_, _> = json::fields(json::text(old)).collect();
         let kept = |position: usize, name: &str, json: &str| {
             (old.get(name) == Some(&json)).then(|| row[position].clone())
         };

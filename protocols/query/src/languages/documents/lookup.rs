@@ -1,7 +1,8 @@
 //! `$lookup`, which joins two collections.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
+
+use seedbed_ordered::{SortSlice, SortedSet};
 
 use super::access::{Key, document};
 use super::json::{self, Builder};
@@ -42,14 +43,14 @@ impl Binder<'_> {
             // The join's keys do not distinguish all types, so this tests each pair again.
             let document = json::text(&values[0]);
             let wanted = local_values(document, &local_path);
-            let wanted: BTreeSet<String> = wanted.iter().map(json::order_key).collect();
+            let wanted: SortedSet<String> = wanted.iter().map(json::order_key).collect();
             let found = json::elements(json::text(&values[1])).filter(|other| {
                 let mut values = filter::candidates(other, &foreign_path);
                 values.any(|it| wanted.contains(&json::order_key(&it)))
             });
             let id = |it| json::order_key(&json::field(it, "_id").map(scalar).unwrap_or_default());
             let mut found: Vec<(String, &str)> = found.map(|it| (id(it), it)).collect();
-            found.sort_unstable();
+            found.order();
             let mut array = Builder::array();
             found.iter().try_for_each(|it| array.push(it.1))?;
             json::with_field(document, &target, Some(json::text(&array.finish()?)))
@@ -128,7 +129,7 @@ fn join_keys(values: &mut dyn Iterator<Item = Value>) -> Result<Value> {
         }
     });
     let mut array = Builder::array();
-    for key in keys.collect::<Result<BTreeSet<Value>>>()? {
+    for key in keys.collect::<Result<SortedSet<Value>>>()? {
         array.push(&key.to_json())?;
     }
     array.finish()

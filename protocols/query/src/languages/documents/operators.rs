@@ -3,7 +3,8 @@
 //! `None` is `undefined`. It also stands for `NaN` and the infinities, which JSON cannot hold.
 
 use std::cmp::Ordering;
-use std::collections::BTreeMap;
+
+use seedbed_ordered::SortedMap;
 
 use super::expression::arithmetic;
 use super::json;
@@ -33,11 +34,11 @@ pub(super) fn member(object: Option<&Value>, key: &str) -> Result<Option<Value>>
 }
 
 /// Returns everything that [`member`] can find in an object or an array.
-pub(super) fn members(json: &str) -> BTreeMap<String, Value> {
+pub(super) fn members(json: &str) -> SortedMap<String, Value> {
     let fields = json::fields(json).map(|(name, it)| (name.into_owned(), scalar(it)));
     let elements = json::elements(json).enumerate();
     let elements = elements.map(|(position, it)| (position.to_string(), scalar(it)));
-    let mut members: BTreeMap<_, _> = fields.chain(elements).collect();
+    let mut members: SortedMap<_, _> = fields.chain(elements).collect();
     if json::is_array(json) {
         members.insert("length".to_owned(), (members.len() as i64).into());
     }

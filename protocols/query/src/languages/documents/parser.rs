@@ -1,9 +1,10 @@
 //! The parser. The shell's language is JavaScript, so one grammar covers the calls, the literals in
 //! their arguments, and the functions of `mapReduce`.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
+
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use super::extended::{self, WRAPPERS};
 use super::instructions::{callback, eat_declaration, function};
@@ -43,7 +44,7 @@ const UNSUPPORTED: &[&str] = &[
 /// Parses statements. A function that is declared between them can be an argument of later ones.
 pub(super) fn parse(text: &str) -> Result<Vec<Request>> {
     let cursor = &mut Cursor::new(text, DIALECT)?;
-    let (mut requests, mut functions) = (Vec::new(), BTreeMap::new());
+    let (mut requests, mut functions) = (Vec::new(), SortedMap::new());
     while !cursor.is_at_end() {
         if cursor.eat("function") {
             functions.insert(cursor.name("a name")?, function(cursor)?);
@@ -211,7 +212,7 @@ fn primary(cursor: &mut Cursor<'_>) -> Result<Kind> {
 }
 
 fn object(cursor: &mut Cursor<'_>) -> Result<Kind> {
-    let mut names = BTreeSet::new();
+    let mut names = SortedSet::new();
     let fields = cursor.list("}", &mut |cursor| {
         let name = name(cursor, "the name of a field")?;
         if !names.insert(name.text.clone()) {

@@ -6,8 +6,9 @@
 //! Objects are values here, and references in JavaScript. The difference shows only when an object
 //! with two names is changed, so that is refused.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use super::check::{Place, check_all};
 use super::expression::misapplied;
@@ -39,9 +40,9 @@ pub(super) struct Script(Arc<Function>);
 pub(super) struct Call<'s> {
     pub(super) returned: Value,
     pub(super) emitted: Vec<[Value; 2]>,
-    variables: BTreeMap<&'s str, Variable>,
+    variables: SortedMap<&'s str, Variable>,
     /// Large values with their members. The most recently used is last.
-    remembered: Vec<(Arc<str>, BTreeMap<String, Value>)>,
+    remembered: Vec<(Arc<str>, SortedMap<String, Value>)>,
     input_bytes: usize,
     steps: usize,
     built_bytes: usize,
@@ -69,7 +70,7 @@ impl Script {
         let Kind::Function(function) = &node.kind else {
             return Err(node.expected("a function"));
         };
-        let mut known: BTreeSet<&str> = function.parameters.iter().map(String::as_str).collect();
+        let mut known: SortedSet<&str> = function.parameters.iter().map(String::as_str).collect();
         known.extend(["undefined"].into_iter().chain(is_map.then_some("this")));
         check_all(&function.body, &mut known, Place::Function)?;
         Ok(Self(Arc::clone(function)))

@@ -1,8 +1,9 @@
 //! The operators of `updateOne` and `updateMany`, such as `{$inc: {count: 1}}`.
 
 use std::cmp::Ordering;
-use std::collections::BTreeSet;
 use std::iter;
+
+use seedbed_ordered::{SortSlice, SortedSet};
 
 use super::expression::{arithmetic, misapplied};
 use super::filter::Filter;
@@ -59,7 +60,7 @@ impl Update {
                 });
             }
         }
-        paths.sort_by(|a, b| a.0.cmp(&b.0));
+        paths.order_by(|a, b| a.0.cmp(&b.0));
         if let Some(pair) = paths.windows(2).find(|it| it[1].0.starts_with(&it[0].0)) {
             let message = format!("the update changes `{}` twice", pair[1].0.join("."));
             return Err(Error::new(message).at(pair[1].1.span.clone()));
@@ -168,7 +169,7 @@ impl Edit {
             Action::Push(values) => array(elements()?.chain(values.iter().map(Value::to_json)))?,
             Action::AddToSet(values) => {
                 let keys = elements()?.map(|it| json::order_key(&scalar(&it)));
-                let mut keys: BTreeSet<String> = keys.collect();
+                let mut keys: SortedSet<String> = keys.collect();
                 let new = values.iter().filter(|it| keys.insert(json::order_key(it)));
                 array(elements()?.chain(new.map(Value::to_json)))?
             }

@@ -14,6 +14,7 @@
 
 use std::collections::VecDeque;
 
+use seedbed_ordered::SortSlice;
 use spargebra::algebra::{GraphPattern, PropertyPathExpression as Path};
 use spargebra::term::{BlankNode, NamedNodePattern, TermPattern};
 
@@ -60,7 +61,7 @@ impl<'a> Translator<'a> {
             // Without a constant, any pattern that binds an end is better than none.
             let neighbour = || done.iter().position(|it| binds_any(it, &ends(&part)));
             let mut chain = chain.unwrap_or_else(|| neighbour().into_iter().collect());
-            chain.sort_unstable();
+            chain.order();
             let left = chain
                 .iter()
                 .rev()

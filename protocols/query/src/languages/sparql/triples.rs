@@ -5,12 +5,12 @@
 //! are kept in three orders, so that any known parts of a triple are the start of some key. Real
 //! triple stores also replace each term by a number, which makes their keys much shorter.
 
-use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
 use oxttl::turtle::LowLevelTurtleParser;
 use oxttl::{TurtleParser, TurtleSyntaxError};
+use seedbed_ordered::SortedMap;
 use spargebra::term::{self, Triple};
 
 use super::term::Term;
@@ -40,7 +40,7 @@ struct Turtle {
     /// The number of bytes that the parser has got since its last triple.
     gap_bytes: usize,
     /// The number of each blank node. The parser's own labels are random.
-    blanks: BTreeMap<String, i64>,
+    blanks: SortedMap<String, i64>,
     last_blank: i64,
 }
 
@@ -111,7 +111,7 @@ impl Database<'_> {
             chunk: Vec::new(),
             offset: 0,
             gap_bytes: 0,
-            blanks: BTreeMap::new(),
+            blanks: SortedMap::new(),
             last_blank: self.last_blank()?,
         };
         let mut rows = std::iter::from_fn(|| turtle.next(read).transpose());

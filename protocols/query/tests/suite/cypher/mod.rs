@@ -1,6 +1,7 @@
 //! Cypher.
 
 use seedbed_query::{Database, Language, Layout, Options, Rows};
+use seedbed_test_size::{chosen, size};
 
 use crate::sql::{answer, check_script};
 use crate::store::{disk, open, run_cold};
@@ -78,6 +79,21 @@ fn mistakes_and_other_features_are_refused_by_name() {
 }
 
 #[test]
+fn a_huge_range_is_refused_at_the_limit_of_a_list() {
+    // Long numbers reach the limit with fewer elements.
+    let text = size(
+        "RETURN range(-9000000000000000000, 0)",
+        "RETURN range(1, 1000000000000)",
+    );
+    for &layout in chosen(Layout::ALL, |it| **it == Layout::Heap) {
+        assert_eq!(
+            answer(&mut open(&mut disk(), layout), text),
+            format!("error at «{text}»: a string, list or map exceeds the limit of 16 MiB")
+        );
+    }
+}
+
+#[test]
 fn a_statement_with_a_missing_word_gives_an_answer_or_an_error_with_a_position() {
     let mut disk = disk();
     let mut database = open(&mut disk, Layout::Heap);
@@ -130,10 +146,12 @@ fn cells_are_written_as_patterns_and_as_json() {
 fn patterns_examine_only_the_neighbourhood_of_their_selective_end() {
     let mut disk = disk();
     let mut database = open(&mut disk, Layout::Heap);
+    // In a much smaller graph, a scan is the cheaper plan.
+    let others = size(2500, 4000);
     for text in [
         "CREATE (us:Location {name: 'United States'})<-[:WITHIN]-(idaho)<-[:BORN_IN]-(:Person {name: 'Lucy'})
             -[:LIVES_IN]->(london)-[:WITHIN]->(england)-[:WITHIN]->(:Location {name: 'Europe'})",
-        "UNWIND range(1, 4000) AS i CREATE (p:Person {name: i})-[:BORN_IN]->(a)-[:WITHIN]->()<-[:WITHIN]-(b)<-[:LIVES_IN]-(p)",
+        &format!("UNWIND range(1, {others}) AS i CREATE (p:Person {{name: i}})-[:BORN_IN]->(a)-[:WITHIN]->()<-[:WITHIN]-(b)<-[:LIVES_IN]-(p)"),
         "CREATE INDEX by_name ON vertices ((properties ->> 'name'))",
     ] {
         run_cold(&mut database, text);
@@ -220,7 +238,12 @@ fn a_long_or_deep_statement_is_answered_up_to_a_limit_and_then_refused() {
             answer(database, &text).starts_with("error")
         };
         assert!(!run(2), "{before}{middle}{after}");
-        let limit = (1..=20).map(|it| it * it).find(|&count| run(count));
-        assert!(limit.is_some() && run(20_000), "{before}{middle}{after}");
+        // Planning a pattern of 25 or 36 edges takes seconds.
+        let roots = chosen(1..=20, |it| ![5, 6].contains(it));
+        let limit = roots.iter().map(|it| it * it).find(|&count| run(count));
+        assert!(
+            limit.is_some() && run(size(1_000, 20_000)),
+            "{before}{middle}{after}"
+        );
     }
 }

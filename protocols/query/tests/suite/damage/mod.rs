@@ -3,10 +3,9 @@
 mod targets;
 
 use seedbed_sim::{Seed, Stream};
+use seedbed_test_size::size;
 
 use targets::Target;
-
-const EDITS: usize = 1_000;
 
 /// Replaces a few tokens of one statement by a few tokens of another.
 fn spliced(seeds: &[&str], random: &mut Stream) -> String {
@@ -25,10 +24,11 @@ fn spliced(seeds: &[&str], random: &mut Stream) -> String {
 
 #[test]
 fn a_damaged_statement_runs_or_is_refused_at_a_position() {
+    let count = size(300, 1_000);
     for name in ["cypher", "datalog", "pipeline", "mapreduce"] {
         let (target, mut random) = (Target::new(name), Stream::named(Seed(1), name));
-        let edits = (0..EDITS).map(|_| spliced(&target.seeds, &mut random));
+        let edits = (0..count).map(|_| spliced(&target.seeds, &mut random));
         let ran = edits.filter(|text| target.check(text)).count();
-        assert!((EDITS / 20..EDITS).contains(&ran), "{name}: {ran} ran");
+        assert!((count / 20..count).contains(&ran), "{name}: {ran} ran");
     }
 }

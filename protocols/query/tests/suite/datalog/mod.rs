@@ -2,7 +2,8 @@
 
 mod random;
 
-use seedbed_query::{Database, Error, Language, Layout, Rows, Value};
+use seedbed_query::{Database, Error, Language, Layout, Options, Rows, Value};
+use seedbed_test_size::size;
 
 use crate::sql::check_script;
 use crate::store::{answer, disk, open, run_cold};
@@ -96,10 +97,15 @@ fn a_bound_end_does_not_compute_the_whole_closure() {
 #[test]
 fn an_endless_recursion_is_refused() {
     let mut disk = disk();
-    let mut database = open(&mut disk, Layout::Heap);
+    let mut options = Options::default();
+    assert_eq!(options.limits.recursion_rounds, 100_000);
+    let rounds = size(1_000, 100_000);
+    options.limits.recursion_rounds = rounds;
+    let mut database = Database::open(&mut disk, options).unwrap();
     let text =
         "WITH RECURSIVE up(n) AS (SELECT 1 UNION SELECT n + 1 FROM up) SELECT count(*) FROM up";
-    assert!(answer(&mut database, text).contains("`up` exceeds the limit of 100000 rounds"));
+    let refusal = format!("`up` exceeds the limit of {rounds} rounds");
+    assert!(answer(&mut database, text).contains(&refusal));
 }
 
 #[test]

@@ -95,7 +95,7 @@ fn derive(rules: &[Vec<Atom>], facts: &mut BTreeSet<Atom>) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(size::cases(256)))]
+    #![proptest_config(ProptestConfig::with_cases(size::size(12, 256)))]
 
     #[test]
     fn programs_agree_with_naive_evaluation(

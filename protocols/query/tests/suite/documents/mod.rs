@@ -2,6 +2,7 @@
 
 use seedbed_query::{Database, Language, Layout, Options, Rows, Value};
 use seedbed_sim::{Seed, Stream};
+use seedbed_test_size::size;
 
 use crate::sql::check_script;
 use crate::store::{disk, open, run_cold};
@@ -81,7 +82,7 @@ fn indexes_do_not_change_answers() {
     ];
     let mut random = Stream::named(Seed(1), "documents");
     let mut pick = |items: &[&'static str]| items[random.below(items.len() as u64) as usize];
-    let documents = (0..60).map(|_| {
+    let documents = (0..size(30, 60)).map(|_| {
         format!(
             "{{{}: {}, c: {}}}",
             pick(&["a", "a", "z"]),
@@ -110,7 +111,7 @@ fn indexes_do_not_change_answers() {
     }
     let paths = ["a", "a.b", "c", "_id"];
     let operators = ["$eq", "$eq", "$lt", "$gte"];
-    let finds = (0..300).map(|_| {
+    let finds = (0..size(60, 300)).map(|_| {
         let [a, b] = [(); 2].map(|()| {
             format!(
                 "{{'{}': {{{}: {}}}}}",
@@ -136,15 +137,19 @@ fn indexes_do_not_change_answers() {
         found += usize::from(!expected.is_empty());
         assert_eq!(run(&mut indexed, &text).unwrap(), expected, "{text}");
     }
-    assert!(found > 50, "only {found} queries found a document");
+    assert!(
+        found > size(25, 50),
+        "only {found} queries found a document"
+    );
 }
 
 #[test]
 fn an_index_serves_find_and_a_lookup_reads_a_collection_once() {
     let mut disk = disk();
     let mut database = open(&mut disk, Layout::Heap);
+    let count = size(500, 2_000);
     let documents =
-        (0..2_000).map(|it| format!("{{a: {{b: {it}}}, c: {}, d: '{it:300}'}}", it + 1));
+        (0..count).map(|it| format!("{{a: {{b: {it}}}, c: {}, d: '{it:300}'}}", it + 1));
     let documents = Vec::from_iter(documents).join(",");
     run(
         &mut database,
@@ -156,12 +161,12 @@ fn an_index_serves_find_and_a_lookup_reads_a_collection_once() {
         let lookup = format!("{{from: 't', localField: 'c', foreignField: '{field}', as: 'j'}}");
         format!("db.t.aggregate({{$match: {filter}}}, {{$lookup: {lookup}}})")
     };
-    assert_eq!(examined("db.t.find({c: 7})"), 2_000);
+    assert_eq!(examined("db.t.find({c: 7})"), count);
     assert!(examined("db.t.find({'a.b': 7})") < 5);
     assert!(examined("db.t.find({'a.b': {$gt: 7, $lt: 11}})") < 10);
     assert!(examined(&lookup("{_id: 7}", "_id")) < 10);
     assert!(examined(&lookup("{_id: 7}", "a.b")) < 10);
-    assert_eq!(examined(&lookup("{}", "c")), 4_000);
+    assert_eq!(examined(&lookup("{}", "c")), 2 * count);
 }
 
 #[test]
@@ -185,17 +190,18 @@ fn deep_and_runaway_statements_are_refused() {
     );
     let fan = format!("{{$project: {{a: [{}]}}}},", "'$a',".repeat(40));
     let unwound = "{$project: {a: [1, 2, 3, 4]}}, {$unwind: '$a'},";
+    let deep = size(2_000, 100_000);
     for (text, expected) in [
-        (pipeline("[", 100_000), "nested too deeply"),
-        (pipeline("{a: ", 100_000), "nested too deeply"),
-        (map("if (a) ", 100_000), "nested too deeply"),
-        (map("{", 100_000), "nested too deeply"),
-        (map("!", 100_000), "nested too deeply"),
-        (map("a + ", 100_000), "nested too deeply"),
-        (map("a ? a : ", 100_000), "nested too deeply"),
-        (map("a.", 100_000), "nested too deeply"),
+        (pipeline("[", deep), "nested too deeply"),
+        (pipeline("{a: ", deep), "nested too deeply"),
+        (map("if (a) ", deep), "nested too deeply"),
+        (map("{", deep), "nested too deeply"),
+        (map("!", deep), "nested too deeply"),
+        (map("a + ", deep), "nested too deeply"),
+        (map("a ? a : ", deep), "nested too deeply"),
+        (map("a.", deep), "nested too deeply"),
         (
-            format!("db.t.find({{'{}a': 1}})", "a.".repeat(100_000)),
+            format!("db.t.find({{'{}a': 1}})", "a.".repeat(deep)),
             "path is not valid",
         ),
         (pipeline("{$skip: 0},", 51), "more than 50 stages"),

@@ -4,6 +4,7 @@ use seedbed_query::catalog::IndexKind;
 use seedbed_query::{Database, Layout, TableEngine};
 use seedbed_sim::{DiskConfig, SimDisk};
 use seedbed_storage::EngineKind;
+use seedbed_test_size::size;
 
 use super::model::{Maker, Model};
 use super::{Case, Outcome, assert_seen, check, compare_contents, describe};
@@ -28,7 +29,7 @@ pub(super) fn answers_match_the_model(case: &mut Case) -> Outcome {
         if model.tables.is_empty() {
             set_up(case, database, &mut model, layout)?;
         }
-        for _ in 0..if is_durable { 8 } else { 24 } {
+        for _ in 0..size(3, 8) * if is_durable { 1 } else { 3 } {
             let change = model.any_change(&mut case.random);
             case.apply(database, &change)?;
             compare_contents(database, &model)?;
@@ -72,7 +73,7 @@ fn set_up(
 
 #[test]
 fn no_layout_engine_or_index_changes_an_answer() {
-    let seen = check(answers_match_the_model, 0..21);
+    let seen = check(answers_match_the_model, 0..size(8, 21));
     for kind in IndexKind::ALL {
         assert_seen(&seen, &format!("by_{}_", kind.name()));
     }

@@ -3,6 +3,7 @@
 
 use seedbed_query::{Database, Layout, Options, TableEngine};
 use seedbed_sim::{CrashImages, CrashPolicy, DiskConfig, RecordingDisk, SimDisk};
+use seedbed_test_size::{chosen, size};
 
 use super::answers::VOLATILE;
 use super::model::{Change, Maker, Model};
@@ -15,6 +16,8 @@ pub(super) fn crashes_leave_whole_statements(case: &mut Case) -> Outcome {
     options.limits.batch_bytes = case.random.pick(&[700, 1400]);
     case.note(format_args!("open with {:?}", options.limits));
     let (changes, states) = history(case);
+    // A small run tries every operation of the first history, and every tenth of the others.
+    let stride = if case.seed == 0 { 1 } else { size(10, 1) };
     let mut checked = 0;
     // A database keeps its disk until it is dropped. Runs are deterministic, so the operations of
     // one statement are found by running the history up to that statement and up to the one before.
@@ -29,7 +32,8 @@ pub(super) fn crashes_leave_whole_statements(case: &mut Case) -> Outcome {
         drop(database);
         let boundaries = disk.take_boundaries();
         let legal = &states[count.saturating_sub(1)..=count];
-        for (at, boundary) in boundaries.iter().enumerate().skip(checked) {
+        let unchecked = boundaries.iter().enumerate().skip(checked);
+        for (at, boundary) in unchecked.skip(count % stride).step_by(stride) {
             crash(case, boundary, &options, legal)
                 .map_err(|violation| format!("crash before operation {at}: {violation}"))?;
         }
@@ -112,7 +116,9 @@ fn crash(case: &mut Case, disk: &SimDisk, options: &Options, legal: &[Model]) ->
 #[test]
 fn a_crash_at_any_disk_operation_leaves_whole_statements() {
     let pairs = Layout::ALL.len() * (TableEngine::all().count() - 1);
-    check(crashes_leave_whole_statements, 0..pairs as u64);
+    // These seeds have each engine once, and each layout twice.
+    let seeds = chosen(0..pairs as u64, |&seed| seed % 3 == seed / 3 % 3);
+    check(crashes_leave_whole_statements, seeds);
 }
 
 #[test]

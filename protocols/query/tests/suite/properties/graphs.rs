@@ -170,7 +170,7 @@ fn ends() -> impl Strategy<Value = [Option<&'static str>; 2]> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(size::cases(256)))]
+    #![proptest_config(ProptestConfig::with_cases(size::size(14, 256)))]
 
     #[test]
     fn four_languages_agree_on_reachability(graph in graphs(20), min in 0..2_usize, [from, to] in ends()) {

@@ -36,7 +36,6 @@ mod search;
 use std::collections::BTreeSet;
 use std::fmt::{Display, Write};
 use std::mem::discriminant;
-use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use seedbed_query::{Database, Planted, Report, Rows, Step, Type, Value, sql};
@@ -65,7 +64,7 @@ struct Case {
 }
 
 /// Checks a property at each seed, and returns everything that the cases have seen.
-fn check(property: Property, seeds: Range<u64>) -> BTreeSet<String> {
+fn check(property: Property, seeds: impl IntoIterator<Item = u64>) -> BTreeSet<String> {
     let mut seen = BTreeSet::new();
     for seed in seeds {
         let mut case = Case::new(seed, None);

@@ -2,6 +2,7 @@
 
 use seedbed_query::{Database, Layout, Options, Report, Type, Value};
 use seedbed_sim::{DiskConfig, SimDisk};
+use seedbed_test_size::size;
 
 use super::random::Random;
 use super::{Case, Outcome, Row, check, describe, join, load, phrases, run};
@@ -144,7 +145,7 @@ pub(super) fn spatial_indexes_match_a_scan(case: &mut Case) -> Outcome {
         twins.load(count, || {
             kinds.map(|kind| coordinate(&mut case.random, kind)).into()
         })?;
-        for _ in 0..count.clamp(2, 15) {
+        for _ in 0..count.clamp(2, size(6, 15)) {
             let window = window(&mut case.random);
             twins.select(case, &window)?;
         }
@@ -207,9 +208,9 @@ pub(super) fn text_indexes_match_a_scan(case: &mut Case) -> Outcome {
         let queries = random.several(2, |it| format!("matches(body, '{}')", text_query(it, 2)));
         queries.join(" AND ")
     };
-    for count in [300, 30, 30] {
+    for count in [size(100, 300), 30, 30] {
         twins.load(count, || vec![text(&mut case.random)])?;
-        for _ in 0..15 {
+        for _ in 0..size(8, 15) {
             let search = search(&mut case.random);
             twins.select(case, &search)?;
         }
@@ -229,7 +230,8 @@ pub(super) fn text_indexes_match_a_scan(case: &mut Case) -> Outcome {
 
 #[test]
 fn spatial_indexes_agree_with_a_plain_scan() {
-    check(spatial_indexes_match_a_scan, 0..4);
+    // Seed 1 has an axis of integers and an axis of reals.
+    check(spatial_indexes_match_a_scan, size(1..2, 0..4));
 }
 
 #[test]
@@ -245,12 +247,12 @@ fn hundreds_of_searches_agree_with_a_plain_scan() {
 }
 
 /// Checks that both spatial indexes beat a concatenated one, in fact and in their estimates.
-fn assert_spatial_indexes_win(kind: &str, point: fn(&mut Random) -> Row, window: &str) {
+fn assert_spatial_indexes_win(kind: &str, count: i64, point: fn(&mut Random) -> Row, window: &str) {
     let (case, mut disk) = (&mut Case::new(0, None), SimDisk::new(DiskConfig::instant()));
     let names = ["with_sorted", "with_zorder", "with_rtree"];
     let columns = format!("x {kind}, y {kind}");
     let mut twins = Twins::new(&mut disk, options(case), &columns, "x, y", &names);
-    twins.load(10_000, || point(&mut case.random)).unwrap();
+    twins.load(count, || point(&mut case.random)).unwrap();
     let reports = twins.select(case, window).unwrap();
     let examined: Vec<u64> = reports.iter().map(|it| it.cost.rows_examined).collect();
     assert!(reports[0].rows >= 10, "{reports:?}");
@@ -276,7 +278,7 @@ fn spatial_indexes_find_a_box_on_the_meridian_of_greenwich_cheaply() {
         [51.0, -0.5].map(degrees).into()
     };
     let window = "x BETWEEN 51.3 AND 51.6 AND y BETWEEN -0.005 AND 0.005";
-    assert_spatial_indexes_win("REAL", point, window);
+    assert_spatial_indexes_win("REAL", size(4_000, 10_000), point, window);
 }
 
 #[test]
@@ -284,6 +286,7 @@ fn spatial_indexes_find_a_box_of_small_integers_cheaply() {
     let point = |random: &mut Random| [(); 2].map(|()| (random.below(200) as i64).into()).into();
     assert_spatial_indexes_win(
         "INTEGER",
+        10_000,
         point,
         "x BETWEEN 70 AND 130 AND y BETWEEN 0 AND 1",
     );

@@ -2,6 +2,7 @@
 
 use seedbed_query::{Database, Error, Language, Options, Report, Rows};
 use seedbed_sim::{DiskConfig, SimDisk};
+use seedbed_test_size::size;
 
 use crate::sql::check_script;
 use crate::store::{plan, run_cold};
@@ -138,7 +139,9 @@ fn a_join_on_an_optional_variable_does_not_test_every_pair() {
 
 #[test]
 fn plans_do_not_show_the_random_names_of_the_parser() {
-    with_triples(&chains(), |database| {
+    let turtle = chains();
+    let lines = turtle.split_inclusive('\n').take(size(23, usize::MAX));
+    with_triples(&String::from_iter(lines), |database| {
         let query = "PREFIX : <u:> SELECT (COUNT(*) AS ?n) { [] :bornIn/:in* [ :name ?name ] } \
                      GROUP BY STRLEN(?name) HAVING (MAX(?name) > 'C')";
         assert_eq!(plan(database, query), plan(database, query));

@@ -2,6 +2,7 @@
 //! limit aborts them.
 
 use seedbed_query::{Database, Layout, Value};
+use seedbed_test_size::{sample, size};
 
 use super::with_database;
 
@@ -69,14 +70,18 @@ fn is_accepted(database: &mut Database<'_>, text: &str) -> bool {
 #[test]
 fn every_kind_of_repetition_works_up_to_a_limit_that_is_stated() {
     with_table(|database| {
-        for &(start, opening, centre, closing, supported) in SHAPES {
+        for (turn, &(start, opening, centre, closing, supported)) in SHAPES.iter().enumerate() {
             let text = |n| [start, &*opening.repeat(n), centre, &*closing.repeat(n)].concat();
             assert!(is_accepted(database, &text(supported)), "{}", text(2));
             // These sizes are just below one limit or another.
-            for count in [12, 13, 99, 190, 1_200, 2_400] {
+            for count in sample([12, 13, 99, 190, 1_200, 2_400], turn) {
                 is_accepted(database, &text(count));
             }
-            assert!(!is_accepted(database, &text(6_000)), "{}", text(2));
+            assert!(
+                !is_accepted(database, &text(size(2_600, 6_000))),
+                "{}",
+                text(2)
+            );
         }
     });
 }
@@ -91,9 +96,13 @@ fn a_chain_of_a_hundred_thousand_terms_is_refused() {
 
 #[test]
 fn views_cannot_be_nested_or_multiplied_without_limit() {
-    for (query, supported) in [("SELECT a FROM @", 20), ("SELECT x.a FROM @ x, @ y", 5)] {
+    // Views that multiply reach their limit sooner with a long list.
+    for (query, supported, length) in [
+        ("SELECT a FROM @", 20, size(5, 500)),
+        ("SELECT x.a FROM @ x, @ y", 5, 500),
+    ] {
         with_table(|database| {
-            let list = "0, ".repeat(500);
+            let list = "0, ".repeat(length);
             let first = format!("CREATE VIEW v0 AS SELECT a FROM t WHERE a IN ({list}1)");
             database.execute(&first).unwrap();
             let mut create = |n: &usize| {

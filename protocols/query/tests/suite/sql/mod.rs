@@ -14,6 +14,7 @@ use std::path::Path;
 
 use seedbed_query::{Database, Error, Language, Layout, Options, Rows, Value, sql};
 use seedbed_sim::{DiskConfig, SimDisk};
+use seedbed_test_size::sample;
 
 fn with_database<T>(layout: Layout, test: impl FnOnce(&mut Database<'_>) -> T) -> T {
     let mut options = Options::default();
@@ -133,10 +134,11 @@ fn a_statement_with_missing_words_gives_an_answer_or_an_error_with_a_position() 
     ];
     for script in scripts {
         with_database(Layout::Heap, |database| {
-            for line in script.lines().filter(|line| !line.starts_with("--")) {
+            let lines = script.lines().filter(|line| !line.starts_with("--"));
+            for (turn, line) in lines.enumerate() {
                 answer(database, line);
                 let words: Vec<&str> = line.split_inclusive([' ', '(', ')']).collect();
-                for missing in 0..words.len() {
+                for missing in sample(0..words.len(), turn) {
                     let (before, after) =
                         (words[..missing].concat(), words[missing + 1..].concat());
                     answer(database, &before);

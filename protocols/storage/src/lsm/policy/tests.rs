@@ -1,5 +1,6 @@
 use bytes::Bytes;
 use seedbed_sim::{Seed, Stream};
+use seedbed_test_size::size;
 
 use super::*;
 
@@ -198,21 +199,27 @@ fn amplification(simulation: &Simulation) -> (u64, u64) {
     )
 }
 
+/// Divides a count or a size by eight in a small run, which keeps the shape of the tree.
+fn scaled(full: u64) -> u64 {
+    full / size(8, 1)
+}
+
 fn small(policy: Policy) -> SimulationOptions {
     SimulationOptions {
         policy,
-        writes: 300_000,
-        keys: 50_000,
-        memtable_bytes: 64 << 10,
-        table_bytes: 64 << 10,
+        writes: scaled(300_000),
+        keys: scaled(50_000),
+        memtable_bytes: scaled(64 << 10),
+        table_bytes: scaled(64 << 10),
         ..SimulationOptions::default()
     }
 }
 
-/// Returns a policy with levels of 256 KiB, 2.5 MiB and so on, for 5.8 MB of live data.
+/// Returns a policy with levels of 256 KiB, 2.5 MiB and so on, for 5.8 MB of live data, all
+/// [`scaled`].
 fn levelled() -> Policy {
     Policy::Levelled(Levelled {
-        base_bytes: 256 << 10,
+        base_bytes: scaled(256 << 10),
         ..Levelled::default()
     })
 }
@@ -244,7 +251,7 @@ fn a_simulation_shows_that_levels_write_more_and_tiers_take_more_space() {
 fn a_simulation_of_sequential_writes_moves_tables_and_merges_nothing() {
     let options = SimulationOptions {
         pattern: Pattern::Sequential,
-        keys: 300_000,
+        keys: scaled(300_000),
         ..small(levelled())
     };
     let sequential = run(&options);

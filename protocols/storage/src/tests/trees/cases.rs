@@ -1,6 +1,7 @@
 //! Tests of specific edge cases.
 
 use seedbed_sim::{OpenMode, Seed};
+use seedbed_test_size::size;
 
 use super::*;
 use crate::btree::BTreeEngine;
@@ -382,9 +383,13 @@ fn a_batch_longer_than_a_frame_is_refused_by_the_page_tree_and_changes_nothing()
     let mut tree = Tree::new(EngineKind::BTree, options(4, 1 << 30));
     tree.put(key(1), bytes(10, 1));
     let value = bytes(VALUE_BYTES_MAX, 1);
-    let batch: Vec<_> = (0..4)
-        .map(|number| Change::Put(key(number), value.clone()))
-        .collect();
+    let puts = |value: Bytes| (0..4).map(move |number| Change::Put(key(number), value.clone()));
+    // Deletes of an absent key fill the frame without filling any pages.
+    let deletes = vec![Change::Delete(bytes(1 << 16, 1)); 1 << 10];
+    let batch: Vec<_> = size(
+        puts(bytes(9000, 1)).chain(deletes).collect(),
+        puts(value).collect(),
+    );
     let refused = tree.engine.write(&mut tree.disk, &batch);
     assert!(
         matches!(refused, Err(EngineError::BatchTooLong(_))),
@@ -663,8 +668,9 @@ fn one_flipped_bit_in_any_byte_gives_the_right_answer_or_an_error() {
         let mut refused = 0;
         for (name, len) in files(&mut tree.disk) {
             for at in 0..len as usize {
-                // Test every header byte and every third byte elsewhere.
-                if at % PAGE_BYTES >= 64 && at % 3 != 0 {
+                // At full size, test every header byte and every third byte elsewhere.
+                let is_header = at % PAGE_BYTES < 64;
+                if at % if is_header { size(3, 1) } else { size(129, 3) } != 0 {
                     continue;
                 }
                 let mut disk = tree.disk.clone();
@@ -694,7 +700,7 @@ fn one_flipped_bit_in_any_byte_gives_the_right_answer_or_an_error() {
             }
         }
         assert!(
-            right > 500 && refused > 3000,
+            right > size(20, 500) && refused > size(120, 3000),
             "{kind}: {right} right, {refused} refused"
         );
     }

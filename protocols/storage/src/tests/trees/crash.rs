@@ -232,9 +232,13 @@ fn the_page_tree_recovers_a_prefix_from_every_image_of_every_operation() {
     let mut images = 0;
     for (options, seeds) in some_options().into_iter().zip([0..3, 3..6, 6..9]) {
         let seeds = seeds.start..seeds.start + size::cases(seeds.end - seeds.start);
-        images += Run::of(EngineKind::BTree, options).check(seeds).unwrap();
+        let run = Run {
+            steps: size::size(14, 26),
+            ..Run::of(EngineKind::BTree, options)
+        };
+        images += run.check(seeds).unwrap();
     }
-    assert!(images > size::cases(10_000), "only {images} images");
+    assert!(images > size::size(500, 10_000), "only {images} images");
 }
 
 #[test]
@@ -254,7 +258,11 @@ fn writes_that_are_durable_one_by_one_survive_one_by_one() {
             durability: Durability::EachWrite,
             ..options(6, 9000)
         };
-        Run::of(kind, options).check(100..101).unwrap();
+        let run = Run {
+            steps: size::size(14, 26),
+            ..Run::of(kind, options)
+        };
+        run.check(100..101).unwrap();
     }
 }
 

@@ -138,12 +138,12 @@ pub(super) fn run_with_fault(
 fn a_full_disk_refuses_writes_in_mid_split_and_takes_them_again_when_there_is_space() {
     for kind in TREES {
         let mut refused = 0;
-        for seed in 0..40 {
+        for seed in 0..size::cases(40) {
             let free_bytes = [0, 3000, 9000, 40_000][seed as usize % 4];
             let full = DiskFaultKind::Full { free_bytes };
             refused += run_with_fault(kind, Planted::Nothing, seed, full).unwrap();
         }
-        assert!(refused > 300, "{kind}: only {refused} refused");
+        assert!(refused > size::cases(300), "{kind}: only {refused} refused");
     }
 }
 
@@ -159,11 +159,11 @@ fn reads_and_writes_that_fail_now_and_then_leave_everything_as_it_was() {
             DiskFaultKind::WriteErrors(sometimes),
         ] {
             let mut refused = 0;
-            for seed in 0..30 {
+            for seed in 0..size::cases(30) {
                 refused += run_with_fault(kind, Planted::Nothing, seed, fault).unwrap();
             }
             assert!(
-                refused > 50,
+                refused > size::cases(50),
                 "{kind}: only {refused} refused under {fault:?}"
             );
         }

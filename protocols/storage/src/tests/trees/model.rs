@@ -1,6 +1,7 @@
 //! Random operations, compared with a map, with every invariant verified throughout.
 
 use seedbed_sim::Seed;
+use seedbed_test_size::size;
 
 use super::*;
 
@@ -129,7 +130,7 @@ fn scan_some(
 #[test]
 fn trees_do_what_a_map_does_with_tiny_pools_and_rows_of_every_size() {
     for kind in TREES {
-        for seed in 0..12 {
+        for seed in (0..12).step_by(size(5, 1)) {
             let pool_pages = 1 + seed as usize % 9;
             let options = options(pool_pages, 2000 + 5000 * (seed % 7));
             run(kind, &options, seed, 300, 40 + seed * 20).unwrap();

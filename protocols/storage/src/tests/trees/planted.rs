@@ -1,6 +1,7 @@
 //! Bugs planted in the trees, each with the test that catches it.
 
 use seedbed_sim::{Chance, DiskFaultKind};
+use seedbed_test_size::size;
 
 use super::crash::{Run, some_options};
 use super::faults::run_with_fault;
@@ -139,8 +140,11 @@ fn planted_bug_a_list_of_free_pages_with_pages_in_use_is_caught_by_verification(
 fn planted_bug_an_old_segment_that_is_taken_for_a_gap_is_caught_by_crashes() {
     let mut options = options(8, 2000);
     options.btree.log_kept_bytes = 8000;
-    let run = |planted| Run::of(EngineKind::BTree, with(planted, options.clone()));
-    run(Planted::Nothing).check(0..3).unwrap();
+    let run = |planted| Run {
+        steps: size(16, 26),
+        ..Run::of(EngineKind::BTree, with(planted, options.clone()))
+    };
+    run(Planted::Nothing).check(0..size(1, 3)).unwrap();
     assert!(run(Planted::TreeRefusesOldSegments).check(0..12).is_err());
 }
 

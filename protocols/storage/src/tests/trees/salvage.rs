@@ -1,6 +1,7 @@
 //! Tests of what a salvage recovers from a damaged tree.
 
 use seedbed_sim::{DiskError, Seed};
+use seedbed_test_size::size;
 
 use super::*;
 use crate::btree::BTreeEngine;
@@ -192,7 +193,7 @@ fn a_salvage_invents_nothing_wherever_the_damage_is() {
         let (mut damaged, mut kept, mut without_a_root) = (0, 0, 0);
         for file in disk.list().unwrap() {
             let len = disk.bytes_of(&file).len();
-            for at in (0..len).step_by(211) {
+            for at in (0..len).step_by(size(422, 211)) {
                 let mut disk = disk.clone();
                 disk.bytes_of(&file)[at] ^= 16;
                 damaged += 1;
@@ -208,7 +209,7 @@ fn a_salvage_invents_nothing_wherever_the_damage_is() {
                 }
             }
         }
-        assert!(kept > 300, "{kind}: {kept} of {damaged}");
+        assert!(kept > size(150, 300), "{kind}: {kept} of {damaged}");
         assert!(
             without_a_root * 50 < damaged,
             "{kind}: {without_a_root} of {damaged}"

@@ -2,6 +2,7 @@
 //! reclaim and the cost of a commit.
 
 use seedbed_sim::Seed;
+use seedbed_test_size::size;
 
 use super::cases::Tree;
 use super::*;
@@ -113,7 +114,7 @@ fn compaction_of_the_page_tree_makes_its_log_short() {
 fn compaction_after_random_writes_leaves_no_page_at_the_end() {
     let mut tree = Tree::new(EngineKind::Cow, options(64, 1 << 20));
     let row = |number: u64, round: u8| Change::Put(key(number), bytes(100, round));
-    let mut order: Vec<u64> = (0..10_000).collect();
+    let mut order: Vec<u64> = (0..size(3_000, 10_000)).collect();
     let mut random = Stream::named(Seed(11), "order");
     for round in 0..2 {
         random.shuffle(&mut order);
@@ -123,7 +124,7 @@ fn compaction_after_random_writes_leaves_no_page_at_the_end() {
         }
         tree.engine.sync(&mut tree.disk).unwrap();
     }
-    for number in &order[..2000] {
+    for number in &order[..size(600, 2000)] {
         tree.write(&[row(*number, 2)]);
     }
     for number in &order[..10] {
@@ -163,7 +164,7 @@ fn a_sync_of_one_row_writes_a_few_pages_though_thousands_are_free() {
     });
     let mut random = Stream::named(Seed(12), "rows");
     let before = tree.engine.stats().written_bytes;
-    let count = 600;
+    let count = size(100, 600);
     for round in 0..count {
         tree.write(&[row(random.below(6000), round)]);
         tree.engine.sync(&mut tree.disk).unwrap();

@@ -1,7 +1,7 @@
 //! The assignment of reads and writes to chains, which are totally ordered sequences within a
 //! session.
 
-use std::collections::BTreeMap;
+use seedbed_ordered::SortedMap;
 
 use crate::history::{History, Operation, OperationId};
 
@@ -19,7 +19,7 @@ pub(super) struct Builder<'a> {
     /// The appends that each read of a list observed, kept until all appends are known.
     lists: Vec<&'a [OperationId]>,
     /// The chains of each session.
-    sessions: BTreeMap<u32, Vec<Chain>>,
+    sessions: SortedMap<u32, Vec<Chain>>,
 }
 
 /// A totally ordered sequence of operations from one session.
@@ -41,7 +41,7 @@ impl<'a> Builder<'a> {
             writes: vec![None; history.operation_count()],
             named: Vec::new(),
             lists: Vec::new(),
-            sessions: BTreeMap::new(),
+            sessions: SortedMap::new(),
         }
     }
 

@@ -1,7 +1,7 @@
 //! The matching of reads to the writes that they observed, including the choices for ambiguous
 //! reads.
 
-use std::collections::BTreeMap;
+use seedbed_ordered::SortedMap;
 
 use crate::checkers::story::{counted, object, quote_or_nothing, tell};
 use crate::checkers::{
@@ -26,11 +26,11 @@ struct Gathered<'a> {
     question: &'a Question<'a>,
     /// The possible sources of each reading operation. An empty list means that the value was never
     /// written.
-    candidates: BTreeMap<OperationId, Vec<Candidate>>,
+    candidates: SortedMap<OperationId, Vec<Candidate>>,
     /// The operations that have several candidates.
     ambiguous: Vec<OperationId>,
     /// The appends that each read of a list observed.
-    lists: BTreeMap<OperationId, Vec<OperationId>>,
+    lists: SortedMap<OperationId, Vec<OperationId>>,
     initial: InitialValues<'a>,
 }
 
@@ -66,7 +66,7 @@ pub(crate) fn settle(
     };
     let history = question.history;
     let budget = question.setting.budget.states;
-    let (open, mut states) = judge(history, &gathered.acts(&BTreeMap::new()), budget);
+    let (open, mut states) = judge(history, &gathered.acts(&SortedMap::new()), budget);
     let witnesses = match open {
         Ok(witnesses) => witnesses,
         Err(reason) => {
@@ -127,9 +127,9 @@ fn gather<'a>(question: &'a Question<'a>, objects: Objects) -> Result<Gathered<'
     let updates = Updates::of(history);
     let mut gathered = Gathered {
         question,
-        candidates: BTreeMap::new(),
+        candidates: SortedMap::new(),
         ambiguous: Vec::new(),
-        lists: BTreeMap::new(),
+        lists: SortedMap::new(),
         initial: InitialValues::of(question, &updates),
     };
     let appends = Appends::of(history);
@@ -170,20 +170,20 @@ fn gather<'a>(question: &'a Question<'a>, objects: Objects) -> Result<Gathered<'
 pub(super) struct Updates<'a> {
     history: &'a History,
     /// All writes of each value, if any value is written more than once.
-    by_value: Option<BTreeMap<(KeyId, &'a Value), Vec<OperationId>>>,
-    deletes: BTreeMap<KeyId, Vec<OperationId>>,
+    by_value: Option<SortedMap<(KeyId, &'a Value), Vec<OperationId>>>,
+    deletes: SortedMap<KeyId, Vec<OperationId>>,
 }
 
 impl<'a> Updates<'a> {
     fn of(history: &'a History) -> Self {
-        let mut deletes: BTreeMap<KeyId, Vec<OperationId>> = BTreeMap::new();
+        let mut deletes: SortedMap<KeyId, Vec<OperationId>> = SortedMap::new();
         let may_have_happened = || history.operations().filter(|o| !o.is_fail());
         for operation in may_have_happened().filter(|o| o.function == Function::Delete) {
             let key = history.key_id(operation.id);
             deletes.entry(key).or_default().push(operation.id);
         }
         let by_value = history.first_repeated_write().map(|_| {
-            let mut all: BTreeMap<(KeyId, &Value), Vec<OperationId>> = BTreeMap::new();
+            let mut all: SortedMap<(KeyId, &Value), Vec<OperationId>> = SortedMap::new();
             for operation in may_have_happened() {
                 if let Some(value) = operation.written() {
                     let key = history.key_id(operation.id);
@@ -294,12 +294,12 @@ impl Gathered<'_> {
 
     /// Returns the likely assignments of sources to the ambiguous reads, followed by all possible
     /// assignments.
-    fn choices(&self) -> impl Iterator<Item = BTreeMap<OperationId, Candidate>> + '_ {
+    fn choices(&self) -> impl Iterator<Item = SortedMap<OperationId, Candidate>> + '_ {
         let likely = [Likely::Latest, Likely::Own].map(|likely| {
             let chosen = self.ambiguous.iter();
             chosen
                 .map(|&id| (id, self.likely(id, likely)))
-                .collect::<BTreeMap<_, _>>()
+                .collect::<SortedMap<_, _>>()
         });
         let mut next: Option<Vec<usize>> = Some(vec![0; self.ambiguous.len()]);
         let all = std::iter::from_fn(move || {
@@ -351,7 +351,7 @@ impl Gathered<'_> {
 
     /// Builds the `Acts`, taking the source of each ambiguous read from `choice`. A read that is
     /// not in `choice` gets no source.
-    fn acts(&self, choice: &BTreeMap<OperationId, Candidate>) -> Acts {
+    fn acts(&self, choice: &SortedMap<OperationId, Candidate>) -> Acts {
         let history = self.question.history;
         let named = |id: &OperationId| match &self.candidates[id][..] {
             [] => None,

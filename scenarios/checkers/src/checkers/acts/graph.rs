@@ -1,9 +1,10 @@
 //! The precedence graph of operations, and the search for cycles in it.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 use petgraph::Direction;
 use petgraph::graph::{DiGraph, NodeIndex};
+use seedbed_ordered::SortedSet;
 
 use super::{ActId, Acts};
 
@@ -146,7 +147,7 @@ pub(crate) fn shortened(steps: &[Step]) -> Vec<Step> {
 }
 
 /// Returns the operations on a cycle, together with the reads that justify its steps.
-pub(crate) fn acts_on(steps: &[Step]) -> BTreeSet<ActId> {
+pub(crate) fn acts_on(steps: &[Step]) -> SortedSet<ActId> {
     let reads = steps.iter().filter_map(|(_, why)| match why {
         Why::Known(read) => Some(*read),
         Why::Session | Why::Read | Why::Knot => None,

@@ -7,7 +7,7 @@
 //! of its value began. If there is no such read, every read observed an update. The checkers that
 //! search for an order leave the initial value open, and so accept slightly more histories.
 
-use std::collections::BTreeMap;
+use seedbed_ordered::SortedMap;
 
 use crate::checkers::{InitialState, NullRead, Question};
 use crate::history::{Function, History, KeyId, Operation, Value};
@@ -19,7 +19,7 @@ pub(super) enum InitialValues<'a> {
     /// All keys have the same given value.
     Given(Option<&'a Value>),
     /// The value inferred for each key.
-    Found(BTreeMap<KeyId, Option<&'a Value>>),
+    Found(SortedMap<KeyId, Option<&'a Value>>),
 }
 
 impl<'a> InitialValues<'a> {

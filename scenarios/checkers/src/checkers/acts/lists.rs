@@ -5,7 +5,7 @@
 //! their order. The elements of a key must be unique. If they are concatenated in a text, the
 //! boundaries between them must be unambiguous.
 
-use std::collections::BTreeMap;
+use seedbed_ordered::SortedMap;
 
 use crate::checkers::story::{abbreviate, object, shorten};
 use crate::history::{Function, History, KeyId, OperationId, Value};
@@ -23,7 +23,7 @@ pub(super) enum Found {
 /// The appends that may have taken effect, by key and element.
 #[derive(Default)]
 pub(super) struct Appends<'a> {
-    by_key: BTreeMap<KeyId, BTreeMap<&'a Value, OperationId>>,
+    by_key: SortedMap<KeyId, SortedMap<&'a Value, OperationId>>,
     /// A description of the first append that cannot be distinguished from another append or from a
     /// write.
     unclear: Option<String>,
@@ -88,7 +88,7 @@ impl<'a> Appends<'a> {
     }
 }
 
-fn in_list(elements: &BTreeMap<&Value, OperationId>, list: &[Value]) -> Found {
+fn in_list(elements: &SortedMap<&Value, OperationId>, list: &[Value]) -> Found {
     let found: Option<Vec<OperationId>> = list
         .iter()
         .map(|element| elements.get(element).copied())
@@ -96,7 +96,7 @@ fn in_list(elements: &BTreeMap<&Value, OperationId>, list: &[Value]) -> Found {
     found.map_or(Found::Nobody, once)
 }
 
-fn in_text(elements: &BTreeMap<&Value, OperationId>, text: &str) -> Found {
+fn in_text(elements: &SortedMap<&Value, OperationId>, text: &str) -> Found {
     let texts: Vec<(&str, OperationId)> = elements
         .iter()
         .filter_map(|(element, id)| Some((element.as_text()?, *id)))

@@ -10,7 +10,7 @@
 //! The contents alone do not show that a write was lost if a later transaction has overwritten
 //! its key. [`audit`] detects that too, from the replicas' records of their commits.
 
-use std::collections::{BTreeMap, BTreeSet};
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use super::isolation::{Access, introduce, transaction_name, untagged};
 use super::story::{abbreviate, clock, shorten};
@@ -79,13 +79,13 @@ pub fn audit(
             });
         }
     }
-    let present: BTreeMap<OperationId, &FinalValue<'_>> = finals
+    let present: SortedMap<OperationId, &FinalValue<'_>> = finals
         .iter()
         .filter_map(|it| Some((it.source?.transaction, it)))
         .collect();
-    let mut broken = BTreeSet::new();
+    let mut broken = SortedSet::new();
     let mut witnesses = Vec::new();
-    let mut is_lost: BTreeMap<OperationId, bool> = BTreeMap::new();
+    let mut is_lost: SortedMap<OperationId, bool> = SortedMap::new();
     for value in &finals {
         for write in value.writes {
             let id = write.transaction;
@@ -114,8 +114,8 @@ pub fn audit(
 }
 
 /// Returns the writes of each key, or `None` if an operation does not list its writes with tags.
-fn writes_by_key(history: &History) -> Option<BTreeMap<String, Vec<Write>>> {
-    let mut writes: BTreeMap<String, Vec<Write>> = BTreeMap::new();
+fn writes_by_key(history: &History) -> Option<SortedMap<String, Vec<Write>>> {
+    let mut writes: SortedMap<String, Vec<Write>> = SortedMap::new();
     for operation in history.operations() {
         for access in Access::decode(history.accesses(operation.id)?)? {
             if let Access::Write {

@@ -3,6 +3,8 @@
 //! module also checks **`pram-per-process`**, which considers only session order. See the [parent
 //! module](super).
 
+use seedbed_ordered::SortSlice;
+
 use crate::checkers::{Budget, Question, Ruling, Unsupported, Witness};
 use crate::history::History;
 
@@ -75,6 +77,6 @@ fn judge_sessions(
         let mut saturation = Saturation::new(history, acts, base, last, budget)?;
         found.extend(saturation.run(guarantee, spent)?);
     }
-    found.sort_by_key(|witness| witness.operations.last().copied());
+    found.order_by_key(|witness| witness.operations.last().copied());
     Ok(found)
 }

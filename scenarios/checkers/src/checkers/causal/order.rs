@@ -1,6 +1,6 @@
 //! The causal order of operations, and the witnesses for its bad patterns.
 
-use std::collections::BTreeSet;
+use seedbed_ordered::{SortSlice, SortedSet};
 
 use crate::checkers::Witness;
 use crate::checkers::story::{capital, tell, user};
@@ -117,7 +117,7 @@ pub(crate) fn pattern_witness(
     guarantee: &str,
 ) -> Witness {
     let culprit = acts.all[*shown.last().expect("a pattern has acts")].operation;
-    let others: BTreeSet<OperationId> = shown
+    let others: SortedSet<OperationId> = shown
         .iter()
         .map(|&act| acts.all[act].operation)
         .filter(|&id| id != culprit)
@@ -144,7 +144,7 @@ pub(crate) fn cycle_witness(
 ) -> Witness {
     let cycle = shortened(cycle);
     let mut shown: Vec<ActId> = acts_on(&cycle).into_iter().collect();
-    shown.sort_by_key(|&act| {
+    shown.order_by_key(|&act| {
         let id = acts.all[act].operation;
         (acts.all[act].is_read(), history.completed(id), id)
     });

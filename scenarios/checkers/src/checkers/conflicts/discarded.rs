@@ -16,7 +16,7 @@
 //! the final contents, which may still hold values that were never read. It takes O(n log n +
 //! concurrent pairs) time.
 
-use std::collections::BTreeSet;
+use seedbed_ordered::{SortSlice, SortedSet};
 
 use crate::history::{History, OperationId, Place};
 
@@ -54,7 +54,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
             .collect();
         judge(question, &writes, &looks[index], &mut witnesses);
     }
-    witnesses.sort_by_key(|witness| witness.at);
+    witnesses.order_by_key(|witness| witness.at);
     Ok(Ruling::from_witnesses(witnesses, 0))
 }
 
@@ -75,7 +75,7 @@ fn judge(
         .iter()
         .map(|look| shown(history, key, look.value))
         .collect();
-    let seen: BTreeSet<OperationId> = shows.iter().flatten().copied().collect();
+    let seen: SortedSet<OperationId> = shows.iter().flatten().copied().collect();
     // For each write that was seen, find the last observation that showed it.
     let mut last_look: Vec<(OperationId, usize)> = Vec::new();
     for (index, writes) in shows.iter().enumerate() {
@@ -95,7 +95,7 @@ fn judge(
         pairs.extend(at_once.iter().map(|other| (*other, write)));
         at_once.push(write);
     }
-    let mut told = BTreeSet::new();
+    let mut told = SortedSet::new();
     for (one, other) in pairs {
         for (lost, kept) in [(one, other), (other, one)] {
             if seen.contains(&lost) || told.contains(&lost) {

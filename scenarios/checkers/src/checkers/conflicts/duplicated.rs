@@ -14,7 +14,7 @@
 //! once, while a failed operation does not count. Writes of whole values are idempotent and are not
 //! checked. The check takes O(observations × elements) time.
 
-use std::collections::{BTreeMap, BTreeSet};
+use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
 
 use crate::history::{Function, History, Operation, OperationId, Value};
 
@@ -50,7 +50,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
             Err(reason) => unjudged = Some(reason),
         }
     }
-    witnesses.sort_by_key(|witness| witness.at);
+    witnesses.order_by_key(|witness| witness.at);
     match (witnesses.is_empty(), unjudged) {
         (true, Some(reason)) => Ok(Ruling::undecided(reason)),
         (true, None) if !judged => {
@@ -74,8 +74,8 @@ impl Key<'_> {
     }
 
     /// Returns the updates that may have added each element.
-    fn brought(&self) -> BTreeMap<&Value, Vec<OperationId>> {
-        let mut brought: BTreeMap<&Value, Vec<OperationId>> = BTreeMap::new();
+    fn brought(&self) -> SortedMap<&Value, Vec<OperationId>> {
+        let mut brought: SortedMap<&Value, Vec<OperationId>> = SortedMap::new();
         for update in self.updates.iter().filter(|it| !it.is_fail()) {
             if let Function::Append(element)
             | Function::Insert(element)
@@ -89,8 +89,8 @@ impl Key<'_> {
 
     fn elements(&self, witnesses: &mut Vec<Witness>) -> Result<(), String> {
         let brought = self.brought();
-        let known: BTreeSet<&Value> = brought.keys().copied().collect();
-        let mut told: BTreeSet<Value> = BTreeSet::new();
+        let known: SortedSet<&Value> = brought.keys().copied().collect();
+        let mut told: SortedSet<Value> = SortedSet::new();
         for look in self.looks {
             for (element, times) in elements(look.value, &known)? {
                 let by = brought.get(&element).map_or(&[][..], Vec::as_slice);
@@ -185,9 +185,9 @@ impl Key<'_> {
 
     fn queue(&self, witnesses: &mut Vec<Witness>) -> Result<(), String> {
         let brought = self.brought();
-        let known: BTreeSet<&Value> = brought.keys().copied().collect();
-        let mut taken: BTreeMap<&Value, Vec<OperationId>> = BTreeMap::new();
-        let mut told: BTreeSet<&Value> = BTreeSet::new();
+        let known: SortedSet<&Value> = brought.keys().copied().collect();
+        let mut taken: SortedMap<&Value, Vec<OperationId>> = SortedMap::new();
+        let mut told: SortedSet<&Value> = SortedSet::new();
         for dequeue in self.updates {
             let Some(element) = dequeue.returned() else {
                 continue;

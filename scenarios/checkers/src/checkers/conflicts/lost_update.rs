@@ -21,7 +21,7 @@
 //! The check takes O(n log n) time for whole values. For lists, the cost depends on their final
 //! length.
 
-use std::collections::{BTreeMap, BTreeSet};
+use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
 
 use crate::history::{
     Function, History, KeyId, Operation, OperationId, Place, SessionId, Source, Value,
@@ -79,7 +79,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
             Err(reason) => unjudged = Some(reason),
         }
     }
-    witnesses.sort_by_key(|witness| witness.at);
+    witnesses.order_by_key(|witness| witness.at);
     if witnesses.is_empty()
         && let Some(reason) = unjudged
     {
@@ -99,12 +99,12 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
 /// Returns all acknowledged read-modify-writes of whole values, in order of invocation.
 pub(super) fn read_modify_writes(question: &Question<'_>, kinds: &[Kind]) -> Vec<ReadModifyWrite> {
     let history = question.history;
-    let deleted: BTreeSet<KeyId> = history
+    let deleted: SortedSet<KeyId> = history
         .operations()
         .filter(|it| it.function == Function::Delete && !it.is_fail())
         .map(|it| history.key_id(it.id))
         .collect();
-    let mut last_reads: BTreeMap<(SessionId, KeyId), OperationId> = BTreeMap::new();
+    let mut last_reads: SortedMap<(SessionId, KeyId), OperationId> = SortedMap::new();
     let mut found = Vec::new();
     for operation in history.operations() {
         let key = history.key_id(operation.id);
@@ -172,7 +172,7 @@ fn of_whole_values(
 ) -> Vec<Witness> {
     let kept = SeenAsSiblings::new(history, looks);
     let newest = Newest::new(history);
-    let mut first_from: BTreeMap<(KeyId, Base), ReadModifyWrite> = BTreeMap::new();
+    let mut first_from: SortedMap<(KeyId, Base), ReadModifyWrite> = SortedMap::new();
     let mut witnesses = Vec::new();
     for one in all {
         let key = history.key_id(one.update);
@@ -194,12 +194,12 @@ fn of_whole_values(
 
 /// A record of which writes were observed together as siblings.
 struct SeenAsSiblings {
-    seen_in: BTreeMap<OperationId, BTreeSet<(u32, u32)>>,
+    seen_in: SortedMap<OperationId, SortedSet<(u32, u32)>>,
 }
 
 impl SeenAsSiblings {
     fn new(history: &History, looks: &[Vec<Observation<'_>>]) -> Self {
-        let mut seen_in: BTreeMap<OperationId, BTreeSet<(u32, u32)>> = BTreeMap::new();
+        let mut seen_in: SortedMap<OperationId, SortedSet<(u32, u32)>> = SortedMap::new();
         for (key, looks) in looks.iter().enumerate() {
             for (index, look) in looks.iter().enumerate() {
                 let writes = shown(history, KeyId(key as u32), look.value);
@@ -352,7 +352,7 @@ fn of_list(
     let known = appends.iter().filter_map(|it| appended(it)).collect();
     let state = question.contents()?;
     let key = appends.first().map_or("", |it| &it.key);
-    let mut reported = BTreeSet::new();
+    let mut reported = SortedSet::new();
     for holding in Holding::all(history, state, key) {
         let held = elements(holding.value, &known)?;
         let is_there = |it: &&Operation| appended(it).is_some_and(|e| held.contains_key(e));

@@ -1,6 +1,6 @@
 //! The kind of object that each key holds, and the observations of each key.
 
-use std::collections::{BTreeMap, BTreeSet};
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use crate::checkers::holding::Holding;
 use crate::checkers::{NullRead, Question};
@@ -150,9 +150,9 @@ pub(crate) fn shown(history: &History, key: KeyId, value: Option<&Value>) -> Vec
 /// error unless a text can be split into known elements in exactly one way.
 pub(in crate::checkers) fn elements(
     value: Option<&Value>,
-    known: &BTreeSet<&Value>,
-) -> Result<BTreeMap<Value, u64>, String> {
-    let mut counts = BTreeMap::new();
+    known: &SortedSet<&Value>,
+) -> Result<SortedMap<Value, u64>, String> {
+    let mut counts = SortedMap::new();
     match value {
         None | Some(Value::Null) => {}
         Some(Value::List(list)) => {
@@ -172,9 +172,9 @@ pub(in crate::checkers) fn elements(
 
 /// Splits a text into the parts from which it was built. Takes O(bytes × distinct part lengths ×
 /// log parts) time.
-fn take_apart<'t>(text: &'t str, known: &BTreeSet<&Value>) -> Result<Vec<&'t str>, String> {
-    let parts: BTreeSet<&str> = known.iter().filter_map(|it| it.as_text()).collect();
-    let lengths: BTreeSet<usize> = parts
+fn take_apart<'t>(text: &'t str, known: &SortedSet<&Value>) -> Result<Vec<&'t str>, String> {
+    let parts: SortedSet<&str> = known.iter().filter_map(|it| it.as_text()).collect();
+    let lengths: SortedSet<usize> = parts
         .iter()
         .map(|it| it.len())
         .filter(|it| *it > 0)

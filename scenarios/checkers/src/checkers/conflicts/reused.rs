@@ -10,7 +10,7 @@
 //! returned the same number, and does not consider whether either was lost. It takes O(n log n)
 //! time.
 
-use std::collections::BTreeMap;
+use seedbed_ordered::{SortSlice, SortedMap};
 
 use crate::history::{Function, Operation, OperationId};
 
@@ -26,8 +26,8 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
     if created.is_empty() {
         return Ok(Ruling::undecided("nothing was created".to_owned()));
     }
-    created.sort_by_key(|id| history.completed(*id));
-    let mut firsts = BTreeMap::new();
+    created.order_by_key(|id| history.completed(*id));
+    let mut firsts = SortedMap::new();
     let mut witnesses = Vec::new();
     for id in created {
         let operation = history.operation(id);

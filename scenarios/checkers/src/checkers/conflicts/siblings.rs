@@ -9,6 +9,8 @@
 //! written as a whole. The check uses reads and, if they are available, the final contents. It
 //! takes O(observations × siblings) time.
 
+use seedbed_ordered::SortSlice;
+
 use crate::history::{KeyId, OperationId};
 
 use super::super::story::{clock, counted, omitted, shorten, tell, user};
@@ -76,7 +78,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
             witnesses.push(Witness::new(history, operations, at, summary, story));
         }
     }
-    witnesses.sort_by_key(|witness| witness.at);
+    witnesses.order_by_key(|witness| witness.at);
     if !looked {
         let reason = if kinds.contains(&Kind::Whole) {
             "the written values were never read".to_owned()

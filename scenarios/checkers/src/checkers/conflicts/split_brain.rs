@@ -14,8 +14,9 @@
 //! accepted it. Do not use it for a store whose replicas forward updates or accept them
 //! concurrently (multi-leader or leaderless). It takes O(n log n × replicas) time.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
+
+use seedbed_ordered::{SortSlice, SortedMap};
 
 use crate::history::{Function, History, HistoryEvent, KeyId, OperationId, Place, Source};
 
@@ -49,7 +50,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
     }
     let mut witnesses = both_accepted(question);
     witnesses.extend(stale_leader_reads(question, &names));
-    witnesses.sort_by_key(|witness| witness.at);
+    witnesses.order_by_key(|witness| witness.at);
     Ok(Ruling::from_witnesses(witnesses, 0))
 }
 
@@ -60,7 +61,7 @@ fn replica_of(history: &History, id: OperationId) -> Option<&Arc<str>> {
 /// Finds read-modify-writes that were based on the same version and accepted by different replicas.
 fn both_accepted(question: &Question<'_>) -> Vec<Witness> {
     let history = question.history;
-    let mut firsts: BTreeMap<(KeyId, Base), Vec<ReadModifyWrite>> = BTreeMap::new();
+    let mut firsts: SortedMap<(KeyId, Base), Vec<ReadModifyWrite>> = SortedMap::new();
     let mut witnesses = Vec::new();
     for one in read_modify_writes(question, &kinds(history)) {
         let from = firsts
@@ -114,13 +115,13 @@ struct Accepted {
 fn stale_leader_reads(question: &Question<'_>, names: &[&Arc<str>]) -> Vec<Witness> {
     let history = question.history;
     let number = |id| replica_of(history, id).and_then(|it| names.binary_search(&it).ok());
-    let mut accepted: BTreeMap<(KeyId, usize), Vec<Accepted>> = BTreeMap::new();
+    let mut accepted: SortedMap<(KeyId, usize), Vec<Accepted>> = SortedMap::new();
     let mut deleted = vec![false; history.key_count()];
     // For each replica, this holds the most recently invoked update that the replica has
     // acknowledged so far.
     let mut own: Vec<Option<OperationId>> = vec![None; names.len()];
     // For each read in progress, this holds a copy of `own` from when the read began.
-    let mut open: BTreeMap<OperationId, Vec<Option<OperationId>>> = BTreeMap::new();
+    let mut open: SortedMap<OperationId, Vec<Option<OperationId>>> = SortedMap::new();
     let mut witnesses = Vec::new();
     for place in (0..history.len() as u32).map(Place) {
         match history.event(place) {

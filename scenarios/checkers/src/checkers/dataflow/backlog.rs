@@ -5,8 +5,7 @@
 //! that the timeouts have passed, or that the message has been delivered many times. A long backlog
 //! that is still shrinking is not stuck.
 
-use std::collections::BTreeMap;
-
+use seedbed_ordered::SortedMap;
 use seedbed_sim::{Instant, RequestId};
 
 use super::{Account, System, clock, operation_of, rows, violation};
@@ -89,7 +88,7 @@ pub(super) fn check(question: &Question<'_>, state: &FinalState, system: &System
 }
 
 fn backlogs(state: &FinalState) -> Vec<Backlog<'_>> {
-    let mut backlogs: BTreeMap<&str, Backlog<'_>> = BTreeMap::new();
+    let mut backlogs: SortedMap<&str, Backlog<'_>> = SortedMap::new();
     for message in messages(state, "pending/") {
         if let Some(backlog) = backlogs.get_mut(message.partition) {
             backlog.count += 1;

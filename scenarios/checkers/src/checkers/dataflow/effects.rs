@@ -5,8 +5,7 @@
 //! An effect is not lost while a broker holds the message for a consumer that would apply it, even
 //! as a dead letter. Both checks take O(n log n) time for n effects.
 
-use std::collections::BTreeSet;
-
+use seedbed_ordered::SortedSet;
 use seedbed_sim::RequestId;
 
 use super::backlog::{self, messages};
@@ -26,7 +25,7 @@ pub(super) fn check_lost(
     state: &FinalState,
     system: &System,
 ) -> Judgement {
-    let mut kept = BTreeSet::from_iter(applied(state).map(|it| (it.request, it.name)));
+    let mut kept = SortedSet::from_iter(applied(state).map(|it| (it.request, it.name)));
     for message in messages(state, "pending/").chain(messages(state, "dead/")) {
         let consumer = system.consumers.get(message.consumer);
         let promises = consumer.into_iter().flat_map(|it| &it.promises);

@@ -33,6 +33,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 use std::sync::Arc;
 
+use seedbed_ordered::SortSlice;
 use seedbed_sim::{Instant, RequestId, Span};
 
 pub use backlog::has_stuck_consumer;
@@ -186,7 +187,7 @@ impl Finding {
         let step = |(at, text): &(Instant, String)| (*at, format!("{}  {text}", clock(*at)));
         let invocation = request.map(|it| (it.invoked_at, request_line(it)));
         let mut lines = Vec::from_iter(invocation.into_iter().chain(self.steps.iter().map(step)));
-        lines.sort_by_key(|it| it.0);
+        lines.order_by_key(|it| it.0);
         let lines = lines.into_iter().map(|it| it.1).chain([self.rule.clone()]);
         let operations = Vec::from_iter(request.map(|it| it.id));
         let summary = self.summary.clone();

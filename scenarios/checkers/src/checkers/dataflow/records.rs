@@ -1,9 +1,9 @@
 //! **No lost field** and **no decoding error**: a record survives its way from one version of the
 //! code to another.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use seedbed_ordered::SortedMap;
 use seedbed_sim::{Instant, RequestId};
 
 use super::{Account, DECODING_ERROR, LOST_FIELD, clock, excerpt, operation_of, violation};
@@ -53,7 +53,7 @@ pub enum DamageKind {
 
 /// The reports of a run. For each check, it keeps the first and counts all of them.
 #[derive(Clone, Debug, Default)]
-pub struct DamageLog(BTreeMap<&'static str, (Arc<Damage>, u64)>);
+pub struct DamageLog(SortedMap<&'static str, (Arc<Damage>, u64)>);
 
 impl DamageLog {
     /// Returns the first report that violates a check, and the number of such reports.

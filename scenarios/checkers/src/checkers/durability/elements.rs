@@ -1,6 +1,6 @@
 //! Durability of objects that accumulate updates: lists, sets, queues and counters.
 
-use std::collections::{BTreeMap, BTreeSet};
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use crate::checkers::conflicts::objects::{Kind, elements};
 use crate::checkers::story::{capital, counted, noun, omitted, quote, quote_update, tell, user};
@@ -31,7 +31,7 @@ pub(super) fn judge(
     }
     let history = question.history;
     let brought = brought(updates);
-    let known: BTreeSet<&Value> = brought.keys().copied().collect();
+    let known: SortedSet<&Value> = brought.keys().copied().collect();
     let there = elements(held.holding.value, &known)?;
     for element in there.keys() {
         let by = brought.get(element).map_or(&[][..], Vec::as_slice);
@@ -48,8 +48,8 @@ pub(super) fn judge(
 }
 
 /// Maps each element to the updates that add it, regardless of their outcomes.
-fn brought<'a>(updates: &[&'a Operation]) -> BTreeMap<&'a Value, Vec<OperationId>> {
-    let mut brought: BTreeMap<&Value, Vec<OperationId>> = BTreeMap::new();
+fn brought<'a>(updates: &[&'a Operation]) -> SortedMap<&'a Value, Vec<OperationId>> {
+    let mut brought: SortedMap<&Value, Vec<OperationId>> = SortedMap::new();
     for update in updates {
         if let Some(element) = element(update) {
             brought.entry(element).or_default().push(update.id);
@@ -70,7 +70,7 @@ fn element(operation: &Operation) -> Option<&Value> {
 /// an unknown outcome may account for one such element.
 fn lost_of_queue<'a>(
     updates: &'a [&'a Operation],
-    there: &BTreeMap<Value, u64>,
+    there: &SortedMap<Value, u64>,
 ) -> Option<&'a Operation> {
     let mut left = there.clone();
     for taken in acknowledged(updates).filter_map(|it| it.returned()) {

@@ -4,8 +4,7 @@
 //! a run therefore looks at the replicas just before a key is overwritten, and gives what it finds
 //! to a [`Ledger`]. It also reports the updates that it knows to be missing from the surviving log.
 
-use std::collections::BTreeMap;
-
+use seedbed_ordered::SortedMap;
 use seedbed_sim::Instant;
 
 use super::whole::KeyFacts;
@@ -38,7 +37,7 @@ struct Gap {
 
 /// The acknowledged updates that were lost during a run, each with the time at which that was seen.
 #[derive(Clone, Debug, Default)]
-pub struct Losses(BTreeMap<OperationId, Evidence>);
+pub struct Losses(SortedMap<OperationId, Evidence>);
 
 #[derive(Clone, Copy, Debug)]
 enum Evidence {
@@ -128,13 +127,13 @@ impl Ledger {
         if !self.has_losses() {
             return losses;
         }
-        let mut last_read: BTreeMap<OperationId, Place> = BTreeMap::new();
+        let mut last_read: SortedMap<OperationId, Place> = SortedMap::new();
         for read in history.operations() {
             if let Some(Source::Write(write)) = history.source(read.id) {
                 last_read.insert(write, history.invoked(read.id));
             }
         }
-        let mut gaps: BTreeMap<KeyId, Vec<&Gap>> = BTreeMap::new();
+        let mut gaps: SortedMap<KeyId, Vec<&Gap>> = SortedMap::new();
         for gap in self.gaps.iter() {
             let key = history.key_id(gap.last);
             let mut finals = state.values_of(history.key_name(key));

@@ -15,7 +15,7 @@
 //! provided that all replicas reached the same result. An update that the rule favours is checked
 //! against real time, as in any other set.
 
-use std::collections::BTreeMap;
+use seedbed_ordered::SortedMap;
 
 use super::{FinalValue, acknowledged};
 use crate::history::{Function, History, Operation, SetMerge, Value};
@@ -25,10 +25,10 @@ use crate::history::{Function, History, Operation, SetMerge, Value};
 pub(super) fn lost_update<'a>(
     history: &History,
     updates: &'a [&'a Operation],
-    there: &BTreeMap<Value, u64>,
+    there: &SortedMap<Value, u64>,
     held: &FinalValue<'_>,
 ) -> Option<&'a Operation> {
-    let mut by_element: BTreeMap<&Value, Vec<&Operation>> = BTreeMap::new();
+    let mut by_element: SortedMap<&Value, Vec<&Operation>> = SortedMap::new();
     for update in updates.iter().filter(|it| !it.is_fail()) {
         if let Some(element) = element(update) {
             by_element.entry(element).or_default().push(update);

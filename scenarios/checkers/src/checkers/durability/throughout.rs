@@ -17,7 +17,7 @@
 //! The check uses only the history. It takes O(n log n) time for whole values, and O(reads ×
 //! updates of the key) for lists and sets.
 
-use std::collections::BTreeSet;
+use seedbed_ordered::{SortSlice, SortedSet};
 
 use crate::checkers::conflicts::lost_update::updates;
 use crate::checkers::conflicts::objects::{Kind, Observation, elements, kinds, looks};
@@ -71,7 +71,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
             _ => {}
         }
     }
-    witnesses.sort_by_key(|witness| witness.at);
+    witnesses.order_by_key(|witness| witness.at);
     match (witnesses.is_empty(), unjudged) {
         (true, Some(reason)) => Ok(Ruling::undecided(reason)),
         (true, None) if !judged => Ok(Ruling::undecided("no read shows which write it saw")),
@@ -148,7 +148,7 @@ fn of_elements(
         _ => None,
     };
     let all: Vec<Value> = updates.iter().filter_map(|it| added(it)).collect();
-    let known: BTreeSet<&Value> = all.iter().collect();
+    let known: SortedSet<&Value> = all.iter().collect();
     let mut found = Vec::new();
     for look in looks {
         let Some(read) = look.read() else {

@@ -1,7 +1,8 @@
 //! Durability of whole values, which are written, compared and deleted.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
+
+use seedbed_ordered::SortedMap;
 
 use crate::checkers::conflicts::objects::shown;
 use crate::history::{Completion, History, KeyId, Operation, OperationId, Place, Value};
@@ -23,7 +24,7 @@ pub(super) struct KeyFacts {
 pub(super) fn gather<'a>(
     history: &'a History,
     state: &'a FinalState,
-) -> BTreeMap<&'a str, KeyFacts> {
+) -> SortedMap<&'a str, KeyFacts> {
     let mut by_id = vec![KeyFacts::default(); history.key_count()];
     for operation in history.operations().filter(|o| o.is_update()) {
         let facts = &mut by_id[history.key_id(operation.id).0 as usize];
@@ -35,7 +36,7 @@ pub(super) fn gather<'a>(
         }
     }
     let used = (0_u32..).map(KeyId).zip(&by_id);
-    let mut keys: BTreeMap<&str, KeyFacts> = used
+    let mut keys: SortedMap<&str, KeyFacts> = used
         .map(|(id, facts)| (&**history.key_name(id), *facts))
         .collect();
     // Replicas that agree share their contents.

@@ -21,7 +21,9 @@
 //! that none exists. Each walk takes time linear in the number of known pairs.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BinaryHeap};
+use std::collections::BinaryHeap;
+
+use seedbed_ordered::SortedMap;
 
 use crate::checkers::linearizable::Item;
 use crate::checkers::models::table::mix;
@@ -58,7 +60,7 @@ struct Cluster {
 }
 
 /// The orderings learned from deadlocks. Each is keyed by its two items, with the smaller first.
-type Learned = BTreeMap<(u32, u32), (u32, u32)>;
+type Learned = SortedMap<(u32, u32), (u32, u32)>;
 
 impl Greedy {
     /// Prepares a walk over the registers of `items`, with the known ordering constraints in
@@ -159,8 +161,8 @@ struct Walk<'a> {
     number: u64,
     /// The learned pairs, indexed by their first item. `learned_before` indexes them by their
     /// second item.
-    learned_next: BTreeMap<u32, Vec<u32>>,
-    learned_before: BTreeMap<u32, Vec<u32>>,
+    learned_next: SortedMap<u32, Vec<u32>>,
+    learned_before: SortedMap<u32, Vec<u32>>,
     waits: Vec<u32>,
     is_done: Vec<bool>,
     done: usize,
@@ -180,8 +182,8 @@ struct Walk<'a> {
 impl<'a> Walk<'a> {
     fn new(greedy: &'a Greedy, learned: &Learned, number: u64) -> Self {
         let mut waits: Vec<u32> = greedy.before.iter().map(|it| it.len() as u32).collect();
-        let mut learned_next: BTreeMap<u32, Vec<u32>> = BTreeMap::new();
-        let mut learned_before: BTreeMap<u32, Vec<u32>> = BTreeMap::new();
+        let mut learned_next: SortedMap<u32, Vec<u32>> = SortedMap::new();
+        let mut learned_before: SortedMap<u32, Vec<u32>> = SortedMap::new();
         for &(first, second) in learned.values() {
             learned_next.entry(first).or_default().push(second);
             learned_before.entry(second).or_default().push(first);

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use seedbed_sim::{EventId, Instant};
+use seedbed_test_size::size;
 
 use super::check;
 use crate::checkers::models::table::mix;
@@ -184,7 +185,8 @@ fn is_judged_quickly(kind: Kind) {
 
 #[test]
 fn one_stale_read_in_a_long_history_is_explained_without_a_search() {
-    for (seed, operations) in (0..).zip([150, 1_000, 1_000, 2_000, 3_000, 5_000, 10_000]) {
+    let runs = (0..).zip([150, 1_000, 1_000, 2_000, 3_000, 5_000, 10_000]);
+    for (seed, operations) in runs.take(size(4, 7)) {
         for (sessions, keys) in [(5, 3), (25, 15)] {
             is_judged_quickly(Kind {
                 seed,
@@ -199,7 +201,8 @@ fn one_stale_read_in_a_long_history_is_explained_without_a_search() {
 
 #[test]
 fn clients_of_replicas_that_lag_are_explained_without_a_search() {
-    for (seed, operations) in (100..).zip([150, 150, 150, 500, 1_000, 2_000, 4_000]) {
+    let runs = (100..).zip([150, 150, 150, 500, 1_000, 2_000, 4_000]);
+    for (seed, operations) in runs.take(size(5, 7)) {
         for (sessions, keys) in [(5, 3), (10, 2), (25, 15)] {
             is_judged_quickly(Kind {
                 seed,

@@ -195,14 +195,15 @@ fn between(smaller: &Poset, below: u8, above: u8) -> Option<Poset> {
 }
 
 fn all_posets(len: usize) -> &'static [Poset] {
-    static ALL: OnceLock<Vec<Vec<Poset>>> = OnceLock::new();
-    &ALL.get_or_init(|| (0..=6).map(posets).collect())[len]
+    static ALL: [OnceLock<Vec<Poset>>; 7] = [const { OnceLock::new() }; 7];
+    ALL[len].get_or_init(|| posets(len))
 }
 
 #[test]
 fn there_are_as_many_orders_as_there_should_be() {
-    let counts: Vec<usize> = (0..=6).map(|len| all_posets(len).len()).collect();
-    assert_eq!(counts, [1, 1, 3, 19, 219, 4_231, 130_023]);
+    let longest = size::size(5, 6);
+    let counts: Vec<usize> = (0..=longest).map(|len| all_posets(len).len()).collect();
+    assert_eq!(counts, [1, 1, 3, 19, 219, 4_231, 130_023][..=longest]);
 }
 
 /// An oracle that evaluates the definitions over all partial orders.

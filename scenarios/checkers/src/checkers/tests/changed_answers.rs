@@ -3,6 +3,8 @@
 
 use std::collections::BTreeSet;
 
+use seedbed_test_size::size;
+
 use super::replicated_stores::{Arbitration, Delivery, HISTORIES, Kind, histories, judged, store};
 use super::with_answer;
 use crate::history::{Function, History, Operation, OperationId, Value};
@@ -61,12 +63,13 @@ fn would_lose(history: &History, lost: Lost) -> Vec<OperationId> {
 /// In each history, picks a read that must see a value and makes it return nothing. Checks that
 /// each of `guarantees` is then violated.
 fn a_lost_value_breaks(lost: Lost, guarantees: &[&str]) {
+    let count = size(2, HISTORIES);
     let mut changed = 0;
     for kind in [
         store(Delivery::AtOnce, Arbitration::ByCommit),
         store(Delivery::InLogOrder, Arbitration::ByCommit),
     ] {
-        for history in histories(kind) {
+        for history in histories(kind).take(count) {
             let reads = would_lose(&history, lost);
             if let Some(&read) = reads.get(reads.len() / 2) {
                 let broken = with_answer(&history, read, None);
@@ -82,7 +85,7 @@ fn a_lost_value_breaks(lost: Lost, guarantees: &[&str]) {
             }
         }
     }
-    assert!(changed > HISTORIES, "{changed}");
+    assert!(changed > count, "{changed}");
 }
 
 #[test]

@@ -137,7 +137,7 @@ const APART: [&str; 12] = [
 fn whatever_the_lattice_leaves_out_is_false_of_some_history() {
     let mut told_apart: BTreeSet<(&str, &str)> = BTreeSet::new();
     let mut runner = TestRunner::deterministic();
-    let drawn = (0..4_000).map(|_| {
+    let drawn = (0..size::cases(4_000)).map(|_| {
         let tree = small_history(7).new_tree(&mut runner);
         tree.expect("nothing is filtered").current()
     });

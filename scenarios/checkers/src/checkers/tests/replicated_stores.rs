@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::TestRunner;
+use seedbed_test_size::size;
 
 use super::registers::Reads;
 use super::{asked, setting_of};
@@ -212,14 +213,14 @@ impl Store {
 }
 
 /// Generates histories of this store, each with a few hundred operations.
-pub(super) fn histories(kind: Kind) -> Vec<History> {
+pub(super) fn histories(kind: Kind) -> impl Iterator<Item = History> {
     let draws = prop::collection::vec(any::<Draw>(), 250..500);
     let mut runner = TestRunner::deterministic();
-    let drawn = std::iter::repeat_with(|| {
+    let drawn = std::iter::repeat_with(move || {
         let draws = draws.new_tree(&mut runner).expect("nothing is filtered");
         Store::run(kind, &draws.current())
     });
-    drawn.take(HISTORIES).collect()
+    drawn.take(HISTORIES)
 }
 
 /// Returns whether a guarantee holds, or `None` if its checker is undecided.
@@ -236,17 +237,17 @@ pub(super) fn judged(guarantee: &str, history: &History) -> Option<bool> {
 /// Checks that the store satisfies each guarantee in `keeps` in every history, and violates each
 /// guarantee in `breaks` in at least one history.
 fn keeps_and_breaks(kind: Kind, keeps: &[&str], breaks: &[&str]) {
-    let histories = histories(kind);
+    let first = Vec::from_iter(histories(kind).take(size(8, HISTORIES)));
     for guarantee in keeps {
-        for history in &histories {
+        for history in &first {
             let lines = || history.json_lines().collect::<Vec<_>>().join("\n");
             let found = judged(guarantee, history);
             assert_eq!(found, Some(true), "{guarantee} of {kind:?}: {}", lines());
         }
     }
     for guarantee in breaks {
-        let falls = |history: &History| judged(guarantee, history) == Some(false);
-        assert!(histories.iter().any(falls), "{guarantee} of {kind:?}");
+        let falls = |history: History| judged(guarantee, &history) == Some(false);
+        assert!(histories(kind).any(falls), "{guarantee} of {kind:?}");
     }
 }
 

@@ -1,6 +1,6 @@
 //! Forced edges, which record that one update must have been arbitrated before another.
 
-use std::collections::BTreeMap;
+use seedbed_ordered::{SortSlice, SortedMap};
 
 use crate::checkers::Witness;
 use crate::checkers::acts::{ActId, Acts, Graph, Source, Why};
@@ -35,7 +35,7 @@ pub(super) struct Prefix {
     knots: Vec<ActId>,
     /// Maps an update in the sequence to the length of the prefix that has already been ordered
     /// before that update.
-    covered: BTreeMap<ActId, usize>,
+    covered: SortedMap<ActId, usize>,
 }
 
 /// The origin of the updates in a prefix.
@@ -56,7 +56,7 @@ impl Prefix {
             updates: Vec::new(),
             by: Vec::new(),
             knots: Vec::new(),
-            covered: BTreeMap::new(),
+            covered: SortedMap::new(),
         }
     }
 
@@ -176,7 +176,7 @@ impl<'a> Forced<'a> {
             let circle = "no single order of the updates fits";
             found.push(cycle_witness(history, acts, &cycle, circle, guarantee));
         }
-        found.sort_by_key(|witness| witness.operations.last().copied());
+        found.order_by_key(|witness| witness.operations.last().copied());
         (found, acts.all.len() as u64 + edges)
     }
 

@@ -2,7 +2,7 @@
 //! to the session's later reads. The updates that a session has read from a key are therefore
 //! arbitrated before the one that it reads next. See the [parent module](super).
 
-use std::collections::BTreeMap;
+use seedbed_ordered::SortedMap;
 
 use crate::checkers::acts::{ActId, Acts, Judged, Objects, Source, settle};
 use crate::checkers::{Question, Ruling, Unsupported};
@@ -30,7 +30,7 @@ struct ReadUpdates {
 
 fn judge(history: &History, acts: &Acts, _: u64) -> Judged {
     let mut forced = Forced::new(history, acts, "monotonic-reads");
-    let mut seen: BTreeMap<(usize, KeyId), ReadUpdates> = BTreeMap::new();
+    let mut seen: SortedMap<(usize, KeyId), ReadUpdates> = SortedMap::new();
     for (id, act) in acts.all.iter().enumerate().filter(|(_, act)| act.is_read()) {
         forced.list(id);
         for &before in &act.after {

@@ -15,7 +15,7 @@
 //!
 //! Nodes and edges are stored in pages that clones share.
 
-use std::collections::BTreeSet;
+use seedbed_ordered::SortedSet;
 
 use crate::history::pages::Pages;
 
@@ -151,8 +151,8 @@ impl Order {
         node: Node,
         way: Direction,
         within: std::ops::RangeInclusive<u32>,
-    ) -> Result<BTreeSet<Node>, Refused> {
-        let mut found = BTreeSet::from([node]);
+    ) -> Result<SortedSet<Node>, Refused> {
+        let mut found = SortedSet::from([node]);
         let mut next = vec![node];
         let mut looked_at = 0;
         while let Some(node) = next.pop() {
@@ -182,8 +182,8 @@ impl Order {
 
     /// Moves the nodes in `before` ahead of those in `after`. It reuses the positions that they
     /// already occupy, and preserves the order within each set.
-    fn exchange(&mut self, before: &BTreeSet<Node>, after: &BTreeSet<Node>) {
-        let in_order = |nodes: &BTreeSet<Node>| {
+    fn exchange(&mut self, before: &SortedSet<Node>, after: &SortedSet<Node>) {
+        let in_order = |nodes: &SortedSet<Node>| {
             let mut nodes: Vec<Node> = nodes.iter().copied().collect();
             nodes.sort_unstable_by_key(|&node| self.knot(node).place);
             nodes

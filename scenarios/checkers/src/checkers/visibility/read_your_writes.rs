@@ -2,7 +2,7 @@
 //! its later reads of that key. Each of them is therefore arbitrated before the update that the
 //! read returned. See the [parent module](super).
 
-use std::collections::BTreeMap;
+use seedbed_ordered::SortedMap;
 
 use crate::checkers::acts::{Acts, Judged, Objects, settle};
 use crate::checkers::{Question, Ruling, Unsupported};
@@ -21,7 +21,7 @@ pub(crate) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
 fn judge(history: &History, acts: &Acts, _: u64) -> Judged {
     let mut forced = Forced::new(history, acts, "read-your-writes");
     // Collect the updates for each chain and key, with their positions in the chain.
-    let mut written: BTreeMap<(usize, KeyId), (Prefix, Vec<u32>)> = BTreeMap::new();
+    let mut written: SortedMap<(usize, KeyId), (Prefix, Vec<u32>)> = SortedMap::new();
     for (id, act) in acts.all.iter().enumerate() {
         if !act.is_read() {
             let empty = || (Prefix::new(PrefixOrigin::Written), Vec::new());

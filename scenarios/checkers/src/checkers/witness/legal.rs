@@ -8,7 +8,7 @@
 //! reported result is therefore definitely legal, but results that were not guessed or could not be
 //! checked are missing.
 
-use std::collections::BTreeSet;
+use seedbed_ordered::{SortSlice, SortedSet};
 
 use crate::checkers::Model;
 use crate::history::{Completion, Function, Operation, OperationId, Value};
@@ -80,7 +80,7 @@ impl CoreSearch<'_> {
             (Function::Read, _) => self.accumulated_values(until, culprit),
             _ => return Vec::new(),
         };
-        let mut known = BTreeSet::new();
+        let mut known = SortedSet::new();
         guesses.retain(|guess| known.insert(guess.clone()));
         guesses
     }
@@ -91,7 +91,7 @@ impl CoreSearch<'_> {
         let history = self.question.history;
         let key = history.key_id(culprit);
         let end = history.completed(culprit);
-        let speaking: BTreeSet<OperationId> = until.iter().copied().collect();
+        let speaking: SortedSet<OperationId> = until.iter().copied().collect();
         // Updates that are still open have no result yet, but may have taken effect.
         let mut ids: Vec<OperationId> = self.updates.of_key(key).collect();
         ids.retain(|&id| {
@@ -147,7 +147,7 @@ impl CoreSearch<'_> {
 
     fn queued(&self, until: &[OperationId], culprit: OperationId) -> Vec<Option<Value>> {
         let history = self.question.history;
-        let taken: BTreeSet<&Value> = until
+        let taken: SortedSet<&Value> = until
             .iter()
             .map(|&id| history.operation(id))
             .filter(|operation| operation.function == Function::Dequeue && operation.id != culprit)
@@ -173,7 +173,7 @@ impl CoreSearch<'_> {
         let setting = self.question.setting;
         let returned = history.operation(culprit).returned();
         let mut updates = self.earlier_updates(until, culprit);
-        updates.sort_by_key(|update| {
+        updates.order_by_key(|update| {
             let end = history.completed(update.id).filter(|_| update.is_ok());
             (end.is_none(), end)
         });
@@ -222,7 +222,7 @@ fn after(
             Some(Value::List(list.into()))
         }
         (Function::Insert(element), Model::Set) => {
-            let mut set: BTreeSet<Value> = elements(value.as_ref()).into_iter().collect();
+            let mut set: SortedSet<Value> = elements(value.as_ref()).into_iter().collect();
             set.insert(element.clone());
             Some(Value::List(set.into_iter().collect()))
         }

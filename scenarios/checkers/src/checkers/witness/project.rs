@@ -70,7 +70,7 @@ const fn is_of_lock(function: &Function) -> bool {
 /// A mapping from old numbers to consecutive new numbers. Some new numbers have no old counterpart.
 #[derive(Debug, Default)]
 struct Numbers {
-    known: std::collections::BTreeMap<u32, u32>,
+    known: seedbed_ordered::SortedMap<u32, u32>,
     next: u32,
 }
 

@@ -5,7 +5,7 @@
 //! the culprit's result to find which update wrote the value and what happened to it. If no simple
 //! reason applies, the report states only what was proved: that no order explains these operations.
 
-use std::collections::BTreeSet;
+use seedbed_ordered::SortedSet;
 
 use crate::checkers::story::{StoryFormat, noun, object, user};
 use crate::checkers::unwritten::{failed_reason, sibling_writes, siblings_reason};
@@ -227,7 +227,7 @@ fn origins(history: &History, core: &Core, format: &StoryFormat<'_>) -> Vec<Stri
                 .map(|value| (operation, value)),
         );
     }
-    let mut known = BTreeSet::new();
+    let mut known = SortedSet::new();
     let mut lines = Vec::new();
     for (operation, value) in seen {
         let id = operation.id;

@@ -9,7 +9,7 @@
 //!
 //! This is only an optimisation. It is safe because an update is included whenever there is doubt.
 
-use std::collections::{BTreeMap, BTreeSet};
+use seedbed_ordered::{SortedMap, SortedSet};
 
 use crate::checkers::{Model, Order, Setting};
 use crate::history::{Function, History, KeyId, Operation, OperationId, SessionId, Value};
@@ -20,25 +20,25 @@ pub(super) struct Updates<'a> {
     history: &'a History,
     setting: &'a Setting,
     /// The updates that mention each key and value, in order of invocation.
-    by_value: BTreeMap<(KeyId, Option<&'a Value>), Vec<OperationId>>,
+    by_value: SortedMap<(KeyId, Option<&'a Value>), Vec<OperationId>>,
 }
 
 /// The observations that the kept operations make of one key.
 #[derive(Debug, Default)]
 struct Observations<'a> {
     /// The observed values, where `None` stands for an absent value.
-    values: BTreeSet<Option<&'a Value>>,
+    values: SortedSet<Option<&'a Value>>,
     /// The observed texts and lists, to which an append may have contributed.
     wholes: Vec<&'a Value>,
     /// The sessions that acquire or release a lock.
-    holders: BTreeSet<SessionId>,
+    holders: SortedSet<SessionId>,
     /// The number of operations that could observe an update.
     observers: usize,
 }
 
 impl<'a> Updates<'a> {
     pub(super) fn new(history: &'a History, setting: &'a Setting) -> Self {
-        let mut by_value: BTreeMap<_, Vec<OperationId>> = BTreeMap::new();
+        let mut by_value: SortedMap<_, Vec<OperationId>> = SortedMap::new();
         for operation in history.operations() {
             if operation.is_update() && !operation.is_fail() {
                 let key = (history.key_id(operation.id), subject(&operation.function));
@@ -73,7 +73,7 @@ impl<'a> Updates<'a> {
         kept: &[OperationId],
         changed: Option<&Operation>,
     ) -> Vec<OperationId> {
-        let mut sights: BTreeMap<KeyId, Observations<'_>> = BTreeMap::new();
+        let mut sights: SortedMap<KeyId, Observations<'_>> = SortedMap::new();
         for &id in kept {
             let sight = sights.entry(self.history.key_id(id)).or_default();
             let changed = changed.filter(|changed| changed.id == id);
@@ -108,7 +108,7 @@ impl<'a> Updates<'a> {
         let mut found = Vec::new();
         let mut todo: Vec<Option<&Value>> = sight.values.iter().copied().collect();
         while let Some(value) = todo.pop() {
-            let mut kinds: BTreeMap<_, usize> = BTreeMap::new();
+            let mut kinds: SortedMap<_, usize> = SortedMap::new();
             for &id in self.of(key, value) {
                 let holder = holder(self.history.operation(id));
                 if holder.is_some_and(|it| !sight.holders.contains(&it)) {

@@ -2,7 +2,8 @@
 //! selects a sufficient window of earlier operations, and then removes all unnecessary operations.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+
+use seedbed_ordered::{SortSlice, SortedSet};
 
 use crate::checkers::{Budget, Check, Finding, Question, Setting, Witness};
 use crate::ddmin;
@@ -150,7 +151,7 @@ impl<'a> CoreSearch<'a> {
         let culprit = scope[until];
         // Reads are dropped first, because the write of a value is more informative than another
         // read of it.
-        window.sort_by_key(|&id| {
+        window.order_by_key(|&id| {
             let said_at = Reverse(self.constraint_position(id));
             (!self.question.history.operation(id).is_update(), said_at)
         });
@@ -174,20 +175,20 @@ impl<'a> CoreSearch<'a> {
     /// wider scope is needed only if the narrower ones prove nothing.
     fn scopes(&self, hint: &[OperationId]) -> Vec<Vec<OperationId>> {
         let history = self.question.history;
-        let of_hint: BTreeSet<KeyId> = hint.iter().map(|&id| history.key_id(id)).collect();
-        let of_culprit = hint.last().map(|&id| BTreeSet::from([history.key_id(id)]));
-        let all: BTreeSet<KeyId> = (0..history.key_count() as u32).map(KeyId).collect();
-        let mut scopes: Vec<BTreeSet<KeyId>> = Vec::new();
+        let of_hint: SortedSet<KeyId> = hint.iter().map(|&id| history.key_id(id)).collect();
+        let of_culprit = hint.last().map(|&id| SortedSet::from([history.key_id(id)]));
+        let all: SortedSet<KeyId> = (0..history.key_count() as u32).map(KeyId).collect();
+        let mut scopes: Vec<SortedSet<KeyId>> = Vec::new();
         for keys in of_culprit.into_iter().chain([of_hint, all]) {
             if !keys.is_empty() && !scopes.contains(&keys) {
                 scopes.push(keys);
             }
         }
-        let operations = |keys: BTreeSet<KeyId>| {
+        let operations = |keys: SortedSet<KeyId>| {
             let in_keys = |operation: &&Operation| keys.contains(&history.key_id(operation.id));
             let speaking = history.operations().filter(in_keys).filter(says_something);
             let mut scope: Vec<OperationId> = speaking.map(|operation| operation.id).collect();
-            scope.sort_by_key(|&id| self.constraint_position(id));
+            scope.order_by_key(|&id| self.constraint_position(id));
             scope
         };
         scopes.into_iter().map(operations).collect()
@@ -285,7 +286,7 @@ impl<'a> CoreSearch<'a> {
         before: &[OperationId],
     ) -> Vec<OperationId> {
         let history = self.question.history;
-        let mut known: BTreeSet<OperationId> = near.iter().copied().chain([culprit]).collect();
+        let mut known: SortedSet<OperationId> = near.iter().copied().chain([culprit]).collect();
         let last = before.last().map(|&id| self.constraint_position(id));
         let mut window = near;
         let mut index = 0;
@@ -324,7 +325,7 @@ impl<'a> CoreSearch<'a> {
 fn few_passes(history: &History) -> u64 {
     const STATES_MIN: usize = 2_000;
     let reads = history.operations().filter(|it| !it.is_update());
-    let readers: BTreeSet<_> = reads.map(|it| it.session).collect();
+    let readers: SortedSet<_> = reads.map(|it| it.session).collect();
     (STATES_MIN + 3 * (readers.len() + 1) * history.operation_count()) as u64
 }
 

@@ -11,8 +11,7 @@
 //!
 //! Each error is checked by itself, so a contradiction that needs two of them is not found.
 
-use std::collections::BTreeMap;
-
+use seedbed_ordered::SortedMap;
 use seedbed_sim::Instant;
 
 use super::{ABSENT_KEY, OTHER_VALUE, end, failure, first_of, witness};
@@ -24,7 +23,7 @@ type Shown<'a> = (Instant, &'a Value);
 
 #[derive(Default)]
 struct Register<'a> {
-    values: BTreeMap<&'a Value, Sightings<'a>>,
+    values: SortedMap<&'a Value, Sightings<'a>>,
     /// The first operation to end that shows any value.
     first: Option<&'a Operation>,
     /// For the start of each write: the two values written so far that were shown last, or never.
@@ -43,7 +42,7 @@ struct Sightings<'a> {
 
 pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let history = question.history;
-    let mut registers: BTreeMap<&str, Register<'_>> = BTreeMap::new();
+    let mut registers: SortedMap<&str, Register<'_>> = SortedMap::new();
     let possible = || history.operations().filter(|it| !it.is_fail());
     for operation in possible() {
         if !registers.entry(&operation.key).or_default().add(operation) {

@@ -5,8 +5,7 @@
 //! offset 0 until nothing more arrives, and `drain_to` until it has every acknowledged message.
 //! `commit_offsets` and `list_committed_offsets` return a list of `[key, offset]`.
 
-use std::collections::BTreeMap;
-
+use seedbed_ordered::SortedMap;
 use seedbed_sim::Instant;
 
 use super::{end, first_of, node, requiring_finals, succeeded, witness, words};
@@ -32,17 +31,17 @@ struct Violation<'a> {
 #[derive(Default)]
 struct Logs<'a> {
     /// The message at each key and offset.
-    messages: BTreeMap<(i64, i64), (i64, &'a Operation)>,
+    messages: SortedMap<(i64, i64), (i64, &'a Operation)>,
     /// The offset of each key and message.
-    offsets: BTreeMap<(i64, i64), (i64, &'a Operation)>,
+    offsets: SortedMap<(i64, i64), (i64, &'a Operation)>,
     violations: Vec<Violation<'a>>,
 }
 
 pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let history = question.history;
     let mut logs = Logs::default();
-    let mut sends = BTreeMap::new();
-    let mut latest_sends = BTreeMap::new();
+    let mut sends = SortedMap::new();
+    let mut latest_sends = SortedMap::new();
     for operation in history.operations().filter(|it| !it.is_fail()) {
         let Some((key, message)) = sent(operation) else {
             continue;
@@ -156,8 +155,8 @@ impl<'a> Logs<'a> {
     /// An older offset only repeats messages, and so does 0 for a key without commits.
     fn check_commits(&mut self, history: &'a History, polls: &[Poll<'a>]) {
         // The highest offset of each key that a commit may have named, and since when.
-        let mut limits: BTreeMap<i64, Vec<(Instant, i64)>> = BTreeMap::new();
-        let mut received: BTreeMap<_, Vec<(i64, i64)>> = BTreeMap::new();
+        let mut limits: SortedMap<i64, Vec<(Instant, i64)>> = SortedMap::new();
+        let mut received: SortedMap<_, Vec<(i64, i64)>> = SortedMap::new();
         let mut polls = polls.iter().peekable();
         for operation in history.operations() {
             let own = received.entry(operation.session).or_default();

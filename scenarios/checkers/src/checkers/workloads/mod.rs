@@ -17,8 +17,7 @@ mod log;
 mod progress;
 mod set;
 
-use std::collections::BTreeMap;
-
+use seedbed_ordered::SortedMap;
 use seedbed_sim::Instant;
 
 pub(crate) use set::stable_latencies;
@@ -114,7 +113,7 @@ fn echo(question: &Question<'_>) -> Result<Ruling, Unsupported> {
 
 fn unique_ids(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let history = question.history;
-    let mut firsts = BTreeMap::new();
+    let mut firsts = SortedMap::new();
     let repeats = succeeded(history, "generate").filter_map(|operation| {
         let id = operation.returned()?;
         let first = *firsts.entry(id).or_insert(operation);

@@ -1,7 +1,6 @@
 //! Checks that a program does its work at all, because one that does nothing breaks no other rule.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_sim::Span;
 
 use super::log::offsets;
@@ -28,7 +27,7 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
         ))
     };
     let requests = Vec::from_iter(history.operations().filter(|it| was_sent(it)));
-    let mut by_type: BTreeMap<&str, Vec<&Operation>> = BTreeMap::new();
+    let mut by_type: SortedMap<&str, Vec<&Operation>> = SortedMap::new();
     for operation in &requests {
         by_type
             .entry(words(operation).next().unwrap_or(noun(operation)))
@@ -103,7 +102,7 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
 /// Returns a write and its client's later read, if no read found anything but its own transaction's
 /// writes.
 fn never_stored<'a>(requests: &[&'a Operation]) -> Option<[&'a Operation; 2]> {
-    let (mut writers, mut misses) = (BTreeMap::new(), Vec::new());
+    let (mut writers, mut misses) = (SortedMap::new(), Vec::new());
     for &transaction in requests.iter().filter(|it| it.is_ok()) {
         for access in transaction.returned()?.as_list()? {
             let [Value::Text(verb), key, value] = access.as_list()? else {
@@ -126,7 +125,7 @@ fn never_stored<'a>(requests: &[&'a Operation]) -> Option<[&'a Operation; 2]> {
 
 /// Returns a commit and a later list at the same node, if no list had an offset above 0.
 fn never_listed<'a>(requests: &[&'a Operation]) -> Option<[&'a Operation; 2]> {
-    let (mut commits, mut misses) = (BTreeMap::new(), Vec::new());
+    let (mut commits, mut misses) = (SortedMap::new(), Vec::new());
     for &request in requests.iter().filter(|it| it.is_ok()) {
         let above_zero = || offsets(request).into_iter().flatten().filter(|it| it.1 > 0);
         let mut words = words(request);
@@ -154,7 +153,7 @@ fn mostly_waited_in_vain(requests: &[&Operation]) -> bool {
     let ended = || requests.iter().filter(|it| it.completed.is_some());
     let since =
         |start: &Operation, it| u128::from(end(it).as_nanos() - start.invoked_at.as_nanos());
-    let clients = BTreeSet::from_iter(ended().map(|it| &it.user));
+    let clients = SortedSet::from_iter(ended().map(|it| &it.user));
     let length = ended().map(|it| since(requests[0], it)).max().unwrap_or(0);
     let wasted: u128 = ended()
         .filter(|it| !it.is_ok() && !it.is_fail())

@@ -1,7 +1,6 @@
 //! A set that only grows: its final contents, and the time that its elements take to spread.
 
-use std::collections::BTreeMap;
-
+use seedbed_ordered::SortedMap;
 use seedbed_sim::Span;
 
 use super::{end, finals, first_of, node, requiring_finals, witness};
@@ -20,7 +19,7 @@ struct Element<'a> {
 /// The elements of a history.
 #[derive(Default)]
 struct Elements<'a> {
-    by_value: BTreeMap<&'a Value, Element<'a>>,
+    by_value: SortedMap<&'a Value, Element<'a>>,
     /// The first read of an element that nobody had begun to add, or whose insertion failed.
     unexpected: Option<(&'a Operation, &'a Value)>,
 }

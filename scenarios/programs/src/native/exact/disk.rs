@@ -3,12 +3,12 @@
 //! In a crash test, each one waits for the next step. A crash can therefore come between any two of
 //! them, and between any of them and a message. Other system calls leave nothing behind.
 
-use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
 use nix::errno::Errno;
 use nix::libc::{O_TMPFILE, SYS_sync, SYS_syncfs};
+use seedbed_ordered::SortedMap;
 use seedbed_sim::{Seed, Stream};
 
 use super::calls::{Call, Reply};
@@ -29,7 +29,7 @@ pub(super) struct Disk {
     /// The model, if the power can fail.
     pub(super) folder: Option<Folder>,
     /// The operations that wait for the next step, by the aliases of their threads.
-    waiting: BTreeMap<i64, FileOperation>,
+    waiting: SortedMap<i64, FileOperation>,
     has_left_folder: bool,
 }
 

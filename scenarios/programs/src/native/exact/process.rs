@@ -1,6 +1,5 @@
 //! Access to a traced process: its memory, its file descriptors and its copy of the clock.
 
-use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs::File;
 use std::io::{IoSlice, IoSliceMut};
@@ -13,6 +12,7 @@ use nix::libc::{self, user_regs_struct};
 use nix::sys::uio::{RemoteIoVec, process_vm_readv, process_vm_writev};
 use nix::unistd::Pid;
 use rustix::process::{PidfdFlags, PidfdGetfdFlags, pidfd_getfd, pidfd_open};
+use seedbed_ordered::SortedMap;
 
 use super::vdso;
 
@@ -25,7 +25,7 @@ pub(super) struct Clock {
 }
 
 /// Words of a process's memory, by their addresses.
-pub(super) type Words = BTreeMap<u64, u32>;
+pub(super) type Words = SortedMap<u64, u32>;
 
 pub(super) struct Process {
     /// The processes that this one has started, including those that have ended.

@@ -6,7 +6,6 @@
 
 #![allow(non_upper_case_globals, reason = "the names of libc's constants")]
 
-use std::collections::BTreeMap;
 use std::fs;
 use std::os::fd::OwnedFd;
 
@@ -16,6 +15,7 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use rustix::event::{PollFd, PollFlags};
 use rustix::time::{Itimerspec, TimerfdTimerFlags, Timespec, timerfd_gettime, timerfd_settime};
+use seedbed_ordered::SortedMap;
 
 use super::calls::{Call, NANOS_PER_SEC};
 use super::tracer::Tracer;
@@ -35,7 +35,7 @@ const THREAD_SIGNAL: i32 = 32;
 
 #[derive(Default)]
 pub(super) struct Timers {
-    all: BTreeMap<i32, Timer>,
+    all: SortedMap<i32, Timer>,
     count: i32,
 }
 

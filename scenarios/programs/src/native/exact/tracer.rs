@@ -1,6 +1,5 @@
 //! Runs one step of a node by scheduling its threads.
 
-use std::collections::BTreeMap;
 use std::mem;
 use std::process::{Command, ExitStatus};
 use std::sync::Arc;
@@ -10,6 +9,7 @@ use nix::sys::ptrace;
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
 use rustix::process::WaitStatus;
+use seedbed_ordered::SortedMap;
 use seedbed_sim::{Seed, Span, Stream};
 
 use super::calls::{Call, Reply};
@@ -37,7 +37,7 @@ pub(super) struct Tracer {
     pub(super) root: Pid,
     /// The threads of all processes, in the order of their creation.
     pub(super) threads: Vec<Thread>,
-    pub(super) processes: BTreeMap<Pid, Process>,
+    pub(super) processes: SortedMap<Pid, Process>,
     /// New threads that reported their first stop before their parents reported them.
     pub(super) unannounced: Vec<Pid>,
     pub(super) next_alias: i32,
@@ -132,7 +132,7 @@ impl Tracer {
         let mut tracer = Self {
             root,
             threads: Vec::new(),
-            processes: BTreeMap::new(),
+            processes: SortedMap::new(),
             unannounced: Vec::new(),
             next_alias: ALIAS_MIN + 1 + stream("pid").below(1 << 22) as i32,
             clock: Clock::default(),

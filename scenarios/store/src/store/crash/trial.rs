@@ -179,6 +179,7 @@ mod tests {
     use std::convert::Infallible;
 
     use seedbed_sim::DiskConfig;
+    use seedbed_test_size::size;
 
     use super::super::super::engines;
     use super::*;
@@ -192,12 +193,12 @@ mod tests {
     fn every_engine_survives_a_trial_and_says_how_far_it_went() {
         for engine in engines() {
             let mut trial = Trial::of(Some(engine)).unwrap();
-            trial.images = 300;
-            trial.steps = 20;
+            trial.images = size(100, 300);
+            trial.steps = size(10, 20);
             let mut told = 0;
             let report = trial.run(&mut make, |images| told = images).unwrap();
             assert!(report.holds(), "{}", report.to_text());
-            assert!(told >= 300 && report.real_images > 0, "{report:?}");
+            assert!(told >= trial.images && report.real_images > 0, "{report:?}");
             assert_eq!(report.to_json()["violation"], Value::Null);
         }
         assert_eq!(Trial::of(None).unwrap_err(), StoreError::NoEngine);

@@ -10,6 +10,8 @@
 //!   leader  parked: order-17 = two books               facts
 //! ```
 
+use seedbed_ordered::SortSlice;
+
 use super::super::canvas::{Anchor, Area, Canvas, Point, width, wrap};
 use super::super::picture::{MARGIN, TEXT_SIZE, WIDE};
 use super::LINE;
@@ -45,7 +47,7 @@ pub(super) fn description(section: &SectionView) -> String {
         }
         let mut parts: Vec<&str> = row.parts.iter().map(|part| &*part.words).collect();
         if section.places == PlacesView::Thousandths {
-            parts.sort_unstable();
+            parts.order();
             parts.dedup();
         }
         if parts.is_empty() {
@@ -137,7 +139,7 @@ impl<'a> Drawing<'a> {
         }
         // Each label has its own line. The leftmost is highest, so that no mark crosses a label.
         let mut marks = Vec::from_iter(&self.section.marks);
-        marks.sort_by_key(|it| std::cmp::Reverse(it.at));
+        marks.order_by_key(|it| std::cmp::Reverse(it.at));
         for (line, mark) in marks.into_iter().enumerate() {
             let Some(x) = self
                 .x(mark.at)

@@ -3,6 +3,7 @@
 
 use seedbed_checkers::checkers::Clock;
 use seedbed_checkers::history::Place;
+use seedbed_ordered::SortSlice;
 use seedbed_sim::Instant;
 
 use super::choose::Shown;
@@ -84,7 +85,7 @@ fn parts(timeline: &Timeline<'_>, shown: &Shown) -> Vec<f64> {
     let times: Vec<Instant> = shown.places.iter().map(|&p| time_of(history, p)).collect();
     let gap = |index: usize| times[index].since(times[index - 1]).as_nanos();
     let mut gaps: Vec<u64> = (1..times.len()).map(gap).collect();
-    gaps.sort_unstable();
+    gaps.order();
     let usual = gaps.get(gaps.len() / 2).copied().unwrap_or(0).max(1) as f64;
     let mut parts = vec![0.0];
     for index in 1..times.len() {

@@ -1,13 +1,12 @@
 //! The selection of operations for a timeline, which consists of the witness and the operations
 //! around the offending operation.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use seedbed_checkers::checkers::Clock;
 use seedbed_checkers::history::{
     Completion, Function, History, HistoryEvent, KeyId, Operation, OperationId, Place, ProcessId,
     Value,
 };
+use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
 
 use super::Timeline;
 use crate::draw::canvas::width;
@@ -69,23 +68,23 @@ impl Shown {
         let history = timeline.history;
         let told: &[OperationId] = timeline.fallen.map_or(&[], |(_, w)| &w.operations);
         let told_from = told.len().saturating_sub(WITNESS_MAX);
-        let keys: BTreeSet<KeyId> = told.iter().map(|&id| history.key_id(id)).collect();
+        let keys: SortedSet<KeyId> = told.iter().map(|&id| history.key_id(id)).collect();
         let ids = pick(history, &told[told_from..], &keys);
         let lanes = lanes(history, &ids);
         let is_one_key = ids
             .iter()
             .map(|&id| history.key_id(id))
-            .collect::<BTreeSet<_>>();
+            .collect::<SortedSet<_>>();
         let bars: Vec<Bar> = ids
             .iter()
             .map(|&id| bar(history, id, &lanes, told, is_one_key.len() == 1))
             .collect();
         let ends = bars.iter().flat_map(|bar| [Some(bar.from), bar.to]);
-        let places: BTreeSet<Place> = ends.flatten().collect();
+        let places: SortedSet<Place> = ends.flatten().collect();
         let places: Vec<Place> = places.into_iter().collect();
         let of_keys = |o: &&Operation| keys.is_empty() || keys.contains(&history.key_id(o.id));
         let count = history.operations().filter(of_keys).count();
-        let processes: BTreeSet<ProcessId> = history.operations().map(|o| o.process).collect();
+        let processes: SortedSet<ProcessId> = history.operations().map(|o| o.process).collect();
         Self {
             skipped: skipped(history, &ids, &places, &keys),
             processes_left_out: processes.len() - lanes.len(),
@@ -106,9 +105,9 @@ impl Shown {
 }
 
 /// Returns the operations to show, in order of invocation.
-fn pick(history: &History, told: &[OperationId], keys: &BTreeSet<KeyId>) -> Vec<OperationId> {
-    let mut chosen: BTreeSet<OperationId> = told.iter().copied().collect();
-    let mut lanes: BTreeSet<ProcessId> = told
+fn pick(history: &History, told: &[OperationId], keys: &SortedSet<KeyId>) -> Vec<OperationId> {
+    let mut chosen: SortedSet<OperationId> = told.iter().copied().collect();
+    let mut lanes: SortedSet<ProcessId> = told
         .iter()
         .map(|&id| history.operation(id).process)
         .collect();
@@ -131,7 +130,7 @@ fn pick(history: &History, told: &[OperationId], keys: &BTreeSet<KeyId>) -> Vec<
 fn neighbours(
     history: &History,
     culprit: Option<OperationId>,
-    keys: &BTreeSet<KeyId>,
+    keys: &SortedSet<KeyId>,
 ) -> impl Iterator<Item = OperationId> {
     let middle = culprit.map_or(0, |id| {
         history.completed(id).unwrap_or(history.invoked(id)).0
@@ -145,7 +144,7 @@ fn neighbours(
         .filter(|(_, id)| keys.is_empty() || keys.contains(&history.key_id(*id)))
         .collect();
     // Operations that began after the culprit ended matter least.
-    near.sort_by_key(|&(apart, id)| {
+    near.order_by_key(|&(apart, id)| {
         let is_later = culprit.is_some() && history.invoked(id).0 > middle;
         (apart * if is_later { 4 } else { 1 }, id)
     });
@@ -154,14 +153,14 @@ fn neighbours(
 
 /// Returns one lane per process, in order of process number.
 fn lanes(history: &History, ids: &[OperationId]) -> Vec<Lane> {
-    let mut users: BTreeMap<ProcessId, String> = BTreeMap::new();
+    let mut users: SortedMap<ProcessId, String> = SortedMap::new();
     for &id in ids {
         let operation = history.operation(id);
         users
             .entry(operation.process)
             .or_insert_with(|| short(&operation.user));
     }
-    let mut names: BTreeMap<String, usize> = BTreeMap::new();
+    let mut names: SortedMap<String, usize> = SortedMap::new();
     for name in users.values() {
         *names.entry(name.clone()).or_default() += 1;
     }
@@ -209,7 +208,7 @@ fn skipped(
     history: &History,
     ids: &[OperationId],
     places: &[Place],
-    keys: &BTreeSet<KeyId>,
+    keys: &SortedSet<KeyId>,
 ) -> Vec<u32> {
     let mut counts = vec![0; places.len() + 1];
     for operation in history.operations() {

@@ -2,6 +2,7 @@
 
 use seedbed_checkers::checkers::Clock;
 use seedbed_checkers::history::Place;
+use seedbed_ordered::SortSlice;
 use seedbed_text::layout::shorten;
 
 use super::axis::Axis;
@@ -242,7 +243,7 @@ impl Drawing<'_> {
     fn breaks(&mut self) {
         let skipped = self.shown.skipped.iter().copied().enumerate();
         let mut gaps: Vec<(usize, u32)> = skipped.filter(|&(_, count)| count > 0).collect();
-        gaps.sort_by_key(|&(index, count)| (std::cmp::Reverse(count), index));
+        gaps.order_by_key(|&(index, count)| (std::cmp::Reverse(count), index));
         let (top, bottom) = (AXIS + 2.0, self.bottom());
         let mut taken: Vec<(f64, f64)> = Vec::new();
         for (index, skipped) in gaps.into_iter().take(BREAKS_MAX) {
@@ -388,7 +389,7 @@ impl Drawing<'_> {
     /// witness.
     fn labels(&mut self) {
         let mut bars: Vec<&Bar> = self.shown.bars.iter().collect();
-        bars.sort_by_key(|bar| (bar.witness.is_none(), bar.from));
+        bars.order_by_key(|bar| (bar.witness.is_none(), bar.from));
         // A label must not overlap another bar.
         let areas: Vec<Area> = bars.iter().map(|bar| self.area(bar)).collect();
         for (bar, area) in bars.iter().zip(&areas) {

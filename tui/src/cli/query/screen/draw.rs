@@ -14,10 +14,10 @@ use super::editor::{columns, row_of, shown};
 use super::layout::{Layout, shows_all_panels, text_area};
 use super::model::{Model, Panel};
 use super::{panels, status};
-use crate::canvas::{Canvas, Target};
-use crate::layout::{SMALLEST, padded};
-use crate::text;
-use crate::theme::Tint;
+use seedbed_lab::canvas::{Canvas, Target};
+use seedbed_lab::layout::{SMALLEST, padded};
+use seedbed_lab::text;
+use seedbed_lab::theme::Tint;
 
 /// Draws the screen into a new buffer.
 pub(super) fn screen(model: &Model) -> Buffer {

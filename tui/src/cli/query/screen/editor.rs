@@ -6,7 +6,7 @@ use std::ops::Range;
 use seedbed_scenarios::visible;
 use unicode_segmentation::UnicodeSegmentation;
 
-use crate::text;
+use seedbed_lab::text;
 
 /// The text being edited, and earlier texts.
 #[derive(Clone, Debug, Default)]

@@ -10,13 +10,14 @@
 //! that is reached again is dimmed. If the edges of a vertex do not fit beside it, they start again at
 //! the left margin.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
+use seedbed_ordered::SortedMap;
 use seedbed_scenarios::visible;
 use seedbed_workbench::query::{GraphElement, Language, Rows, Value};
 
-use crate::text;
-use crate::theme::Tint;
+use seedbed_lab::text;
+use seedbed_lab::theme::Tint;
 
 /// The number of rows, of vertices and of edges up to which a result is drawn.
 const ITEMS_MAX: usize = 60;
@@ -74,7 +75,7 @@ impl Graph {
     }
 
     fn add_elements(&mut self, result: &Rows) -> Option<()> {
-        let mut edges = BTreeMap::new();
+        let mut edges = SortedMap::new();
         for element in result.rows.iter().flatten().flat_map(GraphElement::all_in) {
             match element {
                 GraphElement::Vertex { id, caption } => {
@@ -120,7 +121,7 @@ impl Graph {
 
     /// Numbers the vertices that would look alike.
     fn number_equal_captions(&mut self) {
-        let mut counts = BTreeMap::new();
+        let mut counts = SortedMap::new();
         for (_, caption) in &mut self.vertices {
             let count = counts.entry(caption.clone()).or_insert(0);
             *count += 1;

@@ -3,7 +3,7 @@
 use crossterm::event::{Event, KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 
 use super::editor::Motion;
-use crate::actions::Key;
+use seedbed_lab::actions::Key;
 
 /// The meaning of a key or of pasted text.
 #[derive(Clone, Debug, PartialEq, Eq)]

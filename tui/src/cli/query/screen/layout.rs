@@ -4,7 +4,7 @@ use ratatui::layout::Rect;
 
 use super::model::{Model, Panel};
 use super::status;
-use crate::layout::{Size, inside, padded, split_left, split_top};
+use seedbed_lab::layout::{Size, inside, padded, split_left, split_top};
 
 /// The smallest screen that shows all panels at once.
 const LARGE: Size = Size {

@@ -40,8 +40,8 @@ use self::update::{Effect, update};
 use crate::cli::arguments::parse_size;
 use crate::cli::draw::encode_screen;
 use crate::cli::explore::preferred_theme;
-use crate::layout::{SMALLEST, Size};
-use crate::theme::Theme;
+use seedbed_lab::layout::{SMALLEST, Size};
+use seedbed_lab::theme::Theme;
 
 /// The example for a database without tables.
 const FIRST_TABLE: &str = "\

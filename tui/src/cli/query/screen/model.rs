@@ -10,8 +10,8 @@ use seedbed_workbench::query::{Database, Footprint, Language, Report};
 
 use super::editor::Editor;
 use super::graph::Graph;
-use crate::layout::Size;
-use crate::theme::Theme;
+use seedbed_lab::layout::Size;
+use seedbed_lab::theme::Theme;
 
 /// Everything that the screen shows.
 #[derive(Clone, Debug)]

@@ -10,8 +10,8 @@ use seedbed_workbench::render::{self, bytes, counted, grouped};
 use super::command::{COMMANDS, sample_menu};
 use super::input::KEYS;
 use super::model::{Model, Outcome, Panel, Schema, Scroll};
-use crate::text;
-use crate::theme::{Theme, Tint};
+use seedbed_lab::text;
+use seedbed_lab::theme::{Theme, Tint};
 
 const ABOUT: [(Panel, &str); 4] = [
     (

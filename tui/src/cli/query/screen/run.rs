@@ -1,9 +1,9 @@
 //! Runs the editor's text, and puts the outcome in the model.
 
-use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use seedbed_ordered::{SortSlice, SortedSet};
 use seedbed_scenarios::file::Diagnostic;
 use seedbed_workbench::query::{Database, Footprint, Language, Rows, Sink, Step, Value};
 use seedbed_workbench::sample::Sample;
@@ -136,7 +136,7 @@ impl Run<'_, '_> {
             let rows = table.lines().take(2 + self.kept.rows.len());
             lines.extend(rows.map(str::to_owned));
         }
-        let mut tables = BTreeSet::new();
+        let mut tables = SortedSet::new();
         report
             .plan
             .iter()
@@ -161,7 +161,7 @@ impl Run<'_, '_> {
 
     fn map(
         &mut self,
-        tables: &BTreeSet<String>,
+        tables: &SortedSet<String>,
         database: &mut Database<'_>,
     ) -> Result<Vec<Footprint>, String> {
         let mut footprints = Vec::new();
@@ -173,12 +173,12 @@ impl Run<'_, '_> {
             footprints.push(regions.map_err(|error| format!("There is no map: {error}."))?);
         }
         // The largest table usually explains the cost, so it comes first.
-        footprints.sort_by_key(|it| it.iter().map(|it| it.stored_bytes).sum::<u64>());
+        footprints.order_by_key(|it| it.iter().map(|it| it.stored_bytes).sum::<u64>());
         Ok(footprints.into_iter().rev().flatten().collect())
     }
 }
 
-fn add_tables(step: &Step, tables: &mut BTreeSet<String>) {
+fn add_tables(step: &Step, tables: &mut SortedSet<String>) {
     tables.extend(step.table.clone());
     step.inputs.iter().for_each(|it| add_tables(it, tables));
 }

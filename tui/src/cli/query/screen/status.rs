@@ -5,8 +5,8 @@ use seedbed_workbench::render;
 use super::layout::{is_large, shows_all_panels};
 use super::model::{Model, Outcome, Status};
 use super::run::earlier_statements;
-use crate::text;
-use crate::theme::Tint;
+use seedbed_lab::text;
+use seedbed_lab::theme::Tint;
 
 /// Returns the lines of the message, and their tint.
 pub(super) fn message(model: &Model) -> (Vec<String>, Tint) {

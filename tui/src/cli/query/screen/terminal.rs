@@ -19,7 +19,7 @@ use super::model::{Model, Status};
 use super::run::run;
 use super::update::{Effect, update};
 use crate::cli::explore::Screen;
-use crate::layout::Size;
+use seedbed_lab::layout::Size;
 
 /// The interval between frames while a statement runs, and between checks for a signal.
 const TICK: Duration = Duration::from_millis(100);

@@ -9,7 +9,7 @@ use seedbed_workbench::{DISK_BYTES_DEFAULT, sample, simulated_disk};
 
 use super::editor::Motion;
 use super::*;
-use crate::canvas::to_text;
+use seedbed_lab::canvas::to_text;
 
 const SMALL: Size = Size {
     width: 80,

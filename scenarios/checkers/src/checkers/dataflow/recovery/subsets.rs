@@ -4,7 +4,7 @@
 //! freed. A subset is suspect if chance does not explain its failures. Without enough evidence for
 //! a violation, the check gives no verdict.
 
-use std::collections::BTreeMap;
+use seedbed_ordered::SortedMap;
 
 use super::super::{System, excerpt, statement};
 use super::{Aftermath, Outcomes, Period};
@@ -105,8 +105,8 @@ pub(super) fn check(whole: &Aftermath<'_>, system: &System) -> Option<Judgement>
     doubt.map(Judgement::NotJudged)
 }
 
-fn split<'a>(whole: &Aftermath<'a>) -> BTreeMap<Scope<'a>, Subset<'a>> {
-    let mut subsets = BTreeMap::<Scope<'a>, Subset<'a>>::new();
+fn split<'a>(whole: &Aftermath<'a>) -> SortedMap<Scope<'a>, Subset<'a>> {
+    let mut subsets = SortedMap::<Scope<'a>, Subset<'a>>::new();
     for operation in whole.history.operations() {
         let mut words = statement(operation).split_ascii_whitespace();
         let handler = words.next().unwrap_or_default();

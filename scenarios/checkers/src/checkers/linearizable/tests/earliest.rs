@@ -3,6 +3,7 @@
 
 use crate::checkers::linearizable::CulpritLimits;
 use proptest::prelude::*;
+use seedbed_test_size::size;
 
 use super::{Kind, on_kinds, question, setting, show};
 use crate::checkers::linearizable::{self, Judge, Precedence, explain};
@@ -65,13 +66,14 @@ fn what_falls_early_is_found_without_searching_a_hard_key_to_its_end() {
 
 #[test]
 fn a_hard_key_leaves_others_enough_of_the_budget() {
+    let budget = size(5_000, 50_000);
     for keys in [1, 3] {
         let mut s = Sketch::new();
         for key in 0..keys {
             hard_queue(&mut s, &format!("hard {key}"));
         }
         assert!(matches!(
-            judged(&s.history, 50_000).finding,
+            judged(&s.history, budget).finding,
             Finding::Undecided(_)
         ));
         // The same element is enqueued twice, so the fast path cannot decide this key.
@@ -79,7 +81,7 @@ fn a_hard_key_leaves_others_enough_of_the_budget() {
         put(&mut s, "easy", 1);
         put(&mut s, "easy", 2);
         let wrong = take(&mut s, "easy", 2);
-        assert_eq!(culprit(&judged(&s.history, 50_000).finding), wrong);
+        assert_eq!(culprit(&judged(&s.history, budget).finding), wrong);
     }
 }
 
@@ -111,7 +113,7 @@ fn the_first_fall_of_all_keys_is_the_one_that_is_told() {
             sessions: 4,
             operations_max: 20,
         });
-        on_kinds(100, kinds, |_, history| {
+        on_kinds(size(20, 100), kinds, |_, history| {
             let setting = setting(model);
             let ruling = linearizable::check(&question(history, &setting)).expect("supported");
             let told = match &ruling.finding {
@@ -122,6 +124,6 @@ fn the_first_fall_of_all_keys_is_the_one_that_is_told() {
             fell += usize::from(told.is_some());
             Ok(())
         });
-        assert!(fell > 50, "{model:?}: {fell} fell");
+        assert!(fell > size(10, 50), "{model:?}: {fell} fell");
     }
 }

@@ -10,6 +10,7 @@ use proptest::prelude::*;
 use proptest::test_runner::{Config, TestRunner};
 
 use seedbed_sim::Instant;
+use seedbed_test_size::{cases, size};
 
 use crate::checkers::linearizable::{self, Decision, Duty, Judge, Precedence, explain};
 use crate::checkers::{
@@ -263,8 +264,10 @@ fn show(history: &History) -> String {
 /// Compares a model's verdicts with the oracle's, and checks that each verdict occurred often
 /// enough.
 fn agrees_with_the_oracle(model: Model, by: Precedence) {
+    // One test goes through all models in session order, so it tries fewer histories of each.
+    let count = size(if by == Precedence::Session { 25 } else { 80 }, 400);
     let (mut held, mut fell) = (0, 0);
-    on_histories(400, model, |kind, history| {
+    on_histories(count, model, |kind, history| {
         let holds = Oracle::new(history, model, by).holds_all();
         let expected = if holds {
             Decision::Holds
@@ -281,8 +284,8 @@ fn agrees_with_the_oracle(model: Model, by: Precedence) {
         *if holds { &mut held } else { &mut fell } += 1;
         Ok(())
     });
-    assert!(held > 2_000, "{held} held");
-    assert!(fell > 200, "{fell} fell");
+    assert!(held > 5 * count, "{held} held");
+    assert!(fell > count / 2, "{fell} fell");
 }
 
 #[test]
@@ -337,7 +340,7 @@ fn keys_that_held_anything_at_first_are_judged_as_by_trying_all_beginnings() {
                 wrong: kind.wrong * 3,
                 ..kind
             });
-            on_kinds(110, kinds, |_, history| {
+            on_kinds(cases(110), kinds, |_, history| {
                 let holds = Oracle::of_any_beginning(history, model, by).holds_all();
                 let setting = Setting {
                     initial_state: InitialState::Any,
@@ -356,8 +359,8 @@ fn keys_that_held_anything_at_first_are_judged_as_by_trying_all_beginnings() {
                 Ok(())
             });
         }
-        assert!(held + fell >= 10_000, "{held} held, {fell} fell");
-        assert!(fell > 200, "{fell} fell");
+        assert!(held + fell >= cases(10_000), "{held} held, {fell} fell");
+        assert!(fell > cases(200), "{fell} fell");
     }
 }
 
@@ -376,7 +379,7 @@ fn parts_of_histories_are_judged_as_by_trying_all_orders() {
         models::all().flat_map(|m| [(m, Precedence::RealTime), (m, Precedence::Session)])
     {
         let mut changed = 0;
-        on_histories(60, model, |_, history| {
+        on_histories(size(30, 60), model, |_, history| {
             for mask in [0b0110_1001_u64, 0b1101_0010, 0b0011_1100] {
                 let kept: Vec<(OperationId, Duty)> = history
                     .operations()
@@ -404,7 +407,7 @@ fn parts_of_histories_are_judged_as_by_trying_all_orders() {
             }
             Ok(())
         });
-        assert!(changed > 10, "{model:?}: {changed} violated");
+        assert!(changed > size(2, 10), "{model:?}: {changed} violated");
     }
 }
 
@@ -414,7 +417,7 @@ fn parts_of_histories_are_judged_as_by_trying_all_orders() {
 fn the_culprit_is_one_demand_too_many_and_its_legal_answers_are_all_found() {
     for model in models::all() {
         let mut fell = 0;
-        on_histories(100, model, |_, history| {
+        on_histories(size(25, 100), model, |_, history| {
             if Oracle::new(history, model, Precedence::RealTime).holds_all() {
                 return Ok(());
             }
@@ -458,7 +461,7 @@ fn the_culprit_is_one_demand_too_many_and_its_legal_answers_are_all_found() {
             fell += 1;
             Ok(())
         });
-        assert!(fell > 50, "{model:?}: {fell} fell");
+        assert!(fell > size(12, 50), "{model:?}: {fell} fell");
     }
 }
 

@@ -89,7 +89,7 @@ fn judge(history: &History) -> Judge<'_> {
 #[test]
 fn queues_of_unique_elements_are_judged_as_by_trying_all_orders() {
     let mut tally = Tally::default();
-    on_kinds(1_500, kinds(7), |_, history| {
+    on_kinds(size::cases(1_500), kinds(7), |_, history| {
         for kept in parts(history) {
             tally.compare(&mut judge(history), &kept, |_| {
                 Oracle::new(history, Model::Queue, Precedence::RealTime).holds(&kept)
@@ -97,18 +97,19 @@ fn queues_of_unique_elements_are_judged_as_by_trying_all_orders() {
         }
         Ok(())
     });
-    assert!(tally.held > 10_000, "{tally:?}");
-    assert!(tally.fell > 2_000, "{tally:?}");
-    assert!(tally.unclear < 500, "{tally:?}");
+    assert!(tally.held > size::cases(10_000), "{tally:?}");
+    assert!(tally.fell > size::cases(2_000), "{tally:?}");
+    assert!(tally.unclear < size::cases(500), "{tally:?}");
 }
 
 /// These histories are too long for the oracle, so the search serves as the reference. Other tests
 /// compare the search with the oracle.
 #[test]
 fn longer_queues_of_unique_elements_are_judged_as_by_searching() {
+    let count = size::size(20, 500);
     let mut tally = Tally::default();
     let mut out_of_budget = 0;
-    on_kinds(size::cases(500), kinds(24), |_, history| {
+    on_kinds(count, kinds(24), |_, history| {
         let mut judge = judge(history);
         judge.budget.states = 10_000;
         let kept = judge.everything();
@@ -119,13 +120,10 @@ fn longer_queues_of_unique_elements_are_judged_as_by_searching() {
         }
         Ok(())
     });
-    assert!(tally.held > size::cases(500), "{tally:?}");
-    assert!(tally.fell > size::cases(500), "{tally:?}");
+    assert!(tally.held > count, "{tally:?}");
+    assert!(tally.fell > count, "{tally:?}");
     assert_eq!(tally.unclear, 0);
-    assert!(
-        out_of_budget < size::cases(500),
-        "{out_of_budget} were not compared"
-    );
+    assert!(out_of_budget < count, "{out_of_budget} were not compared");
 }
 
 /// An element that was enqueued twice does not prevent the other elements from being checked.
@@ -133,7 +131,7 @@ fn longer_queues_of_unique_elements_are_judged_as_by_searching() {
 fn queues_of_repeated_elements_are_never_judged_wrongly() {
     let mut tally = Tally::default();
     let kinds = [0, 2, 4].map(|wrong| kind(wrong, false, false, 7));
-    on_kinds(1_500, kinds, |_, history| {
+    on_kinds(size::cases(1_500), kinds, |_, history| {
         for kept in parts(history) {
             tally.compare(&mut judge(history), &kept, |_| {
                 Oracle::new(history, Model::Queue, Precedence::RealTime).holds(&kept)
@@ -141,8 +139,8 @@ fn queues_of_repeated_elements_are_never_judged_wrongly() {
         }
         Ok(())
     });
-    assert!(tally.held > 2_000, "{tally:?}");
-    assert!(tally.fell > 500, "{tally:?}");
+    assert!(tally.held > size::cases(2_000), "{tally:?}");
+    assert!(tally.fell > size::cases(500), "{tally:?}");
 }
 
 /// Returns the history of a truly atomic queue that `clients` clients keep busy. One outcome in

@@ -1,6 +1,7 @@
 //! Tests that check each minimised `Core` against an oracle.
 
 use seedbed_sim::Instant;
+use seedbed_test_size::size;
 
 use crate::checkers::witness::{Core, minimise};
 use crate::checkers::{Model, Order, Question, Setting, consistent_prefix, models};
@@ -50,7 +51,7 @@ fn for_each_core(mut see: impl FnMut(&History, &Setting, &Core)) {
         for order in [Order::RealTime, Order::Session] {
             let setting = setting(model, order);
             let mut violated = 0;
-            for seed in 0..220 {
+            for seed in 0..size(30, 220) {
                 let history = random(seed, model, 7);
                 let core = core(&history, &setting);
                 assert_eq!(core.is_some(), is_violated(&history, &setting), "{seed}");
@@ -59,7 +60,7 @@ fn for_each_core(mut see: impl FnMut(&History, &Setting, &Core)) {
                     see(&history, &setting, &core);
                 }
             }
-            assert!(violated > 30, "{model:?}, {order:?}: {violated}");
+            assert!(violated > size(2, 30), "{model:?}, {order:?}: {violated}");
         }
     }
 }
@@ -155,7 +156,7 @@ fn what_is_named_as_legal_is_legal() {
             named += 1;
         }
     });
-    assert!(named > 300, "{named}");
+    assert!(named > size(40, 300), "{named}");
 }
 
 /// Checks that alternative results are also tested against the other keys' operations that prove

@@ -2,6 +2,7 @@
 //! violation must still be cheap to find and explain.
 
 use seedbed_sim::Instant;
+use seedbed_test_size::{chosen, size};
 
 use crate::checkers::models::table::mix;
 use crate::checkers::witness::search::CoreSearch;
@@ -47,7 +48,7 @@ fn question<'a>(history: &'a History, setting: &'a Setting) -> Question<'a> {
 #[test]
 fn sequential_consistency_does_not_search_beyond_an_early_violation() {
     for (seed, keys) in [(1, 20), (2, 100), (3, 5)] {
-        for operations in [1_000, 4_000] {
+        for operations in chosen([1_000, 4_000], |&it| it == 1_000) {
             let (history, mut setting) =
                 (lagging_reads(seed, operations, keys), Setting::default());
             setting.budget.states = 300_000;
@@ -61,7 +62,10 @@ fn sequential_consistency_does_not_search_beyond_an_early_violation() {
 #[test]
 fn the_ladder_and_its_stories_cost_a_few_passes_over_a_history_with_deletes() {
     for (seed, keys) in [(1, 20), (2, 100)] {
-        let (history, setting) = (lagging_reads(seed, 1_500, keys), Setting::default());
+        let (history, setting) = (
+            lagging_reads(seed, size(500, 1_500), keys),
+            Setting::default(),
+        );
         let question = question(&history, &setting);
         for standing in guarantee::ladder(&question).expect("registers") {
             let Finding::Violated { first, .. } = &standing.finding else {
@@ -74,7 +78,11 @@ fn the_ladder_and_its_stories_cost_a_few_passes_over_a_history_with_deletes() {
             let mut bench = CoreSearch::for_guarantee(&question, entry.name, entry.check());
             assert!(bench.core(&first.operations).is_some(), "{}", entry.name);
             let cost = standing.states + bench.cost;
-            assert!(cost < 200_000, "{seed}: {} cost {cost}", entry.name);
+            assert!(
+                cost < size(70_000, 200_000),
+                "{seed}: {} cost {cost}",
+                entry.name
+            );
         }
     }
 }

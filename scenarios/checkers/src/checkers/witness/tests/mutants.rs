@@ -2,6 +2,7 @@
 //! culprit.
 
 use seedbed_sim::Instant;
+use seedbed_test_size::size;
 
 use crate::checkers::witness::minimise;
 use crate::checkers::{Check, Model, Order, Question, Ruling, Unsupported, Witness};
@@ -203,9 +204,9 @@ fn stale_judge(question: &Question<'_>) -> Result<Ruling, Unsupported> {
 }
 
 #[test]
-fn a_hundred_thousand_operations_cost_some_looks_at_them() {
-    let sketch = legal(7, 100_000, 20);
-    let (read, old) = stale(&sketch.history, 40_000).expect("a late read");
+fn a_long_history_costs_some_looks_at_its_operations() {
+    let sketch = legal(7, size(5_000, 100_000), 20);
+    let (read, old) = stale(&sketch.history, size(2_000, 40_000)).expect("a late read");
     let history = with_answer(&sketch.history, read, &old);
     let events = history.len() as u64;
     // The checker names the culprit, so one pass covers the earlier operations and another finds
@@ -224,7 +225,8 @@ fn a_hundred_thousand_operations_cost_some_looks_at_them() {
     let (found, operations, cost) =
         culprit(&history, stale_judge, &first.operations).expect("it is wrong");
     assert_eq!((found, operations), (read, 3));
-    assert!(cost < 12 * events, "{cost} for {events}");
+    // The shorter history costs about 18 looks at each event.
+    assert!(cost < size(20, 12) * events, "{cost} for {events}");
 }
 
 #[test]

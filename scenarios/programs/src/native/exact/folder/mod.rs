@@ -16,7 +16,6 @@ mod contents;
 mod names;
 mod power;
 
-use std::collections::BTreeMap;
 use std::fs::{self, File, Metadata};
 use std::io;
 use std::os::unix::fs::{FileExt, MetadataExt};
@@ -27,6 +26,7 @@ use crate::native::files;
 use crate::{FileOperation, LostChange};
 use contents::{Contents, Edit};
 use names::{Entry, Names};
+use seedbed_ordered::SortedMap;
 
 /// The size of the largest file, since the model holds a copy of it in memory.
 const FILE_BYTES_MAX: u64 = 1 << 30;
@@ -39,9 +39,9 @@ const ROOT: FileId = FileId(0);
 
 #[derive(Default)]
 pub(super) struct Folder {
-    files: BTreeMap<FileId, Node>,
+    files: SortedMap<FileId, Node>,
     /// The files that have a name now, by inode.
-    ids: BTreeMap<u64, FileId>,
+    ids: SortedMap<u64, FileId>,
     next_id: u64,
     names: Names,
     /// The number of changes so far.

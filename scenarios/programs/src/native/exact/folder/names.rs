@@ -3,16 +3,16 @@
 //! Each change is atomic, even a rename between two folders. Changes to different names survive
 //! independently, but a change never survives without the earlier ones to the same name.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 
+use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_sim::{CrashPolicy, Stream};
 
 use super::{FileId, Stamp};
 
 /// A folder, and a name in it.
 pub(super) type Entry = (FileId, OsString);
-pub(super) type Entries = BTreeMap<Entry, FileId>;
+pub(super) type Entries = SortedMap<Entry, FileId>;
 
 #[derive(Default)]
 pub(super) struct Names {
@@ -51,12 +51,12 @@ impl Names {
 
     /// Makes a folder's changes up to the number `sequence` durable. Returns the files that have
     /// lost a name, and that no power cut can give one back.
-    pub(super) fn sync(&mut self, folder: FileId, sequence: u64) -> BTreeSet<FileId> {
+    pub(super) fn sync(&mut self, folder: FileId, sequence: u64) -> SortedSet<FileId> {
         let is_covered = |it: &Change| {
             it.stamp.sequence <= sequence && it.edits.iter().any(|(entry, _)| entry.0 == folder)
         };
         let chosen = self.with_predecessors(self.unsynced.iter().map(is_covered).collect());
-        let mut released = BTreeSet::new();
+        let mut released = SortedSet::new();
         for (change, is_chosen) in std::mem::take(&mut self.unsynced).into_iter().zip(chosen) {
             if is_chosen {
                 released.extend(apply(&change.edits, &mut self.durable));
@@ -94,7 +94,7 @@ impl Names {
 
     /// Extends a choice of changes by the earlier changes to the same names.
     fn with_predecessors(&self, mut chosen: Vec<bool>) -> Vec<bool> {
-        let mut touched = BTreeSet::new();
+        let mut touched = SortedSet::new();
         for (change, is_chosen) in self.unsynced.iter().zip(&mut chosen).rev() {
             *is_chosen |= change.edits.iter().any(|it| touched.contains(&it.0));
             if *is_chosen {

@@ -1,12 +1,12 @@
 //! A power cut, which replaces a node's folder. The node's processes must have ended.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::fs::{self, File, Permissions};
 use std::io::{self, Write};
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 
+use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
 use seedbed_sim::{CrashPolicy, Stream};
 
 use super::names::Entries;
@@ -34,7 +34,7 @@ impl Folder {
         let (entries, mut lost) = self.names.after_cut(policy, random);
         fs::remove_dir_all(root)?;
         fs::create_dir(root)?;
-        let mut written: BTreeMap<FileId, PathBuf> = BTreeMap::new();
+        let mut written: SortedMap<FileId, PathBuf> = SortedMap::new();
         for (path, id) in paths(&entries) {
             let (path, node) = (root.join(path), &self.files[&id]);
             match (&node.kind, written.get(&id)) {
@@ -54,8 +54,8 @@ impl Folder {
                 (Kind::Other, _) => {}
             }
         }
-        lost.sort_by_key(|it| it.sequence);
-        let mut seen = BTreeSet::new();
+        lost.order_by_key(|it| it.sequence);
+        let mut seen = SortedSet::new();
         lost.retain(|it| seen.insert((&it.operation.path, it.operation.verb.changes_names())));
         let remarks = lost
             .iter()
@@ -92,8 +92,8 @@ impl Folder {
 }
 
 /// Returns the paths that can be reached from the root. A folder precedes its entries.
-fn paths(entries: &Entries) -> BTreeMap<PathBuf, FileId> {
-    let (mut found, mut visited) = (BTreeMap::new(), BTreeSet::new());
+fn paths(entries: &Entries) -> SortedMap<PathBuf, FileId> {
+    let (mut found, mut visited) = (SortedMap::new(), SortedSet::new());
     let mut open = vec![(PathBuf::new(), ROOT)];
     while let Some((path, folder)) = open.pop() {
         let own = entries.range((folder, OsString::new())..);

@@ -1,0 +1,646 @@
+//! The coordinator, which sends each request to the replicas of its key and waits for as many
+//! responses as the level requires.
+//!
+//! ```text
+//!   begin ──► every replica of the key ──► answers ──► level met: the caller is answered
+//!                │ no answer in a while: fallbacks, with sloppy quorums          │
+//!                └───────────────────────────────────────────────────► all answered, or timeout: repair, outcome
+//! ```
+//!
+//! Both clients and replicas act as coordinators. Messages that a node sends to itself bypass the
+//! network, and the client or replica reads them from [`Coordinator::to_self`]. `reads.rs` chooses
+//! which replicas a read queries and what it requests from them.
+
+use std::borrow::Cow;
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use seedbed_ordered::SortedSet;
+use seedbed_sim::{LocalInstant, NodeId, Reason, Span, TimerHandle};
+
+use super::Cx;
+use super::config::{Conflicts, Hints, Planted, ReadRepair, Settings};
+use super::message::{Coordinate, Message, Timer};
+use super::note::Note;
+use super::outcome::{Outcome, ReplicaAnswer};
+use super::record::Record;
+use super::ring::{Ring, Segment};
+use super::rings::{RingEpoch, Rings, replicas_on};
+use seedbed_base::kv::{CausalContext, Content, Level};
+use seedbed_base::replication::log::Call;
+
+/// The maximum number of requests that one handler can finish. The worst case is a compare-and-set,
+/// which consists of a read and a write.
+const FINISHED_MAX: usize = 2;
+
+/// The client that is waiting for a request's result.
+#[derive(Clone, Debug)]
+pub(super) struct Caller {
+    pub(super) client: NodeId,
+    pub(super) call: Call,
+    /// The follow-up update, which depends on the result of this read.
+    pub(super) then: Option<Arc<Coordinate>>,
+}
+
+/// The result of a request, addressed to its caller.
+#[derive(Clone, Debug)]
+pub(super) struct Answer {
+    pub(super) caller: Caller,
+    pub(super) result: Result<(Option<Bytes>, CausalContext), Reason>,
+}
+
+/// A read or a write to be coordinated.
+#[derive(Clone, Debug)]
+pub(super) struct Task {
+    pub(super) caller: Caller,
+    pub(super) key: Bytes,
+    pub(super) level: Level,
+    /// The record to store, or `None` for a read.
+    pub(super) write: Option<Record>,
+}
+
+/// A replica's response to a read or a write.
+#[derive(Clone, Debug)]
+pub(super) enum Response {
+    /// The replica has stored the record.
+    Stored,
+    /// The replica's record.
+    Record(Record),
+    /// The digest of the replica's record.
+    Digest(u64),
+}
+
+/// A node that has been contacted for a request.
+#[derive(Clone, Debug)]
+pub(super) struct ContactedNode {
+    pub(super) node: NodeId,
+    /// The replica on whose behalf the node responds. This is the node itself if it is a replica of
+    /// the key.
+    pub(super) replica: NodeId,
+    pub(super) answered_at: Option<LocalInstant>,
+    pub(super) record: Option<Record>,
+    /// The digest that the node returned, if its record has not been compared yet.
+    pub(super) digest: Option<u64>,
+    /// Whether the node was asked for its full record rather than a digest.
+    pub(super) sends_record: bool,
+    /// Whether the node is known to have the record that is returned to the caller.
+    pub(super) is_current: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Stage {
+    /// Not enough replicas have responded yet.
+    Waiting,
+    /// A blocking read repair is in progress.
+    Repairing,
+    /// The caller has been sent its response.
+    Answered,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Request {
+    pub(super) number: u64,
+    /// The ring segment that contains the key.
+    segment: Segment,
+    pub(super) task: Task,
+    pub(super) asked: Vec<ContactedNode>,
+    began_at: LocalInstant,
+    met_at: Option<LocalInstant>,
+    pub(super) stage: Stage,
+    /// The record that a blocking repair stores and then returns to the caller. It must not be
+    /// replaced by a newer record that arrives during the repair, because the newer record may be
+    /// on only one replica.
+    pub(super) repaired: Option<Record>,
+    /// Whether an extra replica is being queried because the others are slow.
+    pub(super) is_late: bool,
+    expires: TimerHandle,
+    /// The request's pending timers, other than the expiry timer.
+    pub(super) timers: Vec<TimerHandle>,
+}
+
+impl Request {
+    /// Returns the record that read repair sends to replicas whose record is older than `newest`.
+    fn repair(&self, newest: &Record, settings: &Settings) -> Record {
+        let mut records = self.asked.iter().filter_map(|it| it.record.as_ref());
+        match (settings.planted, records.next()) {
+            (Planted::RepairWithFirstAnswer, Some(first)) => first.clone(),
+            _ => newest.clone(),
+        }
+    }
+
+    /// Merges the records that a read has received.
+    pub(super) fn merged(&self, conflicts: Conflicts) -> Cow<'_, Record> {
+        let mut records = self.asked.iter().filter_map(|it| it.record.as_ref());
+        let mut merged = records.next().map(Cow::Borrowed).unwrap_or_default();
+        // Most records are equal and need no merging.
+        for record in records {
+            if *record != *merged {
+                merged.to_mut().merge(record, conflicts);
+            }
+        }
+        merged
+    }
+}
+
+/// The state of the requests that a node coordinates.
+#[derive(Clone, Debug)]
+pub(super) struct Coordinator {
+    pub(super) settings: Arc<Settings>,
+    pub(super) rings: Arc<Rings>,
+    /// The latest ring epoch known to this node.
+    pub(super) epoch: RingEpoch,
+    pub(super) id: NodeId,
+    pub(super) site: u32,
+    pub(super) requests: Vec<Request>,
+    last_number: u64,
+    /// The replicas that appear to be down. Requests do not wait for them.
+    pub(super) down: SortedSet<NodeId>,
+    /// The latencies of recent reads, newest first. They are recorded only if needed.
+    pub(super) latencies: VecDeque<Span>,
+    /// The messages that this node has sent to itself.
+    pub(super) to_self: VecDeque<Message>,
+    /// The most recently finished requests, oldest first. Only [observers](super::progress) read
+    /// them.
+    pub(super) finished: VecDeque<Request>,
+}
+
+/// The result of finishing a request.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Finished {
+    /// The response for the caller, if it has not received one yet.
+    pub(super) answer: Option<Answer>,
+    /// The replicas that did not acknowledge a write, each with the key and the record.
+    pub(super) missed: Vec<(NodeId, Bytes, Record)>,
+}
+
+impl Coordinator {
+    pub(super) fn new(
+        settings: &Arc<Settings>,
+        (rings, epoch): (&Arc<Rings>, RingEpoch),
+        site: u32,
+        cx: &mut Cx<'_>,
+    ) -> Self {
+        Self {
+            settings: Arc::clone(settings),
+            rings: Arc::clone(rings),
+            epoch,
+            id: cx.node(),
+            site,
+            requests: Vec::new(),
+            // Responses to an earlier incarnation of this node must not match a new request.
+            last_number: cx.random().next_u64() >> 1,
+            down: SortedSet::new(),
+            latencies: VecDeque::new(),
+            to_self: VecDeque::new(),
+            finished: VecDeque::new(),
+        }
+    }
+
+    pub(super) fn open_count(&self) -> usize {
+        self.requests.len()
+    }
+
+    /// Returns whether enough replicas appear to be up to satisfy a request.
+    pub(super) fn can_be_met(&self, request: &Coordinate) -> bool {
+        let (is_read, level) = (request.operation.is_read(), request.level);
+        // For a write, other nodes can stand in for the replicas.
+        if self.down.is_empty() || !is_read && self.settings.counts_hints(level) {
+            return true;
+        }
+        let segment = self.rings.segment_of(request.operation.key());
+        self.rings_of(is_read).iter().all(|ring| {
+            let is_up = |replica| !self.down.contains(&replica);
+            self.settings
+                .is_enough(level, self.site, ring.replicas(segment), is_up)
+        })
+    }
+
+    /// Sends a request to the replicas of its key.
+    pub(super) fn begin(&mut self, task: Task, cx: &mut Cx<'_>) {
+        self.last_number += 1;
+        let number = self.last_number;
+        let expires = cx.set_timer(self.settings.request_timeout, Timer::Expire(number));
+        let mut timers = Vec::new();
+        let has_stand_ins = match task.write {
+            Some(_) => self.settings.counts_hints(task.level),
+            None => self.settings.hints == Hints::Sloppy,
+        };
+        if has_stand_ins {
+            timers.push(cx.set_timer(self.settings.fallback_after, Timer::Fallback(number)));
+        }
+        self.requests.push(Request {
+            number,
+            segment: self.rings.segment_of(&task.key),
+            task,
+            asked: Vec::new(),
+            began_at: cx.clock(),
+            met_at: None,
+            stage: Stage::Waiting,
+            repaired: None,
+            is_late: false,
+            expires,
+            timers,
+        });
+        let index = self.requests.len() - 1;
+        self.ask_others(index, cx);
+        self.speculate(index, cx);
+        if has_stand_ins {
+            let down = self.down.clone();
+            self.stand_in(index, |it| down.contains(&it.replica), cx);
+        }
+    }
+
+    /// Returns the rings that a request uses. The request needs enough responses on each of them.
+    fn request_rings(&self, index: usize) -> &[Ring] {
+        let request = &self.requests[index];
+        self.rings_of(request.task.write.is_none() && request.stage != Stage::Repairing)
+    }
+
+    /// Returns the rings used for reads if `is_read` is true, and otherwise those used for writes.
+    fn rings_of(&self, is_read: bool) -> &[Ring] {
+        if is_read {
+            std::slice::from_ref(self.rings.of_reads(self.epoch))
+        } else {
+            self.rings.of_writes(self.epoch)
+        }
+    }
+
+    /// Returns the replicas of a request's key on the rings that the request uses.
+    pub(super) fn replicas(&self, index: usize) -> Cow<'_, [NodeId]> {
+        replicas_on(self.request_rings(index), self.requests[index].segment)
+    }
+
+    /// Sends a request to the replicas that have not been contacted yet.
+    fn ask_others(&mut self, index: usize, cx: &mut Cx<'_>) {
+        let targets = self.targets(index).into_owned();
+        self.requests[index].asked.reserve(targets.len());
+        for replica in targets {
+            let asked = &self.requests[index].asked;
+            if !asked.iter().any(|it| it.replica == replica) {
+                self.ask(index, (replica, replica), cx);
+            }
+        }
+    }
+
+    /// Advances to a new ring epoch. Replicas reject messages from an earlier epoch, so all
+    /// unanswered messages are resent.
+    pub(super) fn learn(&mut self, epoch: RingEpoch, cx: &mut Cx<'_>) {
+        if epoch <= self.epoch {
+            return;
+        }
+        self.epoch = epoch;
+        for index in 0..self.requests.len() {
+            let replicas = self.replicas(index).into_owned();
+            let request = &mut self.requests[index];
+            let is_repairing = request.stage == Stage::Repairing;
+            let is_open = |it: &ContactedNode| {
+                if is_repairing {
+                    !it.is_current
+                } else {
+                    it.answered_at.is_none()
+                }
+            };
+            let asked = &mut request.asked;
+            asked.retain(|it| it.answered_at.is_some() || replicas.contains(&it.replica));
+            let open = asked.iter().filter(|it| is_open(it));
+            let open: Vec<(NodeId, NodeId)> = open.map(|it| (it.node, it.replica)).collect();
+            for asked in open {
+                self.send_task(index, asked, cx);
+            }
+            self.ask_others(index, cx);
+        }
+    }
+
+    pub(super) fn ask(&mut self, index: usize, (node, replica): (NodeId, NodeId), cx: &mut Cx<'_>) {
+        let request = &mut self.requests[index];
+        let is_late = request.is_late;
+        let asked = &mut request.asked;
+        asked.push(ContactedNode {
+            node,
+            replica,
+            answered_at: None,
+            record: None,
+            digest: None,
+            // The first replica sends the full record, as does any replica that is queried because
+            // the others are slow.
+            sends_record: !self.settings.digests || asked.is_empty() || is_late,
+            is_current: false,
+        });
+        // Requests do not wait for a replica that appears to be down, but still contact it in case
+        // it has recovered.
+        self.send_task(index, (node, replica), cx);
+    }
+
+    /// Sends a node the message that asks it to perform its part of a request.
+    pub(super) fn send_task(
+        &mut self,
+        index: usize,
+        (node, replica): (NodeId, NodeId),
+        cx: &mut Cx<'_>,
+    ) {
+        let task = &self.requests[index];
+        let (epoch, key, request) = (self.epoch, task.task.key.clone(), task.number);
+        let repaired = task.repaired.as_ref();
+        let repaired = repaired.filter(|_| task.stage == Stage::Repairing);
+        let repair = || repaired.map(|it| task.repair(it, &self.settings));
+        let sends_record = |it: &ContactedNode| it.node == node && it.sends_record;
+        let message = match task.task.write.clone().or_else(repair) {
+            Some(record) => Message::Store {
+                request,
+                epoch,
+                key,
+                record,
+                hint_for: (node != replica).then_some(replica),
+            },
+            None if task.asked.iter().any(sends_record) => Message::Fetch {
+                request,
+                epoch,
+                key,
+            },
+            None => Message::FetchDigest {
+                request,
+                epoch,
+                key,
+            },
+        };
+        send(&mut self.to_self, node, message, cx);
+    }
+
+    /// Handles the fallback timer. Replicas that have not responded may be unreachable, so the next
+    /// nodes on the ring stand in for them.
+    pub(super) fn on_fallback(&mut self, number: u64, cx: &mut Cx<'_>) {
+        if let Some(index) = self.position(number) {
+            self.stand_in(index, |it| it.answered_at.is_none(), cx);
+        }
+    }
+
+    /// Contacts a fallback node for each replica that satisfies `is_silent` and does not have a
+    /// fallback yet.
+    fn stand_in(
+        &mut self,
+        index: usize,
+        is_silent: impl Fn(&ContactedNode) -> bool,
+        cx: &mut Cx<'_>,
+    ) {
+        let request = &self.requests[index];
+        let asked = || request.asked.iter();
+        let has_fallback = |replica| asked().any(|it| it.replica == replica && it.node != replica);
+        let silent = asked().filter(|it| is_silent(it) && !has_fallback(it.replica));
+        let silent: Vec<NodeId> = silent.map(|it| it.replica).collect();
+        if silent.is_empty() {
+            return;
+        }
+        let is_free =
+            |node: &NodeId| !self.down.contains(node) && asked().all(|it| it.node != *node);
+        // One hint is enough for level `any`. A coordinator with a disk can keep the hint itself,
+        // since it is certainly up.
+        let keeps_hint = request.task.level == Level::Any
+            && request.task.write.is_some()
+            && request.stage == Stage::Waiting
+            && self.rings.nodes.contains(&self.id);
+        let itself = keeps_hint.then_some(self.id);
+        let others = self.rings.of_reads(self.epoch).stand_ins(request.segment);
+        let others =
+            others.filter(|it| self.settings.hints == Hints::Sloppy && Some(*it) != itself);
+        let fallbacks = itself.into_iter().chain(others).filter(is_free);
+        let fallbacks: Vec<NodeId> = fallbacks.take(silent.len()).collect();
+        for (replica, node) in silent.into_iter().zip(fallbacks) {
+            self.ask(index, (node, replica), cx);
+        }
+    }
+
+    pub(super) fn position(&self, number: u64) -> Option<usize> {
+        self.requests.iter().position(|it| it.number == number)
+    }
+
+    /// Handles a node's response. Returns `None` if the caller has nothing to do.
+    pub(super) fn on_answer(
+        &mut self,
+        number: u64,
+        (from, response): (NodeId, Response),
+        cx: &mut Cx<'_>,
+    ) -> Option<Finished> {
+        // Ignore responses to finished requests and to earlier incarnations of this node.
+        let index = self.position(number)?;
+        let request = &mut self.requests[index];
+        let asked = request.asked.iter_mut().find(|it| it.node == from)?;
+        match response {
+            Response::Stored => asked.is_current = true,
+            Response::Record(record) => asked.record = Some(record),
+            // The digest is obsolete, because the node has since been asked for its full record.
+            Response::Digest(_) if asked.sends_record => return None,
+            Response::Digest(digest) => asked.digest = Some(digest),
+        }
+        asked.answered_at.get_or_insert(cx.clock());
+        let stage = request.stage;
+        let answer = match stage {
+            Stage::Waiting
+                if self.is_met(index, |it| it.answered_at.is_some())
+                    && self.knows_records(index, cx) =>
+            {
+                let now = cx.clock();
+                let request = &mut self.requests[index];
+                request.met_at = Some(now);
+                let (is_read, began_at) = (request.task.write.is_none(), request.began_at);
+                if is_read {
+                    self.note_latency(now.since(began_at));
+                }
+                self.meet(index, cx)
+            }
+            Stage::Repairing if self.is_met(index, |it| it.is_current) => Some(self.answer(index)),
+            _ => None,
+        };
+        let request = &self.requests[index];
+        let is_over = request.stage == Stage::Answered
+            && request.asked.iter().all(|it| it.answered_at.is_some());
+        if !is_over && answer.is_none() {
+            return None;
+        }
+        let missed = if is_over {
+            self.finish(index, cx)
+        } else {
+            Vec::new()
+        };
+        Some(Finished { answer, missed })
+    }
+
+    /// Returns whether the nodes that satisfy `counts` are enough to meet a request's level.
+    pub(super) fn is_met(&self, index: usize, counts: impl Fn(&ContactedNode) -> bool) -> bool {
+        let asked = &self.requests[index].asked;
+        // Responses arrive in random order, so branching on them would often be mispredicted.
+        let counts = |replica| {
+            let is_counted = |it: &ContactedNode| (it.replica == replica) & counts(it);
+            asked.iter().fold(false, |found, it| found | is_counted(it))
+        };
+        self.are_enough(index, counts)
+    }
+
+    /// Returns whether the replicas that satisfy `has_answered` are enough to meet a request's
+    /// level.
+    pub(super) fn are_enough(&self, index: usize, has_answered: impl Fn(NodeId) -> bool) -> bool {
+        let request = &self.requests[index];
+        let mut rings = self.request_rings(index).iter();
+        rings.all(|ring| {
+            let replicas = ring.replicas(request.segment);
+            let settings = &self.settings;
+            settings.is_enough(request.task.level, self.site, replicas, &has_answered)
+        })
+    }
+
+    /// Responds to the caller, or starts a blocking repair, once enough nodes have responded.
+    fn meet(&mut self, index: usize, cx: &mut Cx<'_>) -> Option<Answer> {
+        let is_read = self.requests[index].task.write.is_none();
+        let is_blocking = self.settings.read_repair == ReadRepair::Blocking;
+        if !is_read || !is_blocking || !self.settings.can_repair() {
+            return Some(self.answer(index));
+        }
+        // A later read must not return an older value, so a quorum must store this value before the
+        // client sees it.
+        let merged = self.requests[index]
+            .merged(self.settings.conflicts)
+            .into_owned();
+        let request = &mut self.requests[index];
+        request.stage = Stage::Repairing;
+        let mut stale = Vec::new();
+        for asked in &mut request.asked {
+            asked.is_current = asked.record.as_ref() == Some(&merged);
+            if !asked.is_current {
+                stale.push((asked.node, asked.replica));
+            }
+        }
+        request.repaired = Some(merged);
+        if self.is_met(index, |it| it.is_current) {
+            return Some(self.answer(index));
+        }
+        for asked in stale {
+            self.send_task(index, asked, cx);
+        }
+        // During a ring change, the replicas that do not serve reads yet must also store the
+        // record.
+        self.ask_others(index, cx);
+        let is_hasty = self.settings.planted == Planted::AnswerBeforeRepaired;
+        is_hasty.then(|| self.answer(index))
+    }
+
+    fn answer(&mut self, index: usize) -> Answer {
+        let request = &mut self.requests[index];
+        request.stage = Stage::Answered;
+        let record = request.task.write.as_ref().or(request.repaired.as_ref());
+        let merged = || request.merged(self.settings.conflicts);
+        let record = record.map_or_else(merged, Cow::Borrowed);
+        let is_read = request.task.write.is_none();
+        // The client has not seen the values that are concurrent with its write, so its next write
+        // must not replace them.
+        let context = if is_read || record.is_one_value() {
+            record.context(&self.settings)
+        } else {
+            CausalContext::default()
+        };
+        let content = if is_read {
+            record.content().map(Content::into_bytes)
+        } else {
+            None
+        };
+        Answer {
+            caller: request.task.caller.clone(),
+            result: Ok((content, context)),
+        }
+    }
+
+    /// Handles a request's timeout.
+    pub(super) fn on_expired(&mut self, number: u64, cx: &mut Cx<'_>) -> Finished {
+        let Some(index) = self.position(number) else {
+            return Finished::default();
+        };
+        let request = &self.requests[index];
+        let is_answered = request.stage == Stage::Answered;
+        let answer = (!is_answered).then(|| Answer {
+            caller: request.task.caller.clone(),
+            result: Err(Reason::Timeout),
+        });
+        let missed = self.finish(index, cx);
+        Finished { answer, missed }
+    }
+
+    /// Finishes a request by repairing the replicas that returned a stale record and reporting the
+    /// outcome. Returns the replicas that [missed](Finished::missed) a write.
+    fn finish(&mut self, index: usize, cx: &mut Cx<'_>) -> Vec<(NodeId, Bytes, Record)> {
+        let request = self.requests.swap_remove(index);
+        let settings = &*self.settings;
+        let merged = request.merged(settings.conflicts);
+        for timer in [request.expires].iter().chain(&request.timers) {
+            cx.cancel_timer(*timer);
+        }
+        let task = &request.task;
+        let is_read = task.write.is_none();
+        let is_other = |it: &ContactedNode| match (&it.record, it.digest) {
+            (Some(record), _) => *record != *merged,
+            (None, Some(digest)) => digest != settings.digest(&merged),
+            (None, None) => false,
+        };
+        let is_stale = |it: &ContactedNode| is_read && is_other(it);
+        let repairs = settings.read_repair != ReadRepair::Off && settings.can_repair();
+        let forgets =
+            settings.planted == Planted::ForgetTombstones && merged.deleted_at().is_some();
+        if is_read && repairs && !forgets {
+            let is_newest = request.repaired.as_ref().is_none_or(|it| *it == *merged);
+            let has_it = |it: &ContactedNode| it.is_current && is_newest;
+            for asked in request
+                .asked
+                .iter()
+                .filter(|it| is_stale(it) && !has_it(it))
+            {
+                let (replica, key) = (asked.node, task.key.clone());
+                cx.note(Note::Repaired { replica, key });
+                let store = Message::Store {
+                    request: 0,
+                    epoch: self.epoch,
+                    key: task.key.clone(),
+                    record: request.repair(&merged, settings),
+                    hint_for: None,
+                };
+                send(&mut self.to_self, replica, store, cx);
+            }
+        }
+        let since = |at: LocalInstant| at.since(request.began_at);
+        let answer = |it: &ContactedNode| ReplicaAnswer {
+            node: it.node,
+            stands_for: (it.node != it.replica).then_some(it.replica),
+            after: it.answered_at.map(since),
+            is_stale: is_stale(it),
+        };
+        let outcome = Arc::new(Outcome {
+            key: task.key.clone(),
+            is_read,
+            level: task.level,
+            met_after: request.met_at.map(since),
+            answers: request.asked.iter().map(answer).collect(),
+        });
+        cx.note(Note::Coordinated(outcome));
+        let is_covered = |replica| {
+            let mut asked = request.asked.iter();
+            asked.any(|it| it.replica == replica && it.answered_at.is_some())
+        };
+        let silent = request.asked.iter().filter(|it| it.answered_at.is_none());
+        let missed = silent.filter(|it| it.node == it.replica && !is_covered(it.replica));
+        let missed =
+            missed.filter_map(|it| Some((it.replica, task.key.clone(), task.write.clone()?)));
+        let missed = missed.collect();
+        if self.finished.len() == FINISHED_MAX {
+            self.finished.pop_front();
+        }
+        self.finished.push_back(request);
+        missed
+    }
+}
+
+/// Sends a message, or adds it to `to_self` if this node is the receiver.
+#[inline]
+fn send(to_self: &mut VecDeque<Message>, to: NodeId, message: Message, cx: &mut Cx<'_>) {
+    if to == cx.node() {
+        to_self.push_back(message);
+    } else {
+        cx.send(to, message);
+    }
+}

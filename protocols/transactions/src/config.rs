@@ -1,0 +1,362 @@
+//! The settings of a cluster, the roles that they give to its nodes, and the guarantee that results.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use seedbed_sim::{NodeId, Span};
+
+use super::command::Keys;
+use seedbed_storage::EngineSetup;
+
+/// A kind of concurrency control. The [module](super) compares them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Isolation {
+    /// Reads see uncommitted writes.
+    ReadUncommitted,
+    /// Each statement sees the latest committed data.
+    ReadCommitted,
+    /// InnoDB's default. Reads see a snapshot from the first read, but writes see the latest data.
+    RepeatableRead,
+    /// Repeatable read with MariaDB's `innodb_snapshot_isolation`, which detects lost updates.
+    RepeatableReadChecked,
+    /// Snapshot isolation, which PostgreSQL calls repeatable read.
+    Snapshot,
+    /// Serializable snapshot isolation (SSI), which is PostgreSQL's serializable.
+    SerializableSnapshot,
+    /// Strict two-phase locking, which is InnoDB's serializable.
+    TwoPhaseLocking,
+    /// A partition runs one transaction at a time, as in VoltDB.
+    Serial,
+}
+
+impl Isolation {
+    /// Returns the usual name in running text, such as `snapshot isolation`.
+    pub fn description(self) -> &'static str {
+        match self {
+            Self::ReadUncommitted => "read uncommitted",
+            Self::ReadCommitted => "read committed",
+            Self::RepeatableRead => "InnoDB's repeatable read",
+            Self::RepeatableReadChecked => "MariaDB's checked repeatable read",
+            Self::Snapshot => "snapshot isolation",
+            Self::SerializableSnapshot => "serializable snapshot isolation",
+            Self::TwoPhaseLocking => "two-phase locking",
+            Self::Serial => "serial execution",
+        }
+    }
+
+    /// Returns whether reads see a snapshot.
+    pub fn reads_snapshots(self) -> bool {
+        self.is_repeatable_read() || self.is_snapshot()
+    }
+
+    pub(super) fn is_repeatable_read(self) -> bool {
+        matches!(self, Self::RepeatableRead | Self::RepeatableReadChecked)
+    }
+
+    pub(super) fn detects_write_conflicts(self) -> bool {
+        self == Self::RepeatableReadChecked || self.is_snapshot()
+    }
+
+    /// Returns whether this is snapshot isolation or SSI.
+    pub fn is_snapshot(self) -> bool {
+        matches!(self, Self::Snapshot | Self::SerializableSnapshot)
+    }
+
+    pub(super) fn locks_reads(self) -> bool {
+        matches!(self, Self::TwoPhaseLocking | Self::Serial)
+    }
+}
+
+/// The rule for two transactions that write the same key under snapshot isolation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Conflicts {
+    /// The second writer waits for a lock, and aborts if the first commits.
+    FirstUpdaterWins,
+    /// Neither waits, and the second to commit aborts.
+    FirstCommitterWins,
+}
+
+/// The way in which a partition handles deadlocks. A lock timeout applies in every case.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Deadlocks {
+    /// Finds cycles among its own waiting transactions, and aborts the one with the fewest locks.
+    Detect,
+    /// Relies on the lock timeout.
+    Timeout,
+    /// An older transaction aborts a younger one instead of waiting for it.
+    WoundWait,
+    /// A younger transaction aborts instead of waiting for an older one.
+    WaitDie,
+}
+
+/// The protocol that commits a transaction on several partitions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Commit {
+    /// A coordinator collects votes and logs its decision.
+    TwoPhase,
+    /// The driver collects the votes, and the primary's commit is the decision (Peng and Dabek, OSDI
+    /// 2010). Timestamps come from the oracle.
+    Percolator,
+    /// Each partition commits or aborts on its own, which is not atomic.
+    Independent,
+}
+
+/// The source of the timestamps of snapshots and commits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Timestamps {
+    /// Each partition counts its own commits, so each has its own snapshot of a transaction.
+    PerPartition,
+    /// The coordinator issues all timestamps.
+    Oracle,
+    /// Nodes read their clocks, which have a known maximum error (Corbett et al., *Spanner*, OSDI
+    /// 2012).
+    Clock,
+}
+
+/// The part of an aborted transaction that a retry repeats.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Retry {
+    /// Every statement.
+    Transaction,
+    /// Only the writes, with values computed from the earlier reads. This loses updates.
+    Writes,
+}
+
+/// A bug that tests plant to show that the checkers find it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Planted {
+    /// No bug.
+    #[default]
+    Nothing,
+    /// Reads see uncommitted writes at every level.
+    DirtyReads,
+    /// Each statement takes a new snapshot.
+    SnapshotPerStatement,
+    /// Snapshot isolation does not check for write conflicts.
+    IgnoresWriteConflicts,
+    /// SSI tracks reads of keys, but not of ranges.
+    SsiIgnoresRanges,
+    /// SSI checks only whether a transaction is the pivot.
+    SsiChecksOnlyPivot,
+    /// Two-phase locking does not lock ranges.
+    NoRangeLocks,
+    /// Two-phase locking releases shared locks after each statement.
+    ReleasesReadLocks,
+    /// Vacuum removes versions that open snapshots need.
+    VacuumIgnoresReaders,
+    /// A transaction continues at a partition that has restarted.
+    IgnoresRestart,
+    /// A partition acknowledges a commit before it is durable.
+    UnsyncedCommit,
+    /// A partition does not store its vote.
+    UnloggedVote,
+    /// The coordinator does not store its decision.
+    UnloggedDecision,
+    /// Snapshot reads do not wait for prepared transactions.
+    IgnoresPrepared,
+    /// The oracle counts from the beginning after a restart.
+    OracleForgets,
+}
+
+/// The settings of a whole cluster, from which each node's [`Config`] is derived.
+///
+/// `n` splits make `n + 1` partitions, which the first `n + 1` replicas hold in order. Every other
+/// replica, apart from the coordinator, is a read replica of all partitions.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Settings {
+    /// The number of replicas in the cluster.
+    pub replica_count: u32,
+    /// The keys that exist at the start, with their values.
+    pub initial: Vec<(Bytes, Bytes)>,
+    /// The first key of each partition after the first, in increasing order.
+    pub splits: Vec<Bytes>,
+    /// The replica that coordinates commits and is the timestamp oracle. By default, a
+    /// transaction's first partition coordinates it, or the first replica if there is an oracle.
+    pub coordinator: Option<NodeId>,
+    /// The concurrency control.
+    pub isolation: Isolation,
+    /// The rule for concurrent writes under snapshot isolation and SSI.
+    pub conflicts: Conflicts,
+    /// The handling of deadlocks.
+    pub deadlocks: Deadlocks,
+    /// The longest time for which a statement waits.
+    pub lock_timeout: Span,
+    /// Whether a transaction runs on its first partition instead of its client.
+    pub stored_procedures: bool,
+    /// The number of times that a transaction is retried after a conflict.
+    pub retries: u32,
+    /// The statements that a retry repeats.
+    pub retry: Retry,
+    /// The time between passes that remove old versions.
+    pub vacuum_interval: Span,
+    /// The commit protocol for transactions on several partitions.
+    pub commit: Commit,
+    /// The source of timestamps with two-phase commit. See [`Self::timestamp_source`].
+    pub timestamps: Timestamps,
+    /// The assumed maximum error of every clock.
+    pub clock_uncertainty: Span,
+    /// Whether a commit is announced only when its timestamp has certainly passed.
+    pub commit_wait: bool,
+    /// The time for which a coordinator waits for votes.
+    pub vote_timeout: Span,
+    /// The time after which a partition in doubt asks for the outcome, and between its inquiries.
+    /// In Percolator, this is the lifetime of a lock.
+    pub in_doubt_timeout: Span,
+    /// The time after which a partition in doubt aborts on its own, if it ever does.
+    pub heuristic_abort: Option<Span>,
+    /// The time between a read replica's requests for changes.
+    pub fetch_interval: Span,
+    /// The time after which a client reports an unknown outcome.
+    pub client_timeout: Span,
+    /// The bug to plant.
+    pub planted: Planted,
+    /// The number of nodes in the [group](seedbed_layers) that replaces each node.
+    pub copies: u32,
+    /// The silence after which a group replaces its leader.
+    pub failover_timeout: Span,
+}
+
+/// The configuration of one node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Config {
+    /// A replica, with its storage engine.
+    Replica((Arc<Settings>, Box<EngineSetup>)),
+    /// A client.
+    Client(Arc<Settings>),
+}
+
+impl Default for Settings {
+    fn default() -> Self {
+        Self {
+            replica_count: 1,
+            initial: Vec::new(),
+            splits: Vec::new(),
+            coordinator: None,
+            isolation: Isolation::ReadCommitted,
+            conflicts: Conflicts::FirstUpdaterWins,
+            deadlocks: Deadlocks::Detect,
+            lock_timeout: Span::from_millis(500),
+            stored_procedures: false,
+            retries: 0,
+            retry: Retry::Transaction,
+            vacuum_interval: Span::from_secs(1),
+            commit: Commit::TwoPhase,
+            timestamps: Timestamps::PerPartition,
+            clock_uncertainty: Span::from_millis(7),
+            commit_wait: true,
+            vote_timeout: Span::from_millis(200),
+            in_doubt_timeout: Span::from_millis(250),
+            heuristic_abort: None,
+            fetch_interval: Span::from_millis(50),
+            client_timeout: Span::from_secs(1),
+            copies: 1,
+            failover_timeout: seedbed_layers::FAILOVER_TIMEOUT,
+            planted: Planted::Nothing,
+        }
+    }
+}
+
+impl Config {
+    /// Returns the cluster's settings.
+    pub fn settings(&self) -> &Settings {
+        let (Self::Replica((settings, _)) | Self::Client(settings)) = self;
+        settings
+    }
+}
+
+impl Settings {
+    /// Returns the replicas that hold the partitions.
+    pub fn partitions(&self) -> impl Iterator<Item = NodeId> + use<> {
+        (0..=self.splits.len() as u32).map(NodeId)
+    }
+
+    /// Returns the replica that holds a key's partition.
+    pub fn partition_of(&self, key: &[u8]) -> NodeId {
+        NodeId(self.splits.partition_point(|split| split <= key) as u32)
+    }
+
+    /// Returns the partitions that hold any of `keys`, in order.
+    pub(super) fn partitions_of(&self, keys: &Keys) -> impl Iterator<Item = NodeId> + use<> {
+        let first = self.partition_of(keys.first()).0;
+        let later = self.splits[first as usize..].iter();
+        let count = later.take_while(|split| keys.contains(split)).count();
+        (first..=first + count as u32).map(NodeId)
+    }
+
+    /// Returns whether a node holds a partition.
+    pub fn is_partition(&self, node: NodeId) -> bool {
+        node.index() <= self.splits.len()
+    }
+
+    /// Returns whether a node is a read replica.
+    pub fn is_read_replica(&self, node: NodeId) -> bool {
+        node.0 < self.replica_count && !self.is_partition(node) && self.coordinator != Some(node)
+    }
+
+    /// Returns whether any node is a read replica.
+    pub fn has_read_replicas(&self) -> bool {
+        (0..self.replica_count).any(|node| self.is_read_replica(NodeId(node)))
+    }
+
+    /// Returns the source of timestamps that is in effect.
+    pub fn timestamp_source(&self) -> Timestamps {
+        match self.commit {
+            _ if self.splits.is_empty() => Timestamps::PerPartition,
+            Commit::TwoPhase => self.timestamps,
+            Commit::Percolator => Timestamps::Oracle,
+            Commit::Independent => Timestamps::PerPartition,
+        }
+    }
+
+    pub(super) fn has_global_timestamps(&self) -> bool {
+        self.timestamp_source() != Timestamps::PerPartition
+    }
+
+    /// Returns the replica that issues timestamps, if timestamps come from an oracle.
+    pub fn oracle(&self) -> Option<NodeId> {
+        let is_used = self.timestamp_source() == Timestamps::Oracle;
+        is_used.then(|| self.coordinator.unwrap_or(NodeId(0)))
+    }
+
+    /// Returns whether writes take their locks only when the transaction commits.
+    pub fn is_optimistic(&self) -> bool {
+        let is_percolator = self.commit == Commit::Percolator && !self.splits.is_empty();
+        self.isolation.is_snapshot()
+            && (is_percolator || self.conflicts == Conflicts::FirstCommitterWins)
+    }
+
+    /// Returns the name of the strongest isolation level that the cluster guarantees. The guarantee
+    /// assumes that disks keep synced data, and that clocks stay within their uncertainty.
+    pub fn guarantee(&self) -> &'static str {
+        let isolation = self.isolation;
+        let is_partitioned = !self.splits.is_empty();
+        let has_read_replicas = self.has_read_replicas();
+        let is_atomic = self.commit != Commit::Independent && self.heuristic_abort.is_none();
+        let is_consistent = is_atomic
+            && !has_read_replicas
+            && (isolation.locks_reads() || self.has_global_timestamps());
+        let repeats_writes = self.retries > 0 && self.retry == Retry::Writes;
+        let may_be_stale = has_read_replicas
+            || (self.timestamp_source() == Timestamps::Clock && !self.commit_wait);
+        // SSI does not see the reads of other nodes.
+        let is_serializable = isolation.locks_reads()
+            || (isolation == Isolation::SerializableSnapshot && self.replica_count == 1);
+        match isolation {
+            Isolation::ReadUncommitted => "read-uncommitted",
+            Isolation::ReadCommitted | Isolation::RepeatableRead => "read-committed",
+            _ if repeats_writes || (is_partitioned && !is_consistent) => "read-committed",
+            _ if is_serializable && may_be_stale => "serializable",
+            _ if is_serializable => "strict-serializable",
+            _ if may_be_stale => "snapshot-isolation",
+            _ => "strong-snapshot-isolation",
+        }
+    }
+}

@@ -1,0 +1,8 @@
+#![doc = include_str!("../README.md")]
+
+pub mod course;
+
+use seedbed_checkers::{bounds, checkers, history};
+use seedbed_model::{families, file};
+use seedbed_report::report;
+use seedbed_session::session;

@@ -1,0 +1,405 @@
+//! Experiments, which change one thing in a run and compare the outcomes.
+//!
+//! Every branch of an experiment is a scenario file, a [`Variant`]. A [`Change`] edits the file's
+//! text and keeps its comments. The caller then replays the new variant to the moment of the
+//! change. A run depends only on its text and its seed, so a saved branch replays to the same
+//! digest.
+//!
+//! | change | edit |
+//! |---|---|
+//! | a setting, from the start | the field itself |
+//! | a setting, from now | a `[[change]]`; for steps, faults and loads that are still to come, the field itself |
+//! | inject a fault | a `[[fault]]` |
+//! | lift a fault | its `until`; a `[[change]]` if it has no table of its own |
+//! | hold, drop or deliver a message | a `[[change]]` |
+//! | an operation | a `[[step]]` |
+//!
+//! # The past does not change
+//!
+//! Except with [`Change::Set`], the new run repeats every event up to and including the current
+//! instant. Events planned in a file precede the other events of the same instant, so a change
+//! takes effect one nanosecond from now, or at time zero before the first step. A file cannot plan
+//! anything after its `duration`, so timed changes are rejected while the cluster settles.
+
+mod faults;
+mod message;
+mod operation;
+mod save;
+mod settings;
+
+use std::cell::LazyCell;
+use std::sync::Arc;
+
+use seedbed_sim::{Fault, FaultId, Instant, NodeId, Seed, Span};
+use toml_edit::{DocumentMut, Item};
+
+pub use crate::session::comparison::compare;
+pub use operation::operation_examples;
+pub use seedbed_sim::MessageAction;
+
+use crate::catalog;
+use crate::file::model::{ChangeAction, Suggestion, TimedChange};
+use crate::file::settings::Settings;
+use crate::file::write::change::change_table;
+use crate::file::write::text::Table;
+use crate::file::{self, Protocols, Scenario, ScenarioErrors, edit};
+use crate::session::changes::describe_assignments;
+use crate::session::{self, Keep, Session};
+use crate::view::{View, Window};
+use crate::visible;
+use seedbed_hosts::Nodes;
+
+/// A scenario's name, text and model. It is cheap to clone.
+#[derive(Clone, Debug)]
+pub struct Variant {
+    name: Arc<str>,
+    text: Arc<str>,
+    scenario: Arc<Scenario>,
+    protocols: Protocols,
+    /// The built-in protocols that it and its derived variants can run. They include its own.
+    nodes: &'static [Nodes],
+}
+
+/// A single change to a run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Change {
+    /// Applies `PATH=VALUE` assignments from the start of the run.
+    Set(Vec<String>),
+    /// Applies assignments from this moment on.
+    SetFromNow(Vec<String>),
+    /// Starts faults, which last until they are lifted.
+    Inject(Vec<Fault>),
+    /// Ends active faults.
+    Lift(Vec<FaultId>),
+    /// Acts on a message in flight.
+    Message {
+        /// The message's index in [`View::in_flight`].
+        index: usize,
+        /// The action to apply to the message.
+        action: MessageAction,
+    },
+    /// Starts an operation.
+    Operation {
+        /// The client that performs the operation. It is either a scripted client or a workload
+        /// client.
+        client: NodeId,
+        /// The command, such as `get k` or `put k some value`. See [`operation_examples`].
+        command: String,
+    },
+}
+
+/// The result of a change.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Applied {
+    /// The scenario with the change applied.
+    pub variant: Variant,
+    /// A one-line description of the change, such as `routing = leader` or
+    /// `crash follower-1 at 20 ms`.
+    pub description: String,
+    /// The time to [seek](Session::seek_time) to in order to see the change in effect, or `None`
+    /// for [`Change::Set`].
+    pub at: Option<Instant>,
+}
+
+impl PartialEq for Variant {
+    fn eq(&self, other: &Self) -> bool {
+        self.name == other.name && self.text == other.text
+    }
+}
+
+impl Eq for Variant {}
+
+impl Variant {
+    /// Parses a scenario. `name` is its name in the catalogue or its file name.
+    ///
+    /// # Errors
+    /// Returns the same errors as [`file::parse`].
+    pub fn parse(name: &str, text: &str) -> Result<Self, ScenarioErrors> {
+        Self::parse_among(Protocols::BUILT_IN, name, text)
+    }
+
+    /// Parses a scenario that may use any of `protocols`. Variants derived from it may use the same
+    /// protocols.
+    ///
+    /// # Errors
+    /// Returns the same errors as [`file::parse`].
+    pub fn parse_among(
+        protocols: Protocols,
+        name: &str,
+        text: &str,
+    ) -> Result<Self, ScenarioErrors> {
+        Ok(Self {
+            scenario: Arc::new(file::parse_among(protocols, name, text)?),
+            protocols,
+            nodes: Nodes::ALL,
+            name: name.into(),
+            text: text.into(),
+        })
+    }
+
+    /// Reads a scenario of the catalog for a program that has only `nodes`. Returns `None` if its
+    /// protocol is not among them.
+    pub fn from_catalog(entry: &catalog::Entry, nodes: &'static [Nodes]) -> Option<Self> {
+        let node_type = seedbed_hosts::node_type(&entry.load().cluster.protocol, nodes)?;
+        let protocols = Protocols::BUILT_IN.or_codecs(node_type.codecs);
+        let scenario = file::parse_among(protocols, entry.name, entry.text);
+        Some(Self {
+            name: entry.name.into(),
+            text: entry.text.into(),
+            scenario: Arc::new(scenario.expect("the catalog's scenarios are valid")),
+            protocols,
+            nodes,
+        })
+    }
+
+    /// Returns the same variant, with replay commands that begin with `program`.
+    pub fn with_program(self, program: &'static str) -> Self {
+        let protocols = self.protocols.with_program(program);
+        Self { protocols, ..self }
+    }
+
+    /// Returns the name of the scenario from which this variant derives.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Returns the text of the scenario file, including all changes.
+    pub fn text(&self) -> &str {
+        &self.text
+    }
+
+    /// Returns the parsed scenario.
+    pub fn scenario(&self) -> &Scenario {
+        &self.scenario
+    }
+
+    /// Returns the protocols that the scenario file may use.
+    pub fn protocols(&self) -> Protocols {
+        self.protocols
+    }
+
+    /// Opens a new run of this variant.
+    pub fn open(&self, seed: Seed, keep: Keep) -> Box<dyn Session> {
+        self.open_changed(self.scenario().clone(), seed, keep)
+    }
+
+    /// A run of a scenario that was derived from this variant, at its start.
+    pub(crate) fn open_changed(
+        &self,
+        scenario: Scenario,
+        seed: Seed,
+        keep: Keep,
+    ) -> Box<dyn Session> {
+        session::open_with_nodes(self.nodes, &self.name, scenario, seed, keep, &())
+    }
+
+    /// Derives a variant with one more change. `run` is a run of this variant, positioned at the
+    /// moment of the change.
+    ///
+    /// # Errors
+    /// Returns a one-line reason if the change is not possible.
+    pub fn apply(&self, change: &Change, run: &dyn Session) -> Result<Applied, String> {
+        let point = || BranchPoint::new(self, run);
+        match change {
+            Change::Set(assignments) => Ok(Applied {
+                variant: self.edit(assignments)?,
+                description: describe_assignments(assignments)
+                    + &self.overridden(assignments).unwrap_or_default(),
+                at: None,
+            }),
+            Change::SetFromNow(assignments) => point()?.set(assignments),
+            Change::Inject(faults) => point()?.inject(faults),
+            Change::Lift(ids) => point()?.lift(ids),
+            Change::Message { index, action } => {
+                let messages = plain_view(run).in_flight;
+                point()?.intercept(&messages, *index, *action)
+            }
+            Change::Operation { client, command } => point()?.invoke(*client, command),
+        }
+    }
+
+    /// Returns a variant with `PATH=VALUE` assignments applied from the start of the run.
+    ///
+    /// # Errors
+    /// The same as for [`edit::apply`], and if the program lacks the nodes of the new protocol.
+    pub fn with_settings(&self, assignments: &[String]) -> Result<Self, edit::EditError> {
+        if assignments.is_empty() {
+            return Ok(self.clone());
+        }
+        let (text, scenario) =
+            edit::apply_among(self.protocols, &self.name, &self.text, assignments)?;
+        let protocol = &scenario.cluster.protocol;
+        if seedbed_hosts::node_type(protocol, self.nodes).is_none() {
+            return Err(edit::EditError::Assignment {
+                assignment: "cluster.protocol".to_owned(),
+                reason: format!(
+                    "`{}` is not available here; use the lab in a terminal",
+                    protocol.name()
+                ),
+            });
+        }
+        Ok(Self {
+            text: text.into(),
+            scenario: Arc::new(scenario),
+            ..self.clone()
+        })
+    }
+
+    /// Returns the scenario's suggestions that would change nothing, because their settings already
+    /// have those values.
+    pub fn redundant_suggestions(&self) -> Vec<Suggestion> {
+        let is_redundant = |it: &&Suggestion| {
+            self.with_settings(&it.set)
+                .is_ok_and(|it| it.scenario == self.scenario)
+        };
+        self.scenario
+            .suggestions
+            .iter()
+            .filter(is_redundant)
+            .cloned()
+            .collect()
+    }
+
+    fn edit(&self, assignments: &[String]) -> Result<Self, String> {
+        self.with_settings(assignments).map_err(|it| it.summary())
+    }
+
+    /// Returns a remark if a later timed change overrides one of these settings.
+    fn overridden(&self, assignments: &[String]) -> Option<String> {
+        let settings = LazyCell::new(|| Settings::among(self.protocols, &self.text));
+        let path = |assignment: &String| {
+            let place = settings.find_field_or_table(assignment.split_once('=')?.0.trim());
+            Some(place.ok()?.to_string())
+        };
+        self.scenario.changes.iter().find_map(|change| {
+            let ChangeAction::Set {
+                assignments: later, ..
+            } = &change.action
+            else {
+                return None;
+            };
+            let is_set = |it| assignments.iter().filter_map(path).any(|own| own == it);
+            later
+                .iter()
+                .filter_map(path)
+                .any(is_set)
+                .then(|| format!(" (until the fork at {})", change.at))
+        })
+    }
+
+    /// Adds tables to the array of tables named `array`.
+    fn append(&self, array: &str, tables: Vec<Table>) -> Result<Self, String> {
+        if tables.is_empty() {
+            return Ok(self.clone());
+        }
+        let mut text = self.text.to_string();
+        // TOML does not let `[[fault]]` extend `fault = [{ … }]`.
+        if let Ok(mut document) = text.parse::<DocumentMut>()
+            && document.get(array).is_some_and(Item::is_array)
+        {
+            if let Some(Ok(existing)) = document.remove(array).map(Item::into_array_of_tables) {
+                document.insert(array, Item::ArrayOfTables(existing));
+            }
+            text = document.to_string();
+        }
+        let mut added = String::new();
+        tables
+            .into_iter()
+            .for_each(|table| table.push_to(&mut added));
+        self.with_text(&format!("{}\n\n{added}", text.trim_end()))
+    }
+
+    fn with_text(&self, text: &str) -> Result<Self, String> {
+        let scenario = file::parse_among(self.protocols, &self.name, text)
+            .map_err(|errors| edit::EditError::Invalid(errors).summary())?;
+        Ok(Self {
+            text: text.into(),
+            scenario: Arc::new(scenario),
+            ..self.clone()
+        })
+    }
+}
+
+/// Returns a description of each timed change that had nothing to act on, for example because
+/// another change has since moved the message that it targeted.
+pub fn ineffective_changes(run: &dyn Session) -> &[String] {
+    run.evidence().map_or(&[], |it| it.change_warnings())
+}
+
+/// The moment at which a timed change takes effect.
+struct BranchPoint<'a> {
+    variant: &'a Variant,
+    /// The run, after every event that precedes the change.
+    run: Box<dyn Session>,
+    view: View,
+    /// The time of the change, measured from the start of the run.
+    at: Span,
+}
+
+impl<'a> BranchPoint<'a> {
+    fn new(variant: &'a Variant, run: &dyn Session) -> Result<Self, String> {
+        let mut run = run.fork();
+        let mut at = Span::ZERO;
+        if run.position() > 0 {
+            run.run_until(run.now());
+            at = run.now().since(Instant::ZERO) + Span::from_nanos(1);
+        }
+        let duration = variant.scenario.duration;
+        if at >= duration {
+            return Err(format!(
+                "the scenario ended at {duration}; go back before that, or set a longer `duration`"
+            ));
+        }
+        if run.is_over() {
+            return Err("the run is over; go back first".to_owned());
+        }
+        let view = plain_view(&*run);
+        Ok(Self {
+            variant,
+            run,
+            view,
+            at,
+        })
+    }
+
+    fn instant(&self) -> Instant {
+        Instant::ZERO + self.at
+    }
+
+    fn change_table(&self, action: ChangeAction) -> Table {
+        change_table(
+            self.variant.scenario(),
+            &TimedChange {
+                at: self.at,
+                action,
+            },
+        )
+    }
+
+    /// Builds the result of a change. Its description consists of `what`, the time and the optional
+    /// `remark`.
+    fn applied(&self, variant: Variant, what: &str, remark: Option<String>) -> Applied {
+        let remark = remark.map(|it| format!(" ({it})")).unwrap_or_default();
+        let time = self.view.now.since(Instant::ZERO);
+        Applied {
+            variant,
+            description: visible::line(&format!("{what} at {time}{remark}")).to_string(),
+            at: Some(self.instant()),
+        }
+    }
+}
+
+fn plain_view(run: &dyn Session) -> View {
+    run.view(Window::plain(run.now(), run.now()))
+}
+
+/// Formats a list of up to three items in full. A longer list is abbreviated to its first two items
+/// and a count of the rest.
+fn short_list(items: &[String]) -> String {
+    match items {
+        [first, second, rest @ ..] if rest.len() > 1 => {
+            format!("{first}, {second} and {} more", rest.len())
+        }
+        _ => items.join(", "),
+    }
+}

@@ -1,0 +1,335 @@
+//! The verdicts, measures and answers by which finished runs are compared.
+
+use seedbed_ordered::{SortSlice, SortedSet};
+use seedbed_sim::{Instant, Span};
+use seedbed_text::words::list;
+
+use super::stalls::longest_stall;
+use crate::bounds::{self, MeasureEntry, Subject};
+use crate::file::Scenario;
+use crate::history::{History, Operation, without_padding};
+use crate::measures::wrong_queries;
+use crate::report::CheckCounts;
+use crate::session::comparison::result;
+use crate::session::directions::{amount_text, measure_label, missed_limit};
+use crate::session::{Asked, Session};
+use crate::view::{MainPicture, TableCell, Tone};
+
+/// The measures of the whole run in which any change may gain or cost something.
+const GENERAL: &[&str] = &[
+    "acknowledged-writes-lost",
+    "unserved-operations",
+    "longest-outage",
+    "stale-reads",
+    "differing-keys",
+    "failovers",
+];
+
+/// The measures of each replica that are compared in a scenario about storage.
+const OF_ENGINES: &[&str] = &["write-amplification", "read-bytes-per-get", "stored-bytes"];
+
+/// The number of scripted operations whose answers are compared.
+const ANSWERS_MAX: usize = 200;
+
+/// The number of keys whose final values are compared.
+const KEYS_MAX: usize = 8;
+
+/// The maximum length of a list of guarantees in a result.
+const NAMED_MAX: usize = 3;
+
+/// The figures of a finished run.
+#[derive(Clone, Debug, Default)]
+pub struct Figures {
+    pub(super) digest: u64,
+    pub(super) duration: Span,
+    /// The guarantees that the scenario names, and then the others.
+    pub(super) verdicts: Vec<Verdict>,
+    /// The measures that the scenario bounds, and then general ones.
+    pub(super) measures: Vec<Measure>,
+    pub(super) answers: Vec<Answer>,
+    /// Whether the scenario generates load.
+    pub(super) has_load: bool,
+    /// The number of operations that did not succeed or had a wrong result.
+    pub(super) failure_count: usize,
+    /// The time at which each successful operation ended.
+    pub(super) served_at: Vec<Instant>,
+    /// The time at which each other operation of the history was due.
+    pub(super) unserved_due_at: Vec<Instant>,
+    pub(super) longest_stall: Span,
+    pub(super) bounds: CheckCounts,
+    /// A clause that says which guarantees were not checked, and why.
+    not_checked: Option<String>,
+    /// The reason why the run was aborted, if it was.
+    pub(super) broke_off: Option<String>,
+    /// The limits of the model, if the scenario describes a real system.
+    pub(super) caveats: Vec<String>,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Verdict {
+    pub(super) check: String,
+    /// Whether the guarantee held, or `None` if it was not checked.
+    pub(super) holds: Option<bool>,
+    pub(super) is_expected: bool,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Measure {
+    pub(super) entry: &'static MeasureEntry,
+    pub(super) subject: Subject,
+    pub(super) number: u64,
+    pub(super) is_bounded: bool,
+    pub(super) misses_bound: bool,
+}
+
+/// The outcome of a scripted operation, or the final value of its key.
+#[derive(Clone, Debug)]
+pub(super) struct Answer {
+    /// A description of the operation, which later ones may share.
+    pub(super) label: String,
+    pub(super) text: String,
+    pub(super) is_ok: bool,
+}
+
+impl Figures {
+    /// Measures a finished run. `about` is the scenario whose expectations say what matters. Runs
+    /// that will be compared must use the same one.
+    pub fn of(finished: &dyn Session, about: &Scenario) -> Self {
+        let (report, history) = (finished.outcome(), finished.history());
+        let position = |check: &str| {
+            let mut expectations = about.expectations.iter();
+            expectations.position(|it| it.terms.label(it.check) == check)
+        };
+        let mut verdicts = Vec::from_iter(report.verdicts.iter().map(|it| Verdict {
+            check: it.check.clone(),
+            holds: it.outcome(),
+            is_expected: position(&it.check).is_some(),
+        }));
+        verdicts.order_by_key(|it| position(&it.check).unwrap_or(usize::MAX));
+
+        let mut asked = Vec::new();
+        add_new(&mut asked, bounded(about));
+        let bounded_count = asked.len();
+        add_new(&mut asked, general(about, &history));
+        let numbers = finished.measure(&asked);
+        let measures = (0..).zip(asked).zip(numbers.iter().flatten());
+        let measures = measures.filter_map(|((index, (entry, subject)), number)| {
+            let number = (*number)?;
+            let mut bounds = about.bounds.iter();
+            let misses_bound = bounds.any(|it| {
+                (it.measure, &it.subject) == (entry.name, &subject)
+                    && missed_limit(it, number).is_some()
+            });
+            Some(Measure {
+                entry,
+                subject,
+                number,
+                misses_bound,
+                is_bounded: index < bounded_count,
+            })
+        });
+        let (mut served_at, mut unserved_due_at) = (Vec::new(), Vec::new());
+        for operation in history.operations() {
+            match &operation.completed {
+                Some(completed) if operation.is_ok() => served_at.push(completed.at),
+                _ => unserved_due_at.push(operation.intended_at),
+            }
+        }
+        Self {
+            digest: finished.digest(),
+            duration: finished.duration(),
+            verdicts,
+            measures: measures.collect(),
+            answers: answers(&history)
+                .chain(final_values(finished, &history))
+                .collect(),
+            has_load: !about.loads.is_empty(),
+            failure_count: (report.operations.fail + report.operations.info) as usize
+                + wrong_queries(&history).len(),
+            served_at,
+            unserved_due_at,
+            longest_stall: longest_stall(&history),
+            bounds: report.bound_counts(),
+            not_checked: report.not_checked(),
+            broke_off: numbers.err(),
+            caveats: finished.caveats(),
+        }
+    }
+
+    /// Returns whether a guarantee was violated.
+    pub fn has_violation(&self) -> bool {
+        self.verdicts.iter().any(|it| it.holds == Some(false))
+    }
+
+    /// Returns the result in a few phrases: the violated guarantees, the measures that the scenario
+    /// bounds, the other guarantees that it names, and those that were not checked.
+    pub fn result(&self) -> Vec<TableCell> {
+        if let Some(why) = &self.broke_off {
+            return vec![TableCell::new(format!("aborted: {why}"), Tone::Bad)];
+        }
+        let phrase = |holds: Option<bool>, verbs: [&str; 2], tone| {
+            let all = self.verdicts.iter().filter(|it| it.holds == holds);
+            let all = all.filter(|it| it.is_expected || holds == Some(false));
+            let mut checks = Vec::from_iter(all.map(|it| it.check.clone()));
+            if checks.len() > NAMED_MAX {
+                let others = checks.split_off(NAMED_MAX - 1);
+                checks.push(format!("{} more", others.len()));
+            }
+            let verb = verbs[usize::from(checks.len() > 1)];
+            (!checks.is_empty()).then(|| TableCell::new(format!("{} {verb}", list(&checks)), tone))
+        };
+        let violated = phrase(Some(false), ["is violated", "are violated"], Tone::Bad);
+        let mut phrases = Vec::from_iter(violated);
+        phrases.extend(
+            self.measure_phrases()
+                .map(|it| TableCell::new(it, Tone::Plain)),
+        );
+        phrases.extend(phrase(Some(true), ["holds", "hold"], Tone::Good));
+        phrases.extend((self.not_checked.iter()).map(|it| TableCell::new(it, Tone::Warning)));
+        phrases.extend(
+            self.caveats
+                .iter()
+                .map(|it| TableCell::new(it.clone(), Tone::Warning)),
+        );
+        phrases
+    }
+
+    /// Returns a phrase for each bounded measure, with its values for all subjects.
+    fn measure_phrases(&self) -> impl Iterator<Item = String> {
+        let mut groups: Vec<Vec<&Measure>> = Vec::new();
+        for measure in self.measures.iter().filter(|it| it.is_bounded) {
+            let mut known = groups.iter_mut();
+            match known.find(|it| it[0].entry.name == measure.entry.name) {
+                Some(group) => group.push(measure),
+                None => groups.push(vec![measure]),
+            }
+        }
+        groups.into_iter().map(|group| {
+            if let [only] = group[..] {
+                return format!("{}: {}", only.label(), only.text());
+            }
+            let value = |it: &&Measure| match &it.subject {
+                Subject::Replica(name)
+                | Subject::Operations {
+                    load: Some(name), ..
+                } => format!("{name} {}", it.text()),
+                Subject::Operations {
+                    function: Some(name),
+                    ..
+                } => format!("{name}s {}", it.text()),
+                _ => format!("all {}", it.text()),
+            };
+            let values = Vec::from_iter(group.iter().map(value)).join(", ");
+            format!("{}: {values}", measure_label(group[0].entry, &Subject::Run))
+        })
+    }
+}
+
+impl Measure {
+    pub(super) fn label(&self) -> String {
+        measure_label(self.entry, &self.subject)
+    }
+
+    pub(super) fn text(&self) -> String {
+        amount_text(self.entry, self.number)
+    }
+}
+
+fn add_new(all: &mut Vec<Asked>, more: Vec<Asked>) {
+    for (entry, subject) in more {
+        if !(all.iter()).any(|it| it.0.name == entry.name && it.1 == subject) {
+            all.push((entry, subject));
+        }
+    }
+}
+
+fn bounded(scenario: &Scenario) -> Vec<Asked> {
+    let mut asked = Vec::new();
+    for bound in &scenario.bounds {
+        let other = bound.times_that_of.clone().map(Subject::Replica);
+        let subjects = [bound.subject.clone()].into_iter().chain(other);
+        asked.extend(subjects.map(|it| (bound.entry(), it)));
+    }
+    asked
+}
+
+fn general(scenario: &Scenario, history: &History) -> Vec<Asked> {
+    let find = |name: &str| bounds::find(name).expect("it is in the catalog");
+    let descriptor = scenario.descriptor();
+    let mut asked = Vec::from_iter(GENERAL.iter().map(|it| (find(it), Subject::Run)));
+    // A few scripted operations have no meaningful percentiles.
+    let latencies = match scenario.loads.len() {
+        0 => &["latency-max"][..],
+        _ => &["latency-p50", "latency-p99"],
+    };
+    let operations = |function, load| Subject::Operations { function, load };
+    let subjects = match &scenario.loads[..] {
+        loads @ [_, _, ..] => Vec::from_iter(
+            loads
+                .iter()
+                .map(|it| operations(None, Some(it.name.clone()))),
+        ),
+        _ => {
+            let mut functions = Vec::from_iter(history.operations().map(|it| it.function.name()));
+            functions.order();
+            functions.dedup();
+            match functions[..] {
+                ["execute"] => vec![operations(None, None)],
+                _ => Vec::from_iter(functions.into_iter().map(|it| operations(Some(it), None))),
+            }
+        }
+    };
+    for subject in subjects {
+        asked.extend(latencies.iter().map(|it| (find(it), subject.clone())));
+    }
+    let own = descriptor.measures.iter().map(|it| find(it.entry.name));
+    // Rates say little about a few scripted operations.
+    let own = own.filter(|it| !scenario.loads.is_empty() || !it.name.ends_with("per-second"));
+    asked.extend(own.map(|it| (it, Subject::Run)));
+    let of_replicas = match scenario.main_picture() {
+        MainPicture::Storage => OF_ENGINES,
+        _ => &["lag-time"],
+    };
+    for name in of_replicas {
+        let replicas = scenario.replicas.iter();
+        asked.extend(replicas.map(|it| (find(name), Subject::Replica(it.name.clone()))));
+    }
+    let traffic = ["longest-time-apart", "sent-bytes-per-operation"];
+    asked.extend(traffic.map(|it| (find(it), Subject::Run)));
+    asked
+}
+
+fn scripted(history: &History) -> impl Iterator<Item = &Operation> {
+    let scripted = history.operations().filter(|it| &*it.load == "script");
+    scripted.take(ANSWERS_MAX)
+}
+
+fn answers(history: &History) -> impl Iterator<Item = Answer> {
+    scripted(history).map(|it| {
+        let is_number = it.user.starts_with(|c: char| c.is_ascii_digit());
+        let user = format!("{}{}", if is_number { "user " } else { "" }, it.user);
+        Answer {
+            label: if it.executes() {
+                format!("{user}'s request")
+            } else {
+                format!("{user}'s {} of {}", it.function.name(), it.key)
+            },
+            text: without_padding(&result(it)).into_owned(),
+            is_ok: it.is_ok(),
+        }
+    })
+}
+
+/// Returns the value of each key that a step has written, if all replicas that have it agree.
+fn final_values(finished: &dyn Session, history: &History) -> impl Iterator<Item = Answer> {
+    let updates = scripted(history).filter(|it| it.is_update() && !it.executes());
+    let keys = SortedSet::from_iter(updates.map(|it| &*it.key));
+    keys.into_iter().take(KEYS_MAX).filter_map(|key| {
+        let mut values = SortedSet::from_iter(finished.stored_values(key).into_iter().flatten());
+        Some(Answer {
+            label: format!("final value of {key}"),
+            text: values.pop_first().filter(|_| values.is_empty())?,
+            is_ok: true,
+        })
+    })
+}

@@ -1,0 +1,114 @@
+//! What a scenario is about, before it has run.
+
+use crate::bounds::Measured;
+use crate::checkers::{self, isolation::IsolationLevel};
+use crate::file::model::{Expectation, ExpectedVerdict};
+use crate::file::{Presentation, Scenario};
+use crate::session::directions::measure_label;
+use crate::view::MainPicture;
+
+/// The question that each check answers, by the start of the check's name.
+#[rustfmt::skip]
+const QUESTIONS: &[(&str, &str)] = &[
+    ("atomicity", "Do all writes of a transaction take effect, or none?"),
+    ("availability", "Do clients keep getting answers?"),
+    ("bounded-staleness", "How far behind can a read be?"),
+    ("cc", "Does everyone see causes before their effects?"),
+    ("consistent-prefix", "Does everyone see causes before their effects?"),
+    ("convergence", "Do the replicas end up with the same data?"),
+    ("derived-data", "Does derived data end up agreeing with its source?"),
+    ("durability", "Does every acknowledged write survive?"),
+    ("linearizable", "Does the system behave like a single copy of the data?"),
+    ("liveness", "Does the cluster recover once the faults are over?"),
+    ("monotonic-reads", "Can a reader see time go backwards?"),
+    ("no-decoding-error", "Can every version of the code read the records that reach it?"),
+    ("no-discarded-conflict", "What becomes of two concurrent writes?"),
+    ("no-duplicated-effect", "Does a request take effect exactly once?"),
+    ("no-lost-effect", "Does every acknowledged request take effect?"),
+    ("no-lost-field", "Does every field survive when versions of the code are mixed?"),
+    ("no-lost-update", "Can one update overwrite another that it never saw?"),
+    ("no-repeated-effect", "Does a request take effect exactly once?"),
+    ("no-resurrected-delete", "Does deleted data stay deleted?"),
+    ("no-reused-number", "Can the store assign the same number twice?"),
+    ("no-stuck-consumer", "Does every consumer get through its messages?"),
+    ("read-your-writes", "Do users see their own writes?"),
+    ("recovery", "Does the service recover once the trouble is over?"),
+];
+
+/// A scenario's question, and the picture that answers it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Topic {
+    /// The question.
+    pub question: String,
+    /// The picture.
+    pub picture: MainPicture,
+    /// The positions of the replicas whose measures the scenario bounds, in the file's order, or else
+    /// of the first replica that has a fault.
+    pub replicas: Vec<usize>,
+    /// The first node of the component that is open at the start, if the system has components.
+    pub component: Option<usize>,
+}
+
+impl Topic {
+    /// Returns the topic of a scenario whose file has the given text.
+    pub fn of(scenario: &Scenario, text: &str) -> Self {
+        let Presentation { question, shows } = Presentation::of(text);
+        let picture = shows.unwrap_or_else(|| scenario.main_picture());
+        let replicas = scenario.main_replicas();
+        Self {
+            question: question.unwrap_or_else(|| default_question(scenario, picture)),
+            picture,
+
+            component: scenario
+                .family()
+                .outline(scenario)
+                .iter()
+                .rev()
+                .max_by_key(|it| {
+                    (
+                        it.rank,
+                        it.nodes.iter().any(|it| replicas.contains(&it.index())),
+                    )
+                })
+                .map(|it| it.nodes[0].index()),
+            replicas,
+        }
+    }
+}
+
+/// Asks about an expected violation, or else a measure, or else a guarantee that should hold.
+fn default_question(scenario: &Scenario, picture: MainPicture) -> String {
+    let expectations = &scenario.expectations;
+    if let Some(violation) =
+        (expectations.iter()).find(|it| it.verdict == ExpectedVerdict::Violated)
+    {
+        return about_check(violation);
+    }
+    let Some(bound) = scenario.bounds.first() else {
+        return (expectations.first()).map_or("What do the clients see?".to_owned(), about_check);
+    };
+    match (picture, bound.entry().of) {
+        (MainPicture::Storage, _) => "What does the work cost each storage engine?".to_owned(),
+        (MainPicture::Lag, _) => "How far do the followers fall behind?".to_owned(),
+        (_, Measured::Operations(_)) if bound.measure.starts_with("latency") => {
+            "How long do requests take, and how slow are the slowest?".to_owned()
+        }
+        _ => format!(
+            "How does this design affect the measure “{}”?",
+            measure_label(bound.entry(), &bound.subject)
+        ),
+    }
+}
+
+fn about_check(expectation: &Expectation) -> String {
+    let check = expectation.check;
+    if let Some((_, question)) = QUESTIONS.iter().find(|it| check.starts_with(it.0)) {
+        (*question).to_owned()
+    } else if IsolationLevel::find(check).is_some() {
+        format!("Do these transactions keep the guarantee “{check}”?")
+    } else {
+        let promise = checkers::find(check).map_or(check, |it| it.promise);
+        format!("Does this hold: “{}”?", promise.trim_end_matches('.'))
+    }
+}

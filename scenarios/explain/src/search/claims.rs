@@ -1,0 +1,207 @@
+//! The checks that must hold under faults that a scenario's author has not planned.
+
+use seedbed_sim::{Seed, Span};
+
+use crate::checkers::isolation::IsolationLevel;
+use crate::checkers::{self, Terms, dataflow, global_index, invariants, linearizable, ownership};
+use crate::file::model::{Expectation, ExpectedVerdict};
+use crate::file::{Comments, Scenario, write_with_seed};
+use crate::report::{Report, VerdictReport};
+use crate::session::{self, Keep};
+use seedbed_hosts::Nodes;
+
+/// The check that some request of each type succeeds. Faults can prevent that in one run, so it need
+/// only hold in some run.
+pub(super) const PROGRESS: &str = "progress";
+
+/// The least time to settle. A connection that has lost many transmissions waits for half a minute.
+const SETTLE_MIN: Span = Span::from_secs(120);
+
+/// A scenario in which a search has found a violation.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Finding {
+    /// The scenario, with the search's faults written out. It expects the check to hold.
+    pub scenario: Scenario,
+    /// The seed at which the scenario violates the check.
+    pub seed: Seed,
+    /// The name of the violated check.
+    pub check: String,
+}
+
+impl Finding {
+    /// Returns the text of a scenario file that carries the seed.
+    pub fn to_toml(&self) -> String {
+        write_with_seed(&self.scenario, &Comments::default(), self.seed)
+    }
+}
+
+/// The checks whose violation is a failure:
+///
+/// - those that the scenario expects to hold, or all if it expects none to;
+/// - the protocol's invariants, and the guarantees that its settings promise.
+///
+/// An expected violation does not count if it occurs without the search. Nor do bounds and checks of
+/// time, because any fault takes time.
+#[derive(Clone, Debug)]
+pub(super) struct Claims {
+    /// The scenario, with only these expectations.
+    pub(super) scenario: Scenario,
+    /// The expectations of the original scenario that do not count.
+    pub(super) ignored: Vec<String>,
+    /// The labels of the checks that the original scenario expects to hold.
+    pub(super) expected: Vec<String>,
+    /// The labels of the checks that the scenario violates on purpose.
+    pub(super) already_violated: Vec<String>,
+}
+
+impl Claims {
+    pub(super) fn of(original: &Scenario, seed: Seed) -> Self {
+        let mut scenario = original.clone();
+        let already_violated = expect_cures_to_hold(&mut scenario, seed);
+        let is_excused = |it: &mut Expectation| {
+            it.verdict == ExpectedVerdict::Violated
+                || is_about_time(it.check)
+                || it.terms.time.is_some()
+                || it.terms.recovery.is_some()
+        };
+        let excused = Vec::from_iter(scenario.expectations.extract_if(.., is_excused));
+        let ignored = excused
+            .iter()
+            .map(ToString::to_string)
+            .chain(scenario.bounds.drain(..).map(|it| it.to_string()))
+            .collect();
+        let expected = scenario
+            .expectations
+            .iter()
+            .map(|it| it.terms.label(it.check))
+            .collect();
+        let nodes = seedbed_hosts::node_type(&scenario.cluster.protocol, Nodes::ALL)
+            .expect("all nodes are linked");
+        for check in (nodes.invariants)(original) {
+            if original.expectations.iter().all(|it| it.check != check) {
+                scenario.expectations.push(holds(check));
+            }
+        }
+        scenario.settle = scenario.settle.max(SETTLE_MIN);
+        scenario.suggestions.clear();
+        Self {
+            scenario,
+            ignored,
+            expected,
+            already_violated,
+        }
+    }
+
+    /// Returns whether the check with this label counts.
+    pub(super) fn includes(&self, label: &str) -> bool {
+        let check = session::checker_name(label);
+        if check == PROGRESS {
+            return false;
+        }
+        let is_promised = match IsolationLevel::find(check) {
+            Some(level) => self.scenario.descriptor().isolation == Some(level),
+            None => {
+                self.expected.is_empty()
+                    || invariants::includes(check)
+                    || [
+                        "liveness",
+                        "atomicity",
+                        linearizable::NAME,
+                        ownership::NAME,
+                        global_index::NAME,
+                    ]
+                    .contains(&check)
+            }
+        };
+        self.expected.iter().any(|it| it == label)
+            || is_promised
+                && !is_about_time(check)
+                && !self.already_violated.iter().any(|it| it == label)
+    }
+
+    /// Returns whether a check that counts may have been violated unnoticed. Other checks without a
+    /// verdict had nothing to look at.
+    pub(super) fn is_undecided(&self, verdict: &VerdictReport) -> bool {
+        verdict.holds.is_none()
+            && self.includes(&verdict.check)
+            && (verdict.undecided || self.scenario.cluster.protocol.needs_program())
+    }
+
+    /// Returns the violation in the report of a run of `scenario`, if it has one that counts.
+    pub(super) fn finding(&self, report: &Report, mut scenario: Scenario) -> Option<Finding> {
+        let verdict = report
+            .verdicts
+            .iter()
+            .find(|it| it.holds == Some(false) && self.includes(&it.check))?;
+        let check = verdict.name();
+        if let Some(entry) = checkers::find(check)
+            && scenario.expectations.iter().all(|it| it.check != check)
+        {
+            let mut expectation = holds(entry.name);
+            // The only parameter of a check that runs unasked is this model.
+            expectation.terms.model =
+                (verdict.check != check).then_some(checkers::Model::CasRegister);
+            scenario.expectations.push(expectation);
+        }
+        Some(Finding {
+            scenario,
+            seed: Seed(report.seed),
+            check: check.to_owned(),
+        })
+    }
+}
+
+/// If an expected violation does not occur, a changed setting has probably cured it. Whether that
+/// cure is complete is then the main question.
+///
+/// If one does occur, returns all checks that the run violates, because one anomaly violates many.
+fn expect_cures_to_hold(scenario: &mut Scenario, seed: Seed) -> Vec<String> {
+    let expects_violation = |scenario: &Scenario| {
+        scenario
+            .expectations
+            .iter()
+            .any(|it| it.verdict == ExpectedVerdict::Violated && !is_about_time(it.check))
+    };
+    if !expects_violation(scenario) {
+        return Vec::new();
+    }
+    let verdicts = session::open("", scenario.clone(), seed, Keep::Digest)
+        .outcome()
+        .verdicts;
+    let mut violated = Vec::from_iter(
+        verdicts
+            .into_iter()
+            .filter(|it| it.holds == Some(false))
+            .map(|it| it.check),
+    );
+    for it in scenario
+        .expectations
+        .iter_mut()
+        .filter(|it| !is_about_time(it.check))
+    {
+        if !violated.contains(&it.terms.label(it.check)) {
+            it.verdict = ExpectedVerdict::Holds;
+        }
+    }
+    violated.retain(|it| expects_violation(scenario) && !is_about_time(it));
+    violated
+}
+
+fn is_about_time(check: &str) -> bool {
+    check.starts_with("availability") || check == dataflow::RECOVERY
+}
+
+fn holds(check: &'static str) -> Expectation {
+    Expectation {
+        check,
+        terms: Terms::default(),
+        verdict: ExpectedVerdict::Holds,
+    }
+}
+
+/// Returns whether a scenario is a script, and a run of it ended before all its steps began.
+pub(super) fn skips_steps(scenario: &Scenario, report: &Report) -> bool {
+    let counts = report.operations;
+    scenario.loads.is_empty() && counts.ok + counts.fail + counts.info < scenario.steps.len() as u64
+}

@@ -1,0 +1,440 @@
+//! Shrinking, which reduces a run that violates a check to a minimal scenario that still violates
+//! it, and explains the violation.
+//!
+//! A run found by a random search is hard to understand. It has thousands of operations, and most
+//! of its faults are irrelevant. It also depends on random samples, which change as soon as a
+//! client is added. Shrinking turns such a run into a scenario with a few explicit steps:
+//!
+//! ```text
+//!   a scenario and a seed
+//!        │  write down      generated operations become steps at their invocation times, and each read names the replica
+//!        │                  that it used; faults are listed explicitly; random delays become their median or, if that
+//!        │                  is not enough, the fates of individual named messages
+//!        ▼
+//!   a scenario without randomness that violates the same check
+//!        │  jump            keep only the witness's operations, or ever larger parts of the run until the check fails
+//!        │  reduce          ddmin over steps, faults and messages; remove nodes, links and settings one by one; round and
+//!        │                  shorten times; repeat until nothing changes
+//!        ▼
+//!   the smallest scenario found
+//!        │  explain         for each remaining element, test whether the check holds without it
+//!        ▼
+//!   a file with an expectation, a story and its reasons
+//! ```
+//!
+//! # Invariants
+//!
+//! 1. Every candidate is tested by running it. The result violates the requested check, and every
+//!    reason given was confirmed by a separate run. A candidate must also be a valid file that
+//!    reproduces the violation when it is read back.
+//! 2. The result is *1-minimal*: no single step, fault, message, link, switchover, timed change,
+//!    timed setting, replica or client can be removed from it, unless the search was
+//!    [stopped](Watch::is_enough) early.
+//! 3. The file carries its seed, so it reproduces the violation by itself. The search prefers
+//!    scenarios that also violate the check with a few other seeds, and with an extra client doing
+//!    unrelated work ([`Shrunk::is_sturdy`]). That proves nothing about further seeds, so the
+//!    result states a [measured share](Shrunk::seeds).
+//! 4. The result does not depend on how the candidates are run, or on how many run in parallel. The
+//!    first candidate, in order, that preserves the verdict is always chosen.
+//! 5. The [`design`] under test is preserved: the settings that determine the cluster's guarantees
+//!    are unchanged in the result.
+//! 6. The kind of incident is preserved. For example, `durability` can be violated by a lost write,
+//!    an undone delete or a duplicated addition, and one of these must not shrink to another.
+//!    [`Requirements`] describes the exceptions.
+//!
+//! The delta debugging algorithm is Zeller and Hildebrandt's *ddmin* (Simplifying and Isolating
+//! Failure-Inducing Input, IEEE TSE 28(2), 2002). Hypothesis and QuickCheck shrink the input of a
+//! generator, whereas this module shrinks a timeline. A scheduled delay or loss must still apply to
+//! the same message when an earlier operation is removed. While operations are being removed, each
+//! message is therefore identified by counting from an instant shortly before it was sent. Only at
+//! the end are messages identified by their number in the whole run.
+//!
+//! # Limitations
+//!
+//! Shrinking does not search for the *smallest* scenario, only for one from which nothing can be
+//! removed. It preserves the violation of a check rather than a particular witness, so the original
+//! sequence of events may be replaced by a shorter one of the same kind.
+
+mod design;
+mod explain;
+mod explicit;
+mod files;
+mod jumps;
+mod lab;
+mod messages;
+mod parts;
+mod reduce;
+mod settings;
+mod tell;
+mod times;
+
+use seedbed_ordered::SortSlice;
+use seedbed_sim::Seed;
+
+use crate::checkers::{self, CatalogEntry, Terms};
+use crate::file::Protocols;
+use crate::file::model::{Expectation, ExpectedVerdict, Scenario};
+use crate::report::{Report, VerdictReport};
+use crate::session::Keep;
+use crate::view::IncidentKind;
+use crate::visible;
+
+pub use explain::Reason;
+pub use lab::{Hands, Lab, OneByOne, Open, Watch};
+pub use tell::ShrunkJson;
+
+pub(super) use design::{Other, others as other_designs};
+pub(super) use explain::delivered_at_once;
+use lab::{Goal, Requirements, TargetCheck};
+pub(super) use tell::counted;
+
+/// The maximum length, in steps, of a run whose kind of incident is determined. The limit exists
+/// because determining the kind requires the whole trace.
+const TRACED_STEPS_MAX: u64 = 200_000;
+
+/// The number of seeds, counted from 1, at which the result is run to measure its [`SeedShare`].
+const SEEDS_MEASURED: u64 = 100;
+
+/// The size of a scenario, used to report how much it has shrunk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+pub struct Size {
+    /// The number of operations invoked.
+    pub operations: u64,
+    /// The number of faults.
+    pub faults: u64,
+    /// The number of replicas and clients.
+    pub nodes: u64,
+    /// The number of messages whose delay or loss is scheduled individually.
+    pub messages: u64,
+}
+
+/// The share of seeds at which a scenario violates a check, measured with the seeds 1 to 100.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+#[non_exhaustive]
+pub struct SeedShare {
+    /// The number of seeds whose runs were completed. It is lower than 100 if the search was
+    /// stopped, or if a run was abandoned as too long.
+    pub tried: u64,
+    /// The number of those runs that violated the check.
+    pub violated: u64,
+}
+
+/// The result of shrinking a run.
+#[derive(Clone, Debug)]
+pub struct Shrunk {
+    /// The shrunk scenario. Its steps are explicit, and its only expectation is that the check is
+    /// violated or, in a [regression test](Self::into_regression_test), that it holds.
+    pub scenario: Scenario,
+    /// The name of the violated check.
+    pub check: &'static str,
+    /// The parameters with which the check was requested.
+    pub terms: Terms,
+    /// The check's verdict on the shrunk scenario, including its account of the violation.
+    pub verdict: VerdictReport,
+    /// The elements that the violation requires, and the changes that would make the check hold.
+    pub reasons: Vec<Reason>,
+    /// The size of the original run.
+    pub before: Size,
+    /// The size of the shrunk run.
+    pub after: Size,
+    /// The number of runs that shrinking required.
+    pub runs: u64,
+    /// The share of seeds at which the scenario violates the check.
+    pub seeds: SeedShare,
+    /// Whether the scenario violates the check with all of the seeds 1 to 100.
+    pub falls_under_any_seed: bool,
+    /// Whether the scenario also violates the check when an extra client does unrelated work.
+    pub is_sturdy: bool,
+    /// Whether the scenario is minimal. This is false if the search was [stopped](Watch::is_enough)
+    /// early. In that case the violation may occur only with this seed, and few reasons are known.
+    pub is_least: bool,
+    /// The first part of the command in the file's header. By default, it starts the program that
+    /// defines the scenario's protocol.
+    pub program: &'static str,
+    /// The kind of incident in the original run, if the shrunk run has no incident of that kind.
+    lost_kind: Option<IncidentKind>,
+    name: String,
+    seed: Seed,
+}
+
+/// The reason why a run cannot be shrunk.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ShrinkError {
+    /// No check of this name exists.
+    #[error("there is no check {given:?}; expected one of {}{}", names(), did_you_mean(.given))]
+    NoSuchCheck {
+        /// The name that was requested.
+        given: String,
+    },
+    /// The run violates no check, or does not violate the requested check.
+    #[error("nothing to shrink: {0}")]
+    Holds(String),
+    /// The search was stopped before it found a smaller scenario.
+    #[error("nothing smaller was found in that time")]
+    Ended,
+    /// The run no longer violates the check when it is rewritten as explicit steps, because the
+    /// violation depends on something that a scenario file cannot express.
+    #[error(
+        "the run violates {0}, but not when it is written down step by step: it depends on something that a scenario \
+         file can't express"
+    )]
+    NotWrittenDown(String),
+    /// The violation depends on a `[[change]]` that does not apply to the rewritten file, such as
+    /// one that edits a workload.
+    #[error(
+        "the run violates {0}, but not without its `[[change]]` tables, which do not apply once the run is written down step \
+         by step; apply settings from the start, and use `[[message]]` for the fates of messages"
+    )]
+    NeedsTimedChange(String),
+}
+
+fn names() -> String {
+    let names: Vec<&str> = checkers::all().map(|entry| entry.name).collect();
+    names.join(", ")
+}
+
+fn did_you_mean(given: &str) -> String {
+    let names = checkers::all().map(|entry| entry.name);
+    let nearest = crate::file::nearest(given, names);
+    nearest.map_or_else(String::new, |name| format!("; did you mean {name}?"))
+}
+
+/// Shrinks the run of `scenario` with `seed`, preserving the violation of the check `keep`. If
+/// `keep` is `None`, uses the check of the first unmet expectation or, failing that, the first
+/// violated check.
+///
+/// # Errors
+/// Returns an error if the check does not exist, if the run does not violate it, or if the run
+/// cannot be rewritten as explicit steps.
+pub fn shrink(
+    name: &str,
+    scenario: &Scenario,
+    seed: Seed,
+    keep: Option<&str>,
+    lab: &Lab<'_>,
+) -> Result<Shrunk, ShrinkError> {
+    let own = scenario.family().own_invariants();
+    if let Some(given) = keep.filter(|name| checkers::find(name).is_none() && !own.contains(name)) {
+        let given = given.to_owned();
+        return Err(ShrinkError::NoSuchCheck { given });
+    }
+    let mut scenario = scenario.clone();
+    if let Some(entry) = keep.and_then(checkers::find) {
+        // The check to preserve must run even if the scenario does not mention it.
+        if scenario
+            .expectations
+            .iter()
+            .all(|it| it.check != entry.name)
+        {
+            scenario.expectations.push(Expectation {
+                check: entry.name,
+                terms: Terms::default(),
+                verdict: ExpectedVerdict::Holds,
+            });
+        }
+    }
+    let (report, steps) = {
+        let run = lab.run_unless_ended(&scenario, seed, Keep::Digest)?;
+        (run.outcome(), run.position())
+    };
+    let asked = choose(&scenario, &report, keep)?;
+    // No other checks or bounds are needed from this point on.
+    scenario.bounds.clear();
+    scenario.expectations = vec![Expectation {
+        check: asked.check,
+        terms: asked.terms,
+        verdict: ExpectedVerdict::Violated,
+    }];
+    retitle(&mut scenario, name, seed, asked);
+    let kind = if asked.is_online() || steps > TRACED_STEPS_MAX {
+        None
+    } else {
+        let run = lab.run_unless_ended(&scenario, seed, Keep::Everything)?;
+        asked.incident_kinds(run.as_ref()).first().copied()
+    };
+    let is_file = files::is_expressible(&scenario);
+    let mut goal = Goal {
+        lab,
+        seed,
+        asked,
+        requirements: Requirements { is_file, kind },
+        steps_max: lab::steps_max(steps),
+        stops_at_first_finding: asked.is_online(),
+    };
+    let mut found = search(&scenario, &mut goal)?;
+    let mut verdict = goal.verdict(&found.scenario);
+    if verdict.holds != Some(false) && asked.is_online() {
+        // The checker withdrew the finding at which the candidate's run was stopped.
+        goal.stops_at_first_finding = false;
+        found = search(&scenario, &mut goal)?;
+        verdict = goal.verdict(&found.scenario);
+    }
+    if verdict.holds != Some(false) {
+        return Err(goal.failure(ShrinkError::NotWrittenDown(asked.label())));
+    }
+    let Found {
+        scenario: smallest,
+        before,
+        is_least,
+    } = found;
+    let lost_kind = kind.filter(|kind| {
+        goal.requirements.kind.is_none() && {
+            let run = lab.run(&smallest, seed, Keep::Everything);
+            !asked.incident_kinds(run.as_ref()).contains(kind)
+        }
+    });
+    let is_sturdy = goal.is_sturdily_violated(&smallest);
+    let reasons = explain::explain(&smallest, &goal, &verdict);
+    let seeds = goal.share_of_seeds(&smallest);
+    Ok(Shrunk {
+        after: size(&smallest),
+        program: Protocols::of(&smallest).program(),
+        scenario: smallest,
+        check: asked.check,
+        terms: asked.terms,
+        verdict,
+        reasons,
+        before,
+        runs: lab.runs_before_stop(),
+        seeds,
+        falls_under_any_seed: seeds.violated == SEEDS_MEASURED,
+        is_sturdy,
+        is_least,
+        lost_kind,
+        name: name.to_owned(),
+        seed,
+    })
+}
+
+/// The result of a search, before it is explained.
+struct Found {
+    scenario: Scenario,
+    /// The size of the original run.
+    before: Size,
+    is_least: bool,
+}
+
+/// Writes a run down and reduces it, relaxing the goal's requirements if necessary.
+fn search(scenario: &Scenario, goal: &mut Goal<'_>) -> Result<Found, ShrinkError> {
+    let (written, before) = loop {
+        match (
+            explicit::write_down(scenario, goal),
+            goal.requirements.relaxed(),
+        ) {
+            (Err(error), Some(relaxed)) if error != ShrinkError::Ended => {
+                goal.requirements = relaxed;
+            }
+            (result, _) => break result?,
+        }
+    };
+    let mut smallest = reduce::minimise(&written, goal);
+    let is_least = !goal.is_over();
+    if files::is_expressible(scenario) {
+        smallest = files::reread(&smallest)
+            .ok_or_else(|| goal.failure(ShrinkError::NotWrittenDown(goal.asked.label())))?;
+    }
+    Ok(Found {
+        scenario: smallest,
+        before,
+        is_least,
+    })
+}
+
+/// Returns the report's verdict for the check with the given label.
+fn verdict_of<'a>(report: &'a Report, label: &str) -> &'a VerdictReport {
+    let mut verdicts = report.verdicts.iter();
+    let verdict = verdicts.find(|verdict| verdict.check == label);
+    verdict.expect("a report has a verdict of each check that was asked for")
+}
+
+/// Chooses the check whose violation is to be preserved.
+fn choose(
+    scenario: &Scenario,
+    report: &Report,
+    keep: Option<&str>,
+) -> Result<TargetCheck, ShrinkError> {
+    let plain = |entry: &CatalogEntry| TargetCheck {
+        check: entry.name,
+        terms: Terms::default(),
+    };
+    let standing = checkers::all().filter(|entry| entry.is_standing());
+    let expected = scenario.expectations.iter().map(|it| TargetCheck {
+        check: it.check,
+        terms: it.terms,
+    });
+    // A family may run other checks by default, and omit some of the standing ones.
+    let internal = scenario
+        .family()
+        .own_invariants()
+        .into_iter()
+        .chain([checkers::invariants::NO_PANIC]);
+    let all = internal
+        .map(|check| TargetCheck {
+            check,
+            terms: Terms::default(),
+        })
+        .chain(standing.map(plain))
+        .chain(expected)
+        .chain(checkers::all().map(plain));
+    let violated = |asked: &TargetCheck| {
+        let label = asked.label();
+        let mut verdicts = report.verdicts.iter();
+        verdicts.any(|it| it.check == label && it.holds == Some(false))
+    };
+    let is_wanted = |asked: &TargetCheck| keep.is_none_or(|name| name == asked.check);
+    let mut violated: Vec<TargetCheck> = all.filter(|it| is_wanted(it) && violated(it)).collect();
+    // The sort is stable, and puts the checks that the scenario expected to hold first.
+    violated.order_by_key(|asked| {
+        let expected = format!("{} holds", asked.label());
+        let mut expectations = report.expectations.iter();
+        !expectations.any(|it| it.met == Some(false) && it.expect == expected)
+    });
+    let first = violated.first().copied();
+    first.ok_or_else(|| {
+        ShrinkError::Holds(match keep {
+            Some(name) => format!("{name} is not violated in this run"),
+            None => "no check is violated in this run".to_owned(),
+        })
+    })
+}
+
+fn size(scenario: &Scenario) -> Size {
+    Size {
+        operations: scenario.steps.len() as u64,
+        faults: scenario.faults.len() as u64,
+        nodes: scenario.node_count() as u64,
+        messages: scenario.messages.len() as u64,
+    }
+}
+
+/// Gives the shrunk scenario a new title. Its expectation has already been set.
+fn retitle(scenario: &mut Scenario, name: &str, seed: Seed, asked: TargetCheck) {
+    let (label, name) = (asked.label(), visible::line(name));
+    scenario.title = format!("A test of {label}, shrunk from {name}, seed {}", seed.0);
+    scenario.chapter.clear();
+    scenario.teaches.clear();
+    scenario.try_next.clear();
+    scenario.suggestions.clear();
+}
+
+impl Shrunk {
+    /// Returns the label that reports use for the violated check.
+    pub fn label(&self) -> String {
+        self.terms.label(self.check)
+    }
+
+    /// Makes the scenario expect the check to hold, so that it fails while the bug exists and passes
+    /// once the bug is fixed.
+    #[must_use]
+    pub fn into_regression_test(mut self) -> Self {
+        for expectation in &mut self.scenario.expectations {
+            expectation.verdict = ExpectedVerdict::Holds;
+        }
+        self
+    }
+
+    fn is_regression_test(&self) -> bool {
+        let mut expectations = self.scenario.expectations.iter();
+        expectations.any(|it| it.verdict == ExpectedVerdict::Holds)
+    }
+}

@@ -1,0 +1,220 @@
+//! Corrects the cause in a report by reruns.
+//!
+//! A fault is named only if the incident needs it, and a cure only if the violated guarantees hold
+//! with it. Whatever no rerun confirms is called unconfirmed.
+
+use std::cell::OnceCell;
+use std::iter::once_with;
+
+use seedbed_ordered::SortSlice;
+use seedbed_sim::{Instant, Seed};
+
+use super::candidates::{self, FaultRemoval};
+use super::cures::{cure, loses_data};
+use super::effect::Effect;
+use super::narrative::{Narrative, fault_statement};
+use super::reruns::Reruns;
+use crate::file::model::Scenario;
+use crate::report::Report;
+
+/// The cause of one incident, while reruns correct it.
+struct Confirmation<'a, 'b> {
+    narrative: &'a Narrative<'a>,
+    reruns: &'a mut Reruns<'b>,
+    /// The narrative's sentences in their original positions, followed by those that reruns add.
+    /// A refuted sentence is `None`.
+    sentences: Vec<Option<String>>,
+    /// The positions of the sentences about faults that no rerun has confirmed.
+    doubtful: Vec<usize>,
+    is_confirmed: bool,
+    /// A seed at which the violation needs no fault. It is searched for when it is first needed.
+    faultless_seed: OnceCell<Option<Seed>>,
+}
+
+/// Returns the sentences of an incident's cause, with the results of reruns.
+pub(super) fn confirmed_cause(
+    narrative: &Narrative<'_>,
+    report: &Report,
+    reruns: &mut Reruns<'_>,
+) -> Vec<String> {
+    let mut confirmation = Confirmation {
+        narrative,
+        reruns,
+        sentences: narrative.sentences().into_iter().map(Some).collect(),
+        doubtful: Vec::new(),
+        is_confirmed: false,
+        faultless_seed: OnceCell::new(),
+    };
+    confirmation.test_faults();
+    if confirmation.is_confirmed {
+        confirmation.weigh_design(report);
+    } else {
+        confirmation.test_events();
+    }
+    confirmation.find_cure(report);
+    confirmation.finish()
+}
+
+impl Confirmation<'_, '_> {
+    fn test_faults(&mut self) {
+        let narrative = self.narrative;
+        let mut explicit =
+            candidates::with_explicit_faults(narrative.run.scenario, self.reruns.seed);
+        let mut refuted = self.remove_each_fault(&explicit, "Without it");
+        if self.is_confirmed {
+            return self.drop_sentences(&refuted);
+        }
+        // Later faults can violate the same guarantee, and so hide the effect of an earlier one.
+        let count = explicit.faults.len();
+        let mut earlier = explicit.clone();
+        earlier
+            .faults
+            .retain(|it| Instant::ZERO + it.at <= narrative.incident.at);
+        if (1..count).contains(&earlier.faults.len())
+            && let Some(Effect::Persists(_)) = self.reruns.effect(narrative, &earlier)
+        {
+            refuted =
+                self.remove_each_fault(&earlier, "Without it and the faults after the incident");
+        }
+        if self.is_confirmed || count < 2 {
+            return self.drop_sentences(&refuted);
+        }
+        // If each of several faults is enough, removing one shows nothing.
+        explicit.faults.clear();
+        match self.reruns.effect(narrative, &explicit) {
+            Some(Effect::Prevented(_)) if self.faultless_seed().is_some() => {
+                self.drop_sentences(&refuted);
+            }
+            Some(Effect::Prevented(result)) => self.add("Without any of the faults", &result),
+            Some(Effect::Persists(_)) => self.drop_sentences(&self.doubtful.clone()),
+            None => self.drop_sentences(&refuted),
+        }
+    }
+
+    /// Names the faults that the incident needs. Returns the sentences about faults that it does
+    /// not need.
+    fn remove_each_fault(&mut self, scenario: &Scenario, condition: &str) -> Vec<usize> {
+        let mut refuted = Vec::new();
+        // The faults come latest first, and are listed in the order of time.
+        let end = self.sentences.len();
+        for removal in candidates::without_faults(self.narrative, scenario) {
+            let FaultRemoval {
+                fault,
+                candidate,
+                statement,
+            } = removal;
+            self.doubtful.extend(statement);
+            let effect = match statement {
+                Some(_) => self.reruns.effect(self.narrative, &candidate.scenario),
+                None => self
+                    .reruns
+                    .prevention(self.narrative, &candidate.scenario)
+                    // A fault that the trace does not involve may only have shifted the timing.
+                    .filter(|_| self.faultless_seed().is_none())
+                    .map(Effect::Prevented),
+            };
+            match effect {
+                Some(Effect::Prevented(result)) => {
+                    let text = format!("{} {}", fault_statement(fault), shown(condition, &result));
+                    match statement {
+                        Some(index) => self.sentences[index] = Some(text),
+                        None => self.sentences.insert(end, Some(text)),
+                    }
+                    self.doubtful.retain(|it| Some(*it) != statement);
+                    self.is_confirmed = true;
+                }
+                Some(Effect::Persists(_)) => refuted.extend(statement),
+                None => {}
+            }
+        }
+        refuted
+    }
+
+    fn faultless_seed(&mut self) -> Option<Seed> {
+        *self.faultless_seed.get_or_init(|| {
+            let mut scenario = self.narrative.run.scenario.clone();
+            scenario.faults.clear();
+            scenario.nemeses.clear();
+            self.reruns
+                .other_violating_seed(self.narrative.incident, &scenario)
+        })
+    }
+
+    /// Corrects the design's share of the blame, once a fault has been confirmed.
+    fn weigh_design(&mut self, original: &Report) {
+        if let Some(Seed(seed)) = self.faultless_seed() {
+            let text = format!("At seed {seed}, the guarantee is violated even without faults.");
+            self.sentences.push(Some(text));
+        } else if loses_data(original) {
+            self.drop_sentences(self.narrative.permission.as_slice());
+        }
+    }
+
+    fn drop_sentences(&mut self, refuted: &[usize]) {
+        for index in refuted {
+            self.sentences[*index] = None;
+        }
+    }
+
+    /// Names the first event other than a fault without which the incident does not occur.
+    fn test_events(&mut self) {
+        for candidate in candidates::without_events(self.narrative) {
+            if let Some(result) = self.reruns.prevention(self.narrative, &candidate.scenario) {
+                return self.add(&candidate.condition, &result);
+            }
+        }
+    }
+
+    /// Names the first design under which the violated guarantees hold, with any that it breaks.
+    fn find_cure(&mut self, original: &Report) {
+        let suggested = candidates::suggested_by_name(self.narrative.run.scenario);
+        let designs = once_with(|| candidates::designs(self.narrative))
+            .flatten()
+            .flatten();
+        for candidate in suggested.into_iter().chain(designs) {
+            if let Some(result) = cure(self.narrative, original, &candidate.scenario, self.reruns) {
+                return self.add(&candidate.condition, &result);
+            }
+        }
+    }
+
+    fn add(&mut self, condition: &str, result: &str) {
+        self.sentences.push(Some(shown(condition, result)));
+        self.is_confirmed = true;
+    }
+
+    fn finish(mut self) -> Vec<String> {
+        if self.is_confirmed {
+            self.doubtful.order();
+            self.doubtful.dedup();
+            for index in self.doubtful {
+                if let Some(sentence) = &mut self.sentences[index] {
+                    *sentence += " No rerun confirmed that it mattered.";
+                }
+            }
+        }
+        let mut sentences: Vec<String> = self.sentences.into_iter().flatten().collect();
+        if !self.is_confirmed {
+            let reason = if self.reruns.has_stopped {
+                "the reruns reached their limit"
+            } else {
+                "no rerun with one change prevented it"
+            };
+            sentences.push(unconfirmed(&sentences, reason));
+        }
+        sentences
+    }
+}
+
+fn shown(condition: &str, result: &str) -> String {
+    format!("{condition}, a rerun shows that {result}.")
+}
+
+/// Returns the sentence that ends a cause that no rerun has confirmed.
+pub(super) fn unconfirmed(cause: &[String], reason: &str) -> String {
+    if cause.is_empty() {
+        format!("No cause was found in the trace, and {reason}.")
+    } else {
+        format!("This cause is unconfirmed: {reason}.")
+    }
+}

@@ -1,0 +1,407 @@
+//! A builder that collects the statements of an explanation, and the wording that all rules share.
+
+use seedbed_sim::{Instant, NodeId, Span};
+
+use super::text::{Text, text};
+use crate::checkers::story::{object, quote_or_nothing, the_update, update_noun};
+use crate::families::checks::Cause;
+use crate::families::mechanisms::Circumstances;
+use crate::families::words;
+use crate::history::{Completion, Function, Operation, OperationId};
+use crate::session::evidence::{Recording, ValueChange, is_counter, missed_update};
+use crate::trace::{TraceEvent, What};
+use crate::view::{ExplanationView, FaultView, IncidentKind, IncidentView, StatementView};
+
+const STORY_MIN: usize = 3;
+const STORY_MAX: usize = 7;
+/// The maximum number of statements that refer to an event. The lab assigns a number key to each of
+/// them.
+const EVENTS_MAX: usize = 9;
+
+/// An explanation under construction.
+pub(super) struct Narrative<'a> {
+    pub(super) run: &'a Recording<'a>,
+    pub(super) incident: &'a IncidentView,
+    /// The send event of the message that arrived too late, kept so that a rerun can test whether
+    /// the delay mattered.
+    pub(super) late_message: Option<TraceEvent>,
+    /// The faults that have been mentioned, which reruns test first.
+    pub(super) suspects: Vec<Suspect<'a>>,
+    /// The index of the statement which says that the settings permit the incident.
+    pub(super) permission: Option<usize>,
+    cause: Vec<StatementView>,
+    /// The story's entries in order of importance. If the story is too long, the last entries are
+    /// dropped.
+    story: Vec<(TraceEvent, String)>,
+}
+
+/// A fault that is mentioned in the explanation's cause.
+pub(super) struct Suspect<'a> {
+    pub(super) fault: &'a FaultView,
+    /// The index of the statement in the cause that mentions the fault.
+    pub(super) statement: usize,
+}
+
+impl<'a> Narrative<'a> {
+    pub(super) fn new(run: &'a Recording<'a>, incident: &'a IncidentView) -> Self {
+        Self {
+            run,
+            incident,
+            late_message: None,
+            suspects: Vec::new(),
+            permission: None,
+            cause: Vec::new(),
+            story: Vec::new(),
+        }
+    }
+
+    /// Returns a node's name without a label. [`Text::node`] gives it one.
+    pub(super) fn name(&self, node: NodeId) -> &'a str {
+        self.run.scenario.name(node)
+    }
+
+    /// Lists node names as `a`, `a and b`, `a, b and c`, or `a, b, c and 5 others`.
+    pub(super) fn names(&self, nodes: &[NodeId]) -> String {
+        let sorted = self.run.scenario.node_ids().filter(|it| nodes.contains(it));
+        words::list(sorted.map(|it| self.name(it)))
+    }
+
+    /// Like [`names`](Self::names), but a single node has its label.
+    pub(super) fn nodes(&self, nodes: &[NodeId]) -> Text {
+        match nodes {
+            [node] => Text::node(*node),
+            _ => self.names(nodes).into(),
+        }
+    }
+
+    pub(super) fn client(&self, operation: &Operation) -> &'a str {
+        self.name(self.run.event(operation.invoked_by).node)
+    }
+
+    /// Describes an update together with its client, for example `ann's write of "x"`.
+    pub(super) fn by_client(&self, operation: &Operation) -> String {
+        format!("{}'s {}", self.client(operation), update_noun(operation))
+    }
+
+    pub(super) fn is_about_counter(&self) -> bool {
+        self.subject()
+            .is_some_and(|it| is_counter(&self.run.history, &it.key))
+    }
+
+    /// Returns the operation that the incident is about.
+    pub(super) fn subject(&self) -> Option<&'a Operation> {
+        Some(self.run.history.operation(self.incident.operation?))
+    }
+
+    pub(super) fn witness(&self) -> &'a [OperationId] {
+        self.incident
+            .anomaly
+            .as_ref()
+            .map_or(&[], |it| &it.operations)
+    }
+
+    /// Adds a sentence to the cause.
+    pub(super) fn because(&mut self, event: Option<TraceEvent>, text: impl Into<Text>) {
+        self.add_cause(event, &text.into());
+    }
+
+    /// Adds a sentence to the cause unless it is already there, and returns its index.
+    fn add_cause(&mut self, event: Option<TraceEvent>, text: &Text) -> usize {
+        let text = self.render(text, event.map_or(self.incident.at, |it| it.at));
+        let known = self.cause.iter().position(|it| it.text == text);
+        known.unwrap_or_else(|| {
+            self.cause.push(StatementView {
+                text,
+                event: event.map(|it| it.event),
+            });
+            self.cause.len() - 1
+        })
+    }
+
+    fn render(&self, text: &Text, at: Instant) -> String {
+        text.render(self.run.scenario, &self.run.session.labels(), at)
+    }
+
+    /// Returns the sentence at the given index in the cause.
+    pub(super) fn cause_text(&self, statement: usize) -> &str {
+        &self.cause[statement].text
+    }
+
+    /// Adds an event to the story, unless it is already there.
+    pub(super) fn step(&mut self, event: TraceEvent, text: impl Into<Text>) {
+        if self.story.iter().all(|(it, _)| it.event != event.event) {
+            let text = self.render(&text.into(), event.at);
+            self.story.push((event, text));
+        }
+    }
+
+    /// Returns the trace's description of an event.
+    pub(super) fn trace_text(&self, event: TraceEvent) -> String {
+        self.run
+            .session
+            .event_line(event.event)
+            .map(|it| it.text)
+            .unwrap_or_default()
+    }
+
+    pub(super) fn step_from_trace(&mut self, event: TraceEvent) {
+        self.step(event, self.trace_text(event));
+    }
+
+    pub(super) fn step_invocation(&mut self, operation: &Operation) {
+        let key = object(operation);
+        let quote = |value| quote_or_nothing(Some(value));
+        let action = match &operation.function {
+            Function::Write(value) => format!("writes {key} = {}", quote(value)),
+            Function::CompareAndSet { new, .. } => {
+                format!("begins a compare-and-set of {key} to {}", quote(new))
+            }
+            Function::Add(amount) => format!("adds {amount} to {key}"),
+            Function::Insert(element) => format!("inserts {} into {key}", quote(element)),
+            Function::Append(element) => format!("appends {} to {key}", quote(element)),
+            Function::Remove(element) => format!("removes {} from {key}", quote(element)),
+            Function::Create(value) => format!("creates {} in {key}", quote(value)),
+            Function::Execute(statement) => format!("executes {}", quote(statement)),
+            Function::Read => format!("begins to read {key}"),
+            Function::Delete => format!("deletes {key}"),
+            _ => format!("requests {} on {key}", the_update(operation)),
+        };
+        self.step(
+            self.run.event(operation.invoked_by),
+            format!("{} {action}", self.client(operation)),
+        );
+    }
+
+    pub(super) fn step_reply(&mut self, operation: &Operation) {
+        let (client, what) = (self.client(operation), the_update(operation));
+        let text = match operation.completion() {
+            Some(Completion::Ok(_)) if operation.is_update() => {
+                format!("{client} is told that {what} succeeded")
+            }
+            Some(Completion::Ok(value)) => format!(
+                "{client} reads {} and gets {}",
+                object(operation),
+                quote_or_nothing(value.as_ref())
+            ),
+            Some(Completion::Fail(reason)) => {
+                format!("{client} is told that {what} failed ({reason})")
+            }
+            Some(Completion::Info(reason)) => format!("{client} gives up on {what} ({reason})"),
+            None => return,
+        };
+        self.step(self.run.reply(operation), text);
+    }
+
+    pub(super) fn step_change(&mut self, key: &str, change: &ValueChange) {
+        let node = Text::node(change.handler.node);
+        let (before, after) = (
+            quote_or_nothing(change.before.as_ref()),
+            quote_or_nothing(change.after.as_ref()),
+        );
+        let text = match (change.handler.what, &change.before, &change.after) {
+            (What::Boot { .. }, _, None) => text!("{node} restarts without {key}"; node),
+            (What::Boot { .. }, ..) => text!("{node} restarts with {key} = {after}"; node),
+            (_, None, _) => text!("{node} stores {key} = {after}"; node),
+            (_, _, None) => text!("{node} removes {key}"; node),
+            _ => text!("{node} changes {key} from {before} to {after}"; node),
+        };
+        self.step(change.handler, text);
+    }
+
+    /// Quotes the notes that the protocol recorded in a handler. If there are more than two, none
+    /// is quoted, because the relevant note cannot be identified.
+    pub(super) fn quote_notes(&mut self, handler: TraceEvent) {
+        let notes: Vec<_> = self
+            .run
+            .outputs(handler)
+            .filter(|it| it.what == What::Note)
+            .collect();
+        if notes.len() <= 2 {
+            for note in notes {
+                let text = self.trace_text(note).replacen(": ", " reported: ", 1);
+                self.because(Some(note), text + ".");
+            }
+        }
+    }
+
+    /// Mentions the last two relevant faults that were active at any time between `from` and `to`.
+    /// Returns whether there were any.
+    pub(super) fn mention_faults(
+        &mut self,
+        from: Instant,
+        to: Instant,
+        is_relevant: &dyn Fn(&FaultView) -> bool,
+    ) -> bool {
+        let faults: Vec<_> = self
+            .run
+            .faults
+            .iter()
+            .filter(|it| it.from <= to && it.to.is_none_or(|end| from <= end) && is_relevant(it))
+            .collect();
+        for fault in &faults[faults.len().saturating_sub(2)..] {
+            let start = self.run.fault_start(fault);
+            let statement = self.add_cause(Some(start), &fault_statement(fault).into());
+            self.step_from_trace(start);
+            self.suspects.push(Suspect { fault, statement });
+        }
+        !faults.is_empty()
+    }
+
+    /// Takes over a family's explanation, and adds the faults of its period.
+    pub(super) fn adopt(&mut self, cause: Cause) {
+        for (event, text) in cause.statements {
+            self.because(event, text);
+            event.into_iter().for_each(|it| self.step_from_trace(it));
+        }
+        if let Some((from, to)) = cause.period {
+            self.mention_faults(from, to, &|_| true);
+        }
+        if let Some(request) = self.subject() {
+            self.step_invocation(request);
+        }
+    }
+
+    /// Adds the mechanism that only the run's family knows.
+    pub(super) fn add_mechanism(&mut self) {
+        let (run, incident) = (self.run, self.incident);
+        let read = self
+            .subject()
+            .filter(|_| incident.kind == IncidentKind::StaleRead);
+        let update = match (read, self.subject()) {
+            (Some(read), _) => missed_update(&run.history, read, self.witness()),
+            (None, Some(update)) => Some(update),
+            (None, None) => run.origin(incident.event),
+        };
+        let scenario = run.scenario.configuration_at(incident.at);
+        let facts = Circumstances {
+            scenario,
+            history: &run.history,
+            kind: incident.kind,
+            moment: run.event(incident.event),
+            read,
+            update,
+            notes: run.notes(),
+            time,
+        };
+        for (event, text) in scenario.family().mechanism(&facts) {
+            self.because(event, text);
+            event.into_iter().for_each(|it| self.step_from_trace(it));
+        }
+    }
+
+    /// States that the settings permit the incident.
+    pub(super) fn permit(&mut self, text: String) {
+        self.permission = Some(self.cause.len());
+        self.cause.push(plain(text));
+    }
+
+    /// Returns the time at which a checker saw the incident, which can be long after it happened.
+    pub(super) fn seen_at(&self) -> Instant {
+        self.incident
+            .anomaly
+            .as_ref()
+            .map_or(self.incident.at, |it| it.at)
+    }
+
+    /// Returns the sentences of the cause. The list is empty if no rule found a cause.
+    pub(super) fn sentences(&self) -> Vec<String> {
+        self.cause.iter().map(|it| it.text.clone()).collect()
+    }
+
+    pub(super) fn finish(mut self) -> ExplanationView {
+        let run = self.run;
+        if self.cause.is_empty() {
+            self.because(
+                None,
+                format!(
+                    "No cause was found in the trace. What happened: {}.",
+                    self.incident.summary
+                ),
+            );
+            for id in self.witness().iter().rev() {
+                self.step_reply(run.history.operation(*id));
+            }
+        }
+        let moment = run.event(self.incident.event);
+        self.step_from_trace(moment);
+        for event in run.ancestors(moment.event).take(STORY_MAX) {
+            if self.story.len() < STORY_MIN {
+                self.step_from_trace(event);
+            }
+        }
+        if let Some(index) = self.story.iter().position(|(it, _)| *it == moment) {
+            self.story[..=index].rotate_right(1);
+        }
+        self.story.truncate(STORY_MAX);
+        let mut story: Vec<StatementView> = Vec::new();
+        for (event, text) in self.story {
+            let index = story.partition_point(|it| it.event < Some(event.event));
+            story.insert(
+                index,
+                StatementView {
+                    text: format!("{}: {text}.", time(event.at)),
+                    event: Some(event.event),
+                },
+            );
+        }
+        for statement in self
+            .cause
+            .iter_mut()
+            .filter(|it| it.event.is_some())
+            .skip(EVENTS_MAX - story.len())
+        {
+            statement.event = None;
+        }
+        ExplanationView {
+            cause: self.cause,
+            story,
+            ..ExplanationView::default()
+        }
+    }
+}
+
+/// Returns the sentence that describes a fault in the cause.
+pub(super) fn fault_statement(fault: &FaultView) -> String {
+    let end = fault.to.map_or("the end".to_owned(), time);
+    format!(
+        "A fault was active from {} to {end}: {}.",
+        time(fault.from),
+        fault.what
+    )
+}
+
+/// Returns a statement that does not refer to an event.
+pub(super) fn plain(text: String) -> StatementView {
+    StatementView { text, event: None }
+}
+
+/// Formats an instant without trailing zeros.
+pub(super) fn time(at: Instant) -> String {
+    let exact = crate::report::text::shown_time(at).to_string();
+    if at >= Instant::ZERO + Span::LONG {
+        return exact;
+    }
+    format!(
+        "{} ms",
+        exact
+            .trim_end_matches(" ms")
+            .trim_end_matches('0')
+            .trim_end_matches('.')
+    )
+}
+
+/// Returns the time from `from` to `to`, rounded to three significant digits.
+pub(super) fn elapsed(from: Instant, to: Instant) -> Span {
+    let nanos = to.since(from).as_nanos();
+    let unit = 10_u64.pow(nanos.max(1).ilog10().saturating_sub(2));
+    Span::from_nanos(nanos.saturating_add(unit / 2) / unit * unit)
+}
+
+/// Returns the short name for an update that has already been introduced.
+pub(super) fn noun(update: &Operation) -> &'static str {
+    match update.function {
+        Function::Delete => "the delete",
+        Function::Remove(_) => "the removal",
+        _ => "the write",
+    }
+}

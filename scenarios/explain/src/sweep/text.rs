@@ -1,0 +1,467 @@
+//! Renders a sweep's summary as human-readable text.
+
+use seedbed_ordered::SortedMap;
+use seedbed_sim::Span;
+use seedbed_text::layout::{pad, width};
+
+use super::tally::{READ_OUTAGE, Remarks, WRITE_OUTAGE};
+use super::{Rate, Shortest, SpreadRow, Summary, Until};
+use crate::checkers::{dataflow, workloads};
+use crate::measures::grouped;
+use crate::report::expectations::Expected;
+use crate::report::outcomes::were_not_checked;
+use crate::report::text::{
+    CLIENT_OUTAGES, COLUMNS, FAILOVER_OUTAGES, line, measure_title, paragraph, plural, section,
+};
+use crate::report::{run_command, with_settings};
+
+pub(super) fn render(summary: &Summary, remarks: &Remarks, program: &str) -> String {
+    let mut out = String::new();
+    head(&mut out, summary, &remarks.settings);
+    for caveat in &remarks.caveats {
+        paragraph(&mut out, &pad("warning", 14), caveat);
+    }
+    for (message, count) in &remarks.panics {
+        paragraph(
+            &mut out,
+            &pad("panic", 14),
+            &format!("in {}: {message}", plural(*count, "run")),
+        );
+    }
+    verdicts(&mut out, summary);
+    reasons(&mut out, summary, remarks);
+    expectations(&mut out, summary);
+    spreads(&mut out, summary);
+    replays(&mut out, summary, &remarks.settings, program);
+    out
+}
+
+fn head(out: &mut String, summary: &Summary, settings: &[String]) {
+    let totals = summary.totals;
+    let title = format!(
+        "{}, seeds {}: {}",
+        summary.scenario,
+        summary.seeds,
+        finding(summary)
+    );
+    paragraph(out, "", &title);
+    line(out, &"=".repeat(width(&title).min(COLUMNS)));
+    if summary.until == Until::First
+        && let Some(first) = summary.first_failing
+    {
+        let words = format!("Seed {first} is the first that fails; the sweep ends there.");
+        paragraph(out, "", &words);
+    }
+    let mut rows = vec![
+        ("failing", failing(summary)),
+        ("events", grouped(totals.events)),
+        (
+            "virtual time",
+            Span::from_nanos(totals.virtual_ns).to_string(),
+        ),
+        ("operations", operations(&totals)),
+    ];
+    if !settings.is_empty() {
+        rows.insert(0, ("set", settings.join(", ")));
+    }
+    // Transactions, services and workloads have checks of their own for stale reads and lost updates.
+    let is_own = |check: &str| {
+        let mut own = dataflow::CATALOG.iter().chain(workloads::CATALOG);
+        check == "atomicity" || own.any(|it| it.name == check)
+    };
+    if !summary.verdicts.iter().any(|it| is_own(&it.check)) {
+        rows.extend([
+            ("stale reads", stale_reads(summary)),
+            ("lost", lost_updates(summary)),
+        ]);
+    }
+    line(out, "");
+    for (name, value) in &rows {
+        paragraph(out, &format!("{name:<14}"), value);
+    }
+    outages(out, summary);
+    for (measure, noun) in [(WRITE_OUTAGE, "writes"), (READ_OUTAGE, "reads")] {
+        if let Some(row) = summary
+            .spreads
+            .iter()
+            .find(|it| it.measure == measure && it.max > 0)
+        {
+            let text = format!("of {noun} alone: up to {}", Span::from_nanos(row.max));
+            paragraph(out, &pad("", 14), &text);
+        }
+    }
+}
+
+/// Describes how often the most frequent violation occurred. Violations that the scenario forbids
+/// take priority, followed by those that it expects.
+fn finding(summary: &Summary) -> String {
+    let is_expected = |check: &str, verdict: &str| {
+        let expect = format!("{check} {verdict}");
+        summary.expectations.iter().any(|it| it.expect == expect)
+    };
+    let anomaly = summary
+        .verdicts
+        .iter()
+        .filter(|it| it.violated.count > 0 || is_expected(&it.check, "is violated"))
+        // Iterate in reverse so that the first row wins a tie.
+        .rev()
+        .max_by_key(|it| {
+            let is_expected = |verdict| it.violated.count > 0 && is_expected(&it.check, verdict);
+            (
+                it.violated.count > 0 && it.check == crate::checkers::invariants::NO_PANIC,
+                is_expected("holds"),
+                is_expected("is violated"),
+                it.violated.count,
+            )
+        });
+    let finding = match (anomaly, summary.failing.count) {
+        (Some(row), _) if row.violated.of > 0 => {
+            format!(
+                "{} violated {}",
+                runs(row.violated.count, summary.runs),
+                row.check
+            )
+        }
+        (_, 0) if summary.verdicts.iter().all(|it| it.violated.of == 0) => {
+            return format!("nothing was checked in {}", plural(summary.runs, "run"));
+        }
+        (_, 0) => format!("no violation in {}", plural(summary.runs, "run")),
+        (_, count) => format!("{} missed an expectation", runs(count, summary.runs)),
+    };
+    // A violation is the headline. Without one, the line says how far that can be trusted.
+    let rows = summary.verdicts.iter();
+    let unchecked = Vec::from_iter(rows.filter(|it| it.violated.of < summary.runs));
+    if unchecked.is_empty() || anomaly.is_some_and(|it| it.violated.count > 0) {
+        return finding;
+    }
+    let checks = Vec::from_iter(unchecked.iter().map(|it| it.check.clone()));
+    let extent = if unchecked.iter().all(|it| it.violated.of == 0) {
+        ""
+    } else {
+        " in some runs"
+    };
+    format!("{finding}, but {}{extent}", were_not_checked(&checks))
+}
+
+pub(super) fn operations(totals: &super::Totals) -> String {
+    format!(
+        "{} ok, {} failed, {} unknown",
+        grouped(totals.ok),
+        grouped(totals.fail),
+        grouped(totals.info)
+    )
+}
+
+pub(super) fn hunt_command(
+    program: &str,
+    scenario: &str,
+    seed: u64,
+    settings: &[String],
+) -> String {
+    let scenario = crate::report::shell_word(scenario);
+    with_settings(
+        format!(
+            "{program} sweep {scenario} --hunt --seeds {seed}..{}",
+            seed + 1
+        ),
+        settings,
+    )
+}
+
+fn failing(summary: &Summary) -> String {
+    let rate = &summary.failing;
+    format!(
+        "{} missed an expectation: {} ({})",
+        runs(rate.count, summary.runs),
+        percent(rate.share),
+        interval(rate)
+    )
+}
+
+fn runs(count: u64, of: u64) -> String {
+    format!("{} of {}", grouped(count), plural(of, "run"))
+}
+
+fn outages(out: &mut String, summary: &Summary) {
+    let of_clients = match summary.totals.outages {
+        0 => "none".to_owned(),
+        count => format!(
+            "{}, {} in total",
+            grouped(count),
+            Span::from_nanos(summary.totals.unavailable_ns)
+        ),
+    };
+    let label = pad("outages", 14);
+    match summary
+        .spreads
+        .iter()
+        .find(|row| measure_title(&row.measure) == "failover outage")
+    {
+        None => paragraph(out, &label, &of_clients),
+        Some(row) => {
+            paragraph(
+                out,
+                &label,
+                &format!("{FAILOVER_OUTAGES}: up to {}", Span::from_nanos(row.max)),
+            );
+            paragraph(
+                out,
+                &pad("", 14),
+                &format!("{CLIENT_OUTAGES}: {of_clients}"),
+            );
+        }
+    }
+}
+
+fn stale_reads(summary: &Summary) -> String {
+    match summary.totals.reads {
+        0 if summary.has_reads() => {
+            "not measured: reads do not say which write they saw".to_owned()
+        }
+        0 => "not measured: there was no successful read".to_owned(),
+        reads => part(summary.totals.stale_reads, reads, "reads"),
+    }
+}
+
+fn lost_updates(summary: &Summary) -> String {
+    let reason = match summary.totals.acknowledged {
+        0 if summary.has_counted_losses() => "there were no acknowledged updates",
+        0 => "no run settled, or operations do not say what keys should hold",
+        updates => return part(summary.totals.lost, updates, "acknowledged updates"),
+    };
+    format!("not measured: {reason}")
+}
+
+fn part(count: u64, of: u64, what: &str) -> String {
+    let share = percent(count as f64 / of as f64);
+    format!("{} of {} {what} ({share})", grouped(count), grouped(of))
+}
+
+pub(super) fn verdicts(out: &mut String, summary: &Summary) {
+    section(out, "Verdicts");
+    let column = names(summary.verdicts.iter().map(|v| v.check.as_str()));
+    line(
+        out,
+        &format!(
+            "{}{:>10}{:>10}{:>13}   {:>8}  {}",
+            pad("", column),
+            "held",
+            "violated",
+            "not checked",
+            "violated",
+            "95 % interval"
+        ),
+    );
+    for row in &summary.verdicts {
+        line(
+            out,
+            &format!(
+                "{}{:>10}{:>10}{:>13}   {:>8}  {}",
+                pad(&row.check, column),
+                grouped(row.held),
+                grouped(row.violated.count),
+                grouped(row.not_judged),
+                match row.violated.of {
+                    0 => String::new(),
+                    _ => percent(row.violated.share),
+                },
+                interval(&row.violated)
+            ),
+        );
+    }
+}
+
+/// Writes why guarantees were not checked, naming together those that have the same reason.
+pub(super) fn reasons(out: &mut String, summary: &Summary, remarks: &Remarks) {
+    let mut groups: SortedMap<(u64, &str), Vec<&str>> = SortedMap::new();
+    for row in &summary.verdicts {
+        if let Some(it) = remarks.not_checked.get(&row.check) {
+            groups
+                .entry((it.seed, &it.reason))
+                .or_default()
+                .push(&row.check);
+        }
+    }
+    if !groups.is_empty() {
+        section(out, "Not checked");
+    }
+    for ((seed, reason), checks) in groups {
+        paragraph(
+            out,
+            "- ",
+            &format!("{}: at seed {seed}, {reason}", checks.join(", ")),
+        );
+    }
+}
+
+fn expectations(out: &mut String, summary: &Summary) {
+    if summary.expectations.is_empty() {
+        return;
+    }
+    section(out, "Expectations");
+    for row in &summary.expectations {
+        let verdict = |check| summary.verdicts.iter().find(|it| it.check == check);
+        let (untested, held) = match Expected::parse(&row.expect) {
+            Expected::Holds(check) => (verdict(check).map_or(0, |it| it.not_judged), 0),
+            Expected::Violated(check) => (0, verdict(check).map_or(0, |it| it.held)),
+            _ => (0, 0),
+        };
+        let unmet = match row.unmet.count {
+            0 if untested > 0 => format!(
+                "never violated, but UNTESTED in {}",
+                runs(untested, row.unmet.of)
+            ),
+            0 => format!(
+                "met in all {} runs, so its failure rate is {}",
+                grouped(row.unmet.of),
+                interval(&row.unmet)
+            ),
+            count => format!(
+                "NOT MET in {} of {} runs, {} ({})",
+                grouped(count),
+                grouped(row.unmet.of),
+                percent(row.unmet.share),
+                interval(&row.unmet)
+            ),
+        };
+        let remark = match held {
+            0 => String::new(),
+            held => format!(
+                "; the guarantee held in {}, but the scenario expects a violation",
+                grouped(held)
+            ),
+        };
+        paragraph(out, "", &format!("{}: {unmet}{remark}", row.expect));
+    }
+}
+
+fn spreads(out: &mut String, summary: &Summary) {
+    section(
+        out,
+        "Distribution over runs (half of them are at or below p50)",
+    );
+    let column = names(
+        summary
+            .spreads
+            .iter()
+            .map(|row| measure_title(&row.measure)),
+    );
+    line(
+        out,
+        &format!(
+            "{}{:>10}{:>15}{:>15}{:>15}{:>15}",
+            pad("", column),
+            "runs",
+            "p50",
+            "p90",
+            "p99",
+            "max"
+        ),
+    );
+    for row in &summary.spreads {
+        let mut text = format!(
+            "{}{:>10}",
+            pad(measure_title(&row.measure), column),
+            grouped(row.runs)
+        );
+        for value in [row.p50, row.p90, row.p99, row.max] {
+            text.push_str(&format!("{:>15}", quantity(row, value)));
+        }
+        line(out, &text);
+    }
+}
+
+pub(super) fn quantity(row: &SpreadRow, value: u64) -> String {
+    match row.unit {
+        // Percentiles are accurate to three digits, so further digits would be noise.
+        "ns" => millis(value),
+        "us" => millis(value.saturating_mul(1_000)),
+        unit => {
+            let unit = match value {
+                1 => singular(unit),
+                _ => unit,
+            };
+            format!("{} {unit}", grouped(value))
+        }
+    }
+}
+
+fn singular(unit: &str) -> &str {
+    match unit {
+        "entries" => "entry",
+        plural => plural.strip_suffix('s').unwrap_or(plural),
+    }
+}
+
+fn millis(nanos: u64) -> String {
+    if Span::from_nanos(nanos) >= Span::LONG {
+        return Span::from_nanos(nanos).to_string();
+    }
+    let micros = nanos.div_ceil(1_000);
+    format!("{}.{:03} ms", grouped(micros / 1_000), micros % 1_000)
+}
+
+/// Writes a command that replays the shortest run for each kind of failure.
+fn replays(out: &mut String, summary: &Summary, settings: &[String], program: &str) {
+    let mut lines: Vec<(String, Shortest)> = Vec::new();
+    let failing = summary.shortest_failing.into_iter();
+    lines.extend(failing.map(|run| ("a run that fails".to_owned(), run)));
+    for row in &summary.expectations {
+        lines.extend(
+            row.shortest
+                .map(|run| (format!("not met: {}", row.expect), run)),
+        );
+    }
+    for row in &summary.verdicts {
+        lines.extend(
+            row.shortest
+                .map(|run| (format!("violated: {}", row.check), run)),
+        );
+    }
+    if lines.is_empty() {
+        return;
+    }
+    section(out, "Commands for the shortest run of each kind");
+    for (what, run) in lines {
+        let events = grouped(run.events);
+        line(
+            out,
+            &format!(
+                "{}  # {what}, {events} events",
+                with_settings(
+                    run_command(program, "explore", &summary.scenario, run.seed),
+                    settings
+                )
+            ),
+        );
+    }
+}
+
+fn names<'a>(names: impl Iterator<Item = &'a str>) -> usize {
+    names.map(width).max().unwrap_or(0)
+}
+
+/// Formats a fraction as a percentage with at least two significant digits.
+fn percent(share: f64) -> String {
+    let percent = share * 100.0;
+    let digits = match percent {
+        p if p == 0.0 || p == 100.0 => 0,
+        p if p >= 10.0 => 1,
+        p if p >= 1.0 => 2,
+        p if p >= 0.01 => 3,
+        _ => 6,
+    };
+    format!("{percent:.digits$} %")
+}
+
+fn interval(rate: &Rate) -> String {
+    if rate.of == 0 {
+        "none was checked".to_owned()
+    } else if rate.count == 0 {
+        format!("at most {}", percent(rate.high))
+    } else if rate.count == rate.of {
+        format!("at least {}", percent(rate.low))
+    } else {
+        format!("{} to {}", percent(rate.low), percent(rate.high))
+    }
+}

@@ -1,0 +1,110 @@
+//! The events of one step of a cluster, in a form that does not depend on the protocol.
+
+use std::any::Any;
+use std::sync::Arc;
+
+use seedbed_sim::lockstep::Heard;
+use seedbed_sim::{EventId, Instant, Kind, NodeId, Record, RecordKind, Span};
+
+use super::{Abort, Answer, JournalEntry, RepairNote};
+use crate::checkers::dataflow::Damage;
+
+/// The events of a step. A session empties the log after each step and reuses its buffers.
+#[derive(Default)]
+pub struct StepLog {
+    /// The results of operations.
+    pub answers: Vec<Answer>,
+    /// The nodes at which an event occurred.
+    pub touched: Vec<NodeId>,
+    /// The first replica that a failure detector suspected, and the time at which it was suspected.
+    pub suspected: Option<(NodeId, Instant)>,
+    /// Whether a node powered off another node, or power was restored.
+    pub has_switched: bool,
+    /// The notes to include in the report's narrative.
+    pub milestones: Vec<(Instant, NodeId, Box<dyn NoteText>)>,
+    /// Whether to leave `milestones` empty. Detecting a milestone requires formatting its text.
+    pub omits_milestones: bool,
+    /// The name, node and amount of each [sample](super::Hosted::samples).
+    pub samples: Vec<(&'static str, NodeId, u64)>,
+    /// The damaged records, with the nodes that reported them.
+    pub damage: Vec<(NodeId, Damage)>,
+    /// The notes to add to the run's journal.
+    pub journal: Vec<JournalEntry>,
+    /// The first reason that a node gave for ending the run.
+    pub abort: Option<Abort>,
+    /// The invariants that were violated, each with a description.
+    pub violations: Vec<(&'static str, String)>,
+    /// The kinds of the latest event and of its datum.
+    pub latest: Option<(RecordKind, Kind)>,
+    /// The nodes that stopped themselves.
+    pub halted: Vec<(Instant, NodeId)>,
+    /// Additional details about the events, collected only in runs that keep the full trace.
+    pub details: Option<Details>,
+    /// Every event of the step, if the caller supplied a list.
+    pub events: Option<Vec<Heard>>,
+}
+
+/// Additional information that does not fit in the records of a full trace.
+#[derive(Default)]
+pub struct Details {
+    pub notes: Vec<(EventId, Box<dyn NoteText>)>,
+    /// The duration of each handler, omitting those that took no time.
+    pub took: Vec<(EventId, Span)>,
+    /// The send event and the arrival time of each message that started to wait in an inbox.
+    pub waits: Vec<(EventId, Instant)>,
+    /// The send event and the final event of each message that was handled or lost.
+    pub out: Vec<(EventId, EventId)>,
+}
+
+/// A protocol's note. It is formatted as text only after the step, when the nodes' labels are up to
+/// date.
+pub trait NoteText: Send + Sync {
+    fn kind(&self) -> Kind;
+    /// See [`Hosted::tell`](super::Hosted::tell).
+    fn sentence(&self, names: &[String]) -> String;
+    /// See [`Hosted::milestone`](super::Hosted::milestone).
+    fn milestone(&self, name: &dyn Fn(NodeId) -> String) -> Option<String>;
+    /// See [`Hosted::milestone_reason`](super::Hosted::milestone_reason).
+    fn milestone_reason(&self) -> String;
+    /// See [`Hosted::repair_note`](super::Hosted::repair_note).
+    fn repair(&self) -> Option<RepairNote>;
+    /// Returns the note itself, if it is [evidence](super::Hosted::is_evidence).
+    fn into_evidence(self: Box<Self>) -> Option<Arc<dyn Any + Send + Sync>>;
+}
+
+impl StepLog {
+    /// Creates a log that also collects [`Details`] if `keeps_details` is set.
+    pub fn new(keeps_details: bool) -> Self {
+        Self {
+            details: keeps_details.then(Details::default),
+            ..Self::default()
+        }
+    }
+
+    #[inline]
+    pub(super) fn add_record(&mut self, event: EventId, record: &Record, kind: Kind) {
+        if self.touched.last() != Some(&record.node) {
+            self.touched.push(record.node);
+        }
+        self.latest = Some((record.kind, kind));
+        if record.kind == RecordKind::Halt {
+            self.halted.push((record.at, record.node));
+        }
+        // The session already knows about the faults that it injected.
+        self.has_switched |= matches!(record.kind, RecordKind::Fault | RecordKind::Lift)
+            && record.cause != EventId::OUTSIDE;
+        if let Some(details) = &mut self.details
+            && matches!(record.kind, RecordKind::Deliver | RecordKind::Drop)
+        {
+            details.out.push((record.cause, event));
+        }
+        if let Some(events) = &mut self.events {
+            events.push(Heard {
+                event,
+                record: *record,
+                kind,
+                hash: 0,
+            });
+        }
+    }
+}

@@ -1,0 +1,115 @@
+//! The parts of a scenario that any [extended](super::extended) protocol stores, because the public
+//! model cannot gain fields.
+
+use seedbed_sim::NodeId;
+
+use super::Protocol;
+use crate::checkers::CATALOG;
+use crate::file::TEXT_BYTES_MAX;
+use crate::file::fields::{Pass, fields, form};
+use crate::file::model::{Load, Scenario};
+
+/// The maximum length of each list in a [`Model`].
+const LIMITS_MAX: usize = 10_000;
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(super) struct Additions {
+    model: Option<Model>,
+    /// The loads that send all requests to one replica, by name.
+    pinned_loads: Vec<(String, NodeId)>,
+}
+
+/// The real system that a cluster stands for, and the limits of the model.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Model {
+    pub(crate) of: String,
+    pub(crate) caveats: Vec<String>,
+    pub(crate) withheld: Vec<Withheld>,
+}
+
+/// A check whose verdict would not apply to the real system.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Withheld {
+    pub(crate) check: &'static str,
+    pub(crate) reason: String,
+}
+
+impl Additions {
+    pub(super) fn fields(&mut self, pass: &mut Pass<'_>) {
+        fields!(pass, "cluster" {
+            /// The real system that a `single-leader`, `multi-leader` or `leaderless` cluster
+            /// stands for. A profile fills this in.
+            model: form::table("a model", Model::default(), model_fields).optional() => self.model;
+        });
+    }
+
+    pub(super) fn forget(&mut self, node: NodeId) {
+        self.pinned_loads.retain(|(_, replica)| *replica != node);
+    }
+}
+
+fn model_fields(pass: &mut Pass<'_>, it: &mut Model) {
+    let withheld = form::table("a withheld check", Withheld::default(), withheld_fields);
+    fields!(pass, "model" {
+        /// The system's name and version.
+        of: form::sentence(TEXT_BYTES_MAX) => it.of, required: "the name of a system";
+        /// Sentences that every report includes.
+        caveats: form::sentence(TEXT_BYTES_MAX).array("sentences", LIMITS_MAX).or(Vec::new())
+            => it.caveats;
+        /// The checks that get no verdict.
+        withheld: withheld.array("tables", LIMITS_MAX).or(Vec::new()) => it.withheld;
+    });
+}
+
+fn withheld_fields(pass: &mut Pass<'_>, it: &mut Withheld) {
+    let checks = Vec::from_iter(CATALOG.iter().map(|it| it.name).chain(["all"]));
+    fields!(pass, "withheld" {
+        /// The check that is reported as not checked.
+        check: form::keyword(&checks) => it.check, required: "the name of a check",
+            values: "a check's name, or `all`";
+        /// The reason that reports give.
+        reason: form::sentence(TEXT_BYTES_MAX) => it.reason, required: "why it gets no verdict";
+    });
+}
+
+impl Protocol {
+    /// Returns whether a load may name a replica.
+    pub(crate) fn can_pin_loads(&self) -> bool {
+        self.family().extended().is_some()
+    }
+
+    /// Sends all requests of the load `name` to one replica.
+    pub(crate) fn pin_load(&mut self, name: String, replica: NodeId) {
+        if !matches!(self, Self::External(_)) {
+            *self = self
+                .family()
+                .extended()
+                .expect("the protocol can pin loads");
+        }
+        if let Self::External(external) = self
+            && let Some(additions) = external.family.additions_mut()
+        {
+            additions.pinned_loads.push((name, replica));
+        }
+    }
+}
+
+impl Scenario {
+    fn additions(&self) -> Option<&Additions> {
+        match &self.cluster.protocol {
+            Protocol::External(external) => external.family.additions(),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn model(&self) -> Option<&Model> {
+        self.additions()?.model.as_ref()
+    }
+
+    /// Returns the replica that gets all requests of a load, if the load names one.
+    #[doc(hidden)]
+    pub fn replica_of_load(&self, load: &Load) -> Option<NodeId> {
+        let mut pinned = self.additions()?.pinned_loads.iter();
+        pinned.find(|(name, _)| *name == load.name).map(|it| it.1)
+    }
+}

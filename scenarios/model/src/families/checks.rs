@@ -1,0 +1,175 @@
+//! The interface of a family that replaces the default checks of single keys with its own.
+
+use std::any::Any;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use seedbed_protocols::inspect::StoredValue;
+use seedbed_protocols::services::Encoded;
+use seedbed_sim::{EventId, Instant, RequestId, Span};
+
+use super::Protocol;
+use crate::bounds::Samples;
+pub use crate::checkers::Support;
+use crate::checkers::dataflow::{LOST_EFFECT, LOST_MESSAGE, LOST_RECORD};
+use crate::checkers::isolation::IsolationAnomaly;
+use crate::checkers::{Question, Verdict};
+use crate::cluster::{Abort, Journal};
+use crate::file::model::Scenario;
+use crate::history::{History, Operation};
+use crate::measures::Loss;
+use crate::trace::TraceEvent;
+
+/// The checks that report lost data.
+pub const LOSS_CHECKS: [&str; 5] = [
+    "durability",
+    "atomicity",
+    LOST_RECORD,
+    LOST_MESSAGE,
+    LOST_EFFECT,
+];
+
+/// The checks that every run of a family makes.
+pub trait Checks {
+    /// Returns the verdicts, and adds the samples that can be taken only at the end.
+    fn verdicts(&self, run: &FinishedRun<'_>, samples: &mut Samples) -> Vec<Verdict>;
+
+    /// Counts the acknowledged updates and the lost ones, if the history alone does not show them.
+    fn loss(&self, _: &FinishedRun<'_>) -> Option<Loss> {
+        None
+    }
+
+    /// Returns all results. A family overrides this if they come from one analysis.
+    fn judge(&self, run: &FinishedRun<'_>, samples: &mut Samples) -> Judged {
+        Judged {
+            verdicts: self.verdicts(run, samples),
+            loss: self.loss(run),
+            support: Vec::new(),
+            clues: None,
+        }
+    }
+
+    /// Returns the value that a replica shows if it holds a record of the journal.
+    fn stored_value(&self, _: Option<&Encoded>) -> StoredValue {
+        StoredValue::Absent
+    }
+
+    /// Returns the further time that a run needs for its verdicts, if it has not settled in time.
+    fn extra_settle(&self, _: &Scenario, _: &Question<'_>) -> Option<Span> {
+        None
+    }
+
+    /// Returns the feature of the design that let an isolation anomaly happen, if the promised
+    /// level alone does not explain it. `notes` are those that are
+    /// [evidence](crate::cluster::Hosted::is_evidence), in order.
+    fn mechanism(
+        &self,
+        _: &IsolationAnomaly,
+        _: &History,
+        _notes: &[&dyn Any],
+    ) -> Option<Mechanism> {
+        None
+    }
+
+    /// Explains a violation, if it takes knowledge of the protocol to do so.
+    fn cause(&self, _: &Violation<'_>) -> Option<Cause> {
+        None
+    }
+
+    /// Returns the changes that may make a check hold, in the form of
+    /// [`other_designs`](super::Descriptor::other_designs).
+    fn cures(&self, _check: &str) -> Vec<Vec<(String, &'static str)>> {
+        Vec::new()
+    }
+
+    /// Returns versions of the settings that each lack one planned event that begins by `time`,
+    /// latest first. Each comes with the event's name, such as `the rollout of web at 2 s`.
+    fn without_events(&self, _time: Instant) -> Vec<(String, Protocol)> {
+        Vec::new()
+    }
+}
+
+/// The results of a family's checks.
+pub struct Judged {
+    pub verdicts: Vec<Verdict>,
+    pub loss: Option<Loss>,
+    /// The support for the checks whose subject the history does not show.
+    pub support: Vec<(&'static str, Support)>,
+    /// The family's own account of the violations, which it gets back in [`Violation::clues`].
+    pub clues: Option<Arc<dyn Any + Send + Sync>>,
+}
+
+/// The way in which a design let an isolation anomaly happen, described in whole sentences.
+pub enum Mechanism {
+    /// A transaction read a write that was not committed yet.
+    DirtyRead(String),
+    /// Transactions saw different states, whether or not they ran at the same time.
+    Staleness(String),
+}
+
+/// A guarantee that only some settings give, and that runs with those settings check.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Promise {
+    Linearizable,
+    /// Linearizability, provided that each key has only one writer.
+    LinearizableWithOneWriter,
+    OneOwner,
+    NoStaleIndex,
+}
+
+/// The input of a family's checks.
+pub struct FinishedRun<'a> {
+    pub scenario: &'a Scenario,
+    pub question: Question<'a>,
+    /// The [write tags](seedbed_protocols::inspect::Inspect::write_tags) of each replica.
+    pub write_tags: &'a [Vec<(Bytes, u64)>],
+    /// The [commits](seedbed_protocols::inspect::Inspect::commits) of each replica, if the host
+    /// supplies them.
+    pub commits: &'a [Option<Vec<RequestId>>],
+    /// The journal, which is empty if the host collects no notes.
+    pub journal: &'a Journal,
+    /// The reason why a node ended the run, if one did.
+    pub abort: Option<&'a Abort>,
+    /// The number of operations that were due but never began.
+    pub never_begun: u64,
+}
+
+/// A violated check, with the trace of its run.
+pub struct Violation<'a> {
+    #[doc(hidden)]
+    pub scenario: &'a Scenario,
+    #[doc(hidden)]
+    pub check: &'a str,
+    /// The last operation of the witness.
+    #[doc(hidden)]
+    pub operation: Option<&'a Operation>,
+    /// The time of the witness.
+    #[doc(hidden)]
+    pub at: Instant,
+    /// The notes that are [evidence](crate::cluster::Hosted::is_evidence), in order.
+    #[doc(hidden)]
+    pub notes: Vec<(TraceEvent, &'a dyn Any)>,
+    /// See [`Judged::clues`].
+    #[doc(hidden)]
+    pub clues: Option<&'a dyn Any>,
+    /// The times at which faults were lifted.
+    #[doc(hidden)]
+    pub fault_ends: Vec<Instant>,
+    /// Returns an event, or `None` after the end of the trace.
+    #[doc(hidden)]
+    pub event: &'a dyn Fn(EventId) -> Option<TraceEvent>,
+    /// Formats a time as explanations do.
+    #[doc(hidden)]
+    pub time: fn(Instant) -> String,
+}
+
+/// The explanation of a [`Violation`].
+#[derive(Default)]
+pub struct Cause {
+    /// The sentences, each with the event that it describes.
+    pub statements: Vec<(Option<TraceEvent>, String)>,
+    /// The event at which the violation happened.
+    pub moment: Option<TraceEvent>,
+    /// The period in which faults may have contributed.
+    pub period: Option<(Instant, Instant)>,
+}

@@ -1,0 +1,67 @@
+//! The interface of a family whose nodes are an outside program.
+
+use std::any::Any;
+
+use seedbed_programs::Record;
+use seedbed_sim::{Fault, Instant, NodeId, Span, Stream};
+
+use crate::history::{Function, History, Operation};
+
+/// The kind of the note that ends a run because a node no longer reads its input.
+pub const STOPPED_READING: &str = "stopped-reading";
+
+/// The kind of the note that marks a run as not repeatable.
+pub const UNREPEATABLE: &str = "unrepeatable";
+
+/// A family that tests an outside program with a workload of its own. All its operations are
+/// statements.
+pub trait Harness {
+    /// Returns the next statement of a load that lists none. `counters` starts empty, and is kept
+    /// between calls.
+    fn generate(&self, counters: &mut Vec<u64>, random: &mut Stream) -> String;
+
+    /// Returns the key and the function under which the history records a valid statement.
+    fn to_history(&self, statement: &str) -> (String, Function);
+
+    /// Returns the statement that the history has recorded as `operation`.
+    fn to_statement(&self, operation: &Operation) -> String;
+
+    /// Returns the number that an operation writes, inserts or sends, by which explanations
+    /// recognize it in messages.
+    fn written_number(&self, operation: &Operation) -> Option<i64>;
+
+    /// Returns the time from healing until the final requests, if the workload has any.
+    fn rest(&self) -> Option<Span>;
+
+    /// Returns the statement that every replica gets at the end, unless there is nothing to ask.
+    fn final_statement(&self, history: &History) -> Option<String>;
+
+    /// Returns the names of the checks that every run makes.
+    fn check_names(&self) -> Vec<&'static str>;
+
+    /// Returns whether the run keeps the rules of the first edition, in which loads do not wait for
+    /// the nodes to start, and JSON gives ratios in thousandths.
+    fn is_first_edition(&self) -> bool;
+
+    /// Returns the time until a load's next request, given one from an exponential distribution.
+    fn gap(&self, drawn: Span, random: &mut Stream) -> Span;
+
+    /// Fits a fault that a nemesis has drawn among `replicas` to outside programs.
+    fn aim(&self, fault: &mut Fault, replicas: &[NodeId], random: &mut Stream);
+
+    /// Returns what a note that is [evidence](crate::cluster::Hosted::is_evidence) says about files.
+    fn file_fact(&self, note: &dyn Any) -> Option<FileFact>;
+
+    /// Returns the record of the run that has [begun](super::Family::begin_run).
+    fn record(&self) -> Option<&Record>;
+}
+
+/// A change to a file that a crash prevented or undid.
+pub struct FileFact {
+    /// The time of a change that was made but not synced.
+    pub changed_at: Option<Instant>,
+    /// The words that follow the node's name, such as ``had not synced `log` ``.
+    pub omission: String,
+    /// The same, with the message that followed the change.
+    pub sentence: String,
+}

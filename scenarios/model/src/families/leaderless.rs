@@ -1,0 +1,275 @@
+//! Scenario support for leaderless replication.
+
+mod extended;
+mod fields;
+mod unused;
+
+use seedbed_protocols::inspect::Role;
+use seedbed_protocols::kv::Level;
+use seedbed_protocols::replication::leaderless::{
+    Config, Conflicts, Coordination, Extensions, Hints, Message, Note, Planted, ReadRepair,
+    SETTINGS,
+};
+use seedbed_sim::{NodeId, Span};
+
+use self::extended::Extended;
+use super::checks::Promise;
+use super::mechanisms::{self, Circumstances, Sentences};
+use super::unused::UnusedSettings;
+use super::wiring::Wiring;
+use super::{Ability, Configuration, Descriptor, Family, Protocol};
+use crate::cluster::{Hosted, RepairAction, RepairNote};
+use crate::file::cluster::Members;
+use crate::file::fields::Pass;
+use crate::file::model::{Replica, Scenario};
+use crate::history::SetMerge;
+use crate::view::MainPicture;
+
+pub(super) use seedbed_protocols::replication::leaderless::Node;
+pub use seedbed_protocols::replication::leaderless::Settings;
+
+/// Returns the default settings.
+pub(super) fn standard() -> Settings {
+    Settings::new(0)
+}
+
+/// Returns a protocol in which writes spread only through quorums. Clients contact all `copies`
+/// replicas, and there are no repairs or retries.
+pub fn quorums_alone(copies: u32, timeout: Span) -> Protocol {
+    Protocol::Leaderless(Settings {
+        copies,
+        coordination: Coordination::Client,
+        read_repair: ReadRepair::Off,
+        anti_entropy_every: None,
+        request_timeout: timeout,
+        retry_after: None,
+        ..standard()
+    })
+}
+
+/// Returns the settings and extensions for the nodes of a leaderless scenario.
+fn configured(scenario: &Scenario) -> (Settings, Extensions) {
+    let (settings, extensions) =
+        extended::parts(&scenario.cluster.protocol).expect("a leaderless scenario");
+    let settings = Settings {
+        client_timeout: scenario.cluster.client_timeout,
+        ..with_sites(settings, &scenario.replicas)
+    };
+    (settings, fields::fitted(&extensions, &scenario.replicas))
+}
+
+fn with_sites(settings: &Settings, replicas: &[Replica]) -> Settings {
+    let names = site_names(replicas);
+    Settings {
+        sites: replicas
+            .iter()
+            .map(|it| site_number(&names, &it.site))
+            .collect(),
+        ..settings.clone()
+    }
+}
+
+/// Returns the names of the sites, which are numbered in order of first appearance among the
+/// replicas.
+fn site_names(replicas: &[Replica]) -> Vec<&str> {
+    let mut sites: Vec<&str> = Vec::new();
+    for replica in replicas {
+        if !sites.contains(&&*replica.site) {
+            sites.push(&replica.site);
+        }
+    }
+    sites
+}
+
+/// Returns the number of a site. A site without replicas gets the next unused number.
+fn site_number(names: &[&str], site: &str) -> u32 {
+    names
+        .iter()
+        .position(|it| *it == site)
+        .unwrap_or(names.len()) as u32
+}
+
+fn copies_max(settings: &Settings, extensions: &Extensions, replicas: &[Replica]) -> u32 {
+    *with_sites(settings, replicas).copy_counts(extensions).end()
+}
+
+fn fixed_setting(old: &Settings, extensions: &Extensions, new: &Protocol) -> Option<&'static str> {
+    let (new, new_extensions) = extended::parts(new)?;
+    if old.copies != new.copies || extensions.replication != new_extensions.replication {
+        Some("its number of copies, except by an entry of `replication` with an `at`")
+    } else if old.virtual_nodes != new.virtual_nodes || old.cluster_per_site != new.cluster_per_site
+    {
+        Some("which replicas hold a key, because nothing would move the data")
+    } else if old.conflicts != new.conflicts {
+        Some("how it resolves conflicts, because stored versions follow the old rule")
+    } else if old.changes != new.changes || old.restores != new.restores {
+        Some("its planned joins, departures and restores, because they have their own times")
+    } else {
+        None
+    }
+}
+
+impl Family for Settings {
+    fn main_picture(&self, _: &Scenario) -> MainPicture {
+        MainPicture::Protocol
+    }
+
+    fn descriptor(&self) -> Descriptor {
+        Descriptor {
+            abilities: &[Ability::DataTypes, Ability::Levels, Ability::CompareAndSet],
+            why_not: |ability| match ability {
+                Ability::Routing | Ability::Guards => {
+                    Some("the levels `read` and `write` decide which replicas answer")
+                }
+                Ability::Partitions => Some("the ring places each key"),
+                Ability::Upstreams => Some("no replica follows another"),
+                Ability::MayLead => Some("there is no leader"),
+                Ability::LateApply => Some("replicas apply writes immediately"),
+                Ability::LongReads => Some("replicas answer reads immediately"),
+                Ability::Numbers => Some("there is no leader to assign numbers"),
+                Ability::Statements => Some("there are no tables"),
+                _ => None,
+            },
+            main_settings: &["conflicts", "read", "write"],
+            other_designs: &[&[("context_max", "")], &[("conflicts", "\"siblings\"")]],
+            message_kinds: Message::KINDS,
+            note_kinds: Note::KINDS,
+            periodic_kinds: &["gossip", "roots"],
+            role_when_down: Some(Role::Replica),
+            // The other rules treat an insertion and a removal like any two writes.
+            set_merge: (self.conflicts == Conflicts::Siblings).then_some(SetMerge::AddWins),
+            promises_every_replica: self.anti_entropy_every.is_some(),
+            ..Descriptor::DEFAULT
+        }
+    }
+
+    fn promises(&self, scenario: &Scenario) -> &'static [Promise] {
+        let is_strict = |level| matches!(level, Level::Quorum | Level::All);
+        let has_strict_quorums = is_strict(self.read)
+            && is_strict(self.write)
+            && scenario.steps.iter().all(|it| it.level.is_none())
+            && self.hints != Hints::Sloppy
+            && !self.cluster_per_site;
+        let orders_writes = self.read_repair == ReadRepair::Blocking
+            && self.conflicts == Conflicts::LastWriteWins
+            && self.coordination == Coordination::Client;
+        if has_strict_quorums && orders_writes {
+            &[Promise::LinearizableWithOneWriter]
+        } else {
+            &[]
+        }
+    }
+
+    fn mechanism(&self, facts: &Circumstances<'_>) -> Sentences {
+        mechanisms::of_leaderless(self, facts)
+    }
+
+    fn wiring(&self, scenario: &Scenario, _: Span) -> Wiring {
+        Wiring::mesh(&scenario.groups().concat())
+    }
+
+    fn repair_round(&self, scenario: &Scenario) -> Option<Span> {
+        with_sites(self, &scenario.replicas).anti_entropy_round()
+    }
+
+    fn unused_settings(&self, scenario: &Scenario, unused: &mut UnusedSettings) {
+        unused::add(self, &configured(scenario).1, scenario, unused);
+    }
+
+    fn read_extended(&self, pass: &mut Pass<'_>, members: &Members<'_>) -> Option<Protocol> {
+        Extended::read(self, pass, members)
+    }
+
+    fn extended(&self) -> Option<Protocol> {
+        Some(Extended::new(self).into_protocol())
+    }
+}
+
+impl Configuration for Settings {
+    fn fields(&mut self, pass: &mut Pass<'_>, members: &Members<'_>) {
+        fields::base_fields(pass, self, members.scope);
+    }
+
+    fn copies_max(&self, replicas: &[Replica]) -> Option<u32> {
+        Some(copies_max(self, &Extensions::default(), replicas))
+    }
+
+    fn fixed_setting(&self, new: &Protocol) -> Option<&'static str> {
+        fixed_setting(self, &Extensions::default(), new)
+    }
+
+    fn simplify(&mut self, number: usize) -> Option<bool> {
+        let setting = SETTINGS.get(number)?;
+        Some(setting.take_over(self, &standard()))
+    }
+
+    fn leave_out_sizes(&mut self) {
+        self.fallback_after = Span::ZERO;
+        self.handoff_every = Span::ZERO;
+        self.handoff_max = None;
+        self.request_timeout = Span::ZERO;
+        self.virtual_nodes = 0;
+    }
+
+    fn forget(&mut self, node: NodeId) {
+        self.changes.retain(|it| it.node != node);
+        self.restores.retain(|it| it.node != node);
+    }
+}
+
+impl Hosted for Node {
+    type Planted = Planted;
+
+    fn configs(scenario: &Scenario, planted: Planted) -> Vec<Config> {
+        let (settings, extensions) = configured(scenario);
+        let nodes = Settings {
+            planted,
+            ..settings
+        }
+        .nodes_with(&extensions);
+        let sites = site_names(&scenario.replicas);
+        let replicas = scenario.replicas.iter();
+        let replicas = replicas.map(|it| nodes.replica(it.storage.clone()));
+        let clients = scenario.clients.iter();
+        let clients = clients.map(|it| nodes.client(site_number(&sites, &it.site)));
+        replicas.chain(clients).collect()
+    }
+
+    fn is_same_config(a: &Config, b: &Config) -> bool {
+        a == b
+    }
+
+    fn places_keys(_: &Config) -> bool {
+        true
+    }
+
+    fn replicas_of(config: &Config, key: &str, at: Span) -> Vec<NodeId> {
+        let clusters = match config {
+            Config::Replica(replica) => &replica.clusters,
+            Config::Client(client) => &client.clusters,
+        };
+        clusters.replicas_at(key.as_bytes(), at)
+    }
+
+    fn milestone(note: &Note, name: &dyn Fn(NodeId) -> String) -> Option<String> {
+        crate::families::milestones::of_leaderless(note, name)
+    }
+
+    fn repair_note(note: &Note) -> Option<RepairNote> {
+        let (key, action) = match note {
+            Note::Reaped { key } => (key, RepairAction::RemovedTombstone),
+            Note::Hinted { replica, key } => (key, RepairAction::KeptHint(*replica)),
+            Note::RefusedHint { replica, key } => (key, RepairAction::DroppedHint(*replica)),
+            Note::HandedOver { replica, key } => (key, RepairAction::DeliveredHint(*replica)),
+            _ => return None,
+        };
+        Some(RepairNote {
+            key: key.clone(),
+            action,
+        })
+    }
+
+    fn tell(note: &Note, names: &[String]) -> String {
+        note.sentence(|node| &names[node.index()])
+    }
+}

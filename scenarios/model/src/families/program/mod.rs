@@ -1,0 +1,179 @@
+//! The `program` family, whose replicas are an outside program that speaks Maelstrom's protocol.
+//!
+//! The program reads one JSON message per line from standard input, and writes its own messages to
+//! standard output. Everything around it is an ordinary simulation, so faults, checkers, shrinking
+//! and the lab work as they do for a built-in protocol.
+//!
+//! ```text
+//!   step or load ── "cas 0 3 7" ──► Client ── {"type":"cas",…} ──► Server ◄──► Server ◄──► Service
+//!                                     │                              │                    (lin-kv, …)
+//!   history ◄── cas k0 from 3 to 7 ───┘                     Record: input → output
+//!                                                                    │ only for a new step
+//!                                                               the program
+//! ```
+//!
+//! - **A scenario never names the program.** Whoever reads the file supplies it, through
+//!   [`Protocols::with_records`]. The settings keep it, so edited and shrunk scenarios have it too.
+//! - **A server holds only a position** in the [`Record`](seedbed_programs::Record) of its run.
+//!   Cloning it at a checkpoint copies no process.
+//! - **Requests are statements**, such as `write 0 7`. The history records them as reads, writes and
+//!   transactions wherever it can, so that the existing checkers apply.
+//! - **A recording fixes every input of its program.** Whatever changes an input therefore needs a
+//!   new `edition`. A check changes none, so all editions get the stricter ones.
+//! - **A program error ends the run**, and violates `no-program-error`. Its message says what to fix.
+//!
+//! | file | job |
+//! |---|---|
+//! | `settings.rs`, `topology.rs` | the settings, and the neighbours for `broadcast` |
+//! | `request.rs`, `generator.rs`, `workload.rs` | the syntax of statements, their generation, and their form in histories |
+//! | `message.rs`, `reply.rs` | the validation of a program's lines, and of its replies to clients |
+//! | `node.rs` | the process, which is a `server.rs`, a `client.rs` or a `service.rs` |
+//! | `setup.rs`, `loops.rs`, `consumer.rs` | a server's start, its limits on messages, and a client's offsets in `kafka` |
+//! | `crashes.rs` | the aim of crashes, and the words for what they did to files |
+//! | `transcript.rs`, `contents.rs` | the messages and standard error that views and explanations use |
+//!
+//! Maelstrom sends `init` and `topology` over its network before the workload starts. Here each
+//! server gives them to its program directly, and holds other messages until it has answered.
+
+mod checks;
+mod client;
+mod consumer;
+mod contents;
+mod crashes;
+mod generator;
+mod loops;
+mod message;
+mod node;
+mod reply;
+mod request;
+mod server;
+mod service;
+mod settings;
+mod setup;
+mod topology;
+mod transcript;
+mod workload;
+
+use seedbed_protocols::inspect::Role;
+use seedbed_sim::{Seed, Span};
+
+use super::checks::Checks;
+use super::unused::UnusedSettings;
+use super::wiring::Wiring;
+use super::{
+    Ability, Configuration, Descriptor, Family, Harness, Protocol, STOPPED_READING, UNREPEATABLE,
+    declared,
+};
+use crate::bounds::PROGRAM_MEASURES;
+use crate::file::Protocols;
+use crate::file::cluster::Members;
+use crate::file::fields::Pass;
+use crate::file::model::Scenario;
+use settings::{SETTINGS, Workload};
+
+pub use node::Node;
+pub use transcript::Transcript;
+
+pub use settings::Settings;
+
+/// Returns the default settings.
+pub(super) fn standard() -> Settings {
+    Settings::default()
+}
+
+impl Family for Settings {
+    fn descriptor(&self) -> Descriptor {
+        Descriptor {
+            abilities: &[Ability::Statements],
+            why_not: |_| Some("an outside program gets only the requests of its workload"),
+            main_settings: &["workload", "topology"],
+            measures: PROGRAM_MEASURES,
+            message_kinds: &[],
+            note_kinds: &[
+                "log",
+                "rejected",
+                "warning",
+                "error",
+                STOPPED_READING,
+                UNREPEATABLE,
+                crashes::FILE,
+                crashes::LOSS,
+                "failure",
+            ],
+            periodic_kinds: &[],
+            numbered_name: |index| format!("n{index}"),
+            role_when_down: Some(Role::Replica),
+            isolation: self.workload.has_transactions().then_some(self.isolation),
+            is_silent_when_idle: true,
+            ..Descriptor::DEFAULT
+        }
+    }
+
+    fn harness(&self) -> Option<&dyn Harness> {
+        Some(self)
+    }
+
+    fn attach(&mut self, protocols: Protocols) {
+        self.host.protocols = protocols;
+    }
+
+    fn begin_run(&mut self, seed: Seed) {
+        self.host.record = self.host.protocols.records().map(|it| it.for_seed(seed.0));
+    }
+
+    fn transaction_keys(&self, text: &str) -> Result<Vec<String>, String> {
+        request::parse(self.workload, text)?;
+        Ok(vec![self.to_history(text).0])
+    }
+
+    fn checks(&self) -> Option<&dyn Checks> {
+        Some(self)
+    }
+
+    fn wiring(&self, scenario: &Scenario, _: Span) -> Wiring {
+        Wiring::mesh(&scenario.groups().concat())
+    }
+
+    fn unused_settings(&self, _: &Scenario, unused: &mut UnusedSettings) {
+        let workload = self.workload;
+        let has_logs = workload.has_transactions() || workload == Workload::Kafka;
+        for (name, is_used) in [
+            ("topology", workload == Workload::Broadcast),
+            ("isolation", workload.has_transactions()),
+            ("transaction_length_max", workload.has_transactions()),
+            ("key_count", has_logs || workload == Workload::LinKv),
+            (
+                "writes_per_key_max",
+                has_logs || workload == Workload::LinKv && !self.is_first_edition(),
+            ),
+            ("rest", self.rest().is_some()),
+        ] {
+            if !is_used {
+                unused.add(name, "it does not apply to this `workload`");
+            }
+        }
+    }
+}
+
+impl Configuration for Settings {
+    fn fields(&mut self, pass: &mut Pass<'_>, _: &Members<'_>) {
+        declared::plain(pass, SETTINGS, self, &standard());
+        if self.is_first_edition() && self.crashes != settings::Crashes::Simple {
+            pass.fail("crashes", "needs the second edition", "`edition = 2`");
+        }
+    }
+
+    fn fixed_setting(&self, new: &Protocol) -> Option<&'static str> {
+        let is_same = matches!(new, Protocol::Program(new) if new == self);
+        (!is_same).then_some("its workload, because a run is checked as a whole")
+    }
+
+    fn simplify(&mut self, number: usize) -> Option<bool> {
+        let setting = SETTINGS[settings::DESIGN_COUNT..].get(number)?;
+        Some(setting.take_over(self, &standard()))
+    }
+
+    fn leave_out_sizes(&mut self) {
+        (0..).map_while(|number| self.simplify(number)).count();
+    }
+}

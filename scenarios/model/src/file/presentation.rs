@@ -1,0 +1,95 @@
+//! The fields of a scenario file that affect only how the lab presents it.
+//!
+//! Like the [seed](super::seed_of), they are not part of the [`Scenario`], so they do not affect the
+//! `scenario_hash` of sweeps.
+
+use seedbed_sim::{Fault, NodeId};
+
+use super::fields::{Form, form};
+use super::reader::Table;
+use super::{Scenario, TEXT_BYTES_MAX};
+use crate::bounds::{Bound, Measured, Subject};
+use crate::view::MainPicture;
+
+/// The presentation that a file asks for.
+#[derive(Default)]
+pub struct Presentation {
+    pub question: Option<String>,
+    pub shows: Option<MainPicture>,
+}
+
+impl Presentation {
+    /// Reads the fields from the text of a valid scenario file.
+    pub fn of(text: &str) -> Self {
+        let read = |root: Table<'_>| {
+            Some(Self {
+                question: root.or("question", None, |it| question().read(it).map(Some)),
+                shows: root.or("shows", None, |it| shows().read(it).map(Some)),
+            })
+        };
+        super::parse_with("", text, "the scenario", read).unwrap_or_default()
+    }
+}
+
+pub(super) fn question() -> Form<'static, String> {
+    form::sentence(TEXT_BYTES_MAX)
+}
+
+pub(super) fn shows() -> Form<'static, MainPicture> {
+    form::word(MainPicture::NAMES)
+}
+
+impl Scenario {
+    /// Returns the picture that suits the first measure that the scenario bounds, or else its family.
+    #[doc(hidden)]
+    pub fn main_picture(&self) -> MainPicture {
+        let mut bounds = self.bounds.iter().filter(|it| it.measure != "restarts");
+        let of_measure = bounds.next().and_then(|it| self.picture_of(it));
+        let of_family = || self.family().main_picture(self);
+        let is_about_service = |check| ["availability", "recovery"].contains(&check);
+        match of_measure.unwrap_or_else(of_family) {
+            MainPicture::Messages
+                if !self.loads.is_empty()
+                    && (self.expectations.iter()).any(|it| is_about_service(it.check)) =>
+            {
+                MainPicture::Load
+            }
+            picture => picture,
+        }
+    }
+
+    /// Returns the positions of the replicas whose measures the scenario bounds, or else of the
+    /// first replica that has a fault.
+    #[doc(hidden)]
+    pub fn main_replicas(&self) -> Vec<usize> {
+        let mut replicas = Vec::new();
+        for bound in &self.bounds {
+            let Subject::Replica(name) = &bound.subject else {
+                continue;
+            };
+            for name in [name].into_iter().chain(&bound.times_that_of) {
+                let position = self.replicas.iter().position(|it| it.name == *name);
+                replicas.extend(position.filter(|it| !replicas.contains(it)));
+            }
+        }
+        if replicas.is_empty() {
+            let faults = self.faults.iter().flat_map(|it| &it.faults);
+            let mut nodes = faults.flat_map(Fault::nodes).map(NodeId::index);
+            replicas.extend(nodes.find(|it| *it < self.replicas.len()));
+        }
+        replicas
+    }
+
+    fn picture_of(&self, bound: &Bound) -> Option<MainPicture> {
+        let (entry, has_load) = (bound.entry(), !self.loads.is_empty());
+        match (entry.of, bound.measure.split('-').next()?) {
+            (Measured::Replica(_), "lag") => Some(MainPicture::Lag),
+            (Measured::Replica(_), "log" | "copies" | "sent") => None,
+            (Measured::Replica(_), _) => Some(MainPicture::Storage),
+            (_, "latency") if has_load => Some(MainPicture::Latency),
+            (Measured::Operations(_), _) if has_load => Some(MainPicture::Load),
+            _ if has_load && entry.measures_outages() => Some(MainPicture::Load),
+            _ => None,
+        }
+    }
+}

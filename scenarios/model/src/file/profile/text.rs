@@ -1,0 +1,143 @@
+//! Lists, edits and saves the text of a file with `like`.
+
+use seedbed_profiles::{Profile, Setting, Treatment};
+use seedbed_text::wrap::wrap;
+use toml_edit::{DocumentMut, InlineTable, Item, Value, value};
+
+use super::System;
+use crate::file::settings::Place;
+use crate::file::{self, Comments, Protocols, Scenario};
+use crate::view::{SettingView, ValueView};
+use crate::visible;
+
+const COMMENT_COLUMNS: usize = 98;
+
+/// Like [`with_files_inlined`](file::with_files_inlined), but also replaces `config_files` with
+/// their translated values and the names of the settings that are not modelled.
+pub fn standalone(protocols: Protocols, text: &str, scenario: &Scenario) -> String {
+    inline_config(protocols, text).unwrap_or_else(|| file::with_files_inlined(text, scenario))
+}
+
+pub(in crate::file) fn inline_config(protocols: Protocols, text: &str) -> Option<String> {
+    let system = System::of(protocols, text)?;
+    let mut document: DocumentMut = text.parse().ok()?;
+    let cluster = document["cluster"].as_table_like_mut()?;
+    cluster.remove("config_files")?;
+    let mut config = InlineTable::new();
+    for (name, entry) in system.config.entries() {
+        if let Treatment::Translated(text) = &entry.treatment {
+            config.insert(name, typed(text));
+        }
+    }
+    // The rules on translated settings apply to the saved values again.
+    let is_translated = |name: &&String| {
+        system
+            .config
+            .profile()
+            .settings()
+            .any(|it| it.name == *name)
+    };
+    let not_modelled = Vec::from_iter(
+        system
+            .expansion
+            .not_modelled
+            .iter()
+            .filter(|it| !is_translated(it)),
+    );
+    cluster.insert("config", value(config));
+    if !not_modelled.is_empty() {
+        cluster.insert("config_not_modelled", value(Value::from_iter(not_modelled)));
+    }
+    Some(document.to_string())
+}
+
+fn typed(text: &str) -> Value {
+    let parsed = text
+        .parse()
+        .ok()
+        .filter(|it: &Value| it.is_integer() || it.is_bool());
+    parsed.unwrap_or_else(|| text.into())
+}
+
+/// Writes a scenario with plain settings only. A comment says what became of each setting of a real
+/// system. `scenario` must be the result of parsing `text`.
+pub fn write_plain(protocols: Protocols, text: &str, scenario: &Scenario) -> String {
+    let mut comment = String::new();
+    for (treatment, names) in System::of(protocols, text).iter().flat_map(System::listing) {
+        let line = format!("{treatment}: {}", names.join(", "));
+        comment.extend(
+            wrap(&visible::line(&line), COMMENT_COLUMNS)
+                .iter()
+                .map(|it| format!("# {it}\n")),
+        );
+    }
+    comment + &file::write_with_seed(scenario, &Comments::default(), file::seed_of(text))
+}
+
+impl System {
+    /// Returns the settings by treatment. Only translated settings and defaults have values.
+    #[doc(hidden)]
+    pub fn listing(&self) -> Vec<(&'static str, Vec<String>)> {
+        let (entries, not_modelled) = (self.config.entries(), &self.expansion.not_modelled);
+        let values = |is_given| {
+            let settings = self.config.profile().settings();
+            let settings = settings.filter(|it| {
+                entries.contains_key(it.name) == is_given && !not_modelled.contains(it.name)
+            });
+            settings
+                .map(|it| format!("{}={}", it.name, typed(&self.config.value(it))))
+                .collect()
+        };
+        let irrelevant = entries
+            .iter()
+            .filter(|it| it.1.treatment == Treatment::Irrelevant);
+        let mut groups: Vec<(_, Vec<_>)> = vec![
+            ("translated", values(true)),
+            ("defaults", values(false)),
+            ("not modelled", not_modelled.iter().cloned().collect()),
+            ("irrelevant", irrelevant.map(|it| it.0.clone()).collect()),
+        ];
+        groups.retain(|it| !it.1.is_empty());
+        groups
+    }
+}
+
+/// Returns the system's own settings, for the lab.
+pub(in crate::file) fn options(system: &System) -> Vec<SettingView> {
+    let choice = |word: &str| ValueView {
+        value: word.to_owned(),
+        meaning: String::new(),
+    };
+    let view = |it: Setting<'_>| SettingView {
+        path: Place(["cluster", "config", it.name].map(str::to_owned).into()).to_string(),
+        current: Some(system.config.value(it))
+            .filter(|it| !it.is_empty())
+            .unwrap_or_else(|| "\"\"".to_owned()),
+        description: it.about().to_owned(),
+        expected: it.expected().replace('`', ""),
+        values: it.words().into_iter().map(choice).collect(),
+    };
+    system.config.profile().settings().map(view).collect()
+}
+
+/// Returns the path at which `config` already has the setting at `path`, however it is spelt.
+pub(in crate::file) fn existing_path(
+    document: &DocumentMut,
+    path: &[String],
+) -> Option<Vec<String>> {
+    let (table, keys) = path
+        .split_at_checked(2)
+        .filter(|it| it.0 == ["cluster", "config"])?;
+    let cluster = document.get("cluster")?;
+    let profile = Profile::find(cluster.get("like")?.as_str()?)?;
+    let name = |keys: &[String]| profile.canonical(&keys.join("."));
+    let mut pending: Vec<(Vec<String>, &Item)> = vec![(Vec::new(), cluster.get("config")?)];
+    while let Some((at, item)) = pending.pop() {
+        if name(&at) == name(keys) {
+            return Some([table, &at].concat());
+        }
+        let children = item.as_table_like().into_iter().flat_map(|it| it.iter());
+        pending.extend(children.map(|(key, it)| ([&at[..], &[key.to_owned()]].concat(), it)));
+    }
+    None
+}

@@ -1,0 +1,19 @@
+#![doc = include_str!("../README.md")]
+#![allow(
+    missing_docs,
+    reason = "many items are public only for other crates of the workspace"
+)]
+
+pub mod catalog;
+pub mod cluster;
+pub mod families;
+pub mod file;
+pub mod nemesis;
+pub mod promises;
+pub mod trace;
+
+use seedbed_checkers::{bounds, checkers, history, measures};
+use seedbed_report::report;
+use seedbed_store::workload;
+use seedbed_text::visible;
+use seedbed_view::view;

@@ -1,0 +1,159 @@
+//! Runs that a search follows event by event, to add faults or to find the places for them.
+
+use std::any::Any;
+
+use seedbed_ordered::SortedSet;
+use seedbed_search::strategy::{Adversary, Strike};
+use seedbed_sim::lockstep::Heard;
+use seedbed_sim::{Disk, FaultId, Instant, NodeId, RecordKind, Seed, TraceLevel};
+
+use super::Session;
+use super::driver::Planned;
+use super::faults::FaultEntry;
+use super::lifecycle::Ending;
+use super::plan::Plan;
+use super::run::Run;
+use crate::cluster::Abort;
+use crate::file::model::{Scenario, TimedFault};
+use seedbed_hosts::Nodes;
+
+/// The number of steps after which a hunted run is cut short.
+const STEPS_MAX: u64 = 5_000_000;
+
+/// A finished run against an adversary.
+pub struct Hunted {
+    /// The run, which cannot be rewound.
+    pub session: Box<dyn Session>,
+    /// A scenario that gives the same run without the adversary.
+    pub scenario: Scenario,
+    /// The number of faults that had an effect.
+    pub faults: u64,
+    /// The kinds of message and note that occurred.
+    pub kinds: SortedSet<&'static str>,
+    pub is_cut_short: bool,
+}
+
+fn open(scenario: Scenario, seed: Seed, planted: &dyn Any) -> Run {
+    let mut run = Run::new(
+        Plan::new(
+            Nodes::ALL,
+            String::new(),
+            scenario,
+            seed,
+            TraceLevel::Digest,
+        ),
+        planted,
+    );
+    run.omit_details();
+    run
+}
+
+pub fn hunt(
+    mut scenario: Scenario,
+    seed: Seed,
+    mut adversary: Adversary,
+    planted: &dyn Any,
+) -> Hunted {
+    scenario
+        .faults
+        .extend(adversary.planned_faults().into_iter().map(timed));
+    let mut run = open(scenario.clone(), seed, planted);
+    if let Some(rules) = adversary.message_rules() {
+        run.core_mut().1.cluster.choose_fates(rules);
+    }
+    let (mut heard, mut triggered, mut kinds) = (Vec::new(), Vec::new(), SortedSet::new());
+    while run.position() < STEPS_MAX && run.step_hearing(&mut heard) {
+        for Heard { record, kind, .. } in heard.drain(..) {
+            if matches!(record.kind, RecordKind::Send | RecordKind::Note) {
+                kinds.insert(kind.0);
+            }
+            if let Some(strike) = adversary.react(&record, kind) {
+                let lifecycle = &mut run.core_mut().1.lifecycle;
+                let index = lifecycle.faults.len();
+                let entry = FaultEntry::begun(FaultId(0), strike.fault.clone(), strike.at);
+                lifecycle.faults.push(FaultEntry {
+                    id: None,
+                    active: false,
+                    ..entry
+                });
+                lifecycle
+                    .driver
+                    .agenda
+                    .plan_early(strike.at, Planned::FaultBegins(index));
+                lifecycle
+                    .driver
+                    .agenda
+                    .plan_early(strike.until, Planned::FaultEnds(index));
+                triggered.push(timed(strike));
+            }
+        }
+    }
+    let (plan, core) = run.core_mut();
+    let is_cut_short = !core.is_over();
+    if is_cut_short {
+        core.end(
+            plan,
+            Ending::Aborted(Abort::CannotRun(
+                "it was cut short after five million steps".to_owned(),
+            )),
+        );
+    }
+    let fates = core.cluster.chosen_fates();
+    let fired = core
+        .lifecycle
+        .faults
+        .iter()
+        .filter(|it| it.id.is_some() && it.by.is_none() && !it.had_no_effect);
+    let faults = (fired.count() + fates.len()) as u64;
+    // Faults at one instant begin in the order of the list, and the triggered ones were first.
+    scenario.faults.splice(..0, triggered);
+    scenario.messages.extend(fates.into_iter().map(|it| it.1));
+    Hunted {
+        session: Box::new(run),
+        scenario,
+        faults,
+        kinds,
+        is_cut_short,
+    }
+}
+
+pub fn timed(strike: Strike) -> TimedFault {
+    TimedFault {
+        at: strike.at.since(Instant::ZERO),
+        until: Some(strike.until.since(Instant::ZERO)),
+        faults: vec![strike.fault],
+        keep_draws: false,
+    }
+}
+
+/// The extent of one handler.
+pub struct Handler {
+    pub node: NodeId,
+    pub ends_at: Instant,
+    pub disk_operations: u32,
+}
+
+/// Returns the events within a scenario's duration, each with the handler that it starts.
+pub fn events(scenario: Scenario, seed: Seed, planted: &dyn Any) -> Vec<(Heard, Option<Handler>)> {
+    use RecordKind::{Boot, Deliver, Request, Synced, Timer};
+    let end = Instant::ZERO + scenario.duration;
+    let mut run = open(scenario, seed, planted);
+    let (mut heard, mut events) = (Vec::new(), Vec::new());
+    while run.step_hearing(&mut heard) && run.now() < end {
+        let cluster = &run.core_mut().1.cluster;
+        events.extend(heard.drain(..).map(|it| {
+            let node = it.record.node;
+            let starts_handler =
+                matches!(it.record.kind, Boot | Deliver | Request | Synced | Timer);
+            (
+                it,
+                starts_handler.then(|| Handler {
+                    node,
+                    ends_at: cluster.busy_until(node),
+                    disk_operations: cluster.disk(node).spent().operations,
+                }),
+            )
+        }));
+    }
+    events
+}

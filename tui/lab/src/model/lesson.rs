@@ -1,0 +1,112 @@
+//! The lesson of the open run: its question, its story, and the effects of the latest change.
+
+use seedbed_ordered::SortedMap;
+use seedbed_scenarios::lesson::{Effects, Figures, Topic};
+use seedbed_scenarios::view::{MainPicture, ProtocolSection, StopView};
+use seedbed_sim::{EventId, Instant};
+
+use super::{Goal, Lab};
+use crate::panels::PanelId;
+
+/// The state of the lesson.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Lesson {
+    pub(crate) topic: Topic,
+    /// The stops of the story, once the outcome is known. The result follows the last one.
+    pub(crate) stops: Vec<StopView>,
+    /// The stop that the user went to last. Several stops can share a step.
+    pub(crate) visited: Option<usize>,
+    /// The number of lines that the main picture needs, if more would not improve it.
+    pub(crate) picture_lines: Option<u16>,
+    /// The sections that show quantities, as they are at the end of the run.
+    pub(crate) last_sections: Vec<ProtocolSection>,
+    /// The effects of the change that created the current branch.
+    pub(crate) effects: Option<Effects>,
+    /// Whether each suggestion is a cure, for those that have been tried at this seed.
+    pub(crate) cures: SortedMap<usize, bool>,
+    /// The labels of the diagram's messages, by their send events.
+    pub(crate) labels: SortedMap<EventId, String>,
+}
+
+/// Returns the position of a stop in its run.
+pub(crate) fn goal_of_stop(stop: &StopView) -> Goal {
+    if stop.is_after_event {
+        Goal::Time(stop.at)
+    } else {
+        Goal::Event(stop.event)
+    }
+}
+
+/// A run whose figures the lesson needs.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Rerun {
+    /// The branch with this index.
+    Branch(usize),
+    /// The original scenario with the suggestion that has this index.
+    Suggestion(usize),
+}
+
+impl Lab {
+    /// Returns the panel with the main picture.
+    pub(crate) fn main_panel(&self) -> PanelId {
+        match self.lesson.topic.picture {
+            MainPicture::Messages => PanelId::Diagram,
+            MainPicture::Lag if self.has_followers() => PanelId::Lag,
+            MainPicture::Storage => PanelId::Storage,
+            _ => PanelId::Sections,
+        }
+    }
+
+    /// Returns the latest stop that the run has reached. The result counts as one more stop.
+    pub(crate) fn current_stop(&self) -> Option<usize> {
+        let stops = &self.lesson.stops;
+        let passed =
+            stops.partition_point(|it| it.event.0 <= self.view.events && it.at <= self.view.now);
+        let is_here = |index: &usize| *index < passed && stops[*index].at == self.view.now;
+        match self.lesson.visited.filter(is_here) {
+            None if self.view.ended.is_some() => Some(stops.len()),
+            None => passed.checked_sub(1),
+            visited => visited,
+        }
+    }
+
+    /// Returns whether the run has not left its start, where the lab shows the question.
+    pub(crate) fn is_at_start(&self) -> bool {
+        self.view.now == Instant::ZERO && self.lesson.visited.is_none() && self.view.ended.is_none()
+    }
+
+    /// Returns `cure` or `experiment` for a suggestion, once a rerun has shown which it is.
+    pub(crate) fn kind_of_suggestion(&self, index: usize) -> Option<&'static str> {
+        let is_cure = self.lesson.cures.get(&index)?;
+        Some(if *is_cure { "cure" } else { "experiment" })
+    }
+
+    /// Returns the runs that the lesson still needs, in an order in which each can be recorded.
+    pub(crate) fn missing_reruns(&self) -> Vec<Rerun> {
+        let branches = &self.branches;
+        let mut needed = Vec::from_iter(branches.current().parent().filter(|it| *it > 0));
+        needed.push(0);
+        needed.retain(|it| branches.all[*it].figures.is_none());
+        let suggestions = 0..self.card.suggestions.len();
+        let suggestions = suggestions.filter(|it| !self.lesson.cures.contains_key(it));
+        let needed = needed.into_iter().map(Rerun::Branch);
+        needed.chain(suggestions.map(Rerun::Suggestion)).collect()
+    }
+
+    /// Records the figures of a finished run.
+    pub(crate) fn record_figures(&mut self, run: Rerun, figures: Figures) {
+        match run {
+            Rerun::Branch(index) => self.branches.all[index].figures = Some(figures),
+            Rerun::Suggestion(index) => {
+                let original = self.branches.all[0].figures.as_ref();
+                let original = original.expect("the original is measured before its suggestions");
+                let is_cure = Effects::between(original, &figures).is_cure;
+                self.lesson.cures.insert(index, is_cure);
+            }
+        }
+        let branch = self.branches.current();
+        let before = (branch.parent()).and_then(|it| self.branches.all[it].figures.as_ref());
+        let both = before.zip(branch.figures.as_ref());
+        self.lesson.effects = both.map(|(before, after)| Effects::between(before, after));
+    }
+}

@@ -1,0 +1,392 @@
+//! The panel that shows a protocol family's sections, such as quorums, conflicts, versions, logs or
+//! a hash ring.
+//!
+//! The frame shows the title of the first section, and `b` moves the next section to the top. If
+//! the first section is a table, it is truncated to the panel's height so that its latest rows stay
+//! visible during playback. Scrolling or zooming shows all of its rows.
+
+use ratatui::layout::Rect;
+use ratatui::text::{Line, Span};
+use seedbed_ordered::SortSlice;
+use seedbed_scenarios::view::{
+    Columns, PlacesView, ProtocolSection, RowView, SectionKind, SectionView, TableCell, TableLines,
+    Tone,
+};
+
+use super::boxes::{self, Label};
+use super::components;
+use super::{Panel, PanelId, scroll};
+use crate::canvas::Canvas;
+use crate::model::{Lab, List, Model};
+use crate::text;
+use crate::theme::Tint;
+
+pub(super) const PANEL: Panel = Panel {
+    id: PanelId::Sections,
+    title: "Protocol",
+    about: "The protocol's internal state: logs, quorums, rings, conflicts or transactions. b puts the next section first.",
+    legend: || {
+        vec![
+            ("1122", "log entries, each shown as the digit of its epoch"),
+            (
+                "n, w, r",
+                "the replicas of a key, and how many must answer a write and a read",
+            ),
+            (
+                "✓ late ✗",
+                "an answer that counted, one that was not waited for, and none",
+            ),
+            ("→", "how a replica that was behind caught up"),
+            ("▼", "a position worth noting, such as where logs diverge"),
+            (
+                "boxes",
+                "the components of a system; a click or tab opens another",
+            ),
+            ("legend", "each section ends with the meaning of its marks"),
+        ]
+    },
+    aside,
+    line_count: |model, lab, area| {
+        let area = components::rest(lab, area);
+        lines(model, lab, area)
+            .len()
+            .saturating_sub(area.height.into())
+            + 1
+    },
+    draw,
+};
+
+/// The maximum width of a name, in columns. There is also a minimum width, so that the layout does
+/// not shift when a log's first entry changes.
+const NAME_MAX: usize = 24;
+const NAME_MIN: usize = 16;
+
+/// The number of lines that a first section which can grow gets before any other is shown.
+const FIRST_LINES_MIN: usize = 9;
+/// A later section that would show fewer lines than this starts below the panel's edge.
+const GLIMPSE_LINES_MIN: usize = 5;
+
+/// Returns the title of the first section shown, if there is one.
+pub(super) fn title(lab: &Lab) -> Option<&str> {
+    in_order(lab).next().map(|section| &*section.title)
+}
+
+fn aside(lab: &Lab) -> String {
+    let summary = in_order(lab).next().map_or("", |section| &section.summary);
+    match in_order(lab).nth(1) {
+        Some(next) => format!("{summary} · b: {}", next.title),
+        None => summary.to_owned(),
+    }
+}
+
+/// Returns the sections, starting with the selected one.
+fn in_order(lab: &Lab) -> impl Iterator<Item = &ProtocolSection> {
+    let mut sections = Vec::from_iter(&lab.snapshot.sections);
+    // Storage has a panel of its own.
+    sections.retain(|it| {
+        !matches!(
+            it.kind,
+            SectionKind::Storage(_) | SectionKind::Components(_)
+        )
+    });
+    let title = lab.lesson.topic.picture.section_title();
+    if let Some(main) = sections.iter().position(|it| Some(&*it.title) == title) {
+        // Measurements belong together, and so do the pictures of a protocol's state.
+        let is_measured = is_measurement(sections[main]);
+        sections.rotate_left(main);
+        sections.order_by_key(|it| is_measurement(it) != is_measured);
+    }
+    // A scenario's own picture stays first until another node is selected.
+    let is_at_first_node = lab.lesson.topic.component == Some(lab.node);
+    sections.order_by_key(|it| {
+        (
+            !is_at_first_node || Some(&*it.title) != title,
+            components::rank(lab, &it.title),
+        )
+    });
+    let first = lab.section % sections.len().max(1);
+    sections.rotate_left(first);
+    sections.into_iter()
+}
+
+fn is_measurement(section: &ProtocolSection) -> bool {
+    matches!(
+        section.kind,
+        SectionKind::Series(_) | SectionKind::Distribution(_)
+    )
+}
+
+fn draw(model: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
+    components::draw(lab, area, canvas);
+    let area = components::rest(lab, area);
+    let Some(section) = in_order(lab).next() else {
+        let words = match lab.view.step {
+            0 => "The nodes are starting. Press space to play.",
+            _ => "This run has nothing to show here.",
+        };
+        return canvas.text(area, 0, words, Tint::Dim);
+    };
+    let is_chart = is_measurement(section) || matches!(section.kind, SectionKind::Chart(_));
+    if !is_chart && !lab.zoomed && *lab.list(PanelId::Sections) == List::default() {
+        return draw_cut(model, lab, section, area, canvas);
+    }
+    let (lines, room) = (lines(model, lab, area), usize::from(area.height));
+    let first = scroll(lab, PanelId::Sections, lines.len(), room);
+    for (row, line) in (0..area.height).zip(&lines[first..]) {
+        canvas.put(area, row, line);
+    }
+    canvas.more(area, first..first + room, lines.len());
+}
+
+/// Draws as many rows of a table as fit, followed by any sections that fit entirely. Notes that do
+/// not fit are drawn on the frame.
+fn draw_cut(
+    model: &Model,
+    lab: &Lab,
+    section: &ProtocolSection,
+    area: Rect,
+    canvas: &mut Canvas<'_>,
+) {
+    let (width, room) = (usize::from(area.width), usize::from(area.height));
+    let table = lay_out(section, width, room);
+    let (omitted_rows, footnotes) = (
+        table.omitted_rows,
+        section.footnotes(table.lines.iter().flatten()),
+    );
+    let (mut lines, notes) = (
+        table_lines(model, table),
+        note_lines(model, &footnotes, width),
+    );
+    if omitted_rows == 0 && lines.len() + notes.len() <= room {
+        lines.extend(notes);
+        for next in in_order(lab).skip(1) {
+            let more = titled_lines(model, lab, next, width);
+            if lines.len() + more.len() > room {
+                break;
+            }
+            lines.extend(more);
+        }
+    } else {
+        let omitted = (omitted_rows > 0)
+            .then(|| format!("↑ {}", text::counted(omitted_rows, "more row", "more rows")));
+        let mut footer = String::new();
+        for part in omitted.iter().chain(&footnotes) {
+            if text::width(&footer) + text::width(part) + 3 <= width {
+                footer += &format!("{} {part} ", if footer.is_empty() { "" } else { "·" });
+            }
+        }
+        let frame = Rect::new(area.x, area.bottom(), text::width(&footer) as u16, 1);
+        canvas.text(frame, 0, &footer, Tint::Dim);
+    }
+    for (row, line) in (0..area.height).zip(&lines) {
+        canvas.put(area, row, line);
+    }
+}
+
+/// Returns the lines of all sections, filtered by the search.
+fn lines(model: &Model, lab: &Lab, area: Rect) -> Vec<Line<'static>> {
+    let (width, height) = (usize::from(area.width), usize::from(area.height));
+    let others = in_order(lab).skip(1);
+    let others = Vec::from_iter(others.flat_map(|it| titled_lines(model, lab, it, width)));
+    // The first section shares the panel only if the others leave it enough room.
+    let room = match height.saturating_sub(others.len()) {
+        rest if rest >= FIRST_LINES_MIN => rest,
+        _ => height,
+    };
+    let first = in_order(lab).next();
+    let mut lines = first.map_or(Vec::new(), |it| section_lines(model, lab, it, width, room));
+    if lines.len() + others.len() > height && lines.len() + GLIMPSE_LINES_MIN > height {
+        lines.resize(lines.len().max(height), Line::default());
+    }
+    lines.extend(others);
+    let pattern = PanelId::Sections.pattern(lab);
+    lines.retain(|line| pattern.is_empty() || pattern.matches(&[&line.to_string()]));
+    lines
+}
+
+/// Returns a section's lines, preceded by a blank line and its heading.
+fn titled_lines(
+    model: &Model,
+    lab: &Lab,
+    section: &ProtocolSection,
+    width: usize,
+) -> Vec<Line<'static>> {
+    let mut heading = vec![(section.title.clone(), Tint::Strong)];
+    if !section.summary.is_empty() {
+        heading.push((format!(" · {}", section.summary), Tint::Dim));
+    }
+    let mut lines = vec![Line::default(), model.theme.line(heading)];
+    lines.extend(section_lines(model, lab, section, width, 0));
+    lines
+}
+
+/// Returns a section's lines. Time series and distributions grow to fill `height` lines.
+fn section_lines(
+    model: &Model,
+    lab: &Lab,
+    section: &ProtocolSection,
+    width: usize,
+    height: usize,
+) -> Vec<Line<'static>> {
+    // Once the run has begun, the rest of it is shown too, so that scales and rows do not change.
+    let last = lab
+        .lesson
+        .last_sections
+        .iter()
+        .find(|it| it.title == section.title);
+    let whole = last.filter(|_| !lab.is_at_start());
+    let shown = whole.unwrap_or(section);
+    let mut notes = shown.notes.clone();
+    match (&section.kind, &shown.kind) {
+        (_, SectionKind::Series(series)) => {
+            let notes = note_lines(model, &[series.legend(), notes].concat(), width);
+            let height = height.saturating_sub(notes.len());
+            let bars = match whole {
+                Some(_) => series.lines_at(lab.view.now, width, height, &text::width),
+                None => series.lines(width, height, &text::width),
+            };
+            return [table_lines(model, bars), notes].concat();
+        }
+        (SectionKind::Distribution(so_far), SectionKind::Distribution(view)) => {
+            if so_far != view {
+                notes.push("grey: still to come".to_owned());
+            }
+            let notes = note_lines(model, &notes, width);
+            let bars = view.lines_after(so_far, width, height.saturating_sub(notes.len()));
+            return [table_lines(model, bars), notes].concat();
+        }
+        _ => {}
+    }
+    let table = lay_out(section, width, usize::MAX);
+    let notes = note_lines(
+        model,
+        &section.footnotes(table.lines.iter().flatten()),
+        width,
+    );
+    let mut lines = match &section.kind {
+        SectionKind::Chart(chart) => chart_lines(model, chart, width),
+        _ => table_lines(model, table),
+    };
+    lines.extend(notes);
+    lines
+}
+
+/// Lays out a table or a graph in at most `lines_max` lines. A chart produces no lines.
+fn lay_out(section: &ProtocolSection, width: usize, lines_max: usize) -> TableLines {
+    let table = section.to_table().unwrap_or_default();
+    table.lines(width, lines_max, &text::width)
+}
+
+fn table_lines(model: &Model, table: TableLines) -> Vec<Line<'static>> {
+    let tint = |tone| match tone {
+        Tone::Quiet => Tint::Dim,
+        Tone::Good => Tint::Good,
+        Tone::Warning => Tint::Doubtful,
+        Tone::Bad => Tint::Bad,
+        _ => Tint::Plain,
+    };
+    let line = |pieces: Vec<TableCell>| {
+        model
+            .theme
+            .line(pieces.into_iter().map(|it| (it.text, tint(it.tone))))
+    };
+    table.lines.into_iter().map(line).collect()
+}
+
+fn note_lines(model: &Model, notes: &[String], width: usize) -> Vec<Line<'static>> {
+    let lines = text::wrap(&notes.join(" · "), width).into_iter();
+    lines
+        .map(|it| model.theme.line([(it, Tint::Dim)]))
+        .collect()
+}
+
+/// Returns the lines of a chart: its rows, then its facts, and then its legend.
+fn chart_lines(model: &Model, section: &SectionView, width: usize) -> Vec<Line<'static>> {
+    let rows = section.bars.rows.iter().map(|row| text::width(&row.name));
+    let facts = section.facts.iter().map(|fact| text::width(&fact.label));
+    let name = rows.chain(facts).max().unwrap_or(0);
+    let name = name.clamp(NAME_MIN, NAME_MAX) + 1;
+    let room = width.saturating_sub(name);
+    let named = section.bars.rows.iter().filter(|row| !row.name.is_empty());
+    let note = named.map(|row| text::width(&row.note)).max().unwrap_or(0);
+    // The boxes get at least half of the width.
+    let note = note.min(room / 2);
+    let columns = section.columns(room.saturating_sub(note + 2));
+
+    let mut lines = axis(model, section, columns, name, width);
+    lines.extend(
+        section
+            .bars
+            .rows
+            .iter()
+            .map(|row| row_line(model, row, columns, name)),
+    );
+    let legend = boxes::legend(&section.bars);
+    let facts = section.facts.iter();
+    let facts = facts.map(|fact| (&*fact.label, &*fact.text, Tint::Strong));
+    let legend = (!legend.is_empty()).then_some(("legend", &*legend, Tint::Dim));
+    for (label, words, tint) in facts.chain(legend) {
+        let label = Label {
+            text: label,
+            columns: name,
+        };
+        lines.extend(boxes::labelled(model, label, words, tint, width));
+    }
+    lines
+}
+
+/// Returns the lines of the axis, which shows the marks. If positions are numbered, it also shows
+/// the first position. Marks that would overlap are placed on separate lines.
+fn axis(
+    model: &Model,
+    section: &SectionView,
+    columns: Columns,
+    name: usize,
+    width: usize,
+) -> Vec<Line<'static>> {
+    let first = match (&section.places, columns.first()) {
+        (PlacesView::Counted { name }, Some(first)) => format!("from {name} {first}"),
+        _ => String::new(),
+    };
+    let mut lines = vec![text::left(&first, name)];
+    for mark in &section.marks {
+        let Some(column) = columns.at(mark.at) else {
+            continue;
+        };
+        // A label that does not fit after its mark is placed before it.
+        let length = text::width(&mark.words) + 1;
+        let (column, words) = match column.checked_sub(length) {
+            Some(start) if name + column + length >= width => (start, format!("{} ▼", mark.words)),
+            _ => (column, format!("▼ {}", mark.words)),
+        };
+        let last = lines.last_mut().expect("there is a line");
+        let taken = text::width(last);
+        if taken <= name + column {
+            last.push_str(&" ".repeat(name + column - taken));
+        } else {
+            lines.push(" ".repeat(name + column));
+        }
+        let last = lines.last_mut().expect("there is a line");
+        last.push_str(&words);
+    }
+    lines.retain(|line| !line.trim().is_empty());
+    let line = |line| Line::styled(line, model.theme.style(Tint::Dim));
+    lines.into_iter().map(line).collect()
+}
+
+fn row_line(model: &Model, row: &RowView, columns: Columns, name: usize) -> Line<'static> {
+    let named = !row.name.is_empty();
+    let cells = columns.cells(row);
+    // The note of an unnamed row directly follows the positions that it describes.
+    let gap = if named {
+        columns.count().saturating_sub(cells.len()) + 2
+    } else {
+        1
+    };
+    let name = text::left(&text::fit(&row.name, name - 1), name);
+    let mut spans = vec![Span::styled(name, model.theme.style(Tint::Strong))];
+    spans.extend(boxes::spans_of(model, &cells));
+    let note = format!("{}{}", " ".repeat(gap), row.note);
+    spans.push(Span::styled(note, model.theme.style(Tint::Plain)));
+    Line::from(spans)
+}

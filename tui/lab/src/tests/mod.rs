@@ -1,0 +1,53 @@
+//! Tests of the interface. They use real runs, and hand-written views for cases that no run
+//! produces.
+
+mod branches;
+mod cures;
+mod driven;
+mod leaders;
+mod lesson;
+mod mouse;
+mod navigation;
+mod properties;
+mod quorums;
+mod screens;
+mod sections;
+mod storage;
+mod storage_runs;
+mod tasks;
+mod time;
+
+use seedbed_scenarios::{catalog, file};
+use seedbed_test_size::size;
+
+pub(crate) use driven::TestDriver;
+pub(crate) use screens::colours;
+
+use crate::layout::Size;
+
+pub(crate) const LARGE: Size = Size {
+    width: 120,
+    height: 40,
+};
+pub(crate) const SMALL: Size = Size {
+    width: 80,
+    height: 24,
+};
+pub(crate) const HUGE: Size = Size {
+    width: 200,
+    height: 60,
+};
+
+impl TestDriver {
+    /// Calls `open` with the catalog's scenario `name`, or in a small run with a file in which
+    /// `settings` reduce the work.
+    fn lighter(name: &str, settings: &[&str], open: impl FnOnce(&str) -> Self) -> Self {
+        let text = catalog::find(name).unwrap().text;
+        let settings = Vec::from_iter(settings.iter().map(ToString::to_string));
+        let (text, _) = file::edit::apply(name, text, &settings).unwrap();
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("light.toml");
+        std::fs::write(&path, text).unwrap();
+        open(size(path.to_str().unwrap(), name))
+    }
+}
