@@ -79,7 +79,7 @@ fn compare_every_second(first: usize) {
         let mut alike = catalog::CATALOG
             .iter()
             .filter(|it| folder(it.name) == folder(entry.name));
-        alike.next() == Some(entry) || folder(entry.name) == Some("ddia")
+        alike.next() == Some(*entry) || folder(entry.name) == Some("ddia")
     });
     for (entry, turn) in scenarios.into_iter().skip(first).step_by(2) {
         // This host cannot decide the fate of an individual message, and has no layered nodes.
