@@ -77,8 +77,8 @@ pub enum Planted {
 /// The settings of a whole cluster, from which each node's [`Config`] is derived.
 ///
 /// ```
-/// use seedbed_protocols::replication::chain::{Reads, Settings};
-/// use seedbed_protocols::storage::EngineKind;
+/// # use seedbed_chain::{Reads, Settings};
+/// # use seedbed_storage::EngineKind;
 /// use seedbed_sim::NodeId;
 ///
 /// let mut settings = Settings::new(3);

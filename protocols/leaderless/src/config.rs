@@ -177,10 +177,9 @@ pub enum Planted {
 /// The settings of a whole cluster, from which each node's [`Config`] is built.
 ///
 /// ```
-/// use seedbed_protocols::kv::Level;
-/// use seedbed_protocols::replication::leaderless::Settings;
-/// use seedbed_protocols::storage::EngineKind;
-///
+/// # use seedbed_base::kv::Level;
+/// # use seedbed_leaderless::Settings;
+/// # use seedbed_storage::EngineKind;
 /// let mut settings = Settings::new(5);
 /// settings.write = Level::All;
 /// settings.read = Level::One;

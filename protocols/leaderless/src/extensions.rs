@@ -6,8 +6,7 @@ use seedbed_sim::{NodeId, Span};
 /// Settings that supplement [`Settings`](super::Settings). The default value has no effect.
 ///
 /// ```
-/// use seedbed_protocols::replication::leaderless::{Extensions, Replication, Settings};
-///
+/// # use seedbed_leaderless::{Extensions, Replication, Settings};
 /// let mut settings = Settings::new(5);
 /// settings.sites = vec![0, 0, 0, 1, 1];
 /// let mut extensions = Extensions::default();

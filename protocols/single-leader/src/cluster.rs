@@ -21,8 +21,8 @@ use seedbed_storage::EngineSetup;
 /// The settings of a whole cluster, from which each node's [`Config`] is derived.
 ///
 /// ```
-/// use seedbed_protocols::replication::single_leader::{Routing, Settings};
-/// use seedbed_protocols::storage::EngineKind;
+/// # use seedbed_single_leader::{Routing, Settings};
+/// # use seedbed_storage::EngineKind;
 /// use seedbed_sim::{NodeId, Span};
 ///
 /// let mut settings = Settings::new(3);

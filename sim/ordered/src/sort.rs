@@ -63,7 +63,7 @@ impl<T> Elements for Comparable<'_, T> {
 }
 
 fn sort(len: usize, elements: &mut dyn Elements) {
-    // Much input is already in order, such as operations by their times.
+    // The input is often sorted already, such as operations by their times.
     let Some(first_unsorted) = (1..len).find(|&it| elements.compare(it - 1, it).is_gt()) else {
         return;
     };

@@ -268,9 +268,7 @@ impl NodeType {
     pub const fn recorded<P: Hosted, R: Recorder<P> + Default + 'static>() -> Self {
         Self {
             start: world::start_recorded::<P, R>,
-            same_configs: hosted::same_configs::<P>,
-            invariants: monitors::names::<P>,
-            codecs: P::CODECS,
+            ..Self::of::<P>()
         }
     }
 }

@@ -5,6 +5,8 @@
 //! the file has them. The model merges the declarations that the catalog and the examples in this
 //! folder reach. A test checks that these files contain every table and every kind.
 
+use std::sync::LazyLock;
+
 use seedbed_ordered::SortedMap;
 
 use super::Protocols;
@@ -69,7 +71,13 @@ pub(super) struct TableNode {
 }
 
 impl Format {
-    pub(super) fn collect() -> Self {
+    /// Returns the format, which is collected once because that reads the whole catalog.
+    pub(super) fn get() -> &'static Self {
+        static FORMAT: LazyLock<Format> = LazyLock::new(Format::collect);
+        &FORMAT
+    }
+
+    fn collect() -> Self {
         let mut format = Self::default();
         let files = (CATALOG.iter().map(|it| it.text)).chain(EXAMPLES.iter().map(|it| it.1));
         for text in [include_str!("examples/defaults.toml")]

@@ -18,7 +18,7 @@ const DEFINITIONS: &str = "#/definitions/";
 
 /// Returns the schema as JSON.
 pub fn schema() -> String {
-    let format = Format::collect();
+    let format = Format::get();
     let definitions = format
         .tables
         .iter()

@@ -87,7 +87,7 @@ fn measure_grid(listed: impl Iterator<Item = &'static MeasureEntry>) -> String {
 fn message_kinds() -> String {
     // A protocol family that exists only for tests has no example file, so it is missing from the
     // collected format.
-    let format = Format::collect();
+    let format = Format::get();
     let is_public = |name| format.tables["the cluster"].kind(name).is_some();
     let public = families::CATALOG.iter().filter(|(name, _)| is_public(name));
     let rows = public.map(|(name, standard)| {

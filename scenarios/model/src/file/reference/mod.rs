@@ -19,7 +19,7 @@ use super::format::{Format, TableNode};
 /// | `like/etcd` | the settings that a profile translates |
 /// | `checks`, `limits`, `message-kinds`, `measures/run`, `measures/operations`, `measures/replica`, `measures/protocol` | catalogs |
 pub fn markdown(name: &str) -> Option<String> {
-    catalogs::markdown(name).or_else(|| render(name, &Format::collect()))
+    catalogs::markdown(name).or_else(|| render(name, Format::get()))
 }
 
 /// Renders a reference table that describes fields. `name` has the same form as for [`markdown`].

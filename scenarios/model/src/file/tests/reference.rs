@@ -2,7 +2,6 @@
 //! the book shows all of it.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::LazyLock;
 
 use toml::de::DeTable;
 use toml_edit::{Item, Value};
@@ -34,8 +33,6 @@ const PAGES: &[&str] = &[
     include_str!("../../../../../book/src/reference/expectations.md"),
 ];
 
-static FORMAT: LazyLock<Format> = LazyLock::new(Format::collect);
-
 /// Returns the names of the tables that the reference pages include.
 fn included() -> impl Iterator<Item = &'static str> {
     let lines = PAGES.iter().flat_map(|page| page.lines());
@@ -45,7 +42,7 @@ fn included() -> impl Iterator<Item = &'static str> {
 /// Returns the text of the reference pages, followed by the tables that they include.
 pub(super) fn book() -> String {
     let tables = included().map(|name| {
-        render(name, &FORMAT)
+        render(name, Format::get())
             .or_else(|| markdown(name))
             .unwrap_or_else(|| {
                 panic!("there is no table {name}, or one of its kinds has no example")
@@ -70,7 +67,7 @@ fn every_field_has_a_description_in_the_schema() {
 
 #[test]
 fn a_list_of_meanings_has_the_keywords_that_its_field_accepts() {
-    let fields = FORMAT.tables.values().flat_map(|it| &it.fields);
+    let fields = Format::get().tables.values().flat_map(|it| &it.fields);
     let explained = Vec::from_iter(fields.filter(|it| !it.syntax.meanings.is_empty()));
     assert!(explained.len() > 10);
     for doc in explained {
@@ -84,7 +81,7 @@ fn a_list_of_meanings_has_the_keywords_that_its_field_accepts() {
 #[test]
 fn the_book_includes_every_table_setting_check_and_measure() {
     let book = book();
-    for (name, table) in &FORMAT.tables {
+    for (name, table) in &Format::get().tables {
         let settings = table.kinds.values().flatten().filter(|it| it.is_setting());
         for doc in table
             .fields
@@ -126,7 +123,7 @@ fn writing_out_a_documented_default_is_the_same_as_omitting_the_field() {
             // The reference shows the first default of a field, whatever this table inherits.
             let table = tables
                 .entry(own.section)
-                .or_insert_with(|| FORMAT.table_of(own.section));
+                .or_insert_with(|| Format::get().table_of(own.section));
             let mut shown = table.iter().flat_map(|it| &it.fields);
             let doc = shown.find(|it| it.name == own.name).unwrap_or(own);
             let Some(default) = doc.default.as_deref().and_then(literal) else {
@@ -165,7 +162,7 @@ fn is_default(text: &str, path: &[String], value: Value) -> bool {
 
 #[test]
 fn a_row_has_the_default_and_the_values_of_its_own_kind() {
-    let table = |name| render(name, &FORMAT);
+    let table = |name| render(name, Format::get());
     for (name, start, values) in [
         (
             "cluster/chain",
