@@ -7,7 +7,7 @@
     "use strict";
 
     const MODULES_URL = new URL("modules/", document.currentScript.src);
-    // The geometry of the SVG, as in `tui/lab/src/picture.rs`.
+    // The geometry of the SVG, as in `tui/lab/src/picture/svg.rs`.
     const CELL = { width: 8.4, height: 17, margin: 12 };
     // The smallest screen that the interface draws, and the size of the recorded pictures.
     const COLUMNS_MIN = 60;

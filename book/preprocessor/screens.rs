@@ -20,11 +20,13 @@ fn svg(screen: &Screen, title: &str) -> Result<String, String> {
 
 /// Returns the command that opens an embedded lab.
 pub(crate) fn command(screen: &Screen, has_picture: bool) -> Result<String, String> {
-    // The picture is always drawn, because that checks what the page says about it.
-    let (link, svg) = (
-        link(screen),
-        svg(screen, &format!("The lab with {}", screen.scenario))?,
-    );
+    // Drawing also checks what the page says about the picture. The site draws every lab.
+    let svg = if has_picture || !screen.shows.is_empty() {
+        svg(screen, &format!("The lab with {}", screen.scenario))?
+    } else {
+        String::new()
+    };
+    let link = link(screen);
     let end = link.at.is_none().then_some('G');
     let keys = Vec::from_iter(end.into_iter().chain(link.keys.chars()).map(String::from)).join(" ");
     let hint = if keys.is_empty() {

@@ -719,7 +719,7 @@ fn pinned_culprits(name: &str) -> String {
 
 #[test]
 fn every_anomaly_of_the_catalog_names_its_culprit() {
-    // Between them, these short scenarios violate every guarantee of the snapshot but `recovery`.
+    // Between them, these scenarios violate every guarantee of the snapshot.
     #[rustfmt::skip]
     let short = [
         "ddia/1-", "ddia/5-", "ddia/7-", "ddia/9-", "race/", "routing/two-devices",
@@ -729,7 +729,7 @@ fn every_anomaly_of_the_catalog_names_its_culprit() {
         "quorum/false-siblings", "log/engine-mismatch", "partitions/lost-hand-over",
         "transactions/independent-commits", "transactions/no-commit-wait", "upgrade/lost-field",
         "rpc/charged-twice", "broker/poison-record", "broker/retention", "broker/unclean-election",
-        "layers/stale-cache", "actors/",
+        "layers/stale-cache", "actors/", "rpc/retry-storm",
     ];
     let names = catalog::CATALOG.iter().map(|entry| entry.name);
     let chosen = size::chosen(names, |name| short.iter().any(|it| name.starts_with(it)));

@@ -17,12 +17,12 @@ const SEEDS: [u64; 4] = [u64::MAX, 1, 2, 3];
 
 /// For each module, a source file that only the nodes of its protocols use.
 const NODE_SOURCES: [(&str, &str); 6] = [
-    ("single_leader", "replication/single_leader/replica.rs"),
-    ("multi_leader", "replication/multi_leader/replica.rs"),
-    ("leaderless", "replication/leaderless/replica.rs"),
-    ("partitioned", "src/partitioning/moves.rs"),
-    ("transactions", "src/transactions/partition"),
-    ("services", "src/services/calls.rs"),
+    ("single_leader", "single-leader/src/replica.rs"),
+    ("multi_leader", "multi-leader/src/replica.rs"),
+    ("leaderless", "leaderless/src/replica.rs"),
+    ("partitioned", "partitioning/src/moves.rs"),
+    ("transactions", "transactions/src/partition"),
+    ("services", "services/src/calls.rs"),
 ];
 
 /// Prints a line `index seed digest` for each scenario of the catalog, at its seed, and for each

@@ -1,5 +1,5 @@
 //! Checks that the catalog's scenarios produce the same runs as before.
-//! `scenarios/tests/catalog.rs` checks that the scenarios meet their expectations at 200 seeds, and
+//! `scenarios/tests/catalog.rs` checks that the scenarios meet their expectations at other seeds, and
 //! this module also checks that no scenario is missing from that file.
 //!
 //! The digests are pinned. A changed digest means that this version of Seedbed produces a different

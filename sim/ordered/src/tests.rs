@@ -61,7 +61,7 @@ fn assert_alike(ours: &SortedMap<u64, u64>, standard: &BTreeMap<u64, u64>, rando
     );
     assert_eq!(format!("{ours:?}"), format!("{standard:?}"));
     assert_eq!(hash(ours), hash(standard));
-    // Collecting gives other chunks than the operations did.
+    // A collected map is split into different chunks, but must still be equal.
     assert_eq!(*ours, SortedMap::from_iter(standard.clone()));
 }
 

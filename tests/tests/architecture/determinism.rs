@@ -19,7 +19,7 @@ const ATOMIC: [&str; 2] = [
     "scenarios/explain/src/search/shrink/lab.rs",
 ];
 /// The files that may each contain one of the forbidden words.
-const EXCEPTIONS: [(&str, &str); 10] = [
+const EXCEPTIONS: [(&str, &str); 11] = [
     // A panic hook hands the place of a panic to the thread that catches it.
     ("sim/search/src/panics.rs", "thread_local"),
     // Each name of a kind is allocated once.
@@ -35,6 +35,8 @@ const EXCEPTIONS: [(&str, &str); 10] = [
     ("scenarios/explain/src/sweep/effects.rs", "Mutex"),
     // The index of a schema's fields is built on first use, from the fields alone.
     ("protocols/encoding/src/schema/index.rs", "OnceLock"),
+    // The description of the file format is built on first use, from the catalog alone.
+    ("scenarios/model/src/file/format.rs", "LazyLock"),
     // The word is in the list of JavaScript's keywords that are refused.
     ("protocols/query/src/languages/documents/parser.rs", "await"),
     // The word is part of `COPY … FROM stdin`, whose rows follow in the script.

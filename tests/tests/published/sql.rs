@@ -2,6 +2,7 @@
 //! over generated tables.
 
 use seedbed_sim::{DiskConfig, SimDisk};
+use seedbed_test_size::size;
 use seedbed_workbench::load::Survey;
 use seedbed_workbench::query::{Database, Language, Layout, Options, Rows, Value};
 use serde_json::Value as Json;
@@ -97,7 +98,7 @@ fn check_record(heading: &[&str], expected: &[&str], rows: &[Vec<Value>], case: 
 fn check_sqllogictest(name: &str, query_count: usize, block_rows: usize) {
     let text = read_gzip(&format!("queries/sqllogictest/{name}.test.gz"));
     let lines: Vec<&str> = text.lines().filter(|it| !it.starts_with('#')).collect();
-    let mut queries = 0;
+    let mut queries = 0_usize;
     with_databases(block_rows, |databases| {
         for record in lines.split(|line| line.trim().is_empty()) {
             let [heading, body @ ..] = record else {
@@ -112,6 +113,9 @@ fn check_sqllogictest(name: &str, query_count: usize, block_rows: usize) {
                 ["statement", "ok"] => run(databases, &text, |_, _| {}),
                 ["query", ..] => {
                     queries += 1;
+                    if !queries.is_multiple_of(size(10, 1)) {
+                        continue;
+                    }
                     run(databases, &text, |rows, case| {
                         check_record(&heading, expected, &rows, case);
                     });
