@@ -7,7 +7,7 @@ from pathlib import Path
 
 from syntax import Json
 
-# The README of a crate that users must not name begins its last paragraph with this.
+# These words in its README mark a crate that users must not depend on.
 INTERNAL = "This crate is internal"
 
 

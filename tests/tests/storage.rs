@@ -20,7 +20,9 @@ use seedbed_tests::engines::{Subject, caught, damage, durable, flips};
 #[test]
 fn every_engine_recovers_a_prefix_from_ten_thousand_crash_images() {
     for entry in durable() {
-        let (images, seeds) = Plan::of(entry.kind).check(0, size::cases(10_000)).unwrap();
+        let mut plan = Plan::of(entry.kind);
+        plan.steps = size::size(24, plan.steps);
+        let (images, seeds) = plan.check(0, size::size(300, 10_000)).unwrap();
         println!("{}: {images} images of {seeds} histories", entry.name);
     }
 }

@@ -5,6 +5,7 @@ use seedbed_protocols::storage::{
     Durability, Engine, EngineError, EngineKind, EngineOptions, Planted,
 };
 use seedbed_sim::{Disk, OpenMode, Seed, SimDisk, Stream};
+use seedbed_test_size::size;
 
 use super::crash::slow_disk;
 use super::workload::{Mix, apply, tiny_options};
@@ -35,7 +36,8 @@ pub fn check_seed(kind: EngineKind, planted: Planted, seed: u64) -> Result<Flips
     let mut flips = Flips::default();
     for name in disk.clone().list().map_err(EngineError::from)? {
         let bytes = with_file(&mut disk.clone(), &name, Disk::len)?;
-        for offset in 0..bytes {
+        // A small run tries about a thousand bytes of a file. The odd stride reaches every alignment.
+        for offset in (0..bytes).step_by(size((bytes as usize / 1_000) | 1, 1)) {
             let place = || format!("engine {kind}, seed {seed}, byte {offset} of {name:?}");
             let mut disk = disk.clone();
             with_file(&mut disk, &name, |disk, file| {

@@ -409,7 +409,8 @@ fn a_trace_is_written_for_perfetto_where_that_is_asked_for() {
 #[test]
 fn a_shrunk_run_is_a_file_that_shows_it_again() {
     let bench = Bench::new();
-    let shrink = ["shrink", "lag/generated-load", "--seed", "1"];
+    let shrink = ["shrink", bench.generated_load(), "--seed", "1"];
+    let before = bench.files();
     let told = bench.prints(&[&shrink[..], &["--out", "small.toml"]].concat());
     assert!(told.contains("The violation disappears if"), "{told}");
     let (report, status) = bench.report("small.toml");
@@ -433,13 +434,14 @@ fn a_shrunk_run_is_a_file_that_shows_it_again() {
     let again = bench.refuses(&[&shrink[..], &["--out", "small.toml"]].concat());
     assert!(again.contains("--force"), "{again}");
     bench.prints(&[&shrink[..], &["--out", "small.toml", "--force"]].concat());
-    assert_eq!(bench.files(), ["small.toml"]);
+    assert_eq!(bench.files(), [before, vec!["small.toml".into()]].concat());
 }
 
 #[test]
 fn a_regression_test_fails_at_its_own_seed_unless_another_is_given() {
     let bench = Bench::new();
-    let shrink = ["shrink", "ddia/5-3", "--seed", "7", "--regression"];
+    let scenario = bench.lighter("ddia/5-3", &["heartbeat=500ms", "duration=300ms"]);
+    let shrink = ["shrink", scenario, "--seed", "7", "--regression"];
     let told = bench.prints(&[&shrink[..], &["--jobs", "1", "--out", "test.toml"]].concat());
     let file = fs::read_to_string(bench.path("test.toml")).expect("a file");
     let in_parallel = bench.prints(&[&shrink[..], &["--jobs", "3"]].concat());

@@ -205,8 +205,8 @@ fn stale_judge(question: &Question<'_>) -> Result<Ruling, Unsupported> {
 
 #[test]
 fn a_long_history_costs_some_looks_at_its_operations() {
-    let sketch = legal(7, size(25_000, 100_000), 20);
-    let (read, old) = stale(&sketch.history, size(10_000, 40_000)).expect("a late read");
+    let sketch = legal(7, size(5_000, 100_000), 20);
+    let (read, old) = stale(&sketch.history, size(2_000, 40_000)).expect("a late read");
     let history = with_answer(&sketch.history, read, &old);
     let events = history.len() as u64;
     // The checker names the culprit, so one pass covers the earlier operations and another finds
@@ -225,7 +225,8 @@ fn a_long_history_costs_some_looks_at_its_operations() {
     let (found, operations, cost) =
         culprit(&history, stale_judge, &first.operations).expect("it is wrong");
     assert_eq!((found, operations), (read, 3));
-    assert!(cost < 12 * events, "{cost} for {events}");
+    // Some of the cost is fixed. At the full size, this bound is 12 looks at each event.
+    assert!(cost < 100_000 + 23 * events / 2, "{cost} for {events}");
 }
 
 #[test]
