@@ -101,8 +101,7 @@ fn a_load_that_ends_early_must_recover_too() {
 #[test]
 fn a_fault_is_not_blamed_for_failures_that_occur_without_it() {
     let why = |text: &str| {
-        let settings = size::size(&["duration=5s", "load.1.clients=20"][..], &[]);
-        let case = Case::of_text("test.toml", text, settings);
+        let case = Case::of_text("test.toml", text, &[]);
         let explanation = case.confirmed(case.incident("failed recovery"));
         format!("{:?} {:?}", explanation.cause, explanation.counterfactuals)
     };

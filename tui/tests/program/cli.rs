@@ -440,7 +440,7 @@ fn a_shrunk_run_is_a_file_that_shows_it_again() {
 #[test]
 fn a_regression_test_fails_at_its_own_seed_unless_another_is_given() {
     let bench = Bench::new();
-    let scenario = bench.lighter("ddia/5-3", &["heartbeat=500ms", "duration=300ms"]);
+    let scenario = bench.lighter("ddia/5-3", &["heartbeat=500ms"]);
     let shrink = ["shrink", scenario, "--seed", "7", "--regression"];
     let told = bench.prints(&[&shrink[..], &["--jobs", "1", "--out", "test.toml"]].concat());
     let file = fs::read_to_string(bench.path("test.toml")).expect("a file");

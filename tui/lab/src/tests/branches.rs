@@ -218,11 +218,9 @@ fn a_follower_falls_behind_under_each_fault_key_and_catches_up_after_it() {
 
 #[test]
 fn every_kind_of_fault_can_be_injected_and_healed() {
-    let mut driven = TestDriver::lighter(
-        "ddia/5-3",
-        &["heartbeat=500ms", "duration=300ms", "settle=500ms"],
-        |it| TestDriver::at(it, 200, SMALL),
-    );
+    let mut driven = TestDriver::lighter("ddia/5-3", &["heartbeat=500ms"], |it| {
+        TestDriver::at(it, 200, SMALL)
+    });
     driven.type_keys("\t");
     for kind in nemesis::all_kinds() {
         driven.type_keys("f").type_keys(kind.name).type_keys("→←⏎");

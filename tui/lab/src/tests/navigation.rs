@@ -217,11 +217,9 @@ fn every_action_has_a_key_or_a_palette_entry_a_description_and_a_help_line() {
 #[test]
 fn every_action_of_the_lab_changes_the_screen() {
     for spec in crate::actions::in_context(Context::Lab) {
-        let mut driven = TestDriver::lighter(
-            "ddia/5-3",
-            &["heartbeat=500ms", "duration=200ms", "settle=500ms"],
-            |it| TestDriver::at(it, 100, LARGE),
-        );
+        let mut driven = TestDriver::lighter("ddia/5-3", &["heartbeat=500ms"], |it| {
+            TestDriver::at(it, 100, LARGE)
+        });
         let before = driven.type_keys("j[}").cells();
         let flow = driven.host.send(Input::Do(spec.action));
         assert!(flow == Flow::Leave || driven.cells() != before, "{spec:?}");
