@@ -282,47 +282,43 @@ fn mistakes_in_the_file_are_reported_with_their_place() {
     assert!(file::parse(NAME, UNSYNCED).is_err());
 }
 
-mod ci {
-    use super::*;
-
-    #[test]
-    #[ignore = "the chapter's commands run hundreds of seeds; .ci/run runs it"]
-    fn the_chapter_shows_what_the_program_prints() {
-        let (folder, chapter) = (Folder::new(), CHAPTER.replace('\r', ""));
-        let (_, second_part) = chapter.split_once("\n## Sweep it").expect("a heading");
-        let prompt = format!("$ {CARGO_RUN}");
-        let blocks: Vec<&str> = second_part.split(&prompt).skip(1).collect();
-        assert_eq!(blocks.len(), 3, "a sweep, a shrink and a comparison");
-        for block in blocks {
-            let (block, _) = block.split_once("```").expect("the block ends");
-            let (arguments, shown) = block.split_once('\n').expect("a command and its output");
-            let printed = String::from_utf8(folder.run(arguments).stdout).expect("text");
-            for excerpt in shown.split("…\n") {
-                assert!(printed.contains(excerpt), "{arguments} prints:\n{printed}");
-            }
+#[test]
+#[ignore = "the chapter's commands run hundreds of seeds; .ci/slow runs it"]
+fn the_chapter_shows_what_the_program_prints() {
+    let (folder, chapter) = (Folder::new(), CHAPTER.replace('\r', ""));
+    let (_, second_part) = chapter.split_once("\n## Sweep it").expect("a heading");
+    let prompt = format!("$ {CARGO_RUN}");
+    let blocks: Vec<&str> = second_part.split(&prompt).skip(1).collect();
+    assert_eq!(blocks.len(), 3, "a sweep, a shrink and a comparison");
+    for block in blocks {
+        let (block, _) = block.split_once("```").expect("the block ends");
+        let (arguments, shown) = block.split_once('\n').expect("a command and its output");
+        let printed = String::from_utf8(folder.run(arguments).stdout).expect("text");
+        for excerpt in shown.split("…\n") {
+            assert!(printed.contains(excerpt), "{arguments} prints:\n{printed}");
         }
     }
+}
 
-    #[test]
-    #[ignore = "drives tmux through a long walk; .ci/run runs it"]
-    fn the_counter_opens_in_the_lab_in_a_real_terminal() {
-        if Command::new("tmux").arg("-V").output().is_err() {
-            writeln!(io::stderr(), "skipped: the walk through the lab needs tmux").unwrap();
-            return;
-        }
-        let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/counter-walk.sh");
-        for size in chosen([["120", "40"], ["80", "24"]], |it| it[0] == "80") {
-            let walk = Command::new("bash")
-                .args([script, PROGRAM])
-                .args(size)
-                .output()
-                .unwrap();
-            let output = [walk.stdout, walk.stderr].concat();
-            assert!(
-                walk.status.success(),
-                "{}",
-                String::from_utf8_lossy(&output)
-            );
-        }
+#[test]
+#[ignore = "drives tmux through a long walk; .ci/slow runs it"]
+fn the_counter_opens_in_the_lab_in_a_real_terminal() {
+    if Command::new("tmux").arg("-V").output().is_err() {
+        writeln!(io::stderr(), "skipped: the walk through the lab needs tmux").unwrap();
+        return;
+    }
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/counter-walk.sh");
+    for size in chosen([["120", "40"], ["80", "24"]], |it| it[0] == "80") {
+        let walk = Command::new("bash")
+            .args([script, PROGRAM])
+            .args(size)
+            .output()
+            .unwrap();
+        let output = [walk.stdout, walk.stderr].concat();
+        assert!(
+            walk.status.success(),
+            "{}",
+            String::from_utf8_lossy(&output)
+        );
     }
 }

@@ -202,6 +202,7 @@ fn scenarios_and_exercises(page: &str) -> (BTreeSet<String>, BTreeSet<usize>) {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn the_map_of_ddia_is_complete_and_the_syllabus_names_only_what_exists() {
     let exercise_count = course::EXERCISES.len()
         + course::PROGRAM_EXERCISES.len()
@@ -222,6 +223,7 @@ fn the_map_of_ddia_is_complete_and_the_syllabus_names_only_what_exists() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_broken_expectation_fails_its_page() {
     let repaired = r#"run ddia/5-3 change='routing = "any-follower"' to='routing = "leader"'"#;
     let expand = |directive: &str| {
@@ -313,27 +315,23 @@ fn links_and_headings_are_found_where_they_are() {
     assert!(broken(&page, text, "nowhere.md").is_some());
 }
 
-mod ci {
-    use super::*;
-
-    #[test]
-    #[ignore = "runs every example of the book; .ci/run runs it"]
-    fn every_generated_block_and_picture_is_current() {
-        let all = seedbed_book::pages().unwrap().into_par_iter();
-        let mut stale: Vec<_> = all
-            .flat_map_iter(|it| it.stale_files().unwrap().into_keys())
-            .collect();
-        stale.extend(seedbed_book::unused_pictures().unwrap());
+#[test]
+#[ignore = "runs every example of the book; .ci/slow runs it"]
+fn every_generated_block_and_picture_is_current() {
+    let all = seedbed_book::pages().unwrap().into_par_iter();
+    let mut stale: Vec<_> = all
+        .flat_map_iter(|it| it.stale_files().unwrap().into_keys())
+        .collect();
+    stale.extend(seedbed_book::unused_pictures().unwrap());
+    assert!(
+        stale.is_empty(),
+        "run `cargo book --refresh` for {stale:#?}"
+    );
+    for (page, text) in pages(&source()) {
         assert!(
-            stale.is_empty(),
-            "run `cargo book --refresh` for {stale:#?}"
+            !text.contains("{{#"),
+            "{} has a directive without its output",
+            page.display()
         );
-        for (page, text) in pages(&source()) {
-            assert!(
-                !text.contains("{{#"),
-                "{} has a directive without its output",
-                page.display()
-            );
-        }
     }
 }

@@ -66,6 +66,7 @@ fn an_exported_history_is_judged_as_the_run_was() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_run_is_shrunk_whatever_check_is_asked_for_and_on_whatever_terms() {
     let open = |scenario, seed, keep| session::open("catalog.toml", scenario, seed, keep);
     let shrunk = |name: &str, keep: &str| {

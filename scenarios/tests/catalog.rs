@@ -718,6 +718,7 @@ fn pinned_culprits(name: &str) -> String {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn every_anomaly_of_the_catalog_names_its_culprit() {
     // Between them, these scenarios violate every guarantee of the snapshot.
     #[rustfmt::skip]

@@ -246,6 +246,7 @@ fn a_bug_cannot_be_found_by_brute_force() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_run_with_too_many_events_is_stopped() {
     let routing = exercise("session-guarantees");
     let polling = routing.answer_with("routing = { strategy = 'lag-cap', ask_every = '10us' }");
@@ -253,6 +254,7 @@ fn a_run_with_too_many_events_is_stopped() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn numbers_are_read_with_or_without_quotes_and_held_to_the_tolerance() {
     let lag = exercise("catching-up");
     for (q1, status) in [

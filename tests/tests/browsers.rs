@@ -96,7 +96,7 @@ fn assert_no_module_has_the_nodes_of_another(modules: &[(String, PathBuf)]) {
 }
 
 #[test]
-#[ignore = "needs Node.js and the Rust target wasm32-unknown-unknown; .ci/run runs it"]
+#[ignore = "needs Node.js and the Rust target wasm32-unknown-unknown"]
 fn one_seed_is_the_same_run_under_webassembly() {
     let modules = build();
     assert_no_module_has_the_nodes_of_another(&modules);

@@ -320,6 +320,7 @@ fn options_of_a_large_scenario_are_bounded() {
 
 /// Each kind of setting is tested in the first scenario that uses it.
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn listed_values_have_a_meaning_and_apply_or_are_refused_with_a_reason() {
     let mut seen = BTreeSet::new();
     let (mut applied, mut refused) = (0, Vec::new());

@@ -269,6 +269,7 @@ fn the_window_scrolls_forward_at_one_scale_and_is_never_empty() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_large_busy_cluster_is_thinned_and_keeps_the_witness() {
     let mut run = open_text(
         &long::SCENARIO

@@ -52,6 +52,7 @@ fn hunt_modes(modes: impl IntoIterator<Item = &'static Mode>, clusters: u64, see
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn every_mode_survives_a_hunt() {
     // A few seeds can all have faults that let almost no request through.
     for mode in promises::CATALOG {
@@ -76,6 +77,7 @@ fn the_bugs_that_hunts_have_found_stay_fixed() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn the_file_of_a_hunted_run_repeats_it_in_every_family() {
     for name in [
         "raft/membership",
@@ -236,6 +238,7 @@ fn every_fault_finds_the_one_moment_at_which_a_crash_loses_a_write() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn every_fault_finds_a_violation_that_needs_two_faults() {
     // The read is stale only if both replicas that answer it have missed the write.
     let cluster = "protocol = 'leaderless'\nreplicas = 3\nwrite = 1\nread = 2\ncoordination = 'client'\n\

@@ -48,6 +48,7 @@ fn hunt_safe_combinations(seeds: u64) {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn safe_combinations_survive_a_hunt() {
     hunt_safe_combinations(size::size(1, 60));
 }

@@ -20,19 +20,15 @@ use tempfile::TempDir;
 const CHAPTER: &str = "book/src/your-protocol.md";
 const SECOND_PART: &str = "\n## Run it under a scenario file";
 
-mod ci {
-    use super::{Project, SECOND_PART, counter_sections};
-
-    #[test]
-    #[ignore = "builds a crate with cargo; .ci/run runs it"]
-    fn the_counter_runs_on_the_simulator_from_a_git_address() {
-        let chapter = counter_sections();
-        let (first_part, _) = chapter.split_once(SECOND_PART).expect("two parts");
-        let project = Project::new();
-        project.follow(first_part);
-        project.assert_shown(first_part, "cargo run -q", 1);
-        project.assert_shown(first_part, "cargo run -q -- --sync", 0);
-    }
+#[test]
+#[ignore = "builds a crate with cargo; .ci/slow runs it"]
+fn the_counter_runs_on_the_simulator_from_a_git_address() {
+    let chapter = counter_sections();
+    let (first_part, _) = chapter.split_once(SECOND_PART).expect("two parts");
+    let project = Project::new();
+    project.follow(first_part);
+    project.assert_shown(first_part, "cargo run -q", 1);
+    project.assert_shown(first_part, "cargo run -q -- --sync", 0);
 }
 
 #[test]

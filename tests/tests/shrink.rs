@@ -162,6 +162,7 @@ fn nothing_can_go_and_nothing_disturbs_it(small: &Shrunk, planted: Planted) {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn an_acknowledgement_before_the_sync() {
     let small = is_found_shrunk_and_explained(Planted::AckBeforeSync, "durability");
     nothing_can_go_and_nothing_disturbs_it(&small, Planted::AckBeforeSync);
@@ -281,6 +282,7 @@ impl Hands for LastFirst {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn the_result_does_not_hang_on_who_runs_the_candidates() {
     let scenario = runs::parse(&generated_load());
     let open = |scenario, seed, keep| open_planted("t", scenario, seed, keep, Planted::Nothing);
@@ -316,6 +318,7 @@ fn what_holds_can_not_be_shrunk_and_what_is_no_check_not_be_kept() {
 /// Checks that the same bugs are found when a nemesis generates the faults instead of the scenario
 /// listing them.
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn nemeses_find_planted_bugs_that_nobody_planned_for() {
     let (rarest, commonest, longest) = size::size((1_800, 3_600, "50ms"), (60, 600, "500ms"));
     let nemesis = format!(
@@ -408,6 +411,7 @@ fn cluster_of(small: &Shrunk) -> String {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn the_design_that_was_asked_about_stays_and_why_names_the_setting_that_matters() {
     let scenario = runs::parse(SHOWN_AT_ONCE);
     let check = "monotonic-reads-in-real-time";
@@ -430,6 +434,7 @@ fn the_design_that_was_asked_about_stays_and_why_names_the_setting_that_matters(
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn an_arbiter_goes_on_choosing_as_it_did() {
     let text = r#"
 schema = 1
@@ -503,6 +508,7 @@ fn cost_of_shrinking(scenario: &Scenario, check: &str) -> (Shrunk, u64) {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_long_run_is_shrunk_by_short_ones() {
     let mut costs = Vec::new();
     for seconds in size::size([4, 6], [5, 10]) {
@@ -534,6 +540,7 @@ impl Watch for Patience {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn whoever_has_had_enough_gets_the_smallest_so_far() {
     let scenario = faulty_cluster();
     let planted = Planted::SkipEntryAfterReconnect;

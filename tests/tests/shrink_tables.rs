@@ -214,6 +214,7 @@ fn shrunk_file(scenario: &Scenario, check: &str, runs_max: u64) -> (Shrunk, Stri
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_shrunk_file_runs_and_shows_the_same_violation() {
     for base in BASES {
         let (_, everything) = base.with(u32::MAX, 700, 1_400);
@@ -320,6 +321,7 @@ membership = [{ at = "1s", join = "replica-4" }, { at = "10s", leave = "replica-
 "#;
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_join_and_a_departure_that_undo_a_delete_are_kept_and_moved() {
     let (small, text) = shrunk_file(
         &runs::parse(GROW_AND_SHRINK),
@@ -353,6 +355,7 @@ fn a_restore_that_causes_a_stale_read_is_kept_and_moved() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_new_replication_factor_that_causes_a_stale_read_is_kept() {
     let scenario = runs::scenario("quorum/new-site");
     let violated = scenario
@@ -364,6 +367,7 @@ fn a_new_replication_factor_that_causes_a_stale_read_is_kept() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn one_kind_of_incident_does_not_shrink_to_another() {
     // Both incidents violate `durability`. The lost write of z comes later, and would shrink to a
     // smaller file.
@@ -382,6 +386,7 @@ fn one_kind_of_incident_does_not_shrink_to_another() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn faults_of_every_kind_can_be_written_down() {
     // A small run draws as many faults in one scenario as a full run does in four.
     let (rate, longest) = size::size((4_800, "75ms"), (1_200, "300ms"));

@@ -111,6 +111,7 @@ fn failures(family: &str, scenarios: &[(&str, Scenario)], count: usize) -> Vec<S
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_shrunk_file_of_each_family_reproduces_by_itself() {
     for family in FAMILIES {
         let scenarios: Vec<_> = randomised(family, 3_000).take(1).collect();
@@ -161,6 +162,7 @@ verdict = "holds"
 "#;
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_file_that_depends_on_its_seed_carries_it_and_states_the_share_that_a_sweep_finds() {
     let scenario = runs::parse(FAILOVERS);
     // Seed 33 is known to give such a file.

@@ -101,6 +101,7 @@ fn starts_with(text: &str, suffix: &str) -> bool {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn names_made_of_our_phrases_are_unchanged_in_every_report() {
     let (mut unchanged, mut changed) = (0, Vec::new());
     for entry in size::chosen(CATALOG, |it| crate::catalog::is_cheap(it.name)) {

@@ -227,6 +227,7 @@ impl Case {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn explanations_across_families_name_the_right_events() {
     let mut text = String::new();
     for [name, title, moment, cause] in PINNED {
@@ -475,6 +476,7 @@ fn only_an_insertion_of_the_same_element_undoes_a_removal() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn shrinking_gives_up_candidates_that_run_far_longer_than_the_original() {
     // With the default `report_every`, the scenario's 30 hours take millions of steps. Progress is
     // reported every 10,000 steps.
@@ -496,6 +498,7 @@ fn shrinking_gives_up_candidates_that_run_far_longer_than_the_original() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn shrinking_keeps_the_replica_that_a_scripted_write_names() {
     let case = Case::new("failover/paused-leader", &[]);
     let read = case.incident("stale read");

@@ -322,6 +322,7 @@ fn a_report_has_the_cause_that_the_lab_finds() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_report_beyond_the_budget_refers_to_the_lab() {
     // In a small run, the report only claims the events of a long run.
     let case = Case::new("ddia/5-3", &[size::size("duration=1s", "duration=40m")]);
@@ -384,6 +385,7 @@ fn a_lost_disk_is_not_blamed_on_an_earlier_move() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn each_family_names_its_own_mechanism() {
     for (name, mechanism) in [
         ("partitions/lost-hand-over", "so the range had two owners"),

@@ -98,6 +98,7 @@ fn files_are_recognised_and_translated_however_they_were_saved() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_password_is_neither_kept_nor_quoted_if_a_file_is_damaged() {
     for (profile, text, _) in FILES {
         for at in 0..text.len() {

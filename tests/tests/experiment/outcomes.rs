@@ -123,6 +123,7 @@ fn a_comparison_finds_an_added_operation_and_a_changed_value() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn shrinking_drops_a_needless_change_and_keeps_a_necessary_one() {
     let shrunk = |branch: Branch| {
         let open = |scenario, seed, keep| session::open("", scenario, seed, keep);

@@ -36,6 +36,7 @@ struct Counts {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn reports_agree_with_the_oracle() {
     let total = run_matrix(size::cases(6) * CELLS.len() as u64);
     assert!(total.losses >= total.runs / 8, "{total:?}");

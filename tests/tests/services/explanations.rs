@@ -115,6 +115,7 @@ fn an_early_acknowledgement_loses_an_effect() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_poison_record_blocks_its_partition() {
     let text = scenario(r#"'shop a', 'shop a {"poison": 1}'"#, MAILER);
     let phrases = [
@@ -176,6 +177,7 @@ fn a_strict_schema_rejects_a_new_field() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn wasted_work_and_retries_outlast_a_fault_or_a_surge() {
     let text = "schema = 1\ntitle = 'A burst'\nduration = '4s'\n[cluster]\nprotocol = 'services'\n\
         [cluster.services.api]\nworkers = 1\ntimeout = '100ms'\nretries = 1\nbackoff = '0s'\n\

@@ -70,6 +70,7 @@ fn crash_with_lock(settings: &str) -> String {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn healthy_keys_do_not_hide_a_lock_that_is_never_freed() {
     let holds = |settings| super::accounting::holds(&crash_with_lock(settings), "recovery");
     assert_eq!(holds("stores.db = {}"), Some(false));
@@ -99,6 +100,7 @@ fn a_load_that_ends_early_must_recover_too() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_fault_is_not_blamed_for_failures_that_occur_without_it() {
     let why = |text: &str| {
         let case = Case::of_text("test.toml", text, &[]);

@@ -91,6 +91,7 @@ fn check_fan_out(requests: u32, tolerance: f64) {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn short_runs_are_near_the_formulas() {
     assert_close("Erlang C", erlang_c(10, 800.0), 0.409, 0.001);
     check_queue(1, 50, size::size(4_000, 30_000), 1, 0.08);

@@ -116,6 +116,7 @@ fn a_correct_program_passes_every_workload_under_faults() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn nodes_that_share_nothing_fail_and_the_run_shrinks_to_a_few_requests() {
     for (workload, check) in WORKLOADS {
         let text = text(workload, "").replace("\"1s\"", size::size("\"250ms\"", "\"1s\""));

@@ -135,6 +135,7 @@ fn an_invented_committed_offset_is_a_violation() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_log_that_never_lists_a_commit_fails() {
     let text =
         text("kafka", "key_count = 1\nwrites_per_key_max = 10000").replace("\"1s\"", "\"20s\"");

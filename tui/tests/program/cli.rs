@@ -112,6 +112,7 @@ fn a_shown_scenario_runs_as_a_file_just_as_it_does_from_the_catalog() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn the_same_command_prints_the_same_bytes_and_another_seed_another_digest() {
     let bench = Bench::new();
     let (load, seeds) = (bench.generated_load(), size(2, 11));
@@ -407,6 +408,7 @@ fn a_trace_is_written_for_perfetto_where_that_is_asked_for() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_shrunk_run_is_a_file_that_shows_it_again() {
     let bench = Bench::new();
     let shrink = ["shrink", bench.generated_load(), "--seed", "1"];
@@ -438,6 +440,7 @@ fn a_shrunk_run_is_a_file_that_shows_it_again() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_regression_test_fails_at_its_own_seed_unless_another_is_given() {
     let bench = Bench::new();
     let scenario = bench.lighter("ddia/5-3", &["heartbeat=500ms"]);
@@ -478,6 +481,7 @@ fn the_page_on_shrinking_shows_what_the_program_prints() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_shrunk_run_has_the_design_of_its_file_unless_any_will_do() {
     let bench = Bench::new();
     let shrink = ["shrink", "lag/generated-load", "--seconds", "600"];
@@ -578,6 +582,7 @@ fn png(path: &Path) -> (u32, u32, Vec<u8>) {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 #[cfg(feature = "png")]
 fn the_option_svg_writes_a_png_if_the_name_says_so() {
     let bench = Bench::new();
@@ -608,6 +613,7 @@ fn the_error_for_a_missing_scenario_says_where_to_find_one() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 #[cfg(feature = "png")]
 fn a_diagram_is_a_png_where_its_name_says_so_or_it_is_asked_for() {
     let bench = Bench::new();

@@ -190,6 +190,7 @@ fn the_program_and_the_library_give_exercises_the_same_numbers() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_folder_with_earlier_work_gains_an_sql_exercise() {
     let bench = bench();
     hand_in(&bench, HOME, "2", solved("2"));
@@ -402,83 +403,78 @@ fn every_prediction_has_as_many_personal_questions_as_standard_ones() {
     }
 }
 
-mod ci {
-    use super::*;
-
-    #[test]
-    #[ignore = "calls rustc; .ci/run runs it"]
-    #[cfg(target_os = "linux")]
-    fn runaway_code_harms_no_other_learner() {
-        let bench = bench();
-        let cases = [
-            ("loop {}", "over-limit", "time limit"),
-            (
-                "{ std::hint::black_box(vec![1_u8; 256 << 20]); panic!() }",
-                "over-limit",
-                "memory limit",
-            ),
-            ("std::process::exit(0)", "failed", "exited before"),
-            ("no_such_name", "invalid", "does not compile"),
-        ];
-        let name = "version-vector";
-        for (index, (body, ..)) in cases.iter().enumerate() {
-            let source = exercise(name).skeleton().replace("todo!(", "runaway!(");
-            // The macro goes after the crate's inner attributes and documentation.
-            let (head, rest) = source.split_once("\n///").expect("a documented item");
-            let source = format!(
-                "{head}\nmacro_rules! runaway {{ ($($any:tt)*) => {{ {body} }} }}\n///{rest}"
-            );
-            hand_in(&bench, &index.to_string(), name, source);
-        }
-        hand_in(&bench, "good", name, solved(name));
-        let rows = rows(&bench.prints(&format!(
-            "grade 0 1 2 3 good --exercises {name} --time-limit 2 --memory-limit 128 --format json"
-        )));
-        for (row, (_, status, reason)) in rows.iter().zip(cases) {
-            assert_eq!(row["status"], status, "{row}");
-            assert!(row["reason"].to_string().contains(reason), "{row}");
-        }
-        assert_eq!(rows[4]["status"], "passed");
+#[test]
+#[ignore = "calls rustc; .ci/slow runs it"]
+#[cfg(target_os = "linux")]
+fn runaway_code_harms_no_other_learner() {
+    let bench = bench();
+    let cases = [
+        ("loop {}", "over-limit", "time limit"),
+        (
+            "{ std::hint::black_box(vec![1_u8; 256 << 20]); panic!() }",
+            "over-limit",
+            "memory limit",
+        ),
+        ("std::process::exit(0)", "failed", "exited before"),
+        ("no_such_name", "invalid", "does not compile"),
+    ];
+    let name = "version-vector";
+    for (index, (body, ..)) in cases.iter().enumerate() {
+        let source = exercise(name).skeleton().replace("todo!(", "runaway!(");
+        // The macro goes after the crate's inner attributes and documentation.
+        let (head, rest) = source.split_once("\n///").expect("a documented item");
+        let source =
+            format!("{head}\nmacro_rules! runaway {{ ($($any:tt)*) => {{ {body} }} }}\n///{rest}");
+        hand_in(&bench, &index.to_string(), name, source);
     }
+    hand_in(&bench, "good", name, solved(name));
+    let rows = rows(&bench.prints(&format!(
+        "grade 0 1 2 3 good --exercises {name} --time-limit 2 --memory-limit 128 --format json"
+    )));
+    for (row, (_, status, reason)) in rows.iter().zip(cases) {
+        assert_eq!(row["status"], status, "{row}");
+        assert!(row["reason"].to_string().contains(reason), "{row}");
+    }
+    assert_eq!(rows[4]["status"], "passed");
+}
 
-    #[test]
-    #[ignore = "calls rustc; .ci/run runs it"]
-    fn only_right_code_passes_the_build_exercises() {
-        let bench = bench();
-        for exercise in EXERCISES.iter().filter(|it| it.kind == Kind::Build) {
-            let slug = exercise.slug;
-            let check = |source: &str, status, told: &str| {
-                hand_in(&bench, HOME, slug, source);
-                let output = text(&bench.ends(&["check", slug], status).stdout);
-                assert!(
-                    unwrapped(&output).contains(&unwrapped(told)),
-                    "{slug}: expected {told:?} in\n{output}"
-                );
-            };
-            check(exercise.solution, 0, "All hidden tests pass");
-            check(&exercise.skeleton(), 1, "todo!() at src/lib.rs:");
-            let folder = format!(
-                "{}/../scenarios/course/solutions/{slug}/wrong",
-                env!("CARGO_MANIFEST_DIR")
+#[test]
+#[ignore = "calls rustc; .ci/slow runs it"]
+fn only_right_code_passes_the_build_exercises() {
+    let bench = bench();
+    for exercise in EXERCISES.iter().filter(|it| it.kind == Kind::Build) {
+        let slug = exercise.slug;
+        let check = |source: &str, status, told: &str| {
+            hand_in(&bench, HOME, slug, source);
+            let output = text(&bench.ends(&["check", slug], status).stdout);
+            assert!(
+                unwrapped(&output).contains(&unwrapped(told)),
+                "{slug}: expected {told:?} in\n{output}"
             );
-            for entry in fs::read_dir(folder).expect("wrong answers") {
-                let path = entry.expect("an entry").path();
-                let patch: DocumentMut = fs::read_to_string(&path)
-                    .expect("a file")
-                    .parse()
-                    .expect("TOML");
-                let field = |name: &str| patch[name].as_str().expect("a string");
-                assert_eq!(
-                    exercise.solution.matches(field("find")).count(),
-                    1,
-                    "{path:?}"
-                );
-                check(
-                    &exercise.solution.replace(field("find"), field("replace")),
-                    1,
-                    field("told"),
-                );
-            }
+        };
+        check(exercise.solution, 0, "All hidden tests pass");
+        check(&exercise.skeleton(), 1, "todo!() at src/lib.rs:");
+        let folder = format!(
+            "{}/../scenarios/course/solutions/{slug}/wrong",
+            env!("CARGO_MANIFEST_DIR")
+        );
+        for entry in fs::read_dir(folder).expect("wrong answers") {
+            let path = entry.expect("an entry").path();
+            let patch: DocumentMut = fs::read_to_string(&path)
+                .expect("a file")
+                .parse()
+                .expect("TOML");
+            let field = |name: &str| patch[name].as_str().expect("a string");
+            assert_eq!(
+                exercise.solution.matches(field("find")).count(),
+                1,
+                "{path:?}"
+            );
+            check(
+                &exercise.solution.replace(field("find"), field("replace")),
+                1,
+                field("told"),
+            );
         }
     }
 }

@@ -9,6 +9,7 @@ fn output(bench: &Bench, command: &str, status: i32) -> String {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_hunt_ends_with_a_file_that_fails_until_the_design_is_fixed() {
     let bench = Bench::new();
     let scenario = bench.lighter(
@@ -48,6 +49,7 @@ fn a_hunt_ends_with_a_file_that_fails_until_the_design_is_fixed() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn the_shards_of_a_clean_hunt_merge_and_say_what_never_happened() {
     let bench = Bench::new();
     let seeds = size("1..17", "1..41");
@@ -104,6 +106,7 @@ fn a_hunt_without_work_is_undecided() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn every_fault_tells_a_complete_cure_from_one_that_only_seems_to_work() {
     let bench = Bench::new();
     let scenario = bench.lighter("ddia/5-3", &["heartbeat=500ms"]);

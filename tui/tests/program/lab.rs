@@ -73,12 +73,8 @@ fn a_wrong_setting_is_refused_before_the_lab_opens() {
     }
 }
 
-mod ci {
-    use super::*;
-
-    #[test]
-    #[ignore = "drives tmux through a long walk; .ci/run runs it"]
-    fn the_whole_walk_works_in_a_real_terminal() {
-        walk("lab-walk.sh");
-    }
+#[test]
+#[ignore = "drives tmux through a long walk; .ci/slow runs it"]
+fn the_whole_walk_works_in_a_real_terminal() {
+    walk("lab-walk.sh");
 }

@@ -5,6 +5,7 @@ use seedbed_scenarios::session::{self, Keep};
 use seedbed_sim::Seed;
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn every_starter_meets_its_expectation_and_suggests_only_valid_changes() {
     let parse = |text: &str| file::parse("new.toml", text).unwrap_or_else(|it| panic!("{it}"));
     for name in starter_names() {

@@ -183,25 +183,21 @@ fn the_interpretation_of_a_file_is_noted_beside_the_answer() {
     );
 }
 
-mod ci {
-    use super::*;
-
-    #[test]
-    #[ignore = "the page's commands draw many samples; .ci/run runs it"]
-    fn the_book_shows_what_the_program_prints() {
-        let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../book/src/staleness.md");
-        let page = fs::read_to_string(page).expect("the page");
-        let examples = page.split("```console\n$ seedbed ").skip(1);
-        let mut count = 0;
-        for example in examples {
-            let (example, _) = example.split_once("\n```").expect("the end of a block");
-            let (command, output) = example.split_once('\n').unwrap_or((example, ""));
-            if !output.is_empty() {
-                count += 1;
-                let printed = Bench::new().prints(&arguments(command));
-                assert_eq!(printed.trim_end(), output, "{command}");
-            }
+#[test]
+#[ignore = "the page's commands draw many samples; .ci/slow runs it"]
+fn the_book_shows_what_the_program_prints() {
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../book/src/staleness.md");
+    let page = fs::read_to_string(page).expect("the page");
+    let examples = page.split("```console\n$ seedbed ").skip(1);
+    let mut count = 0;
+    for example in examples {
+        let (example, _) = example.split_once("\n```").expect("the end of a block");
+        let (command, output) = example.split_once('\n').unwrap_or((example, ""));
+        if !output.is_empty() {
+            count += 1;
+            let printed = Bench::new().prints(&arguments(command));
+            assert_eq!(printed.trim_end(), output, "{command}");
         }
-        assert!(count > 0, "the page shows no output");
     }
+    assert!(count > 0, "the page shows no output");
 }

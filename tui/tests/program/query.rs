@@ -173,6 +173,7 @@ fn a_directory_keeps_its_tables_and_a_failed_load_adds_nothing() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_load_that_is_killed_leaves_no_rows() {
     let bench = bench();
     bench.prints("--dir d --file schema.sql --load sales.csv");

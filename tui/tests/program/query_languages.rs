@@ -115,6 +115,7 @@ fn a_comparison_shows_each_text_and_fails_if_an_answer_differs() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_query_exercise_is_started_explained_and_checked() {
     let bench = Bench::new();
     says(&bench.prints("course start 99"), &["A path of any length"]);

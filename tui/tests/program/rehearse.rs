@@ -129,6 +129,7 @@ fn mistakes_are_reported_where_they_are() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_password_reaches_no_output() {
     let bench = Bench::new();
     let utf16 = format!("\u{feff}{REDIS}new-secret hunter2\n").replace('\n', "\r\n");

@@ -202,6 +202,7 @@ fn reads_that_succeed_do_not_hide_an_outage_of_writes() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn writes_that_are_only_late_count_when_the_check_is_about_writes() {
     let bench = Bench::new();
     let of_writes = "[[expect]]\ncheck = \"availability\"\noperation = \"write\"\noutage = \"200ms\"\nverdict = \"violated\"\n";
@@ -281,6 +282,7 @@ load = [{ name = "shop", kind = "closed", clients = 1, operations = 4, keys = { 
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn generated_values_are_not_named_like_users() {
     let bench = Bench::new();
     let report = bench.prints(&["run", bench.generated_load(), "--history", "h.jsonl"]);
@@ -355,6 +357,7 @@ fault = [{ at = "20034567us", until = "54608298us", kind = "pause", node = "lead
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn reports_and_pictures_show_the_engines_of_a_storage_scenario() {
     let (bench, name) = (Bench::new(), "storage/b-tree-and-lsm-tree");
     for command in [format!("run {name}"), format!("draw {name} --logs 1s")] {
@@ -373,16 +376,12 @@ fn a_picture_shows_latency_as_a_histogram() {
     says(&svg, &[">p50<", ">p99<", ">10 ms<"]);
 }
 
-mod ci {
-    use super::*;
-
-    #[test]
-    #[ignore = "needs a run of more than 300,000 events; .ci/run runs it"]
-    fn a_run_that_is_too_large_for_a_cause_refers_to_the_lab() {
-        let too_long = cause(&["ddia/5-3", "--set", "duration=45m"]).expect("a paragraph");
-        assert!(
-            too_long.ends_with("seedbed explore ddia/5-3 --seed 1 --set duration=45m"),
-            "{too_long}"
-        );
-    }
+#[test]
+#[ignore = "needs a run of more than 300,000 events; .ci/slow runs it"]
+fn a_run_that_is_too_large_for_a_cause_refers_to_the_lab() {
+    let too_long = cause(&["ddia/5-3", "--set", "duration=45m"]).expect("a paragraph");
+    assert!(
+        too_long.ends_with("seedbed explore ddia/5-3 --seed 1 --set duration=45m"),
+        "{too_long}"
+    );
 }

@@ -28,6 +28,7 @@ fn bench_json(bench: &Bench, arguments: &[&str]) -> Value {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_store_is_written_read_scanned_inspected_and_dumped() {
     for engine in engines() {
         let bench = bench();

@@ -26,6 +26,7 @@ struct Run {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_process_that_is_killed_loses_nothing_that_it_has_acknowledged() {
     for engine in seedbed_scenarios::store::engines() {
         let run = Run {

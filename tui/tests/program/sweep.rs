@@ -75,6 +75,7 @@ fn lines(file: &str) -> Vec<Value> {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn shards_merged_are_the_whole_byte_by_byte_whatever_the_threads() {
     let bench = Bench::with_coin();
     let seeds = size("5..11", "5..72");
@@ -187,6 +188,7 @@ fn checking_determinism_changes_nothing_that_is_said() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_sweep_that_was_cut_off_anywhere_goes_on_to_the_same_bytes() {
     let bench = Bench::with_coin();
     for until in ["all", "first"] {
@@ -494,6 +496,7 @@ fn two_sweeps_do_not_write_to_one_file() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn shards_that_do_not_go_together_are_refused_by_file_and_line_and_nothing_is_written() {
     let bench = Bench::with_coin();
     let shard = |scenario: &str, seeds: &str, shard: &str, more: &str, name: &str| {
@@ -682,24 +685,20 @@ fn who_closes_the_pipe_has_seen_enough() {
     std::io::stdout().flush().expect("nothing");
 }
 
-mod ci {
-    use super::*;
-
-    /// Checks the book's example of a scenario and the output of its sweep.
-    #[test]
-    #[ignore = "the page's command sweeps a thousand seeds; .ci/run runs it"]
-    fn the_books_page_shows_what_the_program_prints() {
-        let bench = Bench::with_coin();
-        let page = include_str!("../../../book/src/sweeps.md");
-        let page = page.split_once("## An example").expect("a heading").1;
-        let block = |begins: &str| {
-            let rest = page.split_once(begins).expect("the page has it").1;
-            rest.split_once("```").expect("the block ends").0
-        };
-        bench.put("early-read.toml", block("```toml\n"));
-        let (command, shown) = block("```console\n$ seedbed ")
-            .split_once('\n')
-            .expect("its output");
-        assert_eq!(bench.says(command, 1), shown);
-    }
+/// Checks the book's example of a scenario and the output of its sweep.
+#[test]
+#[ignore = "the page's command sweeps a thousand seeds; .ci/slow runs it"]
+fn the_books_page_shows_what_the_program_prints() {
+    let bench = Bench::with_coin();
+    let page = include_str!("../../../book/src/sweeps.md");
+    let page = page.split_once("## An example").expect("a heading").1;
+    let block = |begins: &str| {
+        let rest = page.split_once(begins).expect("the page has it").1;
+        rest.split_once("```").expect("the block ends").0
+    };
+    bench.put("early-read.toml", block("```toml\n"));
+    let (command, shown) = block("```console\n$ seedbed ")
+        .split_once('\n')
+        .expect("its output");
+    assert_eq!(bench.says(command, 1), shown);
 }

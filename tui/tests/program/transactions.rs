@@ -132,6 +132,7 @@ fn expectations_name_levels_and_measures() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn an_exported_history_gets_the_verdicts_of_its_run() {
     let mut outcomes = Vec::new();
     for isolation in [
@@ -214,6 +215,7 @@ fn a_comparison_shows_costs_beside_anomalies() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_generated_run_is_shrunk_to_a_few_transactions() {
     let bench = bench_with_load(BANK);
     let output = bench.prints("shrink t.toml --seed 1 --out small.toml");

@@ -127,6 +127,7 @@ consumers.c = { topic = "q", handler = "bill.b" }
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_longer_run_is_not_charged_for_its_length() {
     let report = retry_storm("--set duration=35s");
     says(
@@ -229,6 +230,7 @@ fn an_immediate_recovery_has_a_recovery_time() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_queue_above_its_limit_is_explained() {
     let report = retry_storm("--set services.database.queue=100");
     says(&report, &["so it can exceed `queue`"]);
@@ -286,6 +288,7 @@ fn reports_of_one_run_agree_on_both_kinds_of_outage() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn stories_give_the_role_of_the_moment_and_files_keep_the_names() {
     let bench = Bench::new();
     // Use a key and a value that look like the replica's name.

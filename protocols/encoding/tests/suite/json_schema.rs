@@ -540,6 +540,7 @@ fn a_reference_finds_a_file_by_its_url_or_further_up() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn yaml_is_read_like_json_and_its_mistakes_have_positions() {
     let text = "# é\r\ntitle: |\r\n  é\r\nbase: &base\r\n  type: integer\r\n  maximum: 9\r\nproperties:\r\n  200:\r\n    <<: *base\r\n    maximum: 0x10\r\n  b: {enum: [no, '1', ~]}\r\n";
     let read = Schema::parse("a.yaml", text).unwrap();

@@ -94,6 +94,7 @@ fn a_load_that_fills_the_disk_gives_its_space_back() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_statement_on_a_nearly_full_disk_is_stored_exactly_if_it_succeeds() {
     for engine in durable_engines() {
         let mut disk = disk_of(300_000);

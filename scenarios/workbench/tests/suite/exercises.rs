@@ -99,6 +99,7 @@ fn unused_indexes_exceed_the_budget_for_writes() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_rectangle_needs_a_spatial_index() {
     let both = "(latitude, longitude); CREATE INDEX b ON places (longitude, latitude)";
     check(
@@ -154,6 +155,7 @@ fn a_star_query_must_keep_sales_without_a_promotion() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn one_sort_key_serves_one_report() {
     let only_sorted = "'store_sk, product_sk') AS SELECT * FROM fact_sales; --";
     check(
@@ -257,6 +259,7 @@ fn two_joins_must_neither_multiply_nor_drop_children() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn an_employer_counts_a_person_once() {
     let pair = r#"person: "$_id", "#;
     let each_job = r#"person: "$_id", job: "$positions.job_title", "#;
@@ -291,6 +294,7 @@ fn a_reduce_function_must_accept_its_own_results() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn two_paths_may_be_empty_and_may_share_an_edge() {
     let filter = "\nWHERE country.name IN ['India', 'Japan']\nMATCH ";
     let one_match = exercise("any-depth").solution.replace(filter, ", ");
@@ -304,6 +308,7 @@ fn two_paths_may_be_empty_and_may_share_an_edge() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_recursion_must_follow_the_right_edges() {
     check(
         "recursive-sql",
@@ -368,6 +373,7 @@ fn a_task_about_a_data_model_lists_only_the_tables_that_it_needs() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_spouse_is_optional_and_can_be_on_either_side() {
     check(
         "optional-spouse",
@@ -381,6 +387,7 @@ fn a_spouse_is_optional_and_can_be_on_either_side() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn negation_must_apply_to_the_whole_closure() {
     check(
         "left-africa",

@@ -3,6 +3,7 @@
 use seedbed_workbench::navigation::{Model, report};
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn only_sql_follows_a_change_of_access_paths() {
     for model in [Model::Hierarchy, Model::Network] {
         let text = report(model).unwrap();

@@ -272,6 +272,7 @@ fn state_that_clones_share_is_reported_with_the_first_event_that_differs() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_hunt_that_tests_nothing_does_not_pass() {
     let idle = hunt::<()>(|(), _, _| Ok(()))
         .invariant(unique_notes())

@@ -43,6 +43,7 @@ fn the_suggested_change_cures_the_stale_read_and_looks_like_success() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_change_that_is_in_effect_is_not_suggested() {
     let mut driven = TestDriver::new("ddia/5-10", LARGE);
     driven.shows("Try next:  A Read from only one replica");
@@ -180,6 +181,7 @@ fn an_injected_fault_stays_on_the_timeline_and_a_step_back_undoes_it() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_follower_falls_behind_under_each_fault_key_and_catches_up_after_it() {
     for (begin, end) in [
         ("c", "r"),
@@ -217,6 +219,7 @@ fn a_follower_falls_behind_under_each_fault_key_and_catches_up_after_it() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn every_kind_of_fault_can_be_injected_and_healed() {
     let mut driven = TestDriver::lighter("ddia/5-3", &["heartbeat=500ms"], |it| {
         TestDriver::at(it, 200, SMALL)
@@ -307,6 +310,7 @@ fn any_two_branches_stand_side_by_side() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_sweep_counts_as_the_command_does_and_opens_its_shortest_failing_seed() {
     let mut driven = TestDriver::lighter("ddia/5-3", &["heartbeat=500ms"], |it| {
         TestDriver::new(it, LARGE)

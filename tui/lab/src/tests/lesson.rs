@@ -88,6 +88,7 @@ fn n_moves_and_suggestions_show_their_effects_in_the_other_half_of_the_catalog()
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn the_main_picture_comes_first_and_gets_most_of_the_room() {
     for (name, panel, words) in [
         ("load/open-and-closed", PanelId::Sections, "▲p99"),

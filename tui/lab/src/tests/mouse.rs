@@ -7,6 +7,7 @@ use super::{LARGE, SMALL, TestDriver};
 use crate::update::Input;
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn the_whole_story_works_without_a_key() {
     let mut driven = TestDriver::catalog(SMALL);
     let over_list = driven.find("Start here");

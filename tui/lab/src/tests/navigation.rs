@@ -13,6 +13,7 @@ use crate::update::Input;
 use crate::{draw, text, tour};
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn the_tour_shows_what_it_says_by_its_keys_or_by_enter() {
     for keys in ["nw1AL", "⏎⏎⏎⏎⏎"] {
         let mut driven = TestDriver::catalog(SMALL);
@@ -43,6 +44,7 @@ fn the_tour_shows_what_it_says_by_its_keys_or_by_enter() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn the_tour_follows_a_user_who_skips_ahead_and_ends_for_one_who_goes_elsewhere() {
     let mut driven = TestDriver::new("ddia/5-3", SMALL);
     driven
@@ -215,6 +217,7 @@ fn every_action_has_a_key_or_a_palette_entry_a_description_and_a_help_line() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn every_action_of_the_lab_changes_the_screen() {
     for spec in crate::actions::in_context(Context::Lab) {
         let mut driven = TestDriver::lighter("ddia/5-3", &["heartbeat=500ms"], |it| {

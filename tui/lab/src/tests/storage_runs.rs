@@ -110,6 +110,7 @@ fn a_crash_empties_the_panel_and_a_restart_fills_it_again() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn an_lsm_tree_shows_the_path_of_the_latest_or_the_selected_read() {
     let paths = |driver: &TestDriver| {
         let engines = driver.lab().view.storage.iter().flat_map(|it| &it.inside);

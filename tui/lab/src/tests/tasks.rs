@@ -29,6 +29,7 @@ fn finish(driven: &mut TestDriver) -> &mut TestDriver {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn typing_ahead_gives_the_same_result_as_typing_slowly() {
     for keys in ["n→jc>:routing⏎leader⏎⏎x⏎uG3/read⏎", "nw1→", "nALjj⏎"] {
         let mut ahead = with_slow_threads("ddia/5-3");
@@ -42,6 +43,7 @@ fn typing_ahead_gives_the_same_result_as_typing_slowly() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn long_work_shows_its_progress_and_can_be_stopped() {
     let mut driven = with_slow_threads("lag/generated-load");
     slice(driven.type_keys("Gc"));
@@ -84,6 +86,7 @@ fn the_cause_is_shown_before_the_reruns_and_closing_the_page_stops_them() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_sweep_fills_in_as_it_runs_and_stops() {
     let mut driven = with_slow_threads("ddia/5-3");
     slice(finish(&mut driven).type_keys("W+"));

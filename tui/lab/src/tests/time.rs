@@ -120,6 +120,7 @@ fn n_stops_where_it_goes_wrong_and_not_at_the_end() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn one_key_goes_to_each_event_of_an_explanation() {
     let mut driven = TestDriver::lighter("lag/generated-load", &["duration=200ms"], |it| {
         TestDriver::new(it, SMALL)

@@ -21,6 +21,7 @@ fn press(lab: &mut WebLab, key: &str) {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_link_reopens_every_step_and_the_time_between_steps() {
     let heartbeat = size("300ms", "7ms");
     let query =
@@ -130,6 +131,7 @@ fn a_protocol_that_the_lab_lacks_is_refused_in_a_link_and_in_a_setting() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn another_lab_resumes_a_scenario_a_suggestion_or_the_tour_from_the_catalog() {
     let search: Vec<String> = "/ddia/5-3".chars().map(String::from).collect();
     let search: Vec<&str> = search.iter().map(String::as_str).collect();

@@ -143,6 +143,7 @@ fn cells_are_written_as_patterns_and_as_json() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn patterns_examine_only_the_neighbourhood_of_their_selective_end() {
     let mut disk = disk();
     let mut database = open(&mut disk, Layout::Heap);

@@ -170,6 +170,7 @@ fn an_index_serves_find_and_a_lookup_reads_a_collection_once() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn deep_and_runaway_statements_are_refused() {
     let mut disk = disk();
     let mut options = Options::default();

@@ -68,6 +68,7 @@ fn is_accepted(database: &mut Database<'_>, text: &str) -> bool {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn every_kind_of_repetition_works_up_to_a_limit_that_is_stated() {
     with_table(|database| {
         for (turn, &(start, opening, centre, closing, supported)) in SHAPES.iter().enumerate() {
@@ -95,6 +96,7 @@ fn a_chain_of_a_hundred_thousand_terms_is_refused() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn views_cannot_be_nested_or_multiplied_without_limit() {
     // Views that multiply reach their limit sooner with a long list.
     for (query, supported, length) in [

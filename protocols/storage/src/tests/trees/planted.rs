@@ -137,6 +137,7 @@ fn planted_bug_a_list_of_free_pages_with_pages_in_use_is_caught_by_verification(
 
 /// Without the bug, [an old segment that comes back](super::cases) is removed again.
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn planted_bug_an_old_segment_that_is_taken_for_a_gap_is_caught_by_crashes() {
     let mut options = options(8, 2000);
     options.btree.log_kept_bytes = 8000;

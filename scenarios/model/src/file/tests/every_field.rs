@@ -284,6 +284,7 @@ fn note_words(words: &mut Words, grammar: &Grammar) {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn examples_have_every_table_field_and_word_that_files_may_have() {
     let (mut asked, mut there) = (BTreeSet::new(), BTreeSet::new());
     let mut words = Words::new();

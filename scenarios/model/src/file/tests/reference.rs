@@ -108,6 +108,7 @@ fn the_book_includes_every_table_setting_check_and_measure() {
 /// Checks that each documented default is confirmed by at least one example. Some examples cannot
 /// confirm a default, because nodes and links inherit from the cluster and the network.
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn writing_out_a_documented_default_is_the_same_as_omitting_the_field() {
     let mut tables = BTreeMap::new();
     let mut confirmed: BTreeMap<String, bool> = BTreeMap::new();

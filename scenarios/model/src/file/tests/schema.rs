@@ -72,6 +72,7 @@ fn every_scenario_of_the_catalog_is_valid() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn what_the_reader_reads_is_valid() {
     let mistakes = |seed| {
         let scenario = Draw(Stream::named(Seed(seed), "schema")).scenario();

@@ -101,6 +101,7 @@ fn the_first_example_runs_whatever_the_tables_are_called() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_large_result_is_cut_short_and_scrolls_both_ways() {
     drive(SMALL, None, |driver| {
         let wide = "語".repeat(45);
