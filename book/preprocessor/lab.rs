@@ -130,11 +130,8 @@ impl Lab for Catalog {
         let scenario = self.scenario(edited, &name)?;
         let open = |keep| session::open(&name, scenario.clone(), seed, keep);
         let mut report = open(Keep::Digest).narrated_report();
-        // Finding the causes takes many reruns, and only one part shows them.
-        if matches!(run.part.as_deref(), None | Some("Why")) {
-            let lab = seedbed::text::explore_command(&name, &[], seed.0, None);
-            report.cause = why::causes(&report, &scenario, &|| open(Keep::Everything), &lab);
-        }
+        let lab = seedbed::text::explore_command(&name, &[], seed.0, None);
+        report.cause = why::causes(&report, &scenario, &|| open(Keep::Everything), &lab);
         check_expectations(run, &report)?;
         let wrapped = |columns| match &run.part {
             None => Ok(report.to_short_text(columns)),
