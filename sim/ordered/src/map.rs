@@ -314,7 +314,7 @@ impl<K: Ord, V> SortedMap<K, V> {
         self.extend(mem::take(other));
     }
 
-    /// Returns the position of `key`, or as an error the position at which it belongs.
+    /// Returns the position of `key`. If it is absent, `Err` holds its insertion position.
     fn find<Q: Ord + ?Sized>(&self, key: &Q) -> Result<Position, Position>
     where
         K: Borrow<Q>,
@@ -379,7 +379,7 @@ impl<K: Ord, V> SortedMap<K, V> {
         walk
     }
 
-    /// Adds an entry while a map is collected. Of equal keys, the last one stays.
+    /// Adds an entry for `collect`. It replaces both the key and the value of an equal entry.
     pub(crate) fn replace(&mut self, entry: (K, V)) {
         let found = match self.last_key_value() {
             Some((last, _)) if *last < entry.0 => Err(self.end()),
@@ -394,22 +394,22 @@ impl<K: Ord, V> SortedMap<K, V> {
     }
 }
 
-/// The place of one key in a map.
+/// A view of a single entry, which is either vacant or occupied.
 pub enum Entry<'a, K, V> {
-    /// The map lacks the key.
+    /// The key is absent.
     Vacant(VacantEntry<'a, K, V>),
-    /// The map has the key.
+    /// The key is present.
     Occupied(OccupiedEntry<'a, K, V>),
 }
 
-/// The place of a key that a map lacks.
+/// A view of a vacant entry.
 pub struct VacantEntry<'a, K, V> {
     map: &'a mut SortedMap<K, V>,
     at: Position,
     key: K,
 }
 
-/// The place of a key that a map has.
+/// A view of an occupied entry.
 pub struct OccupiedEntry<'a, K, V> {
     map: &'a mut SortedMap<K, V>,
     at: Position,

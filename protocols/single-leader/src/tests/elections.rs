@@ -443,7 +443,7 @@ impl Run {
         self.settle_for(400);
     }
 
-    /// Settles a cluster that has seen few faults, which takes fewer timers.
+    /// Like `settle`, but fires fewer timers in a small run. Use it after only a few faults.
     pub(super) fn settle_briefly(&mut self) {
         self.settle_for(size::size(60, 400));
     }
