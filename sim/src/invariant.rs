@@ -61,6 +61,15 @@ pub enum Observation<'a, P: Process> {
     End(&'a [Option<&'a P>]),
 }
 
+/// An entry in the history that [`Invariant::on_history`] checks.
+#[derive(Clone, Debug, Hash)]
+pub enum Entry<Q, R> {
+    /// A request was submitted.
+    Request(RequestId, Q),
+    /// A request was answered.
+    Reply(RequestId, Outcome<R>),
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Subject {
     Notes,
@@ -68,6 +77,8 @@ enum Subject {
     Replies,
     Nodes,
     End,
+    /// Requests and replies, and the end.
+    History,
 }
 
 impl<P: Process> Invariant<P> {
@@ -198,6 +209,24 @@ impl<P: Process> Invariant<P> {
         }
     }
 
+    /// Checks all requests and replies, in the order in which they happened, at the end of the run.
+    /// A request without a reply may or may not have taken effect.
+    pub fn on_history(
+        name: &'static str,
+        check: impl Fn(&[Entry<P::Request, P::Reply>]) -> Checked + Send + Sync + 'static,
+    ) -> Self {
+        Self::new(name, Subject::History, Vec::new(), move |history, seen| {
+            match *seen {
+                Observation::Request(id, request) => {
+                    history.push(Entry::Request(id, request.clone()));
+                }
+                Observation::Reply(id, outcome) => history.push(Entry::Reply(id, outcome.clone())),
+                _ => return check(history),
+            }
+            Ok(())
+        })
+    }
+
     fn new<S: Memory>(
         name: &'static str,
         subject: Subject,
@@ -219,14 +248,15 @@ impl<P: Process> Invariant<P> {
     /// Returns whether the invariant looks at observations of this kind.
     #[inline]
     pub fn watches(&self, observation: &Observation<'_, P>) -> bool {
-        self.subject
-            == match observation {
-                Observation::Note(..) => Subject::Notes,
-                Observation::Message(..) => Subject::Messages,
-                Observation::Request(..) | Observation::Reply(..) => Subject::Replies,
-                Observation::Nodes(_) => Subject::Nodes,
-                Observation::End(_) => Subject::End,
+        match observation {
+            Observation::Note(..) => self.subject == Subject::Notes,
+            Observation::Message(..) => self.subject == Subject::Messages,
+            Observation::Request(..) | Observation::Reply(..) => {
+                matches!(self.subject, Subject::Replies | Subject::History)
             }
+            Observation::Nodes(_) => self.subject == Subject::Nodes,
+            Observation::End(_) => matches!(self.subject, Subject::End | Subject::History),
+        }
     }
 
     /// Shows an observation to the invariant, and returns whether it put the rule to the test. This
@@ -240,10 +270,13 @@ impl<P: Process> Invariant<P> {
             return Ok(false);
         }
         self.monitor.check(observation)?;
-        Ok(!matches!(
-            observation,
-            Observation::Request(..) | Observation::Reply(_, Outcome::Fail(_) | Outcome::Info(_))
-        ))
+        Ok(match observation {
+            Observation::Request(..)
+            | Observation::Reply(_, Outcome::Fail(_) | Outcome::Info(_)) => false,
+            // A history without a successful reply tests nothing.
+            Observation::End(_) => self.subject != Subject::History,
+            _ => true,
+        })
     }
 }
 

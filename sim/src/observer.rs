@@ -20,6 +20,9 @@ pub trait Observer<P: Process> {
     /// Called just before a message is handled.
     fn on_message(&mut self, _event: EventId, _from: NodeId, _to: NodeId, _message: &P::Message) {}
 
+    /// Called just before a timer is handled.
+    fn on_timer(&mut self, _event: EventId, _node: NodeId, _timer: &P::Timer) {}
+
     /// Called when a message is queued in the inbox of a busy or paused receiver. `sent` is the
     /// event in which it was sent.
     fn on_wait(&mut self, _receiver: NodeId, _sent: EventId, _at: Instant) {}

@@ -8,9 +8,9 @@ use seedbed_protocols::transactions;
 use seedbed_scenarios::file::{self, Scenario};
 use seedbed_scenarios::promises::{self, Mode};
 use seedbed_scenarios::search::every_fault::{EveryFault, Searched};
-use seedbed_scenarios::search::hunt::Hunt;
+use seedbed_scenarios::search::hunt::{Hazard, Hunt, Strategy};
 use seedbed_scenarios::search::shrink::OneByOne;
-use seedbed_sim::Seed;
+use seedbed_sim::{Fault, InFlight, Seed};
 use seedbed_test_size as size;
 
 use seedbed_tests::promises::draw;
@@ -31,7 +31,7 @@ fn hunt_modes(modes: impl IntoIterator<Item = &'static Mode>, clusters: u64, see
     for mode in modes {
         let (mut faults, mut successes) = (0, 0);
         for number in 0..clusters {
-            let hunt = Hunt::new(&cluster(mode, number));
+            let hunt = Hunt::new(&cluster(mode, number)).strategy(Strategy::Coordinated);
             for seed in number * seeds..(number + 1) * seeds {
                 let (result, finding) = hunt.run(seed);
                 assert!(
@@ -89,8 +89,11 @@ fn the_file_of_a_hunted_run_repeats_it_in_every_family() {
         "transactions/percolator-crash",
         "broker/rebalance",
     ] {
-        let hunt = Hunt::new(&scenario(name));
-        for seed in 1..=size::cases(4) {
+        let mut hunt = Hunt::new(&scenario(name)).strategy(Strategy::Coordinated);
+        for &hazard in Hazard::OPTIONAL {
+            hunt = hunt.clone().with(hazard).unwrap_or(hunt);
+        }
+        for seed in 1..=size::size(2, 40) {
             let repeated = open_text(&file::write(&hunt.scenario(seed)), seed).outcome();
             assert_eq!(
                 repeated.digest,
@@ -99,6 +102,37 @@ fn the_file_of_a_hunted_run_repeats_it_in_every_family() {
             );
         }
     }
+}
+
+#[test]
+fn a_moving_partition_comes_with_bursts_of_requests() {
+    let original = parse(
+        "schema = 1\ntitle = 't'\nduration = '2s'\n[cluster]\nprotocol = 'single-leader'\nreplicas = 3\n\
+         election = { timeout = '150ms' }\nacknowledgement = 'majority'\n\
+         [[load]]\nname = 'users'\nkind = 'closed'\nclients = 3\nthink = '100ms'",
+    );
+    let hunted = Hunt::new(&original)
+        .strategy(Strategy::Coordinated)
+        .scenario(237);
+    let holds = |it: &&Fault| {
+        matches!(
+            it,
+            Fault::Partition {
+                in_flight: InFlight::Held,
+                ..
+            }
+        )
+    };
+    assert!(
+        hunted
+            .faults
+            .iter()
+            .flat_map(|it| &it.faults)
+            .filter(holds)
+            .count()
+            > 1
+    );
+    assert!(hunted.steps.len() > original.steps.len());
 }
 
 /// Asserts that some seed violates `check` with the bug, and passes without it.

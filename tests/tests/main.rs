@@ -34,6 +34,7 @@ mod real_systems;
 mod released;
 mod replication_planted;
 mod routing;
+mod rust_tests;
 mod services;
 mod shrink;
 mod shrink_tables;

@@ -5,4 +5,5 @@ pub mod checkers;
 pub use seedbed_sim::ddmin;
 pub mod failovers;
 pub mod history;
+pub mod invariant;
 pub mod measures;

@@ -121,6 +121,14 @@ pub trait Program: Send + Sync + fmt::Debug {
     fn fallback_reason(&self) -> Option<&str> {
         None
     }
+
+    /// Returns a hash that changes with the program's code and arguments, if it has one.
+    ///
+    /// # Errors
+    /// Returns the reason why one of its files cannot be read.
+    fn identity(&self) -> Result<Option<String>, String> {
+        Ok(None)
+    }
 }
 
 /// One node's copy of a program. Dropping it kills its processes and removes its folder.

@@ -28,6 +28,14 @@ impl RefUnwindSafe for Record {}
 impl RefUnwindSafe for Records {}
 
 impl Records {
+    /// Returns the program, unless a saved record stands in for it.
+    pub fn program(&self) -> Option<&dyn Program> {
+        match &self.0 {
+            Source::Program(program, _) | Source::Isolated(program) => Some(&**program),
+            Source::Saved(_) => None,
+        }
+    }
+
     /// Returns records that run `program`.
     pub fn running(program: Arc<dyn Program>) -> Self {
         Self(Source::Program(program, Mutex::default()))

@@ -43,10 +43,19 @@ in_flight = "lost"
     finished_file("eventful.toml", &format!("{text}{faults}"), 1)
 }
 
-/// Returns the names of an object's fields.
+/// Returns the names of an object's fields, except those that only the trace of a Rust test has.
 fn names(object: &Value) -> BTreeSet<&str> {
     let object = object.as_object().expect("an object");
-    object.keys().map(String::as_str).collect()
+    let is_optional = |field: &Value| {
+        field["description"]
+            .as_str()
+            .is_some_and(|it| it.contains("a Rust test"))
+    };
+    object
+        .iter()
+        .filter(|(_, field)| !is_optional(field))
+        .map(|(name, _)| name.as_str())
+        .collect()
 }
 
 /// Returns the schema's fields for a kind of line, after checking that all are required and no

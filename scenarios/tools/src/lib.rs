@@ -5,6 +5,7 @@ pub mod compare;
 pub mod draw;
 pub mod export;
 pub mod prediction;
+pub mod recorded;
 pub mod rehearsal;
 
 use seedbed_checkers::{bounds, checkers, history, measures};

@@ -7,6 +7,7 @@ mod node;
 pub mod panics;
 mod problem;
 mod replayed;
+mod shared_disk;
 #[doc(hidden)]
 pub mod strategy;
 
@@ -17,4 +18,5 @@ pub use panics::Panic;
 pub use problem::Problem;
 pub use replayed::Replayed;
 pub use seedbed_sim::*;
-pub use strategy::Hazard;
+pub use shared_disk::SharedDisk;
+pub use strategy::{Hazard, Strategy};

@@ -15,7 +15,7 @@ use seedbed_sim::{
 use crate::Hunt;
 
 /// The kind of a value whose text starts with no name, such as a number.
-pub(crate) const UNNAMED: Kind = Kind("value");
+const UNNAMED: Kind = Kind("value");
 
 /// The result of a handler.
 pub type Handled = Result<(), Halt>;
@@ -236,21 +236,23 @@ impl Write for FirstWord {
 }
 
 fn kind_of(value: &dyn Debug) -> Kind {
-    thread_local! {
-        /// A kind is a static string, so each distinct one is leaked once.
-        static KINDS: RefCell<BTreeSet<&'static str>> = const { RefCell::new(BTreeSet::new()) };
-    }
     let mut word = FirstWord(String::new());
     // The error only marks the end of the word.
     let _ = write!(word, "{value:?}");
     if word.0.is_empty() {
-        return UNNAMED;
+        UNNAMED
+    } else {
+        intern(word.0)
+    }
+}
+
+pub(crate) fn intern(name: String) -> Kind {
+    thread_local! {
+        /// A kind is a static string, so each distinct one is leaked once.
+        static KINDS: RefCell<BTreeSet<&'static str>> = const { RefCell::new(BTreeSet::new()) };
     }
     KINDS.with_borrow_mut(|kinds| {
-        let name = kinds
-            .get(&*word.0)
-            .copied()
-            .unwrap_or_else(|| word.0.leak());
+        let name = kinds.get(&*name).copied().unwrap_or_else(|| name.leak());
         kinds.insert(name);
         Kind(name)
     })

@@ -1,8 +1,10 @@
 //! Catches the panics of simulated programs, together with the place where they happened.
 //!
-//! Only a panic hook learns that place. The hook is installed at the first use, and passes every
-//! panic outside [`catch`] on to the previous hook.
+//! Only a panic hook learns that place, and only a hook sees a panic that a library catches, as
+//! async runtimes do. The hook is installed at the first use, and passes every panic outside
+//! [`catch`] on to the previous hook.
 
+use std::any::Any;
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::cell::{Cell, RefCell};
 use std::fmt;
@@ -26,13 +28,14 @@ pub struct Panic {
 
 thread_local! {
     static IS_CATCHING: Cell<bool> = const { Cell::new(false) };
-    static LATEST: RefCell<Panic> = RefCell::default();
+    /// The first panic in the innermost call of `catch`.
+    static FIRST: RefCell<Option<Panic>> = const { RefCell::new(None) };
 }
 
 /// Runs `work`. A panic in it prints nothing.
 ///
 /// # Errors
-/// Returns the panic.
+/// Returns the first panic, even if `work` has caught it.
 pub fn catch<T>(work: impl FnOnce() -> T) -> Result<T, Panic> {
     static HOOK: Once = Once::new();
     if cfg!(panic = "abort") {
@@ -40,18 +43,27 @@ pub fn catch<T>(work: impl FnOnce() -> T) -> Result<T, Panic> {
     }
     HOOK.call_once(install_hook);
     let was_catching = IS_CATCHING.replace(true);
+    let outer = FIRST.take();
     let result = panic::catch_unwind(AssertUnwindSafe(work));
     IS_CATCHING.set(was_catching);
-    result.map_err(|payload| {
-        let message = payload
-            .downcast_ref::<String>()
-            .map(String::as_str)
-            .or_else(|| payload.downcast_ref::<&str>().copied());
-        Panic {
-            message: message.unwrap_or("no message").to_owned(),
-            ..LATEST.take()
-        }
-    })
+    match FIRST.replace(outer) {
+        Some(first) => Err(first),
+        None => result.map_err(|payload| Panic {
+            message: message(&*payload),
+            ..Panic::default()
+        }),
+    }
+}
+
+/// Returns whether the work in [`catch`] has had a panic, and has caught it itself.
+pub(crate) fn has_happened() -> bool {
+    FIRST.with_borrow(Option::is_some)
+}
+
+fn message(payload: &(dyn Any + Send)) -> String {
+    let owned = payload.downcast_ref::<String>().map(String::as_str);
+    let text = owned.or_else(|| payload.downcast_ref::<&str>().copied());
+    text.unwrap_or("no message").to_owned()
 }
 
 /// Like [`Invariant::check`], but a failed assertion in the invariant is a violation too.
@@ -71,12 +83,15 @@ fn install_hook() {
         if !IS_CATCHING.get() {
             return previous(info);
         }
+        if has_happened() {
+            return;
+        }
         let backtrace = Backtrace::capture();
-        LATEST.set(Panic {
-            message: String::new(),
+        FIRST.set(Some(Panic {
+            message: message(info.payload()),
             place: info.location().map(|it| it.to_string().replace('\\', "/")),
             backtrace: (backtrace.status() == BacktraceStatus::Captured).then(|| backtrace.into()),
-        });
+        }));
     }));
 }
 

@@ -27,6 +27,8 @@ pub enum Problem {
     SharedState(String),
     /// In an exhaustive search, a handler gave two results for the same state and input.
     UnrepeatableHandler,
+    /// A run reached its limit of events, and most of its messages were of this kind.
+    Flood(&'static str),
 }
 
 impl Problem {
@@ -34,6 +36,7 @@ impl Problem {
     pub(crate) fn is_like(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Violation(one, _), Self::Violation(other, _)) => one == other,
+            (Self::Flood(one), Self::Flood(other)) => one == other,
             (Self::Panic(_, one), Self::Panic(_, other)) => one.place == other.place,
             _ => std::mem::discriminant(self) == std::mem::discriminant(other),
         }
@@ -49,7 +52,11 @@ impl fmt::Display for Problem {
             Self::Nondeterminism(events) => write!(
                 f,
                 "two runs of this seed differ. Look for real clocks, outside randomness, the order of \
-                 a hash table, or state that outlives a run.\n{events}"
+                 a hash table, state that outlives a run, or tokio's `select!` without `biased;`.\n{events}"
+            ),
+            Self::Flood(kind) => write!(
+                f,
+                "`{kind}` messages flood the network. If that many are normal, shorten the duration."
             ),
             Self::UnrepeatableHandler => f.write_str(
                 "a handler is not deterministic: the step below gave two results from the same \

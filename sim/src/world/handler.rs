@@ -244,6 +244,7 @@ impl<P: Process> World<P> {
                 let timer = pending.expect("a timer that fires is set").timer;
                 let record = record(RecordKind::Timer).detail(handle.number);
                 let event = self.record(record, &timer, observer);
+                observer.on_timer(event, id, &timer);
                 (
                     event,
                     self.call(id, |process, cx| process.on_timer(timer, cx)),

@@ -1,6 +1,7 @@
 //! Measures the searches. Arguments select among `hunts`, `alarms` and `exhaustive`. The exit status
 //! is 1 if a goal is missed.
 
+#[allow(dead_code, reason = "only the tests edit a protocol")]
 #[path = "../../../sim/search/tests/suite/models/mod.rs"]
 mod models;
 mod on_stateright;
@@ -9,9 +10,9 @@ use std::fmt::Debug;
 use std::process::ExitCode;
 
 use cpu_time::ProcessTime;
-use seedbed_search::{Hunt, Problem, Process};
+use seedbed_search::{Hunt, Problem, Process, Strategy};
 
-use self::models::{raft, register, two_phase_commit};
+use self::models::{paxos, raft, register, two_phase_commit};
 
 const TRIALS: u64 = 31;
 
@@ -46,19 +47,27 @@ fn main() -> ExitCode {
 }
 
 fn hunts() -> bool {
-    println!(
-        "Median events to the first failure in {TRIALS} trials. Raft's goal is a mean of 40,000."
-    );
-    let raft = geometric_mean(&raft::BUGS, raft::hunt);
-    geometric_mean(&register::BUGS, register::hunt);
-    raft.is_some_and(|it| it <= 40_000.0)
+    println!("Median events to the first failure in {TRIALS} trials.");
+    let mut means = Vec::new();
+    for &strategy in Strategy::ALL {
+        println!(
+            "Raft, with {} faults. The goal is a mean of 40,000.",
+            strategy.name()
+        );
+        means.push(medians(&raft::BUGS, |bug| raft::hunt(bug).strategy(strategy)).0);
+    }
+    println!("Multi-Paxos. The goal is a mean of 150,000, and no median above 600,000.");
+    let (paxos, highest) = medians(&paxos::BUGS, paxos::hunt);
+    println!("A quorum register.");
+    medians(&register::BUGS, register::hunt);
+    means[1] <= means[0].min(40_000.0) && paxos <= 150_000.0 && highest <= 600_000
 }
 
-/// Prints the median of each bug. Returns their geometric mean, if every bug has a median.
-fn geometric_mean<B: Copy + Debug, P: Process>(
+/// Prints the median of each bug. Returns their geometric mean, and the highest.
+fn medians<B: Copy + Debug, P: Process>(
     bugs: &[B],
-    hunt: fn(Option<B>) -> Hunt<P>,
-) -> Option<f64> {
+    hunt: impl Fn(Option<B>) -> Hunt<P>,
+) -> (f64, u64) {
     let mut medians = Vec::new();
     for bug in bugs {
         let mut events = Vec::from_iter((0..TRIALS).map(|trial| {
@@ -84,25 +93,29 @@ fn geometric_mean<B: Copy + Debug, P: Process>(
     }
     let mean = (medians.iter().map(|it| (*it as f64).ln()).sum::<f64>() / bugs.len() as f64).exp();
     println!("  {:<26}{mean:>9.0}\n", "geometric mean");
-    medians.iter().all(|it| *it < EVENTS_MAX).then_some(mean)
+    (mean, medians.into_iter().max().expect("there are bugs"))
 }
 
 fn alarms() -> bool {
-    [3, 5].into_iter().all(|nodes| {
-        let start = ProcessTime::now();
-        let result = raft::hunt_on(nodes, None)
-            .first_seed(FIRST_SEED)
-            .events(50_000_000)
-            .find();
-        println!(
-            "The correct Raft on {nodes} nodes, in {:.0?} of CPU time:",
-            start.elapsed()
-        );
-        result
-            .inspect(|it| println!("{it}"))
-            .inspect_err(|it| println!("{it}"))
-            .is_ok_and(|it| it.gaps.is_empty())
-    })
+    let results = [
+        passes("Raft on 3 nodes", raft::hunt_on(3, None)),
+        passes("Raft on 5 nodes", raft::hunt_on(5, None)),
+        passes("Multi-Paxos", paxos::hunt(None)),
+    ];
+    !results.contains(&false)
+}
+
+fn passes<P: Process>(name: &str, hunt: Hunt<P>) -> bool {
+    let start = ProcessTime::now();
+    let result = hunt.first_seed(FIRST_SEED).events(50_000_000).find();
+    println!(
+        "The correct {name}, in {:.0?} of CPU time:",
+        start.elapsed()
+    );
+    result
+        .inspect(|it| println!("{it}"))
+        .inspect_err(|it| println!("{it}"))
+        .is_ok_and(|it| it.gaps.is_empty())
 }
 
 fn exhaustive() -> bool {

@@ -19,11 +19,13 @@ const ATOMIC: [&str; 2] = [
     "scenarios/explain/src/search/shrink/lab.rs",
 ];
 /// The files that may each contain one of the forbidden words.
-const EXCEPTIONS: [(&str, &str); 11] = [
+const EXCEPTIONS: [(&str, &str); 12] = [
     // A panic hook hands the place of a panic to the thread that catches it.
     ("sim/search/src/panics.rs", "thread_local"),
     // Each name of a kind is allocated once.
     ("sim/search/src/node.rs", "thread_local"),
+    // A node and its library share one handle, in one thread.
+    ("sim/search/src/shared_disk.rs", "Mutex"),
     // A clone is rebuilt on first use, from its calls alone.
     ("sim/search/src/replayed.rs", "OnceLock"),
     // The tables have a fixed hasher, and are never iterated over.

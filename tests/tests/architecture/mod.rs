@@ -38,7 +38,10 @@ fn crates() -> impl Iterator<Item = &'static str> {
 
 /// Returns the crates that must be deterministic and compile for WebAssembly.
 fn portable_crates() -> impl Iterator<Item = &'static str> {
-    crates().filter(|name| ["sim", "protocols", "scenarios"].contains(&top_folder(name)))
+    let is_portable = |name: &&str| ["sim", "protocols", "scenarios"].contains(&top_folder(name));
+    crates()
+        .filter(is_portable)
+        .filter(|name| *name != "sim/tokio")
 }
 
 fn top_folder(crate_name: &str) -> &str {

@@ -290,6 +290,8 @@ fn only_sessions_make_views() {
         // A family's recorder builds that family's sections for a session.
         .filter(|path| !path.starts_with("scenarios/hosts/src/recorders/"))
         .filter(|path| !path.starts_with("scenarios/store/src/store/view/"))
+        // A trace file has no session.
+        .filter(|path| !path.starts_with("scenarios/tools/src/recorded/"))
         // An engine's chart is derived from its view, and not from a run.
         .filter(|path| *path != "scenarios/view/src/view/storage.rs")
         .collect();

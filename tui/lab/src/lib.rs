@@ -30,6 +30,7 @@ pub mod pages;
 pub mod panels;
 pub mod picture;
 pub mod preferences;
+pub mod recorded;
 pub mod text;
 pub mod theme;
 pub mod tour;

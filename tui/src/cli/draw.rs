@@ -39,9 +39,18 @@ pub(super) fn draw(
     if format == ImageFormat::Png && out.is_none() && io::stdout().is_terminal() {
         bail!("a PNG can't be written to a terminal; name a file with --out");
     }
-    let picture = match (options.timeline, options.logs, &options.versions) {
-        (true, ..) => timeline(env, argument, seed, options.around)?,
-        (_, Some(at), _) => logs(env, argument, seed, Instant::ZERO + at)?,
+    let trace = super::explore::recorded::open(argument, seed)?;
+    let picture = match (trace, options.timeline, options.logs, &options.versions) {
+        (Some(run), false, None, None) if options.around.is_none() => {
+            let [from, to] =
+                [options.from, options.to].map(|it| it.map(|span| Instant::ZERO + span));
+            run.picture(from, to)?
+        }
+        (Some(_), ..) => {
+            bail!("a trace has only a space-time diagram, whose window --from and --to choose")
+        }
+        (_, true, ..) => timeline(env, argument, seed, options.around)?,
+        (_, _, Some(at), _) => logs(env, argument, seed, Instant::ZERO + at)?,
         (.., Some(key)) => versions(env, argument, seed, key)?,
         _ => picture_of_run(env, argument, seed, options.frame())?,
     };

@@ -288,9 +288,15 @@ fn perform(mut env: Environment, matches: &ArgMatches) -> anyhow::Result<Exit> {
                 .as_ref()
                 .map(|path| OutputFile::new(path, force))
                 .transpose()?;
-            let model =
-                explore::model_after_keys(env, &which.scenario, given(seed), at, size, &keys)?;
-            draw::write_image(&draw::screen(&model, out.as_deref())?, file.as_ref())?;
+            let image = if let Some(run) = explore::recorded::open(&which.scenario, given(seed))? {
+                let cells = explore::recorded::screen(&run, at, size, &keys);
+                draw::encode_screen(&cells, &run.headline(), out.as_deref())?
+            } else {
+                let model =
+                    explore::model_after_keys(env, &which.scenario, given(seed), at, size, &keys)?;
+                draw::screen(&model, out.as_deref())?
+            };
+            draw::write_image(&image, file.as_ref())?;
             Ok(Exit::Done)
         }
         Some(Command::Draw {

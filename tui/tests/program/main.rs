@@ -21,6 +21,7 @@ mod example_programs;
 mod families;
 mod hunt;
 mod lab;
+mod machines;
 mod mutant_programs;
 mod new;
 mod outcomes;

@@ -231,3 +231,29 @@ fn a_report_names_a_missing_newline_and_quotes_logs_without_colours() {
     );
     assert!(text(&bench.ends(TEST, 1).stdout).contains("a red word"));
 }
+
+#[test]
+fn the_sweeps_of_two_programs_are_not_mixed() {
+    let bench = bench();
+    bench.ends(&*format!("{TEST} --bin-arg named"), 0);
+    let sweep = |shard: u32| {
+        format!(
+            "sweep {SAVED} --bin ./node.sh --bin-arg named --seeds 1..3 --shard {shard}/2 --out {shard}.jsonl --resume"
+        )
+    };
+    bench.put("library.sh", "# The node could read this.");
+    bench.ends(&*sweep(1), 0);
+    bench.ends(&*sweep(1), 0);
+    bench.put("library.sh", "# It has changed.");
+    assert!(
+        bench
+            .refuses(&*sweep(1))
+            .contains("1.jsonl:1: the program under test has changed")
+    );
+    bench.ends(&*sweep(2), 0);
+    assert!(
+        bench
+            .refuses("merge 1.jsonl 2.jsonl")
+            .contains("2.jsonl:1: this sweep tested another program")
+    );
+}

@@ -5,16 +5,16 @@
 
 use std::any::Any;
 
-pub use seedbed_search::Hazard;
-use seedbed_search::strategy::{Adversary, Target};
-use seedbed_sim::{Seed, Span, Stream};
+use seedbed_search::strategy::{Adversary, Strike, Target};
+pub use seedbed_search::{Hazard, Strategy};
+use seedbed_sim::{Fault, Instant, Seed, Span, Stream};
 
 use super::claims::{Claims, Finding, PROGRESS, skips_steps};
 use super::variants;
 use crate::checkers::dataflow::RECOVERY;
 use crate::families::hunting;
-use crate::file::Scenario;
-use crate::session::steered::{self, Hunted};
+use crate::file::{self, Protocols, Scenario};
+use crate::session::steered::{self, Bursts, Hunted};
 use crate::sweep::{FileHeader, FileLine, HuntCoverage, HuntScope, SeedResult, Until};
 
 /// A scenario that is prepared for hunting.
@@ -22,11 +22,12 @@ use crate::sweep::{FileHeader, FileLine, HuntCoverage, HuntScope, SeedResult, Un
 pub struct Hunt {
     claims: Claims,
     target: Target,
+    strategy: Strategy,
     variants: Vec<Scenario>,
 }
 
 impl Hunt {
-    /// Prepares a hunt. The scenario's own faults stay. So do its nemeses, except that those of an
+    /// Prepares a hunt with [`Strategy::Independent`]. The scenario's own faults stay. So do its nemeses, except that those of an
     /// outside program only say which faults it tolerates.
     pub fn new(scenario: &Scenario) -> Self {
         let mut claims = Claims::of(scenario, Seed(1));
@@ -35,18 +36,60 @@ impl Hunt {
         }
         Self {
             target: hunting::target(scenario),
+            strategy: Strategy::Independent,
             variants: variants::of(&claims.scenario),
             claims,
         }
+    }
+
+    /// Sets the way in which seeds become faults.
+    #[must_use]
+    pub fn strategy(self, strategy: Strategy) -> Self {
+        Self { strategy, ..self }
+    }
+
+    /// Adds one of the [optional](Hazard::OPTIONAL) classes of faults.
+    ///
+    /// # Errors
+    /// Returns the reason why the scenario cannot have such faults.
+    pub fn with(mut self, hazard: Hazard) -> Result<Self, String> {
+        let node = *self
+            .target
+            .disks
+            .first()
+            .ok_or("the scenario has no replica")?;
+        let fault = match hazard {
+            Hazard::DriftingClocks => Fault::ClockDrift { node, ppm: 1 },
+            Hazard::LostDisks => Fault::Replace { node },
+            Hazard::MinorityDown => Fault::Crash { node },
+            _ => {
+                return Err(format!(
+                    "the scenario decides whether a hunt has {}",
+                    hazard.name()
+                ));
+            }
+        };
+        // A finding must be a valid file.
+        let mut scenario = self.claims.scenario.clone();
+        let (at, until) = (Instant::ZERO, Instant::ZERO + self.target.duration);
+        scenario
+            .faults
+            .push(steered::timed(Strike { at, until, fault }));
+        file::parse_among(Protocols::of(&scenario), "", &file::write(&scenario))
+            .map_err(|_| format!("its protocol cannot have {}", hazard.name()))?;
+        self.target.hazards.push(hazard);
+        Ok(self)
     }
 
     /// Turns the header of a sweep of the same scenario into that of this hunt.
     pub fn header(&self, mut header: FileHeader) -> FileHeader {
         let descriptor = self.claims.scenario.descriptor();
         let strings = |words: &[&str]| words.iter().map(|it| (*it).to_owned()).collect();
-        let (tried, untried): (Vec<Hazard>, _) = Hazard::ALL
+        let (tried, mut untried): (Vec<Hazard>, Vec<_>) = Hazard::ALL
             .iter()
             .partition(|it| self.target.hazards.contains(it));
+        // Older files do not list these, so the summary adds them.
+        untried.retain(|it| !Hazard::OPTIONAL.contains(it));
         let names = |hazards: Vec<Hazard>| hazards.iter().map(|it| it.name().to_owned()).collect();
         header.header.until = Until::First;
         header.header.expectations = self.claims.scenario.expected();
@@ -105,6 +148,8 @@ impl Hunt {
             .map(|it| format!("{} holds", it.check))
             .collect();
         line.hunt = Some(HuntCoverage {
+            strategy: (self.strategy != Strategy::Independent)
+                .then(|| self.strategy.name().to_owned()),
             faults: hunted.faults,
             incomplete: skips_steps(&self.claims.scenario, &report),
             kinds: hunted.kinds.into_iter().map(str::to_owned).collect(),
@@ -125,7 +170,7 @@ impl Hunt {
     }
 
     fn hunted(&self, seed: u64, planted: &dyn Any) -> Hunted {
-        let adversary = Adversary::new(Seed(seed), self.target.clone());
+        let adversary = Adversary::with_strategy(Seed(seed), self.target.clone(), self.strategy);
         let random = &mut Stream::named(Seed(seed), "hunt/tuning");
         let mut scenario = random
             .pick(&self.variants)
@@ -139,9 +184,15 @@ impl Hunt {
                 .min(Span::from_millis(scenario.duration.as_nanos() / 6_000_000))
                 .max(*timeout);
         }
+        let bursts = Bursts::new(&scenario, Seed(seed));
+        // A light load suits only a run that also has bursts.
+        let load_percent = match bursts {
+            Some(_) => adversary.load_percent(),
+            None => Adversary::new(Seed(seed), self.target.clone()).load_percent(),
+        };
         for load in &mut scenario.loads {
-            variants::scale(load, adversary.load_percent());
+            variants::scale(load, load_percent);
         }
-        steered::hunt(scenario, Seed(seed), adversary, planted)
+        steered::hunt(scenario, Seed(seed), adversary, bursts, planted)
     }
 }

@@ -1,5 +1,6 @@
 //! The members that a [hunt](crate::search::hunt) adds to a sweep's file, and the summary of a hunt.
 
+use seedbed_search::{Hazard, Strategy};
 use serde::{Deserialize, Serialize};
 
 use super::tally::Remarks;
@@ -42,6 +43,42 @@ pub struct HuntCoverage {
     /// Whether a script's run ended before all its steps had begun.
     #[serde(default)]
     pub incomplete: bool,
+    /// The name of the seed's strategy, or `None` for the independent one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub strategy: Option<String>,
+}
+
+impl HuntScope {
+    /// Returns the optional hazards that were switched on.
+    pub fn options(&self) -> Vec<Hazard> {
+        options(&self.tried).collect()
+    }
+}
+
+impl HuntCoverage {
+    /// Returns the seed's strategy, or `None` if this version does not know it.
+    pub fn known_strategy(&self) -> Option<Strategy> {
+        let name = self
+            .strategy
+            .as_deref()
+            .unwrap_or(Strategy::Independent.name());
+        Strategy::ALL.iter().copied().find(|it| it.name() == name)
+    }
+}
+
+/// Returns the value of `--with` that switches on an optional hazard.
+pub fn option_name(hazard: Hazard) -> String {
+    match hazard {
+        Hazard::MinorityDown => "minority-down".to_owned(),
+        _ => hazard.name().replace(' ', "-"),
+    }
+}
+
+fn options(tried: &[String]) -> impl Iterator<Item = Hazard> {
+    Hazard::OPTIONAL
+        .iter()
+        .copied()
+        .filter(|hazard| tried.iter().any(|it| it == hazard.name()))
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -55,6 +92,9 @@ pub(super) struct HuntTally {
     unseen_notes: Vec<String>,
     undecided_runs: u64,
     incomplete_runs: u64,
+    /// The strategy of the first seed that failed.
+    #[serde(skip)]
+    failing_strategy: Option<Strategy>,
 }
 
 impl HuntTally {
@@ -69,11 +109,15 @@ impl HuntTally {
             unseen_notes: scope.notes,
             undecided_runs: 0,
             incomplete_runs: 0,
+            failing_strategy: None,
         }
     }
 
     pub(super) fn add(&mut self, line: &FileLine) {
         if let Some(coverage) = &line.hunt {
+            if line.failing && self.failing_strategy.is_none() {
+                self.failing_strategy = coverage.known_strategy();
+            }
             self.faults = self.faults.saturating_add(coverage.faults);
             self.undecided_runs += u64::from(coverage.undecided);
             self.incomplete_runs += u64::from(coverage.incomplete);
@@ -81,6 +125,16 @@ impl HuntTally {
                 .retain(|it| !coverage.kinds.contains(it));
             self.unseen_notes.retain(|it| !coverage.kinds.contains(it));
         }
+    }
+
+    /// Returns the options, each after a space, with which a hunt repeats the seed that failed.
+    pub(super) fn repeating_options(&self) -> String {
+        let strategy = self
+            .failing_strategy
+            .filter(|it| *it != Strategy::default());
+        let strategy = strategy.map(|it| format!(" --strategy {}", it.name()));
+        let hazards = options(&self.tried).map(|it| format!(" --with {}", option_name(it)));
+        strategy.into_iter().chain(hazards).collect()
     }
 
     /// Returns the reason why a hunt without a failure is not a pass.
@@ -132,11 +186,13 @@ impl HuntTally {
         if summary.first_failing.is_some() {
             return rows;
         }
+        let optional = Hazard::OPTIONAL.iter().map(|it| it.name());
+        let optional = optional.filter(|name| self.tried.iter().all(|it| it != name));
         let untried = self
             .untried
             .iter()
             .map(|it| &**it)
-            .chain(["drifting clocks", "lost disks"]);
+            .chain(optional.map(|it| -> &str { it }));
         rows.push(("not tried", Vec::from_iter(untried).join(", ")));
         rows.push(("ignored", self.ignored.join("; ")));
         if let Some(why) = self.why_undecided(summary) {

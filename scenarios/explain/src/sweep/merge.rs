@@ -145,11 +145,11 @@ pub fn missing(reader: &super::Reader) -> Option<String> {
     let own = reader.header().own_seeds();
     (!reader.is_complete()).then(|| {
         let until = match reader.header().until {
-            Until::First => ", or up to the first that fails",
+            Until::First => ", and no earlier seed has failed",
             Until::All => "",
         };
         format!(
-            "the file ends here, but seeds {}..{}{until} are still missing: continue it with --resume",
+            "the file ends here, but seeds {}..{} are still missing{until}: continue it with --resume",
             reader.next_seed(),
             own.to
         )

@@ -18,11 +18,13 @@
 //!
 //! **The file** starts with a [`Header`] line, followed by one [`Line`] per seed. Lines are only
 //! ever appended, each with a single write. If a sweep is killed, at worst the last line is torn,
-//! and resuming the sweep drops that line. A [`Reader`] validates the file as far as possible.
+//! and resuming the sweep drops that line. A [`Reader`] validates the file as far as possible. A
+//! [`Counter`] joins the lines of passing seeds, and a [`Gap`] stands for the seeds that a time limit
+//! has left out.
 //!
 //! **Shards** are contiguous parts of the range. Shard i of n covers the seeds from (i-1)/n to i/n
 //! of the way through the range. [`merge`] recombines shards, and rejects any that come from a
-//! different scenario, range or release series.
+//! different scenario, program under test, range or release series.
 //!
 //! **A scenario is identified by its meaning.** The header's hash ignores comments, layout, line
 //! endings and descriptions.
@@ -40,6 +42,7 @@
 //! only failures. A sweep keeps every seed, because choosing between designs depends on how *often*
 //! something goes wrong.
 
+mod counts;
 mod effects;
 mod hunt;
 mod line;
@@ -56,8 +59,11 @@ mod tally;
 mod text;
 
 pub use crate::report::replay_command;
+pub use counts::Counter;
 pub use effects::EffectTally;
 pub(crate) use hunt::INCOMPLETE;
+#[doc(hidden)]
+pub use hunt::option_name;
 pub use hunt::{HuntCoverage, HuntScope};
 pub use line::{
     FailoverMeasure, Header, LagMeasure, LatencyMeasure, Line, Measures, Outcome, SCHEMA,
@@ -68,5 +74,5 @@ pub use reader::Reader;
 pub use run::{Opener, Ran, Repeat, SeedResult, run, run_for_file};
 pub use seeds::{Seeds, Shard, Until};
 pub use statistics::{Rate, rate};
-pub use stored::{FileHeader, FileLine};
+pub use stored::{FileHeader, FileLine, Gap};
 pub use tally::{ExpectationRow, Shortest, SpreadRow, Summary, Tally, Totals, VerdictRow};

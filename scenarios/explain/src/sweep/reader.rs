@@ -1,6 +1,6 @@
 //! Reads a sweep file line by line.
 
-use super::{FileLine, Header, Line, Until};
+use super::{FileLine, Gap, Header, Line, Until};
 
 /// A streaming validator for a sweep file. It checks that each line is valid, that the seeds are in
 /// order without gaps, and that no line follows the point at which the sweep stopped.
@@ -45,6 +45,22 @@ impl Reader {
         self.take_file_line(text).map(|it| it.line)
     }
 
+    /// Passes over the seeds of a gap.
+    ///
+    /// # Errors
+    /// Returns an error if they are not the next seeds of this file.
+    pub fn take_gap(&mut self, gap: Gap) -> Result<(), String> {
+        let (seeds, rest) = (gap.not_run, self.next_seed + 1..=self.header.own_seeds().to);
+        if self.found_first || seeds.from != self.next_seed || !rest.contains(&seeds.to) {
+            return Err(format!(
+                "found seeds {seeds} where seed {} belongs",
+                self.next_seed
+            ));
+        }
+        self.next_seed = seeds.to;
+        Ok(())
+    }
+
     /// Like [`take`](Self::take), but keeps the line's optional members.
     ///
     /// # Errors
@@ -68,7 +84,14 @@ impl Reader {
                 line.seed, self.next_seed
             ));
         }
-        self.next_seed += 1;
+        if let Some(counts) = &line.counts {
+            let room = self.header.own_seeds().to - line.seed;
+            if !(1..=room).contains(&counts.runs) || counts.held.iter().any(|it| it.1 > counts.runs)
+            {
+                return Err(format!("expected counts of 1 to {room} runs"));
+            }
+        }
+        self.next_seed = line.last_seed() + 1;
         self.found_first = self.header.until == Until::First && line.failing;
         Ok(line)
     }

@@ -5,6 +5,7 @@ use seedbed_text::words::list;
 use super::tally::Remarks;
 use super::{Summary, VerdictRow, text};
 use crate::checkers::invariants::NO_PANIC;
+use crate::measures::grouped;
 use crate::report::expectations::Expected;
 use crate::report::text::{line, paragraph, plural, short_label as label};
 use crate::report::{Conclusion, run_command, with_settings};
@@ -120,8 +121,11 @@ pub(super) fn headline(out: &mut String, summary: &Summary, remarks: &Remarks) {
         outcome, finding, ..
     } = answer(summary, remarks);
     let kind = remarks.hunt.as_ref().map_or("", |_| "a hunt of ");
+    let limit = remarks.not_run.map_or(String::new(), |it| {
+        format!("; the time limit left out {}", grouped(it))
+    });
     let text = format!(
-        "{finding} ({}, {kind}{}).",
+        "{finding} ({}, {kind}{}{limit}).",
         summary.scenario,
         summary.seeds.in_words()
     );

@@ -5,7 +5,8 @@ use std::ops::Deref;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Header, HuntCoverage, HuntScope, Line};
+use super::counts::Counts;
+use super::{Header, HuntCoverage, HuntScope, Line, Seeds};
 use crate::file::Scenario;
 use crate::file::model::ExpectedVerdict;
 use crate::history::History;
@@ -29,6 +30,38 @@ pub struct FileHeader {
     /// The scope of the hunt, if the sweep is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hunt: Option<HuntScope>,
+    /// A hash of the program under test, unless the protocol is built in or the file is older.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub under_test: Option<String>,
+    /// Whether passing seeds are stored as counts.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub counts: bool,
+}
+
+/// The line of a sweep file that stands for seeds which were not run, because time ran out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Gap {
+    /// The seeds.
+    pub not_run: Seeds,
+}
+
+impl Gap {
+    /// Creates the line for these seeds.
+    pub fn new(not_run: Seeds) -> Self {
+        Self { not_run }
+    }
+
+    /// Returns the line as JSON, without a trailing newline.
+    pub fn to_json(self) -> String {
+        serde_json::to_string(&self).expect("a gap holds only numbers")
+    }
+
+    /// Parses a line, if it is a gap.
+    pub fn from_json(text: &str) -> Option<Self> {
+        serde_json::from_str(text).ok()
+    }
 }
 
 /// The line of a sweep file that holds the result of one seed.
@@ -54,6 +87,8 @@ pub struct FileLine {
     /// The run's outcome and its reason, if the run is not OK although no check is violated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub concern: Option<(Conclusion, String)>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) counts: Option<Counts>,
 }
 
 impl FileHeader {
@@ -69,6 +104,8 @@ impl FileHeader {
             header,
             settings,
             hunt: None,
+            under_test: None,
+            counts: false,
             caveats: scenario
                 .caveats()
                 .into_iter()
@@ -91,6 +128,12 @@ impl FileHeader {
         serde_json::from_str(text).map_err(|error| error.to_string())
     }
 
+    /// Returns whether both files identify their program under test, and these differ.
+    pub fn tests_another_program(&self, other: &Self) -> bool {
+        let both = self.under_test.as_ref().zip(other.under_test.as_ref());
+        both.is_some_and(|(own, other)| own != other)
+    }
+
     /// Returns the reason why this file cannot continue or join a sweep with other settings.
     pub fn other_settings(&self, wanted: &Self) -> Option<String> {
         match (&self.hunt, &wanted.hunt) {
@@ -98,7 +141,18 @@ impl FileHeader {
             (None, Some(_)) => {
                 return Some("this is a sweep without --hunt, not with it".to_owned());
             }
+            (Some(own), Some(other)) if own.options() != other.options() => {
+                return Some("this is a hunt with another --with".to_owned());
+            }
             _ => {}
+        }
+        if self.counts != wanted.counts {
+            let (own, other) = if self.counts {
+                ("with", "without")
+            } else {
+                ("without", "with it")
+            };
+            return Some(format!("this is a sweep {own} --counts, not {other}"));
         }
         let describe = |it: &Self| match &*it.settings {
             [] => "no --set".to_owned(),
@@ -136,12 +190,22 @@ impl FileLine {
                 .map(|it| (it, report.headline())),
             line: Line::new(report),
             hunt: None,
+            counts: None,
             read_availability: availability(Access::Reads),
             write_availability: availability(Access::Writes),
             not_checked: verdicts
                 .filter_map(|it| it.reason.clone().map(|why| (it.check.clone(), why)))
                 .collect(),
         }
+    }
+
+    /// Returns the seed whose digest the line has. Only a line of counts has more than one seed.
+    pub fn last_seed(&self) -> u64 {
+        let others = self
+            .counts
+            .as_ref()
+            .map_or(0, |it| it.runs.saturating_sub(1));
+        self.seed.saturating_add(others)
     }
 
     /// Like [`Line::to_json`].
@@ -164,6 +228,7 @@ impl From<Line> for FileLine {
         Self {
             line,
             concern: None,
+            counts: None,
             hunt: None,
             read_availability: None,
             write_availability: None,

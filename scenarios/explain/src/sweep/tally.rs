@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::hunt::HuntTally;
 use super::statistics::Spread;
 use super::{
-    FileHeader, FileLine, Header, Line, Measures, Outcome, Rate, Seeds, Until, rate, short, text,
+    FileHeader, FileLine, Gap, Header, Line, Measures, Outcome, Rate, Seeds, Until, rate, short,
+    text,
 };
 use crate::report::Conclusion;
 
@@ -57,6 +58,12 @@ pub(super) struct Remarks {
     /// The worst of the runs that are not OK although they violate no check.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) concern: Option<Concern>,
+    /// The number of seeds that a time limit has left out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) not_run: Option<u64>,
+    /// Whether passing seeds are only counted, in which case no measure has a distribution.
+    #[serde(skip)]
+    pub(super) has_counts: bool,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -68,7 +75,7 @@ pub(super) struct Concern {
     pub(super) reason: String,
 }
 
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct NotChecked {
     pub(super) seed: u64,
     pub(super) reason: String,
@@ -92,7 +99,7 @@ pub struct Shortest {
 }
 
 /// Sums over all runs.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Totals {
     /// The number of events in all traces.
     pub events: u64,
@@ -198,15 +205,32 @@ impl Tally {
         tally.remarks.settings.clone_from(&header.settings);
         tally.remarks.caveats.clone_from(&header.caveats);
         tally.remarks.hunt = header.hunt.clone().map(HuntTally::new);
+        tally.remarks.has_counts = header.counts;
         tally
+    }
+
+    /// Counts the seeds that were not run.
+    pub fn add_gap(&mut self, gap: Gap) {
+        *self.remarks.not_run.get_or_insert(0) += gap.not_run.count();
     }
 
     /// Like [`add`](Self::add), but counts the line's optional members too.
     pub fn add_file_line(&mut self, line: &FileLine) {
-        self.add(line);
         if let Some(hunt) = &mut self.remarks.hunt {
             hunt.add(line);
         }
+        if let Some(counts) = &line.counts {
+            self.runs += counts.runs;
+            self.totals.add(counts.totals);
+            for (check, held) in &counts.held {
+                entry(&mut self.verdicts, check).held += held;
+            }
+            for (check, first) in &counts.not_checked {
+                self.note_not_checked(check, first.seed, &first.reason);
+            }
+            return;
+        }
+        self.add(line);
         if let Some((outcome, reason)) = line.concern.clone() {
             let seed = line.seed;
             match &mut self.remarks.concern {
@@ -238,19 +262,23 @@ impl Tally {
             (Quantity::WriteOutage, line.write_availability),
             (Quantity::ReadOutage, line.read_availability),
         ] {
-            if let Some(it) = availability {
+            if let Some(it) = availability.filter(|_| !self.remarks.has_counts) {
                 self.spreads
                     .entry(quantity)
                     .or_default()
                     .add(it.longest_outage_ns);
             }
         }
-        let known = &mut self.remarks.not_checked;
         for (check, reason) in &line.not_checked {
-            if known.get(check).is_none_or(|it| line.seed < it.seed) {
-                let (seed, reason) = (line.seed, reason.clone());
-                known.insert(check.clone(), NotChecked { seed, reason });
-            }
+            self.note_not_checked(check, line.seed, reason);
+        }
+    }
+
+    fn note_not_checked(&mut self, check: &str, seed: u64, reason: &str) {
+        let known = &mut self.remarks.not_checked;
+        if known.get(check).is_none_or(|it| seed < it.seed) {
+            let reason = reason.to_owned();
+            known.insert(check.to_owned(), NotChecked { seed, reason });
         }
     }
 
@@ -290,13 +318,10 @@ impl Tally {
 
     /// Returns the command that shrinks and explains a hunt's failing seed, if there is one.
     pub fn hunt_command(&self, program: &str) -> Option<String> {
-        let seed = self.first_failing.filter(|_| self.remarks.hunt.is_some())?;
-        Some(text::hunt_command(
-            program,
-            &self.header.scenario,
-            seed,
-            &self.remarks.settings,
-        ))
+        let (seed, hunt) = self.first_failing.zip(self.remarks.hunt.as_ref())?;
+        let command =
+            text::hunt_command(program, &self.header.scenario, seed, &self.remarks.settings);
+        Some(command + &hunt.repeating_options())
     }
 
     /// Like [`Summary::to_json`], but adds the results of the file's optional members.
@@ -350,8 +375,10 @@ impl Tally {
             counted.violated += 1;
             shorten(&mut counted.shortest, here);
         }
-        self.totals.add(line);
-        self.measure(&line.measures);
+        self.totals.add(Totals::of(line));
+        if !self.remarks.has_counts {
+            self.measure(&line.measures);
+        }
     }
 
     fn measure(&mut self, measures: &Measures) {
@@ -449,25 +476,38 @@ impl Tally {
 }
 
 impl Totals {
-    fn add(&mut self, line: &Line) {
+    pub(super) fn of(line: &Line) -> Self {
         let measures = &line.measures;
         let staleness = measures.staleness.unwrap_or_default();
         let loss = measures.loss.unwrap_or_default();
+        Self {
+            events: line.events,
+            virtual_ns: line.virtual_ns,
+            ok: measures.ok,
+            fail: measures.fail,
+            info: measures.info,
+            reads: staleness.reads,
+            stale_reads: staleness.stale,
+            acknowledged: loss.acknowledged,
+            lost: loss.lost,
+            outages: measures.availability.outages,
+            unavailable_ns: measures.availability.unavailable_ns,
+        }
+    }
+
+    pub(super) fn add(&mut self, more: Self) {
         let sums = [
-            (&mut self.events, line.events),
-            (&mut self.virtual_ns, line.virtual_ns),
-            (&mut self.ok, measures.ok),
-            (&mut self.fail, measures.fail),
-            (&mut self.info, measures.info),
-            (&mut self.reads, staleness.reads),
-            (&mut self.stale_reads, staleness.stale),
-            (&mut self.acknowledged, loss.acknowledged),
-            (&mut self.lost, loss.lost),
-            (&mut self.outages, measures.availability.outages),
-            (
-                &mut self.unavailable_ns,
-                measures.availability.unavailable_ns,
-            ),
+            (&mut self.events, more.events),
+            (&mut self.virtual_ns, more.virtual_ns),
+            (&mut self.ok, more.ok),
+            (&mut self.fail, more.fail),
+            (&mut self.info, more.info),
+            (&mut self.reads, more.reads),
+            (&mut self.stale_reads, more.stale_reads),
+            (&mut self.acknowledged, more.acknowledged),
+            (&mut self.lost, more.lost),
+            (&mut self.outages, more.outages),
+            (&mut self.unavailable_ns, more.unavailable_ns),
         ];
         // Input files may contain arbitrary values. Saturating is harmless, because no real sweep
         // accumulates 500 years of virtual time.

@@ -31,7 +31,9 @@ pub(super) fn render(summary: &Summary, remarks: &Remarks, program: &str) -> Str
     verdicts(&mut out, summary);
     reasons(&mut out, summary, remarks);
     expectations(&mut out, summary);
-    spreads(&mut out, summary);
+    if !remarks.has_counts {
+        spreads(&mut out, summary);
+    }
     replays(&mut out, summary, &remarks.settings, program);
     out
 }
@@ -161,6 +163,7 @@ fn outages(out: &mut String, summary: &Summary) {
 
 fn stale_reads(summary: &Summary) -> String {
     match summary.totals.reads {
+        0 if summary.spreads.is_empty() => "not measured".to_owned(),
         0 if summary.has_reads() => {
             "not measured: reads do not say which write they saw".to_owned()
         }
@@ -171,6 +174,7 @@ fn stale_reads(summary: &Summary) -> String {
 
 fn lost_updates(summary: &Summary) -> String {
     let reason = match summary.totals.acknowledged {
+        0 if summary.spreads.is_empty() => return "not measured".to_owned(),
         0 if summary.has_counted_losses() => "there were no acknowledged updates",
         0 => "no run settled, or operations do not say what keys should hold",
         updates => return part(summary.totals.lost, updates, "acknowledged updates"),

@@ -40,7 +40,9 @@ pub fn target(scenario: &Scenario) -> Target {
         message_kinds: Some(scenario.descriptor().message_kinds),
     };
     target.hazards.retain(|it| {
-        scenario.family().tolerates(*it) && (*it != Hazard::Duplicates || has_only_datagrams)
+        !Hazard::OPTIONAL.contains(it)
+            && scenario.family().tolerates(*it)
+            && (*it != Hazard::Duplicates || has_only_datagrams)
     });
     if scenario.cluster.protocol.needs_program() {
         // An outside program may rely on its links to clients and services.

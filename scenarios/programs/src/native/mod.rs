@@ -15,6 +15,7 @@
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod exact;
 mod files;
+mod identity;
 mod keeper;
 mod launch;
 mod recorded;
@@ -29,6 +30,7 @@ use std::{env, io};
 use tempfile::TempDir;
 
 use crate::{Event, Input, Instance, Output, Problem, Program, Remark, Tier};
+pub use identity::identity_of_file;
 use keeper::Keeper;
 use launch::Launch;
 
@@ -135,6 +137,12 @@ struct Setup {
 }
 
 impl Program for Native {
+    fn identity(&self) -> Result<Option<String>, String> {
+        identity::of(&self.0.launch)
+            .map(Some)
+            .map_err(|it| it.to_string())
+    }
+
     fn instance(&self) -> Box<dyn Instance> {
         Box::new(Node {
             running: None,

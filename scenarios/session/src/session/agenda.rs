@@ -22,8 +22,6 @@ pub(super) struct Agenda<T> {
     /// The events planned during the run.
     later: BinaryHeap<Reverse<Entry<T>>>,
     sequence: u64,
-    /// The last sequence number of [`plan_early`](Self::plan_early), which is below all others.
-    early_sequence: u64,
     /// The time of the next event, which a session looks up before every step.
     next_at: Option<Instant>,
 }
@@ -38,7 +36,6 @@ impl<T: Copy + Ord> Agenda<T> {
             past: 0,
             later: BinaryHeap::new(),
             sequence: 1 << 32,
-            early_sequence: 0,
             next_at: None,
         }
     }
@@ -48,10 +45,9 @@ impl<T: Copy + Ord> Agenda<T> {
         self.push(at, self.sequence, planned);
     }
 
-    /// Plans an event as if that had been done before everything else.
-    pub(super) fn plan_early(&mut self, at: Instant, planned: T) {
-        self.early_sequence += 1;
-        self.push(at, self.early_sequence, planned);
+    /// Plans an event as if that had been done before everything else, in the order of `rank`.
+    pub(super) fn plan_early(&mut self, at: Instant, rank: u32, planned: T) {
+        self.push(at, rank.into(), planned);
     }
 
     fn push(&mut self, at: Instant, sequence: u64, planned: T) {

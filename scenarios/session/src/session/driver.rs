@@ -5,6 +5,7 @@
 //! the history. Each workload uses its own random streams (`load/NAME/arrivals`, `…/keys`, `…/mix`,
 //! `…/clients`), so that workloads do not affect each other's random choices.
 
+mod bursts;
 mod finals;
 mod free;
 mod names;
@@ -16,6 +17,7 @@ use seedbed_ordered::SortedMap;
 use seedbed_sim::{Distribution, FaultId, Instant, NodeId, Seed, Span, Stream};
 use seedbed_text::words::counted;
 
+pub use self::bursts::Bursts;
 use self::finals::Finals;
 use self::free::FreeClients;
 use self::names::Speller;

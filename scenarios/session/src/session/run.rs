@@ -26,6 +26,7 @@ use super::view_cache::ViewCache;
 use super::{Asked, Injection, Session, event_text, events, insides, judgement, sections, views};
 use crate::bounds::{self, RunSeen};
 use crate::cluster::StepLog;
+use crate::file::model::Step;
 use crate::history::{History, Operation, OperationId};
 use crate::nemesis::{self, Kind};
 use crate::report::{NarratedReport, Report};
@@ -102,6 +103,14 @@ impl Run {
     /// Returns the state, for a caller that steers the run. The run can then no longer be rewound.
     pub(super) fn core_mut(&mut self) -> (&Plan, &mut Core) {
         (&self.plan, Arc::make_mut(&mut self.core))
+    }
+
+    /// Appends a step to the script of a run that has no forks or checkpoints. Returns its index.
+    pub(super) fn add_step(&mut self, step: Step) -> usize {
+        let plan = Arc::get_mut(&mut self.plan).expect("the run has no forks");
+        plan.scenario.steps.push(step);
+        plan.successors.push(Vec::new());
+        plan.successors.len() - 1
     }
 
     /// Takes the next step, if it is due at or before `until`. If a process panics, the run ends

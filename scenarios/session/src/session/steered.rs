@@ -3,18 +3,19 @@
 use std::any::Any;
 
 use seedbed_ordered::SortedSet;
-use seedbed_search::strategy::{Adversary, Strike};
+use seedbed_search::strategy::{Adversary, Move, Strike};
 use seedbed_sim::lockstep::Heard;
 use seedbed_sim::{Disk, FaultId, Instant, NodeId, RecordKind, Seed, TraceLevel};
 
 use super::Session;
+pub use super::driver::Bursts;
 use super::driver::Planned;
 use super::faults::FaultEntry;
 use super::lifecycle::Ending;
 use super::plan::Plan;
 use super::run::Run;
 use crate::cluster::Abort;
-use crate::file::model::{Scenario, TimedFault};
+use crate::file::model::{Scenario, TimedFault, When};
 use seedbed_hosts::Nodes;
 
 /// The number of steps after which a hunted run is cut short.
@@ -52,6 +53,7 @@ pub fn hunt(
     mut scenario: Scenario,
     seed: Seed,
     mut adversary: Adversary,
+    mut bursts: Option<Bursts>,
     planted: &dyn Any,
 ) -> Hunted {
     scenario
@@ -61,30 +63,39 @@ pub fn hunt(
     if let Some(rules) = adversary.message_rules() {
         run.core_mut().1.cluster.choose_fates(rules);
     }
-    let (mut heard, mut triggered, mut kinds) = (Vec::new(), Vec::new(), SortedSet::new());
+    let (mut heard, mut moves, mut kinds) = (Vec::new(), Vec::new(), SortedSet::new());
+    let mut triggered = Triggered {
+        first: run.core_mut().1.lifecycle.faults.len(),
+        strikes: Vec::new(),
+    };
     while run.position() < STEPS_MAX && run.step_hearing(&mut heard) {
         for Heard { record, kind, .. } in heard.drain(..) {
             if matches!(record.kind, RecordKind::Send | RecordKind::Note) {
                 kinds.insert(kind.0);
             }
-            if let Some(strike) = adversary.react(&record, kind) {
-                let lifecycle = &mut run.core_mut().1.lifecycle;
-                let index = lifecycle.faults.len();
-                let entry = FaultEntry::begun(FaultId(0), strike.fault.clone(), strike.at);
-                lifecycle.faults.push(FaultEntry {
-                    id: None,
-                    active: false,
-                    ..entry
-                });
-                lifecycle
-                    .driver
-                    .agenda
-                    .plan_early(strike.at, Planned::FaultBegins(index));
-                lifecycle
-                    .driver
-                    .agenda
-                    .plan_early(strike.until, Planned::FaultEnds(index));
-                triggered.push(timed(strike));
+            moves.extend(adversary.react(&record, kind).map(Move::Strike));
+            let busy_until = run.core_mut().1.cluster.busy_until(record.node);
+            adversary.cue(&record, kind, busy_until, &mut moves);
+        }
+        for reaction in moves.drain(..) {
+            match reaction {
+                Move::Strike(strike) => triggered.add(&mut run, strike),
+                Move::End { at, strike } => triggered.shorten(&mut run, &strike, at),
+                Move::Request(at, _) => {
+                    if let Some(step) = bursts.as_mut().and_then(|it| it.step(&scenario, at))
+                        && let When::At(at) = step.when
+                    {
+                        let index = run.add_step(step.clone());
+                        scenario.steps.push(step);
+                        // In a file, steps come after faults and before the operations of loads.
+                        plan_early(
+                            &mut run,
+                            Instant::ZERO + at,
+                            (1 << 31) + index,
+                            Planned::Step(index),
+                        );
+                    }
+                }
             }
         }
     }
@@ -106,7 +117,9 @@ pub fn hunt(
         .filter(|it| it.id.is_some() && it.by.is_none() && !it.had_no_effect);
     let faults = (fired.count() + fates.len()) as u64;
     // Faults at one instant begin in the order of the list, and the triggered ones were first.
-    scenario.faults.splice(..0, triggered);
+    scenario
+        .faults
+        .splice(..0, triggered.strikes.into_iter().map(timed));
     scenario.messages.extend(fates.into_iter().map(|it| it.1));
     Hunted {
         session: Box::new(run),
@@ -117,10 +130,65 @@ pub fn hunt(
     }
 }
 
+/// The faults that an adversary has added to a run.
+struct Triggered {
+    /// The index of the first among all faults of the run.
+    first: usize,
+    strikes: Vec<Strike>,
+}
+
+impl Triggered {
+    fn add(&mut self, run: &mut Run, strike: Strike) {
+        let (number, faults) = (self.strikes.len(), &mut run.core_mut().1.lifecycle.faults);
+        assert_eq!(
+            faults.len(),
+            self.first + number,
+            "only the adversary adds faults"
+        );
+        faults.push(FaultEntry {
+            id: None,
+            active: false,
+            ..FaultEntry::begun(FaultId(0), strike.fault.clone(), strike.at)
+        });
+        plan_early(
+            run,
+            strike.at,
+            2 * number,
+            Planned::FaultBegins(self.first + number),
+        );
+        self.plan_end(run, number, strike.until);
+        self.strikes.push(strike);
+    }
+
+    fn shorten(&mut self, run: &mut Run, strike: &Strike, until: Instant) {
+        let number = self.strikes.iter().rposition(|it| it == strike);
+        let number = number.expect("the strike was made");
+        if until < strike.until {
+            self.strikes[number].until = until;
+            self.plan_end(run, number, until);
+        }
+    }
+
+    /// The ranks are those that the begins and ends will have in a file.
+    fn plan_end(&self, run: &mut Run, number: usize, at: Instant) {
+        plan_early(
+            run,
+            at,
+            2 * number + 1,
+            Planned::FaultEnds(self.first + number),
+        );
+    }
+}
+
+fn plan_early(run: &mut Run, at: Instant, rank: usize, planned: Planned) {
+    let agenda = &mut run.core_mut().1.lifecycle.driver.agenda;
+    agenda.plan_early(at, rank as u32, planned);
+}
+
 pub fn timed(strike: Strike) -> TimedFault {
     TimedFault {
         at: strike.at.since(Instant::ZERO),
-        until: Some(strike.until.since(Instant::ZERO)),
+        until: (strike.until < Instant::NEVER).then(|| strike.until.since(Instant::ZERO)),
         faults: vec![strike.fault],
         keep_draws: false,
     }

@@ -54,12 +54,14 @@ use std::sync::Arc;
 
 use seedbed_sim::Instant;
 
+pub(crate) use scene::LANES_MAX;
 pub use seedbed_view::draw::canvas::{Anchor, Area, Point, Shape};
 pub(crate) use seedbed_view::draw::charts;
 pub(crate) use seedbed_view::draw::cycle;
 use seedbed_view::draw::scale::Scale;
 pub use seedbed_view::draw::{Look, Paint, Pen, Picture, Theme};
 use seedbed_view::draw::{canvas, page, picture, sections};
+pub(crate) use window::between;
 pub use window::{Around, DrawError, Frame, choose};
 
 use crate::session::Session;

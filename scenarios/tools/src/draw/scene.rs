@@ -16,7 +16,7 @@ use crate::trace::What;
 use crate::view::{AnomalyView, NodeView, View, Window};
 
 /// The maximum number of lanes that fit in a picture.
-const LANES_MAX: usize = 24;
+pub(crate) const LANES_MAX: usize = 24;
 
 /// Collects the facts of a run between two instants. `focus` is the violation to explain.
 pub(super) fn gather(

@@ -100,6 +100,26 @@ fn count_of(count: usize, one: &str, many: &str) -> String {
     }
 }
 
+/// Returns the window between two instants of a run that ended at `ended_at`.
+pub(crate) fn between(
+    from: Option<Instant>,
+    to: Option<Instant>,
+    ended_at: Instant,
+) -> Result<Chosen, DrawError> {
+    let (from, to) = (from.unwrap_or(Instant::ZERO), to.unwrap_or(ended_at));
+    if from >= to && from < ended_at {
+        return Err(DrawError::Reversed { from, to });
+    }
+    checked(
+        Chosen {
+            from,
+            to: to.min(ended_at),
+            focus: None,
+        },
+        ended_at,
+    )
+}
+
 /// Resolves a frame to a window of the run.
 ///
 /// # Errors
@@ -107,28 +127,12 @@ fn count_of(count: usize, one: &str, many: &str) -> String {
 pub fn choose(session: &dyn Session, frame: Frame) -> Result<Chosen, DrawError> {
     let findings = session.findings();
     let ended_at = session.now();
-    let whole = |from: Option<Instant>, to: Option<Instant>| Chosen {
-        from: from.unwrap_or(Instant::ZERO),
-        to: to.unwrap_or(ended_at).min(ended_at),
-        focus: None,
-    };
     match frame {
         Frame::Telling => match findings.first() {
             Some(finding) => Ok(around_anomaly(session, finding)),
-            None => {
-                around_annotations(session).map_or_else(|| checked(whole(None, None), ended_at), Ok)
-            }
+            None => around_annotations(session).map_or_else(|| between(None, None, ended_at), Ok),
         },
-        Frame::Between { from, to } => {
-            let (begin, end) = (from.unwrap_or(Instant::ZERO), to.unwrap_or(ended_at));
-            if begin >= end && begin < ended_at {
-                return Err(DrawError::Reversed {
-                    from: begin,
-                    to: end,
-                });
-            }
-            checked(whole(from, to), ended_at)
-        }
+        Frame::Between { from, to } => between(from, to, ended_at),
         Frame::Around(Around::Anomaly(wanted)) => {
             let found = wanted.checked_sub(1).and_then(|index| findings.get(index));
             match found {

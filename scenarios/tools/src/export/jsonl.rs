@@ -22,6 +22,7 @@ mod line;
 mod read;
 
 pub use line::{Header, Kind, Line, Node, Outcome};
+pub(crate) use read::SourceLine;
 pub use read::{TraceFile, TraceFileError, read};
 
 use seedbed_sim::{Instant, Span};

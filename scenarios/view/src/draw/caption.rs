@@ -135,7 +135,13 @@ impl Pen<'_> {
     /// Writes a wrapped paragraph, indented from the margin by `indent`.
     pub(super) fn paragraph(&mut self, class: &str, text: &str, indent: f64) {
         let x = MARGIN + indent;
-        for line in wrap(text, SIZE, WIDE - MARGIN - x) {
+        // Bold letters are wider.
+        let size = if class.contains("strong") {
+            SIZE * 1.1
+        } else {
+            SIZE
+        };
+        for line in wrap(text, size, WIDE - MARGIN - x) {
             self.canvas
                 .text(class, Point { x, y: self.y }, Anchor::Start, &line);
             self.canvas.end_line();
@@ -346,7 +352,15 @@ fn signs(scene: &Scene, kept: &Kept<'_>) -> Vec<(Sign, &'static str)> {
     } else {
         "its other effects, or the write that it read"
     };
+    // A trace file does not say which operation a message belongs to.
+    let knows_operations = scene.messages.iter().any(|it| it.operation.is_some());
+    let witness = if knows_operations {
+        "from request to response"
+    } else {
+        "led to the violation"
+    };
     let other = match scene.focus {
+        _ if !knows_operations => "message",
         Some(_) => "message of another operation",
         None => "message of an operation",
     };
@@ -360,7 +374,7 @@ fn signs(scene: &Scene, kept: &Kept<'_>) -> Vec<(Sign, &'static str)> {
         (
             has_part(Part::Witness),
             Sign::Arrow("witness", "witness-head"),
-            "from request to response",
+            witness,
         ),
         (
             has_part(Part::SetOff),

@@ -2,7 +2,6 @@
 
 use seedbed_sim::Process;
 
-use super::report::event_line;
 use super::run::Run;
 use crate::Problem;
 
@@ -13,7 +12,7 @@ const FORKS: u64 = 8;
 const RERUNS_MAX: usize = 10;
 
 pub(super) fn check<P: Process>(first: &Run<'_, P>) -> Result<(), Problem> {
-    let start = || Run::hunting(first.hunt, first.world.seed()).logging();
+    let start = || Run::hunting(first.hunt, first.setup).logging();
     let is_same = |run: &Run<'_, P>| {
         run.world.trace().digest() == first.world.trace().digest()
             && run.problem().is_some() == first.problem().is_some()
@@ -47,7 +46,7 @@ fn difference<P: Process>(one: &Run<'_, P>, other: &Run<'_, P>) -> Option<String
         .take_while(|(a, b)| a.heard == b.heard)
         .count();
     let line = |run: &Run<'_, P>| match (run.log().get(same), run.problem()) {
-        (Some(logged), _) => event_line(logged, &run.names()),
+        (Some(logged), _) => logged.line(&run.names()),
         (None, Some(problem)) => problem.to_string(),
         (None, None) => "the run had ended".to_owned(),
     };

@@ -1,23 +1,30 @@
 //! The test runner, which hunts for bugs at one seed after another.
 //!
 //! ```text
-//!   saved seeds, then 1, 2, … ─► run ─► passes ─► … until the events are spent ─► Summary
-//!                                 └───► fails ─► run again ─► shrink ─► save ───► Failure
+//!   saved failures, then seeds 1, 2, … ─► run ─► passes ─► … until the events are spent ─► Summary
+//!                                          └───► fails ─► run again ─► shrink ─► save ───► Failure
 //! ```
 
+mod causes;
 mod determinism;
 mod harness;
+mod log;
 mod report;
 mod run;
+mod saved;
+mod script;
+mod search;
 mod shrink;
+mod trace_file;
+mod watcher;
 
 use seedbed_sim::{
-    Distribution, Invariant, LinkKind, LinkSpec, NodeId, Process, Seed, Span, Stream,
+    Distribution, Invariant, Kind, LinkKind, LinkSpec, NodeId, Process, Span, Stream,
 };
 
 pub use self::report::{Failure, Summary};
-use self::run::Run;
-use crate::{Hazard, problem};
+use self::search::Seeds;
+use crate::{Hazard, Strategy};
 
 type Requests<P> = dyn Fn(&mut Stream, u64) -> <P as Process>::Request;
 type Tuning<P> = dyn Fn(&mut Stream, &mut Vec<<P as Process>::Config>);
@@ -25,7 +32,7 @@ type Tuning<P> = dyn Fn(&mut Stream, &mut Vec<<P as Process>::Config>);
 /// A random search for bugs. Describe the system, and call [`run`](Self::run) in a `#[test]`.
 ///
 /// Each seed has its own faults, network, disks and load. A run fails if an invariant is violated,
-/// or if a node panics or halts.
+/// if a node panics or halts, or if messages flood the network.
 #[must_use = "a hunt does nothing until it is run"]
 pub struct Hunt<P: Process> {
     configs: Vec<P::Config>,
@@ -34,6 +41,7 @@ pub struct Hunt<P: Process> {
     tuning: Option<Box<Tuning<P>>>,
     invariants: Vec<Invariant<P>>,
     hazards: Vec<Hazard>,
+    strategy: Strategy,
     link: LinkSpec,
     duration: Span,
     settle: Option<Span>,
@@ -42,6 +50,7 @@ pub struct Hunt<P: Process> {
     shrinking_events: u64,
     expected_kinds: Vec<&'static str>,
     can_clone: bool,
+    poll: Option<Kind>,
 }
 
 impl<P: Process> Hunt<P> {
@@ -54,7 +63,13 @@ impl<P: Process> Hunt<P> {
             requests: None,
             tuning: None,
             invariants: Vec::new(),
-            hazards: Hazard::ALL.to_vec(),
+            hazards: Vec::from_iter(
+                Hazard::ALL
+                    .iter()
+                    .copied()
+                    .filter(|it| !Hazard::OPTIONAL.contains(it)),
+            ),
+            strategy: Strategy::default(),
             link: LinkSpec::datagram(delay.expect("it is a valid range")),
             duration: Span::from_secs(10),
             settle: None,
@@ -63,12 +78,13 @@ impl<P: Process> Hunt<P> {
             shrinking_events: 3_000_000,
             expected_kinds: Vec::new(),
             can_clone: true,
+            poll: None,
         }
         .without(Hazard::TornWrites)
         .without(Hazard::DiskErrors)
     }
 
-    /// Submits requests to random nodes, between 20 and 500 in a run. `generate` gets the request's
+    /// Submits requests to random nodes, between 20 and 500 in a run, and bursts of them after notes. `generate` gets the request's
     /// number, from 1, which can serve as a unique value.
     pub fn requests<R: Into<P::Request>>(
         mut self,
@@ -99,7 +115,8 @@ impl<P: Process> Hunt<P> {
         self
     }
 
-    /// Adds a class of faults. All are on by default, except torn writes and disk errors.
+    /// Adds a class of faults. All are on by default, except torn writes, disk errors and the
+    /// [optional](Hazard::OPTIONAL) ones.
     pub fn with(mut self, hazard: Hazard) -> Self {
         self.hazards.push(hazard);
         self
@@ -108,6 +125,12 @@ impl<P: Process> Hunt<P> {
     /// Removes a class of faults that the program does not claim to tolerate.
     pub fn without(mut self, hazard: Hazard) -> Self {
         self.hazards.retain(|it| *it != hazard);
+        self
+    }
+
+    /// Sets the way in which seeds become faults. The default is [`Strategy::Coordinated`].
+    pub fn strategy(mut self, strategy: Strategy) -> Self {
+        self.strategy = strategy;
         self
     }
 
@@ -135,7 +158,7 @@ impl<P: Process> Hunt<P> {
 
     /// Sets the time without faults at the end of each run. Requests go on for the first half of
     /// it. The default is a tenth of the duration, or as long as the duration if an invariant is
-    /// checked [at the end](Invariant::at_end).
+    /// checked [at the end](Invariant::at_end). Most runs then stop as soon as such checks hold.
     pub fn settle(mut self, settle: Span) -> Self {
         self.settle = Some(settle);
         self
@@ -166,7 +189,17 @@ impl<P: Process> Hunt<P> {
         self
     }
 
-    pub(crate) fn without_clones(mut self) -> Self {
+    /// Names a kind of timer that only polls. It does not count as an event, and reports omit it
+    /// unless it has an effect.
+    #[doc(hidden)]
+    pub fn polling(mut self, kind: Kind) -> Self {
+        self.poll = Some(kind);
+        self
+    }
+
+    /// Says that the nodes cannot be cloned.
+    #[doc(hidden)]
+    pub fn without_clones(mut self) -> Self {
         self.can_clone = false;
         self
     }
@@ -177,50 +210,11 @@ impl<P: Process> Hunt<P> {
     /// # Errors
     /// Returns the first failure.
     pub fn find(&self) -> Result<Summary, Box<Failure>> {
-        self.search(&[], self.events)
-    }
-
-    /// Tries the seeds in `first`, and then fresh ones for `events`.
-    fn search(&self, first: &[Seed], events: u64) -> Result<Summary, Box<Failure>> {
-        let mut summary = Summary::new(self);
-        for seed in first {
-            self.try_seed(*seed, 0, &mut summary)?;
-        }
-        let limit = summary.events.saturating_add(events);
-        let mut seed = self.first_seed;
-        while summary.events < limit {
-            self.try_seed(Seed(seed), self.shrinking_events / 3, &mut summary)?;
-            seed = seed.wrapping_add(1);
-        }
-        summary.gaps = problem::untested(&self.invariants, &summary.checks);
-        summary.add_gaps(&self.expected_kinds);
-        Ok(summary)
-    }
-
-    /// If the seed fails, up to `spare_events` go into finding one that fails sooner.
-    fn try_seed(
-        &self,
-        seed: Seed,
-        spare_events: u64,
-        summary: &mut Summary,
-    ) -> Result<(), Box<Failure>> {
-        let run = Run::hunting(self, seed).finish();
-        run.add_to(summary);
-        // Some passing seeds are compared too, because a seed that does not repeat is worthless.
-        if run.problem().is_some() || summary.seeds.is_power_of_two() {
-            determinism::check(&run)
-                .map_err(|problem| Box::new(Failure::new(seed, problem, summary)))?;
-        }
-        match run.problem() {
-            Some(problem) => {
-                let sooner = shrink::sooner(&run, problem, spare_events);
-                Err(Box::new(shrink::failure(
-                    sooner.as_ref().unwrap_or(&run),
-                    problem,
-                    summary,
-                )))
-            }
-            None => Ok(()),
-        }
+        let seeds = Seeds {
+            first: self.first_seed,
+            step: 1,
+            may_go_on: &|events| events < self.events,
+        };
+        self.search(&[], &seeds)
     }
 }

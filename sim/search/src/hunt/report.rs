@@ -1,18 +1,19 @@
 //! The results of a hunt, and their text.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt;
 
-use seedbed_sim::{Instant, Process, RecordKind, Seed, describe};
+use seedbed_sim::{Process, Seed};
 
-use super::Hunt;
-use super::run::{EVENTS_MAX, Logged};
-use crate::node::UNNAMED;
-use crate::problem;
-use crate::{Hazard, Problem};
+use super::log::without_idle_polls;
+use super::run::{EVENTS_MAX, Run, Setup};
+use super::script::Script;
+use super::{Hunt, causes, trace_file};
+use crate::{Hazard, Problem, Strategy, problem};
 
-/// The number of events in the chain of causes that a failure shows.
-const CAUSES_MAX: usize = 8;
+/// The number of faults and requests, and of characters in a line, that a report shows.
+pub(super) const INPUTS_MAX: usize = 16;
+const LINE_MAX: usize = 200;
 
 /// What a hunt without a failure has covered.
 #[derive(Clone, Debug, Default)]
@@ -32,6 +33,13 @@ pub struct Summary {
     pub kinds: BTreeMap<&'static str, u64>,
     /// The reasons why the hunt is undecided. It has passed only if there are none.
     pub gaps: Vec<String>,
+    /// The number of saved failures whose replays reached the situation that had failed, and passed.
+    pub replayed: u64,
+    /// The saved failures that no longer reach that situation, and so test nothing. This is no
+    /// failure, because a fix can have the same effect.
+    pub stale: Vec<String>,
+    /// The first and the last fresh seed, and the step between seeds.
+    pub(super) fresh: Option<(u64, u64, u64)>,
     /// How often each invariant was tested.
     pub(super) checks: Vec<u64>,
     pub(super) cut_short: Vec<Seed>,
@@ -52,10 +60,16 @@ pub struct Failure {
     pub inputs: Vec<String>,
     /// The events of the shrunk run, one on each line.
     pub trace: Vec<String>,
-    pub(super) inputs_before: usize,
+    /// The same events as a file that `seedbed draw` and `seedbed explore` open.
+    pub trace_file: String,
+    pub(super) strategy: Strategy,
+    pub(super) script: Option<Script>,
+    /// The line of the saved failure that this one repeats.
+    pub(super) saved_at: Option<usize>,
+    pub(super) inputs_before: Option<usize>,
     pub(super) is_minimal: bool,
-    pub(super) configs: Vec<String>,
-    pub(super) causes: Vec<String>,
+    configs: Vec<String>,
+    causes: Vec<String>,
 }
 
 impl Summary {
@@ -79,8 +93,10 @@ impl Summary {
             self.gaps.push(problem::NO_ACTIVITY.to_owned());
         }
         if let Some(seed) = self.cut_short.first() {
-            self.gaps.push(format!("seed {seed} was cut short after {EVENTS_MAX} events; look for a storm of messages, \
-                 or shorten the duration"));
+            self.gaps.push(format!(
+                "seed {seed} was cut short after {EVENTS_MAX} events; look for a timer that fires \
+                 too often, or shorten the duration"
+            ));
         }
         for kind in expected_kinds
             .iter()
@@ -104,7 +120,22 @@ impl fmt::Display for Summary {
             successes,
             ..
         } = self;
-        writeln!(f, "No failure in {seeds} seeds and {events} events.")?;
+        write!(f, "No failure in {seeds} seeds and {events} events")?;
+        match self.fresh {
+            Some((first, last, 1)) => writeln!(f, " (seeds {first} to {last}).")?,
+            Some((first, last, step)) => {
+                writeln!(f, " (seeds {first} to {last}, in steps of {step}).")?
+            }
+            None => writeln!(f, ".")?,
+        }
+        if self.replayed > 0 || !self.stale.is_empty() {
+            writeln!(
+                f,
+                "Saved failures: {} replayed and passed, {} stale.",
+                self.replayed,
+                self.stale.len()
+            )?;
+        }
         writeln!(
             f,
             "{faults} faults fired, and {successes} of {requests} requests succeeded."
@@ -131,50 +162,124 @@ impl fmt::Display for Summary {
 }
 
 impl Failure {
-    pub(super) fn new(seed: Seed, problem: Problem, summary: &Summary) -> Self {
+    /// Describes a failure that has no run to show.
+    pub(super) fn new(setup: Setup, problem: Problem, summary: &Summary) -> Self {
         Self {
-            seed,
+            seed: setup.seed,
             problem,
             events: summary.events,
             inputs: Vec::new(),
             trace: Vec::new(),
-            inputs_before: 0,
+            trace_file: String::new(),
+            strategy: setup.strategy,
+            script: None,
+            saved_at: None,
+            inputs_before: None,
             is_minimal: true,
             configs: Vec::new(),
             causes: Vec::new(),
         }
+    }
+
+    /// Describes a finished run that has kept its log. It repeats one that had the problem `expected`.
+    pub(super) fn of<P: Process>(run: &Run<'_, P>, expected: &Problem, summary: &Summary) -> Self {
+        let Some(problem) = run.problem() else {
+            let how = format!("A run failed, but did not fail again: {expected}");
+            return Self::new(run.setup, Problem::Nondeterminism(how), summary);
+        };
+        let (names, causes) = (run.names(), causes::of(run));
+        let cause_line = |index: &usize| {
+            let mark = if causes.compared.contains(index) {
+                '*'
+            } else {
+                ' '
+            };
+            format!("{mark} {}", run.log()[*index].line(&names))
+        };
+        let configs = run
+            .nodes()
+            .map(|it| format!("{it}: {:?}", run.world.node_spec(it).config));
+        Self {
+            inputs: Vec::from_iter(run.past_inputs().iter().map(|it| it.describe(&names))),
+            trace: Vec::from_iter(
+                without_idle_polls(run.log())
+                    .iter()
+                    .map(|it| it.line(&names)),
+            ),
+            trace_file: trace_file::text(run, &causes),
+            script: Some(Script::of(run)),
+            configs: configs.filter(|_| run.hunt.tuning.is_some()).collect(),
+            causes: causes.all.iter().map(cause_line).collect(),
+            ..Self::new(run.setup, problem.clone(), summary)
+        }
+    }
+
+    fn write_inputs(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let count = self.inputs.len();
+        match self.inputs_before {
+            _ if self.trace.is_empty() => return Ok(()),
+            _ if count == 0 => return writeln!(f, "\nIt fails without any fault or request."),
+            Some(before) if self.is_minimal => {
+                writeln!(f, "\nFaults and requests, shrunk from {before} to {count}:")?
+            }
+            Some(before) => writeln!(
+                f,
+                "\nFaults and requests, shrunk from {before} to {count} until `shrinking_events` ran out:"
+            )?,
+            None => writeln!(f, "\nFaults and requests:")?,
+        }
+        let omitted = count.saturating_sub(INPUTS_MAX);
+        if omitted > 0 {
+            writeln!(f, "  ({omitted} earlier ones are only in the trace)")?;
+        }
+        self.inputs[omitted..]
+            .iter()
+            .try_for_each(|it| writeln!(f, "  {}", shortened(it)))
+    }
+}
+
+fn shortened(line: &str) -> String {
+    match line.char_indices().nth(LINE_MAX) {
+        Some((end, _)) => format!("{}…", &line[..end]),
+        None => line.to_owned(),
     }
 }
 
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "Seed {} fails: {}", self.seed, self.problem)?;
-        let limit = if self.is_minimal {
-            ""
-        } else {
-            " until `shrinking_events` ran out"
-        };
-        let inputs = format!(
-            "Faults and requests, shrunk from {} to {}{limit}",
-            self.inputs_before,
-            self.inputs.len()
-        );
-        if self.inputs.is_empty() && !self.trace.is_empty() {
-            writeln!(f, "\nIt fails without any fault or request.")?;
+        if !self.configs.is_empty() {
+            writeln!(f, "\nConfigurations:")?;
+            self.configs
+                .iter()
+                .try_for_each(|it| writeln!(f, "  {}", shortened(it)))?;
         }
-        for (title, lines) in [
-            ("Configurations", &self.configs),
-            (&inputs, &self.inputs),
-            ("The last event and its causes", &self.causes),
-        ] {
-            if !lines.is_empty() {
-                writeln!(f, "\n{title}:\n  {}", lines.join("\n  "))?;
-            }
+        self.write_inputs(f)?;
+        if !self.causes.is_empty() {
+            let has_mark = self.causes.iter().any(|it| it.starts_with('*'));
+            let legend = if has_mark {
+                " (the invariant compared the last with those marked *)"
+            } else {
+                ""
+            };
+            writeln!(f, "\nThe events that led to it{legend}:")?;
+            self.causes
+                .iter()
+                .try_for_each(|it| writeln!(f, "{}", shortened(it)))?;
         }
         if let Problem::Panic(_, panic) = &self.problem
             && let Some(backtrace) = &panic.backtrace
         {
-            writeln!(f, "\nThe node's backtrace:\n{backtrace}")?;
+            // The rest is the simulator and the test harness.
+            let backtrace = backtrace.to_string();
+            let own = backtrace
+                .lines()
+                .take_while(|it| !it.contains("seedbed_sim::world"));
+            writeln!(
+                f,
+                "\nThe node's backtrace:\n{}",
+                Vec::from_iter(own).join("\n")
+            )?;
         }
         Ok(())
     }
@@ -188,46 +293,3 @@ impl fmt::Debug for Failure {
 }
 
 impl std::error::Error for Failure {}
-
-/// Returns the chain of causes that ends in the last event. A delivery stands for its send. A node's
-/// latest crash before its event counts as a cause, because it determines what the node knew.
-pub(super) fn causes(log: &[Logged], names: &[String]) -> Vec<String> {
-    let record = |index: usize| &log[index].heard.record;
-    let crash_before = |index: usize| {
-        let node = record(index).node;
-        (0..index).rfind(|it| record(*it).kind == RecordKind::Crash && record(*it).node == node)
-    };
-    let shown: BTreeSet<usize> =
-        std::iter::successors(log.len().checked_sub(1), |it| log[*it].cause())
-            .filter(|it| !matches!(record(*it).kind, RecordKind::Send | RecordKind::Request))
-            .take(CAUSES_MAX)
-            .flat_map(|it| crash_before(it).into_iter().chain([it]))
-            .collect();
-    Vec::from_iter(shown.into_iter().map(|it| event_line(&log[it], names)))
-}
-
-pub(super) fn event_line(logged: &Logged, names: &[String]) -> String {
-    let (record, contents) = (&logged.heard.record, &logged.contents);
-    let (node, peer, detail) = (record.node, record.peer, record.detail);
-    let text = match record.kind {
-        RecordKind::Send => {
-            let left_at = Instant::from_nanos(detail).as_millis_f64();
-            format!("{node} sends to {peer}: {contents} (leaves at {left_at:.3} ms)")
-        }
-        RecordKind::Deliver => format!("{node} gets from {peer}: {contents}"),
-        RecordKind::Invoke => format!("{node} gets request r{detail}: {contents}"),
-        RecordKind::Request => format!("{node} handles r{detail}"),
-        RecordKind::Reply => format!("{node} answers r{detail}: {contents}"),
-        RecordKind::Timer if logged.heard.kind == UNNAMED => format!("{node}: timer"),
-        RecordKind::Crash if !contents.is_empty() => {
-            format!("{node} crashes, and loses {contents}")
-        }
-        RecordKind::Note => format!("{node} notes: {contents}"),
-        _ => describe::event(record, logged.heard.kind, &|it| &names[it.index()]),
-    };
-    timed_line(record.at, &text)
-}
-
-pub(super) fn timed_line(at: Instant, text: &str) -> String {
-    format!("{:>9.3} ms  {text}", at.as_millis_f64())
-}

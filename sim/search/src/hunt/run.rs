@@ -1,24 +1,43 @@
-//! One run of a hunt: a world, its inputs and its invariants.
+//! One run of a hunt: a world, and the faults and requests that it gets.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 
 use seedbed_sim::invariant::Observation;
-use seedbed_sim::lockstep::Heard;
 use seedbed_sim::{
-    Distribution, EventId, Fault, FaultId, Instant, Invariant, Kind, MessageName, MessageSent,
-    NetworkSpec, NodeId, NodeSpec, Observer, Outcome, PathKey, Process, Record, RecordKind,
-    RequestId, ScheduledMessage, Seed, Span, Stream, TraceLevel, World, WorldSpec, describe,
+    Distribution, EventId, Fault, FaultId, Instant, MessageName, MessageSent, NetworkSpec, NodeId,
+    NodeSpec, PathKey, Process, RecordKind, ScheduledMessage, Seed, Span, Stream, TraceLevel,
+    World, WorldSpec, describe,
 };
 
+use super::log::{self, Log, Logged};
+use super::watcher::Watcher;
 use super::{Hunt, Summary};
-use crate::strategy::{Adversary, Strike, Target};
-use crate::{Hazard, Problem, panics, problem};
+use crate::strategy::{Adversary, Move, Strike, Target};
+use crate::{Hazard, Problem, Strategy, panics, problem};
 
 /// The number of events after which a run is cut short.
 pub(super) const EVENTS_MAX: u64 = 500_000;
 
-/// Something that the hunt does to the system. A seed and its inputs determine a run.
+/// The name of the random stream from which all requests of a run are generated.
+pub(super) const REQUESTS: &str = "hunt/requests";
+
+/// Everything that determines a run, apart from its inputs.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Setup {
+    /// The seed of the configurations, and of the inputs that are drawn.
+    pub(super) seed: Seed,
+    /// The seed of the nodes' random numbers and of the messages' delays.
+    pub(super) world: Seed,
+    pub(super) strategy: Strategy,
+    /// The share of the hunt's duration that has faults.
+    pub(super) duration_percent: u64,
+    /// Whether the calm period ends as soon as the checks at the end hold.
+    pub(super) may_end_early: bool,
+    pub(super) events_max: u64,
+}
+
+/// Something that the hunt does to the system.
 #[derive(Clone)]
 pub(super) enum Input<P: Process> {
     Fault(Strike),
@@ -27,6 +46,8 @@ pub(super) enum Input<P: Process> {
         at: Instant,
         node: NodeId,
         number: u64,
+        /// The position in the random stream at which the request was generated.
+        draw: u64,
         request: P::Request,
     },
 }
@@ -38,65 +59,69 @@ enum Due {
     Begin(usize),
     Lift(FaultId),
     RestartHalted,
+    /// The run ends if the checks at the end already hold.
+    EndEarly,
     End,
 }
 
 #[derive(Clone)]
 pub(super) struct Run<'a, P: Process> {
     pub(super) hunt: &'a Hunt<P>,
+    pub(super) setup: Setup,
     pub(super) world: World<P>,
+    pub(super) watcher: Watcher<P>,
     inputs: Vec<Input<P>>,
     agenda: BinaryHeap<Reverse<(Instant, Due)>>,
-    injected: Vec<FaultId>,
+    /// The faults that have begun, by the indices of their inputs.
+    injected: BTreeMap<usize, FaultId>,
+    requests: Stream,
+    request_count: u64,
     watches_nodes: bool,
-    watcher: Watcher<P>,
 }
 
-/// An event, with the `Debug` text of its message, note, request or reply. For a crash, the text
-/// describes the lost data.
-#[derive(Clone)]
-pub(super) struct Logged {
-    pub(super) heard: Heard,
-    pub(super) contents: String,
-    /// Whether the event is the send of a message that has arrived.
-    is_delivered: bool,
-}
+impl Setup {
+    pub(super) fn new(seed: Seed, strategy: Strategy) -> Self {
+        let random = &mut Stream::named(seed, "hunt/calm");
+        Self {
+            duration_percent: strategy.duration_percent(seed),
+            // Some seeds keep the whole calm period, in which a program may relapse.
+            may_end_early: strategy != Strategy::Independent && random.below(16) > 0,
+            ..Self::whole(seed, strategy)
+        }
+    }
 
-#[derive(Clone)]
-struct Watcher<P: Process> {
-    adversary: Option<Adversary>,
-    triggered: Vec<Strike>,
-    invariants: Vec<Invariant<P>>,
-    checks: Vec<u64>,
-    problem: Option<Problem>,
-    /// The node whose handler began last, if the latest step ran one.
-    running: NodeId,
-    halted: Option<NodeId>,
-    requests: u64,
-    successes: u64,
-    kinds: BTreeMap<&'static str, u64>,
-    /// The events up to the problem, if they are kept.
-    log: Option<Vec<Logged>>,
-    /// The positions in the log of the crashes whose nodes are still down.
-    open_crashes: BTreeMap<NodeId, usize>,
-    /// Whether the current step has logged a crash or another fault.
-    has_new_fault: bool,
+    /// Returns the setup of a run in which neither the faults nor the calm end early.
+    pub(super) fn whole(seed: Seed, strategy: Strategy) -> Self {
+        Self {
+            seed,
+            world: seed,
+            strategy,
+            duration_percent: 100,
+            may_end_early: false,
+            events_max: EVENTS_MAX,
+        }
+    }
+
+    fn duration(&self, of_hunt: Span) -> Span {
+        let nanos = u128::from(of_hunt.as_nanos()) * u128::from(self.duration_percent) / 100;
+        Span::from_nanos(nanos as u64)
+    }
 }
 
 impl<'a, P: Process> Run<'a, P> {
     /// Starts a run whose inputs the strategy draws.
-    pub(super) fn hunting(hunt: &'a Hunt<P>, seed: Seed) -> Self {
-        let mut run = Self::replaying(hunt, seed, Vec::new());
+    pub(super) fn hunting(hunt: &'a Hunt<P>, setup: Setup) -> Self {
+        let mut run = Self::replaying(hunt, setup, Vec::new());
         let servers = Vec::from_iter(run.nodes().filter(|it| !hunt.clients.contains(it)));
         let target = Target {
             servers: servers.clone(),
             disks: servers.clone(),
             clients: hunt.clients.clone(),
-            duration: hunt.duration,
+            duration: setup.duration(hunt.duration),
             hazards: hunt.hazards.clone(),
             message_kinds: None,
         };
-        let adversary = Adversary::new(seed, target);
+        let adversary = Adversary::with_strategy(setup.seed, target, setup.strategy);
         if let Some(rules) = adversary.message_rules() {
             run.world.choose_fates(rules);
         }
@@ -114,14 +139,10 @@ impl<'a, P: Process> Run<'a, P> {
     }
 
     /// Starts a run with only these inputs.
-    pub(super) fn replaying(hunt: &'a Hunt<P>, seed: Seed, inputs: Vec<Input<P>>) -> Self {
-        let mut configs = hunt.configs.clone();
-        if let Some(tune) = &hunt.tuning {
-            tune(&mut Stream::named(seed, "hunt/tuning"), &mut configs);
-        }
+    pub(super) fn replaying(hunt: &'a Hunt<P>, setup: Setup, inputs: Vec<Input<P>>) -> Self {
         let nodes = (0..)
             .map(NodeId)
-            .zip(configs)
+            .zip(hunt.configs_at(setup.seed))
             .map(|(id, config)| NodeSpec::new(&id.to_string(), config))
             .collect();
         let spec = WorldSpec {
@@ -129,106 +150,169 @@ impl<'a, P: Process> Run<'a, P> {
             network: NetworkSpec::uniform(hunt.link.clone()),
             trace: TraceLevel::Digest,
         };
-        let healed_at = Instant::ZERO + hunt.duration;
+        let healed_at = Instant::ZERO + setup.duration(hunt.duration);
         let agenda = [
             (healed_at, Due::RestartHalted),
             (healed_at + hunt.settling_time(), Due::End),
         ];
         let mut run = Self {
             hunt,
-            world: World::new(seed, spec),
+            setup,
+            world: World::new(setup.world, spec),
+            watcher: Watcher::new(hunt),
             inputs: Vec::new(),
             agenda: agenda.map(Reverse).into(),
-            injected: Vec::new(),
+            injected: BTreeMap::new(),
+            requests: Stream::named(setup.seed, REQUESTS),
+            request_count: 0,
             watches_nodes: hunt.watches(&Observation::Nodes(&[])),
-            watcher: Watcher {
-                adversary: None,
-                triggered: Vec::new(),
-                invariants: hunt.invariants.clone(),
-                checks: vec![0; hunt.invariants.len()],
-                problem: None,
-                running: NodeId(0),
-                halted: None,
-                requests: 0,
-                successes: 0,
-                kinds: BTreeMap::new(),
-                log: None,
-                open_crashes: BTreeMap::new(),
-                has_new_fault: false,
-            },
         };
-        inputs.into_iter().for_each(|it| run.add(it));
+        if run.may_end_early() {
+            let tenth = Span::from_nanos(hunt.settling_time().as_nanos() / 10);
+            let times = (1..10).map(|tenths| healed_at + tenth.saturating_mul(tenths));
+            run.agenda
+                .extend(times.map(|at| Reverse((at, Due::EndEarly))));
+        }
+        inputs.into_iter().for_each(|it| _ = run.add(it));
         run
     }
 
     /// Makes the run keep its [`log`](Self::log).
     pub(super) fn logging(mut self) -> Self {
-        self.watcher.log = Some(Vec::new());
+        self.watcher.log = Some(Log::new());
         self.world.log_messages();
         self
     }
 
+    /// A calm period of the user's own length is never shortened.
+    fn may_end_early(&self) -> bool {
+        self.setup.may_end_early
+            && self.hunt.settle.is_none()
+            && self.hunt.watches(&Observation::End(&[]))
+    }
+
+    /// Returns the time after which no request is submitted, which is half of the shortest calm.
+    pub(super) fn requests_end(&self) -> Instant {
+        let divisor = if self.may_end_early() { 20 } else { 2 };
+        let calm = Span::from_nanos(self.hunt.settling_time().as_nanos() / divisor);
+        self.healed_at() + calm
+    }
+
+    pub(super) fn healed_at(&self) -> Instant {
+        Instant::ZERO + self.setup.duration(self.hunt.duration)
+    }
+
     /// Adds requests at random times, `count` of them on average while there are faults.
     fn add_requests(&mut self, receivers: &[NodeId], count: u64) {
-        let Some(generate) = &self.hunt.requests else {
-            return;
-        };
-        let random = &mut Stream::named(self.world.seed(), "hunt/requests");
-        let duration = self.hunt.duration.as_nanos();
-        let gaps = Distribution::exponential(
-            Span::from_nanos((duration / count).max(1)).min(Distribution::MAX),
-        )
-        .expect("it is within the limit");
-        let end = Instant::from_nanos(duration + self.hunt.settling_time().as_nanos() / 2);
-        let mut at = Instant::ZERO;
-        for number in 1..=EVENTS_MAX {
-            at += Span::from_micros(1 + random.sample(&gaps).as_nanos() / 1_000);
+        let gap = Span::from_nanos((self.hunt.duration.as_nanos() / count).max(1));
+        let gaps =
+            Distribution::exponential(gap.min(Distribution::MAX)).expect("it is within the limit");
+        let (mut at, end) = (Instant::ZERO, self.requests_end());
+        while self.hunt.requests.is_some() && self.request_count < EVENTS_MAX {
+            at += Span::from_micros(1 + self.requests.sample(&gaps).as_nanos() / 1_000);
             if at >= end {
                 break;
             }
-            let node = *random.pick(receivers).expect("a hunt has nodes");
+            let node = *self.requests.pick(receivers).expect("a hunt has nodes");
+            self.add_request(at, node);
+        }
+    }
+
+    fn add_request(&mut self, at: Instant, node: NodeId) {
+        if let Some(generate) = &self.hunt.requests {
+            self.request_count += 1;
+            let (number, draw) = (self.request_count, self.requests.drawn());
+            let request = generate(&mut self.requests, number);
             self.add(Input::Request {
                 at,
                 node,
                 number,
-                request: generate(random, number),
+                draw,
+                request,
             });
         }
     }
 
-    fn add(&mut self, input: Input<P>) {
+    /// Adds an input that is not in the past, and returns its index.
+    pub(super) fn add(&mut self, input: Input<P>) -> usize {
+        let index = self.inputs.len();
         match &input {
             Input::Fate(_, fate) => self.world.schedule(&[*fate]),
-            _ => self
-                .agenda
-                .push(Reverse((input.at(), Due::Begin(self.inputs.len())))),
+            _ => self.agenda.push(Reverse((input.at(), Due::Begin(index)))),
         }
         self.inputs.push(input);
+        index
+    }
+
+    /// Ends a fault sooner than planned. Its input gets the new end, so a replay gives the same run.
+    pub(super) fn shorten(&mut self, index: usize, until: Instant) {
+        if let Input::Fault(strike) = &mut self.inputs[index]
+            && until < strike.until
+        {
+            strike.until = until;
+            if let Some(&id) = self.injected.get(&index) {
+                self.agenda.push(Reverse((until, Due::Lift(id))));
+            }
+        }
+    }
+
+    fn make(&mut self, reaction: Move) {
+        match reaction {
+            Move::Strike(strike) => _ = self.add(Input::Fault(strike)),
+            Move::End { at, strike } => {
+                let is_it = |input: &Input<P>| matches!(input, Input::Fault(it) if *it == strike);
+                let index = self.inputs.iter().rposition(is_it);
+                self.shorten(index.expect("the strike was made"), at);
+            }
+            Move::Request(at, node) => {
+                let client = self.requests.pick(&self.hunt.clients).copied();
+                self.add_request(at, client.unwrap_or(node));
+            }
+        }
     }
 
     pub(super) fn finish(mut self) -> Self {
-        self.advance(u64::MAX);
+        self.advance_while(|_| true);
         self
     }
 
     /// Runs for about this many events, and returns whether the run can go on.
     pub(super) fn advance(&mut self, events: u64) -> bool {
         let limit = self.events().saturating_add(events);
+        self.advance_while(|run| run.events() < limit)
+    }
+
+    /// Runs as long as `condition` holds, and returns whether the run can go on.
+    pub(super) fn advance_while(&mut self, condition: impl Fn(&Self) -> bool) -> bool {
         let result = panics::catch(|| {
-            while !self.is_over() && self.events() < limit {
+            while !self.is_over() && condition(self) && !panics::has_happened() {
                 self.step();
             }
         });
+        let (is_cut_short, events) = (self.is_cut_short(), self.events());
+        let watcher = &mut self.watcher;
         if let Err(panic) = result {
-            self.watcher
+            watcher
                 .problem
-                .get_or_insert(Problem::Panic(self.watcher.running, panic));
+                .get_or_insert(Problem::Panic(watcher.running, panic));
+        } else if is_cut_short && watcher.sends > events / 4 {
+            let commonest = watcher.kinds.iter().max_by_key(|(_, count)| **count);
+            let (kind, _) = commonest.expect("messages were sent");
+            watcher.problem.get_or_insert(Problem::Flood(kind));
         }
         !self.is_over()
     }
 
+    pub(super) fn has_ended(&self) -> bool {
+        self.agenda.is_empty()
+    }
+
     fn is_over(&self) -> bool {
-        self.agenda.is_empty() || self.watcher.problem.is_some() || self.events() >= EVENTS_MAX
+        self.has_ended() || self.watcher.problem.is_some() || self.is_cut_short()
+    }
+
+    pub(super) fn is_cut_short(&self) -> bool {
+        self.events() >= self.setup.events_max
     }
 
     /// Handles the next input or event. At one instant, inputs come first.
@@ -251,15 +335,21 @@ impl<'a, P: Process> Run<'a, P> {
             self.world.advance_to(at);
             self.perform(due);
         }
-        if std::mem::take(&mut self.watcher.has_new_fault) {
-            self.log_crash_losses();
+        if let Some(log) = &mut self.watcher.log {
+            log.update_crashes(&self.world);
         }
-        while let Some(strike) = self.watcher.triggered.pop() {
+        // The strikes of one step begin in reverse order, which the runs of saved seeds depend on.
+        while let Some(strike) = self.watcher.strikes.pop() {
             self.add(Input::Fault(strike));
+        }
+        for reaction in std::mem::take(&mut self.watcher.moves) {
+            self.make(reaction);
         }
         if let Some(node) = self.watcher.halted.take() {
             let why = self.world.halt_reason(node).unwrap_or_default();
-            if !(self.hunt.hazards.contains(&Hazard::DiskErrors) && self.has_disk_errors(node)) {
+            let is_excused =
+                self.hunt.hazards.contains(&Hazard::DiskErrors) && self.has_disk_errors(node);
+            if !is_excused && !panics::has_happened() {
                 self.watcher
                     .problem
                     .get_or_insert(Problem::Halt(node, why.to_owned()));
@@ -267,19 +357,9 @@ impl<'a, P: Process> Run<'a, P> {
         }
     }
 
-    /// Logs the data lost in each crash. Until the node restarts, another fault can change the loss.
-    fn log_crash_losses(&mut self) {
-        let log = self.watcher.log.as_mut().expect("a fault was logged");
-        self.watcher.open_crashes.retain(|node, index| {
-            let losses = self.world.disk(*node).crash_losses();
-            losses
-                .map(|it| log[*index].contents = it.join(", "))
-                .is_some()
-        });
-    }
-
     fn has_disk_errors(&self, node: NodeId) -> bool {
-        self.world.faults().iter().any(|it| matches!(&it.fault, Fault::Disk(fault) if fault.node == node && fault.kind.name().ends_with("-error")))
+        let mut faults = self.world.faults().iter().map(|it| &it.fault);
+        faults.any(|it| Hazard::of(it) == Some(Hazard::DiskErrors) && it.nodes() == [node])
     }
 
     fn perform(&mut self, due: Due) {
@@ -288,11 +368,10 @@ impl<'a, P: Process> Run<'a, P> {
         match due {
             Due::Begin(index) => match &self.inputs[index] {
                 Input::Fault(strike) => {
-                    let id = world
-                        .inject(strike.fault.clone(), watcher)
-                        .expect("the strategy draws valid faults");
-                    self.injected.push(id);
-                    self.agenda.push(Reverse((strike.until, Due::Lift(id))));
+                    let (until, fault) = (strike.until, strike.fault.clone());
+                    let id = self.inject(fault);
+                    self.injected.insert(index, id);
+                    self.agenda.push(Reverse((until, Due::Lift(id))));
                 }
                 Input::Request {
                     node,
@@ -300,32 +379,68 @@ impl<'a, P: Process> Run<'a, P> {
                     request,
                     ..
                 } => {
-                    let (id, _) = world.invoke(
-                        *node,
-                        request.clone(),
-                        PathKey::of_name("request", *number),
-                        watcher,
-                    );
+                    let path = PathKey::of_name("request", *number);
+                    let (id, _) = world.invoke(*node, request.clone(), path, watcher);
                     watcher.requests += 1;
                     watcher.log_contents(request);
                     watcher.check(&Observation::Request(id, request));
                 }
                 Input::Fate(..) => unreachable!("the world applies fates"),
             },
-            Due::Lift(id) => world.lift(id, watcher).expect("the fault is active"),
+            Due::Lift(id) => self.lift(id),
             Due::RestartHalted => {
                 for node in nodes {
-                    if world.halt_reason(node).is_some() {
-                        world
-                            .inject(Fault::Crash { node }, watcher)
-                            .and_then(|id| world.lift(id, watcher))
-                            .expect("the node exists");
+                    if self.world.halt_reason(node).is_some() {
+                        let id = self.inject(Fault::Crash { node });
+                        self.lift(id);
                     }
                 }
             }
-            Due::End => watcher.check(&Observation::End(&Vec::from_iter(
-                nodes.map(|it| world.process(it)),
-            ))),
+            Due::EndEarly => {
+                let nodes = Vec::from_iter(nodes.map(|it| world.process(it)));
+                let (invariants, checks) = (&mut watcher.invariants.clone(), &mut watcher.checks);
+                if problem::check_all(invariants, checks, &Observation::End(&nodes)).is_ok() {
+                    self.agenda.clear();
+                }
+            }
+            Due::End => {
+                let nodes = Vec::from_iter(nodes.map(|it| world.process(it)));
+                watcher.check(&Observation::End(&nodes));
+                self.agenda.clear();
+            }
+        }
+    }
+
+    fn inject(&mut self, fault: Fault) -> FaultId {
+        let event = EventId(self.world.trace().count() + 1);
+        let id = self.world.inject(fault.clone(), &mut self.watcher);
+        self.log_fault(event, &fault);
+        id.expect("a hunt has only valid faults")
+    }
+
+    /// Lifts a fault, unless it was shortened and has already ended.
+    fn lift(&mut self, id: FaultId) {
+        if let Some(active) = self.world.faults().iter().find(|it| it.id == id) {
+            let (event, fault) = (
+                EventId(self.world.trace().count() + 1),
+                active.fault.clone(),
+            );
+            self.world
+                .lift(id, &mut self.watcher)
+                .expect("the fault is active");
+            self.log_fault(event, &fault);
+        }
+    }
+
+    fn log_fault(&mut self, event: EventId, fault: &Fault) {
+        let nodes = self.nodes();
+        if let Some(logged) = self.watcher.log.as_mut().and_then(|log| log.get_mut(event)) {
+            assert!(matches!(
+                logged.record().kind,
+                RecordKind::Fault | RecordKind::Lift
+            ));
+            let names = Vec::from_iter(nodes.map(|it| it.to_string()));
+            (logged.contents, logged.nodes) = (describe::fault(fault, &names), fault.nodes());
         }
     }
 
@@ -334,7 +449,7 @@ impl<'a, P: Process> Run<'a, P> {
     }
 
     pub(super) fn events(&self) -> u64 {
-        self.world.trace().count()
+        self.world.trace().count() - self.watcher.polls
     }
 
     pub(super) fn problem(&self) -> Option<&Problem> {
@@ -342,7 +457,7 @@ impl<'a, P: Process> Run<'a, P> {
     }
 
     pub(super) fn log(&self) -> &[Logged] {
-        self.watcher.log.as_deref().unwrap_or_default()
+        self.watcher.log.as_ref().map_or(&[], |it| &it.events)
     }
 
     /// Returns the inputs so far, in chronological order. Replaying them gives the same run.
@@ -350,8 +465,8 @@ impl<'a, P: Process> Run<'a, P> {
         let mut inputs = self.inputs.clone();
         let key = |it: MessageName| (it.from, it.to, it.kind, it.number);
         let departure = |it: &MessageSent| {
-            let send = self.log().get(log_index(it.sent_by)?)?;
-            Some((key(it.name), send.heard.record.at))
+            let send = self.log().get(log::position(it.sent_by)?)?;
+            Some((key(it.name), send.record().at))
         };
         let departures = self
             .world
@@ -359,37 +474,29 @@ impl<'a, P: Process> Run<'a, P> {
             .map(|all| BTreeMap::from_iter(all.iter().filter_map(departure)));
         inputs.retain_mut(|input| match (input, &departures) {
             // After shrinking, the message may be sent at a different time, or not at all.
-            (Input::Fate(at, fate), Some(departures)) => {
+            (Input::Fate(at, fate), Some(departures)) if fate.message.after == Instant::ZERO => {
                 let left_at = departures.get(&key(fate.message));
                 left_at.inspect(|it| *at = **it).is_some()
             }
-            (Input::Fate(..), None) => true,
+            (Input::Fate(..), _) => true,
             (other, _) => other.at() <= self.world.now(),
         });
-        inputs.extend(
-            self.world
-                .chosen_fates()
-                .into_iter()
-                .map(|(at, fate)| Input::Fate(at, fate)),
-        );
+        let chosen = self.world.chosen_fates().into_iter();
+        inputs.extend(chosen.map(|(at, fate)| Input::Fate(at, fate)));
         inputs.sort_by_key(Input::at);
         inputs
     }
 
     pub(super) fn add_to(&self, summary: &mut Summary) {
         let effects = self.world.effects();
-        let faults = self
-            .injected
-            .iter()
-            .filter(|it| effects.of_fault(**it))
-            .count();
+        let faults = self.injected.values().filter(|it| effects.of_fault(**it));
         summary.seeds += 1;
         summary.events += self.events();
-        summary.faults += (faults + self.world.chosen_fates().len()) as u64;
+        summary.faults += (faults.count() + self.world.chosen_fates().len()) as u64;
         summary.requests += self.watcher.requests;
         summary.successes += self.watcher.successes;
-        if self.events() >= EVENTS_MAX {
-            summary.cut_short.push(self.world.seed());
+        if self.is_cut_short() {
+            summary.cut_short.push(self.setup.seed);
         }
         for (kind, count) in &self.watcher.kinds {
             *summary.kinds.entry(kind).or_default() += count;
@@ -405,6 +512,14 @@ impl<'a, P: Process> Run<'a, P> {
 }
 
 impl<P: Process> Hunt<P> {
+    pub(super) fn configs_at(&self, seed: Seed) -> Vec<P::Config> {
+        let mut configs = self.configs.clone();
+        if let Some(tune) = &self.tuning {
+            tune(&mut Stream::named(seed, "hunt/tuning"), &mut configs);
+        }
+        configs
+    }
+
     fn watches(&self, observation: &Observation<'_, P>) -> bool {
         self.invariants.iter().any(|it| it.watches(observation))
     }
@@ -421,7 +536,7 @@ impl<P: Process> Hunt<P> {
 }
 
 impl<P: Process> Input<P> {
-    fn at(&self) -> Instant {
+    pub(super) fn at(&self) -> Instant {
         match self {
             Self::Fault(Strike { at, .. }) | Self::Fate(at, _) | Self::Request { at, .. } => *at,
         }
@@ -429,120 +544,20 @@ impl<P: Process> Input<P> {
 
     pub(super) fn describe(&self, names: &[String]) -> String {
         let what = match self {
-            Self::Fault(it) => format!(
-                "{}, for {}",
-                describe::fault(&it.fault, names),
-                it.until.since(it.at)
-            ),
+            Self::Fault(Strike { at, until, fault }) => {
+                let fault = describe::fault(fault, names);
+                if *until == Instant::NEVER {
+                    format!("{fault}, for good")
+                } else {
+                    format!("{fault}, for {}", until.since(*at))
+                }
+            }
+            Self::Fate(_, fate) if fate.message.after > Instant::ZERO => {
+                format!("from here on, {}", describe::scheduled_message(fate, names))
+            }
             Self::Fate(_, fate) => describe::scheduled_message(fate, names),
             Self::Request { node, request, .. } => format!("request to {node}: {request:?}"),
         };
-        super::report::timed_line(self.at(), &what)
-    }
-}
-
-impl Logged {
-    /// Returns the position of the event's cause in the log.
-    pub(super) fn cause(&self) -> Option<usize> {
-        log_index(self.heard.record.cause)
-    }
-}
-
-fn log_index(event: EventId) -> Option<usize> {
-    (event.0 as usize).checked_sub(1)
-}
-
-impl<P: Process> Watcher<P> {
-    fn check(&mut self, observation: &Observation<'_, P>) {
-        if self.problem.is_none() {
-            self.problem =
-                problem::check_all(&mut self.invariants, &mut self.checks, observation).err();
-        }
-    }
-
-    fn open_log(&mut self) -> Option<&mut Vec<Logged>> {
-        self.log.as_mut().filter(|_| self.problem.is_none())
-    }
-
-    fn log_contents(&mut self, contents: &dyn std::fmt::Debug) {
-        if let Some(last) = self.open_log().and_then(|it| it.last_mut()) {
-            last.contents = format!("{contents:?}");
-        }
-    }
-
-    /// Marks the last event, a delivery, if its message has arrived before.
-    fn log_repeat(&mut self) {
-        if let Some((last, earlier)) = self.open_log().and_then(|it| it.split_last_mut())
-            && let Some(send) = last.cause().and_then(|it| earlier.get_mut(it))
-            && send.heard.record.kind == RecordKind::Send
-            && std::mem::replace(&mut send.is_delivered, true)
-        {
-            last.contents += " (a repeat)";
-        }
-    }
-}
-
-impl<P: Process> Observer<P> for Watcher<P> {
-    fn on_record(&mut self, event: EventId, record: &Record, kind: Kind) {
-        match record.kind {
-            RecordKind::Send | RecordKind::Note => *self.kinds.entry(kind.0).or_default() += 1,
-            RecordKind::Halt => self.halted = Some(record.node),
-            RecordKind::Boot
-            | RecordKind::Deliver
-            | RecordKind::Timer
-            | RecordKind::Synced
-            | RecordKind::Request
-            | RecordKind::Reply => self.running = record.node,
-            _ => {}
-        }
-        if let Some(adversary) = &mut self.adversary {
-            self.triggered.extend(adversary.react(record, kind));
-        }
-        if let Some(log) = self.open_log() {
-            log.push(Logged {
-                heard: Heard {
-                    event,
-                    record: *record,
-                    kind,
-                    hash: 0,
-                },
-                contents: String::new(),
-                is_delivered: false,
-            });
-            let index = log.len() - 1;
-            match record.kind {
-                RecordKind::Crash => _ = self.open_crashes.insert(record.node, index),
-                RecordKind::Boot => _ = self.open_crashes.remove(&record.node),
-                _ => {}
-            }
-            self.has_new_fault |= matches!(record.kind, RecordKind::Crash | RecordKind::Fault);
-        }
-    }
-
-    fn on_hash(&mut self, _: EventId, hash: u64) {
-        if let Some(last) = self.open_log().and_then(|it| it.last_mut()) {
-            last.heard.hash = hash;
-        }
-    }
-
-    fn on_send(&mut self, _: EventId, _: NodeId, _: NodeId, message: &P::Message) {
-        self.log_contents(message);
-    }
-
-    fn on_message(&mut self, _: EventId, from: NodeId, to: NodeId, message: &P::Message) {
-        self.log_contents(message);
-        self.log_repeat();
-        self.check(&Observation::Message(from, to, message));
-    }
-
-    fn on_reply(&mut self, _: EventId, _: Instant, id: RequestId, outcome: Outcome<P::Reply>) {
-        self.successes += u64::from(matches!(outcome, Outcome::Ok(_)));
-        self.log_contents(&outcome);
-        self.check(&Observation::Reply(id, &outcome));
-    }
-
-    fn on_note(&mut self, _: EventId, _: Instant, node: NodeId, note: &P::Note) {
-        self.log_contents(note);
-        self.check(&Observation::Note(node, note));
+        log::timed_line(self.at(), &what)
     }
 }

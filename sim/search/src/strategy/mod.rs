@@ -2,10 +2,12 @@
 //! `seedbed sweep --hunt` and [`Hunt`](crate::Hunt) both use it.
 //!
 //! ```text
-//!   seed ─┬─► conditions   slow, lossy or duplicating links and slow syncs, for the whole run
-//!         └─► either a storm of faults at random times,
-//!             or the isolation or overload of one node after another,
-//!             or rules     such as "crash a node soon after it sends a `vote`"
+//!   seed ─┬─► a partition that moves at cues, with restarts, on an otherwise healthy network
+//!         ├─► or slow, lossy or duplicating links and slow syncs for the whole run, and
+//!         │      a storm of faults at random times,
+//!         │      or the isolation or overload of one node after another,
+//!         │      or rules such as "crash a node soon after it sends a `vote`"
+//!         └─► and bursts of requests at cues
 //! ```
 //!
 //! Every quantity is drawn on a logarithmic scale, and anew for each seed, because each bug needs
@@ -14,18 +16,65 @@
 //! Everything that the strategy does is an ordinary fault with a start and an end, or the fate of a
 //! numbered message. A run can therefore be written down, repeated without the strategy, and shrunk.
 
+mod cues;
+mod optional;
 mod rules;
 mod storm;
 
 use std::sync::Arc;
 
-use seedbed_sim::{Fault, Instant, Kind, NodeId, Record, Seed, Span, Stream};
+use seedbed_sim::{
+    DiskFaultKind, Fault, InFlight, Instant, Kind, NodeId, Record, Seed, Span, Stream,
+};
 
+use self::cues::Cues;
+pub(crate) use self::cues::MOMENT;
+pub use self::cues::Move;
 pub use self::rules::MessageRules;
 use self::rules::NodeRules;
 
 /// The length of a phase, in a run of up to ten seconds.
 const PHASE_MS: u64 = 2_000;
+
+/// A way of turning seeds into faults. A seed gives the same run under one strategy in every version.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Strategy {
+    /// Each fault is drawn by itself.
+    Independent,
+    /// Half of the seeds instead combine partitions, restarts and requests at the moments when the
+    /// program makes progress.
+    #[default]
+    Coordinated,
+}
+
+impl Strategy {
+    /// All strategies.
+    pub const ALL: &[Self] = &[Self::Independent, Self::Coordinated];
+
+    /// Returns the strategy's name in files and options.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Independent => "independent",
+            Self::Coordinated => "coordinated",
+        }
+    }
+
+    fn moves_partition(self, seed: Seed) -> bool {
+        self == Self::Coordinated && Stream::named(seed, "hunt/moves").below(2) == 0
+    }
+
+    /// Returns the share of its duration for which a run of the test runner has faults. Among
+    /// independent faults, the later ones often repair what the earlier ones broke.
+    pub(crate) fn duration_percent(self, seed: Seed) -> u64 {
+        let random = &mut Stream::named(seed, "hunt/length");
+        if self == Self::Independent || self.moves_partition(seed) || random.below(4) == 0 {
+            100
+        } else {
+            logarithmic(random, 20, 50)
+        }
+    }
+}
 
 /// A class of faults that a program may claim to tolerate. Messages can always be delayed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -47,6 +96,12 @@ pub enum Hazard {
     TornWrites,
     /// Reads, writes and syncs report errors.
     DiskErrors,
+    /// Clocks run up to 5% fast or slow.
+    DriftingClocks,
+    /// One node restarts with an empty disk.
+    LostDisks,
+    /// A minority of the nodes crashes, and is still down at the end of the run.
+    MinorityDown,
 }
 
 impl Hazard {
@@ -60,7 +115,13 @@ impl Hazard {
         Self::WrongClocks,
         Self::TornWrites,
         Self::DiskErrors,
+        Self::DriftingClocks,
+        Self::LostDisks,
+        Self::MinorityDown,
     ];
+
+    /// The hazards that no hunt has unless they are switched on.
+    pub const OPTIONAL: &[Self] = &[Self::DriftingClocks, Self::LostDisks, Self::MinorityDown];
 
     /// Returns the hazard's name in reports.
     pub fn name(self) -> &'static str {
@@ -73,7 +134,32 @@ impl Hazard {
             Self::WrongClocks => "wrong clocks",
             Self::TornWrites => "torn or reordered writes",
             Self::DiskErrors => "disk errors",
+            Self::DriftingClocks => "drifting clocks",
+            Self::LostDisks => "lost disks",
+            Self::MinorityDown => "a minority that stays down",
         }
+    }
+
+    /// Returns the hazard that a fault of a hunt belongs to, or `None` if it only delays messages.
+    pub(crate) fn of(fault: &Fault) -> Option<Self> {
+        Some(match fault {
+            Fault::Cut { in_flight, .. } | Fault::Partition { in_flight, .. } => {
+                return (*in_flight == InFlight::Lost).then_some(Self::Losses);
+            }
+            Fault::Delay { .. } | Fault::Jitter { .. } | Fault::Reorder { .. } => return None,
+            Fault::Loss { .. } => Self::Losses,
+            Fault::Duplicate { .. } => Self::Duplicates,
+            Fault::Pause { .. } => Self::Pauses,
+            Fault::ClockOffset { .. } => Self::WrongClocks,
+            Fault::ClockDrift { .. } => Self::DriftingClocks,
+            Fault::Replace { .. } => Self::LostDisks,
+            Fault::Disk(fault) => match fault.kind {
+                DiskFaultKind::Slow { .. } => Self::SlowDisks,
+                DiskFaultKind::Crashes(_) => Self::TornWrites,
+                _ => Self::DiskErrors,
+            },
+            _ => Self::Crashes,
+        })
     }
 }
 
@@ -106,7 +192,8 @@ struct Scaled {
 pub struct Strike {
     /// The start of the fault.
     pub at: Instant,
-    /// The end of the fault, which is after its start and within the target's duration.
+    /// The end of the fault, which is after its start and within the target's duration. It is
+    /// [`Instant::NEVER`] for [`Hazard::MinorityDown`].
     pub until: Instant,
     /// The fault.
     pub fault: Fault,
@@ -118,6 +205,7 @@ pub struct Adversary {
     seed: Seed,
     target: Arc<Scaled>,
     style: Style,
+    cues: Option<Cues>,
 }
 
 #[derive(Clone, Debug)]
@@ -126,15 +214,28 @@ enum Style {
     Storm,
     Rotation,
     Overload,
+    MovingPartition,
 }
 
 impl Adversary {
-    /// Draws the adversary of a seed.
+    /// Draws the adversary of a seed under [`Strategy::Independent`].
     pub fn new(seed: Seed, target: Target) -> Self {
+        Self::with_strategy(seed, target, Strategy::Independent)
+    }
+
+    /// Draws the adversary of a seed. Its host must call both [`react`](Self::react) and
+    /// [`cue`](Self::cue) for every event.
+    pub fn with_strategy(seed: Seed, target: Target, strategy: Strategy) -> Self {
         assert!(!target.servers.is_empty(), "a hunt needs a node to aim at");
+        let has_partition = strategy.moves_partition(seed) && target.servers.len() > 2;
+        // Requests make the nodes' logs differ, which hides the bugs that need them to be equal.
+        let has_bursts = has_partition
+            || strategy == Strategy::Coordinated
+                && Stream::named(seed, "hunt/bursts").below(2) == 0;
         let random = &mut Stream::named(seed, "hunt/style");
         // Without crashes, partitions must do the work of deposing one leader after another.
         let style = match random.below(100) {
+            _ if has_partition => Style::MovingPartition,
             ..30 if !target.hazards.contains(&Hazard::Crashes) => Style::Rotation,
             93.. if target.servers.len() > 1 => Style::Overload,
             85.. => Style::Storm,
@@ -164,20 +265,24 @@ impl Adversary {
             seed,
             target: target.into(),
             style,
+            cues: has_bursts.then(|| Cues::new(seed, has_partition)),
         }
     }
 
-    /// Returns the faults that are known before the run, in the order of their starts.
+    /// Returns the faults that are known before the run.
     pub fn planned_faults(&self) -> Vec<Strike> {
         let (seed, target) = (self.seed, &*self.target);
-        let short_faults = match self.style {
-            Style::Rules(_) => Vec::new(),
-            Style::Storm => storm::faults(seed, target),
-            Style::Rotation => storm::rotation(seed, target),
-            // The other nodes must be healthy to get ahead of the overloaded one.
-            Style::Overload => return storm::overloads(seed, target),
+        let conditions = || storm::conditions(seed, target);
+        let mut strikes = match self.style {
+            Style::Rules(_) => conditions(),
+            Style::Storm => [conditions(), storm::faults(seed, target)].concat(),
+            Style::Rotation => [conditions(), storm::rotation(seed, target)].concat(),
+            // In these two, the other nodes must be healthy to get ahead.
+            Style::Overload => storm::overloads(seed, target),
+            Style::MovingPartition => Vec::new(),
         };
-        [storm::conditions(seed, target), short_faults].concat()
+        strikes.extend(optional::faults(seed, target));
+        strikes
     }
 
     /// Returns the rules for single messages, if this seed has any.
@@ -191,13 +296,25 @@ impl Adversary {
     pub fn react(&mut self, record: &Record, kind: Kind) -> Option<Strike> {
         match &mut self.style {
             Style::Rules(rules) => rules.react(&self.target, record, kind),
-            Style::Storm | Style::Rotation | Style::Overload => None,
+            _ => None,
+        }
+    }
+
+    /// Adds the moves that an event cues. The event's node is busy until `busy_until`.
+    #[inline]
+    pub fn cue(&mut self, record: &Record, kind: Kind, busy_until: Instant, moves: &mut Vec<Move>) {
+        if let Some(cues) = &mut self.cues {
+            cues.react(&self.target, (record, kind), busy_until, moves);
         }
     }
 
     /// Returns this seed's rate of requests, as a percentage of the usual rate.
     pub fn load_percent(&self) -> u64 {
-        logarithmic(&mut Stream::named(self.seed, "hunt/load"), 20, 500)
+        match self.style {
+            // Bursts supply the requests that matter. Others would only bring every node up to date.
+            Style::MovingPartition => 20,
+            _ => logarithmic(&mut Stream::named(self.seed, "hunt/load"), 20, 500),
+        }
     }
 }
 

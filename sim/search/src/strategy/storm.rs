@@ -243,11 +243,7 @@ fn fault(random: &mut Stream, target: &Scaled) -> Option<Fault> {
             nodes.truncate(1 + random.below(nodes.len() as u64) as usize);
             (Hazard::Crashes, Fault::SiteDown { nodes })
         }
-        10 => {
-            let nanos =
-                logarithmic(random, 1, 10_000) as i64 * random.pick(&[-1_000_000, 1_000_000])?;
-            (Hazard::WrongClocks, Fault::ClockOffset { node, nanos })
-        }
+        10 => (Hazard::WrongClocks, wrong_clock(random, node)),
         _ => {
             let kinds = [
                 DiskFaultKind::ReadErrors,
@@ -268,6 +264,15 @@ fn fault(random: &mut Stream, target: &Scaled) -> Option<Fault> {
         }
     };
     target.tolerates(hazard).then_some(fault)
+}
+
+pub(super) fn wrong_clock(random: &mut Stream, node: NodeId) -> Fault {
+    let millis = logarithmic(random, 1, 10_000) as i64;
+    let unit = random
+        .pick(&[-1_000_000, 1_000_000])
+        .expect("there are two");
+    let nanos = millis * unit;
+    Fault::ClockOffset { node, nanos }
 }
 
 /// Draws whether a partition loses messages or only delays them.

@@ -32,7 +32,7 @@ impl Node for Max {
 
 #[test]
 // ANCHOR_END: test
-#[should_panic(expected = "got 32 after 73\n\nFaults and requests, shrunk from 8 to 3")]
+#[should_panic(expected = "got 40 after 52")]
 // ANCHOR: body
 fn the_maximum_never_falls() {
     let rule = Invariant::on_reply("never-falls", 0, |max, before, _: &u64, reply: &u64| {

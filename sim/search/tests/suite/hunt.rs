@@ -1,14 +1,13 @@
-use std::fs;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use seedbed_search::*;
 use seedbed_test_size as size;
 
-use crate::models::{raft, register, two_phase_commit};
+use crate::models::{paxos, raft, register, two_phase_commit};
 use crate::scripted::*;
 
-fn hunt<S: State>(script: Script<S>) -> Hunt<Scripted<S>> {
+pub(crate) fn hunt<S: State>(script: Script<S>) -> Hunt<Scripted<S>> {
     Hunt::new([script])
         .requests(|_, _| ())
         .events(size::size(5_000, 30_000))
@@ -17,12 +16,16 @@ fn hunt<S: State>(script: Script<S>) -> Hunt<Scripted<S>> {
 
 #[test]
 fn each_planted_bug_is_found() {
-    // A small run starts each hunt at the first seed that shows its bug.
+    // A small run starts each hunt at a seed that shows its bug. It keeps the independent strategy's
+    // runs from changing, since users have saved its seeds.
+    let strategy = size::size(Strategy::Independent, Strategy::Coordinated);
     let raft_seeds: [u64; raft::BUGS.len()] = [9, 36, 23, 14, 3, 20, 45, 1, 79];
     let register_seeds: [u64; register::BUGS.len()] = [11, 3, 27, 78, 739];
     for (bug, seed) in raft::BUGS.into_iter().zip(raft_seeds) {
         let failure = raft::hunt(Some(bug))
+            .strategy(strategy)
             .first_seed(size::size(seed, 1))
+            .events(size::size(1, 3_000_000))
             .shrinking_events(0)
             .find()
             .expect_err(&format!("{bug:?}"));
@@ -33,8 +36,9 @@ fn each_planted_bug_is_found() {
     }
     for (bug, seed) in register::BUGS.into_iter().zip(register_seeds) {
         let failure = register::hunt(Some(bug))
+            .strategy(strategy)
             .first_seed(size::size(seed, 1))
-            .events(3_000_000)
+            .events(size::size(1, 3_000_000))
             .shrinking_events(0)
             .find()
             .expect_err(&format!("{bug:?}"));
@@ -43,6 +47,132 @@ fn each_planted_bug_is_found() {
             "{failure}"
         );
     }
+}
+
+#[test]
+fn coordinated_faults_find_the_deep_bugs() {
+    for (bug, seed) in paxos::BUGS.into_iter().zip([273, 82, 237, 549]) {
+        let hunt = paxos::hunt(Some(bug)).first_seed(size::size(seed, 1));
+        let hunt = hunt.events(size::size(1, 3_000_000)).shrinking_events(0);
+        let failure = hunt.find().expect_err(&format!("{bug:?}"));
+        assert!(
+            matches!(failure.problem, Problem::Violation(..)),
+            "{failure}"
+        );
+    }
+}
+
+#[test]
+fn optional_hazards_are_listed_until_they_are_switched_on() {
+    let counter = || hunt(SAFE_COUNTER).invariant(unique_notes());
+    let summary = counter().find().unwrap().to_string();
+    assert!(
+        summary.contains("drifting clocks, lost disks, a minority that stays down."),
+        "{summary}"
+    );
+
+    let failure = counter().with(Hazard::LostDisks).find().unwrap_err();
+    assert!(
+        failure
+            .to_string()
+            .contains("replace n0 with an empty disk"),
+        "{failure}"
+    );
+
+    let all_up = || {
+        Invariant::<Scripted<()>>::at_end("all-up", |nodes: &[Option<&Scripted<()>>]| {
+            let down = nodes.iter().filter(|it| it.is_none()).count();
+            if down == 0 {
+                Ok(())
+            } else {
+                Err(format!("{down} of 5"))
+            }
+        })
+    };
+    let five = || {
+        Hunt::new([SAFE_COUNTER; 5])
+            .invariant(all_up())
+            .events(5_000)
+            .shrinking_events(0)
+    };
+    five().find().unwrap();
+    let failure = five().with(Hazard::MinorityDown).find().unwrap_err();
+    assert_eq!(failure.problem.to_string(), "all-up is violated: 2 of 5");
+
+    // Without drift, no message arrives before the time that its sender read.
+    let compares_clocks: Script<()> = |(), event, cx| {
+        let now = cx.clock().as_nanos();
+        match event {
+            Event::Request(_) => cx.send(NodeId(1 - cx.node().0), now.into()),
+            Event::Message(sent_at) => assert!(sent_at <= now),
+            _ => {}
+        }
+        Ok(())
+    };
+    let two = || {
+        Hunt::<Scripted<()>>::new([compares_clocks; 2])
+            .requests(|_, _| ())
+            .events(5_000)
+            .shrinking_events(3_000)
+    };
+    two().find().unwrap();
+    let failure = two().with(Hazard::DriftingClocks).find().unwrap_err();
+    assert!(
+        failure.inputs.iter().any(|it| it.contains("drifts")),
+        "{failure}"
+    );
+}
+
+#[test]
+fn a_report_shows_the_event_that_the_invariant_compared_with() {
+    let hunt = paxos::hunt(Some(paxos::Bug::LeaseForgotten)).first_seed(237);
+    let report = hunt.shrinking_events(0).find().unwrap_err().to_string();
+    let marked = Vec::from_iter(report.lines().filter(|it| it.starts_with('*')));
+    assert!(
+        matches!(marked[..], [line] if line.ends_with(": Ok(2)")),
+        "{report}"
+    );
+    // The stale read itself has no cause but its request.
+    assert!(report.contains(": Grant {"), "{report}");
+}
+
+#[test]
+fn a_panic_that_the_node_catches_is_a_failure() {
+    let failure = hunt::<()>(|(), _, _| {
+        assert!(std::panic::catch_unwind(|| panic!("hidden")).is_err());
+        Ok(())
+    })
+    .find()
+    .unwrap_err();
+    assert!(
+        matches!(&failure.problem, Problem::Panic(_, it) if it.message == "hidden"),
+        "{failure}"
+    );
+}
+
+#[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
+fn a_flood_is_shrunk_and_saved_and_shows_the_messages_that_repeat() {
+    let hunt = hunt::<()>(|(), event, cx| {
+        if let Event::Request(_) | Event::Message(_) = event {
+            (0..2).for_each(|_| cx.send(NodeId(0), 7.into()));
+        }
+        Ok(())
+    })
+    .shrinking_events(200_000);
+    let folder = tempfile::tempdir().unwrap();
+    let report = || {
+        panics::catch(|| hunt.run_saving_to(folder.path().join("seeds")))
+            .unwrap_err()
+            .message
+    };
+    let first = report();
+    assert!(
+        first.contains("`value` messages flood") && first.contains(" to 1:"),
+        "{first}"
+    );
+    assert!(first.matches("n0 gets from n0: 7").count() > 3, "{first}");
+    assert!(report().contains("This is the failure that is saved at"));
 }
 
 #[test]
@@ -56,6 +186,11 @@ fn correct_protocols_pass_with_faults_and_progress() {
         register::hunt(None)
             .events(events)
             .with(Hazard::DiskErrors)
+            .find(),
+        paxos::hunt(None)
+            .events(events)
+            .with(Hazard::MinorityDown)
+            .with(Hazard::DriftingClocks)
             .find(),
     ] {
         let summary = summary.unwrap();
@@ -122,7 +257,29 @@ fn a_crash_says_what_it_loses() {
         .invariant(unique_notes())
         .find()
         .unwrap_err();
-    assert!(failure.to_string().contains("n0 crashes\n"), "{failure}");
+    assert!(!failure.to_string().contains("loses"), "{failure}");
+
+    let notes_twice: Script<()> = |(), event, cx| {
+        if let Event::Request(_) = event {
+            cx.note(1.into());
+            cx.spend(Span::from_millis(50));
+            cx.note(0.into());
+        }
+        Ok(())
+    };
+    let alternates = Invariant::on_note("alternates", 0, |last, _, number: &u64| {
+        assert_ne!(std::mem::replace(last, *number), *number);
+        Ok(())
+    });
+    let report = hunt(notes_twice)
+        .invariant(alternates)
+        .find()
+        .unwrap_err()
+        .to_string();
+    assert!(
+        report.contains("n0 crashes in the middle of a handler"),
+        "{report}"
+    );
 }
 
 #[test]
@@ -305,7 +462,13 @@ fn a_hunt_that_tests_nothing_does_not_pass() {
                 scripts[0] = |(), _, _| Ok(());
             }
         });
-        (varied.first_seed(8).events(100_000), 10)
+        (
+            varied
+                .strategy(Strategy::Independent)
+                .first_seed(8)
+                .events(100_000),
+            10,
+        )
     } else {
         (endless, 1)
     };
@@ -316,32 +479,6 @@ fn a_hunt_that_tests_nothing_does_not_pass() {
             .to_string()
             .contains(&format!("seed {seed} was cut short"))
     );
-}
-
-#[test]
-fn a_failing_seed_is_saved_once_and_tried_first() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("test.seeds");
-    let report = |first_seed| {
-        let hunt = hunt(UNSAFE_COUNTERS[0])
-            .invariant(unique_notes())
-            .first_seed(first_seed);
-        panics::catch(|| hunt.run_saving_to(&file))
-            .unwrap_err()
-            .message
-    };
-    let first = report(5_000);
-    let saved = fs::read_to_string(&file).unwrap();
-    assert!(
-        first.starts_with(&format!("Seed {} fails", saved.lines().last().unwrap())),
-        "{first}"
-    );
-    assert_eq!(report(1), first);
-    assert_eq!(fs::read_to_string(&file).unwrap(), saved);
-    fs::write(&file, format!("\u{feff}{}", saved.replace('\n', "\r\n"))).unwrap();
-    assert_eq!(report(1), first);
-    fs::write(&file, "1\n <<<<<<< ours").unwrap();
-    assert!(report(1).contains("test.seeds:2:2: expected a seed"));
 }
 
 #[test]

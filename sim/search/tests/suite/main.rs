@@ -4,4 +4,5 @@ mod exhaustive;
 mod first_test;
 mod hunt;
 mod models;
+mod saved;
 mod scripted;

@@ -24,7 +24,7 @@ pub(super) const DIAGRAM: Panel = Panel {
         let selected = lab.selected_node().id;
         let hits = diagram::draw_labelled(
             canvas.theme,
-            &lab.view,
+            &lab.view.nodes,
             (&lab.snapshot.diagram, &lab.lesson.labels),
             (selected, lab.lesson.is_shown),
             area,

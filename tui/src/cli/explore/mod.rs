@@ -6,6 +6,7 @@ mod desktop;
 pub(super) mod lesson;
 mod plain;
 mod preferences_file;
+pub(super) mod recorded;
 mod terminal;
 
 pub use desktop::Desktop;
@@ -67,6 +68,9 @@ pub(super) fn explore(
     given_seed: Option<u64>,
     options: &Options,
 ) -> anyhow::Result<()> {
+    if let Some(run) = recorded::open(argument, given_seed)? {
+        return recorded::explore(env, &run, options);
+    }
     let variant = read(env, argument)?;
     // Apply the settings here so that an invalid one is reported in full. The lab has only one line
     // for errors.
@@ -213,11 +217,7 @@ fn start(
     theme: Option<Theme>,
     parent: Parent,
 ) -> anyhow::Result<(Host, PreferencesFile)> {
-    ensure!(
-        io::stdin().is_terminal() && io::stdout().is_terminal(),
-        "this needs a terminal; `{0} list`, `{0} run SCENARIO` and `{0} explore SCENARIO --plain` work without one",
-        env.program()
-    );
+    require_terminal(env)?;
     let file = PreferencesFile::read(preferences_file::default_path())?;
     let theme = theme.unwrap_or_else(|| default_theme(&file));
     let mut model = Model::new(SMALLEST, theme, parent);
@@ -226,6 +226,15 @@ fn start(
     host.program = env.program();
     host.opens_panels = file.opens_panels;
     Ok((host, file))
+}
+
+fn require_terminal(env: &Environment) -> anyhow::Result<()> {
+    ensure!(
+        io::stdin().is_terminal() && io::stdout().is_terminal(),
+        "this needs a terminal; `{0} list`, `{0} run SCENARIO` and `{0} explore SCENARIO --plain` work without one",
+        env.program()
+    );
+    Ok(())
 }
 
 /// Returns the theme in which the lab would open.

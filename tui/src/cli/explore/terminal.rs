@@ -164,7 +164,7 @@ fn await_answer(host: &mut Host, deadline: Instant) -> Flow {
 }
 
 /// Waits up to `wait` for input, and then returns all pending input.
-fn read(wait: Duration) -> io::Result<Vec<Input>> {
+pub(super) fn read(wait: Duration) -> io::Result<Vec<Input>> {
     let mut inputs = Vec::new();
     let mut deadline = Instant::now() + wait;
     while event::poll(deadline.saturating_duration_since(Instant::now()))? {

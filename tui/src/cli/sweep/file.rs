@@ -12,11 +12,63 @@ use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
-use seedbed_scenarios::sweep::{FileHeader, FileLine, Reader, merge};
+use seedbed_scenarios::search::hunt::Strategy;
+use seedbed_scenarios::sweep::{Counter, FileHeader, FileLine, Gap, Reader, Tally, merge};
 
 /// The maximum length of a line. A sweep's lines are a few hundred bytes long, so a file with
 /// longer lines is not a sweep file.
 const LINE_BYTES_MAX: u64 = 1 << 20;
+
+/// A line after the header.
+pub(super) enum Entry {
+    Seeds(Box<FileLine>),
+    Gap(Gap),
+}
+
+impl Entry {
+    fn read(reader: &mut Reader, text: &str) -> Result<Self, String> {
+        match Gap::from_json(text) {
+            Some(gap) => reader.take_gap(gap).map(|()| Self::Gap(gap)),
+            None => reader.take_file_line(text).map(|it| Self::Seeds(it.into())),
+        }
+    }
+
+    pub(super) fn add_to(&self, tally: &mut Tally) {
+        match self {
+            Self::Seeds(line) => tally.add_file_line(line),
+            Self::Gap(gap) => tally.add_gap(*gap),
+        }
+    }
+
+    /// Returns the lines that a file gets for this entry, through its `counter` if it has counts.
+    pub(super) fn lines(&self, counter: Option<&mut Counter>) -> Vec<String> {
+        match (self, counter) {
+            (Self::Seeds(line), None) => vec![line.to_json()],
+            (Self::Seeds(line), Some(counter)) => {
+                counter.add(line).iter().map(FileLine::to_json).collect()
+            }
+            (Self::Gap(gap), counter) => last_counts(counter)
+                .into_iter()
+                .chain([gap.to_json()])
+                .collect(),
+        }
+    }
+}
+
+/// Returns the line of the seeds that a counter still holds.
+pub(super) fn last_counts(counter: Option<&mut Counter>) -> Option<String> {
+    Some(counter?.finish()?.to_json())
+}
+
+/// Returns the strategy with which a hunt's file was begun, if the file has a seed.
+pub(super) fn strategy_of(path: &Path) -> Option<Strategy> {
+    let mut lines = Lines::open(Some(path).filter(|it| it.is_file())?).ok()?;
+    lines.header().ok()?;
+    FileLine::from_json(&lines.next().ok()??.text)
+        .ok()?
+        .hunt?
+        .known_strategy()
+}
 
 /// A file to which lines are appended.
 pub(super) struct LineFile {
@@ -57,14 +109,15 @@ pub(super) struct Resumed {
     pub(super) file: LineFile,
     /// A reader that was initialised with the file's header and has consumed all complete lines.
     pub(super) reader: Reader,
+    pub(super) header: FileHeader,
     /// The last complete line and its line number.
     pub(super) last: Option<(u64, FileLine)>,
     /// The length in bytes of the header and the complete lines.
     whole_bytes: u64,
 }
 
-/// Opens a file to resume it, or creates it if it does not exist. Passes every complete line to
-/// `each`. If the header names the same scenario with a different hash, the caller must compare the
+/// Opens a file to resume it, or creates it if it does not exist. Adds every complete line to
+/// `tally`. If the header names the same scenario with a different hash, the caller must compare the
 /// runs.
 ///
 /// # Errors
@@ -73,17 +126,17 @@ pub(super) struct Resumed {
 pub(super) fn resume(
     path: &Path,
     header: &FileHeader,
-    each: impl FnMut(&FileLine),
+    tally: &mut Tally,
 ) -> anyhow::Result<Resumed> {
     if !path.exists() {
-        return create(path, header, false)?.read(header, each);
+        return create(path, header, false)?.read(header, tally);
     }
     if !path.is_file() {
         bail!("{} is not a regular file", path.display());
     }
     let file = File::options().read(true).write(true).open(path);
     let file = file.with_context(|| format!("can't resume {}", path.display()))?;
-    LineFile::locked(file, path)?.read(header, each)
+    LineFile::locked(file, path)?.read(header, tally)
 }
 
 impl Resumed {
@@ -104,6 +157,12 @@ impl Resumed {
 fn same_sweep(found: &FileHeader, wanted: &FileHeader) -> Result<(), String> {
     if let Some(reason) = found.other_settings(wanted) {
         return Err(reason);
+    }
+    if found.tests_another_program(wanted) {
+        return Err(
+            "the program under test has changed since this sweep began; --force starts over"
+                .to_owned(),
+        );
     }
     if found.scenario_hash != wanted.scenario_hash {
         if found.scenario != wanted.scenario {
@@ -164,12 +223,12 @@ impl LineFile {
         ))
     }
 
-    /// Reads the file as part of the sweep that `header` describes, and passes every complete line
-    /// to `each`.
+    /// Reads the file as part of the sweep that `header` describes, and adds every complete line
+    /// to `tally`. A gap at the end does not count, because its seeds come next.
     pub(super) fn read(
         mut self,
         header: &FileHeader,
-        mut each: impl FnMut(&FileLine),
+        tally: &mut Tally,
     ) -> anyhow::Result<Resumed> {
         let mut lines = self.lines()?;
         let first = lines.next()?;
@@ -184,28 +243,36 @@ impl LineFile {
                 whole_bytes: self.file.stream_position()?,
                 file: self,
                 reader: Reader::new(header.header.clone()),
+                header: header.clone(),
                 last: None,
             });
         };
         let found = lines.told(&first.text)?;
         same_sweep(&found, header).map_err(|why| anyhow::anyhow!("{}: {why}", lines.place()))?;
-        let mut reader = Reader::new(found.header);
+        let mut reader = Reader::new(found.header.clone());
         let (mut whole_bytes, mut last) = (lines.bytes, None);
         // A line without a newline counts as torn, even if the rest of it is complete.
         while let Some(raw) = lines.next()?.filter(|raw| raw.is_whole) {
-            let line = match reader.take_file_line(&raw.text) {
-                Ok(line) => line,
+            if Gap::from_json(&raw.text).is_some() && lines.is_at_end()? {
+                break;
+            }
+            let entry = match Entry::read(&mut reader, &raw.text) {
+                Ok(entry) => entry,
                 // A torn line may have gained a newline if the file system filled in the rest of
                 // the file.
                 Err(_) if lines.is_at_end()? && FileLine::from_json(&raw.text).is_err() => break,
                 Err(why) => bail!("{}: {why}", lines.place()),
             };
-            each(&line);
-            (whole_bytes, last) = (lines.bytes, Some((lines.number, line)));
+            entry.add_to(tally);
+            whole_bytes = lines.bytes;
+            if let Entry::Seeds(line) = entry {
+                last = Some((lines.number, *line));
+            }
         }
         Ok(Resumed {
             file: self,
             reader,
+            header: found,
             last,
             whole_bytes,
         })
@@ -323,12 +390,12 @@ impl Lines {
     pub(super) fn next_checked(
         &mut self,
         reader: &mut Reader,
-    ) -> anyhow::Result<Option<(String, FileLine)>> {
+    ) -> anyhow::Result<Option<(String, Entry)>> {
         let checked = match self.next()? {
             None => merge::missing(reader).map_or(Ok(None), Err),
-            Some(raw) if raw.is_whole => reader
-                .take_file_line(&raw.text)
-                .map(|line| Some((raw.text, line))),
+            Some(raw) if raw.is_whole => {
+                Entry::read(reader, &raw.text).map(|it| Some((raw.text, it)))
+            }
             Some(_) => {
                 Err("the file ends in the middle of a line: continue it with --resume".to_owned())
             }

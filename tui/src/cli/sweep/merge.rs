@@ -5,12 +5,12 @@ use std::path::PathBuf;
 
 use anyhow::{Context, bail, ensure};
 use seedbed_scenarios::file::Scenario;
-use seedbed_scenarios::search::hunt::Hunt;
-use seedbed_scenarios::sweep::{FileHeader, Header, Reader, Repeat, Tally, Until, merge};
+use seedbed_scenarios::sweep::{Counter, FileHeader, Header, Reader, Repeat, Tally, Until, merge};
 
-use super::file::Lines;
+use super::HuntOptions;
+use super::file::{self, Entry, Lines};
 use super::runner::Runner;
-use crate::cli::output::OutputFile;
+use crate::cli::output::{OutputFile, tell};
 use crate::cli::source::Source;
 use crate::cli::{Environment, workers};
 
@@ -45,6 +45,7 @@ pub(super) fn merge_files(
             bail!("{}:1: {reason} like {}", part.name, parts[0].name);
         }
     }
+    let under_test = same_program(&parts)?;
     let plan = match plan(&parts) {
         Ok(plan) => plan,
         Err(refused) if has_several_versions(&parts) => {
@@ -54,7 +55,7 @@ pub(super) fn merge_files(
         Err(refused) => return Err(refused.into()),
     };
     let mut whole = parts[0].header.clone();
-    whole.header = plan.whole;
+    (whole.header, whole.under_test) = (plan.whole, under_test);
     let mut tally = Tally::for_file(&whole);
     let Some(out) = out else {
         copy(&whole, &plan.order, &mut parts, &mut tally, &mut |_| Ok(()))?;
@@ -81,6 +82,31 @@ pub(super) fn merge_files(
         Some(error) => Err(error),
         None => written.map(|()| tally),
     }
+}
+
+/// Checks that the files do not come from two programs under test, and returns the one that all name.
+fn same_program(parts: &[Shard]) -> anyhow::Result<Option<String>> {
+    let Some(known) = parts.iter().find(|it| it.header.under_test.is_some()) else {
+        return Ok(None);
+    };
+    if let Some(other) = parts
+        .iter()
+        .find(|it| it.header.tests_another_program(&known.header))
+    {
+        bail!(
+            "{}:1: this sweep tested another program than {}",
+            other.name,
+            known.name
+        );
+    }
+    if let Some(older) = parts.iter().find(|it| it.header.under_test.is_none()) {
+        tell(&format!(
+            "warning: {} does not identify its program, which may not be that of {}",
+            older.name, known.name
+        ));
+        return Ok(None);
+    }
+    Ok(known.header.under_test.clone())
 }
 
 fn plan(parts: &[Shard]) -> Result<merge::Plan, merge::Refused> {
@@ -112,14 +138,20 @@ fn update(env: &Environment, parts: &mut [Shard]) -> anyhow::Result<()> {
         )
     })?;
     let current = Header::new(&first.scenario, &text, &scenario, first.seeds, first.until);
-    let runner = Runner {
-        effects: seedbed_scenarios::sweep::EffectTally::default(),
-        scenario: &scenario,
-        jobs: workers::count(None),
-        repeat: Repeat::Once,
-        hunt: first.hunt.as_ref().map(|_| Hunt::new(&scenario)),
+    let runner = |part: &Shard| -> anyhow::Result<_> {
+        let options = part.header.hunt.as_ref().map(|scope| HuntOptions {
+            hazards: scope.options(),
+            strategy: file::strategy_of(part.lines.path()),
+        });
+        Ok(Runner {
+            effects: seedbed_scenarios::sweep::EffectTally::default(),
+            scenario: &scenario,
+            jobs: workers::count(None),
+            repeat: Repeat::Once,
+            hunt: options.map(|it| it.hunt(&scenario)).transpose()?,
+        })
     };
-    let current = runner.header(current, first.settings.clone());
+    let current = runner(&parts[0])?.header(current, first.settings.clone());
     ensure!(
         current.expectations == first.expectations,
         "its expectations have changed since"
@@ -132,7 +164,8 @@ fn update(env: &Environment, parts: &mut [Shard]) -> anyhow::Result<()> {
             .header
             .scenario_hash
             .clone_from(&current.scenario_hash);
-        let contents = runner.rerun(&part.header, part.header.own_seeds(), &mut part.lines)?;
+        let contents =
+            runner(part)?.rerun(&part.header, part.header.own_seeds(), &mut part.lines)?;
         part.lines = Lines::new(part.lines.path(), contents);
         part.lines.header()?;
     }
@@ -163,19 +196,26 @@ fn copy(
     emit: &mut dyn FnMut(&str) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
     emit(&whole.to_json())?;
-    let mut is_enough = false;
+    let (mut is_enough, mut counter) = (false, whole.counts.then(Counter::default));
     for index in order {
         let part = &mut parts[*index];
         let mut reader = Reader::new(part.header.header.clone());
-        while let Some((text, line)) = part.lines.next_checked(&mut reader)? {
+        while let Some((text, entry)) = part.lines.next_checked(&mut reader)? {
             // Later shards could not know that an earlier shard would find the first failure. Their
             // lines are still validated, but are omitted from the output.
-            if !is_enough {
-                emit(&text)?;
-                tally.add_file_line(&line);
+            if is_enough {
+                continue;
             }
-            is_enough |= whole.until == Until::First && line.failing;
+            let lines = if whole.counts {
+                entry.lines(counter.as_mut())
+            } else {
+                vec![text]
+            };
+            lines.iter().try_for_each(|it| emit(it))?;
+            entry.add_to(tally);
+            is_enough =
+                whole.until == Until::First && matches!(entry, Entry::Seeds(line) if line.failing);
         }
     }
-    Ok(())
+    file::last_counts(counter.as_mut()).map_or(Ok(()), |it| emit(&it))
 }

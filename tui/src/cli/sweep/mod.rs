@@ -10,26 +10,27 @@ mod runner;
 mod search;
 
 use std::num::NonZeroUsize;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::time::Instant;
 
 use anyhow::{Context, bail};
 use clap::{Arg, ArgAction, ArgMatches, Command};
 use seedbed_lab::text::explore_command_for;
 use seedbed_scenarios::file::Scenario;
-use seedbed_scenarios::search::hunt::Hunt;
+use seedbed_scenarios::programs::native;
 use seedbed_scenarios::session::determinism::Difference;
 use seedbed_scenarios::sweep::{
-    EffectTally, FileHeader, Header, Repeat, SeedResult, Seeds, Shard, Tally, Until,
+    Counter, EffectTally, FileHeader, Gap, Header, Repeat, SeedResult, Seeds, Shard, Tally, Until,
 };
 
-pub(super) use self::search::SearchOptions;
+pub(super) use self::search::{HuntOptions, SearchOptions};
 use super::arguments::{Format, wildcards};
 use super::exit::Exit;
 use super::finding;
 use super::output::{OutputFile, print_as, tell};
 use super::source::Source;
 use super::{Environment, progress, workers};
-use file::LineFile;
+use file::{Entry, LineFile};
 use runner::Runner;
 
 /// The parameters of a requested sweep.
@@ -101,44 +102,80 @@ pub(super) fn sweep(env: &Environment, request: &Request) -> anyhow::Result<Exit
         jobs,
         repeat: request.repeat,
         effects: EffectTally::default(),
-        hunt: request.search.hunt.then(|| Hunt::new(&scenario)),
+        hunt: hunt_options(request)?
+            .map(|it| it.hunt(&scenario))
+            .transpose()?,
     };
-    let header = runner.header(header, request.settings.clone());
+    let mut header = runner.header(header, request.settings.clone());
+    header.counts = request.search.counts;
+    if request.out.is_some() {
+        header.under_test = under_test(env, &scenario)?;
+    }
     let mut tally = Tally::for_file(&header);
     let begun = begin(request, &header, &text, &mut tally, &runner)?;
-    let rest = Seeds {
-        from: begun.next_seed,
-        to: header.own_seeds().to,
-    };
-    let mut out = begun.file;
     let mut difference: Option<(u64, Box<Difference>)> = None;
+    let mut out = begun.file;
     if !begun.is_complete {
+        let rest = Seeds {
+            from: begun.next_seed,
+            to: header.own_seeds().to,
+        };
+        let (mut counter, mut next_seed) = (header.counts.then(Counter::default), rest.from);
+        let mut add = |entry: Entry| {
+            entry.add_to(&mut tally);
+            let lines = out.as_ref().map(|_| entry.lines(counter.as_mut()));
+            out.iter_mut()
+                .zip(lines)
+                .try_for_each(|(file, lines)| lines.iter().try_for_each(|it| file.add(it)))
+        };
         let bar = progress::bar(
             header.own_seeds().count(),
             rest.from - header.own_seeds().from,
         );
+        let (started_at, mut failing) = (Instant::now(), 0);
         let take = |ran: SeedResult| {
-            if let Some(file) = &mut out {
-                file.add(&ran.line.to_json())?;
-            }
-            tally.add_file_line(&ran.line);
-            if let Some(found) = ran.difference {
-                difference.get_or_insert((ran.line.seed, found));
-            }
+            let (seed, has_failed) = (ran.line.seed, ran.line.failing);
+            add(Entry::Seeds(ran.line.into()))?;
+            difference = difference
+                .take()
+                .or(ran.difference.map(|found| (seed, found)));
+            (next_seed, failing) = (seed + 1, failing + u64::from(has_failed));
             bar.inc(1);
-            let (_, failing) = tally.counts();
             if failing > 0 && bar.position().is_multiple_of(16) {
                 bar.set_message(format!(", {failing} failing"));
             }
+            let is_late = request
+                .search
+                .seconds
+                .is_some_and(|it| started_at.elapsed().as_secs() >= it);
+            if is_late && !has_failed && next_seed < rest.to {
+                add(Entry::Gap(Gap::new(Seeds {
+                    from: next_seed,
+                    ..rest
+                })))?;
+                bail!(OutOfTime);
+            }
             Ok(())
         };
-        let run = |seed| runner.run(&header, seed);
-        let swept = workers::run_all((rest, header.until), jobs, run, take);
+        let swept = workers::run_all(
+            (rest, header.until),
+            jobs,
+            |seed| runner.run(&header, seed),
+            take,
+        );
         bar.finish_and_clear();
-        swept?;
-        let to = header.own_seeds().from + tally.counts().0;
+        swept.or_else(|error| error.downcast().map(|OutOfTime| ()))?;
+        if let Some((file, line)) = out.as_mut().zip(file::last_counts(counter.as_mut())) {
+            file.add(&line)?;
+        }
         if runner.hunt.is_none() {
-            for warning in runner.effects.warnings(&scenario, Seeds { to, ..rest }) {
+            for warning in runner.effects.warnings(
+                &scenario,
+                Seeds {
+                    to: next_seed,
+                    ..rest
+                },
+            ) {
                 tell(&format!("warning: {warning}"));
             }
         }
@@ -172,6 +209,48 @@ pub(super) fn sweep(env: &Environment, request: &Request) -> anyhow::Result<Exit
         )
     });
     finish(env, &tally, request.format, &example.unwrap_or_default())
+}
+
+/// Stops the workers of a hunt that has reached its time limit.
+#[derive(Debug)]
+struct OutOfTime;
+
+impl std::fmt::Display for OutOfTime {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("the time limit was reached")
+    }
+}
+
+/// Returns the options of a hunt. One that is resumed keeps the strategy with which it began.
+fn hunt_options(request: &Request) -> anyhow::Result<Option<HuntOptions>> {
+    let mut options = request.search.faults.clone();
+    if let Some(path) = request
+        .out
+        .as_ref()
+        .filter(|_| request.existing == Existing::Resume)
+        && let Some(own) = file::strategy_of(path)
+        && options.strategy.replace(own).is_some_and(|it| it != own)
+    {
+        bail!(
+            "{}:2: this is a hunt with --strategy {}",
+            path.display(),
+            own.name()
+        );
+    }
+    Ok(request.search.hunt.then_some(options))
+}
+
+/// Identifies the outside program of a scenario, or this program if it has the scenario's own protocol.
+fn under_test(env: &Environment, scenario: &Scenario) -> anyhow::Result<Option<String>> {
+    let identity = if let Some(program) = env.records().and_then(|it| it.program()) {
+        program.identity().map_err(anyhow::Error::msg)
+    } else if scenario.cluster.protocol.has_foreign_nodes() {
+        let own = std::env::current_exe().and_then(|it| native::identity_of_file(&it));
+        own.map(Some).map_err(Into::into)
+    } else {
+        Ok(None)
+    };
+    identity.context("can't read the program under test")
 }
 
 /// Returns the text and the scenario of a source, with the settings applied.
@@ -211,15 +290,16 @@ fn begin(
         let file = file::create(path, header, replace)?;
         return Ok(from_the_beginning(Some(file)));
     }
-    let mut resumed = file::resume(path, header, |line| tally.add_file_line(line))?;
-    let found = resumed.reader.header();
+    let mut resumed = file::resume(path, header, tally)?;
+    let found = &resumed.header;
     let is_same_scenario =
         found.scenario_hash == header.scenario_hash || found.hashes_text(scenario_text);
-    let mut is_current = is_same_scenario;
+    // If an older file does not identify its program under test, only all its runs can.
+    let mut is_current = is_same_scenario && found.under_test == header.under_test;
     // A change to the program can alter a seed's run without changing the version number, so rerun
     // the last recorded seed.
     if is_same_scenario && let Some((number, recorded)) = &resumed.last {
-        let line = runner.run(header, recorded.seed).line;
+        let line = runner.run(header, recorded.last_seed()).line;
         if line.digest != recorded.digest {
             bail!(
                 "{}:{number}: seed {} no longer gives the recorded result: the program has changed; --force starts over",
@@ -229,7 +309,7 @@ fn begin(
         }
         // The same run can produce different verdicts or measures if the code that computes them
         // has since been fixed.
-        is_current = line == *recorded;
+        is_current &= header.counts || line == *recorded;
     }
     if !is_current {
         let recorded_seeds = Seeds {
@@ -243,9 +323,7 @@ fn begin(
         })?;
         resumed.file.replace(contents)?;
         *tally = Tally::for_file(header);
-        resumed = resumed
-            .file
-            .read(header, |line| tally.add_file_line(line))?;
+        resumed = resumed.file.read(header, tally)?;
     }
     Ok(Begun {
         next_seed: resumed.reader.next_seed(),
@@ -261,12 +339,24 @@ pub(super) fn merge(
     out: Option<&OutputFile>,
     format: Format,
 ) -> anyhow::Result<Exit> {
-    finish(
-        env,
-        &merge::merge_files(env, &wildcards::expand(paths), out)?,
-        format,
-        "",
-    )
+    let paths = wildcards::expand(paths);
+    let tally = merge::merge_files(env, &paths, out)?;
+    let exit = finish(env, &tally, format, "")?;
+    let summary = tally.summary();
+    if let Some(seed) = summary.first_failing.filter(|_| format == Format::Text) {
+        let name = search::failure_file(&summary.scenario, Some(seed));
+        let folders = paths
+            .iter()
+            .filter_map(|it| it.parent())
+            .chain([Path::new("")]);
+        if let Some(saved) = folders.map(|it| it.join(&name)).find(|it| it.is_file()) {
+            print_as(
+                format,
+                &format!("saved as  {}, by the seed's shard\n", saved.display()),
+            )?;
+        }
+    }
+    Ok(exit)
 }
 
 pub(super) fn summary(env: &Environment, tally: &Tally, format: Format) -> String {

@@ -18,7 +18,7 @@ use seedbed_scenarios::sweep::{
 };
 use seedbed_sim::Seed;
 
-use super::file::Lines;
+use super::file::{Entry, Lines};
 use crate::cli::output::tell;
 use crate::cli::{progress, workers};
 
@@ -75,11 +75,16 @@ impl Runner<'_> {
         let take = |ran: SeedResult| {
             // A recorded sweep can end earlier than this rerun only if it stopped at a seed that
             // used to fail and now passes.
-            let Some((_, line)) = recorded.next_checked(&mut reader)? else {
-                bail!(
+            let line = match recorded.next_checked(&mut reader)? {
+                Some((_, Entry::Seeds(line))) if !header.counts => line,
+                Some(_) => bail!(
+                    "{}: counts and gaps cannot be compared with new runs",
+                    recorded.place()
+                ),
+                None => bail!(
                     "{}: this seed no longer fails: continue the file with --resume",
                     recorded.place()
-                );
+                ),
             };
             if line.digest != ran.line.digest {
                 bail!(

@@ -47,6 +47,8 @@ pub(super) struct Arguments {
     /// the first failure, then shrink and explain it [default: 500 seeds]
     #[arg(long, conflicts_with = "availability")]
     pub(super) hunt: bool,
+    #[command(flatten)]
+    pub(super) hunt_options: crate::cli::sweep::HuntOptions,
     /// Stop shrinking after this long; 0 saves the run as it was found
     #[arg(long, value_name = "N", default_value_t = crate::cli::finding::SHRINK_SECONDS, requires = "hunt")]
     pub(super) shrink_seconds: u64,

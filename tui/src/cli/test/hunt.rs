@@ -7,7 +7,6 @@ use anyhow::ensure;
 use seedbed_scenarios::file::Scenario;
 use seedbed_scenarios::programs::{Record, Tier};
 use seedbed_scenarios::search::Finding;
-use seedbed_scenarios::search::hunt::Hunt;
 use seedbed_scenarios::sweep::{FileHeader, Header, Line, Ordered, SeedResult, Tally, Until};
 
 use super::arguments::Arguments;
@@ -43,7 +42,7 @@ pub(super) fn hunt(
     arguments: &Arguments,
 ) -> anyhow::Result<Exit> {
     let (hunt, seeds) = (
-        Hunt::new(scenario),
+        arguments.hunt_options.hunt(scenario)?,
         arguments
             .seed_range()
             .ok_or_else(|| anyhow::anyhow!("there is no seed to hunt"))?,

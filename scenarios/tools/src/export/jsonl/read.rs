@@ -45,34 +45,32 @@ pub fn read(name: &str, text: &str) -> Result<TraceFile, TraceFileError> {
         number: 1,
         text: lines.next().unwrap_or_default(),
     };
-    let header = source.header()?;
+    let header: Header = source.header()?;
     let mut events: Vec<Line> = Vec::new();
     for text in lines {
         source.number += 1;
         source.text = text;
-        let event = source.parse()?;
-        source.check_order(&event, events.last())?;
+        let event: Line = source.parse()?;
+        let previous = events.last().map(|it| (it.event, it.at_ns));
+        source.check_order((event.event, event.at_ns), event.cause, previous)?;
         source.check_fields(&event)?;
         source.check_nodes(&event, &header)?;
         events.push(event);
     }
-    if events.len() as u64 != header.events {
-        let (found, expected) = (events.len(), header.events);
-        let message = format!("the file ends after {found} events; expected {expected}");
-        return Err(source.error(1, message));
-    }
+    source.check_count(events.len(), header.events)?;
     Ok(TraceFile { header, events })
 }
 
-struct SourceLine<'a> {
-    file: &'a str,
-    number: usize,
-    text: &'a str,
+/// A line of a trace file, and the checks that every reader applies.
+pub(crate) struct SourceLine<'a> {
+    pub(crate) file: &'a str,
+    pub(crate) number: usize,
+    pub(crate) text: &'a str,
 }
 
 impl SourceLine<'_> {
     /// Checks the format and its version first, because another version may have other fields.
-    fn header(&self) -> Result<Header, TraceFileError> {
+    pub(crate) fn header<H: DeserializeOwned>(&self) -> Result<H, TraceFileError> {
         let json: Value = self.parse()?;
         self.require(json["format"] == FORMAT, "format", || {
             format!("expected a header with `\"format\":\"{FORMAT}\"`")
@@ -83,7 +81,7 @@ impl SourceLine<'_> {
         self.parse()
     }
 
-    fn parse<T: DeserializeOwned>(&self) -> Result<T, TraceFileError> {
+    pub(crate) fn parse<T: DeserializeOwned>(&self) -> Result<T, TraceFileError> {
         serde_json::from_str(self.text).map_err(|error| {
             let mut message = error.to_string();
             message.truncate(message.rfind(" at line ").unwrap_or(message.len()));
@@ -91,17 +89,34 @@ impl SourceLine<'_> {
         })
     }
 
-    fn check_order(&self, event: &Line, previous: Option<&Line>) -> Result<(), TraceFileError> {
-        let (number, earliest) = previous.map_or((1, 0), |it| (it.event + 1, it.at_ns));
-        self.require(event.event == number, "event", || {
+    /// Checks an event's number and time against those of the previous event, and its cause.
+    pub(crate) fn check_order(
+        &self,
+        (event, at_ns): (u64, u64),
+        cause: u64,
+        previous: Option<(u64, u64)>,
+    ) -> Result<(), TraceFileError> {
+        let (number, earliest) = previous.map_or((1, 0), |(event, at_ns)| (event + 1, at_ns));
+        self.require(event == number, "event", || {
             format!("expected event {number}")
         })?;
-        self.require(event.at_ns >= earliest, "at_ns", || {
+        self.require(at_ns >= earliest, "at_ns", || {
             format!("expected a time of at least {earliest} ns")
         })?;
-        self.require(event.cause < number, "cause", || {
+        self.require(cause < number, "cause", || {
             format!("expected a cause before event {number}")
         })
+    }
+
+    /// Checks the number of events, after the last line.
+    pub(crate) fn check_count(&self, found: usize, expected: u64) -> Result<(), TraceFileError> {
+        if found as u64 == expected {
+            return Ok(());
+        }
+        Err(self.error(
+            1,
+            format!("the file ends after {found} events; expected {expected}"),
+        ))
     }
 
     fn check_fields(&self, event: &Line) -> Result<(), TraceFileError> {
@@ -127,10 +142,20 @@ impl SourceLine<'_> {
         self.require(is_consistent, "node", || {
             "expected null for the start or end of a fault, and a name otherwise".to_owned()
         })?;
-        for (field, name) in [("node", &event.node), ("peer", &event.peer)] {
+        self.check_names([&event.node, &event.peer], &|name| {
+            header.nodes.iter().any(|it| it.name == name)
+        })
+    }
+
+    /// Checks an event's node and its peer.
+    pub(crate) fn check_names(
+        &self,
+        names: [&Option<String>; 2],
+        is_known: &dyn Fn(&str) -> bool,
+    ) -> Result<(), TraceFileError> {
+        for (field, name) in ["node", "peer"].into_iter().zip(names) {
             let Some(name) = name else { continue };
-            let is_known = header.nodes.iter().any(|node| node.name == *name);
-            self.require(is_known, field, || {
+            self.require(is_known(name), field, || {
                 format!("expected a node from the header, found {name:?}")
             })?;
         }
@@ -138,7 +163,7 @@ impl SourceLine<'_> {
     }
 
     /// Returns an error at the column of `field` unless `condition` holds.
-    fn require(
+    pub(crate) fn require(
         &self,
         condition: bool,
         field: &str,

@@ -88,7 +88,7 @@ pub fn draw(
 ) -> Vec<(Rect, Hit)> {
     draw_labelled(
         theme,
-        view,
+        &view.nodes,
         (diagram, &SortedMap::new()),
         (selected, false),
         area,
@@ -99,7 +99,7 @@ pub fn draw(
 /// Like [`draw`], but with labels that replace the kinds of some messages, by their send events.
 pub(crate) fn draw_labelled(
     theme: Theme,
-    view: &View,
+    nodes: &[NodeView],
     (diagram, labels): (&DiagramView, &SortedMap<EventId, String>),
     (selected, is_lesson): (NodeId, bool),
     area: Rect,
@@ -110,7 +110,7 @@ pub(crate) fn draw_labelled(
         canvas.text(point(0, 0), "Too small", Tint::Dim);
         return Vec::new();
     }
-    let plot = Plot::new(view, diagram, &canvas, is_lesson);
+    let plot = Plot::new(nodes, diagram, &canvas, is_lesson);
     axis::draw(&mut canvas, &plot);
     lanes::draw(&mut canvas, &plot, selected);
     lanes::draw_operations(&mut canvas, &plot);
@@ -162,19 +162,17 @@ fn draw_footer(canvas: &mut Canvas<'_>, plot: &Plot<'_>, key: &Key) {
 }
 
 impl<'a> Plot<'a> {
-    fn new(view: &'a View, diagram: &'a DiagramView, canvas: &Canvas<'_>, is_lesson: bool) -> Self {
+    fn new(
+        all: &'a [NodeView],
+        diagram: &'a DiagramView,
+        canvas: &Canvas<'_>,
+        is_lesson: bool,
+    ) -> Self {
         let axis_row = canvas.height - 2;
-        let nodes = diagram
-            .lanes
-            .iter()
-            .filter_map(|id| view.nodes.get(id.index()));
+        let nodes = diagram.lanes.iter().filter_map(|id| all.get(id.index()));
         let nodes: Vec<&NodeView> = nodes.take(axis_row as usize).collect();
         // Measure the names of all nodes, so that the plot does not move when the lanes change.
-        let names = view
-            .nodes
-            .iter()
-            .map(|it| width(&it.name))
-            .fold(8, i32::max);
+        let names = all.iter().map(|it| width(&it.name)).fold(8, i32::max);
         Self {
             diagram,
             lanes: spread(&nodes, axis_row),

@@ -1,0 +1,4 @@
+//! Hunts on async nodes.
+
+mod first_test;
+mod runtime;
