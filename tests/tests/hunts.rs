@@ -56,7 +56,8 @@ fn hunt_modes(modes: impl IntoIterator<Item = &'static Mode>, clusters: u64, see
 fn every_mode_survives_a_hunt() {
     // A few seeds can all have faults that let almost no request through.
     for mode in promises::CATALOG {
-        let small = if mode.protocol == "leaderless" { 2 } else { 1 };
+        let needs_quorum = mode.protocol == "leaderless" || mode.name == "majority-elections";
+        let small = if needs_quorum { 2 } else { 1 };
         hunt_modes([mode], size::size(1, 2), size::size(small, 30));
     }
 }
@@ -133,6 +134,7 @@ fn a_moving_partition_comes_with_bursts_of_requests() {
             > 1
     );
     assert!(hunted.steps.len() > original.steps.len());
+    assert_eq!(parse(&file::write(&hunted)).steps, hunted.steps);
 }
 
 /// Asserts that some seed violates `check` with the bug, and passes without it.

@@ -82,7 +82,7 @@ pub fn hunt(
                 Move::Strike(strike) => triggered.add(&mut run, strike),
                 Move::End { at, strike } => triggered.shorten(&mut run, &strike, at),
                 Move::Request(at, _) => {
-                    if let Some(step) = bursts.as_mut().and_then(|it| it.step(&scenario, at))
+                    if let Some(step) = bursts.as_mut().and_then(|it| it.step(at))
                         && let When::At(at) = step.when
                     {
                         let index = run.add_step(step.clone());

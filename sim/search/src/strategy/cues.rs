@@ -128,6 +128,11 @@ impl Cues {
         }
     }
 
+    /// Returns whether moves restart a node, instead of keeping the minority down.
+    pub(super) fn restarts_at_moves(&self) -> bool {
+        (self.partition.as_ref()).is_some_and(|it| it.chances.restart > 0)
+    }
+
     /// Adds the reactions to an event, whose node is busy until `busy_until`.
     pub(super) fn react(
         &mut self,

@@ -2,7 +2,7 @@
 //! `seedbed sweep --hunt` and [`Hunt`](crate::Hunt) both use it.
 //!
 //! ```text
-//!   seed ─┬─► a partition that moves at cues, with restarts, on an otherwise healthy network
+//!   seed ─┬─► a partition that moves at cues, with restarts, on a network that is otherwise fast
 //!         ├─► or slow, lossy or duplicating links and slow syncs for the whole run, and
 //!         │      a storm of faults at random times,
 //!         │      or the isolation or overload of one node after another,
@@ -277,8 +277,11 @@ impl Adversary {
             Style::Rules(_) => conditions(),
             Style::Storm => [conditions(), storm::faults(seed, target)].concat(),
             Style::Rotation => [conditions(), storm::rotation(seed, target)].concat(),
-            // In these two, the other nodes must be healthy to get ahead.
+            // The other nodes must be healthy to get ahead of the overloaded one.
             Style::Overload => storm::overloads(seed, target),
+            Style::MovingPartition if self.cues.as_ref().is_some_and(Cues::restarts_at_moves) => {
+                storm::losses(seed, target)
+            }
             Style::MovingPartition => Vec::new(),
         };
         strikes.extend(optional::faults(seed, target));

@@ -17,16 +17,7 @@ const ACTIVE_MAX: usize = 8;
 /// Returns the faults that last for the whole run.
 pub(super) fn conditions(seed: Seed, target: &Scaled) -> Vec<Strike> {
     let random = &mut Stream::named(seed, "hunt/conditions");
-    let mut links = Vec::new();
-    for (index, &from) in target.servers.iter().enumerate() {
-        links.extend(target.servers[index + 1..].iter().map(|&to| LinkTarget {
-            from,
-            to,
-            direction: Direction::Both,
-        }));
-    }
-    random.shuffle(&mut links);
-    links.truncate(CONDITIONS_MAX);
+    let links = links(random, target);
     let mut disks = target.disks.clone();
     random.shuffle(&mut disks);
     disks.truncate(CONDITIONS_MAX);
@@ -79,6 +70,35 @@ pub(super) fn conditions(seed: Seed, target: &Scaled) -> Vec<Strike> {
         .into_iter()
         .filter_map(|it| target.strike(it, Instant::ZERO, target.duration))
         .collect()
+}
+
+/// Returns lossy links for half of the seeds. A burst of requests then leaves gaps, and the next
+/// move of a partition comes before they are repaired.
+pub(super) fn losses(seed: Seed, target: &Scaled) -> Vec<Strike> {
+    let random = &mut Stream::named(seed, "hunt/losses");
+    if random.below(2) == 0 || !target.tolerates(Hazard::Losses) {
+        return Vec::new();
+    }
+    let per_million = logarithmic(random, 150_000, 400_000) as u32;
+    let lossy = |link| Fault::Loss { link, per_million };
+    (links(random, target).into_iter())
+        .filter_map(|link| target.strike(lossy(link), Instant::ZERO, target.duration))
+        .collect()
+}
+
+/// Chooses the links that have lasting conditions.
+fn links(random: &mut Stream, target: &Scaled) -> Vec<LinkTarget> {
+    let mut links = Vec::new();
+    for (index, &from) in target.servers.iter().enumerate() {
+        links.extend(target.servers[index + 1..].iter().map(|&to| LinkTarget {
+            from,
+            to,
+            direction: Direction::Both,
+        }));
+    }
+    random.shuffle(&mut links);
+    links.truncate(CONDITIONS_MAX);
+    links
 }
 
 /// Returns short faults at random times.

@@ -51,7 +51,7 @@ fn each_planted_bug_is_found() {
 
 #[test]
 fn coordinated_faults_find_the_deep_bugs() {
-    for (bug, seed) in paxos::BUGS.into_iter().zip([273, 82, 237, 549]) {
+    for (bug, seed) in paxos::BUGS.into_iter().zip([273, 82, 257, 549]) {
         let hunt = paxos::hunt(Some(bug)).first_seed(size::size(seed, 1));
         let hunt = hunt.events(size::size(1, 3_000_000)).shrinking_events(0);
         let failure = hunt.find().expect_err(&format!("{bug:?}"));
@@ -125,11 +125,11 @@ fn optional_hazards_are_listed_until_they_are_switched_on() {
 
 #[test]
 fn a_report_shows_the_event_that_the_invariant_compared_with() {
-    let hunt = paxos::hunt(Some(paxos::Bug::LeaseForgotten)).first_seed(237);
+    let hunt = paxos::hunt(Some(paxos::Bug::LeaseForgotten)).first_seed(257);
     let report = hunt.shrinking_events(0).find().unwrap_err().to_string();
     let marked = Vec::from_iter(report.lines().filter(|it| it.starts_with('*')));
     assert!(
-        matches!(marked[..], [line] if line.ends_with(": Ok(2)")),
+        matches!(marked[..], [line] if line.ends_with(": Ok(14)")),
         "{report}"
     );
     // The stale read itself has no cause but its request.

@@ -7,13 +7,16 @@ use super::Driver;
 use crate::file::model::{Load, Scenario, Step, When, Writes};
 use crate::workload::Popularity;
 
-/// The number of the first extra operation. No load of a hunt gets that far, so values stay unique.
+/// The number of the first extra operation. No load of a hunt gets that far, so the numbers in
+/// statements stay unique.
 const FIRST_NUMBER: u64 = 1_000_000;
 
 /// A source of operations like those of the loads.
 pub struct Bursts {
     /// A driver of its own, which leaves the loads' random numbers alone.
     driver: Driver,
+    /// The scenario with other names for its loads, because a step may not write a value of a load.
+    scenario: Scenario,
     loads: Vec<usize>,
     random: Stream,
 }
@@ -35,21 +38,24 @@ impl Bursts {
             return None;
         }
         let mut random = Stream::named(seed, "hunt/bursts/steps");
-        let mut driver = Driver::new(scenario, Seed(random.next_u64()));
+        let mut scenario = scenario.clone();
+        scenario.loads.iter_mut().for_each(|it| it.name.push('+'));
+        let mut driver = Driver::new(&scenario, Seed(random.next_u64()));
         driver
             .loads
             .iter_mut()
             .for_each(|it| it.count = FIRST_NUMBER);
         Some(Self {
             driver,
+            scenario,
             loads,
             random,
         })
     }
 
     /// Draws a step of one load, unless that load is not running at `at`.
-    pub(in crate::session) fn step(&mut self, scenario: &Scenario, at: Instant) -> Option<Step> {
-        let index = *self.random.pick(&self.loads)?;
+    pub(in crate::session) fn step(&mut self, at: Instant) -> Option<Step> {
+        let (scenario, index) = (&self.scenario, *self.random.pick(&self.loads)?);
         let load = &scenario.loads[index];
         // Faults begin at whole microseconds, so this keeps a step from sharing its instant with one.
         let at = at.since(Instant::ZERO) + Span::from_nanos(500);
