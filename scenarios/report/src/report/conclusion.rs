@@ -151,7 +151,10 @@ impl Report {
         if let Some(it) =
             unmet().find(|it| it.met.is_some() && Expected::parse(&it.expect) == Expected::Other)
         {
-            Some(format!("The run was aborted: {}", it.found))
+            Some(format!(
+                "The run was aborted: {}",
+                it.found.trim_end_matches('.')
+            ))
         } else if let Some(it) = self.main_doubt() {
             Some(format!(
                 "{} ({})",

@@ -10,7 +10,7 @@
 
 use seedbed_ordered::{SortSlice, SortedSet};
 
-use crate::checkers::Model;
+use crate::checkers::{Model, NullRead};
 use crate::history::{Completion, Function, Operation, OperationId, Value};
 
 use super::search::{CoreSearch, SubVerdict, sorted};
@@ -46,6 +46,10 @@ impl CoreSearch<'_> {
             if told.as_ref() != returned && !guesses.contains(&told) {
                 guesses.push(told);
             }
+        }
+        // Where an empty result stands for an unknown one, it is always legal, and explains nothing.
+        if self.question.setting.null_read == NullRead::Any && guesses.iter().any(Option::is_some) {
+            guesses.retain(Option::is_some);
         }
         let kept = sorted(until.iter().copied());
         let mut legal = Vec::new();

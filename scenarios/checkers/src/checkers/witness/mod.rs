@@ -67,7 +67,7 @@ mod tests;
 
 pub use lines::WitnessLines;
 
-use crate::history::{OperationId, Value};
+use crate::history::{Function, History, Operation, OperationId, Value};
 
 use super::fingerprint::Fingerprints;
 use super::story::{Clock, StoryFormat, describe_in_story, describe_with_clock, tell, values};
@@ -141,6 +141,9 @@ pub fn explain(
         let before = operations[..operations.len() - 1].partition_point(|&id| id < failed);
         operations.insert(before, failed);
     }
+    if let [_] = operations[..] {
+        operations.splice(..0, basis_of_total(history, culprit));
+    }
     let shown = operations
         .iter()
         .flat_map(|&id| values(history.operation(id)))
@@ -162,6 +165,30 @@ pub fn explain(
         .collect();
     let at = culprit.completed.as_ref().map_or(found.at, |c| c.at);
     Witness::new(history, operations, at, explanation.summary(), story)
+}
+
+/// Returns the operations from which the total that a counter's read should have returned follows:
+/// the last read before it, and the latest additions since.
+fn basis_of_total(history: &History, read: &Operation) -> Vec<OperationId> {
+    const ADDITIONS_MAX: usize = 8;
+    let is_related = |it: &&Operation| it.key == read.key && it.id != read.id && !it.is_fail();
+    let related = || history.operations().filter(is_related);
+    let ends_before = |it: &Operation, other| {
+        it.is_ok() && history.completed(it.id) < Some(history.invoked(other))
+    };
+    let last = related().rfind(|it| it.function == Function::Read && ends_before(it, read.id));
+    let mut additions = Vec::from_iter(related().filter(|it| {
+        matches!(it.function, Function::Add(_))
+            && Some(history.invoked(it.id)) < history.completed(read.id)
+            && last.is_none_or(|last| !ends_before(it, last.id))
+    }));
+    if read.function != Function::Read
+        || !related().any(|it| matches!(it.function, Function::Add(_)))
+    {
+        return Vec::new();
+    }
+    additions.drain(..additions.len().saturating_sub(ADDITIONS_MAX));
+    search::sorted(last.into_iter().chain(additions).map(|it| it.id))
 }
 
 /// Returns the checker's own account of the violation, with times expressed according to `clock`.

@@ -7,7 +7,7 @@ use super::log::offsets;
 use super::{ABSENT_KEY, FINAL, OTHER_VALUE, end, failure, node, witness, words};
 use crate::checkers::story::{clock, noun};
 use crate::checkers::{Question, Ruling, Unsupported};
-use crate::history::{Function, Operation, Value};
+use crate::history::{Completion, Function, Operation, Value};
 
 /// The number of requests of one type, of which one must succeed even under faults.
 const ATTEMPTS_MIN: usize = 10;
@@ -96,6 +96,9 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
         let reason = "the clients spent nine tenths of their time on requests that got no answer";
         doubt = Some(reason.to_owned());
     }
+    if never_shared(&own) == Some(true) {
+        doubt = Some("no node ever read a value that was written at another node".to_owned());
+    }
     Ok(doubt.map_or_else(|| Ruling::from_witnesses(Vec::new(), 0), Ruling::undecided))
 }
 
@@ -121,6 +124,32 @@ fn never_stored<'a>(requests: &[&'a Operation]) -> Option<[&'a Operation; 2]> {
         }
     }
     (misses.len() >= CHANCES_MIN).then(|| misses[0])
+}
+
+/// Returns whether many transactions read keys that other nodes had written, but none saw such a
+/// write. Weak isolation allows that, but the run then says nothing about replication.
+fn never_shared(requests: &[&Operation]) -> Option<bool> {
+    let (mut writers, mut reads) = (SortedMap::new(), Vec::new());
+    let mut nodes_by_key: SortedMap<&Value, SortedSet<&str>> = SortedMap::new();
+    let mut chances = 0;
+    for &transaction in requests.iter().filter(|it| it.is_ok()) {
+        for access in transaction.returned()?.as_list()? {
+            let [Value::Text(verb), key, value] = access.as_list()? else {
+                return None;
+            };
+            let (here, nodes) = (node(transaction), nodes_by_key.entry(key).or_default());
+            if &**verb == "r" {
+                chances += usize::from(nodes.iter().any(|it| *it != here));
+                let values = value.as_list().unwrap_or(std::slice::from_ref(value));
+                reads.extend(values.iter().map(|it| ((key, it), here)));
+            } else {
+                nodes.insert(here);
+                writers.insert((key, value), here);
+            }
+        }
+    }
+    let is_local = |(read, here): &(_, &str)| writers.get(read).is_none_or(|it| it == here);
+    Some(chances >= CHANCES_MIN && reads.iter().all(is_local))
 }
 
 /// Returns a commit and a later list at the same node, if no list had an offset above 0.
@@ -185,7 +214,9 @@ pub(super) fn is_disturbed(question: &Question<'_>, operation: &Operation) -> bo
 pub(super) fn advice(unserved: &Operation) -> &'static str {
     if unserved.is_fail() {
         "The node answered with an error. Check that it handles this type of request."
+    } else if matches!(unserved.completion(), Some(Completion::Info(it)) if **it != *"timeout") {
+        "The node answered with an error that leaves the outcome open, such as 13. Its text is in the trace."
     } else {
-        "Check that the node replies to this type of request, and flushes standard output after each message and its newline."
+        "No reply came before the timeout. Check that the node replies to this type of request in time, and flushes standard output after each message and its newline."
     }
 }
