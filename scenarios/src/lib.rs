@@ -48,8 +48,8 @@ pub mod file {
         LOADS_MAX, MESSAGES_MAX, NEMESES_MAX, PHI_MAX, Part, Protocols, REPLICAS_MAX, ReadFile,
         SCHEMA, SERVICES_MAX, SITES_MAX, STEPS_MAX, SUGGESTIONS_MAX, SWITCHOVERS_MAX, Scenario,
         ScenarioErrors, TEXT_BYTES_MAX, parse, parse_among, parse_for, reference, schema, seed_of,
-        standalone, starter, starter_names, terms_of, warnings, with_files_inlined, write,
-        write_plain, write_with,
+        server_starter_names, standalone, starter, starter_names, terms_of, warnings,
+        with_files_inlined, write, write_plain, write_with,
     };
 
     /// Changes a scenario through assignments that a user types, and lists the settings that can be

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use seedbed_sim::{Span, WallTime};
 use serde::{Deserialize, Serialize};
 
-use crate::{DiskRules, Problem, Remark};
+use crate::{DiskRules, Network, Problem, Remark, Segment, Servers};
 
 /// An event that a node receives, with the readings of its clocks.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,7 +31,7 @@ pub enum Event {
         /// The source of the program's randomness and of the order of its threads.
         seed: u64,
     },
-    /// Starts the program like [`Start`](Self::Start), by the rules of the second edition.
+    /// Starts the program like [`Start`](Self::Start), by the rules of a later edition.
     Boot(Boot),
     /// Writes a line, given without its line ending, to the program's standard input.
     Line(Arc<str>),
@@ -40,6 +40,8 @@ pub enum Event {
     /// Closes standard input, gives the program a second to exit, and then kills it. Most programs
     /// flush their buffers when they exit, so the lines of this step were probably never flushed.
     Close,
+    /// Delivers a segment that another node has [sent](Remark::Sent).
+    Segment(Segment),
 }
 
 impl Event {
@@ -63,6 +65,12 @@ pub struct Boot {
     pub seed: u64,
     /// The rules for the node's folder. Without them, a file operation does not end a step.
     pub disk: Option<DiskRules>,
+    /// The node's place in the network. With it, the rules are those of the third edition.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub network: Option<Network>,
+    /// The real servers that the node runs, which need a `network`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub servers: Option<Box<Servers>>,
 }
 
 /// The result of one step.

@@ -8,6 +8,8 @@ mod record;
 mod remark;
 mod runs;
 mod saved;
+mod segment;
+mod servers;
 
 pub use contract::{Boot, Event, Input, Instance, Output, Program, Tier};
 pub use problem::Problem;
@@ -15,3 +17,5 @@ pub use record::{Position, Record};
 pub use remark::{DiskRules, FileOperation, FileVerb, LostChange, Remark};
 pub use runs::{Records, intern};
 pub use saved::LoadError;
+pub use segment::{Network, Segment, SegmentBody};
+pub use servers::{Adapter, AdapterKind, HttpRequest, ServerProcess, Servers, Sign};

@@ -48,6 +48,10 @@ impl Position {
                 json = serde_json::to_string(boot).expect("it has only numbers and strings");
                 (4, 0, &json)
             }
+            Event::Segment(segment) => {
+                json = serde_json::to_string(segment).expect("it has only numbers and strings");
+                (5, 0, &json)
+            }
         };
         let parts: [&[u8]; 6] = [
             &self.to_bytes(),
@@ -156,7 +160,7 @@ impl Record {
         let mut has_diverged = false;
         for step in &past {
             has_diverged |= live.instance.step(&step.input) != *step.output;
-            live.instance.take_remarks();
+            has_diverged |= !step.sent_the_same(&live.instance.take_remarks());
         }
         let mut output = live.instance.step(&input);
         if has_diverged && !output.problem.as_ref().is_some_and(Problem::is_fatal) {
@@ -187,20 +191,28 @@ impl Record {
     /// output differs from the record. This notices randomness that the exact tier cannot see, such
     /// as a processor's own. Without a program in that tier, it returns `false`.
     pub fn differs_when_repeated(&self, count: usize) -> bool {
+        let paths = self.tree().first_paths();
+        (paths.first()).is_some_and(|it| self.differs_on(&it[..count.min(it.len())]))
+    }
+
+    /// Works like [`differs_when_repeated`](Self::differs_when_repeated), for all inputs of all nodes
+    /// in the first run. Returns the name of a node that differs.
+    pub fn unrepeatable_node(&self) -> Option<String> {
+        let paths = self.tree().first_paths();
+        let path = paths.iter().find(|it| self.differs_on(it))?;
+        Some(path[0].input.event.start()?.0.to_owned())
+    }
+
+    fn differs_on(&self, path: &[Step]) -> bool {
         let Some(program) = self.program.as_ref().filter(|it| it.tier() == Tier::Exact) else {
             return false;
         };
-        let (mut last, mut path) = (None, Vec::new());
-        for (index, step) in self.tree().steps.iter().enumerate() {
-            if step.parent == last && path.len() < count {
-                last = Some(index);
-                path.push(step.clone());
-            }
-        }
         let mut instance = program.instance();
         // Logs may contain paths and process IDs, and do not affect the run.
-        path.iter()
-            .any(|it| instance.step(&it.input).lines != it.output.lines)
+        path.iter().any(|it| {
+            instance.step(&it.input).lines != it.output.lines
+                || !it.sent_the_same(&instance.take_remarks())
+        })
     }
 
     /// Returns the files of the nodes that are running. Each path begins with a node's name.
@@ -259,7 +271,36 @@ impl fmt::Debug for Record {
     }
 }
 
+impl Step {
+    /// Returns whether a repetition of this step sent the same segments.
+    fn sent_the_same(&self, remarks: &[Remark]) -> bool {
+        let is_sent = |it: &&Remark| matches!(it, Remark::Sent(_));
+        (self.remarks.iter().filter(is_sent)).eq(remarks.iter().filter(is_sent))
+    }
+}
+
 impl Tree {
+    /// Returns the steps that each node took first, without those of later branches.
+    fn first_paths(&self) -> Vec<Vec<Step>> {
+        let (mut paths, mut ends) = (Vec::new(), SortedMap::new());
+        let mut nodes = SortedSet::new();
+        for (index, step) in self.steps.iter().enumerate() {
+            let path = match (step.parent, step.input.event.start()) {
+                (Some(parent), _) => ends.remove(&parent),
+                (None, Some((node, _))) if nodes.insert(node) => {
+                    paths.push(Vec::new());
+                    Some(paths.len() - 1)
+                }
+                (None, _) => None,
+            };
+            if let Some(path) = path {
+                paths[path].push(step.clone());
+                ends.insert(index, path);
+            }
+        }
+        paths
+    }
+
     fn step_to(&self, position: Position) -> Option<&Step> {
         Some(&self.steps[*self.indexes.get(&position)?])
     }

@@ -3,6 +3,8 @@
 use seedbed_sim::CrashPolicy;
 use serde::{Deserialize, Serialize};
 
+use crate::Segment;
+
 /// The behaviour of a node's folder in a crash test. A step ends before each operation that changes
 /// or syncs a file there, so that a crash can precede it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,10 +34,14 @@ pub enum Remark {
     Interrupted(FileOperation),
     /// The power cut before this start undid or tore a change.
     Lost(LostChange),
-    /// The program created this file outside its folder, where a later run may find it.
+    /// The program created or changed this file outside its folder, where a later run may find it.
     OutsideFile(String),
     /// The program relied on something that is not simulated. The text follows the node's name.
     Unsimulated(String),
+    /// One of the program's connections sent a segment to another node.
+    Sent(Segment),
+    /// Polls that were slowed down have taken this percentage of the node's time.
+    Slowed(u64),
 }
 
 /// An operation in a node's folder.

@@ -17,7 +17,7 @@ use seedbed_sim::{Span, WallTime};
 use serde::{Deserialize, Serialize};
 
 use crate::record::Step;
-use crate::{Boot, Event, Input, Output, Position, Problem, Record, Remark, Tier};
+use crate::{Boot, Event, Input, Output, Position, Problem, Record, Remark, Segment, Tier};
 
 const VERSION: u32 = 1;
 const PIECE_BYTES: usize = 1 << 18;
@@ -69,6 +69,7 @@ enum SavedEvent<'a> {
     Line(Cow<'a, str>),
     Wake,
     Close,
+    Segment(Segment),
 }
 
 impl Record {
@@ -184,6 +185,7 @@ impl<'a> Row<'a> {
                 Event::Boot(boot) => SavedEvent::Boot(boot.clone()),
                 Event::Wake => SavedEvent::Wake,
                 Event::Close => SavedEvent::Close,
+                Event::Segment(it) => SavedEvent::Segment(it.clone()),
             },
             lines: strings(&output.lines),
             log: strings(&output.log),
@@ -208,6 +210,7 @@ impl<'a> Row<'a> {
                 SavedEvent::Boot(boot) => Event::Boot(boot),
                 SavedEvent::Wake => Event::Wake,
                 SavedEvent::Close => Event::Close,
+                SavedEvent::Segment(it) => Event::Segment(it),
             },
         };
         let output = Output {

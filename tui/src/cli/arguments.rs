@@ -82,6 +82,7 @@ const CHECK_EXAMPLES: &str = "Examples:
     after_help = EXAMPLES,
     after_long_help = format!("{EXAMPLES}\n\n{}", exit::TABLE),
     args = program::leading_arguments(),
+    group = program::program_group(),
     subcommands = [test::command(), query::command(), super::rehearse::command(), super::new::command()],
     subcommands = [explore::lesson::command()],
     subcommands = encoding::commands(),

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::builder::PossibleValuesParser;
 use clap::{ArgMatches, Args, Command, FromArgMatches};
-use seedbed_scenarios::file::{starter, starter_names};
+use seedbed_scenarios::file::{server_starter_names, starter, starter_names};
 
 use super::exit::Exit;
 use super::output::{OutputFile, print_file};
@@ -13,8 +13,8 @@ pub(super) const NAME: &str = "new";
 
 #[derive(Args)]
 struct Options {
-    /// A protocol or a real system
-    #[arg(value_name = "KIND", value_parser = PossibleValuesParser::new(starter_names()))]
+    /// A protocol, the model of a real system, or real servers
+    #[arg(value_name = "KIND", value_parser = PossibleValuesParser::new([starter_names(), server_starter_names()].concat()))]
     kind: String,
     /// Write the scenario to this file instead of printing it
     #[arg(long, value_name = "FILE")]

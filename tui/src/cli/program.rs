@@ -10,9 +10,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::{Context, anyhow, bail};
 use clap::builder::{PossibleValuesParser, TypedValueParser};
-use clap::{Arg, ArgMatches, Args, Command, FromArgMatches};
+use clap::{Arg, ArgGroup, ArgMatches, Args, Command, FromArgMatches};
 use seedbed_scenarios::file::Scenario;
-use seedbed_scenarios::programs::{Program, Record, Records, Tier, native};
+use seedbed_scenarios::programs::{Problem, Program, Record, Records, Tier, native};
+use seedbed_scenarios::report::{NarratedReport, shell_word};
+use seedbed_scenarios::visible;
 
 use super::Environment;
 use super::output::tell;
@@ -31,19 +33,34 @@ pub(super) const HEADING: &str = "Outside program";
 // The program that the nodes run. These options are added to finished commands, so a doc comment
 // here would replace the description of each command.
 #[derive(Args, Clone, Debug, Default)]
+#[command(group = program_group())]
 pub(super) struct ProgramOptions {
     /// The program that each node runs. It is not sandboxed
-    #[arg(long, value_name = "PROGRAM", help_heading = HEADING)]
+    #[arg(long, value_name = "PROGRAM", group = "program", help_heading = HEADING)]
     pub(super) bin: Option<PathBuf>,
     /// An argument for the program; can be repeated
     #[arg(long = "bin-arg", value_name = "ARGUMENT", allow_hyphen_values = true, requires = "bin", help_heading = HEADING)]
     pub(super) bin_arguments: Vec<String>,
+    /// A program that the file's [[cluster.process]] may start; can be repeated. It is not sandboxed
+    #[arg(long = "server", value_name = "[NAME=]PROGRAM", conflicts_with = "tier", group = "program", help_heading = HEADING)]
+    pub(super) servers: Vec<String>,
     /// A variable for the program's environment; without a value, it has its current one
-    #[arg(long = "env", value_name = "NAME[=VALUE]", requires = "bin", help_heading = HEADING)]
+    #[arg(long = "env", value_name = "NAME[=VALUE]", requires = "program", help_heading = HEADING)]
     pub(super) variables: Vec<String>,
     /// Run the program in simulated time or in real time [default: exact where it is available]
     #[arg(long, value_parser = tier_parser(), requires = "bin", help_heading = HEADING)]
     pub(super) tier: Option<Tier>,
+}
+
+impl ProgramOptions {
+    fn is_given(&self) -> bool {
+        self.bin.is_some() || !self.servers.is_empty()
+    }
+}
+
+/// Returns the group of the options that name a program.
+pub(super) fn program_group() -> ArgGroup {
+    ArgGroup::new("program").multiple(true)
 }
 
 /// The state of a command that runs a scenario.
@@ -65,7 +82,7 @@ fn record_argument() -> Arg {
         .long("record")
         .value_name("FILE.jsonl")
         .value_parser(clap::value_parser!(PathBuf))
-        .conflicts_with("bin")
+        .conflicts_with("program")
         .help("Replay this record instead of running a program [default: record.jsonl beside the scenario]")
         .help_heading(HEADING)
 }
@@ -94,13 +111,13 @@ pub(super) fn configure(env: &mut Environment, root: &ArgMatches) -> anyhow::Res
     let leading = ProgramOptions::from_arg_matches(root)?;
     let runs_scenario = |name: &str| REPLAYING.contains(&name) || SEARCHING.contains(&name);
     let Some((name, matches)) = root.subcommand().filter(|(name, _)| runs_scenario(name)) else {
-        if leading.bin.is_some() || record(root).is_some() {
+        if leading.is_given() || record(root).is_some() {
             bail!("--bin and --record belong after a command that runs a program, such as `test`");
         }
         return Ok(());
     };
     let own = ProgramOptions::from_arg_matches(matches)?;
-    let options = if own.bin.is_some() { own } else { leading };
+    let options = if own.is_given() { own } else { leading };
     // A second run must not copy the first if the two are compared.
     let is_comparison =
         name == "compare" || matches!(matches.try_get_one("check_determinism"), Ok(Some(true)));
@@ -109,15 +126,12 @@ pub(super) fn configure(env: &mut Environment, root: &ArgMatches) -> anyhow::Res
     } else {
         Records::running
     };
-    if options.bin.is_some()
-        && supply(env, &options, records)? == Tier::Recorded
-        && name == "shrink"
-    {
+    if options.is_given() && supply(env, &options, records)? == Tier::Recorded && name == "shrink" {
         bail!("shrinking needs the exact tier, because it must repeat runs");
     }
     env.invocation = Some(Invocation {
         name: name.to_owned(),
-        has_program: options.bin.is_some(),
+        has_program: options.is_given(),
         record: record(matches).or_else(|| record(root)),
     });
     Ok(())
@@ -129,22 +143,28 @@ pub(super) fn supply(
     options: &ProgramOptions,
     records: fn(Arc<dyn Program>) -> Records,
 ) -> anyhow::Result<Tier> {
-    let path = options.bin.as_ref().context("--bin is required")?;
     let variables = options
         .variables
         .iter()
         .map(|it| variable(it))
         .collect::<anyhow::Result<_>>()?;
-    let program =
-        native::open_with_variables(path, &options.bin_arguments, variables, options.tier)
-            .map_err(|problem| anyhow!("the program {problem}"))?;
+    let (path, arguments) = (options.bin.as_deref(), &options.bin_arguments[..]);
+    let program = match (path, &options.servers[..]) {
+        (Some(path), []) => native::open_with_variables(path, arguments, variables, options.tier),
+        (_, servers) => native::open_servers(servers, path.map(|it| (it, arguments)), variables),
+    };
+    let program = program.map_err(|problem| anyhow!("the program {problem}"))?;
     if let Some(reason) = program.fallback_reason() {
         tell(&format!(
             "note: the program runs in real time, because {reason}"
         ));
     }
     let tier = program.tier();
-    let mut words = vec!["--bin".to_owned(), path.display().to_string()];
+    let mut words = Vec::from_iter(options.servers.iter().map(|it| format!("--server={it}")));
+    words.extend(
+        path.into_iter()
+            .flat_map(|it| ["--bin".to_owned(), it.display().to_string()]),
+    );
     words.extend(
         options
             .bin_arguments
@@ -166,6 +186,17 @@ fn variable(text: &str) -> anyhow::Result<(OsString, OsString)> {
         format!("--env {text}: expected NAME=VALUE, or the name of a variable that is set")
     })?;
     Ok((name.into(), value))
+}
+
+/// Runs each node again, before a report claims that its seed repeats the run.
+pub(super) fn check_repetition(report: &mut NarratedReport, record: &Record) {
+    if let Some(execution) = report.execution.as_mut().filter(|it| it.repeatable)
+        && let Some(node) = record.unrepeatable_node()
+    {
+        execution.repeatable = false;
+        let warning = format!("{node} {}", Problem::Diverged);
+        report.report.warnings.push(warning);
+    }
 }
 
 /// Keeps the record of one seed between the runs of a search, so that a node whose inputs are
@@ -206,7 +237,16 @@ pub(super) fn provide_for(
     let beside = Some(Path::new(&name).with_file_name(RECORD_FILE)).filter(|it| it.is_file());
     let path = invocation.record.clone().or(beside);
     let Some(path) = path.filter(|_| REPLAYING.contains(&&*invocation.name)) else {
-        bail!("{name} tests an outside program, which a file cannot start: add --bin PROGRAM");
+        let options = match &protocol.server_programs()[..] {
+            [] => "--bin PROGRAM".to_owned(),
+            names => Vec::from_iter(
+                names
+                    .iter()
+                    .map(|it| format!("--server {}", visible::line(&shell_word(it)))),
+            )
+            .join(" "),
+        };
+        bail!("{name} tests an outside program, which a file cannot start: add {options}");
     };
     let shown = path.display().to_string();
     let text = fs::read_to_string(&path).with_context(|| format!("can't read {shown}"))?;

@@ -3,6 +3,7 @@
 
 use seedbed_scenarios::file::{self, Scenario};
 use seedbed_scenarios::lesson::{Effects, Figures};
+use seedbed_scenarios::programs::Records;
 use seedbed_scenarios::report::{ChangedRun, NarratedReport};
 use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::{self, Keep, Session};
@@ -11,9 +12,9 @@ use seedbed_sim::Seed;
 use super::Environment;
 use super::arguments::{Format, ReportLayout};
 use super::exit::Exit;
-use super::finding;
 use super::output::{self, print_as};
 use super::source::Source;
+use super::{finding, program};
 use seedbed_lab::text::explore_command_for;
 
 /// A scenario with the command-line settings applied.
@@ -27,6 +28,7 @@ pub(super) struct Configured {
     /// Warnings about settings, in the file or on the command line, that have no effect.
     warnings: Vec<String>,
     program: &'static str,
+    records: Option<&'static Records>,
 }
 
 impl Configured {
@@ -44,6 +46,7 @@ impl Configured {
         let original = original.flatten().map(|it| it.1);
         Ok(Self {
             program: env.program(),
+            records: env.records(),
             warnings: file::warnings(&text, &scenario),
             name,
             text,
@@ -72,6 +75,9 @@ impl Configured {
             )
         };
         report.program = self.program;
+        if let Some(records) = self.records {
+            program::check_repetition(&mut report, &records.for_seed(seed));
+        }
         let lab = explore_command_for(report.program, &self.name, &self.settings, seed, None);
         let has_violation = report.verdicts.iter().any(|it| it.holds == Some(false));
         if has_violation && finding::is_irregular(&self.scenario, seed) {

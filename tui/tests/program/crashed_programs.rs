@@ -104,7 +104,7 @@ fn only_an_exit_for_lack_of_a_socket_is_undecided() {
         );
         let report = crate::bench::text(
             &bench
-                .ends("test -w echo --bin python3 node.py", status)
+                .ends("test -w echo --edition 2 --bin python3 node.py", status)
                 .stdout,
         );
         assert!(report.contains(words), "{report}");

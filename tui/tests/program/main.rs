@@ -32,6 +32,7 @@ mod query_languages;
 mod query_pictures;
 mod rehearse;
 mod reports;
+mod server_programs;
 mod store;
 mod store_kills;
 mod sweep;

@@ -120,6 +120,14 @@ impl Protocol {
         self.family().harness().is_some()
     }
 
+    /// Returns the names of the programs that its real servers' commands begin with.
+    pub fn server_programs(&self) -> Vec<String> {
+        match self {
+            Self::Program(settings) => settings.server_programs(),
+            _ => Vec::new(),
+        }
+    }
+
     /// Returns the checks that every run of an outside program makes, or none for other protocols.
     pub fn program_checks(&self) -> Vec<&'static str> {
         self.family()

@@ -43,6 +43,16 @@ pub trait Harness {
     /// the nodes to start, and JSON gives ratios in thousandths.
     fn is_first_edition(&self) -> bool;
 
+    /// Returns whether the nodes are real servers, whose messages explanations cannot read.
+    fn has_servers(&self) -> bool {
+        false
+    }
+
+    /// Returns whether changed runs are possible, which they are not with only a saved record.
+    fn has_program(&self) -> bool {
+        false
+    }
+
     /// Returns the time until a load's next request, given one from an exponential distribution.
     fn gap(&self, drawn: Span, random: &mut Stream) -> Span;
 

@@ -2,6 +2,7 @@
 
 use seedbed_profiles::Profile;
 
+use super::program::starters::STARTERS as SERVERS;
 use crate::file::write::text::quoted;
 
 /// The column at which comments begin.
@@ -141,8 +142,16 @@ pub fn starter_names() -> Vec<&'static str> {
         .collect()
 }
 
-/// Returns the text of a scenario for a protocol or a real system.
+/// Returns the names of the [starters](starter) that need real servers.
+pub fn server_starter_names() -> Vec<&'static str> {
+    SERVERS.iter().map(|it| it.0).collect()
+}
+
+/// Returns the text of a scenario for a protocol, a real system or real servers.
 pub fn starter(name: &str) -> Option<String> {
+    if let Some((_, text)) = SERVERS.iter().find(|it| it.0 == name) {
+        return Some((*text).to_owned());
+    }
     let of = |protocol: &str| Some(PROTOCOLS.iter().find(|it| it.0 == protocol)?.1);
     let Some(profile) = Profile::find(name) else {
         return Some(text("protocol", name, of(name)?, 5));

@@ -22,6 +22,15 @@ pub(super) const EXAMPLES: &[(&str, &str)] = &[
     ("layers.toml", include_str!("examples/layers.toml")),
     ("lease.toml", include_str!("examples/lease.toml")),
     ("chain.toml", include_str!("examples/chain.toml")),
+    ("servers.toml", include_str!("examples/servers.toml")),
+    (
+        "redis.toml",
+        include_str!("../families/program/starters/redis.toml"),
+    ),
+    (
+        "etcd.toml",
+        include_str!("../families/program/starters/etcd.toml"),
+    ),
     ("changes.toml", include_str!("examples/changes.toml")),
     ("cluster.toml", include_str!("examples/cluster.toml")),
     ("engines.toml", include_str!("examples/engines.toml")),

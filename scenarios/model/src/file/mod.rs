@@ -107,7 +107,7 @@ pub mod write;
 #[cfg(test)]
 mod tests;
 
-pub use crate::families::starters::{starter, starter_names};
+pub use crate::families::starters::{server_starter_names, starter, starter_names};
 pub use diagnostic::{DIAGNOSTICS_MAX, Diagnostic, ScenarioErrors};
 pub(crate) use distribution::distribution;
 pub use distribution::distribution_of;

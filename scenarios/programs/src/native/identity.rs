@@ -1,7 +1,7 @@
 //! Identifies a program by the contents of its files, so that the results of two are not mixed.
 
 use std::collections::VecDeque;
-use std::ffi::OsStr;
+use std::ffi::{OsStr, OsString};
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
@@ -26,16 +26,20 @@ pub fn identity_of_file(file: &Path) -> io::Result<String> {
     Ok(format!("{:032x}", hasher.digest128()))
 }
 
-/// Returns a hash of a command: its words, the files that they name, and the code beside its
+/// Returns a hash of commands: their words, the files that those name, and the code beside their
 /// scripts. The names of those files and folders do not count, since they differ between machines.
-pub(super) fn of(launch: &Launch) -> io::Result<String> {
+pub(super) fn of<'a>(
+    launches: impl Iterator<Item = &'a Launch>,
+    variables: &'a [(OsString, OsString)],
+) -> io::Result<String> {
     let mut hasher = Xxh3::new();
-    let variables = launch
-        .variables
-        .iter()
-        .flat_map(|(name, value)| [name, value]);
-    let words = launch.arguments.iter().chain(variables).map(|it| &**it);
-    for word in [launch.program.as_os_str()].into_iter().chain(words) {
+    let both = |(name, value): &'a (OsString, OsString)| [&**name, &**value];
+    let words = launches.flat_map(|launch| {
+        let arguments = launch.arguments.iter().map(|it| &**it);
+        let command = [launch.program.as_os_str()].into_iter().chain(arguments);
+        command.chain(launch.variables.iter().flat_map(both))
+    });
+    for word in words.chain(variables.iter().flat_map(both)) {
         // A class path is a list. Every path that the launch has found is absolute.
         let is_list = !Path::new(word).exists();
         let paths = if is_list {

@@ -41,6 +41,22 @@ pub(super) struct Launch {
 }
 
 impl Launch {
+    /// Returns the command that consists of an absolute path, without checking it.
+    pub(super) fn of_file(file: &Path) -> Self {
+        Self {
+            program: file.to_owned(),
+            arguments: Vec::new(),
+            variables: Vec::new(),
+        }
+    }
+
+    /// Returns the program and its arguments.
+    pub(super) fn words(&self) -> Vec<String> {
+        let words =
+            iter::once(self.program.as_os_str()).chain(self.arguments.iter().map(|it| &**it));
+        words.map(|it| it.to_string_lossy().into_owned()).collect()
+    }
+
     /// Finds the command as a file or else in `PATH`. The error says how to fix it.
     pub(super) fn find(command: &Path, arguments: &[String]) -> Result<Self, String> {
         let name = command.display();

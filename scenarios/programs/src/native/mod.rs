@@ -12,6 +12,7 @@
     reason = "real processes need threads and clocks"
 )]
 
+mod cluster;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod exact;
 mod files;
@@ -20,6 +21,8 @@ mod keeper;
 mod launch;
 mod recorded;
 mod streams;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod supervisor;
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -30,6 +33,7 @@ use std::{env, io};
 use tempfile::TempDir;
 
 use crate::{Event, Input, Instance, Output, Problem, Program, Remark, Tier};
+use cluster::Named;
 pub use identity::identity_of_file;
 use keeper::Keeper;
 use launch::Launch;
@@ -44,8 +48,11 @@ static LAUNCHER: OnceLock<PathBuf> = OnceLock::new();
 /// Call this first in `main`, or else [`open`] cannot use the exact tier.
 pub fn run_launcher_if_requested() {
     let mut arguments = env::args_os().skip(1);
-    if arguments.next().is_some_and(|it| it == LAUNCHER_FLAG) {
-        exact::launch(arguments);
+    match arguments.next() {
+        Some(flag) if flag == LAUNCHER_FLAG => exact::launch(arguments),
+        #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+        Some(flag) if flag == cluster::SUPERVISOR_FLAG => supervisor::run(arguments),
+        _ => {}
     }
     // Unlike the file's path, this link still works after the file has been replaced.
     LAUNCHER.get_or_init(|| "/proc/self/exe".into());
@@ -78,7 +85,31 @@ pub fn open_with_variables(
 ) -> Result<Arc<dyn Program>, Problem> {
     let mut launch = Launch::find(command, arguments).map_err(Problem::CannotStart)?;
     launch.variables.extend(variables);
-    prepare(LAUNCHER.get().map(PathBuf::as_path), launch, tier)
+    prepare(LAUNCHER.get().map(PathBuf::as_path), launch.into(), tier)
+}
+
+/// Returns a program whose nodes run the [`Servers`](crate::Servers) that they are started with. It
+/// needs the exact tier.
+///
+/// Each of `programs` is `PROGRAM` or `NAME=PROGRAM`, and no other is ever started. `adapter` is the
+/// command and the arguments of the user's own adapter. The error is always [`Problem::CannotStart`].
+pub fn open_servers(
+    programs: &[String],
+    adapter: Option<(&Path, &[String])>,
+    variables: Vec<(OsString, OsString)>,
+) -> Result<Arc<dyn Program>, Problem> {
+    let launch = adapter.map(|(command, arguments)| Launch::find(command, arguments));
+    let servers = Result::from_iter(programs.iter().map(|it| Named::find(it)));
+    let commands = Commands {
+        launch: launch.transpose().map_err(Problem::CannotStart)?,
+        servers: servers.map_err(Problem::CannotStart)?,
+        variables,
+    };
+    prepare(
+        LAUNCHER.get().map(PathBuf::as_path),
+        commands,
+        Some(Tier::Exact),
+    )
 }
 
 /// Works like [`open`] for callers without their own `main`, such as tests. `launcher` is an
@@ -90,12 +121,12 @@ pub fn open_with_launcher(
     tier: Option<Tier>,
 ) -> Result<Arc<dyn Program>, Problem> {
     let launch = Launch::find(command, arguments).map_err(Problem::CannotStart)?;
-    prepare(launcher, launch, tier)
+    prepare(launcher, launch.into(), tier)
 }
 
 fn prepare(
     launcher: Option<&Path>,
-    launch: Launch,
+    commands: Commands,
     tier: Option<Tier>,
 ) -> Result<Arc<dyn Program>, Problem> {
     let folder = tempfile::Builder::new().prefix("seedbed-nodes-").tempdir();
@@ -114,7 +145,7 @@ fn prepare(
         None => (None, None),
     };
     Ok(Arc::new(Native(Arc::new(Setup {
-        launch,
+        commands,
         launcher,
         fallback_reason,
         _keeper: Keeper::of_folder(folder.path()),
@@ -125,9 +156,29 @@ fn prepare(
 #[derive(Debug)]
 struct Native(Arc<Setup>);
 
+/// The programs that the user has named.
+#[derive(Debug)]
+struct Commands {
+    /// The node, or the adapter beside servers.
+    launch: Option<Launch>,
+    servers: Vec<Named>,
+    /// The variables of the servers and their adapter.
+    variables: Vec<(OsString, OsString)>,
+}
+
+impl From<Launch> for Commands {
+    fn from(launch: Launch) -> Self {
+        Self {
+            launch: Some(launch),
+            servers: Vec::new(),
+            variables: Vec::new(),
+        }
+    }
+}
+
 #[derive(Debug)]
 struct Setup {
-    launch: Launch,
+    commands: Commands,
     /// The launcher, which only the exact tier has.
     launcher: Option<PathBuf>,
     fallback_reason: Option<String>,
@@ -138,9 +189,14 @@ struct Setup {
 
 impl Program for Native {
     fn identity(&self) -> Result<Option<String>, String> {
-        identity::of(&self.0.launch)
-            .map(Some)
-            .map_err(|it| it.to_string())
+        let Commands {
+            launch,
+            servers,
+            variables,
+        } = &self.0.commands;
+        let launches = launch.iter().chain(servers.iter().map(|it| &it.launch));
+        let hash = identity::of(launches, variables);
+        hash.map(Some).map_err(|it| it.to_string())
     }
 
     fn instance(&self) -> Box<dyn Instance> {
@@ -180,7 +236,7 @@ impl Instance for Node {
             self.running = None;
             match self.start(input) {
                 Ok(running) => self.running = Some(running),
-                Err(error) => return cannot("start a process", &error).into(),
+                Err(problem) => return problem.into(),
             }
         }
         let Some(running) = &mut self.running else {
@@ -207,22 +263,48 @@ impl Instance for Node {
 }
 
 impl Node {
-    fn start(&mut self, input: &Input) -> io::Result<Box<dyn Instance>> {
+    fn start(&mut self, input: &Input) -> Result<Box<dyn Instance>, Problem> {
         let Setup {
-            launch, launcher, ..
+            commands, launcher, ..
         } = &*self.setup;
-        let folder = match &mut self.folder {
-            Some(folder) => folder,
-            none => none.insert(tempfile::tempdir_in(&self.setup.folder)?),
+        let failed = |it| cannot("start a process", &it);
+        let boot = match &input.event {
+            Event::Boot(boot) => Some(boot),
+            _ => None,
         };
-        let command = launch.command(launcher.as_deref(), folder.path());
+        let servers = boot.and_then(|it| it.network.zip(it.servers.as_deref()));
+        let supervisor = servers.map(|it| cluster::supervisor(it, commands));
+        let supervisor = supervisor.transpose().map_err(Problem::CannotStart)?;
+        let own = commands
+            .launch
+            .as_ref()
+            .filter(|_| commands.servers.is_empty());
+        let launch = supervisor.as_ref().or(own).ok_or_else(|| {
+            Problem::CannotStart(
+                "the file has no [[cluster.process]], so it takes no --server".into(),
+            )
+        })?;
+        let folder = match &mut self.folder {
+            Some(folder) => folder.path(),
+            none => {
+                let folder = tempfile::tempdir_in(&self.setup.folder).map_err(failed)?;
+                if let Some((_, servers)) = servers {
+                    cluster::write_files(servers, folder.path()).map_err(Problem::CannotStart)?;
+                }
+                none.insert(folder).path()
+            }
+        };
+        let command = launch.command(launcher.as_deref(), folder);
         if launcher.is_some() {
-            return self.machine.start(command, folder.path(), input);
+            return self.machine.start(command, folder, input).map_err(failed);
         }
-        if matches!(&input.event, Event::Boot(it) if it.disk.is_some_and(|it| it.can_lose_power)) {
-            return Err(io::Error::other("power cuts need the exact tier"));
+        if boot
+            .and_then(|it| it.disk)
+            .is_some_and(|it| it.can_lose_power)
+        {
+            return Err(failed(io::Error::other("power cuts need the exact tier")));
         }
-        recorded::start(command)
+        recorded::start(command).map_err(failed)
     }
 }
 

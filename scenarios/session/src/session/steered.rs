@@ -5,7 +5,7 @@ use std::any::Any;
 use seedbed_ordered::SortedSet;
 use seedbed_search::strategy::{Adversary, Move, Strike};
 use seedbed_sim::lockstep::Heard;
-use seedbed_sim::{Disk, FaultId, Instant, NodeId, RecordKind, Seed, TraceLevel};
+use seedbed_sim::{Disk, FaultId, Instant, NodeId, RecordKind, Seed, Span, TraceLevel};
 
 use super::Session;
 pub use super::driver::Bursts;
@@ -15,6 +15,7 @@ use super::lifecycle::Ending;
 use super::plan::Plan;
 use super::run::Run;
 use crate::cluster::Abort;
+use crate::families::Harness;
 use crate::file::model::{Scenario, TimedFault, When};
 use seedbed_hosts::Nodes;
 
@@ -56,12 +57,29 @@ pub fn hunt(
     mut bursts: Option<Bursts>,
     planted: &dyn Any,
 ) -> Hunted {
-    scenario
-        .faults
-        .extend(adversary.planned_faults().into_iter().map(timed));
+    // While the first run exists, the second one takes over its processes.
+    let has_servers = scenario
+        .family()
+        .harness()
+        .is_some_and(Harness::has_servers);
+    let mut startup = has_servers.then(|| open(scenario.clone(), seed, planted));
+    let begin = startup.as_mut().map_or(Instant::ZERO, first_request);
+    let planned = adversary
+        .planned_faults()
+        .into_iter()
+        .filter(|it| it.until > begin);
+    scenario.faults.extend(planned.map(|it| {
+        timed(Strike {
+            at: it.at.max(begin),
+            ..it
+        })
+    }));
     let mut run = open(scenario.clone(), seed, planted);
     if let Some(rules) = adversary.message_rules() {
-        run.core_mut().1.cluster.choose_fates(rules);
+        run.core_mut()
+            .1
+            .cluster
+            .choose_fates(rules.starting_at(begin));
     }
     let (mut heard, mut moves, mut kinds) = (Vec::new(), Vec::new(), SortedSet::new());
     let mut triggered = Triggered {
@@ -72,6 +90,9 @@ pub fn hunt(
         for Heard { record, kind, .. } in heard.drain(..) {
             if matches!(record.kind, RecordKind::Send | RecordKind::Note) {
                 kinds.insert(kind.0);
+            }
+            if record.at < begin {
+                continue;
             }
             moves.extend(adversary.react(&record, kind).map(Move::Strike));
             let busy_until = run.core_mut().1.cluster.busy_until(record.node);
@@ -128,6 +149,14 @@ pub fn hunt(
         kinds,
         is_cut_short,
     }
+}
+
+/// Runs until the first request, and returns the next millisecond. Real servers take seconds to form
+/// a cluster, and faults in that time would only keep them from being tested.
+fn first_request(run: &mut Run) -> Instant {
+    while run.core_mut().1.lifecycle.history.is_empty() && run.step() {}
+    let millis = run.core_mut().1.cluster.now().as_nanos() / 1_000_000;
+    Instant::ZERO + Span::from_millis(millis + 1)
 }
 
 /// The faults that an adversary has added to a run.

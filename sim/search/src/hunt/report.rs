@@ -124,7 +124,7 @@ impl fmt::Display for Summary {
         match self.fresh {
             Some((first, last, 1)) => writeln!(f, " (seeds {first} to {last}).")?,
             Some((first, last, step)) => {
-                writeln!(f, " (seeds {first} to {last}, in steps of {step}).")?
+                writeln!(f, " (seeds {first} to {last}, in steps of {step}).")?;
             }
             None => writeln!(f, ".")?,
         }
@@ -220,7 +220,7 @@ impl Failure {
             _ if self.trace.is_empty() => return Ok(()),
             _ if count == 0 => return writeln!(f, "\nIt fails without any fault or request."),
             Some(before) if self.is_minimal => {
-                writeln!(f, "\nFaults and requests, shrunk from {before} to {count}:")?
+                writeln!(f, "\nFaults and requests, shrunk from {before} to {count}:")?;
             }
             Some(before) => writeln!(
                 f,

@@ -369,7 +369,7 @@ impl<'a, P: Process> Run<'a, P> {
             Due::Begin(index) => match &self.inputs[index] {
                 Input::Fault(strike) => {
                     let (until, fault) = (strike.until, strike.fault.clone());
-                    let id = self.inject(fault);
+                    let id = self.inject(&fault);
                     self.injected.insert(index, id);
                     self.agenda.push(Reverse((until, Due::Lift(id))));
                 }
@@ -391,7 +391,7 @@ impl<'a, P: Process> Run<'a, P> {
             Due::RestartHalted => {
                 for node in nodes {
                     if self.world.halt_reason(node).is_some() {
-                        let id = self.inject(Fault::Crash { node });
+                        let id = self.inject(&Fault::Crash { node });
                         self.lift(id);
                     }
                 }
@@ -411,10 +411,10 @@ impl<'a, P: Process> Run<'a, P> {
         }
     }
 
-    fn inject(&mut self, fault: Fault) -> FaultId {
+    fn inject(&mut self, fault: &Fault) -> FaultId {
         let event = EventId(self.world.trace().count() + 1);
         let id = self.world.inject(fault.clone(), &mut self.watcher);
-        self.log_fault(event, &fault);
+        self.log_fault(event, fault);
         id.expect("a hunt has only valid faults")
     }
 

@@ -172,11 +172,22 @@ impl Rule {
 pub struct MessageRules {
     seed: Seed,
     target: Arc<Scaled>,
+    start: Instant,
 }
 
 impl MessageRules {
     pub(super) fn new(seed: Seed, target: Arc<Scaled>) -> Self {
-        Self { seed, target }
+        Self {
+            seed,
+            target,
+            start: Instant::ZERO,
+        }
+    }
+
+    /// Leaves the messages before `start` alone.
+    #[must_use]
+    pub fn starting_at(self, start: Instant) -> Self {
+        Self { start, ..self }
     }
 }
 
@@ -202,13 +213,15 @@ impl FateChooser for MessageRules {
             &mut Stream::named(Seed(own), "hunt/message"),
             target.span(random, 100, 2_000),
         );
-        (is_exposed && left_at + delay < target.end()).then(|| match random.below(3) {
-            0 if target.tolerates(Hazard::Losses) => MessageFate::Lose,
-            1 if target.tolerates(Hazard::Duplicates) && joins_servers => {
-                MessageFate::Duplicate(delay)
-            }
-            _ => MessageFate::Delay(delay),
-        })
+        (is_exposed && left_at >= self.start && left_at + delay < target.end()).then(
+            || match random.below(3) {
+                0 if target.tolerates(Hazard::Losses) => MessageFate::Lose,
+                1 if target.tolerates(Hazard::Duplicates) && joins_servers => {
+                    MessageFate::Duplicate(delay)
+                }
+                _ => MessageFate::Delay(delay),
+            },
+        )
     }
 }
 

@@ -64,7 +64,7 @@ pub(super) struct Arguments {
     /// The names of the nodes, separated by commas, unless --node-count is given
     #[arg(short, long, alias = "node", value_name = "NAMES", value_delimiter = ',', value_parser = parse_name, help_heading = LOAD)]
     nodes: Vec<String>,
-    /// The version of the workloads and faults; 1 repeats the runs of earlier releases
+    /// The version of the workloads and faults; 1 and 2 repeat the runs of earlier releases
     #[arg(long, value_name = "N", default_value_t = Program::EDITION, value_parser = value_parser!(u64).range(1..=Program::EDITION), help_heading = LOAD)]
     pub(super) edition: u64,
     /// How long requests are made, in simulated seconds
@@ -204,6 +204,7 @@ pub(in crate::cli) fn command() -> Command {
         .long_about(None)
         .after_help(EXAMPLES)
         .mut_arg("bin", |it| it.required(true))
+        .mut_arg("servers", |it| it.hide(true))
 }
 
 fn words(setting: &str) -> PossibleValuesParser {

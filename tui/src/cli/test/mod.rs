@@ -39,9 +39,6 @@ use crate::crash;
 use arguments::{Arguments, Nemesis};
 use folder::{Contents, HISTORY_FILE, LOGS_FOLDER, SCENARIO_FILE};
 
-/// The number of steps of one node that are repeated, to test that the seed determines them.
-const REPEATED_STEPS: usize = 200;
-
 /// A run, and the record that lets it be repeated in either tier.
 struct Run {
     seed: u64,
@@ -57,6 +54,10 @@ pub(super) fn test(env: &Environment, matches: &ArgMatches) -> anyhow::Result<Ex
         .program
         .bin_arguments
         .append(&mut arguments.trailing);
+    ensure!(
+        arguments.program.servers.is_empty(),
+        "real servers need a scenario file, such as that of `seedbed new redis-servers`"
+    );
     let text = scenario::text(&arguments)?;
     let tier = program::supply(env, &arguments.program, Records::running)?;
     ensure!(
@@ -94,14 +95,7 @@ pub(super) fn test(env: &Environment, matches: &ArgMatches) -> anyhow::Result<Ex
         let idle = idle_nemeses(&report);
         report.report.warnings.extend(idle);
     }
-    if let Some(execution) = &mut report.execution
-        && execution.repeatable
-        && run.record.differs_when_repeated(REPEATED_STEPS)
-    {
-        execution.repeatable = false;
-        let warning = format!("a node {}", Problem::Diverged);
-        report.report.warnings.push(warning);
-    }
+    program::check_repetition(&mut report, &run.record);
     if tier == Tier::Recorded {
         // Without the program, commands replay the record that lies beside the scenario.
         report.program = env.base.program();

@@ -31,6 +31,10 @@ impl<'a> Narrative<'a> {
             .any(|it| it == PROGRAM_ERROR)
         {
             self.fatal_input(harness);
+        } else if harness.has_servers() {
+            // Their messages can have any encoding, so only reruns can tell which faults mattered.
+            self.recent_losses(harness, None);
+            self.mention_faults(Instant::ZERO, self.incident.at, &|_| true);
         } else if self.follow_messages(harness) != Some(true) {
             self.recent_losses(harness, None);
         }
@@ -104,7 +108,7 @@ impl<'a> Narrative<'a> {
                     this.forgot(*crash, value);
                 }
             } else if let Some(arrival) = carriers.arrivals.get(&answer.node) {
-                this.ignored(*arrival, answer, value);
+                this.ignored(*arrival, (acknowledgement, answer), value);
             } else {
                 this.never_arrived(&carriers, answer.node, value);
                 this.quote_holders(&carriers, run.reply(update), answer, value);
@@ -257,20 +261,39 @@ impl<'a> Narrative<'a> {
         self.mention_faults(crash.at, crash.at, &|it| it.from == crash.at);
     }
 
-    fn ignored(&mut self, arrival: TraceEvent, answer: TraceEvent, value: i64) {
-        let (name, sender) = (
-            self.name(arrival.node),
-            self.name(self.run.event(arrival.cause).node),
-        );
+    fn ignored(
+        &mut self,
+        arrival: TraceEvent,
+        (acknowledgement, answer): (Option<TraceEvent>, TraceEvent),
+        value: i64,
+    ) {
+        let (run, from) = (self.run, self.run.event(arrival.cause).node);
+        let (name, sender) = (self.name(arrival.node), self.name(from));
+        let is_response = |it: &TraceEvent| {
+            it.cause == arrival.event && matches!(it.what, What::Send { to, .. } if to == from)
+        };
+        let response = run.between(arrival.event, answer.event).find(is_response);
+        let reaction = match response.filter(|_| run.scenario.client(from).is_none()) {
+            Some(it) => format!(
+                ", and answered `{}`. It had refused {value}, or had not applied it yet",
+                it.about
+            ),
+            None => ". It had probably not applied it yet, or had discarded it".to_owned(),
+        };
         self.because(
             Some(arrival),
             format!(
-                "{name} had received {value} at {}, in `{}` from {sender}. It had probably not \
-                 applied it yet, or had discarded it.",
+                "{name} had received {value} at {}, in `{}` from {sender}{reaction}.",
                 time(arrival.at),
                 arrival.about
             ),
         );
+        if acknowledgement.is_some_and(|it| it.event < arrival.event) {
+            self.because(
+                None,
+                "The acknowledgement came before that copy arrived.".to_owned(),
+            );
+        }
         self.step_from_trace(arrival);
         self.quote_log(
             arrival,

@@ -18,6 +18,8 @@ use crate::view::IncidentView;
 // limits below keep tracing to about two seconds.
 /// The maximum number of events that a run can have and still be traced.
 const EVENTS_MAX: u64 = 300_000;
+/// The same for an outside program, whose run takes ten times as long as tracing it.
+const PROGRAM_EVENTS_MAX: u64 = 10 * EVENTS_MAX;
 /// The maximum total number of rows that all replays may read.
 const ROWS_MAX: usize = 2_000_000;
 const PARAGRAPHS_MAX: usize = 3;
@@ -84,7 +86,13 @@ fn diagnose(
     if !has_anomaly(report) {
         return Default::default();
     }
-    let found = (report.events <= EVENTS_MAX).then(|| {
+    let is_program = scenario.cluster.protocol.needs_program();
+    let events_max = if is_program {
+        PROGRAM_EVENTS_MAX
+    } else {
+        EVENTS_MAX
+    };
+    let found = (report.events <= events_max).then(|| {
         let mut run = open();
         run.run_to_end();
         paragraphs(
@@ -105,7 +113,8 @@ fn diagnose(
 fn paragraphs(report: &Report, run: &Recording<'_>) -> Option<(Vec<String>, Vec<Diagnosis>)> {
     let open = |scenario, seed, keep| session::open(&report.scenario, scenario, seed, keep);
     let mut reruns = Reruns::new(&open, Seed(report.seed), run.session, &|_, _| true);
-    let obstacle = if run.scenario.cluster.protocol.needs_program() {
+    let harness = run.scenario.family().harness();
+    let obstacle = if harness.is_some_and(|it| !it.has_servers() || !it.has_program()) {
         Some("reports do not rerun outside programs")
     } else if reruns.reproduces(run.scenario, run.session) == Some(false) {
         Some("the scenario alone does not reproduce this run")

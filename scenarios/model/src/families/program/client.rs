@@ -8,7 +8,6 @@ use seedbed_sim::{Kind, NodeId, Outcome, Reason, RequestId, Span, TimerHandle};
 use serde_json::{Value as Json, json};
 
 use super::consumer::{Consumer, Drain};
-use super::loops::Chain;
 use super::message::{Envelope, Message, Outbox};
 use super::node::{Config, Cx, Note, Timer};
 use super::reply;
@@ -117,13 +116,8 @@ impl Client {
         body["msg_id"] = self.msg_id.into();
         let kind = intern(body["type"].as_str().expect("a request has a type"));
         let names = [cx.node(), open.server].map(|it| config.addresses.name(it));
-        let message = Message {
-            kind: Kind(kind),
-            line: self.outbox.line(config, names, &body.to_string(), cx),
-            is_internal: false,
-            chain: Chain::default(),
-        };
-        cx.send(open.server, message);
+        let line = self.outbox.line(config, names, &body.to_string(), cx);
+        cx.send(open.server, Message::of_line(Kind(kind), line, false));
         open.sent = Some((kind, cx.set_timer(config.client_timeout, Timer::Timeout)));
     }
 

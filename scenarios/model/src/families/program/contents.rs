@@ -1,5 +1,6 @@
 //! The JSON of a message, as views show it and as explanations search it.
 
+use seedbed_programs::Segment;
 use serde_json::Value as Json;
 
 use super::message::{Envelope, Message};
@@ -19,6 +20,9 @@ impl Message {
 
     /// Formats the body's fields as `key=0 value=7`, without its type and IDs.
     pub(super) fn fields(&self, chars_max: usize) -> String {
+        if let Some(segment) = &self.segment {
+            return segment_text(segment, chars_max);
+        }
         let body = self.body();
         let is_known = |name: &str| {
             IDS.contains(&name)
@@ -38,6 +42,14 @@ impl Contents for Message {
 
     /// The text is never parsed, so numbers and the order of fields stay as the program wrote them.
     fn lines(&self) -> Vec<String> {
+        if let Some(segment) = &self.segment {
+            let lines = segment.body.bytes().split_inclusive(|it| *it == b'\n');
+            let title = format!("port {}", segment.port);
+            return [title]
+                .into_iter()
+                .chain(lines.map(|it| it.escape_ascii().to_string()))
+                .collect();
+        }
         let (mut lines, mut line) = (Vec::new(), String::new());
         let (mut open, mut in_string, mut is_escaped) = (Vec::new(), false, false);
         for c in self.line.chars() {
@@ -85,6 +97,19 @@ impl Contents for Message {
         };
         Some((access, shortened(&self.body()["key"].to_string(), 120)))
     }
+}
+
+/// Formats a segment as its port, and the parts of its bytes that are text.
+fn segment_text(segment: &Segment, chars_max: usize) -> String {
+    let port = Some(segment.port)
+        .filter(|it| *it > 0)
+        .map(|it| format!(":{it}"));
+    let words = segment.body.bytes().split(|it| !it.is_ascii_graphic());
+    let words = words.filter(|it| !it.is_empty()).take(chars_max);
+    let words = port
+        .into_iter()
+        .chain(words.map(|it| String::from_utf8_lossy(it).into_owned()));
+    shortened(&Vec::from_iter(words).join(" "), chars_max)
 }
 
 fn visit(json: &Json, field: &str, add: &mut dyn FnMut(Option<&str>, i64)) {

@@ -110,6 +110,7 @@ impl Generator<'_> {
             return format!("read {key}");
         }
         let (choice, earlier) = (self.random.below(8), self.earlier_writes(slot));
+        let choice = if self.settings.has_cas() { choice } else { 7 };
         // This should fail, because the value is an old one or the key is absent.
         if choice == 0 || choice < 4 && writes == earlier {
             return format!("cas {key} {previous} {}", self.number);

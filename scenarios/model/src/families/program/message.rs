@@ -6,6 +6,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use seedbed_programs::Segment;
 use seedbed_sim::{Datum, Kind, NodeId, Payload};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
@@ -25,7 +26,7 @@ pub(super) const EXCERPT_CHARS_MAX: usize = 200;
 const FORMAT: &str =
     r#"Write each message on one line, as {"src": "n1", "dest": "c1", "body": {"type": …}}."#;
 
-/// A line of JSON on its way to another node.
+/// A line of JSON, or a TCP segment, on its way to another node.
 #[derive(Clone, Debug)]
 pub struct Message {
     /// The `type` of the body.
@@ -34,11 +35,32 @@ pub struct Message {
     /// Whether it is between servers or services.
     pub(super) is_internal: bool,
     pub(super) chain: Chain,
+    /// The segment, in which case the line is empty.
+    pub(super) segment: Option<Arc<Segment>>,
+}
+
+impl Message {
+    pub(super) fn of_line(kind: Kind, line: Arc<str>, is_internal: bool) -> Self {
+        Self {
+            kind,
+            line,
+            is_internal,
+            chain: Chain::default(),
+            segment: None,
+        }
+    }
+
+    pub(super) fn of_segment(segment: Segment) -> Self {
+        let message = Self::of_line(Kind(segment.body.name()), Arc::default(), true);
+        let segment = Some(segment.into());
+        Self { segment, ..message }
+    }
 }
 
 impl Hash for Message {
     fn hash<H: Hasher>(&self, state: &mut H) {
         (self.kind, &self.line, self.is_internal).hash(state);
+        self.segment.iter().for_each(|it| it.hash(state));
     }
 }
 
@@ -50,7 +72,8 @@ impl Datum for Message {
 
 impl Payload for Message {
     fn size_bytes(&self) -> u32 {
-        u32::try_from(self.line.len()).unwrap_or(u32::MAX)
+        let bytes = self.segment.as_ref().map_or(&[][..], |it| it.body.bytes());
+        u32::try_from(self.line.len() + bytes.len()).unwrap_or(u32::MAX)
     }
 }
 

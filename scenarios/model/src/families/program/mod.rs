@@ -29,6 +29,7 @@
 //! | `message.rs`, `reply.rs` | the validation of a program's lines, and of its replies to clients |
 //! | `node.rs` | the process, which is a `server.rs`, a `client.rs` or a `service.rs` |
 //! | `setup.rs`, `loops.rs`, `consumer.rs` | a server's start, its limits on messages, and a client's offsets in `kafka` |
+//! | `servers.rs`, `starters.rs` | the settings of real servers, whose nodes also exchange TCP segments, and files to start from |
 //! | `crashes.rs` | the aim of crashes, and the words for what they did to files |
 //! | `transcript.rs`, `contents.rs` | the messages and standard error that views and explanations use |
 //!
@@ -47,15 +48,17 @@ mod node;
 mod reply;
 mod request;
 mod server;
+mod servers;
 mod service;
 mod settings;
 mod setup;
+pub(super) mod starters;
 mod topology;
 mod transcript;
 mod workload;
 
 use seedbed_protocols::inspect::Role;
-use seedbed_sim::{Seed, Span};
+use seedbed_sim::{LinkKind, Seed, Span};
 
 use super::checks::Checks;
 use super::unused::UnusedSettings;
@@ -130,6 +133,14 @@ impl Family for Settings {
         Some(self)
     }
 
+    fn caveats(&self, scenario: &Scenario) -> Vec<String> {
+        let rules = scenario.network.rules.iter().map(|it| &it.spec);
+        let mut links = rules.chain([&scenario.network.default]);
+        let is_unordered = self.has_servers() && links.any(|it| it.kind == LinkKind::Datagram);
+        let text = "on a `datagram` link, each lost or late segment breaks its TCP connection";
+        Vec::from_iter(is_unordered.then(|| text.to_owned()))
+    }
+
     fn wiring(&self, scenario: &Scenario, _: Span) -> Wiring {
         Wiring::mesh(&scenario.groups().concat())
     }
@@ -156,8 +167,9 @@ impl Family for Settings {
 }
 
 impl Configuration for Settings {
-    fn fields(&mut self, pass: &mut Pass<'_>, _: &Members<'_>) {
+    fn fields(&mut self, pass: &mut Pass<'_>, members: &Members<'_>) {
         declared::plain(pass, SETTINGS, self, &standard());
+        self.server_fields(pass, members);
         if self.is_first_edition() && self.crashes != settings::Crashes::Simple {
             pass.fail("crashes", "needs the second edition", "`edition = 2`");
         }

@@ -34,6 +34,7 @@ pub struct Config {
     pub(super) settings: Settings,
     pub(super) addresses: Addresses,
     pub(super) client_timeout: Span,
+    pub(super) duration: Span,
     /// The disks that the servers' programs see.
     pub(super) disks: Vec<DiskConfig>,
     /// The periods in which faults are active.
@@ -227,6 +228,7 @@ impl Hosted for Node {
             settings: settings.clone(),
             addresses: Addresses::new(scenario),
             client_timeout: scenario.cluster.client_timeout,
+            duration: scenario.duration,
             disks: scenario.replicas.iter().map(|it| it.disk).collect(),
             faults: Vec::from_iter(scenario.faults.iter().map(period)),
         };

@@ -8,9 +8,11 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use imbl::OrdSet;
-use seedbed_programs::{Boot, Event, Input, Output, Position, Problem, Remark, intern};
+use seedbed_programs::{
+    Boot, Event, Input, Network, Output, Position, Problem, Remark, Servers, intern,
+};
 use seedbed_sim::disk::OpenMode;
-use seedbed_sim::{FileHandle, Halt, Kind, Span, TimerHandle, WallTime};
+use seedbed_sim::{FileHandle, Halt, Kind, NodeId, Span, TimerHandle, WallTime};
 use seedbed_text::words::list;
 
 use super::contents::shortened;
@@ -18,8 +20,9 @@ use super::loops::{Chain, Traffic};
 use super::message::{EXCERPT_CHARS_MAX, Envelope, Header, Message, Outbox, SETUP_CLIENT, error};
 use super::node::{Config, Cx, Note, Timer};
 use super::setup::{self, Setup};
-use super::{Settings, reply};
+use super::{Settings, reply, servers};
 use crate::cluster::Abort;
+use crate::families::Harness;
 use crate::visible;
 
 /// The most message types that one node can name, and their greatest length. Others are `message`.
@@ -51,7 +54,12 @@ pub(super) struct Server {
     traffic: Traffic,
     /// Whether it has reported that it slows down a loop.
     has_warned: bool,
+    /// Whether its real servers have yet to be ready for the first time.
+    is_new: bool,
 }
+
+/// The offset of the byte after the position, which is there once real servers have been ready.
+const READY_OFFSET: u64 = 16;
 
 impl Server {
     pub(super) fn boot(config: &Config, cx: &mut Cx<'_>) -> Result<Self, Halt> {
@@ -60,16 +68,20 @@ impl Server {
         disk.sync_dir()?;
         let mut position = Position::ROOT.to_bytes();
         disk.read_at(file, 0, &mut position)?;
+        let is_new = config.settings.has_servers() && disk.len(file)? <= READY_OFFSET;
+        let servers = servers::of_node(config, is_new, cx);
+        let ready_millis = servers.as_ref().and_then(|it| it.ready_millis);
         let mut server = Self {
             position: Position::from_bytes(position),
             file,
-            queue: [(start(config, cx), Chain::default())].into(),
+            queue: [(start(config, servers, cx), Chain::default())].into(),
             wake: None,
-            setup: Some(Setup::new(cx)),
+            setup: Some(Setup::new(ready_millis.unwrap_or(0) / 1_000, cx)),
             kinds: OrdSet::new(),
             outbox: Outbox::new(cx),
             traffic: Traffic::default(),
             has_warned: false,
+            is_new,
         };
         server.queue_setup_request(config, cx);
         if config.settings.is_first_edition() {
@@ -94,8 +106,8 @@ impl Server {
         cx: &mut Cx<'_>,
     ) -> Result<(), Halt> {
         let message = match &mut self.setup {
-            Some(setup) => setup.hold(message),
-            None => Some(message),
+            Some(setup) if message.segment.is_none() => setup.hold(message),
+            _ => Some(message),
         };
         message.map_or(Ok(()), |it| self.give(config, queued(it), cx))
     }
@@ -147,6 +159,11 @@ impl Server {
                     _ => Note::Abort(note),
                 });
                 break;
+            }
+            if self.is_new && self.setup.is_none() {
+                self.is_new = false;
+                cx.disk().write_at(self.file, READY_OFFSET, &[1])?;
+                cx.disk().sync(self.file)?;
             }
             self.set_wake(output.wake_at, cx);
             // A crash within a handler would undo its later steps, which only a replay can do.
@@ -200,8 +217,15 @@ impl Server {
         for remark in remarks.into_iter().filter(|_| !is_first) {
             cx.note(match remark {
                 Remark::Unsimulated(text) => return Err(undecided(&text)),
+                Remark::Sent(segment) => {
+                    cx.send(NodeId(segment.to), Message::of_segment(segment));
+                    continue;
+                }
+                Remark::Slowed(percent) => Note::Warning(format!(
+                    "has spent {percent}% of its time in loops that poll, which Seedbed slows down"
+                )),
                 Remark::OutsideFile(path) => Note::Unrepeatable(format!(
-                    "created `{}` outside its folder, so the next run may differ.",
+                    "wrote to `{}` outside its folder, so the next run may differ.",
                     shortened(&path, EXCERPT_CHARS_MAX)
                 )),
                 _ => Note::File(Arc::new(remark)),
@@ -212,7 +236,13 @@ impl Server {
                 .map_err(|text| Abort::ProgramError(format!("{name} {text}")))?;
         }
         let fatal = output.problem.as_ref().filter(|it| it.is_fatal());
-        fatal.map_or(Ok(()), |it| Err(abort(name, it)))
+        fatal.map_or(Ok(()), |problem| {
+            Err(match abort(name, problem) {
+                // A server that has never been ready has probably been given a wrong command.
+                Abort::ProgramError(text) if self.is_new => Abort::CannotRun(text),
+                abort => abort,
+            })
+        })
     }
 
     fn step(&mut self, config: &Config, event: Event, cx: &Cx<'_>) -> (Arc<Output>, Vec<Remark>) {
@@ -272,12 +302,9 @@ impl Server {
         if let Some(setup) = &mut self.setup {
             self.queue.extend(setup.on_send().into_iter().map(queued));
         }
-        let mut message = Message {
-            kind: self.kind(&header.kind),
-            line: Arc::clone(line),
-            is_internal: !addresses.is_client(to),
-            chain,
-        };
+        let kind = self.kind(&header.kind);
+        let mut message = Message::of_line(kind, Arc::clone(line), !addresses.is_client(to));
+        message.chain = chain;
         if !is_first {
             message.line = self
                 .outbox
@@ -358,7 +385,7 @@ impl Server {
     }
 }
 
-fn start(config: &Config, cx: &mut Cx<'_>) -> Event {
+fn start(config: &Config, servers: Option<Box<Servers>>, cx: &mut Cx<'_>) -> Event {
     let (name, seed) = (config.addresses.name(cx.node()), cx.random().next_u64());
     if config.settings.is_first_edition() {
         return Event::Start {
@@ -372,11 +399,19 @@ fn start(config: &Config, cx: &mut Cx<'_>) -> Event {
         .settings
         .crashes
         .rules(&config.disks[cx.node().index()], cx.random());
+    // Other nodes send their messages as lines, so each is alone in its network.
+    let mut network = Network::default();
+    (network.index, network.count) = match servers {
+        Some(_) => (cx.node().0, config.addresses.server_count as u32),
+        None => (0, 1),
+    };
+    (boot.network, boot.servers) = ((config.settings.edition >= 3).then_some(network), servers);
     Event::Boot(boot)
 }
 
 fn queued(message: Message) -> (Event, Chain) {
-    (Event::Line(message.line), message.chain)
+    let segment = message.segment.map(|it| Event::Segment((*it).clone()));
+    (segment.unwrap_or(Event::Line(message.line)), message.chain)
 }
 
 fn now(cx: &Cx<'_>) -> Span {

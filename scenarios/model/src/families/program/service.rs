@@ -8,7 +8,6 @@ use seedbed_programs::intern;
 use seedbed_sim::{Kind, LocalInstant, NodeId, Span, Stream};
 use serde_json::{Value as Json, json};
 
-use super::loops::Chain;
 use super::message::{Envelope, Message, Outbox};
 use super::node::{Config, Cx, Note};
 use super::reply::KEY_DOES_NOT_EXIST;
@@ -107,13 +106,12 @@ impl Service {
             body["in_reply_to"] = id.clone();
         }
         let to = config.addresses.find(&request.src).unwrap_or(from);
-        let message = Message {
-            kind: Kind(intern(body["type"].as_str().expect("a reply has a type"))),
-            line: outbox.line(config, [&request.dest, &request.src], &body.to_string(), cx),
-            chain: Chain::default(),
-            is_internal: !config.addresses.is_client(to),
-        };
-        cx.send(to, message);
+        let kind = Kind(intern(body["type"].as_str().expect("a reply has a type")));
+        let line = outbox.line(config, [&request.dest, &request.src], &body.to_string(), cx);
+        cx.send(
+            to,
+            Message::of_line(kind, line, !config.addresses.is_client(to)),
+        );
     }
 }
 

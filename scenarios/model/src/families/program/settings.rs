@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
-use seedbed_programs::Record;
+use seedbed_programs::{Adapter, Record};
 use seedbed_protocols::settings::{Form, Setting, settings};
 use seedbed_sim::Span;
 
+use super::servers::Process;
 use super::topology::Topology;
 use crate::checkers::isolation::IsolationLevel;
 use crate::file::Protocols;
@@ -22,6 +23,8 @@ pub struct Settings {
     pub(super) key_count: u64,
     pub(super) transaction_length_max: u64,
     pub(super) writes_per_key_max: u64,
+    pub(super) processes: Vec<Process>,
+    pub(super) adapter: Box<Adapter>,
     pub(in crate::families) host: Host,
 }
 
@@ -33,7 +36,7 @@ impl Settings {
     pub const SERVICES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"];
 
     /// The latest value of `edition`.
-    pub const EDITION: u64 = 2;
+    pub const EDITION: u64 = 3;
 
     /// Returns whether the run must stay as it was in the first edition.
     pub(super) const fn is_first_edition(&self) -> bool {
@@ -128,6 +131,8 @@ impl Default for Settings {
             key_count: 4,
             transaction_length_max: 4,
             writes_per_key_max: 16,
+            processes: Vec::new(),
+            adapter: Box::default(),
             host: Host {
                 protocols: Protocols::BUILT_IN,
                 record: None,
@@ -148,10 +153,9 @@ pub(super) const SETTINGS: &[Setting<Settings>] = settings! {
     isolation: word(Vec::from_iter(IsolationLevel::ALL.iter().map(|it| (it.name(), *it))));
     /// the time from the end of the faults until the final reads
     rest: duration();
-    /// the version of the rules. Write 2 in new files: 1 finds fewer bugs, and keeps the runs of
-    /// older ones
+    /// the version of the rules. Write 3 in new files: 1 and 2 keep the runs of older ones
     edition: number(1..=Settings::EDITION);
-    /// what a crash does to a node, in edition 2. `simple`: kills it while it waits, and keeps its
+    /// what a crash does to a node, from edition 2 on. `simple`: kills it while it waits, and keeps its
     /// files. `kill`: can also come before any file operation. `power`: also loses unsynced changes,
     /// as the `crash` of its `disk` says. `mixed`: `kill` or `power`, at random
     crashes: word(CRASHES);

@@ -10,7 +10,7 @@ use super::node::{Config, Cx, Timer};
 use super::settings::Workload;
 
 /// The time that a program has to answer `init` or `topology`.
-const SECS_MAX: u32 = 10;
+const SECS_MAX: u64 = 10;
 
 /// The most messages that wait for the setup to end. Further ones are dropped.
 const HELD_MAX: usize = 16_384;
@@ -23,19 +23,22 @@ pub(super) struct Setup {
     pub(super) msg_id: u64,
     timer: TimerHandle,
     /// Time is counted in single seconds, so that a pause does not use it up.
-    waited_secs: u32,
+    waited_secs: u64,
+    /// The time that its servers may take before its own begins.
+    extra_secs: u64,
     /// Whether the program has sent a message. It then knows its name and may need answers.
     has_sent: bool,
     held: Vector<Message>,
 }
 
 impl Setup {
-    pub(super) fn new(cx: &mut Cx<'_>) -> Self {
+    pub(super) fn new(extra_secs: u64, cx: &mut Cx<'_>) -> Self {
         Self {
             kind: "init",
             msg_id: 1,
             timer: cx.set_timer(Span::from_secs(1), Timer::Setup),
             waited_secs: 0,
+            extra_secs,
             has_sent: false,
             held: Vector::new(),
         }
@@ -87,10 +90,11 @@ impl Setup {
     /// Counts a second, and returns whether the program has any left.
     pub(super) fn tick(&mut self, cx: &mut Cx<'_>) -> bool {
         self.waited_secs += 1;
-        if self.waited_secs < SECS_MAX {
+        let has_time = self.waited_secs < SECS_MAX + self.extra_secs;
+        if has_time {
             self.timer = cx.set_timer(Span::from_secs(1), Timer::Setup);
         }
-        self.waited_secs < SECS_MAX
+        has_time
     }
 }
 

@@ -23,6 +23,14 @@ impl Harness for Settings {
         self.is_first_edition()
     }
 
+    fn has_servers(&self) -> bool {
+        !self.processes.is_empty()
+    }
+
+    fn has_program(&self) -> bool {
+        (self.host.protocols.records()).is_some_and(|it| it.program().is_some())
+    }
+
     fn gap(&self, drawn: Span, random: &mut Stream) -> Span {
         if self.is_first_edition() {
             drawn
@@ -34,6 +42,7 @@ impl Harness for Settings {
     fn aim(&self, fault: &mut Fault, replicas: &[NodeId], random: &mut Stream) {
         // Outside programs are written for a network in which partitions lose messages.
         if let Fault::Partition { in_flight, .. } | Fault::PartitionShape { in_flight, .. } = fault
+            && !self.has_servers()
         {
             *in_flight = InFlight::Lost;
         }

@@ -8,12 +8,15 @@ use nix::sys::ptrace;
 use nix::unistd::Pid;
 
 use super::file_calls::CHANGING;
+use super::identity::NAMING;
+use super::network::SOCKET_CALLS;
 use super::process::Process;
+use super::streams::WRITING;
 use super::timers::TIMER_CALLS;
 use super::tracer::{ALIAS_MIN, Tracer};
 use super::vdso::TICK;
 use super::waits::Wait;
-use crate::Problem;
+use crate::{Problem, Remark};
 
 #[rustfmt::skip]
 pub(super) const SIMULATED: &[i64] = &[
@@ -51,6 +54,11 @@ pub(super) const NANOS_PER_SEC: u64 = 1_000_000_000;
 /// The number of polls that cost one tick each. The cost of later ones grows to a millisecond, so
 /// that a program that polls without sleeping still runs faster than real time.
 const CHEAP_POLLS: u32 = 32;
+/// The number of yields that count as no polls, between two moments at which all threads wait. Locks
+/// spin for a while before they sleep.
+const CHEAP_YIELDS: u32 = 1024;
+/// The results with which the kernel marks a call that a signal has interrupted.
+const RESTARTS: std::ops::RangeInclusive<i64> = -516..=-512;
 /// The most random bytes that one call returns.
 const RANDOM_BYTES_MAX: u64 = 1 << 20;
 
@@ -79,6 +87,12 @@ pub(super) enum Reply {
     Park(Wait),
 }
 
+impl From<Result<Self, Errno>> for Reply {
+    fn from(result: Result<Self, Errno>) -> Self {
+        result.unwrap_or_else(|error| Self::Return(-(error as i64)))
+    }
+}
+
 impl Call {
     pub(super) fn new(thread: Pid, process: Pid, registers: Box<user_regs_struct>) -> Self {
         let it = &registers;
@@ -92,7 +106,9 @@ impl Call {
     }
 
     pub(super) fn skip(mut self, result: i64) {
-        self.registers.orig_rax = u64::MAX;
+        if !RESTARTS.contains(&result) {
+            self.registers.orig_rax = u64::MAX;
+        }
         self.registers.rax = result.cast_unsigned();
         let _ = ptrace::setregs(self.thread, *self.registers);
     }
@@ -101,7 +117,21 @@ impl Call {
 impl Tracer {
     pub(super) fn answer(&mut self, call: &mut Call) -> Reply {
         self.fire_timers();
+        let is_write = self.edition >= 3 && WRITING.contains(&call.number);
+        if is_write && let Some(reply) = self.write_stream(call, 0) {
+            return reply.into();
+        }
         let reply = match call.number {
+            number if self.edition >= 3 && SOCKET_CALLS.contains(&number) => {
+                self.clock.now += TICK;
+                self.socket_call(call)
+            }
+            number if NAMING.contains(&number) => self.run_with_real_ids(call).map(Reply::Return),
+            SYS_getcwd => self.working_folder(call),
+            SYS_open | SYS_openat if self.has_servers && self.opens_statistics(call) => {
+                Err(Errno::ENOENT)
+            }
+            SYS_sendto | SYS_sendmsg => Ok(Reply::Allow),
             SYS_socket => {
                 if matches!(call.arguments[0] as i32, AF_INET | AF_INET6) {
                     self.socket_refused_in = Some(self.round);
@@ -118,7 +148,29 @@ impl Tracer {
                 self.dispatch(call)
             }
         };
-        reply.unwrap_or_else(|error| Reply::Return(-(error as i64)))
+        reply.into()
+    }
+
+    /// Lets the kernel run a call with other first arguments, and returns its result. The caller
+    /// must then [return](Reply::Return), which restores the registers.
+    pub(super) fn run_with(&mut self, call: &Call, arguments: &[u64]) -> Result<i64, Errno> {
+        let mut it = *call.registers;
+        for (register, value) in [&mut it.rdi, &mut it.rsi, &mut it.rdx]
+            .into_iter()
+            .zip(arguments)
+        {
+            *register = *value;
+        }
+        ptrace::setregs(call.thread, it)?;
+        self.run_to_exit(call.thread).ok_or(Errno::ESRCH)
+    }
+
+    /// Refuses a call, and makes the run undecided.
+    pub(super) fn unsimulated(&mut self, what: &str) -> Result<Reply, Errno> {
+        let text =
+            format!("uses {what}, which is not simulated. Change its settings to avoid that.");
+        self.remarks.push(Remark::Unsimulated(text));
+        Err(Errno::EACCES)
     }
 
     fn dispatch(&mut self, call: &mut Call) -> Result<Reply, Errno> {
@@ -131,7 +183,7 @@ impl Tracer {
             SYS_getrandom => self.fill_random(call, first, second)?,
             SYS_getpid => self.alias(call.process),
             SYS_gettid => self.alias(call.thread),
-            SYS_getppid => ALIAS_MIN.into(),
+            SYS_getppid => self.parent_alias(call),
             SYS_kill | SYS_tkill | SYS_tgkill => return Ok(self.send_signal(call)),
             SYS_sched_getaffinity if second < 8 => return Err(Errno::EINVAL),
             SYS_sched_getaffinity => self.process(call)?.write_words(third, &[1]).map(|()| 8)?,
@@ -169,13 +221,34 @@ impl Tracer {
     pub(super) fn charge_poll(&mut self) {
         self.poll_count = self.poll_count.saturating_add(1);
         // While a runtime starts, its threads poll because they wait for each other and not for time.
-        let doublings_max = if self.has_written || self.is_first_edition {
+        let doublings_max = if self.has_written || self.edition == 1 {
             10
         } else {
             5
         };
-        self.clock.now +=
-            TICK << (self.poll_count.saturating_sub(CHEAP_POLLS) / 4).min(doublings_max);
+        let cost = TICK << (self.poll_count.saturating_sub(CHEAP_POLLS) / 4).min(doublings_max);
+        self.clock.now += cost;
+        if let Some((_, slowed)) = &mut self.slowed {
+            *slowed += cost - TICK;
+        }
+    }
+
+    pub(super) fn charge_yield(&mut self) {
+        self.yield_count = self.yield_count.saturating_add(1);
+        if self.edition < 3 || self.yield_count > CHEAP_YIELDS {
+            self.charge_poll();
+        }
+    }
+
+    /// Reports once that slowed polls have taken a second, and a quarter of the node's time.
+    pub(super) fn remark_on_slowed_polls(&mut self) {
+        let now = self.clock.now;
+        let is_large =
+            |(since, slowed): &mut (u64, u64)| *slowed >= NANOS_PER_SEC.max((now - *since) / 4);
+        if let Some((since, slowed)) = self.slowed.take_if(is_large) {
+            self.remarks
+                .push(Remark::Slowed(100 * slowed / (now - since)));
+        }
     }
 
     /// Returns the difference between a clock and the monotonic clock, modulo 2^64. Clocks of CPU
@@ -240,10 +313,7 @@ impl Tracer {
 
     /// Replaces the aliases among the call's arguments with real IDs, and lets it run.
     fn send_signal(&mut self, call: &mut Call) -> Reply {
-        let real = |id: u64| {
-            let thread = self.threads.iter().find(|it| it.alias == id as i32);
-            thread.map_or(id, |it| it.id.as_raw() as u64)
-        };
+        let real = |id| self.real_id(id);
         let [first, second, third, ..] = call.arguments;
         call.registers.rdi = real(first);
         let mut signal = second;

@@ -4,10 +4,11 @@
 //! them, and between any of them and a message. Other system calls leave nothing behind.
 
 use std::io;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use nix::errno::Errno;
-use nix::libc::{O_TMPFILE, SYS_sync, SYS_syncfs};
+use nix::libc::{O_ACCMODE, O_RDONLY, O_TMPFILE, SYS_sync, SYS_syncfs};
 use seedbed_ordered::SortedMap;
 use seedbed_sim::{Seed, Stream};
 
@@ -69,6 +70,15 @@ impl Disk {
         Ok(Vec::new())
     }
 
+    /// Returns the folder that holds those of all nodes.
+    pub(super) fn parent(&self) -> PathBuf {
+        self.root.parent().unwrap_or(&self.root).to_owned()
+    }
+
+    pub(super) fn contains(&self, path: &Path) -> bool {
+        path.starts_with(&self.root)
+    }
+
     /// Describes an operation, if it is inside the folder.
     fn operation(&self, target: &Target) -> Option<FileOperation> {
         let path = target
@@ -109,6 +119,14 @@ impl Tracer {
         let flags = call.open_flags(self.process(call)?).unwrap_or(0);
         if self.disk.folder.is_some() && flags & O_TMPFILE == O_TMPFILE {
             return Err(Errno::EOPNOTSUPP);
+        }
+        // A later run would find what this one writes to an existing file.
+        if self.edition >= 3
+            && flags & O_ACCMODE != O_RDONLY
+            && let Some(file) = call.existing_file(self.process(call)?)
+            && !self.disk.contains(&file.handle)
+        {
+            self.remarks.extend(self.disk.outside_remark(&file));
         }
         let Some(target) = self.target(call) else {
             return Ok(Reply::Allow);
@@ -162,10 +180,7 @@ impl Tracer {
                 FileVerb::Write => {
                     let (offset, syncs) =
                         call.written(self.processes.get(&call.process)?, count)?;
-                    let covered = if syncs { u64::MAX } else { 0 };
-                    folder
-                        .note_write(file, offset, count, stamp)
-                        .and_then(|()| folder.sync(file, covered))
+                    folder.note_write(file, offset, count, (!syncs).then_some(stamp))
                 }
                 FileVerb::Resize | FileVerb::Truncate => folder.note_length(file, stamp),
                 _ => folder.note_names(&target.paths, stamp),
@@ -177,6 +192,13 @@ impl Tracer {
 
     fn target(&self, call: &Call) -> Option<Target> {
         if syncs_everything(call) {
+            // `syncfs` covers only the file system of its descriptor.
+            let device = self.disk.root.metadata().ok()?.dev();
+            if call.number == SYS_syncfs
+                && call.usable_file(self.process(call).ok()?)?.st_dev != device
+            {
+                return None;
+            }
             let handle = self.disk.root.clone();
             return Some(Target {
                 verb: FileVerb::Sync,

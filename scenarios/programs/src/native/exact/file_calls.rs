@@ -2,10 +2,11 @@
 
 #![allow(non_upper_case_globals, reason = "the names of libc's constants")]
 
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
 use nix::libc::*;
-use rustix::fs::{OFlags, fcntl_getfl, fstat, tell};
+use rustix::fs::{OFlags, Stat, fcntl_getfl, fstat, tell};
 
 use super::calls::Call;
 use super::process::Process;
@@ -44,6 +45,12 @@ impl Call {
         use FileVerb::*;
         const HERE: u64 = AT_FDCWD as u64;
         let [first, second, third, fourth, ..] = self.arguments;
+        if self
+            .open_flags(process)
+            .is_some_and(|it| it & CHANGING_FLAGS == 0)
+        {
+            return None;
+        }
         let (verb, names): (_, &[(u64, u64)]) = match self.number {
             SYS_open | SYS_creat => return self.opened(process, self.path(process, HERE, first)?),
             SYS_openat | SYS_openat2 => {
@@ -60,7 +67,9 @@ impl Call {
             SYS_linkat => (Create, &[(third, fourth)]),
             SYS_symlinkat => (Create, &[(second, third)]),
             SYS_ftruncate | SYS_fallocate => return self.by_descriptor(Resize),
-            SYS_fsync | SYS_fdatasync => return self.by_descriptor(Sync),
+            SYS_fsync | SYS_fdatasync => {
+                return self.usable_file(process).and(self.by_descriptor(Sync));
+            }
             _ => return self.by_descriptor(Write),
         };
         let mut paths: Vec<_> = names
@@ -76,6 +85,32 @@ impl Call {
             paths,
             handle,
         })
+    }
+
+    /// Returns the regular file that a call opens, as if the call created it.
+    pub(super) fn existing_file(&self, process: &Process) -> Option<Target> {
+        let [first, second, ..] = self.arguments;
+        let handle = match self.number {
+            SYS_open => self.path(process, AT_FDCWD as u64, first)?,
+            _ => self.path(process, first, second)?,
+        };
+        handle.symlink_metadata().ok()?.is_file().then(|| Target {
+            verb: FileVerb::Create,
+            paths: vec![handle.clone()],
+            handle,
+        })
+    }
+
+    /// Describes the call's file, unless its descriptor only names it, and the call therefore fails.
+    pub(super) fn usable_file(&self, process: &Process) -> Option<Stat> {
+        let file = process.file(self.descriptor()).ok()?;
+        let is_usable = !fcntl_getfl(&file).ok()?.contains(OFlags::PATH);
+        fstat(&file).ok().filter(|_| is_usable)
+    }
+
+    /// Resolves a path that may be relative to the working folder.
+    pub(super) fn absolute(&self, path: &OsStr) -> Option<PathBuf> {
+        self.resolve(&Path::new("/proc/self/cwd").join(path))
     }
 
     /// Returns the flags of a call that opens a file.

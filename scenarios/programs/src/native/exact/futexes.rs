@@ -64,7 +64,7 @@ impl Tracer {
             }
         }
         // A waiter that was moved would expect the wrong value. Waking it is allowed too.
-        let (mut count, may_move) = (0, self.is_first_edition);
+        let (mut count, may_move) = (0, self.edition == 1);
         while count < value.saturating_add(moved_max)
             && let Some(condition) = self.longest_waiter(call.process, address, bitset, is_shared)
         {
@@ -108,7 +108,7 @@ impl Tracer {
     /// usually do. Reading them together with the clock saves system calls.
     pub(super) fn needed_words(&mut self, pid: Pid, registers: &user_regs_struct) -> Vec<u64> {
         let number = registers.orig_rax.cast_signed();
-        if self.is_first_edition
+        if self.edition == 1
             || ![SYS_futex, SYS_read, SYS_epoll_pwait, SYS_nanosleep].contains(&number)
         {
             return Vec::new();
@@ -126,7 +126,7 @@ impl Tracer {
     /// Wakes the threads of a process whose futex words have changed.
     pub(super) fn wake_changed(&mut self, pid: Pid) {
         let known = std::mem::take(&mut self.words);
-        let Some(process) = self.processes.get(&pid).filter(|_| !self.is_first_edition) else {
+        let Some(process) = self.processes.get(&pid).filter(|_| self.edition > 1) else {
             return;
         };
         let threads = self.threads.iter_mut().filter(|it| it.process == pid);

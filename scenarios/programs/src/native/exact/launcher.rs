@@ -21,18 +21,48 @@ use seccompiler::sock_filter;
 
 use super::calls::{REFUSED, SIMULATED, UNSIMULATED};
 use super::file_calls::{CHANGING, CHANGING_FLAGS, OPENING};
+use super::identity::NAMING;
+use super::network::SOCKET_CALLS;
+use super::streams::WRITING;
 use super::timers::TIMER_CALLS;
+use crate::Event;
 
 /// The value of `AUDIT_ARCH_X86_64`.
 const ARCHITECTURE: u32 = 0xC000_003E;
 
-/// The calls that are trapped. The launcher receives this as the byte that lets it continue.
+/// The choice of calls that are trapped. The launcher receives it as the byte that lets it continue.
 #[derive(Clone, Copy)]
-pub(super) enum Traps {
-    FirstEdition,
-    Usual,
-    /// The usual calls, and all that change files.
-    Files,
+pub(super) struct Traps {
+    pub(super) edition: u8,
+    /// Whether all calls that change files are trapped.
+    pub(super) has_files: bool,
+    /// Whether the node runs real servers.
+    pub(super) has_servers: bool,
+}
+
+impl Traps {
+    pub(super) fn of(event: &Event) -> Self {
+        let Event::Boot(boot) = event else {
+            return Self::from_byte(1);
+        };
+        Self {
+            edition: if boot.network.is_some() { 3 } else { 2 },
+            has_files: boot.disk.is_some(),
+            has_servers: boot.network.is_some() && boot.servers.is_some(),
+        }
+    }
+
+    fn to_byte(self) -> u8 {
+        self.edition | u8::from(self.has_files) << 6 | u8::from(self.has_servers) << 7
+    }
+
+    fn from_byte(byte: u8) -> Self {
+        Self {
+            edition: byte & 0x3F,
+            has_files: byte & 1 << 6 != 0,
+            has_servers: byte & 1 << 7 != 0,
+        }
+    }
 }
 
 /// Starts the launcher as a traced process, which runs until it makes its first trapped call.
@@ -61,17 +91,17 @@ fn attach(child: &mut Child, traps: Traps) -> Result<(), String> {
     ptrace::seize(Pid::from_raw(child.id().cast_signed()), options)
         .map_err(|error| format!("ptrace is not allowed ({error})"))?;
     let input = child.stdin.as_mut().expect("a pipe");
-    input.write_all(&[traps as u8]).map_err(silent)
+    input.write_all(&[traps.to_byte()]).map_err(silent)
 }
 
 /// Runs in the launcher. `arguments` are the program and its arguments.
 pub(in crate::native) fn launch(mut arguments: impl Iterator<Item = OsString>) -> ! {
     let program = arguments.next().unwrap_or_default();
     // The allocator may read the clock, so nothing is allocated or freed once that is trapped.
-    let filters = [Traps::FirstEdition, Traps::Usual, Traps::Files].map(filter);
+    let filter = receive_traps().map(filter);
     let mut command = Command::new(&program);
     command.args(arguments);
-    let reason = prepare(&filters).err().unwrap_or_else(|| {
+    let reason = prepare(filter.as_deref()).err().unwrap_or_else(|| {
         let error = command.exec();
         format!("cannot execute {}: {error}", program.display())
     });
@@ -79,16 +109,16 @@ pub(in crate::native) fn launch(mut arguments: impl Iterator<Item = OsString>) -
     process::exit(127)
 }
 
-fn prepare(filters: &[Vec<sock_filter>]) -> Result<(), String> {
-    let mut traps = [0];
-
+fn receive_traps() -> Option<Traps> {
+    let mut byte = [0];
     // The standard library's buffer would consume the node's first line too.
     let handshake =
-        rustix::io::write(io::stdout(), &[0]).and(rustix::io::read(io::stdin(), &mut traps));
-    let filter = filters
-        .get(usize::from(traps[0]))
-        .filter(|_| handshake == Ok(1))
-        .ok_or("no tracer has attached")?;
+        rustix::io::write(io::stdout(), &[0]).and(rustix::io::read(io::stdin(), &mut byte));
+    (handshake == Ok(1)).then(|| Traps::from_byte(byte[0]))
+}
+
+fn prepare(filter: Option<&[sock_filter]>) -> Result<(), String> {
+    let filter = filter.ok_or("no tracer has attached")?;
     set_soft_limit(Resource::Core, 0);
     set_soft_limit(Resource::Nofile, 1024);
     personality::set(Persona::ADDR_NO_RANDOMIZE)
@@ -129,27 +159,36 @@ fn filter(traps: Traps) -> Vec<sock_filter> {
         answer(unavailable),
         load(0),
     ];
-    let (opening, changing): (&[_], &[_]) = match traps {
-        Traps::FirstEdition => (&[], &[]),
-        Traps::Usual => (&OPENING, &[]),
-        Traps::Files => (&OPENING, CHANGING),
+    let mut trapped = [SIMULATED, TIMER_CALLS].concat();
+    trapped.extend(UNSIMULATED.map(|it| it.0));
+    let server_calls = [libc::SYS_open, libc::SYS_openat, libc::SYS_getcwd];
+    for (is_wanted, calls) in [
+        (traps.has_files, CHANGING),
+        (traps.edition >= 3, SOCKET_CALLS),
+        (traps.edition >= 3, NAMING),
+        (traps.has_servers, WRITING),
+        (traps.has_servers, &server_calls),
+    ] {
+        trapped.extend(calls.iter().filter(|_| is_wanted));
+    }
+    let (opening, flags): (&[_], _) = match traps.edition {
+        _ if traps.has_servers => (&[], 0),
+        1 => (&[], 0),
+        2 => (&OPENING, CHANGING_FLAGS),
+        _ => (&OPENING, CHANGING_FLAGS | libc::O_ACCMODE),
     };
-    if !matches!(traps, Traps::FirstEdition) {
+    if traps.edition >= 2 {
         let wake = compare((libc::FUTEX_WAKE | libc::FUTEX_PRIVATE_FLAG) as u32, 0, 1);
         program.extend([compare(libc::SYS_futex as u32, 0, 4), load(16 + 8), wake]);
         program.extend([libc::SECCOMP_RET_ERRNO, libc::SECCOMP_RET_TRACE].map(answer));
     }
     for (call, index) in opening {
-        let test = instruction(libc::BPF_JMP | libc::BPF_JSET, CHANGING_FLAGS as u32, 0, 1);
+        let test = instruction(libc::BPF_JMP | libc::BPF_JSET, flags as u32, 0, 1);
         program.extend([compare(*call as u32, 0, 4), load(16 + 8 * index), test]);
         program.extend([libc::SECCOMP_RET_TRACE, libc::SECCOMP_RET_ALLOW].map(answer));
     }
-    for call in [SIMULATED, TIMER_CALLS, changing]
-        .concat()
-        .iter()
-        .chain(UNSIMULATED.iter().map(|it| &it.0))
-    {
-        program.extend([compare(*call as u32, 0, 1), answer(libc::SECCOMP_RET_TRACE)]);
+    for call in trapped {
+        program.extend([compare(call as u32, 0, 1), answer(libc::SECCOMP_RET_TRACE)]);
     }
     for (call, error) in REFUSED {
         let refusal = libc::SECCOMP_RET_ERRNO | error as u32;

@@ -14,7 +14,8 @@
 //! would block is parked (`waits.rs`), so the kernel never decides when a thread wakes. Computation
 //! takes no virtual time, but each trap and each reading of the clock takes about a microsecond.
 //!
-//! `timers.rs` and `futexes.rs` replace those parts of the kernel. In a crash test, `disk.rs` ends a
+//! `timers.rs`, `futexes.rs` and `network/` replace those parts of the kernel, `streams.rs` continues
+//! calls on sockets and pipes, and `identity.rs` hides what differs between runs. In a crash test, `disk.rs` ends a
 //! step before each file operation, and `folder/` knows what a power cut may undo.
 //!
 //! The kernel accepts ptrace requests only from the thread that attached, so each node has a tracer
@@ -28,13 +29,16 @@ mod disk;
 mod file_calls;
 mod folder;
 mod futexes;
+mod identity;
 mod launcher;
 mod mailbox;
 mod naps;
+mod network;
 mod pipes;
 mod process;
 mod signals;
 mod stops;
+mod streams;
 mod timers;
 mod tracer;
 mod vdso;
@@ -175,7 +179,7 @@ fn trace(command: Command, mailbox: &Mailbox, watched: Arc<Watched>, disk: &mut 
     let Some(first) = mailbox.take_input() else {
         return;
     };
-    match Tracer::start(command, &first, watched) {
+    match Tracer::start(command, &first, watched, disk.parent()) {
         Ok(mut tracer) => {
             tracer.disk = mem::take(disk);
             for input in iter::once(first).chain(iter::from_fn(|| mailbox.take_input())) {

@@ -13,7 +13,7 @@ use seedbed_sim::Span;
 
 use super::calls::call_name;
 use super::process::Process;
-use super::tracer::{State, Tracer};
+use super::tracer::{State, Thread, Tracer};
 use super::watchdog::{Alarm, Running};
 use crate::Problem;
 
@@ -96,11 +96,15 @@ impl Tracer {
     }
 
     fn release_vfork_parent(&mut self, child: Pid) {
-        for thread in &mut self.threads {
-            if matches!(thread.state, State::Vforked(it) if it == child) {
-                thread.state = State::Ready(None);
-            }
+        let is_waiting = |it: &&Thread| matches!(it.state, State::Vforked(it) if it == child);
+        if let Some(parent) = self.threads.iter().find(is_waiting) {
+            self.set_state(parent.id, self.after_clone(child));
         }
+    }
+
+    /// Returns the state in which a thread continues after it has made `child`.
+    fn after_clone(&self, child: Pid) -> State {
+        (self.child_aliases.get(&child)).map_or(State::Ready(None), |it| State::Forked(*it))
     }
 
     /// Gives a stopped thread the state that its report calls for.
@@ -166,6 +170,11 @@ impl Tracer {
             return State::Ready(None);
         };
         let is_thread = event == libc::PTRACE_EVENT_CLONE;
+        // The kernel may give the ID of a process that has ended to another, or to a thread.
+        self.child_aliases.remove(&child);
+        if !is_thread && self.edition >= 3 {
+            self.child_aliases.insert(child, self.next_alias);
+        }
         self.add_thread(child, if is_thread { parent } else { child }, State::Loose);
         if !is_thread {
             match (Process::open(child), self.processes.get_mut(&parent)) {
@@ -186,7 +195,7 @@ impl Tracer {
         if event == libc::PTRACE_EVENT_VFORK && self.processes.contains_key(&child) {
             State::Vforked(child)
         } else {
-            State::Ready(None)
+            self.after_clone(child)
         }
     }
 

@@ -1,6 +1,7 @@
 //! Runs one step of a node by scheduling its threads.
 
 use std::mem;
+use std::path::PathBuf;
 use std::process::{Command, ExitStatus};
 use std::sync::Arc;
 
@@ -16,6 +17,7 @@ use super::calls::{Call, Reply};
 use super::disk::Disk;
 use super::launcher::{self, Traps};
 use super::naps::Naps;
+use super::network::Sockets;
 use super::pipes::Pipes;
 use super::process::{Clock, Process, Words};
 use super::timers::Timers;
@@ -41,6 +43,8 @@ pub(super) struct Tracer {
     /// New threads that reported their first stop before their parents reported them.
     pub(super) unannounced: Vec<Pid>,
     pub(super) next_alias: i32,
+    /// The aliases of the processes that the node has started, including those that have ended.
+    pub(super) child_aliases: SortedMap<Pid, i32>,
     pub(super) clock: Clock,
     /// The futex words that were read when the running thread last stopped. It is empty once any
     /// thread continues, and between slices.
@@ -50,6 +54,11 @@ pub(super) struct Tracer {
     pub(super) watched: Arc<Watched>,
     /// The number of traps that only polled, since the last input or the last time that all waited.
     pub(super) poll_count: u32,
+    /// The number of times that threads have yielded since the last time that all waited.
+    pub(super) yield_count: u32,
+    /// The time of the start, and the virtual time that slowed polls have taken since, until that is
+    /// reported.
+    pub(super) slowed: Option<(u64, u64)>,
     /// The CPU time spent spinning since the last line of output.
     pub(super) spun: Span,
     /// The stretch of time in which most steps have ended with a thread ready.
@@ -63,7 +72,10 @@ pub(super) struct Tracer {
     /// Whether the program has written a line to standard output.
     pub(super) has_written: bool,
     pub(super) exit: Option<ExitStatus>,
-    pub(super) is_first_edition: bool,
+    pub(super) edition: u8,
+    pub(super) has_servers: bool,
+    /// The sockets, from the third edition on.
+    pub(super) sockets: Option<Sockets>,
     /// The inode of the pipe to standard input, and the number of writes to it.
     pub(super) input_inode: u64,
     pub(super) input_count: u64,
@@ -100,6 +112,8 @@ pub(super) enum State {
     Parked(Call, Wait),
     /// The thread waits until the child that it made with `vfork` executes a program or ends.
     Vforked(Pid),
+    /// The thread can return from the call that made the process with this alias.
+    Forked(i32),
     /// The thread is running, or sleeps in a call that is not simulated.
     Loose,
     /// The thread was loose, and has stopped.
@@ -111,15 +125,16 @@ impl Tracer {
         command: Command,
         first: &Input,
         watched: Arc<Watched>,
+        scratch: PathBuf,
     ) -> Result<Self, String> {
         let (node, seed) = first
             .event
             .start()
             .expect("the first input starts the program");
-        let traps = match &first.event {
-            Event::Boot(boot) if boot.disk.is_some() => Traps::Files,
-            Event::Boot(_) => Traps::Usual,
-            _ => Traps::FirstEdition,
+        let traps = Traps::of(&first.event);
+        let network = match &first.event {
+            Event::Boot(boot) => boot.network,
+            _ => None,
         };
         // A restarted node must not draw the same numbers again.
         let at = first.at.as_nanos();
@@ -135,12 +150,15 @@ impl Tracer {
             processes: SortedMap::new(),
             unannounced: Vec::new(),
             next_alias: ALIAS_MIN + 1 + stream("pid").below(1 << 22) as i32,
+            child_aliases: SortedMap::new(),
             clock: Clock::default(),
             words: Words::new(),
             random: stream("random"),
             schedule: stream("schedule"),
             watched,
             poll_count: 0,
+            yield_count: 0,
+            slowed: (traps.edition >= 3).then_some((UPTIME + at, 0)),
             spun: Span::ZERO,
             busy: None,
             may_have_signals: false,
@@ -148,7 +166,9 @@ impl Tracer {
             has_launched: false,
             has_written: false,
             exit: None,
-            is_first_edition: matches!(traps, Traps::FirstEdition),
+            edition: traps.edition,
+            has_servers: traps.has_servers,
+            sockets: network.map(|it| Sockets::new(it, scratch, &mut stream("network"))),
             input_inode,
             input_count: 0,
             timers: Timers::default(),
@@ -195,7 +215,7 @@ impl Tracer {
             self.run_until(self.clock.now + STEP.as_nanos())
         };
         // A runtime may compute for a long time before its first message.
-        let is_busy = wake_at == Some(self.clock.now) && self.has_written && !self.is_first_edition;
+        let is_busy = wake_at == Some(self.clock.now) && self.has_written && self.edition > 1;
         if is_busy {
             let busy = self.busy.get_or_insert_with(|| Busy::new(at));
             if busy.add_step(at..self.clock.now, self.processes.keys()) {
@@ -204,6 +224,7 @@ impl Tracer {
         } else {
             self.busy.take_if(|it| it.is_over(self.clock.now));
         }
+        self.remark_on_slowed_polls();
         let watched = Arc::clone(&self.watched);
         let streams = &mut watched.lock().pipes.streams;
         if is_closing {
@@ -211,7 +232,10 @@ impl Tracer {
         } else if let Some(status) = self.exit {
             let (how, log) = (describe_exit(status), streams.finish());
             if self.has_exited_for_a_socket(&log) {
-                self.remarks.push(Remark::Unsimulated(format!("{how} after it asked for a network socket, which is not simulated. Run it with --tier recorded.")));
+                self.remarks.push(Remark::Unsimulated(match self.edition {
+                    ..3 => format!("{how} after it asked for a network socket, which is not simulated. Run it with --tier recorded."),
+                    _ => format!("{how} after it asked for a socket for IPv6 or netlink, which are not simulated."),
+                }));
             }
             self.report(if self.has_launched {
                 Problem::Exited { how, log }
@@ -242,14 +266,19 @@ impl Tracer {
     /// follows at once, or if the log names the error.
     fn has_exited_for_a_socket(&self, log: &[String]) -> bool {
         let log = log.concat().to_lowercase();
-        let is_named = ["denied", "eacces", "socket"]
-            .iter()
-            .any(|it| log.contains(it));
+        let has = |words: &[&str]| words.iter().any(|it| log.contains(it));
         self.socket_refused_in
-            .is_some_and(|it| it == self.round || is_named)
+            .is_some_and(|round| match self.edition {
+                ..3 => round == self.round || has(&["denied", "eacces", "socket"]),
+                _ => has(&["family not supported", "eafnosupport"]),
+            })
     }
 
     fn deliver(&mut self, input: &Input) {
+        if let (Event::Segment(segment), Some(sockets)) = (&input.event, &mut self.sockets) {
+            sockets.receive(segment, self.clock.now);
+            self.poll_count = 0;
+        }
         let mut shared = self.watched.lock();
         let pipes = &mut shared.pipes;
         pipes.streams.begin_step(input.at);
@@ -290,21 +319,32 @@ impl Tracer {
                 self.wake_changed(process);
                 continue;
             }
+            if self.pump() {
+                continue;
+            }
             let pipes = &mut self.watched.lock().pipes;
             // A pipe that held less than a page was not full, so draining it wakes no thread.
             if pipes.drain() < 4096 && !pipes.feed() || pipes.streams.is_over_limit() {
-                self.poll_count = 0;
+                (self.poll_count, self.yield_count) = (0, 0);
                 return self
                     .threads
                     .iter()
                     .filter_map(Thread::deadline)
                     .chain(self.timers.next_due())
+                    .chain(self.sockets.as_ref().and_then(Sockets::next_due))
                     .min();
             }
             self.input_count += 1;
         }
+        self.pump();
         self.watched.lock().pipes.drain();
         self.exit.is_none().then_some(self.clock.now)
+    }
+
+    /// Lets connections make progress, and returns whether a socket may have become ready.
+    fn pump(&mut self) -> bool {
+        let out = &mut |segment| self.remarks.push(Remark::Sent(segment));
+        (self.sockets.as_mut()).is_some_and(|it| it.pump(self.clock.now, out))
     }
 
     fn pick(&mut self) -> Option<(usize, Wakeup)> {
@@ -318,7 +358,7 @@ impl Tracer {
         }
         let with_files = self.threads_with_ready_files();
         let wakeup = |(index, thread): (usize, &Thread)| match &thread.state {
-            State::Ready(_) | State::Trapped(_) | State::Reported(_) => {
+            State::Ready(_) | State::Trapped(_) | State::Reported(_) | State::Forked(_) => {
                 Some((index, Wakeup::Ready))
             }
             State::Parked(call, wait) => Some((
@@ -363,11 +403,12 @@ impl Tracer {
                         Reply::Allow => {}
                     }
                 }
-                State::Parked(call, wait) => {
-                    if let Some(value) = self.end_wait(&call, &wait, wakeup) {
-                        call.skip(value);
-                    }
-                }
+                State::Parked(call, wait) => match self.resume(&call, &wait, wakeup) {
+                    Reply::Park(wait) => return self.park(call, wait),
+                    Reply::Return(value) => call.skip(value),
+                    Reply::Allow => {}
+                },
+                State::Forked(alias) => self.return_from_fork(id, alias),
                 state @ (State::Vforked(_) | State::Loose) => return self.set_state(id, state),
             }
             if let Some(process) = self.processes.get_mut(&process) {

@@ -12,10 +12,11 @@ use nix::errno::Errno;
 use nix::libc::*;
 use nix::unistd::Pid;
 use rustix::event::{PollFd, PollFlags, Timespec};
-use rustix::fs::{FileType, OFlags};
+use rustix::fs::FileType;
 
 use super::calls::{Call, NANOS_PER_SEC, Reply};
 use super::futexes::Futex;
+use super::streams::{await_stream, is_nonblocking};
 use super::tracer::{State, Thread, Tracer};
 use super::vdso::TICK;
 
@@ -36,6 +37,8 @@ pub(super) enum Condition {
     Files(Vec<(OwnedFd, PollFlags)>),
     /// Standard input can be read. It could not when the tracer had written to it so many times.
     Input(Vec<(OwnedFd, PollFlags)>, u64),
+    /// A socket or a pipe is ready. The call had written so many bytes before.
+    Stream([(OwnedFd, PollFlags); 1], u64),
     Futex(Futex),
     /// Another thread has woken this one from a futex.
     Woken,
@@ -85,9 +88,16 @@ impl Tracer {
             _ if size == 0 => return Ok(Reply::Allow),
             _ => 0,
         };
-        let is_nonblocking = flags & MSG_DONTWAIT != 0
-            || rustix::fs::fcntl_getfl(&file).is_ok_and(|it| it.contains(OFlags::NONBLOCK));
-        let files = vec![(file, PollFlags::IN)];
+        let is_nonblocking = flags & MSG_DONTWAIT != 0 || is_nonblocking(&file);
+        let sockets = self.sockets.as_mut().filter(|_| kind == FileType::Socket);
+        let socket = sockets.and_then(|it| it.socket(stat.st_ino));
+        let deadline = (socket.as_ref()).map(|it| it.options.deadline(SO_RCVTIMEO, self.clock.now));
+        // The bytes that arrived before an error are read first.
+        let is_drained = |_: &mut Errno| rustix::io::ioctl_fionread(&file) == Ok(0);
+        if let Some(error) = socket.and_then(|it| it.error.take_if(is_drained)) {
+            return Err(error);
+        }
+        let mut files = vec![(file, PollFlags::IN)];
         if is_any_ready(&files) {
             return Ok(self
                 .read_timer(call, &files[0].0)
@@ -96,6 +106,9 @@ impl Tracer {
         if is_nonblocking {
             self.charge_poll();
             return Err(Errno::EAGAIN);
+        }
+        if let Some(deadline) = deadline {
+            return Ok(await_stream(files.remove(0).0, PollFlags::IN, 0, deadline));
         }
         if kind == FileType::Fifo && stat.st_ino == self.input_inode {
             return Ok(park(Condition::Input(files, self.input_count), None));
@@ -121,7 +134,10 @@ impl Tracer {
             let count = u64::try_from(count as i32).ok()?;
             Some(self.clock.now + count * 1_000_000)
         };
-        let child = |id: u64| Condition::Child((id as i32 > 0).then(|| Pid::from_raw(id as i32)));
+        let child = |id: u64| {
+            let id = self.real_id(id) as i32;
+            Condition::Child((id > 0).then(|| Pid::from_raw(id)))
+        };
         let deadline = match call.number {
             SYS_epoll_wait | SYS_epoll_pwait => millis(fourth),
             SYS_epoll_pwait2 => self.deadline(call, fourth, 1, None)?,
@@ -159,6 +175,9 @@ impl Tracer {
                 self.thread(call.thread).ok_or(Errno::ESRCH)?.is_exiting = true;
                 return Ok(Reply::Allow);
             }
+            SYS_wait4 | SYS_waitid if self.edition >= 3 => {
+                return self.run_with_real_ids(call).map(Reply::Return);
+            }
             SYS_wait4 | SYS_waitid => return Ok(Reply::Allow),
             _ => match self.polled_files(call) {
                 Ok(files) if !is_any_ready(&files) => Condition::Files(files),
@@ -166,7 +185,9 @@ impl Tracer {
                 _ => return Ok(Reply::Allow),
             },
         };
-        if deadline.is_some_and(|it| it <= self.clock.now) {
+        if call.number == SYS_sched_yield {
+            self.charge_yield();
+        } else if deadline.is_some_and(|it| it <= self.clock.now) {
             self.charge_poll();
         }
         Ok(park(condition, deadline))
@@ -236,7 +257,7 @@ impl Tracer {
     pub(super) fn park(&mut self, call: Call, mut wait: Wait) {
         let (now, may_be_monitor) = (
             self.clock.now,
-            !self.is_first_edition && call.thread != call.process,
+            self.edition > 1 && call.thread != call.process,
         );
         let Some(thread) = self.thread(call.thread) else {
             return;
@@ -260,8 +281,9 @@ impl Tracer {
             let State::Parked(_, wait) = &thread.state else {
                 continue;
             };
-            let files = match &wait.condition {
+            let files: &[_] = match &wait.condition {
                 Condition::Files(files) => files,
+                Condition::Stream(files, _) => files,
                 Condition::Input(files, count) if *count != self.input_count => files,
                 _ => continue,
             };
@@ -289,7 +311,7 @@ impl Tracer {
             Condition::Disk { round, .. } if *round == self.round => return None,
             Condition::Disk { .. } => false,
             Condition::Woken => true,
-            Condition::Files(_) | Condition::Input(..) => has_ready_file,
+            Condition::Files(_) | Condition::Input(..) | Condition::Stream(..) => has_ready_file,
             Condition::Child(wanted) => {
                 let children = self.process(call).ok()?.children.iter();
                 // A child that has ended exists until its parent has waited for it.
@@ -307,8 +329,25 @@ impl Tracer {
         (is_ready.then_some(Wakeup::Ready)).or(is_due.then_some(Wakeup::Timeout))
     }
 
+    /// Continues a parked call.
+    pub(super) fn resume(&mut self, call: &Call, wait: &Wait, wakeup: Wakeup) -> Reply {
+        match &wait.condition {
+            Condition::Stream([(file, events)], done) => {
+                let reason = (wakeup, wait.deadline.is_some());
+                self.continue_stream(call, (file, *events, *done), reason)
+                    .into()
+            }
+            Condition::Child(_) if self.edition >= 3 => {
+                self.run_with_real_ids(call).map(Reply::Return).into()
+            }
+            _ => self
+                .end_wait(call, wait, wakeup)
+                .map_or(Reply::Allow, Reply::Return),
+        }
+    }
+
     /// Returns the result of a parked call, or nothing if the kernel is to run it.
-    pub(super) fn end_wait(&mut self, call: &Call, wait: &Wait, wakeup: Wakeup) -> Option<i64> {
+    fn end_wait(&mut self, call: &Call, wait: &Wait, wakeup: Wakeup) -> Option<i64> {
         let (process, [first, second, third, fourth, fifth, _]) =
             (self.process(call).ok()?, call.arguments);
         let left = wait.deadline.unwrap_or(0).saturating_sub(self.clock.now);
@@ -374,7 +413,7 @@ fn is_any_ready(files: &[(OwnedFd, PollFlags)]) -> bool {
 }
 
 /// Tests files without waiting, and returns whether any is ready.
-fn poll_now(files: &mut [PollFd<'_>]) -> bool {
+pub(super) fn poll_now(files: &mut [PollFd<'_>]) -> bool {
     let is_empty = files.is_empty();
     let poll = || rustix::event::poll(files, Some(&Timespec::default()));
     !is_empty && rustix::io::retry_on_intr(poll).is_ok_and(|count| count > 0)

@@ -157,7 +157,7 @@ impl Paxos {
         cx.clock().as_nanos()
     }
 
-    fn broadcast(&self, message: Message, cx: &mut Cx<Self>) {
+    fn broadcast(&self, message: &Message, cx: &mut Cx<Self>) {
         for to in (0..self.config.nodes).map(|it| NodeId(it as _)) {
             if to != cx.node() {
                 cx.send(to, message.clone());
@@ -227,7 +227,7 @@ impl Paxos {
             return Ok(());
         }
         self.broadcast(
-            Message::Accept {
+            &Message::Accept {
                 ballot: self.ballot,
                 entries: entries.clone(),
             },
@@ -261,7 +261,7 @@ impl Paxos {
         }
     }
 
-    fn lead(&mut self, found: BTreeMap<Slot, (Ballot, u64)>, cx: &mut Cx<Self>) -> Handled {
+    fn lead(&mut self, found: &BTreeMap<Slot, (Ballot, u64)>, cx: &mut Cx<Self>) -> Handled {
         let known = self.log.len() as Slot;
         let next = found.last_key_value().map_or(0, |it| it.0 + 1).max(known);
         let filler = (!self.has(Bug::HoleNotFilled)).then_some(NO_OP);
@@ -278,7 +278,7 @@ impl Paxos {
         });
         cx.note(Note::Elected);
         self.broadcast(
-            Message::Heartbeat {
+            &Message::Heartbeat {
                 ballot: self.ballot,
                 sent: self.lease_clock(cx),
             },
@@ -341,7 +341,7 @@ impl Node for Paxos {
         let ballot = self.ballot;
         if let Role::Leader(leader) = &self.role {
             self.broadcast(
-                Message::Heartbeat {
+                &Message::Heartbeat {
                     ballot,
                     sent: self.lease_clock(cx),
                 },
@@ -349,7 +349,7 @@ impl Node for Paxos {
             );
             let entries = Vec::from_iter(leader.open.iter().map(|(slot, it)| (*slot, it.0)));
             if !entries.is_empty() {
-                self.broadcast(Message::Accept { ballot, entries }, cx);
+                self.broadcast(&Message::Accept { ballot, entries }, cx);
             }
         } else if cx.clock() >= self.election_at && self.lease_clock(cx) >= self.granted_until {
             let ballot = (self.highest / 10 + 1) * 10 + cx.node().0 as u64;
@@ -361,7 +361,7 @@ impl Node for Paxos {
             let first = self.log.len() as Slot;
             let own = self.promise(ballot, first, cx)?;
             self.on_message(cx.node(), own, cx)?;
-            self.broadcast(Message::Prepare { ballot, first }, cx);
+            self.broadcast(&Message::Prepare { ballot, first }, cx);
             self.postpone_election(cx);
         }
         Ok(())
@@ -434,7 +434,7 @@ impl Node for Paxos {
                     }
                     if voters.len() >= majority {
                         let found = std::mem::take(found);
-                        self.lead(found, cx)?;
+                        self.lead(&found, cx)?;
                     }
                 }
             }

@@ -66,6 +66,38 @@ impl Contents {
         }
     }
 
+    /// Writes bytes durably, with the file's length. Earlier writes stay unsynced.
+    pub(super) fn write_through(&mut self, offset: u64, bytes: Vec<u8>) {
+        if bytes.is_empty() {
+            return;
+        }
+        let end = offset + bytes.len() as u64;
+        let mut writes: VecDeque<(Edit, Stamp)> = VecDeque::new();
+        for (mut edit, stamp) in std::mem::take(&mut self.unsynced) {
+            match &mut edit {
+                Edit::Resize(len) => {
+                    for (earlier, _) in &mut writes {
+                        if let Edit::Write(at, bytes) = earlier {
+                            bytes.truncate(len.saturating_sub(*at) as usize);
+                        }
+                    }
+                    edit.apply(&mut self.durable);
+                }
+                // If it survives, an earlier write must not undo this one.
+                Edit::Write(at, old) => {
+                    for index in offset.max(*at)..end.min(*at + old.len() as u64) {
+                        old[(index - *at) as usize] = bytes[(index - offset) as usize];
+                    }
+                    writes.push_back((edit, stamp));
+                }
+            }
+        }
+        writes.retain(|it| it.0.size_bytes() > 0);
+        self.unsynced_bytes = writes.iter().map(|it| it.0.size_bytes() as u64).sum();
+        (self.unsynced, self.len) = (writes, self.len.max(end));
+        Edit::Write(offset, bytes).apply(&mut self.durable);
+    }
+
     /// Makes the changes up to the number `sequence` durable.
     pub(super) fn sync(&mut self, sequence: u64) {
         let count = self

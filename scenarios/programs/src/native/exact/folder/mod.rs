@@ -141,18 +141,22 @@ impl Folder {
         Ok(())
     }
 
-    /// Records that `count` bytes were written at `offset`.
+    /// Records that `count` bytes were written at `offset`. Without a stamp, they were written with
+    /// `O_DSYNC`, and are durable.
     pub(super) fn note_write(
         &mut self,
         file: &Path,
         offset: u64,
         count: u64,
-        stamp: Stamp,
+        stamp: Option<Stamp>,
     ) -> io::Result<()> {
         if let Some(contents) = self.contents(&file.metadata()?)? {
             let mut bytes = vec![0; count as usize];
             File::open(file)?.read_exact_at(&mut bytes, offset)?;
-            contents.push(Edit::Write(offset, bytes), stamp);
+            match stamp {
+                Some(stamp) => contents.push(Edit::Write(offset, bytes), stamp),
+                None => contents.write_through(offset, bytes),
+            }
         }
         Ok(())
     }

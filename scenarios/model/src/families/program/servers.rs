@@ -1,0 +1,293 @@
+//! The settings that describe real servers, and their translation for one node.
+
+use seedbed_ordered::SortedSet;
+use seedbed_programs::{Adapter, AdapterKind, HttpRequest, Network, ServerProcess, Servers, Sign};
+
+use super::node::{Config, Cx};
+use super::settings::{Settings, Workload};
+use crate::file::cluster::Members;
+use crate::file::fields::{Form, Pass, Shape, fields, form};
+use crate::file::reader::Value;
+use crate::file::write::text::quoted;
+
+const PROCESSES_MAX: usize = 64;
+const TEXT_BYTES_MAX: usize = 1 << 16;
+/// All commands of a node together are one argument of its supervisor.
+const COMMAND_BYTES_MAX: usize = 4_000;
+
+/// The placeholders that depend on the node. A node's name also stands for its address.
+const OWN: [&str; 4] = ["address", "folder", "name", "number"];
+
+const KINDS: &[(&str, AdapterKind)] = &[
+    ("program", AdapterKind::Program),
+    ("redis", AdapterKind::Redis),
+    ("etcd", AdapterKind::Etcd),
+    ("http", AdapterKind::Http),
+];
+
+/// A `[[cluster.process]]`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(super) struct Process {
+    command: String,
+    /// The names of its nodes. If there are none, it runs on all.
+    on: Vec<String>,
+    ready: Option<Sign>,
+    once: bool,
+    file: Option<String>,
+    text: String,
+}
+
+impl Settings {
+    /// Declares the settings that describe real servers.
+    pub(super) fn server_fields(&mut self, pass: &mut Pass<'_>, members: &Members<'_>) {
+        let declare = |pass: &mut Pass<'_>, it: &mut Process| process_fields(pass, it, members);
+        let process = form::table("a process", Process::default(), declare);
+        let workload = self.workload;
+        let declare =
+            move |pass: &mut Pass<'_>, it: &mut Adapter| adapter_fields(pass, it, workload);
+        fields!(pass, "" {
+            /// The commands of [real servers](../programs/servers.md), in the order in which each node starts them.
+            process: process.array("processes", PROCESSES_MAX).or(Vec::new()) => self.processes, default: "none";
+            /// The client of those servers.
+            adapter: form::table("an adapter", Adapter::default(), declare).or(Adapter::default())
+                => *self.adapter, default: "the program of `--bin`";
+        });
+        if self.edition < 3 {
+            pass.fail("process", "needs the third edition", "`edition = 3`");
+        }
+        if self.processes.is_empty() && pass.is_complete() {
+            pass.fail("adapter", "has no server", "a [[cluster.process]]");
+        }
+    }
+
+    pub(in crate::families) fn server_programs(&self) -> Vec<String> {
+        let first = |it: &Process| shlex::split(&it.command)?.into_iter().next();
+        Vec::from_iter(SortedSet::from_iter(
+            self.processes.iter().filter_map(first),
+        ))
+    }
+
+    /// Returns whether the servers can take a `cas`.
+    pub(super) fn has_cas(&self) -> bool {
+        self.adapter.kind != AdapterKind::Http || self.adapter.cas.is_some()
+    }
+}
+
+fn process_fields(pass: &mut Pass<'_>, it: &mut Process, members: &Members<'_>) {
+    let check = |value: &Value<'_>, text: &String| check_placeholders(value, text, members);
+    let command = form::sentence(COMMAND_BYTES_MAX)
+        .checked(check)
+        .checked(|value, text| {
+            if shlex::split(text).is_none_or(|it| it.is_empty()) {
+                value.fail("is not a command", "words, and quotes in pairs");
+            }
+        });
+    let node = form::name().checked(|value, _| _ = members.scope.replica().read(value));
+    let file = form::sentence(255).checked(|value, name| {
+        if name.contains(['/', '\\', '\0']) || name.trim_matches('.').is_empty() {
+            value.fail("is not the name of a file", "a name such as `server.conf`");
+        }
+    });
+    fields!(pass, "process" {
+        /// A program that `--server` names, and its arguments. Quotes work as in a shell, but no shell runs.
+        command: command => it.command, required: "a command";
+        /// The nodes that run it.
+        on: node.array("nodes", 200).or(Vec::new()) => it.on, default: "all";
+        /// The port at which it listens once it is ready, or a text that it then writes.
+        ready: sign(1..=u16::MAX).optional() => it.ready, default: "at once";
+        /// Whether it only prepares a new node. It must exit with status 0 before the next process starts.
+        once: form::flag().or(false) => it.once;
+        /// The name of a file that the node's folder has at first.
+        file: file.optional() => it.file, default: "none";
+        /// The contents of that file.
+        text: form::text(TEXT_BYTES_MAX).checked(check).or(String::new()) => it.text, default: "empty";
+    });
+    if it.file.is_none() && pass.is_complete() {
+        pass.fail("text", "has no file", "its name in `file`");
+    }
+    if it.once {
+        pass.fail("ready", "has no effect with `once`", "only one of them");
+    }
+}
+
+fn adapter_fields(pass: &mut Pass<'_>, it: &mut Adapter, workload: Workload) {
+    fields!(pass, "adapter" {
+        /// The protocol. With `program`, the adapter is the node that `--bin` names.
+        kind: form::word(KINDS).selector() => it.kind;
+    });
+    let [is_redis, is_etcd, is_http] =
+        [AdapterKind::Redis, AdapterKind::Etcd, AdapterKind::Http].map(|kind| it.kind == kind);
+    let request = |fields: &'static [&'static str]| {
+        let declare = move |pass: &mut Pass<'_>, it: &mut _| request_fields(pass, it, fields);
+        form::table("a request", HttpRequest::default(), declare).optional()
+    };
+    let [read, write]: [&[_]; 2] = match workload {
+        Workload::GSet => [&[], &["value"]],
+        _ => [&["key"], &["key", "value"]],
+    };
+    fields!(pass, "adapter" {
+        /// The port of the server on the adapter's own node.
+        port: form::integer(1..=u16::MAX) => it.port, required: "a port", when: it.kind != AdapterKind::Program;
+        /// For `redis`: the name of a master. `port` is then a Sentinel's, which is asked before each request.
+        master: form::sentence(255).optional() => it.master, default: "none", when: is_redis;
+        /// For `etcd`: whether a member answers reads without asking a majority.
+        serializable: form::flag().or(false) => it.serializable, when: is_etcd;
+        /// For `http`: the request that reads `{key}`, or the whole set.
+        read: request(read) => it.read, required: "a request", when: is_http;
+        /// For `http`: the request that writes `{value}` to `{key}`, or adds it to the set.
+        write: request(write) => it.write, required: "a request", when: is_http;
+        /// For `http`: the request that changes `{key}` to `{value}` if it holds `{from}`.
+        cas: request(&["key", "from", "value"]) => it.cas, default: "no such requests", when: is_http;
+    });
+    if it.kind != AdapterKind::Program && ![Workload::LinKv, Workload::GSet].contains(&workload) {
+        pass.fail(
+            "kind",
+            "does not serve this workload",
+            "`lin-kv` or `g-set` as the `workload`",
+        );
+    }
+}
+
+fn request_fields(pass: &mut Pass<'_>, it: &mut HttpRequest, fields: &[&str]) {
+    let line = form::sentence(COMMAND_BYTES_MAX).checked(|value, text| {
+        let is_word = |it: &str| it.bytes().all(|it| it.is_ascii_graphic());
+        let parts = text.split_once(" /").filter(|it| !it.0.is_empty());
+        if !parts.is_some_and(|(method, path)| is_word(method) && is_word(path)) {
+            value.fail(
+                "is not a request",
+                "a method and a path, such as `GET /keys/{key}`",
+            );
+        }
+    });
+    let pointer = form::text(255).checked(|value, text| {
+        if !text.is_empty() && !text.starts_with('/') {
+            value.fail("is not a JSON pointer", "a path such as `/node/value`");
+        }
+    });
+    let status = || sign(100..=599).optional();
+    fields!(pass, "http-request" {
+        /// The method and the path, such as `GET /keys/{key}`.
+        request: line => it.request, required: "a method and a path";
+        /// The body. It is sent as JSON if it begins with a bracket, and as a form if it has `=`.
+        body: form::text(COMMAND_BYTES_MAX).or(String::new()) => it.body, default: "empty";
+        /// A JSON pointer to the value that a read returns: an integer, a string with one, or a list of those.
+        value: pointer.or(String::new()) => it.value, default: "the whole body";
+        /// A status, or a text in the body, that a success has.
+        success: status() => it.success, default: "any status from 200 to 299";
+        /// A status, or a text in the body, that means that the key does not exist.
+        absent: status() => it.absent, default: "none";
+        /// A status, or a text in the body, that means that `cas` found another value.
+        mismatch: status() => it.mismatch, default: "none";
+    });
+    let text = format!("{} {}", it.request, it.body);
+    let used = Vec::from_iter(placeholders(&text));
+    if let Some(name) = used.iter().find(|it| !fields.contains(it)) {
+        pass.fail_table(
+            &format!("this request has no field `{{{name}}}`"),
+            &braced(fields),
+        );
+    } else if let Some(name) = fields
+        .iter()
+        .find(|it| !used.contains(it) && pass.is_complete())
+    {
+        pass.fail_table(
+            &format!("this request does not use `{{{name}}}`"),
+            &braced(fields),
+        );
+    }
+}
+
+fn braced(names: &[&str]) -> String {
+    match names {
+        [] => "no placeholder".to_owned(),
+        _ => Vec::from_iter(names.iter().map(|it| format!("`{{{it}}}`"))).join(", "),
+    }
+}
+
+/// Returns the form of a number in `range`, or of a text.
+fn sign(range: std::ops::RangeInclusive<u16>) -> Form<'static, Sign> {
+    let shapes = [
+        Shape::Integer((*range.start()).into(), (*range.end()).into()),
+        Shape::Text,
+    ];
+    let read = move |value: &Value<'_>| {
+        if value.is_text() {
+            return Some(Sign::Text(value.sentence(1_000)?.to_owned()));
+        }
+        form::integer(range.clone()).read(value).map(Sign::Number)
+    };
+    Form::new(&shapes, read, |it| match it {
+        Sign::Number(number) => Some(number.to_string()),
+        Sign::Text(text) => Some(quoted(text)),
+        _ => None,
+    })
+}
+
+/// Iterates over the words that stand in braces. Other braces, as in JSON, are only text.
+fn placeholders(text: &str) -> impl Iterator<Item = &str> {
+    let is_word = |it: &&str| {
+        it.starts_with(|it: char| it.is_ascii_alphabetic())
+            && it
+                .chars()
+                .all(|it| it.is_ascii_alphanumeric() || "-_".contains(it))
+    };
+    let names = text
+        .match_indices('{')
+        .filter(|it| !text[..it.0].ends_with('$'));
+    (names.filter_map(|it| Some(text[it.0 + 1..].split_once('}')?.0))).filter(is_word)
+}
+
+fn check_placeholders(value: &Value<'_>, text: &str, members: &Members<'_>) {
+    let names = members.scope.names();
+    let is_node = |name| {
+        names
+            .replicas()
+            .iter()
+            .any(|it| names.name_of(*it) == Some(name))
+    };
+    let is_known = |name| OWN.contains(&name) || is_node(name);
+    if let Some(name) = placeholders(text).find(|it| !is_known(*it)) {
+        let expected = format!("{}, or a node's name in braces", braced(&OWN));
+        value.fail(
+            &format!("has the unknown placeholder `{{{name}}}`"),
+            &expected,
+        );
+    }
+}
+
+/// Returns the servers of a node, if the scenario has any.
+pub(super) fn of_node(config: &Config, is_new: bool, cx: &Cx<'_>) -> Option<Box<Servers>> {
+    let node = cx.node();
+    let (settings, name) = (&config.settings, config.addresses.name(node));
+    let filled = |text: &str| {
+        placeholders(text).fold(text.to_owned(), |text, placeholder| {
+            let value = match placeholder {
+                "folder" => Servers::FOLDER.to_owned(),
+                "name" => name.to_owned(),
+                "number" => (node.0 + 1).to_string(),
+                other => {
+                    Network::address(config.addresses.find(other).unwrap_or(node).0).to_string()
+                }
+            };
+            text.replace(&format!("{{{placeholder}}}"), &value)
+        })
+    };
+    let mut servers = Box::<Servers>::default();
+    for it in &settings.processes {
+        if it.on.is_empty() || it.on.iter().any(|it| it == name) {
+            let mut process = ServerProcess::default();
+            process.words = shlex::split(&filled(&it.command)).unwrap_or_default();
+            (process.ready, process.once) = (it.ready.clone(), it.once);
+            servers.processes.push(process);
+            servers
+                .files
+                .extend(it.file.clone().map(|file| (file, filled(&it.text))));
+        }
+    }
+    servers.adapter = (*settings.adapter).clone();
+    // The reason must be known before the run ends.
+    let left = (config.duration.as_nanos() / 10 * 9).saturating_sub(cx.clock().as_nanos());
+    servers.ready_millis = is_new.then_some(left / 1_000_000);
+    servers.timeout_millis = config.client_timeout.as_nanos() / 1_000_000;
+    (!settings.processes.is_empty()).then_some(servers)
+}

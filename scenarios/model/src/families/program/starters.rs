@@ -1,0 +1,8 @@
+//! The scenarios that `seedbed new` writes for real servers.
+
+/// Each kind, with the text of its file.
+pub(crate) const STARTERS: [(&str, &str); 3] = [
+    ("redis-servers", include_str!("starters/redis.toml")),
+    ("etcd-servers", include_str!("starters/etcd.toml")),
+    ("http-servers", include_str!("starters/http.toml")),
+];

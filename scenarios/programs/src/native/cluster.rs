@@ -1,0 +1,106 @@
+//! The programs that the user has named, and the supervisor's command for a node that runs them.
+
+use std::fs;
+use std::path::{self, Path};
+
+use serde::{Deserialize, Serialize};
+
+use super::Commands;
+use super::launch::Launch;
+use crate::{AdapterKind, Network, Servers};
+
+/// The first argument of the supervisor. The second is its [`Plan`].
+pub(super) const SUPERVISOR_FLAG: &str = "--supervise-servers";
+
+/// What the supervisor of a node starts.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Plan {
+    pub(super) network: Network,
+    pub(super) servers: Servers,
+    /// The command of each process, with paths instead of the names of programs.
+    pub(super) commands: Vec<Vec<String>>,
+    /// The command of the user's adapter.
+    pub(super) adapter: Vec<String>,
+}
+
+/// A program or a file, and the name by which commands refer to it.
+#[derive(Debug)]
+pub(super) struct Named {
+    name: String,
+    pub(super) launch: Launch,
+    /// The file, if an interpreter may take it as an argument.
+    file: Option<String>,
+}
+
+impl Named {
+    /// Finds `PROGRAM` or `NAME=PROGRAM`. The error says how to fix it.
+    pub(super) fn find(text: &str) -> Result<Self, String> {
+        let given = text.split_once('=').filter(|_| !Path::new(text).exists());
+        let path = Path::new(given.map_or(text, |it| it.1));
+        let own = path.file_name().unwrap_or_default().to_string_lossy();
+        let name = given.map_or(&*own, |it| it.0).to_owned();
+        let file = path::absolute(path)
+            .ok()
+            .filter(|it| name.contains('.') && it.is_file());
+        let launch = Launch::find(path, &[])
+            .or_else(|reason| file.as_deref().map(Launch::of_file).ok_or(reason))?;
+        let file = file.map(|it| it.display().to_string());
+        Ok(Self { name, launch, file })
+    }
+}
+
+/// Returns the command of a node's supervisor.
+pub(super) fn supervisor(
+    (network, servers): (Network, &Servers),
+    given: &Commands,
+) -> Result<Launch, String> {
+    let (programs, adapter) = (&given.servers, given.launch.as_ref());
+    let find = |word: &String| programs.iter().find(|it| it.name == *word);
+    let mut commands = Vec::new();
+    for process in &servers.processes {
+        let (name, arguments) = process.words.split_first().ok_or("a command is empty")?;
+        let program = find(name).ok_or_else(|| {
+            format!("a file cannot start `{name}` by itself. To allow it, add --server {name}")
+        })?;
+        let argument = |word| find(word).and_then(|it| it.file.as_ref()).unwrap_or(word);
+        let mut words = program.launch.words();
+        words.extend(arguments.iter().map(argument).cloned());
+        commands.push(words);
+    }
+    let adapter = match (adapter, servers.adapter.kind == AdapterKind::Program) {
+        (Some(adapter), true) => adapter.words(),
+        (None, false) => Vec::new(),
+        (None, true) => return Err("the file has no `adapter`, so name your own with --bin".into()),
+        (Some(_), false) => return Err("the file has an `adapter`, so it takes no --bin".into()),
+    };
+    let plan = Plan {
+        network,
+        servers: Servers {
+            files: Vec::new(),
+            ..servers.clone()
+        },
+        commands,
+        adapter,
+    };
+    let plan = serde_json::to_string(&plan).expect("it has only numbers and strings");
+    let mut launch = Launch::of_file("/proc/self/exe".as_ref());
+    launch.arguments = vec![SUPERVISOR_FLAG.into(), plan.into()];
+    launch
+        .variables
+        .extend(given.launch.iter().flat_map(|it| it.variables.clone()));
+    launch.variables.extend_from_slice(&given.variables);
+    Ok(launch)
+}
+
+/// Writes the first files of a node into its empty folder.
+pub(super) fn write_files(servers: &Servers, folder: &Path) -> Result<(), String> {
+    for (name, text) in &servers.files {
+        if Path::new(name).file_name() != Some(name.as_ref()) {
+            return Err(format!(
+                "`{name}` is not the name of a file in the node's folder"
+            ));
+        }
+        fs::write(folder.join(name), text).map_err(|it| format!("cannot write `{name}`: {it}"))?;
+    }
+    Ok(())
+}

@@ -1,0 +1,117 @@
+//! Hides what differs between two runs of a node: the IDs of its processes, the name of its folder,
+//! and the machine's statistics.
+
+#![allow(non_upper_case_globals, reason = "the names of libc's constants")]
+
+use std::fs;
+use std::os::unix::ffi::OsStrExt;
+use std::path::Path;
+
+use nix::errno::Errno;
+use nix::libc::*;
+use nix::sys::ptrace;
+use nix::unistd::Pid;
+
+use super::calls::{Call, Reply};
+use super::tracer::{ALIAS_MIN, Tracer};
+use crate::Servers;
+
+/// The calls whose first argument is a process, apart from those that signal or wait.
+pub(super) const NAMING: &[i64] = &[SYS_pidfd_open, SYS_setpgid, SYS_getpgid, SYS_getsid];
+
+/// The parts of `/proc/self` that a server may open. Runtimes cannot do without them.
+const VISIBLE: [&str; 6] = ["fd", "cwd", "root", "exe", "maps", "cmdline"];
+
+/// The offset of `si_pid` in a `siginfo_t`.
+const SENDER_OFFSET: u64 = 16;
+
+impl Tracer {
+    /// Returns the real ID for an alias, or for the negated alias of a group's leader. Any other
+    /// number stays as it is.
+    pub(super) fn real_id(&self, id: u64) -> u64 {
+        let alias = match self.edition {
+            ..3 => id as i32,
+            _ => (id as i32).wrapping_abs(),
+        };
+        let threads = self.threads.iter().map(|it| (it.id, it.alias));
+        let children = self.child_aliases.iter().map(|(id, alias)| (*id, *alias));
+        let real = threads.chain(children).find(|it| it.1 == alias);
+        real.map_or(id, |it| {
+            (i64::from(it.0.as_raw()) * i64::from((id as i32).signum())) as u64
+        })
+    }
+
+    fn child_alias(&self, id: i64) -> i64 {
+        let alias = self.child_aliases.get(&Pid::from_raw(id as i32));
+        alias.map_or(id, |it| (*it).into())
+    }
+
+    pub(super) fn parent_alias(&mut self, call: &Call) -> i64 {
+        let mut processes = self.processes.iter().filter(|_| self.edition >= 3);
+        let parent = processes.find(|it| it.1.children.contains(&call.process));
+        (parent.map(|it| *it.0)).map_or(ALIAS_MIN.into(), |it| self.alias(it))
+    }
+
+    /// Lets a thread finish the call with which it has made a process, and gives it the alias.
+    pub(super) fn return_from_fork(&mut self, thread: Pid, alias: i32) {
+        if self.run_to_exit(thread).is_some_and(|it| it > 0)
+            && let Ok(mut registers) = ptrace::getregs(thread)
+        {
+            registers.rax = alias as u64;
+            let _ = ptrace::setregs(thread, registers);
+        }
+    }
+
+    /// Runs a call that takes the ID of a process, and does not block.
+    pub(super) fn run_with_real_ids(&mut self, call: &Call) -> Result<i64, Errno> {
+        let [first, second, third, fourth, fifth, _] = call.arguments;
+        let (real_first, real_second) = (self.real_id(first), self.real_id(second));
+        let result = match call.number {
+            SYS_setpgid => self.run_with(call, &[real_first, real_second])?,
+            SYS_waitid => self.run_with(call, &[first, real_second])?,
+            _ => self.run_with(call, &[real_first])?,
+        };
+        let (process, no_usage) = (self.process(call)?, [0; size_of::<rusage>()]);
+        match call.number {
+            SYS_wait4 if result > 0 => process.write(fourth, &no_usage)?,
+            SYS_waitid if result == 0 && third != 0 => {
+                let child = self.child_alias(process.read_u32(third + SENDER_OFFSET)?.into());
+                process.write(third + SENDER_OFFSET, &(child as u32).to_le_bytes())?;
+                process.write(fifth, &no_usage)?;
+            }
+            SYS_pidfd_open => return Ok(result),
+            _ => {}
+        }
+        Ok(self.child_alias(result))
+    }
+
+    /// Answers `getcwd` with a path that is the same in every run, if that works in this process.
+    pub(super) fn working_folder(&self, call: &Call) -> Result<Reply, Errno> {
+        let [address, room, ..] = call.arguments;
+        let link = |path: &str| fs::read_link(path.replace("self", &call.thread.to_string())).ok();
+        let folder = link(Servers::FOLDER).filter(|it| self.disk.contains(it));
+        let rest = (link("/proc/self/cwd").zip(folder))
+            .and_then(|(it, folder)| Some(it.strip_prefix(folder).ok()?.to_owned()));
+        let Some(rest) = rest else {
+            return Ok(Reply::Allow);
+        };
+        let path = Path::new(Servers::FOLDER).join(rest);
+        let bytes = [path.components().as_path().as_os_str().as_bytes(), &[0]].concat();
+        if bytes.len() as u64 > room {
+            return Err(Errno::ERANGE);
+        }
+        self.process(call)?.write(address, &bytes)?;
+        Ok(Reply::Return(bytes.len() as i64))
+    }
+
+    /// Returns whether a call opens a file that describes the machine or a process's use of it.
+    /// Servers report such figures to each other, and do without them.
+    pub(super) fn opens_statistics(&self, call: &Call) -> bool {
+        let address = call.arguments[usize::from(call.number == SYS_openat)];
+        let text = self.process(call).ok().and_then(|it| it.read_text(address));
+        let path = Path::new(text.as_deref().unwrap_or_default());
+        let own = path.strip_prefix("/proc/self");
+        (path.starts_with("/proc") || path.starts_with("/sys"))
+            && !own.is_ok_and(|rest| VISIBLE.iter().any(|it| rest.starts_with(it)))
+    }
+}

@@ -1,0 +1,303 @@
+//! The system calls that create, name and connect sockets.
+
+#![allow(non_upper_case_globals, reason = "the names of libc's constants")]
+
+use std::collections::VecDeque;
+use std::ffi::OsStr;
+use std::net::{Ipv4Addr, SocketAddrV4};
+use std::os::fd::OwnedFd;
+use std::os::unix::ffi::OsStrExt;
+
+use nix::errno::Errno;
+use nix::libc::*;
+use rustix::event::PollFlags;
+
+use super::options::{Options, VALUE_BYTES};
+use super::{Socket, SocketState, Sockets, errno, inode_of, plumbing};
+use crate::native::exact::calls::{Call, Reply};
+use crate::native::exact::process::Process;
+use crate::native::exact::streams::{await_stream, is_nonblocking, is_ready};
+use crate::native::exact::tracer::Tracer;
+
+#[rustfmt::skip]
+pub(in crate::native::exact) const SOCKET_CALLS: &[i64] = &[
+    SYS_socket, SYS_bind, SYS_listen, SYS_accept, SYS_accept4, SYS_connect, SYS_getsockname,
+    SYS_getpeername, SYS_setsockopt, SYS_getsockopt,
+];
+
+const DONE: Result<Reply, Errno> = Ok(Reply::Return(0));
+
+impl Tracer {
+    pub(in crate::native::exact) fn socket_call(&mut self, call: &Call) -> Result<Reply, Errno> {
+        if call.number == SYS_socket {
+            return self.create_socket(call);
+        }
+        let [descriptor, second, third, ..] = call.arguments;
+        let file = self.process(call)?.file(descriptor as i32)?;
+        let (inode, now) = (inode_of(&file), self.clock.now);
+        if matches!(call.number, SYS_accept | SYS_accept4) {
+            return self.accept(call, file);
+        }
+        let process = self.processes.get(&call.process).ok_or(Errno::ESRCH)?;
+        let sockets = self.sockets.as_mut().expect("these calls are trapped");
+        let Some(socket) = sockets.socket(inode) else {
+            return self.unix_socket_call(call);
+        };
+        match (call.number, &socket.state) {
+            (SYS_getsockname, _) => write_address(process, second, third, socket.local),
+            (SYS_getpeername, SocketState::Connected(peer)) => {
+                write_address(process, second, third, *peer)
+            }
+            (SYS_getpeername, _) => Err(Errno::ENOTCONN),
+            (SYS_getsockopt, _) => socket.get_option(process, call),
+            (SYS_setsockopt, _) => sockets.set_option(inode, process, call),
+            // Resolvers connect such a socket to reach a name server, or to choose among addresses.
+            (SYS_connect, SocketState::Datagram) => Err(Errno::ENETUNREACH),
+            (_, SocketState::Datagram) => self.unsimulated("UDP"),
+            (SYS_connect, _) => sockets.connect(file, read_address(process, second)?, now),
+            (SYS_listen, _) => sockets.listen(&file, inode),
+            _ => {
+                let is_shared = socket.options.get(SOL_SOCKET, SO_REUSEPORT) != Ok(0);
+                match sockets.bind(inode, read_address(process, second)?) {
+                    Err(Errno::EADDRINUSE) if is_shared => self.unsimulated("SO_REUSEPORT"),
+                    result => result,
+                }
+            }
+        }
+    }
+
+    fn create_socket(&mut self, call: &Call) -> Result<Reply, Errno> {
+        let [family, kind, protocol, ..] = call.arguments;
+        let state = match (family as i32, kind as i32 & 0xF, protocol as i32) {
+            // Libraries probe for the system's log in this way, which is outside the node.
+            (AF_UNIX, SOCK_DGRAM, _) => return Err(Errno::EACCES),
+            (AF_UNIX, ..) => return Ok(Reply::Allow),
+            (AF_INET, SOCK_STREAM, 0 | IPPROTO_TCP) => SocketState::New,
+            (AF_INET, SOCK_DGRAM, 0 | IPPROTO_UDP) => SocketState::Datagram,
+            // Runtimes probe for IPv6, netlink and MPTCP, which many real machines lack too.
+            (AF_INET, ..) => return Err(Errno::EPROTONOSUPPORT),
+            _ => {
+                self.socket_refused_in = Some(self.round);
+                return Err(Errno::EAFNOSUPPORT);
+            }
+        };
+        let descriptor = self.run_with(call, &[AF_UNIX as u64, kind, 0])?;
+        if descriptor >= 0 {
+            let inode = inode_of(&self.process(call)?.file(descriptor as i32)?);
+            let sockets = self.sockets.as_mut().expect("this call is trapped");
+            sockets.sockets.insert(inode, Socket::new(state));
+        }
+        Ok(Reply::Return(descriptor))
+    }
+
+    /// Keeps a real Unix socket within the node's folder, where no other node or service is.
+    fn unix_socket_call(&mut self, call: &Call) -> Result<Reply, Errno> {
+        let [_, address, size, ..] = call.arguments;
+        if !matches!(call.number, SYS_bind | SYS_connect) {
+            return Ok(Reply::Allow);
+        }
+        let mut bytes = vec![0; (size as usize).clamp(2, size_of::<sockaddr_un>())];
+        self.process(call)?.read(address, &mut bytes)?;
+        let name = bytes[2..].split(|it| *it == 0).next().unwrap_or_default();
+        let path = call.absolute(OsStr::from_bytes(name));
+        if !name.is_empty() && path.is_some_and(|it| self.disk.contains(&it)) {
+            Ok(Reply::Allow)
+        } else if call.number == SYS_bind {
+            self.unsimulated("a Unix socket outside its folder")
+        } else {
+            Err(Errno::ENOENT)
+        }
+    }
+
+    fn accept(&mut self, call: &Call, file: OwnedFd) -> Result<Reply, Errno> {
+        let ([descriptor, address, size, ..], now) = (call.arguments, self.clock.now);
+        let sockets = self.sockets.as_mut().expect("this call is trapped");
+        let inode = inode_of(&file);
+        if !is_ready(&file, PollFlags::IN) {
+            let deadline =
+                (sockets.socket(inode)).and_then(|it| it.options.deadline(SO_RCVTIMEO, now));
+            if is_nonblocking(&file) {
+                self.charge_poll();
+                return Err(Errno::EAGAIN);
+            }
+            return Ok(await_stream(file, PollFlags::IN, 0, deadline));
+        } else if sockets.socket(inode).is_none() {
+            return Ok(Reply::Allow);
+        }
+        let accepted = self.run_with(call, &[descriptor, 0, 0])?;
+        if accepted >= 0 {
+            let file = self.process(call)?.file(accepted as i32)?;
+            let sockets = self.sockets.as_mut().expect("this call is trapped");
+            let peer = sockets.adopt(inode, &file)?;
+            write_address(self.process(call)?, address, size, peer)?;
+        }
+        Ok(Reply::Return(accepted))
+    }
+
+    /// Returns the result of a blocking `connect`, whose answer has come.
+    pub(in crate::native::exact) fn end_connect(&mut self, file: &OwnedFd) -> Result<Reply, Errno> {
+        let socket = self
+            .sockets
+            .as_mut()
+            .and_then(|it| it.socket(inode_of(file)));
+        socket.and_then(|it| it.error.take()).map_or(DONE, Err)
+    }
+}
+
+impl Sockets {
+    fn known(&mut self, inode: u64) -> &mut Socket {
+        self.socket(inode).expect("the caller has found it")
+    }
+
+    fn bind(&mut self, inode: u64, mut address: SocketAddrV4) -> Result<Reply, Errno> {
+        if self.network.node_at(*address.ip()) != Some(self.network.index) {
+            return Err(Errno::EADDRNOTAVAIL);
+        } else if self.known(inode).local.port() != 0 {
+            return Err(Errno::EINVAL);
+        } else if address.port() == 0 {
+            address.set_port(self.free_port());
+        }
+        self.check_free(address)?;
+        self.known(inode).local = address;
+        DONE
+    }
+
+    fn check_free(&self, address: SocketAddrV4) -> Result<(), Errno> {
+        let own = *address.ip();
+        let overlaps = |it: Ipv4Addr| it == own || it.is_unspecified() || own.is_unspecified();
+        if self.listening_at(address.port()).any(|it| overlaps(it.0)) {
+            return Err(Errno::EADDRINUSE);
+        }
+        Ok(())
+    }
+
+    fn listen(&mut self, file: &OwnedFd, inode: u64) -> Result<Reply, Errno> {
+        let socket = self.known(inode);
+        let mut local = match socket.state {
+            SocketState::New => socket.local,
+            SocketState::Listening(_) => return DONE,
+            _ => return Err(Errno::EINVAL),
+        };
+        if local.port() == 0 {
+            local.set_port(self.free_port());
+        }
+        self.check_free(local)?;
+        self.plumbing.listen(file, inode).map_err(errno)?;
+        self.listeners.insert((local.port(), *local.ip()), inode);
+        let socket = self.known(inode);
+        (socket.local, socket.state) = (local, SocketState::Listening(VecDeque::new()));
+        DONE
+    }
+
+    /// Records the socket that the program has accepted from a listener, and returns its peer.
+    fn adopt(&mut self, listener: u64, file: &OwnedFd) -> Result<SocketAddrV4, Errno> {
+        let listener = self.known(listener);
+        let SocketState::Listening(queue) = &mut listener.state else {
+            return Err(Errno::EINVAL);
+        };
+        let (number, local, peer) = queue.pop_front().ok_or(Errno::ECONNABORTED)?;
+        let mut socket = Socket {
+            local,
+            options: listener.options.clone(),
+            ..Socket::new(SocketState::Connected(peer))
+        };
+        plumbing::limit_buffer(file).map_err(errno)?;
+        let inode = inode_of(file);
+        match self.connections.get_mut(&(number, false)) {
+            Some(it) => (it.inode, it.keep_alive) = (Some(inode), socket.options.keep_alive()),
+            None => socket.error = Some(Errno::ECONNRESET),
+        }
+        self.sockets.insert(inode, socket);
+        Ok(peer)
+    }
+
+    fn connect(&mut self, file: OwnedFd, mut to: SocketAddrV4, now: u64) -> Result<Reply, Errno> {
+        let inode = inode_of(&file);
+        let socket = self.known(inode);
+        let mut local = match socket.state {
+            SocketState::New => socket.local,
+            SocketState::Connecting => return Err(Errno::EALREADY),
+            SocketState::Broken => return Err(socket.error.take().unwrap_or(Errno::ECONNABORTED)),
+            _ => return Err(Errno::EISCONN),
+        };
+        let node = self.network.node_at(*to.ip()).ok_or(Errno::ENETUNREACH)?;
+        if to.ip().is_unspecified() {
+            to.set_ip(Ipv4Addr::LOCALHOST);
+        }
+        if local.ip().is_unspecified() {
+            let is_local = *to.ip() == Ipv4Addr::LOCALHOST;
+            local.set_ip(if is_local { *to.ip() } else { self.address() });
+        }
+        if local.port() == 0 {
+            local.set_port(self.free_port());
+        }
+        let end = self.plumbing.attach(&file).map_err(errno)?;
+        let socket = self.known(inode);
+        (socket.local, socket.state) = (local, SocketState::Connecting);
+        let deadline = socket.options.deadline(SO_SNDTIMEO, now);
+        self.open(inode, end, (node, to), now);
+        if is_nonblocking(&file) {
+            return Err(Errno::EINPROGRESS);
+        }
+        Ok(await_stream(file, PollFlags::OUT, 0, deadline))
+    }
+
+    fn set_option(&mut self, inode: u64, process: &Process, call: &Call) -> Result<Reply, Errno> {
+        let [_, level, name, address, size, _] = call.arguments;
+        let (level, name, mut value) = (level as i32, name as i32, [0; VALUE_BYTES]);
+        let size = Options::size_bytes(level, name).min(size as u32 as usize);
+        process.read(address, &mut value[..size])?;
+        let options = &mut self.known(inode).options;
+        options.set(level, name, i128::from_le_bytes(value))?;
+        let keep_alive = options.keep_alive();
+        if let Some(it) = self
+            .connections
+            .values_mut()
+            .find(|it| it.inode == Some(inode))
+        {
+            it.keep_alive = keep_alive;
+        }
+        DONE
+    }
+}
+
+impl Socket {
+    fn get_option(&mut self, process: &Process, call: &Call) -> Result<Reply, Errno> {
+        let [_, level, name, address, size, _] = call.arguments;
+        let (level, name) = (level as i32, name as i32);
+        let value = match (level, name) {
+            (SOL_SOCKET, SO_ERROR) => self.error.take().map_or(0, |it| it as i128),
+            (SOL_SOCKET, SO_TYPE) => return Ok(Reply::Allow),
+            (SOL_SOCKET, SO_ACCEPTCONN) => matches!(self.state, SocketState::Listening(_)).into(),
+            (SOL_SOCKET, SO_DOMAIN) => AF_INET.into(),
+            (SOL_SOCKET, SO_PROTOCOL) if self.is_datagram() => IPPROTO_UDP.into(),
+            (SOL_SOCKET, SO_PROTOCOL) => IPPROTO_TCP.into(),
+            _ => self.options.get(level, name)?,
+        };
+        let count = Options::size_bytes(level, name).min(process.read_u32(size)? as usize);
+        process.write(address, &value.to_le_bytes()[..count])?;
+        process.write(size, &(count as u32).to_le_bytes())?;
+        DONE
+    }
+}
+
+/// Reads a `sockaddr_in`.
+fn read_address(process: &Process, address: u64) -> Result<SocketAddrV4, Errno> {
+    let [f0, f1, p0, p1, ip @ ..] = process.read_word(address)?.to_le_bytes();
+    if i32::from(u16::from_le_bytes([f0, f1])) != AF_INET {
+        return Err(Errno::EAFNOSUPPORT);
+    }
+    Ok(SocketAddrV4::new(ip.into(), u16::from_be_bytes([p0, p1])))
+}
+
+/// Writes as much of a `sockaddr_in` as fits, and then its size.
+fn write_address(process: &Process, to: u64, size: u64, it: SocketAddrV4) -> Result<Reply, Errno> {
+    if to != 0 {
+        let (family, port) = ((AF_INET as u16).to_le_bytes(), it.port().to_be_bytes());
+        let bytes = [&family[..], &port, &it.ip().octets(), &[0; 8]].concat();
+        let room = process.read_u32(size)? as usize;
+        process.write(to, &bytes[..room.min(bytes.len())])?;
+        process.write(size, &(bytes.len() as u32).to_le_bytes())?;
+    }
+    DONE
+}

@@ -1,0 +1,140 @@
+//! Simulated TCP, without any network socket.
+//!
+//! A program that asks for a TCP socket gets a Unix socket, whose other end the tracer holds. The
+//! kernel therefore buffers bytes and reports readiness as usual, so that `epoll`, `dup` and `fork`
+//! need no emulation. Addresses, options and errors come from a table.
+//!
+//! ```text
+//!   program ═ Unix socket ═ tracer ── segments, as simulated messages ── tracer ═ Unix socket ═ program
+//! ```
+//!
+//! | file | job |
+//! |---|---|
+//! | `calls.rs`, `options.rs` | the system calls on sockets |
+//! | `connections.rs` | the segments that a connection sends and receives |
+//! | `plumbing.rs` | the Unix sockets |
+
+mod calls;
+mod connections;
+mod options;
+mod plumbing;
+
+use std::collections::VecDeque;
+use std::net::{Ipv4Addr, SocketAddrV4};
+use std::ops::Range;
+use std::os::fd::OwnedFd;
+use std::path::PathBuf;
+
+use nix::errno::Errno;
+use seedbed_ordered::SortedMap;
+use seedbed_sim::Stream;
+
+use crate::{Network, Segment};
+pub(super) use calls::SOCKET_CALLS;
+use connections::Connection;
+use options::Options;
+use plumbing::Plumbing;
+
+/// The ports that sockets get if they do not choose one, as on Linux.
+const FREE_PORTS: Range<u16> = 32_768..61_000;
+
+/// The sockets of one node.
+pub(super) struct Sockets {
+    network: Network,
+    plumbing: Plumbing,
+    /// The program's sockets, by inode.
+    sockets: SortedMap<u64, Socket>,
+    /// The inode of the latest socket that listened at each port and address.
+    listeners: SortedMap<(u16, Ipv4Addr), u64>,
+    /// The ends of connections, by their number and by whether they are the client.
+    connections: SortedMap<(u64, bool), Connection>,
+    next_connection: u64,
+    /// The number of ports that have been handed out, from a random start.
+    port_count: u64,
+    /// The segments that have yet to be delivered, including those for this node.
+    outbox: VecDeque<Segment>,
+}
+
+/// What a program may find out about one of its sockets.
+pub(super) struct Socket {
+    local: SocketAddrV4,
+    state: SocketState,
+    /// The error that the next call reports.
+    pub(super) error: Option<Errno>,
+    pub(super) options: Options,
+}
+
+enum SocketState {
+    New,
+    /// The socket is for UDP. It may be created, because libraries do that to probe the network.
+    Datagram,
+    /// The connections wait to be accepted, each with its number and its two addresses.
+    Listening(VecDeque<(u64, SocketAddrV4, SocketAddrV4)>),
+    Connecting,
+    Connected(SocketAddrV4),
+    Broken,
+}
+
+impl Sockets {
+    /// Returns the sockets of a node that has just started. They keep their files in `parent`.
+    pub(super) fn new(network: Network, parent: PathBuf, random: &mut Stream) -> Self {
+        let mut sockets = Self {
+            network,
+            plumbing: Plumbing::new(parent),
+            sockets: SortedMap::new(),
+            listeners: SortedMap::new(),
+            connections: SortedMap::new(),
+            // JSON readers keep 53 bits.
+            next_connection: random.below(1 << 52),
+            port_count: random.below(FREE_PORTS.len() as u64),
+            outbox: VecDeque::new(),
+        };
+        sockets.announce_start();
+        sockets
+    }
+
+    /// Returns the socket behind an inode, if it stands for a network socket.
+    pub(super) fn socket(&mut self, inode: u64) -> Option<&mut Socket> {
+        self.sockets.get_mut(&inode)
+    }
+
+    fn address(&self) -> Ipv4Addr {
+        Network::address(self.network.index)
+    }
+
+    fn free_port(&mut self) -> u16 {
+        self.port_count += 1;
+        FREE_PORTS.start + (self.port_count % FREE_PORTS.len() as u64) as u16
+    }
+
+    /// Lists the open sockets that listen at a port, with their addresses.
+    fn listening_at(&self, port: u16) -> impl Iterator<Item = (Ipv4Addr, u64)> {
+        let all =
+            (self.listeners).range((port, Ipv4Addr::UNSPECIFIED)..=(port, Ipv4Addr::BROADCAST));
+        all.map(|((_, address), inode)| (*address, *inode))
+            .filter(|it| self.plumbing.is_listening(it.1))
+    }
+}
+
+impl Socket {
+    fn new(state: SocketState) -> Self {
+        Self {
+            local: SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 0),
+            state,
+            error: None,
+            options: Options::default(),
+        }
+    }
+
+    pub(super) fn is_datagram(&self) -> bool {
+        matches!(self.state, SocketState::Datagram)
+    }
+}
+
+fn inode_of(file: &OwnedFd) -> u64 {
+    rustix::fs::fstat(file).map_or(0, |it| it.st_ino)
+}
+
+fn errno(error: rustix::io::Errno) -> Errno {
+    Errno::from_raw(error.raw_os_error())
+}

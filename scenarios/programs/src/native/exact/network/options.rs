@@ -1,0 +1,89 @@
+//! The options of a socket. See socket(7) and tcp(7).
+
+use nix::errno::Errno;
+use nix::libc::*;
+use seedbed_ordered::SortedMap;
+
+use crate::native::exact::calls::NANOS_PER_SEC;
+
+/// The options that a socket has, each with its level and default. Only those for timeouts and
+/// keep-alive have an effect. A program that asks for another is told that there is no such option.
+const KNOWN: [(i32, i32, i32); 22] = [
+    (SOL_SOCKET, SO_RCVTIMEO, 0),
+    (SOL_SOCKET, SO_SNDTIMEO, 0),
+    (SOL_SOCKET, SO_KEEPALIVE, 0),
+    (SOL_TCP, TCP_KEEPIDLE, 7_200),
+    (SOL_TCP, TCP_KEEPINTVL, 75),
+    (SOL_TCP, TCP_KEEPCNT, 9),
+    (SOL_SOCKET, SO_REUSEADDR, 0),
+    (SOL_SOCKET, SO_REUSEPORT, 0),
+    (SOL_SOCKET, SO_BROADCAST, 0),
+    (SOL_SOCKET, SO_LINGER, 0),
+    (SOL_SOCKET, SO_OOBINLINE, 0),
+    (SOL_SOCKET, SO_PRIORITY, 0),
+    (SOL_SOCKET, SO_RCVBUF, 131_072),
+    (SOL_SOCKET, SO_SNDBUF, 131_072),
+    (SOL_TCP, TCP_NODELAY, 0),
+    (SOL_TCP, TCP_CORK, 0),
+    (SOL_TCP, TCP_DEFER_ACCEPT, 0),
+    (SOL_TCP, TCP_MAXSEG, 1_460),
+    (SOL_TCP, TCP_NOTSENT_LOWAT, 0),
+    (SOL_TCP, TCP_QUICKACK, 1),
+    (SOL_TCP, TCP_USER_TIMEOUT, 0),
+    (SOL_IP, IP_TOS, 0),
+];
+
+/// The size of the largest value, which is a `timeval`.
+pub(super) const VALUE_BYTES: usize = 16;
+
+#[derive(Clone, Default)]
+pub(in crate::native::exact) struct Options(SortedMap<(i32, i32), i128>);
+
+/// The nanoseconds of silence before the first probe and between probes, and the number of probes.
+#[derive(Clone, Copy)]
+pub(super) struct KeepAlive {
+    pub(super) idle: u64,
+    pub(super) interval: u64,
+    pub(super) count: u64,
+}
+
+impl Options {
+    pub(super) fn get(&self, level: i32, name: i32) -> Result<i128, Errno> {
+        let known = KNOWN.iter().find(|it| (it.0, it.1) == (level, name));
+        let default = known.ok_or(Errno::ENOPROTOOPT)?.2;
+        Ok(*self.0.get(&(level, name)).unwrap_or(&default.into()))
+    }
+
+    pub(super) fn set(&mut self, level: i32, name: i32, value: i128) -> Result<(), Errno> {
+        self.get(level, name)?;
+        self.0.insert((level, name), value);
+        Ok(())
+    }
+
+    /// Returns the size of an option's value.
+    pub(super) fn size_bytes(level: i32, name: i32) -> usize {
+        match (level, name) {
+            (SOL_SOCKET, SO_RCVTIMEO | SO_SNDTIMEO) => VALUE_BYTES,
+            (SOL_SOCKET, SO_LINGER) => 8,
+            _ => 4,
+        }
+    }
+
+    /// Returns the time at which a call that begins `now` times out, by `SO_RCVTIMEO` or `SO_SNDTIMEO`.
+    pub(in crate::native::exact) fn deadline(&self, name: i32, now: u64) -> Option<u64> {
+        let time = self.get(SOL_SOCKET, name).ok().filter(|it| *it != 0)?;
+        let (seconds, micros) = (time as u64, (time >> 64) as u64);
+        (seconds.checked_mul(NANOS_PER_SEC)?)
+            .checked_add(micros.checked_mul(1_000)?)?
+            .checked_add(now)
+    }
+
+    pub(super) fn keep_alive(&self) -> Option<KeepAlive> {
+        let number = |name| self.get(SOL_TCP, name).map_or(1, |it| it.clamp(1, 32_767)) as u64;
+        (self.get(SOL_SOCKET, SO_KEEPALIVE) != Ok(0)).then(|| KeepAlive {
+            idle: number(TCP_KEEPIDLE) * NANOS_PER_SEC,
+            interval: number(TCP_KEEPINTVL) * NANOS_PER_SEC,
+            count: number(TCP_KEEPCNT),
+        })
+    }
+}

@@ -1,0 +1,195 @@
+//! What the built-in adapters share: Maelstrom's messages, and connections to servers.
+
+use std::io::{self, BufRead, BufReader, Write};
+use std::net::{Ipv4Addr, SocketAddr, TcpStream};
+use std::sync::{Mutex, PoisonError};
+use std::thread;
+use std::time::Duration;
+
+use rustix::net::{RecvFlags, recv};
+use serde_json::{Value as Json, json};
+
+use super::{etcd, redis, templates};
+use crate::{Adapter, AdapterKind, Servers};
+
+/// A request of a workload.
+#[derive(Clone, Copy)]
+pub(super) enum Request {
+    Read { key: i64 },
+    Write { key: i64, value: i64 },
+    Cas { key: i64, from: i64, to: i64 },
+    Insert { element: i64 },
+    ReadSet,
+}
+
+/// The reason why a request did not succeed. Only the last leaves its effect open.
+pub(super) enum Failure {
+    Absent,
+    Mismatch,
+    /// The request was not sent, or the server promises that it had no effect.
+    Refused(String),
+    Unknown(String),
+}
+
+impl From<io::Error> for Failure {
+    fn from(error: io::Error) -> Self {
+        Self::Unknown(match error.kind() {
+            io::ErrorKind::WouldBlock => "the server did not answer in time".to_owned(),
+            _ => error.to_string(),
+        })
+    }
+}
+
+/// The value that a read returns, which is null for other requests.
+pub(super) type Answer = Result<Json, Failure>;
+
+pub(super) type Connection = BufReader<TcpStream>;
+
+pub(super) struct Client<'a> {
+    pub(super) adapter: &'a Adapter,
+    /// The adapter's port on its own node.
+    pub(super) server: SocketAddr,
+    timeout: Duration,
+    idle: Mutex<Vec<(SocketAddr, Connection)>>,
+}
+
+/// Answers requests until standard input ends. Each has its own thread, so that none waits for another.
+pub(super) fn serve(servers: &Servers, address: Ipv4Addr) {
+    let client = &Client {
+        adapter: &servers.adapter,
+        server: (address, servers.adapter.port).into(),
+        timeout: Duration::from_millis(servers.timeout_millis.max(1)),
+        idle: Mutex::default(),
+    };
+    thread::scope(|scope| {
+        for line in io::stdin().lock().lines().map_while(Result::ok) {
+            let message: Json = serde_json::from_str(&line).expect("Seedbed wrote it");
+            scope.spawn(move || {
+                let mut body = client.reply_to(&message["body"]);
+                body["in_reply_to"] = message["body"]["msg_id"].clone();
+                let reply = json!({"src": message["dest"], "dest": message["src"], "body": body});
+                let _ = io::stdout().write_all(format!("{reply}\n").as_bytes());
+            });
+        }
+    });
+}
+
+impl Client<'_> {
+    fn reply_to(&self, body: &Json) -> Json {
+        let kind = body["type"].as_str().unwrap_or_default();
+        let field = |name: &str| body[name].as_i64().expect("the workload's request has it");
+        let request = match kind {
+            "read" if body["key"].is_null() => Request::ReadSet,
+            "read" => Request::Read { key: field("key") },
+            "write" => Request::Write {
+                key: field("key"),
+                value: field("value"),
+            },
+            "cas" => Request::Cas {
+                key: field("key"),
+                from: field("from"),
+                to: field("to"),
+            },
+            "add" => Request::Insert {
+                element: field("element"),
+            },
+            _ => return json!({"type": format!("{kind}_ok")}),
+        };
+        let answer = match self.adapter.kind {
+            AdapterKind::Redis => redis::perform(self, request),
+            AdapterKind::Etcd => etcd::perform(self, request),
+            _ => templates::perform(self, request),
+        };
+        let (code, text) = match answer {
+            Ok(Json::Null) => return json!({"type": format!("{kind}_ok")}),
+            Ok(value) => return json!({"type": "read_ok", "value": value}),
+            Err(Failure::Absent) => (20, "the key does not exist".to_owned()),
+            Err(Failure::Mismatch) => (22, "the key has another value".to_owned()),
+            Err(Failure::Refused(text)) => (11, text),
+            Err(Failure::Unknown(text)) => (13, text),
+        };
+        json!({"type": "error", "code": code, "text": text})
+    }
+
+    /// Sends bytes, and reads the answer with `read`. It never sends them twice.
+    pub(super) fn exchange<T>(
+        &self,
+        server: SocketAddr,
+        bytes: &[u8],
+        read: impl FnOnce(&mut Connection) -> io::Result<T>,
+    ) -> Result<T, Failure> {
+        let connection = self
+            .idle_connection(server)
+            .map_or_else(|| self.connect(server), Ok);
+        let mut connection = connection
+            .map_err(|it| Failure::Refused(format!("cannot connect to {server}: {it}")))?;
+        connection.get_mut().write_all(bytes)?;
+        let answer = read(&mut connection)?;
+        if connection.buffer().is_empty() {
+            let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
+            idle.push((server, connection));
+        }
+        Ok(answer)
+    }
+
+    /// Returns a connection that the server has not closed, as far as is known.
+    fn idle_connection(&self, server: SocketAddr) -> Option<Connection> {
+        let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
+        loop {
+            let index = idle.iter().rposition(|it| it.0 == server)?;
+            let (_, connection) = idle.remove(index);
+            let peeked = recv(
+                connection.get_ref(),
+                &mut [0],
+                RecvFlags::PEEK | RecvFlags::DONTWAIT,
+            );
+            if peeked == Err(rustix::io::Errno::AGAIN) {
+                return Some(connection);
+            }
+        }
+    }
+
+    fn connect(&self, server: SocketAddr) -> io::Result<Connection> {
+        let stream = TcpStream::connect_timeout(&server, self.timeout)?;
+        stream.set_read_timeout(Some(self.timeout))?;
+        Ok(BufReader::new(stream))
+    }
+}
+
+/// Reads a value that a server has returned as text.
+pub(super) fn integer(text: &str) -> Answer {
+    let number = text.trim().parse::<i64>();
+    number.map(Json::from).map_err(|_| unexpected(text))
+}
+
+/// Describes an answer that says nothing certain about its request.
+pub(super) fn unexpected(answer: &str) -> Failure {
+    let start = String::from_iter(answer.trim().chars().take(200));
+    Failure::Unknown(format!("the server answered: {start}"))
+}
+
+pub(super) fn invalid(what: &str) -> io::Error {
+    io::Error::other(format!("the server's answer is not {what}"))
+}
+
+/// Reads a line, and returns it without its ending.
+pub(super) fn read_line(connection: &mut Connection) -> io::Result<String> {
+    let mut line = String::new();
+    connection.read_line(&mut line)?;
+    if !line.ends_with('\n') {
+        return Err(io::Error::other("the server closed the connection"));
+    }
+    Ok(line.trim_end_matches(['\r', '\n']).to_owned())
+}
+
+/// Appends exactly `size` bytes, without trusting that number with an allocation.
+pub(super) fn read_bytes(
+    connection: &mut Connection,
+    size: u64,
+    to: &mut Vec<u8>,
+) -> io::Result<()> {
+    if io::copy(&mut io::Read::take(connection, size), to)? < size {
+        return Err(io::Error::other("the server closed the connection"));
+    }
+    Ok(())
+}

@@ -1,0 +1,114 @@
+//! A client for HTTP/1.1 that never repeats a request, as general libraries may after an error.
+
+use std::io::{self, Read};
+use std::net::SocketAddr;
+
+use super::adapter::{Client, Connection, Failure, invalid, read_bytes, read_line};
+
+/// The most times that a request follows a server's directions to another.
+const REDIRECTS_MAX: usize = 4;
+const HEADERS_MAX: usize = 100;
+
+pub(super) struct Response {
+    pub(super) status: u16,
+    pub(super) body: String,
+    location: Option<String>,
+}
+
+/// Sends a request to the node's server. `line` has its method and its path.
+pub(super) fn send(client: &Client<'_>, line: &str, body: &str) -> Result<Response, Failure> {
+    let (method, path) = line.split_once(' ').expect("the file was checked");
+    let (mut server, mut path) = (client.server, path.to_owned());
+    let content_type = match body.trim_start().chars().next() {
+        Some('{' | '[') => "application/json",
+        _ if body.contains('=') => "application/x-www-form-urlencoded",
+        _ => "text/plain",
+    };
+    for redirects in 0.. {
+        let request = format!(
+            "{method} {path} HTTP/1.1\r\nHost: {server}\r\nContent-Type: {content_type}\r\n\
+             Content-Length: {}\r\n\r\n{body}",
+            body.len()
+        );
+        let response = match client.exchange(server, request.as_bytes(), read_response) {
+            // The first server may have acted, whatever its status says.
+            Err(Failure::Refused(text)) if redirects > 0 => return Err(Failure::Unknown(text)),
+            result => result?,
+        };
+        // A status of 303 would point to the result of a request that has been performed.
+        let is_moved = [301, 302, 307, 308].contains(&response.status) && redirects < REDIRECTS_MAX;
+        match (response.location.as_deref()).and_then(|it| target(it, server).filter(|_| is_moved))
+        {
+            Some(next) => (server, path) = next,
+            None => return Ok(response),
+        }
+    }
+    unreachable!("redirects are limited")
+}
+
+/// Returns the server and the path of a `Location`.
+fn target(location: &str, current: SocketAddr) -> Option<(SocketAddr, String)> {
+    if location.starts_with('/') {
+        return Some((current, location.to_owned()));
+    }
+    let rest = location.strip_prefix("http://")?;
+    let (server, path) = rest.split_once('/').unwrap_or((rest, ""));
+    Some((server.parse().ok()?, format!("/{path}")))
+}
+
+fn read_response(connection: &mut Connection) -> io::Result<Response> {
+    let mut head = String::new();
+    while !head.ends_with("\n\n") {
+        head += &(read_line(connection)? + "\n");
+    }
+    let mut headers = [httparse::EMPTY_HEADER; HEADERS_MAX];
+    let mut parsed = httparse::Response::new(&mut headers);
+    parsed.parse(head.as_bytes()).map_err(|_| invalid("HTTP"))?;
+    let status = parsed.code.ok_or_else(|| invalid("HTTP"))?;
+    let header = |name: &str| {
+        let found = parsed
+            .headers
+            .iter()
+            .find(|it| it.name.eq_ignore_ascii_case(name));
+        found.map(|it| String::from_utf8_lossy(it.value).into_owned())
+    };
+    let mut body = Vec::new();
+    if header("transfer-encoding").is_some() {
+        read_chunks(connection, &mut body)?;
+    } else if let Some(size) = header("content-length") {
+        read_bytes(
+            connection,
+            size.parse().map_err(|_| invalid("HTTP"))?,
+            &mut body,
+        )?;
+    } else if ![204, 304].contains(&status) {
+        connection.read_to_end(&mut body)?;
+    }
+    // A connection with bytes unread is not used again, and neither is one that has been shut down.
+    let keeps = header("connection").map_or(parsed.version == Some(1), |it| {
+        it.eq_ignore_ascii_case("keep-alive")
+    });
+    if !keeps {
+        let _ = connection.get_ref().shutdown(std::net::Shutdown::Both);
+    }
+    Ok(Response {
+        status,
+        body: String::from_utf8_lossy(&body).into_owned(),
+        location: header("location"),
+    })
+}
+
+fn read_chunks(connection: &mut Connection, body: &mut Vec<u8>) -> io::Result<()> {
+    loop {
+        let line = read_line(connection)? + "\r\n";
+        match httparse::parse_chunk_size(line.as_bytes()) {
+            Ok(httparse::Status::Complete((_, 0))) => break,
+            Ok(httparse::Status::Complete((_, size))) => read_bytes(connection, size, body)?,
+            _ => return Err(invalid("HTTP")),
+        }
+        read_line(connection)?;
+    }
+    // Trailing headers end with an empty line.
+    while !read_line(connection)?.is_empty() {}
+    Ok(())
+}

@@ -1,0 +1,171 @@
+//! The first process of a node that consists of real servers.
+//!
+//! It is Seedbed's own executable, and is traced like any program. To the simulator it is an
+//! ordinary node, so workloads, faults and checks need not know about servers.
+//!
+//! ```text
+//!   standard input and output ◄──► adapter ◄── TCP ──► servers ◄── TCP ──► other nodes
+//!   standard error ◄─────────────── their output ◄────────┘
+//! ```
+
+mod adapter;
+mod etcd;
+mod http;
+mod redis;
+mod templates;
+
+use std::ffi::OsString;
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, PipeReader, Write};
+use std::net::{Ipv4Addr, TcpStream};
+use std::os::fd::{IntoRawFd, OwnedFd};
+use std::process::{self, Child, Command, Stdio};
+use std::sync::mpsc::{self, Receiver, Sender};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use super::cluster::Plan;
+use super::describe_exit;
+use crate::{AdapterKind, Network, ServerProcess, Servers, Sign};
+
+/// The time between two attempts to connect to a server that is starting.
+const READY_POLL: Duration = Duration::from_millis(20);
+
+pub(super) fn run(mut arguments: impl Iterator<Item = OsString>) -> ! {
+    let plan = serde_json::from_slice(arguments.next().unwrap_or_default().as_encoded_bytes());
+    let plan = plan.map_err(|it| format!("expected the plan of a node: {it}"));
+    match plan.and_then(|it| supervise(&it)) {
+        Ok(()) => process::exit(0),
+        Err(reason) => fail(&reason, 1),
+    }
+}
+
+fn fail(reason: &str, status: i32) -> ! {
+    log(format!("{reason}\n").as_bytes());
+    process::exit(status)
+}
+
+/// Writes whole lines with one call.
+fn log(lines: &[u8]) {
+    let _ = io::stderr().write_all(lines);
+}
+
+fn supervise(plan: &Plan) -> Result<(), String> {
+    share_folder().map_err(|it| format!("cannot open the node's folder: {it}"))?;
+    let (servers, address) = (&plan.servers, Network::address(plan.network.index));
+    let deadline = (servers.ready_millis).map(|it| Instant::now() + Duration::from_millis(it));
+    for (number, (process, words)) in (1..).zip(servers.processes.iter().zip(&plan.commands)) {
+        if process.once && deadline.is_none() {
+            continue;
+        }
+        let prefix = match servers.processes.len() {
+            1 => String::new(),
+            _ => format!("[{number}] "),
+        };
+        let signal = start(process, command(plan, words), prefix)?;
+        if let Some(deadline) = deadline {
+            await_ready(process, &signal, address, deadline)?;
+        }
+    }
+    if servers.adapter.kind != AdapterKind::Program {
+        adapter::serve(servers, address);
+        return Ok(());
+    }
+    let status = command(plan, &plan.adapter).status();
+    match status.map_err(|it| format!("cannot start the adapter: {it}"))? {
+        status if status.success() => Ok(()),
+        status => Err(format!("the adapter {}", describe_exit(status))),
+    }
+}
+
+/// Opens the working folder as [`Servers::FOLDER`], for this process and all that it starts.
+fn share_folder() -> io::Result<()> {
+    let (_, number) = Servers::FOLDER.rsplit_once('/').expect("it is a path");
+    let folder = OwnedFd::from(File::open(".")?);
+    let copy = rustix::io::fcntl_dupfd_cloexec(folder, number.parse().expect("a descriptor"))?;
+    rustix::io::fcntl_setfd(&copy, rustix::io::FdFlags::empty())?;
+    let _ = copy.into_raw_fd();
+    Ok(())
+}
+
+fn command(plan: &Plan, words: &[String]) -> Command {
+    let addresses = (0..plan.network.count).map(|it| Network::address(it).to_string());
+    let addresses = Vec::from_iter(addresses);
+    let mut command = Command::new(&words[0]);
+    command.args(&words[1..]).env("TMPDIR", Servers::FOLDER);
+    command.env("SEEDBED_ADDRESS", &addresses[plan.network.index as usize]);
+    command.env("SEEDBED_ADDRESSES", addresses.join(","));
+    command
+}
+
+/// Starts a process. The result gets a message when the process has written the text that makes it
+/// ready, or when one that runs once has succeeded.
+fn start(it: &ServerProcess, mut command: Command, prefix: String) -> Result<Receiver<()>, String> {
+    let spawn = move || {
+        let (output, writer) = io::pipe()?;
+        command.stdin(Stdio::null()).stdout(writer.try_clone()?);
+        io::Result::Ok((command.stderr(writer).spawn()?, output))
+    };
+    let started = { spawn }();
+    let (child, output) =
+        started.map_err(|why| format!("cannot start `{}`: {why}", it.words[0]))?;
+    let (process, (sender, receiver)) = (it.clone(), mpsc::channel());
+    thread::spawn(move || watch(&process, (child, output), &prefix, &sender));
+    Ok(receiver)
+}
+
+/// Copies a process's output to the log, and ends the node when the process ends.
+fn watch(
+    it: &ServerProcess,
+    (mut child, output): (Child, PipeReader),
+    prefix: &str,
+    ready: &Sender<()>,
+) {
+    let mut awaited = match &it.ready {
+        Some(Sign::Text(text)) => Some(text.as_bytes()),
+        _ => None,
+    };
+    for line in BufReader::new(output).split(b'\n').map_while(Result::ok) {
+        log(&[prefix.as_bytes(), &line, b"\n"].concat());
+        if awaited
+            .take_if(|it| memchr::memmem::find(&line, it).is_some())
+            .is_some()
+        {
+            let _ = ready.send(());
+        }
+    }
+    let status = child.wait().expect("it is a child");
+    if it.once && status.success() {
+        let _ = ready.send(());
+        return;
+    }
+    let reason = format!("{prefix}`{}` {}", it.words[0], describe_exit(status));
+    fail(&reason, status.code().unwrap_or(1));
+}
+
+fn await_ready(
+    it: &ServerProcess,
+    signal: &Receiver<()>,
+    address: Ipv4Addr,
+    deadline: Instant,
+) -> Result<(), String> {
+    let left = || deadline.saturating_duration_since(Instant::now());
+    let lack = match &it.ready {
+        _ if it.once => (signal.recv_timeout(left()).err()).map(|_| "has not exited".to_owned()),
+        Some(Sign::Text(text)) => {
+            (signal.recv_timeout(left()).err()).map(|_| format!("has not written \"{text}\""))
+        }
+        Some(Sign::Number(port)) => loop {
+            if TcpStream::connect((address, *port)).is_ok() {
+                break None;
+            } else if left().is_zero() {
+                break Some(format!("does not listen at {address}:{port}"));
+            }
+            thread::sleep(READY_POLL);
+        },
+        None => None,
+    };
+    lack.map_or(Ok(()), |lack| {
+        Err(format!("`{}` is not ready: it {lack}", it.words[0]))
+    })
+}

@@ -1,0 +1,115 @@
+//! The adapter for Redis, which speaks version 2 of its protocol.
+
+use std::io;
+use std::net::SocketAddr;
+
+use serde_json::Value as Json;
+
+use super::adapter::{
+    Answer, Client, Connection, Failure, Request, integer, invalid, read_bytes, read_line,
+    unexpected,
+};
+
+const SET: &str = "set";
+
+const CAS: &str = "local old = redis.call('GET', KEYS[1]) \
+    if old == ARGV[1] then redis.call('SET', KEYS[1], ARGV[2]) end return old";
+
+/// The errors with which Redis rejects a command before it has any effect.
+const REFUSALS: [&str; 5] = ["READONLY", "LOADING", "NOREPLICAS", "MASTERDOWN", "MISCONF"];
+
+#[derive(Debug)]
+enum Reply {
+    Nil,
+    Text(String),
+    List(Vec<Reply>),
+    Error(String),
+}
+
+pub(super) fn perform(client: &Client<'_>, request: Request) -> Answer {
+    let server = match &client.adapter.master {
+        Some(name) => master(client, name)?,
+        None => client.server,
+    };
+    let words = |text: String| Vec::from_iter(text.split(' ').map(str::to_owned));
+    let command = match request {
+        Request::Read { key } => words(format!("GET {key}")),
+        Request::Write { key, value } => words(format!("SET {key} {value}")),
+        Request::Cas { key, from, to } => [
+            vec!["EVAL".to_owned(), CAS.to_owned()],
+            words(format!("1 {key} {from} {to}")),
+        ]
+        .concat(),
+        Request::Insert { element } => words(format!("SADD {SET} {element}")),
+        Request::ReadSet => words(format!("SMEMBERS {SET}")),
+    };
+    match (request, call(client, server, &command)?) {
+        (_, Reply::Error(text)) if REFUSALS.iter().any(|it| text.starts_with(it)) => {
+            Err(Failure::Refused(text))
+        }
+        (_, Reply::Error(text)) => Err(unexpected(&text)),
+        (Request::Read { .. } | Request::Cas { .. }, Reply::Nil) => Err(Failure::Absent),
+        (Request::Read { .. }, Reply::Text(value)) => integer(&value),
+        (Request::Cas { from, .. }, Reply::Text(old)) if old != from.to_string() => {
+            Err(Failure::Mismatch)
+        }
+        (Request::ReadSet, Reply::List(items)) => {
+            items.iter().map(|it| integer(it.text())).collect()
+        }
+        (Request::Write { .. } | Request::Cas { .. } | Request::Insert { .. }, Reply::Text(_)) => {
+            Ok(Json::Null)
+        }
+        (_, reply) => Err(unexpected(&format!("{reply:?}"))),
+    }
+}
+
+/// Asks the node's Sentinel for the master.
+fn master(client: &Client<'_>, name: &str) -> Result<SocketAddr, Failure> {
+    let command = ["SENTINEL", "get-master-addr-by-name", name].map(str::to_owned);
+    let address = match call(client, client.server, &command) {
+        Ok(Reply::List(parts)) => Vec::from_iter(parts.iter().map(Reply::text)).join(":"),
+        Err(Failure::Refused(text) | Failure::Unknown(text)) | Ok(Reply::Error(text)) => {
+            return Err(Failure::Refused(text));
+        }
+        _ => String::new(),
+    };
+    (address.parse())
+        .map_err(|_| Failure::Refused(format!("the Sentinel knows no master `{name}`")))
+}
+
+fn call(client: &Client<'_>, server: SocketAddr, command: &[String]) -> Result<Reply, Failure> {
+    let words = command
+        .iter()
+        .map(|it| format!("${}\r\n{it}\r\n", it.len()));
+    let bytes = format!("*{}\r\n{}", command.len(), String::from_iter(words));
+    client.exchange(server, bytes.as_bytes(), |it| read_reply(it, true))
+}
+
+fn read_reply(connection: &mut Connection, may_be_list: bool) -> io::Result<Reply> {
+    let line = read_line(connection)?;
+    let (kind, rest) = line.split_at_checked(1).unwrap_or_default();
+    Ok(match (kind, rest.parse::<u64>()) {
+        ("$" | "*", _) if rest == "-1" => Reply::Nil,
+        ("+" | ":", _) => Reply::Text(rest.to_owned()),
+        ("-", _) => Reply::Error(rest.to_owned()),
+        ("$", Ok(size)) => {
+            let mut bytes = Vec::new();
+            read_bytes(connection, size, &mut bytes)?;
+            read_line(connection)?;
+            Reply::Text(String::from_utf8_lossy(&bytes).into_owned())
+        }
+        ("*", Ok(count)) if may_be_list => Reply::List(io::Result::from_iter(
+            (0..count).map(|_| read_reply(connection, false)),
+        )?),
+        _ => return Err(invalid("in Redis's protocol")),
+    })
+}
+
+impl Reply {
+    fn text(&self) -> &str {
+        match self {
+            Self::Text(text) => text,
+            _ => "",
+        }
+    }
+}

@@ -1,0 +1,68 @@
+//! The adapter for any API over HTTP, which fills in the scenario's templates.
+
+use serde_json::Value as Json;
+
+use super::adapter::{Answer, Client, Failure, Request, integer, unexpected};
+use super::http::{self, Response};
+use crate::Sign;
+
+pub(super) fn perform(client: &Client<'_>, request: Request) -> Answer {
+    let adapter = client.adapter;
+    let (template, fields) = match request {
+        Request::Read { key } => (&adapter.read, vec![("{key}", key)]),
+        Request::ReadSet => (&adapter.read, vec![]),
+        Request::Write { key, value } => (&adapter.write, vec![("{key}", key), ("{value}", value)]),
+        Request::Insert { element } => (&adapter.write, vec![("{value}", element)]),
+        Request::Cas { key, from, to } => (
+            &adapter.cas,
+            vec![("{key}", key), ("{from}", from), ("{value}", to)],
+        ),
+    };
+    let template = template.as_ref();
+    let template = template.ok_or_else(|| Failure::Refused("it has no template".to_owned()))?;
+    let filled = |text: &str| {
+        (fields.iter()).fold(text.to_owned(), |text, it| {
+            text.replace(it.0, &it.1.to_string())
+        })
+    };
+    let response = http::send(client, &filled(&template.request), &filled(&template.body))?;
+    let shows = |sign: &Option<Sign>| sign.as_ref().is_some_and(|it| has_sign(&response, it));
+    let other = || unexpected(&format!("{} {}", response.status, response.body));
+    let is_success = (200..300).contains(&response.status)
+        && (template.success.is_none() || shows(&template.success));
+    match request {
+        Request::ReadSet if shows(&template.absent) => Ok(Json::Array(Vec::new())),
+        Request::Read { .. } | Request::Cas { .. } if shows(&template.absent) => {
+            Err(Failure::Absent)
+        }
+        // Without a sign for an absent key, this one may stand for that too.
+        Request::Cas { .. } if shows(&template.mismatch) => Err(match template.absent {
+            Some(_) => Failure::Mismatch,
+            None => Failure::Refused("the key does not have that value".to_owned()),
+        }),
+        _ if !is_success => Err(other()),
+        Request::Read { .. } | Request::ReadSet => {
+            let body: Json = serde_json::from_str(&response.body).map_err(|_| other())?;
+            match (request, body.pointer(&template.value).ok_or_else(other)?) {
+                (Request::ReadSet, Json::Array(items)) => items.iter().map(number).collect(),
+                (Request::ReadSet, _) => Err(other()),
+                (_, value) => number(value),
+            }
+        }
+        _ => Ok(Json::Null),
+    }
+}
+
+fn has_sign(response: &Response, sign: &Sign) -> bool {
+    match sign {
+        Sign::Number(status) => response.status == *status,
+        Sign::Text(text) => response.body.contains(text),
+    }
+}
+
+/// Reads an integer, or a string that holds one.
+fn number(value: &Json) -> Answer {
+    value
+        .as_str()
+        .map_or_else(|| integer(&value.to_string()), integer)
+}

@@ -1,0 +1,102 @@
+//! The description of a node that consists of real servers, and of the adapter that is their client.
+
+use serde::{Deserialize, Serialize};
+
+/// The processes of one node. All placeholders have been filled in, except those of requests.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Servers {
+    /// The processes, in the order in which they start.
+    pub processes: Vec<ServerProcess>,
+    /// The name and the text of each file that the node's folder has at first.
+    pub files: Vec<(String, String)>,
+    /// The client.
+    pub adapter: Adapter,
+    /// The milliseconds in which the processes must become ready. It is `None` once they have been ready:
+    /// a restarted node takes requests at once, and skips the processes that run `once`.
+    pub ready_millis: Option<u64>,
+    /// The milliseconds for which the adapter waits for a server.
+    pub timeout_millis: u64,
+}
+
+impl Servers {
+    /// The path of a node's folder, which is the same for all nodes and in all runs.
+    pub const FOLDER: &str = "/proc/self/fd/1000";
+}
+
+/// A command of a node.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ServerProcess {
+    /// The name of a program that the user has supplied, followed by its arguments.
+    pub words: Vec<String>,
+    /// The sign that it is ready: a port that accepts connections, or a text in its output.
+    pub ready: Option<Sign>,
+    /// Whether it prepares the node, and then exits.
+    pub once: bool,
+}
+
+/// A number or a text by which a state or an answer is recognized.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(untagged)]
+#[non_exhaustive]
+pub enum Sign {
+    /// A port, or the status of an HTTP response.
+    Number(u16),
+    /// A part of a line of output, or of the body of a response.
+    Text(String),
+}
+
+/// The client that turns a workload's requests into the protocol of its own node's server.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Adapter {
+    /// The protocol.
+    pub kind: AdapterKind,
+    /// The server's port, or else the Sentinel's.
+    pub port: u16,
+    /// The name by which a Sentinel knows the Redis master. Without it, there is no Sentinel.
+    pub master: Option<String>,
+    /// Whether etcd may answer reads without asking a majority.
+    pub serializable: bool,
+    /// The HTTP request for `read`.
+    pub read: Option<HttpRequest>,
+    /// The HTTP request for `write` or `add`.
+    pub write: Option<HttpRequest>,
+    /// The HTTP request for `cas`.
+    pub cas: Option<HttpRequest>,
+}
+
+/// The protocol of an [`Adapter`].
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum AdapterKind {
+    /// The user supplies the adapter, which is an ordinary node.
+    #[default]
+    Program,
+    /// Redis's protocol.
+    Redis,
+    /// Version 3 of etcd's API, as JSON.
+    Etcd,
+    /// Any API over HTTP/1.1.
+    Http,
+}
+
+/// The template of an HTTP request, in which a field of the workload's request stands in braces.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct HttpRequest {
+    /// The method and the path, such as `GET /keys/{key}`.
+    pub request: String,
+    /// The body.
+    pub body: String,
+    /// A JSON pointer to the value in the response, which is empty for the whole body.
+    pub value: String,
+    /// The sign of a success, if a status from 200 to 299 is not enough.
+    pub success: Option<Sign>,
+    /// The sign that the key does not exist.
+    pub absent: Option<Sign>,
+    /// The sign that a `cas` found another value.
+    pub mismatch: Option<Sign>,
+}

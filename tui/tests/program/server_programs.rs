@@ -1,0 +1,291 @@
+//! Real servers under the tracer, and the rules of the third edition.
+
+#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+
+use std::fs;
+use std::path::Path;
+
+use serde_json::Value;
+
+use crate::bench::{Bench, text};
+
+const HTTP: &str = r#"adapter = { kind = "http", port = 8000, read = { request = "GET /{key}", absent = 404 }, write = { request = "PUT /{key}", body = "{value}" } }"#;
+
+/// Returns a folder with the test servers, and with `it.toml`, whose `[cluster]` ends with `rest`.
+fn bench(check: &str, rest: &str) -> Bench {
+    let bench = Bench::new();
+    let servers = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/nodes/servers");
+    for name in ["web_store.py", "sockets.py"] {
+        fs::copy(servers.join(name), bench.path(name)).unwrap();
+    }
+    let file = format!(
+        "schema = 1\ntitle = 't'\nduration = '5s'\nnetwork.delay = '10ms'\n\
+         load = [{{ name = 'user', kind = 'open', rate_per_second = 10, clients = 2 }}]\n\
+         expect = [{{ check = '{check}', verdict = 'holds' }}]\n\
+         [cluster]\nprotocol = 'program'\nedition = 3\nreplicas = 2\n{rest}\n"
+    );
+    bench.put("it.toml", &file);
+    bench
+}
+
+fn store(command: &str) -> Bench {
+    let rest = format!("{HTTP}\n[[cluster.process]]\ncommand = '{command}'\nready = 8000");
+    bench("linearizable", &rest)
+}
+
+fn json(bench: &Bench, command: &str, status: i32) -> Value {
+    serde_json::from_slice(
+        &bench
+            .ends(&*format!("{command} --format json"), status)
+            .stdout,
+    )
+    .unwrap()
+}
+
+/// Returns the report with all its words on one line.
+fn report(bench: &Bench, command: &str, status: i32) -> String {
+    let report = text(&bench.ends(command, status).stdout);
+    Vec::from_iter(report.split_whitespace()).join(" ")
+}
+
+/// Returns the report of a run that was aborted, and therefore missed its expectation.
+fn undecided(bench: &Bench, command: &str) -> String {
+    let report = report(bench, command, 1);
+    assert!(report.starts_with("UNDECIDED"), "{report}");
+    report
+}
+
+#[test]
+fn a_file_starts_only_the_programs_that_the_user_names() {
+    let bench = store("touch {folder}/x");
+    assert!(bench.refuses("run it.toml").contains("add --server touch"));
+    let report = undecided(&bench, "run it.toml --server true");
+    assert!(report.contains("a file cannot start `touch`"), "{report}");
+}
+
+#[test]
+fn mistakes_in_commands_and_requests_have_their_place() {
+    for (from, to, error) in [
+        (
+            "serve",
+            "serve {n2}",
+            "13:11: error: `command` has the unknown placeholder `{n2}`",
+        ),
+        ("serve", "\"serve", "`command` is not a command"),
+        (
+            "ready = 8000",
+            "file = '../x'",
+            "14:8: error: `file` is not the name of a file",
+        ),
+        ("GET /{key}", "GET /", "does not use `{key}`"),
+        ("GET /{key}", "GET /{from}", "has no field `{from}`"),
+        ("edition = 3", "edition = 2", "needs the third edition"),
+    ] {
+        let bench = store("serve");
+        bench.put("it.toml", &bench.get("it.toml").replace(from, to));
+        let found = bench.refuses("run it.toml --server true");
+        assert!(found.contains(error), "{found}");
+    }
+}
+
+#[test]
+fn a_server_that_does_not_start_shows_its_log() {
+    for (script, words) in [
+        (
+            "echo no such option; exit 4",
+            "no such option `sh` exited with status 4",
+        ),
+        ("echo waiting; sleep 999", "does not listen at 127.77.0."),
+    ] {
+        let bench = store(&format!("sh -c \"{script}\""));
+        let report = undecided(&bench, "run it.toml --server sh");
+        assert!(report.contains(words), "{report}");
+    }
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn sockets_behave_as_on_a_real_machine() {
+    let rest = "workload = 'echo'\n[[cluster.process]]\ncommand = 'sockets.py serve'\nready = 7000";
+    let run = "run it.toml --server sockets.py --bin sockets.py";
+    assert_eq!(json(&bench("echo", rest), run, 0)["repeatable"], true);
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn the_http_adapter_tells_a_store_from_one_that_forgets() {
+    let run = "run it.toml --server web_store.py";
+    assert_eq!(json(&store("web_store.py"), run, 0)["repeatable"], true);
+    assert!(report(&store("web_store.py forget"), run, 1).starts_with("VIOLATED"));
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_server_that_needs_udp_is_undecided() {
+    let code = "import socket; socket.socket(type=2).bind((str(), 53))";
+    let bench = store(&format!("python3 -c \"{code}\""));
+    let report = undecided(&bench, "run it.toml --server python3");
+    assert!(report.contains("uses UDP"), "{report}");
+}
+
+/// Tests a node for `echo` that runs `code` at each request.
+fn echo(code: &str, options: &str, status: i32) -> Value {
+    let bench = Bench::new();
+    let node = format!(
+        "import json, os, socket, subprocess, sys\nfor m in map(json.loads, sys.stdin):\n b = m['body']\n {}\n \
+         b.update(type=b['type'] + '_ok', in_reply_to=b.pop('msg_id'))\n \
+         print(json.dumps(dict(src=m['dest'], dest=m['src'], body=b)), flush=True)\n",
+        code.replace('\n', "\n ")
+            .replace("OUTSIDE", &bench.path("outside").display().to_string())
+    );
+    bench.put("node.py", &node);
+    bench.put("outside", "");
+    let test = "test -w echo --node-count 1 --time-limit 1 --bin python3 --bin-arg node.py";
+    json(&bench, &format!("{test} {options}"), status)
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn parent_and_child_agree_on_their_ids() {
+    let code = "me = os.getpid()\nchild = os.fork()\n\
+        if child == 0: os._exit(os.getpid() % 100 if os.getppid() == me else 101)\n\
+        assert os.waitpid(child, 0) == (child, child % 100 << 8)\n\
+        shell = subprocess.Popen('echo $$', shell=True, stdout=-1)\n\
+        assert int(shell.communicate()[0]) == shell.pid";
+    assert_eq!(echo(code, "", 0)["repeatable"], true);
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_bounded_spin_is_cheap_except_in_the_second_edition() {
+    let median = |options| {
+        let report = echo("for _ in range(120): os.sched_yield()", options, 0);
+        report["latencies"][0]["p50_us"].as_u64().unwrap()
+    };
+    assert!(median("") < 1_000 && median("--edition 2") > 20_000);
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_write_to_an_existing_file_outside_the_folder_voids_repeatability() {
+    assert_eq!(
+        echo("open('OUTSIDE', 'r+').close()", "", 0)["repeatable"],
+        false
+    );
+    assert_eq!(echo("open('OUTSIDE').close()", "", 0)["repeatable"], true);
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_difference_late_in_a_run_voids_repeatability() {
+    let code = "n = globals().get('n', 0) + 1\nif n > 250: b['file'] = os.getcwd()";
+    assert_eq!(echo(code, "--rate 400", 0)["repeatable"], false);
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_unix_socket_works_only_in_the_folder() {
+    echo(
+        "socket.socket(socket.AF_UNIX).bind(os.urandom(8).hex())",
+        "",
+        0,
+    );
+    echo("socket.socket(socket.AF_UNIX).bind('OUTSIDE.sock')", "", 3);
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn only_a_sync_that_covers_the_bytes_saves_them() {
+    for (sync, status) in [
+        ("os.fsync(log)", 0),
+        (
+            "os.pwrite(os.open('log', os.O_WRONLY | os.O_DSYNC), b' ', 0)",
+            1,
+        ),
+        ("ctypes.CDLL(None).fsync(os.open('log', os.O_PATH))", 1),
+        ("ctypes.CDLL(None).syncfs(0)", 1),
+    ] {
+        let bench = Bench::new();
+        let node = format!(
+            "import ctypes, json, os, sys\nlog = os.open('log', os.O_RDWR | os.O_CREAT | os.O_APPEND)\n\
+             os.fsync(os.open('.', 0))\nfor m in map(json.loads, sys.stdin):\n b = m['body']\n \
+             r = dict(type=b['type'] + '_ok', in_reply_to=b['msg_id'])\n \
+             if b['type'] == 'add': os.write(log, b' %d. ' % b['element']); {sync}\n \
+             words = open('log').read().replace('\\0', ' ').split()\n \
+             if b['type'] == 'read': r['value'] = [int(it[:-1]) for it in words if it[-1] == '.' and it[:-1]]\n \
+             print(json.dumps(dict(src=m['dest'], dest=m['src'], body=r)), flush=True)\n"
+        );
+        bench.put("node.py", &node);
+        let test = "test -w g-set --node-count 1 --time-limit 1 --rate 40 --nemesis power --nemesis-interval 0.2";
+        bench.ends(&*format!("{test} --bin python3 node.py"), status);
+    }
+}
+
+/// Returns a folder with a starter as `it.toml`, after replacing texts in it.
+fn starter(kind: &str, changes: &[(&str, &str)], more: &str) -> Bench {
+    let bench = Bench::new();
+    let file = bench.prints(&*format!("new {kind}"));
+    let file = changes
+        .iter()
+        .fold(file, |file, it| file.replace(it.0, it.1));
+    bench.put("it.toml", &(file + more));
+    bench
+}
+
+fn is_installed(program: &str) -> bool {
+    let is_found = std::process::Command::new(program)
+        .arg("--version")
+        .output()
+        .is_ok();
+    assert!(
+        is_found || std::env::var_os("SEEDBED_TESTS").is_none(),
+        "install {program}"
+    );
+    is_found
+}
+
+const FAULTS: &str = "\n[[fault]]\nkind = 'partition'\nsides = [['n0'], ['n1', 'n2']]\nat = '4s'\nuntil = '8s'\n\
+    \n[[fault]]\nkind = 'crash'\nnode = 'n1'\nat = '8.5s'\nuntil = '9s'\n";
+
+#[test]
+#[ignore = "needs Redis"]
+fn redis_loses_writes_in_a_partition_and_repeats_that() {
+    if is_installed("redis-server") {
+        let changes = [
+            ("duration = \"15s\"", "duration = '10s'"),
+            (
+                "no-lost-element\"\nverdict = \"holds",
+                "no-lost-element\"\nverdict = \"violated",
+            ),
+        ];
+        let bench = starter("redis-servers", &changes, FAULTS);
+        let run = "sweep it.toml --seeds 1..2 --check-determinism --server redis-server";
+        bench.ends(run, 0);
+    }
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "a long run"]
+    fn etcd_repeats_under_partitions_and_power_cuts_in_any_folder() {
+        for kind in ["etcd-servers", "http-servers"]
+            .into_iter()
+            .filter(|_| is_installed("etcd"))
+        {
+            let changes = [("edition = 3", "edition = 3\ncrashes = 'power'")];
+            let runs = [(); 2].map(|()| {
+                json(
+                    &starter(kind, &changes, FAULTS),
+                    "run it.toml --server etcd",
+                    0,
+                )
+            });
+            assert_eq!(
+                (&runs[0]["digest"], &runs[0]["repeatable"]),
+                (&runs[1]["digest"], &true.into())
+            );
+        }
+    }
+}
