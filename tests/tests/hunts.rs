@@ -30,7 +30,13 @@ fn cluster(mode: &Mode, seed: u64) -> Scenario {
 fn hunt_modes(modes: impl IntoIterator<Item = &'static Mode>, clusters: u64, seeds: u64) {
     for mode in modes {
         let (mut faults, mut successes) = (0, 0);
-        for number in 0..clusters {
+        let is_covered =
+            |faults, successes| faults > 20 * clusters * seeds && successes > clusters * seeds;
+        // A few seeds can all have few faults, or faults that let almost no request through.
+        for number in 0..clusters + 8 {
+            if number >= clusters && is_covered(faults, successes) {
+                break;
+            }
             let hunt = Hunt::new(&cluster(mode, number)).strategy(Strategy::Coordinated);
             for seed in number * seeds..(number + 1) * seeds {
                 let (result, finding) = hunt.run(seed);
@@ -44,7 +50,7 @@ fn hunt_modes(modes: impl IntoIterator<Item = &'static Mode>, clusters: u64, see
             }
         }
         assert!(
-            faults > 20 * clusters * seeds && successes > clusters * seeds,
+            is_covered(faults, successes),
             "{}: {faults} faults, {successes} successes",
             mode.name
         );
@@ -54,12 +60,7 @@ fn hunt_modes(modes: impl IntoIterator<Item = &'static Mode>, clusters: u64, see
 #[test]
 #[ignore = "takes seconds; .ci/slow runs it"]
 fn every_mode_survives_a_hunt() {
-    // A few seeds can all have faults that let almost no request through.
-    for mode in promises::CATALOG {
-        let needs_quorum = mode.protocol == "leaderless" || mode.name == "majority-elections";
-        let small = if needs_quorum { 2 } else { 1 };
-        hunt_modes([mode], size::size(1, 2), size::size(small, 30));
-    }
+    hunt_modes(promises::CATALOG, size::size(1, 2), size::size(1, 30));
 }
 
 #[test]
