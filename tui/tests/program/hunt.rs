@@ -61,10 +61,11 @@ fn the_shards_of_a_clean_hunt_merge_and_say_what_never_happened() {
             && !whole.contains(" vote,"),
         "{whole}"
     );
-    for shard in 1..=2 {
+    // No write succeeds in the second shard, which is therefore undecided by itself.
+    for (shard, status) in [(1, 0), (2, 3)] {
         bench.ends(
             &*format!("{hunt} --shard {shard}/2 --out {shard}.jsonl --jobs 1"),
-            0,
+            status,
         );
     }
     assert_eq!(
