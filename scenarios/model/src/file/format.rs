@@ -22,6 +22,7 @@ pub(super) const EXAMPLES: &[(&str, &str)] = &[
     ("layers.toml", include_str!("examples/layers.toml")),
     ("lease.toml", include_str!("examples/lease.toml")),
     ("chain.toml", include_str!("examples/chain.toml")),
+    ("adapter.toml", include_str!("examples/adapter.toml")),
     ("servers.toml", include_str!("examples/servers.toml")),
     (
         "redis.toml",
