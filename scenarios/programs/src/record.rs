@@ -192,7 +192,7 @@ impl Record {
     /// as a processor's own. Without a program in that tier, it returns `false`.
     pub fn differs_when_repeated(&self, count: usize) -> bool {
         let paths = self.tree().first_paths();
-        (paths.first()).is_some_and(|it| self.differs_on(&it[..count.min(it.len())]))
+        (paths.first()).is_some_and(|path| self.differs_on(&path[..count.min(path.len())]))
     }
 
     /// Works like [`differs_when_repeated`](Self::differs_when_repeated), for all inputs of all nodes
@@ -200,18 +200,21 @@ impl Record {
     pub fn unrepeatable_node(&self) -> Option<String> {
         let paths = self.tree().first_paths();
         let path = paths.iter().find(|it| self.differs_on(it))?;
-        Some(path[0].input.event.start()?.0.to_owned())
+        let first = self.tree().steps[path[0]].clone();
+        Some(first.input.event.start()?.0.to_owned())
     }
 
-    fn differs_on(&self, path: &[Step]) -> bool {
+    /// Gives a new instance the inputs of the steps at these indexes, and compares its outputs.
+    fn differs_on(&self, path: &[usize]) -> bool {
         let Some(program) = self.program.as_ref().filter(|it| it.tier() == Tier::Exact) else {
             return false;
         };
         let mut instance = program.instance();
         // Logs may contain paths and process IDs, and do not affect the run.
-        path.iter().any(|it| {
-            instance.step(&it.input).lines != it.output.lines
-                || !it.sent_the_same(&instance.take_remarks())
+        path.iter().any(|index| {
+            let step = self.tree().steps[*index].clone();
+            instance.step(&step.input).lines != step.output.lines
+                || !step.sent_the_same(&instance.take_remarks())
         })
     }
 
@@ -280,8 +283,8 @@ impl Step {
 }
 
 impl Tree {
-    /// Returns the steps that each node took first, without those of later branches.
-    fn first_paths(&self) -> Vec<Vec<Step>> {
+    /// Returns the indexes of the steps that each node took first, without those of later branches.
+    fn first_paths(&self) -> Vec<Vec<usize>> {
         let (mut paths, mut ends) = (Vec::new(), SortedMap::new());
         let mut nodes = SortedSet::new();
         for (index, step) in self.steps.iter().enumerate() {
@@ -294,7 +297,7 @@ impl Tree {
                 (None, _) => None,
             };
             if let Some(path) = path {
-                paths[path].push(step.clone());
+                paths[path].push(index);
                 ends.insert(index, path);
             }
         }

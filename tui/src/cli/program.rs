@@ -188,7 +188,16 @@ fn variable(text: &str) -> anyhow::Result<(OsString, OsString)> {
     Ok((name.into(), value))
 }
 
-/// Runs each node again, before a report claims that its seed repeats the run.
+/// Does work on the processor of its traced nodes, if there are any. It must start no threads of its own.
+pub(super) fn beside_nodes<T>(records: Option<&Records>, work: impl FnOnce() -> T) -> T {
+    match records.and_then(Records::program).map(Program::tier) {
+        Some(Tier::Exact) => native::beside_nodes(work),
+        _ => work(),
+    }
+}
+
+/// Runs each node again, before a report claims that its seed repeats the run. The record is empty
+/// after `--check-determinism`, which has compared two whole runs instead.
 pub(super) fn check_repetition(report: &mut NarratedReport, record: &Record) {
     if let Some(execution) = report.execution.as_mut().filter(|it| it.repeatable)
         && let Some(node) = record.unrepeatable_node()

@@ -160,7 +160,7 @@ pub(super) fn sweep(env: &Environment, request: &Request) -> anyhow::Result<Exit
         let swept = workers::run_all(
             (rest, header.until),
             jobs,
-            |seed| runner.run(&header, seed),
+            |seed| super::program::beside_nodes(env.records(), || runner.run(&header, seed)),
             take,
         );
         bar.finish_and_clear();

@@ -11,13 +11,13 @@ use seedbed_scenarios::sweep::{FileHeader, Header, Line, Ordered, SeedResult, Ta
 
 use super::arguments::Arguments;
 use super::folder::{self, Contents};
-use super::{beside_nodes, conclusion, has_started, print_logs, results_json};
+use super::{conclusion, has_started, print_logs, results_json};
 use crate::cli::arguments::Format;
 use crate::cli::environment::Environment;
 use crate::cli::exit::Exit;
 use crate::cli::finding::{Saved, split_outcome};
 use crate::cli::output::print_as;
-use crate::cli::{progress, sweep, workers};
+use crate::cli::{program, progress, sweep, workers};
 
 const SHRUNK_FILE: &str = "shrunk.toml";
 
@@ -51,7 +51,7 @@ pub(super) fn hunt(
     let mut tally = Tally::for_file(&hunt.header(FileHeader::new(header, scenario, Vec::new())));
     let run = |seed| {
         let record = env.records().expect("it was supplied").for_seed(seed);
-        let (result, finding) = beside_nodes(&record, || hunt.run(seed));
+        let (result, finding) = program::beside_nodes(env.records(), || hunt.run(seed));
         Hunted {
             result,
             has_started: has_started(&record),

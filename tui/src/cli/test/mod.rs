@@ -20,7 +20,7 @@ use clap::{ArgMatches, FromArgMatches};
 use seedbed_scenarios::checkers::isolation::IsolationLevel;
 use seedbed_scenarios::checkers::workloads::PROGRAM_ERROR;
 use seedbed_scenarios::file::{self, Scenario};
-use seedbed_scenarios::programs::{Event, Problem, Record, Records, Tier, native};
+use seedbed_scenarios::programs::{Event, Problem, Record, Records, Tier};
 use seedbed_scenarios::report::{NarratedReport, Report, run_command, shell_word};
 use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::{self, Keep, Session};
@@ -161,7 +161,7 @@ fn run(env: &Environment, scenario: &Scenario, seed: u64) -> (Box<dyn Session>, 
     let mut session = session::open(SCENARIO_FILE, scenario.clone(), Seed(seed), Keep::Digest);
     // Otherwise the report would replay the run to get them.
     session.record_sections();
-    beside_nodes(&record, || session.run_to_end());
+    program::beside_nodes(env.records(), || session.run_to_end());
     let exit = exit_of(&session.outcome());
     let files = if exit == Exit::Done {
         Vec::new()
@@ -178,13 +178,6 @@ fn run(env: &Environment, scenario: &Scenario, seed: u64) -> (Box<dyn Session>, 
             files,
         },
     )
-}
-
-fn beside_nodes<T: Send>(record: &Record, work: impl FnOnce() -> T + Send) -> T {
-    match record.tier() {
-        Tier::Exact => native::beside_nodes(work),
-        Tier::Recorded => work(),
-    }
 }
 
 fn has_started(record: &Record) -> bool {

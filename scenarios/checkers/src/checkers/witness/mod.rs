@@ -54,10 +54,12 @@
 //!
 //! A witness is minimal but not necessarily the smallest, so another witness may have fewer
 //! operations. Checkers that examine the replicas' final contents (convergence and durability) need
-//! only one or two operations as proof, and do not use this module.
+//! only one or two operations as proof, and do not use this module. Most violations of a lock have
+//! a shorter proof of another kind ([`lock`]).
 
 mod legal;
 mod lines;
+mod lock;
 mod project;
 mod reason;
 mod relevance;
@@ -72,7 +74,7 @@ use crate::history::{Function, History, Operation, OperationId, Value};
 use super::fingerprint::Fingerprints;
 use super::story::{Clock, StoryFormat, describe_in_story, describe_with_clock, tell, values};
 use super::unwritten::failed_source;
-use super::{Check, InitialState, Question, Witness, linearizable, sequential};
+use super::{Check, InitialState, Model, Order, Question, Witness, linearizable, sequential};
 use reason::Explanation;
 use search::CoreSearch;
 
@@ -127,12 +129,16 @@ pub fn explain(
     clock: Clock<'_>,
 ) -> Witness {
     let mut bench = CoreSearch::for_guarantee(question, guarantee, check);
-    let Some(core) = bench.core(&found.operations) else {
+    let (history, setting) = (question.history, question.setting);
+    let is_timed_lock = setting.model == Model::Lock
+        && setting.order == Order::RealTime
+        && guarantee == linearizable::NAME;
+    let named = found.operations.last().filter(|_| is_timed_lock);
+    let pair = named.and_then(|culprit| lock::core(history, *culprit));
+    let Some(core) = pair.or_else(|| bench.core(&found.operations)) else {
         return retell(question, found, clock);
     };
-    let history = question.history;
     let culprit = history.operation(core.culprit());
-    let setting = question.setting;
     let failed = (setting.initial_state == InitialState::Given)
         .then(|| failed_source(history, culprit, setting.initial.as_ref()))
         .flatten();

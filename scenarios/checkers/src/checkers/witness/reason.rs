@@ -277,6 +277,13 @@ fn who_held(history: &History, core: &Core, format: &StoryFormat<'_>) -> Option<
     let culprit = history.operation(core.culprit());
     match (&culprit.function, &core.operations[..]) {
         (Function::Release, [_]) => Some("the session did not hold the lock".to_owned()),
+        (Function::Release, &[first, _])
+            if history.operation(first).function == Function::Release
+                && history.operation(first).session == culprit.session =>
+        {
+            let at = ended(history, first, format);
+            Some(format!("the session had already released the lock at {at}"))
+        }
         (Function::Acquire, &[first, _])
             if history.operation(first).function == Function::Acquire =>
         {

@@ -63,7 +63,8 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
         }
         Some(_) => {}
     }
-    if let Some(pair) = never_stored(&own) {
+    let accesses = accesses(&own).unwrap_or_default();
+    if let Some(pair) = never_stored(&accesses) {
         let summary = "no transaction ever read what another one had written".to_owned();
         let advice = "Weak isolation allows old values, but this node seems to store nothing. Check that reads and writes use the same keys.";
         return Ok(Ruling::from_witnesses(
@@ -96,31 +97,54 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
         let reason = "the clients spent nine tenths of their time on requests that got no answer";
         doubt = Some(reason.to_owned());
     }
-    if never_shared(&own) == Some(true) {
+    if never_shared(&accesses) {
         doubt = Some("no node ever read a value that was written at another node".to_owned());
     }
     Ok(doubt.map_or_else(|| Ruling::from_witnesses(Vec::new(), 0), Ruling::undecided))
 }
 
-/// Returns a write and its client's later read, if no read found anything but its own transaction's
-/// writes.
-fn never_stored<'a>(requests: &[&'a Operation]) -> Option<[&'a Operation; 2]> {
-    let (mut writers, mut misses) = (SortedMap::new(), Vec::new());
+/// A read or a write within a transaction that succeeded.
+struct Access<'a> {
+    transaction: &'a Operation,
+    is_read: bool,
+    key: &'a Value,
+    value: &'a Value,
+}
+
+/// Lists the accesses in order, or returns `None` if the requests are not transactions.
+fn accesses<'a>(requests: &[&'a Operation]) -> Option<Vec<Access<'a>>> {
+    let mut accesses = Vec::new();
     for &transaction in requests.iter().filter(|it| it.is_ok()) {
         for access in transaction.returned()?.as_list()? {
             let [Value::Text(verb), key, value] = access.as_list()? else {
                 return None;
             };
-            let slot = (&transaction.user, key);
-            let writer: Option<&Operation> = writers.get(&slot).copied();
-            if &**verb != "r" {
-                writers.insert(slot, transaction);
-            } else if writer.is_none_or(|it| it.id != transaction.id) {
-                if *value != Value::Null && value.as_list() != Some(&[]) {
-                    return None;
-                }
-                misses.extend(writer.map(|it| [it, transaction]));
+            accesses.push(Access {
+                transaction,
+                is_read: &**verb == "r",
+                key,
+                value,
+            });
+        }
+    }
+    Some(accesses)
+}
+
+/// Returns a write and its client's later read, if no read found anything but its own transaction's
+/// writes.
+fn never_stored<'a>(accesses: &[Access<'a>]) -> Option<[&'a Operation; 2]> {
+    let (mut writers, mut misses) = (SortedMap::new(), Vec::new());
+    for access in accesses {
+        let transaction = access.transaction;
+        let slot = (&transaction.user, access.key);
+        let writer: Option<&Operation> = writers.get(&slot).copied();
+        if !access.is_read {
+            writers.insert(slot, transaction);
+        } else if writer.is_none_or(|it| it.id != transaction.id) {
+            if *access.value != Value::Null && access.value.as_list() != Some(&[]) {
+                return None;
             }
+            misses.extend(writer.map(|it| [it, transaction]));
         }
     }
     (misses.len() >= CHANCES_MIN).then(|| misses[0])
@@ -128,28 +152,24 @@ fn never_stored<'a>(requests: &[&'a Operation]) -> Option<[&'a Operation; 2]> {
 
 /// Returns whether many transactions read keys that other nodes had written, but none saw such a
 /// write. Weak isolation allows that, but the run then says nothing about replication.
-fn never_shared(requests: &[&Operation]) -> Option<bool> {
+fn never_shared(accesses: &[Access<'_>]) -> bool {
     let (mut writers, mut reads) = (SortedMap::new(), Vec::new());
     let mut nodes_by_key: SortedMap<&Value, SortedSet<&str>> = SortedMap::new();
     let mut chances = 0;
-    for &transaction in requests.iter().filter(|it| it.is_ok()) {
-        for access in transaction.returned()?.as_list()? {
-            let [Value::Text(verb), key, value] = access.as_list()? else {
-                return None;
-            };
-            let (here, nodes) = (node(transaction), nodes_by_key.entry(key).or_default());
-            if &**verb == "r" {
-                chances += usize::from(nodes.iter().any(|it| *it != here));
-                let values = value.as_list().unwrap_or(std::slice::from_ref(value));
-                reads.extend(values.iter().map(|it| ((key, it), here)));
-            } else {
-                nodes.insert(here);
-                writers.insert((key, value), here);
-            }
+    for access in accesses {
+        let (key, value, here) = (access.key, access.value, node(access.transaction));
+        let nodes = nodes_by_key.entry(key).or_default();
+        if access.is_read {
+            chances += usize::from(nodes.iter().any(|it| *it != here));
+            let values = value.as_list().unwrap_or(std::slice::from_ref(value));
+            reads.extend(values.iter().map(|it| ((key, it), here)));
+        } else {
+            nodes.insert(here);
+            writers.insert((key, value), here);
         }
     }
     let is_local = |(read, here): &(_, &str)| writers.get(read).is_none_or(|it| it == here);
-    Some(chances >= CHANCES_MIN && reads.iter().all(is_local))
+    chances >= CHANCES_MIN && reads.iter().all(is_local)
 }
 
 /// Returns a commit and a later list at the same node, if no list had an offset above 0.

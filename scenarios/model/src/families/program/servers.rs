@@ -117,8 +117,8 @@ fn adapter_fields(pass: &mut Pass<'_>, it: &mut Adapter, workload: Workload) {
     });
     let [is_redis, is_etcd, is_http] =
         [AdapterKind::Redis, AdapterKind::Etcd, AdapterKind::Http].map(|kind| it.kind == kind);
-    let request = |fields: &'static [&'static str]| {
-        let declare = move |pass: &mut Pass<'_>, it: &mut _| request_fields(pass, it, fields);
+    let request = |verb: &'static str, fields: &'static [&'static str]| {
+        let declare = move |pass: &mut Pass<'_>, it: &mut _| request_fields(pass, it, verb, fields);
         form::table("a request", HttpRequest::default(), declare).optional()
     };
     let [read, write]: [&[_]; 2] = match workload {
@@ -127,17 +127,17 @@ fn adapter_fields(pass: &mut Pass<'_>, it: &mut Adapter, workload: Workload) {
     };
     fields!(pass, "adapter" {
         /// The port of the server on the adapter's own node.
-        port: form::integer(1..=u16::MAX) => it.port, required: "a port", when: it.kind != AdapterKind::Program;
+        port: form::integer(1..=u16::MAX) => it.port, required: "a port", default: "*required*, except for `program`", when: it.kind != AdapterKind::Program;
         /// For `redis`: the name of a master. `port` is then a Sentinel's, which is asked before each request.
         master: form::sentence(255).optional() => it.master, default: "none", when: is_redis;
         /// For `etcd`: whether a member answers reads without asking a majority.
         serializable: form::flag().or(false) => it.serializable, when: is_etcd;
         /// For `http`: the request that reads `{key}`, or the whole set.
-        read: request(read) => it.read, required: "a request", when: is_http;
+        read: request("read", read) => it.read, required: "a request", default: "*required* for `http`", when: is_http;
         /// For `http`: the request that writes `{value}` to `{key}`, or adds it to the set.
-        write: request(write) => it.write, required: "a request", when: is_http;
+        write: request("write", write) => it.write, required: "a request", default: "*required* for `http`", when: is_http;
         /// For `http`: the request that changes `{key}` to `{value}` if it holds `{from}`.
-        cas: request(&["key", "from", "value"]) => it.cas, default: "no such requests", when: is_http;
+        cas: request("cas", &["key", "from", "value"]) => it.cas, default: "no such requests", when: is_http;
     });
     if it.kind != AdapterKind::Program && ![Workload::LinKv, Workload::GSet].contains(&workload) {
         pass.fail(
@@ -148,7 +148,7 @@ fn adapter_fields(pass: &mut Pass<'_>, it: &mut Adapter, workload: Workload) {
     }
 }
 
-fn request_fields(pass: &mut Pass<'_>, it: &mut HttpRequest, fields: &[&str]) {
+fn request_fields(pass: &mut Pass<'_>, it: &mut HttpRequest, verb: &str, fields: &[&str]) {
     let line = form::sentence(COMMAND_BYTES_MAX).checked(|value, text| {
         let is_word = |it: &str| it.bytes().all(|it| it.is_ascii_graphic());
         let parts = text.split_once(" /").filter(|it| !it.0.is_empty());
@@ -170,14 +170,14 @@ fn request_fields(pass: &mut Pass<'_>, it: &mut HttpRequest, fields: &[&str]) {
         request: line => it.request, required: "a method and a path";
         /// The body. It is sent as JSON if it begins with a bracket, and as a form if it has `=`.
         body: form::text(COMMAND_BYTES_MAX).or(String::new()) => it.body, default: "empty";
-        /// A JSON pointer to the value that a read returns: an integer, a string with one, or a list of those.
-        value: pointer.or(String::new()) => it.value, default: "the whole body";
+        /// For `read`: a JSON pointer to the value, which is an integer, a string with one, or a list of those.
+        value: pointer.or(String::new()) => it.value, default: "the whole body", when: verb == "read";
         /// A status, or a text in the body, that a success has.
         success: status() => it.success, default: "any status from 200 to 299";
-        /// A status, or a text in the body, that means that the key does not exist.
-        absent: status() => it.absent, default: "none";
-        /// A status, or a text in the body, that means that `cas` found another value.
-        mismatch: status() => it.mismatch, default: "none";
+        /// For `read` and `cas`: a status, or a text in the body, that means that the key does not exist.
+        absent: status() => it.absent, default: "none", when: verb != "write";
+        /// For `cas`: a status, or a text in the body, that means that the key has another value.
+        mismatch: status() => it.mismatch, default: "none", when: verb == "cas";
     });
     let text = format!("{} {}", it.request, it.body);
     let used = Vec::from_iter(placeholders(&text));

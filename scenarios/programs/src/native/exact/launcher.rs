@@ -182,6 +182,18 @@ fn filter(traps: Traps) -> Vec<sock_filter> {
         program.extend([compare(libc::SYS_futex as u32, 0, 4), load(16 + 8), wake]);
         program.extend([libc::SECCOMP_RET_ERRNO, libc::SECCOMP_RET_TRACE].map(answer));
     }
+    if traps.has_servers {
+        // Event loops often look for events without waiting, which the kernel can answer by itself.
+        let call = compare(libc::SYS_epoll_pwait as u32, 0, 4);
+        program.extend([call, load(16 + 8 * 3), compare(0, 0, 1)]);
+        program.extend([libc::SECCOMP_RET_ALLOW, libc::SECCOMP_RET_TRACE].map(answer));
+    }
+    if traps.has_servers && !traps.has_files {
+        // Nothing is lost without a crash test, so nobody needs to wait for the real disk.
+        for call in [libc::SYS_fsync, libc::SYS_fdatasync] {
+            program.extend([compare(call as u32, 0, 1), answer(libc::SECCOMP_RET_ERRNO)]);
+        }
+    }
     for (call, index) in opening {
         let test = instruction(libc::BPF_JMP | libc::BPF_JSET, flags as u32, 0, 1);
         program.extend([compare(*call as u32, 0, 4), load(16 + 8 * index), test]);

@@ -168,6 +168,7 @@ impl Process {
         pid: Pid,
         registers: &mut user_regs_struct,
         random: [u64; 2],
+        edition: u8,
     ) -> Option<()> {
         self.clock_address = None;
         self.clock = Clock::default();
@@ -201,7 +202,7 @@ impl Process {
         registers.rsp -= size_of::<Clock>() as u64;
         let clock_address = registers.rsp + 8 * stack.len() as u64;
         if let Some(index) = vdso_index {
-            match self.write(stack[index + 1], &vdso::image(clock_address)) {
+            match self.write(stack[index + 1], &vdso::image(clock_address, edition)) {
                 Ok(()) => self.clock_address = Some(clock_address),
                 // Without a vDSO, each reading of the clock is a trap.
                 Err(_) => stack[index] = libc::AT_IGNORE,

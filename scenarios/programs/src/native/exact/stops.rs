@@ -158,7 +158,7 @@ impl Tracer {
         self.release_vfork_parent(id);
         let random = [self.random.next_u64(), self.random.next_u64()];
         let process = self.processes.get_mut(&id);
-        match process.and_then(|it| it.prepare_image(id, &mut registers, random)) {
+        match process.and_then(|it| it.prepare_image(id, &mut registers, random, self.edition)) {
             Some(()) => drop(ptrace::setregs(id, registers)),
             None => self.report_call("execve"),
         }

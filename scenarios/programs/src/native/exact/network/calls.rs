@@ -204,7 +204,7 @@ impl Sockets {
         plumbing::limit_buffer(file).map_err(errno)?;
         let inode = inode_of(file);
         match self.connections.get_mut(&(number, false)) {
-            Some(it) => (it.inode, it.keep_alive) = (Some(inode), socket.options.keep_alive()),
+            Some(it) => (it.inode, it.endings) = (Some(inode), socket.options.endings()),
             None => socket.error = Some(Errno::ECONNRESET),
         }
         self.sockets.insert(inode, socket);
@@ -249,13 +249,13 @@ impl Sockets {
         process.read(address, &mut value[..size])?;
         let options = &mut self.known(inode).options;
         options.set(level, name, i128::from_le_bytes(value))?;
-        let keep_alive = options.keep_alive();
+        let endings = options.endings();
         if let Some(it) = self
             .connections
             .values_mut()
             .find(|it| it.inode == Some(inode))
         {
-            it.keep_alive = keep_alive;
+            it.endings = endings;
         }
         DONE
     }

@@ -1,6 +1,7 @@
 //! Turns what a program does with its connections into segments, and segments into bytes.
 //!
-//! There are no packets and no acknowledgements, since the simulator's links repeat what they lose.
+//! There are no packets, and bytes need no acknowledgement, since the simulator's links repeat what they
+//! lose. A socket that must notice a silent peer sends probes, which the peer's kernel answers.
 
 use std::collections::VecDeque;
 use std::net::SocketAddrV4;
@@ -10,7 +11,7 @@ use nix::errno::Errno;
 use rustix::event::{PollFd, PollFlags};
 use rustix::net::{self, RecvFlags, SendFlags, Shutdown};
 
-use super::options::KeepAlive;
+use super::options::Endings;
 use super::plumbing::PLUG_BYTES;
 use super::{SocketState, Sockets};
 use crate::native::exact::calls::NANOS_PER_SEC;
@@ -33,7 +34,7 @@ pub(super) struct Connection {
     end: OwnedFd,
     /// The inode of the program's end, unless that has yet to be accepted.
     pub(super) inode: Option<u64>,
-    pub(super) keep_alive: Option<KeepAlive>,
+    pub(super) endings: Endings,
     peer: u32,
     /// The address that the connection was made to.
     server: SocketAddrV4,
@@ -51,6 +52,8 @@ pub(super) struct Connection {
     /// The time of the last segment from the peer, and the number of probes since.
     heard_at: u64,
     probe_count: u64,
+    /// The times of the probes that have not been answered.
+    unanswered: VecDeque<u64>,
 }
 
 impl Connection {
@@ -58,7 +61,7 @@ impl Connection {
         Self {
             end,
             inode: None,
-            keep_alive: None,
+            endings: Endings::default(),
             peer,
             server,
             is_connecting: false,
@@ -71,15 +74,31 @@ impl Connection {
             has_received_end: false,
             heard_at: now,
             probe_count: 0,
+            unanswered: VecDeque::new(),
         }
     }
 
-    /// Returns the time at which it gives up connecting, or at which keep-alive next acts.
+    /// Returns the time at which it gives up, or sends the next probe of keep-alive.
     fn due(&self) -> Option<u64> {
-        if self.is_connecting {
-            return Some(self.heard_at + CONNECT_NANOS);
+        self.deadline().into_iter().chain(self.next_probe()).min()
+    }
+
+    /// Returns the time at which it gives up, unless the peer answers first.
+    fn deadline(&self) -> Option<u64> {
+        match self.endings.patience {
+            patience if self.is_connecting => {
+                Some(self.heard_at + patience.map_or(CONNECT_NANOS, |it| it.min(CONNECT_NANOS)))
+            }
+            Some(patience) => Some(self.unanswered.front()? + patience),
+            None => {
+                let it = self.endings.keep_alive?;
+                Some(self.heard_at + it.idle + it.count * it.interval)
+            }
         }
-        let it = self.keep_alive?;
+    }
+
+    fn next_probe(&self) -> Option<u64> {
+        let it = self.endings.keep_alive.filter(|_| !self.is_connecting)?;
         Some(self.heard_at + it.idle + self.probe_count * it.interval)
     }
 
@@ -113,7 +132,7 @@ impl Sockets {
         self.next_connection += 1;
         let connection = Connection {
             inode: Some(inode),
-            keep_alive: socket.options.keep_alive(),
+            endings: socket.options.endings(),
             is_connecting: true,
             ..Connection::new(end, to.0, to.1, now)
         };
@@ -147,10 +166,10 @@ impl Sockets {
         let mut has_changed = !due.is_empty();
         for (key, events) in keys.into_iter().zip(events).filter(|it| !it.1.is_empty()) {
             has_changed = true;
-            self.take_from_program(key, events.contains(PollFlags::HUP));
-            self.give_to_program(key);
+            self.take_from_program(key, events.contains(PollFlags::HUP), now);
+            self.give_to_program(key, now);
         }
-        due.into_iter().for_each(|key| self.time_out(key));
+        due.into_iter().for_each(|key| self.time_out(key, now));
         while let Some(segment) = self.outbox.pop_front() {
             if segment.to == self.network.index {
                 has_changed = true;
@@ -185,12 +204,13 @@ impl Sockets {
                 }
             }
             SegmentBody::Data(bytes) => connection.pending.extend(&**bytes),
+            SegmentBody::Window(0) => drop(connection.unanswered.pop_front()),
             SegmentBody::Window(bytes) => connection.window += *bytes as usize,
             SegmentBody::KeepAlive => self.send(key, SegmentBody::Window(0)),
             SegmentBody::End => connection.has_received_end = true,
             SegmentBody::Connect(..) | SegmentBody::Started => {}
         }
-        self.give_to_program(key);
+        self.give_to_program(key, now);
     }
 
     fn receive_unknown(&mut self, segment: &Segment, now: u64) {
@@ -249,7 +269,7 @@ impl Sockets {
 
     /// Sends what the program has written, as far as the window allows. `is_closed` says that the
     /// program will neither read nor write any more.
-    fn take_from_program(&mut self, key: Key, is_closed: bool) {
+    fn take_from_program(&mut self, key: Key, is_closed: bool, now: u64) {
         let mut buffer = Vec::with_capacity(SEGMENT_BYTES);
         while let Some(connection) = self.connections.get_mut(&key) {
             if connection.has_sent_end {
@@ -263,13 +283,20 @@ impl Sockets {
             buffer.clear();
             let room = rustix::buffer::spare_capacity(&mut buffer);
             match rustix::io::read(&connection.end, room) {
+                Ok(0) if is_closed && connection.endings.resets_on_close => {
+                    return self.abort(key, Errno::ECONNRESET);
+                }
                 Ok(0) => {
                     connection.has_sent_end = true;
                     self.send(key, SegmentBody::End);
                 }
                 Ok(count) => {
                     connection.window = connection.window.saturating_sub(count);
+                    let needs_answer = connection.endings.patience.is_some();
                     self.send(key, SegmentBody::Data(buffer[..].into()));
+                    if needs_answer {
+                        self.probe(key, now);
+                    }
                 }
                 Err(rustix::io::Errno::AGAIN) => return,
                 // The program has closed its socket with bytes unread.
@@ -279,7 +306,7 @@ impl Sockets {
     }
 
     /// Passes on the bytes that fit into the program's socket, and then any end.
-    fn give_to_program(&mut self, key: Key) {
+    fn give_to_program(&mut self, key: Key, now: u64) {
         let Some(connection) = self.connections.get_mut(&key) else {
             return;
         };
@@ -290,7 +317,7 @@ impl Sockets {
                 Err(rustix::io::Errno::AGAIN) => 0,
                 // The program no longer reads. What it wrote before still precedes the reset.
                 Err(_) => {
-                    self.take_from_program(key, false);
+                    self.take_from_program(key, false, now);
                     return self.abort(key, Errno::EPIPE);
                 }
             };
@@ -305,13 +332,19 @@ impl Sockets {
         }
     }
 
-    fn time_out(&mut self, key: Key) {
+    fn time_out(&mut self, key: Key, now: u64) {
         let connection = self.connections.get_mut(&key).expect("it is due");
-        let probes = connection.keep_alive.map_or(0, |it| it.count);
-        if connection.is_connecting || connection.probe_count >= probes {
+        if connection.deadline().is_some_and(|it| it <= now) {
             return self.abort(key, Errno::ETIMEDOUT);
         }
         connection.probe_count += 1;
+        self.probe(key, now);
+    }
+
+    /// Asks the peer for a sign of life. Its answer also shows that all earlier bytes have arrived.
+    fn probe(&mut self, key: Key, now: u64) {
+        let connection = self.connections.get_mut(&key).expect("it is open");
+        connection.unanswered.push_back(now);
         self.send(key, SegmentBody::KeepAlive);
     }
 

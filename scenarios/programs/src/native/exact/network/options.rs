@@ -6,8 +6,9 @@ use seedbed_ordered::SortedMap;
 
 use crate::native::exact::calls::NANOS_PER_SEC;
 
-/// The options that a socket has, each with its level and default. Only those for timeouts and
-/// keep-alive have an effect. A program that asks for another is told that there is no such option.
+/// The options that a socket has, each with its level and default. Only those for timeouts,
+/// keep-alive and lingering have an effect. A program that asks for another is told that there is no
+/// such option.
 const KNOWN: [(i32, i32, i32); 22] = [
     (SOL_SOCKET, SO_RCVTIMEO, 0),
     (SOL_SOCKET, SO_SNDTIMEO, 0),
@@ -38,6 +39,16 @@ pub(super) const VALUE_BYTES: usize = 16;
 
 #[derive(Clone, Default)]
 pub(in crate::native::exact) struct Options(SortedMap<(i32, i32), i128>);
+
+/// The options that decide how a connection ends.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Endings {
+    pub(super) keep_alive: Option<KeepAlive>,
+    /// The nanoseconds for which sent bytes may stay unacknowledged, from `TCP_USER_TIMEOUT`.
+    pub(super) patience: Option<u64>,
+    /// Whether closing the socket resets the connection, because `SO_LINGER` is on with no time.
+    pub(super) resets_on_close: bool,
+}
 
 /// The nanoseconds of silence before the first probe and between probes, and the number of probes.
 #[derive(Clone, Copy)]
@@ -78,7 +89,18 @@ impl Options {
             .checked_add(now)
     }
 
-    pub(super) fn keep_alive(&self) -> Option<KeepAlive> {
+    pub(super) fn endings(&self) -> Endings {
+        let millis = self.get(SOL_TCP, TCP_USER_TIMEOUT).unwrap_or(0) as u32;
+        // The value is a flag, followed by the seconds.
+        let linger = self.get(SOL_SOCKET, SO_LINGER).unwrap_or(0);
+        Endings {
+            keep_alive: self.keep_alive(),
+            patience: (millis > 0).then(|| u64::from(millis) * 1_000_000),
+            resets_on_close: linger != 0 && linger >> 32 == 0,
+        }
+    }
+
+    fn keep_alive(&self) -> Option<KeepAlive> {
         let number = |name| self.get(SOL_TCP, name).map_or(1, |it| it.clamp(1, 32_767)) as u64;
         (self.get(SOL_SOCKET, SO_KEEPALIVE) != Ok(0)).then(|| KeepAlive {
             idle: number(TCP_KEEPIDLE) * NANOS_PER_SEC,
