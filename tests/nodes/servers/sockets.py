@@ -2,6 +2,7 @@
 """An adapter that tests simulated TCP before it serves `echo`. With `serve`, it is the server."""
 
 import contextlib
+import ctypes
 import errno
 import hashlib
 import json
@@ -13,6 +14,7 @@ import sys
 import threading
 import time
 from collections.abc import Iterator
+from pathlib import Path
 
 ADDRESS = os.environ["SEEDBED_ADDRESS"]
 PEER = next(it for it in os.environ["SEEDBED_ADDRESSES"].split(",") if it != ADDRESS)
@@ -20,7 +22,7 @@ PEER = next(it for it in os.environ["SEEDBED_ADDRESSES"].split(",") if it != ADD
 
 def answer(connection: socket.socket) -> None:
     """Returns a hash of all that arrives. After `!`, it closes with bytes unread instead."""
-    with connection:
+    with connection, contextlib.suppress(ConnectionError):
         if connection.recv(1, socket.MSG_PEEK) != b"!":
             time.sleep(0.1)
             with connection.makefile("rb") as stream:
@@ -65,6 +67,22 @@ def check() -> None:
         with fails(errno.ECONNRESET):
             slow.recv(1)
 
+    with socket.create_server(("", 7003)) as own:
+        abrupt = socket.create_connection((ADDRESS, 7003))
+        abrupt.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        accepted, _ = own.accept()
+        abrupt.close()
+        with accepted, fails(errno.ECONNRESET):
+            accepted.recv(1)
+
+    # An acknowledgement takes a round trip of 20 ms.
+    for millis, outcome in ((15, fails(errno.ETIMEDOUT)), (25, contextlib.nullcontext())):
+        with socket.create_connection((PEER, 7000)) as hasty, outcome:
+            hasty.setsockopt(socket.SOL_TCP, socket.TCP_USER_TIMEOUT, millis)
+            hasty.sendall(b"?")
+            hasty.shutdown(socket.SHUT_WR)
+            hasty.recv(1)
+
     # This is more than the buffers and the window hold, so the write must wait for the reader.
     data = os.urandom(1 << 20) * 2
     for address in (PEER, "127.0.0.1"):
@@ -76,12 +94,28 @@ def check() -> None:
             assert (bulk.recv(99), bulk.recv(99)) == (hashlib.sha256(data).digest(), b"")
 
 
+def check_machine() -> None:
+    """Asserts that the machine is the same in every run."""
+    assert socket.if_nameindex() == [(1, "lo")]
+    assert os.statvfs(".").f_bavail == os.statvfs(".").f_blocks
+    for process in ("self", os.getpid()):
+        fields = Path(f"/proc/{process}/stat").read_text().split()
+        assert (int(fields[0]), len(fields)) == (os.getpid(), 52), fields
+    with fails(errno.ENOENT):
+        Path("/proc/self/smaps").read_text()
+    # The C library has two ways to read the clock.
+    before, value = time.time_ns() // 1000, (ctypes.c_long * 2)()
+    ctypes.CDLL(None).gettimeofday(value, None)
+    assert before < value[0] * 10**6 + value[1] < time.time_ns() // 1000
+
+
 if "serve" in sys.argv:
     listener = socket.create_server(("", 7000))
     while True:
         threading.Thread(target=answer, args=[listener.accept()[0]]).start()
 
 check()
+check_machine()
 for request in map(json.loads, sys.stdin):
     body = request["body"]
     reply = {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"]}

@@ -18,6 +18,7 @@ mod evolve;
 mod evolve_json;
 mod evolve_repositories;
 mod example_programs;
+mod explained_programs;
 mod families;
 mod hunt;
 mod lab;

@@ -79,6 +79,7 @@ fn mistakes_in_commands_and_requests_have_their_place() {
         ),
         ("GET /{key}", "GET /", "does not use `{key}`"),
         ("GET /{key}", "GET /{from}", "has no field `{from}`"),
+        ("absent = 404", "mismatch = 404", "`mismatch`"),
         ("edition = 3", "edition = 2", "needs the third edition"),
     ] {
         let bench = store("serve");
@@ -93,7 +94,7 @@ fn a_server_that_does_not_start_shows_its_log() {
     for (script, words) in [
         (
             "echo no such option; exit 4",
-            "no such option `sh` exited with status 4",
+            "| no such option | `sh` exited with status 4",
         ),
         ("echo waiting; sleep 999", "does not listen at 127.77.0."),
     ] {

@@ -59,7 +59,15 @@ pub(super) fn answer(
     word: &str,
     change: Option<&ChangedRun>,
 ) {
-    out.paragraph(&label(word), &format!("{}.", headline(report)));
+    // A program's log follows the first line.
+    let headline = headline(report);
+    match headline.split_once('\n') {
+        Some((first, log)) => {
+            out.paragraph(&label(word), first);
+            (log.lines()).for_each(|line| out.paragraph(&label("  |"), line.trim()));
+        }
+        None => out.paragraph(&label(word), &format!("{headline}.")),
+    }
     let verdict = anomalies(report).first().map(|it| it[0]);
     // An incident that violates no check, such as a split brain, leads to those that follow it.
     let is_its_cause = |it: &&Diagnosis| {

@@ -239,7 +239,9 @@ impl Server {
         fatal.map_or(Ok(()), |problem| {
             Err(match abort(name, problem) {
                 // A server that has never been ready has probably been given a wrong command.
-                Abort::ProgramError(text) if self.is_new => Abort::CannotRun(text),
+                Abort::ProgramError(text) if self.is_new => {
+                    Abort::CannotRun(text + "\n    (`run --trace FILE` writes the whole log.)")
+                }
                 abort => abort,
             })
         })

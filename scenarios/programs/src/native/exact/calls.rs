@@ -9,6 +9,7 @@ use nix::unistd::Pid;
 
 use super::file_calls::CHANGING;
 use super::identity::NAMING;
+use super::machine::MACHINE_CALLS;
 use super::network::SOCKET_CALLS;
 use super::process::Process;
 use super::streams::WRITING;
@@ -105,6 +106,16 @@ impl Call {
         }
     }
 
+    pub(super) fn stack_pointer(&self) -> u64 {
+        self.registers.rsp
+    }
+
+    /// Returns the reply that makes the thread execute its `syscall` instruction again.
+    pub(super) fn repeat(&mut self) -> Reply {
+        self.registers.rip -= 2;
+        Reply::Return(self.number)
+    }
+
     pub(super) fn skip(mut self, result: i64) {
         if !RESTARTS.contains(&result) {
             self.registers.orig_rax = u64::MAX;
@@ -116,6 +127,9 @@ impl Call {
 
 impl Tracer {
     pub(super) fn answer(&mut self, call: &mut Call) -> Reply {
+        if let Some(reply) = self.trap_cpuid(call) {
+            return reply;
+        }
         self.fire_timers();
         let is_write = self.edition >= 3 && WRITING.contains(&call.number);
         if is_write && let Some(reply) = self.write_stream(call, 0) {
@@ -127,9 +141,8 @@ impl Tracer {
                 self.socket_call(call)
             }
             number if NAMING.contains(&number) => self.run_with_real_ids(call).map(Reply::Return),
-            SYS_getcwd => self.working_folder(call),
-            SYS_open | SYS_openat if self.has_servers && self.opens_statistics(call) => {
-                Err(Errno::ENOENT)
+            number if self.has_servers && MACHINE_CALLS.contains(&number) => {
+                self.machine_call(call)
             }
             SYS_sendto | SYS_sendmsg => Ok(Reply::Allow),
             SYS_socket => {
@@ -154,7 +167,18 @@ impl Tracer {
     /// Lets the kernel run a call with other first arguments, and returns its result. The caller
     /// must then [return](Reply::Return), which restores the registers.
     pub(super) fn run_with(&mut self, call: &Call, arguments: &[u64]) -> Result<i64, Errno> {
+        self.run_instead(call, call.number, arguments)
+    }
+
+    /// Works like [`run_with`](Self::run_with), but runs the call that has this number.
+    pub(super) fn run_instead(
+        &mut self,
+        call: &Call,
+        number: i64,
+        arguments: &[u64],
+    ) -> Result<i64, Errno> {
         let mut it = *call.registers;
+        it.orig_rax = number.cast_unsigned();
         for (register, value) in [&mut it.rdi, &mut it.rsi, &mut it.rdx]
             .into_iter()
             .zip(arguments)
@@ -184,6 +208,7 @@ impl Tracer {
             SYS_getpid => self.alias(call.process),
             SYS_gettid => self.alias(call.thread),
             SYS_getppid => self.parent_alias(call),
+            SYS_tgkill if self.interrupt_java_thread(call) => 0,
             SYS_kill | SYS_tkill | SYS_tgkill => return Ok(self.send_signal(call)),
             SYS_sched_getaffinity if second < 8 => return Err(Errno::EINVAL),
             SYS_sched_getaffinity => self.process(call)?.write_words(third, &[1]).map(|()| 8)?,

@@ -1,5 +1,4 @@
-//! Hides what differs between two runs of a node: the IDs of its processes, the name of its folder,
-//! and the machine's statistics.
+//! Hides what differs between two runs of a node: the IDs of its processes and the name of its folder.
 
 #![allow(non_upper_case_globals, reason = "the names of libc's constants")]
 
@@ -18,9 +17,6 @@ use crate::Servers;
 
 /// The calls whose first argument is a process, apart from those that signal or wait.
 pub(super) const NAMING: &[i64] = &[SYS_pidfd_open, SYS_setpgid, SYS_getpgid, SYS_getsid];
-
-/// The parts of `/proc/self` that a server may open. Runtimes cannot do without them.
-const VISIBLE: [&str; 6] = ["fd", "cwd", "root", "exe", "maps", "cmdline"];
 
 /// The offset of `si_pid` in a `siginfo_t`.
 const SENDER_OFFSET: u64 = 16;
@@ -102,16 +98,5 @@ impl Tracer {
         }
         self.process(call)?.write(address, &bytes)?;
         Ok(Reply::Return(bytes.len() as i64))
-    }
-
-    /// Returns whether a call opens a file that describes the machine or a process's use of it.
-    /// Servers report such figures to each other, and do without them.
-    pub(super) fn opens_statistics(&self, call: &Call) -> bool {
-        let address = call.arguments[usize::from(call.number == SYS_openat)];
-        let text = self.process(call).ok().and_then(|it| it.read_text(address));
-        let path = Path::new(text.as_deref().unwrap_or_default());
-        let own = path.strip_prefix("/proc/self");
-        (path.starts_with("/proc") || path.starts_with("/sys"))
-            && !own.is_ok_and(|rest| VISIBLE.iter().any(|it| rest.starts_with(it)))
     }
 }

@@ -22,6 +22,7 @@ use seccompiler::sock_filter;
 use super::calls::{REFUSED, SIMULATED, UNSIMULATED};
 use super::file_calls::{CHANGING, CHANGING_FLAGS, OPENING};
 use super::identity::NAMING;
+use super::machine::MACHINE_CALLS;
 use super::network::SOCKET_CALLS;
 use super::streams::WRITING;
 use super::timers::TIMER_CALLS;
@@ -161,13 +162,12 @@ fn filter(traps: Traps) -> Vec<sock_filter> {
     ];
     let mut trapped = [SIMULATED, TIMER_CALLS].concat();
     trapped.extend(UNSIMULATED.map(|it| it.0));
-    let server_calls = [libc::SYS_open, libc::SYS_openat, libc::SYS_getcwd];
     for (is_wanted, calls) in [
         (traps.has_files, CHANGING),
         (traps.edition >= 3, SOCKET_CALLS),
         (traps.edition >= 3, NAMING),
         (traps.has_servers, WRITING),
-        (traps.has_servers, &server_calls),
+        (traps.has_servers, MACHINE_CALLS),
     ] {
         trapped.extend(calls.iter().filter(|_| is_wanted));
     }

@@ -15,8 +15,8 @@
 //! takes no virtual time, but each trap and each reading of the clock takes about a microsecond.
 //!
 //! `timers.rs`, `futexes.rs` and `network/` replace those parts of the kernel, `streams.rs` continues
-//! calls on sockets and pipes, and `identity.rs` hides what differs between runs. In a crash test, `disk.rs` ends a
-//! step before each file operation, and `folder/` knows what a power cut may undo.
+//! calls on sockets and pipes, and `identity.rs` and `machine.rs` hide what differs between runs. In a
+//! crash test, `disk.rs` ends a step before each file operation, and `folder/` knows what a power cut may undo.
 //!
 //! The kernel accepts ptrace requests only from the thread that attached, so each node has a tracer
 //! thread. If that thread or Seedbed ends, the kernel kills every traced process.
@@ -31,6 +31,7 @@ mod folder;
 mod futexes;
 mod identity;
 mod launcher;
+mod machine;
 mod mailbox;
 mod naps;
 mod network;

@@ -30,6 +30,8 @@ pub(super) type Words = SortedMap<u64, u32>;
 pub(super) struct Process {
     /// The processes that this one has started, including those that have ended.
     pub(super) children: Vec<Pid>,
+    /// Whether it has loaded a program, which has yet to make a trapped call.
+    pub(super) has_new_image: bool,
     pid: Pid,
     /// The slower way to its memory, which also reaches pages that are read-only.
     memory: File,
@@ -47,6 +49,7 @@ impl Process {
             .map_err(|error| format!("pidfd_open is not available ({error})"))?;
         Ok(Self {
             children: Vec::new(),
+            has_new_image: false,
             pid,
             memory: open_memory(pid)?,
             pidfd,
@@ -170,6 +173,7 @@ impl Process {
         random: [u64; 2],
         edition: u8,
     ) -> Option<()> {
+        self.has_new_image = true;
         self.clock_address = None;
         self.clock = Clock::default();
         self.memory = open_memory(pid).ok()?;

@@ -16,6 +16,9 @@ use super::waits::Condition;
 /// The real-time signals, whose numbers begin at 32.
 const REAL_TIME: u64 = u64::MAX << 31;
 
+/// The real-time signal with which Java's runtime ends a thread's wait for a file that is being closed.
+const JAVA_INTERRUPT: u64 = 62;
+
 /// The sets of signals of a thread, in which bit 0 stands for signal 1.
 struct Masks {
     pending: u64,
@@ -66,6 +69,32 @@ impl Tracer {
         let harmless = [SIGCHLD, SIGCONT, SIGURG, SIGWINCH, SIGSTOP].map(|it| 1 << (it - 1));
         let ignored = masks.ignored | harmless.iter().sum::<u64>() & !masks.caught;
         masks.pending & !blocked & !ignored != 0
+    }
+
+    /// Performs a `tgkill` if it sends [`JAVA_INTERRUPT`], and returns whether it did. The tracer cannot
+    /// deliver a real-time signal, but the handler of this one does nothing.
+    pub(super) fn interrupt_java_thread(&mut self, call: &Call) -> bool {
+        let [_, target, signal, ..] = call.arguments;
+        let is_java = || {
+            let maps = fs::read(format!("/proc/{}/maps", call.process)).unwrap_or_default();
+            memchr::memmem::find(&maps, b"/libjvm.so").is_some()
+        };
+        if self.edition < 3 || signal != JAVA_INTERRUPT || !is_java() {
+            return false;
+        }
+        let target = self.thread(Pid::from_raw(self.real_id(target) as i32));
+        if let Some(State::Parked(_, wait)) = target.map(|it| &mut it.state) {
+            match wait.condition {
+                Condition::Stream(_, done @ 1..) => {
+                    wait.condition = Condition::Interrupted(done.cast_signed());
+                }
+                Condition::Stream(..) | Condition::Files(_) | Condition::Input(..) => {
+                    wait.condition = Condition::Interrupted((-EINTR).into());
+                }
+                _ => {}
+            }
+        }
+        true
     }
 
     /// Ends an `rt_sigtimedwait` for `set`. Returns its result, unless the kernel has supplied that.

@@ -12,6 +12,7 @@ use rustix::process::{WaitOptions, WaitStatus};
 use seedbed_sim::Span;
 
 use super::calls::call_name;
+use super::machine;
 use super::process::Process;
 use super::tracer::{State, Thread, Tracer};
 use super::watchdog::{Alarm, Running};
@@ -138,9 +139,7 @@ impl Tracer {
             }
             (0, Ok(registers)) => match status.stopping_signal().map(Signal::try_from) {
                 Some(Ok(Signal::SIGSTOP)) => self.on_alarm(running, &registers),
-                Some(Ok(Signal::SIGSEGV)) if self.emulate_rdtsc(id, pid, registers) => {
-                    State::Ready(None)
-                }
+                Some(Ok(Signal::SIGSEGV)) if self.emulate(id, pid, registers) => State::Ready(None),
                 Some(Ok(signal)) => State::Ready(Some(signal)),
                 _ => {
                     self.report_call("tgkill with a real-time signal");
@@ -225,13 +224,19 @@ impl Tracer {
         }
     }
 
-    /// Emulates `rdtsc` or `rdtscp` as a 1 GHz counter, and returns whether the fault was one.
-    fn emulate_rdtsc(&mut self, id: Pid, process: Pid, mut registers: user_regs_struct) -> bool {
+    /// Emulates `cpuid`, or `rdtsc` and `rdtscp` as a 1 GHz counter. Returns whether the fault was one
+    /// of them.
+    fn emulate(&mut self, id: Pid, process: Pid, mut registers: user_regs_struct) -> bool {
         let code = self
             .processes
             .get(&process)
             .map(|it| it.read_u32(registers.rip));
         match code.map(|it| it.map(u32::to_le_bytes)) {
+            Some(Ok([0x0F, 0xA2, ..])) => {
+                registers.rip += 2;
+                machine::emulate_cpuid(&mut registers);
+                return ptrace::setregs(id, registers).is_ok();
+            }
             Some(Ok([0x0F, 0x31, ..])) => registers.rip += 2,
             Some(Ok([0x0F, 0x01, 0xF9, _])) => {
                 registers.rip += 3;

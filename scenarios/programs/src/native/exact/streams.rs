@@ -31,6 +31,9 @@ impl Tracer {
         if !matches!(kind, FileType::Socket | FileType::Fifo) {
             return None;
         }
+        if let Some(reply) = self.netlink_call(kind, stat.st_ino, call) {
+            return Some(reply);
+        }
         let mut deadline = None;
         let sockets = self.sockets.as_mut().filter(|_| kind == FileType::Socket);
         if let Some(socket) = sockets.and_then(|it| it.socket(stat.st_ino)) {
@@ -50,6 +53,17 @@ impl Tracer {
             return Some(Ok(Reply::Allow));
         }
         Some((self.process(call)).and_then(|it| write_pieces(it, call, file, done, deadline)))
+    }
+
+    /// Performs a read or a write, if its file is a socket for netlink.
+    pub(super) fn netlink_call(
+        &mut self,
+        kind: FileType,
+        inode: u64,
+        call: &Call,
+    ) -> Option<Result<Reply, Errno>> {
+        let sockets = self.sockets.as_mut().filter(|_| kind == FileType::Socket)?;
+        sockets.netlink_call(inode, self.processes.get(&call.process)?, call)
     }
 
     /// Continues a call that has waited for `file`, and had written `done` bytes before.
@@ -112,15 +126,15 @@ fn write_pieces(
     })
 }
 
-/// Returns the address and the size of each buffer of a write.
-fn buffers(process: &Process, call: &Call) -> Result<Vec<(u64, u64)>, Errno> {
+/// Returns the address and the size of each buffer of a write or a read.
+pub(super) fn buffers(process: &Process, call: &Call) -> Result<Vec<(u64, u64)>, Errno> {
     let [_, address, size, ..] = call.arguments;
     let word = |at: u64, index: u64| process.read_word(at.wrapping_add(8 * index));
     let (list, count) = match call.number {
         SYS_writev => (address, size),
         // Only the kernel can pass the descriptors in a control message.
         SYS_sendmsg if word(address, 5)? != 0 => return Ok(vec![(0, 1)]),
-        SYS_sendmsg => (word(address, 2)?, word(address, 3)?),
+        SYS_sendmsg | SYS_recvmsg => (word(address, 2)?, word(address, 3)?),
         _ => return Ok(vec![(address, size)]),
     };
     if count > UIO_MAXIOV as u64 {

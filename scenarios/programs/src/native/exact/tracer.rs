@@ -234,7 +234,7 @@ impl Tracer {
             if self.has_exited_for_a_socket(&log) {
                 self.remarks.push(Remark::Unsimulated(match self.edition {
                     ..3 => format!("{how} after it asked for a network socket, which is not simulated. Run it with --tier recorded."),
-                    _ => format!("{how} after it asked for a socket for IPv6 or netlink, which are not simulated."),
+                    _ => format!("{how} after it asked for a kind of socket that is not simulated, such as one for IPv6."),
                 }));
             }
             self.report(if self.has_launched {

@@ -42,6 +42,8 @@ pub(super) enum Condition {
     Futex(Futex),
     /// Another thread has woken this one from a futex.
     Woken,
+    /// Another thread has interrupted the call, which has this result.
+    Interrupted(i64),
     /// The child with this ID, or else any child, has ended.
     Child(Option<Pid>),
     /// A signal outside this mask is pending.
@@ -81,6 +83,9 @@ impl Tracer {
                 return self.fill_random(call, buffer, size).map(Reply::Return);
             }
             self.report_call("readv (of /dev/urandom)");
+        }
+        if let Some(reply) = self.netlink_call(kind, stat.st_ino, call) {
+            return reply;
         }
         let flags = match call.number {
             SYS_recvfrom => fourth as i32,
@@ -310,7 +315,7 @@ impl Tracer {
             }
             Condition::Disk { round, .. } if *round == self.round => return None,
             Condition::Disk { .. } => false,
-            Condition::Woken => true,
+            Condition::Woken | Condition::Interrupted(_) => true,
             Condition::Files(_) | Condition::Input(..) | Condition::Stream(..) => has_ready_file,
             Condition::Child(wanted) => {
                 let children = self.process(call).ok()?.children.iter();
@@ -367,6 +372,7 @@ impl Tracer {
         };
         match (&wait.condition, wakeup) {
             (Condition::Woken, _) => Some(0),
+            (Condition::Interrupted(result), _) => Some(*result),
             (Condition::Disk { sequence, .. }, _) => self.end_file_call(call, *sequence),
             (Condition::OneOf(_), Wakeup::Timeout) => Some((-EAGAIN).into()),
             (Condition::OneOf(set), _) => self.accept_signal(call, *set),

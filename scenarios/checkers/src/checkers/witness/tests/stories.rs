@@ -2,12 +2,13 @@
 
 use seedbed_sim::Instant;
 
-use crate::checkers::witness::{WitnessLines, explain};
-use crate::checkers::{Clock, Model, Order, Question, Setting, Witness};
+use crate::checkers::witness::{WitnessLines, explain, lock};
+use crate::checkers::{Clock, Model, NullRead, Order, Question, Setting, Witness};
 use crate::history::sketch::{Sketch, write};
 use crate::history::{Completion, Function, History, OperationId, Value};
 
-use super::oracle::{judge, setting};
+use super::histories;
+use super::oracle::{is_violated, judge, setting};
 
 fn told(history: &History, setting: &Setting, clock: Clock<'_>) -> Witness {
     let question = Question {
@@ -139,4 +140,77 @@ fn by_lines_in_the_order_of_sessions() {
     let lines = WitnessLines::new(&s.history, &witness, &lines);
     assert_eq!(lines.culprit, Some(25));
     assert_eq!(lines.witness.last(), Some(&25));
+}
+
+#[test]
+fn a_lock_with_a_long_past_needs_two_operations() {
+    for (last, reason) in [
+        ([(0, Function::Acquire), (1, Function::Acquire)], "had held"),
+        ([(0, Function::Acquire), (0, Function::Acquire)], "had held"),
+        (
+            [(1, Function::Release), (0, Function::Release)],
+            "already released",
+        ),
+    ] {
+        let mut s = Sketch::new();
+        for session in [0, 1, 0, 1] {
+            s.does(session, Function::Acquire);
+            s.does(session, Function::Release);
+        }
+        if last[0].1 == Function::Release {
+            s.does(1, Function::Acquire);
+        }
+        for (session, function) in last {
+            s.does(session, function);
+        }
+        let setting = setting(Model::Lock, Order::RealTime);
+        let witness = told(&s.history, &setting, Clock::Times);
+        assert_eq!(witness.operations.len(), 2, "{:?}", witness.story);
+        assert!(witness.story[2].contains(reason), "{:?}", witness.story);
+    }
+}
+
+#[test]
+fn a_pair_of_lock_operations_is_a_proof_only_if_the_oracle_agrees() {
+    let (setting, mut proofs) = (setting(Model::Lock, Order::RealTime), 0);
+    for seed in 0..2_000 {
+        let history = histories::random(seed, Model::Lock, 5);
+        if (history.operations()).any(|it| lock::core(&history, it.id).is_some()) {
+            assert!(is_violated(&history, &setting), "seed {seed}");
+            proofs += 1;
+        }
+    }
+    assert!(proofs > 100, "{proofs}");
+}
+
+#[test]
+fn a_wrong_total_comes_with_the_last_read_and_the_additions_since() {
+    let mut s = Sketch::new();
+    let read = |s: &mut Sketch, total| {
+        let id = s.begin(0, Function::Read);
+        s.complete(id, Completion::Ok(Some(Value::Int(total))));
+        id
+    };
+    s.does(0, Function::Add(5));
+    let good = read(&mut s, 5);
+    let addition = s.does(0, Function::Add(2));
+    let bad = read(&mut s, 9);
+    let setting = setting(Model::Counter, Order::RealTime);
+    let witness = told(&s.history, &setting, Clock::Times);
+    assert_eq!(witness.operations, [good, addition, bad]);
+}
+
+#[test]
+fn an_empty_result_that_is_always_legal_is_not_offered() {
+    let mut s = Sketch::new();
+    s.does(0, write("1"));
+    s.does(0, write("2"));
+    s.reads(1, Some("1"));
+    let setting = Setting {
+        null_read: NullRead::Any,
+        ..setting(Model::Register, Order::RealTime)
+    };
+    let summary = told(&s.history, &setting, Clock::Times).summary;
+    assert!(summary.contains("should have returned"), "{summary}");
+    assert!(!summary.contains("nothing"), "{summary}");
 }

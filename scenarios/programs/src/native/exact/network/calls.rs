@@ -40,6 +40,9 @@ impl Tracer {
         }
         let process = self.processes.get(&call.process).ok_or(Errno::ESRCH)?;
         let sockets = self.sockets.as_mut().expect("these calls are trapped");
+        if let Some(reply) = sockets.netlink_call(inode, process, call) {
+            return reply;
+        }
         let Some(socket) = sockets.socket(inode) else {
             return self.unix_socket_call(call);
         };
@@ -74,7 +77,13 @@ impl Tracer {
             (AF_UNIX, ..) => return Ok(Reply::Allow),
             (AF_INET, SOCK_STREAM, 0 | IPPROTO_TCP) => SocketState::New,
             (AF_INET, SOCK_DGRAM, 0 | IPPROTO_UDP) => SocketState::Datagram,
-            // Runtimes probe for IPv6, netlink and MPTCP, which many real machines lack too.
+            // Such a socket never becomes ready, so it cannot serve an event loop.
+            (AF_NETLINK, _, NETLINK_ROUTE)
+                if self.has_servers && kind as i32 & SOCK_NONBLOCK == 0 =>
+            {
+                SocketState::Netlink(Vec::new())
+            }
+            // Runtimes probe for IPv6 and MPTCP, which many real machines lack too.
             (AF_INET, ..) => return Err(Errno::EPROTONOSUPPORT),
             _ => {
                 self.socket_refused_in = Some(self.round);
@@ -290,14 +299,19 @@ fn read_address(process: &Process, address: u64) -> Result<SocketAddrV4, Errno> 
     Ok(SocketAddrV4::new(ip.into(), u16::from_be_bytes([p0, p1])))
 }
 
-/// Writes as much of a `sockaddr_in` as fits, and then its size.
 fn write_address(process: &Process, to: u64, size: u64, it: SocketAddrV4) -> Result<Reply, Errno> {
-    if to != 0 {
-        let (family, port) = ((AF_INET as u16).to_le_bytes(), it.port().to_be_bytes());
-        let bytes = [&family[..], &port, &it.ip().octets(), &[0; 8]].concat();
-        let room = process.read_u32(size)? as usize;
-        process.write(to, &bytes[..room.min(bytes.len())])?;
-        process.write(size, &(bytes.len() as u32).to_le_bytes())?;
-    }
+    let (family, port) = ((AF_INET as u16).to_le_bytes(), it.port().to_be_bytes());
+    let name = [&family[..], &port, &it.ip().octets(), &[0; 8]].concat();
+    write_name(process, to, size, &name)?;
     DONE
+}
+
+/// Writes as much of a socket's name as fits into the room at `size`, and then its size there.
+pub(super) fn write_name(process: &Process, to: u64, size: u64, name: &[u8]) -> Result<(), Errno> {
+    if to == 0 {
+        return Ok(());
+    }
+    let room = process.read_u32(size)? as usize;
+    process.write(to, &name[..room.min(name.len())])?;
+    process.write(size, &(name.len() as u32).to_le_bytes())
 }

@@ -12,10 +12,12 @@
 //! |---|---|
 //! | `calls.rs`, `options.rs` | the system calls on sockets |
 //! | `connections.rs` | the segments that a connection sends and receives |
+//! | `netlink.rs` | the list of interfaces |
 //! | `plumbing.rs` | the Unix sockets |
 
 mod calls;
 mod connections;
+mod netlink;
 mod options;
 mod plumbing;
 
@@ -68,6 +70,8 @@ enum SocketState {
     New,
     /// The socket is for UDP. It may be created, because libraries do that to probe the network.
     Datagram,
+    /// The socket asks for the list of interfaces. These bytes of the answer have yet to be read.
+    Netlink(Vec<u8>),
     /// The connections wait to be accepted, each with its number and its two addresses.
     Listening(VecDeque<(u64, SocketAddrV4, SocketAddrV4)>),
     Connecting,
