@@ -270,6 +270,18 @@ mod long {
 
     #[test]
     #[ignore = "a long run"]
+    fn a_hunt_shrinks_the_lost_writes_of_redis_to_one_partition() {
+        if is_installed("redis-server") {
+            let bench = starter("redis-servers", &[], "");
+            let hunt = "sweep it.toml --hunt --server redis-server --save found.toml";
+            let report = report(&bench, hunt, 1);
+            assert!(report.contains("it needs \"partition"), "{report}");
+            assert_eq!(bench.get("found.toml").matches("[[fault]]").count(), 1);
+        }
+    }
+
+    #[test]
+    #[ignore = "a long run"]
     fn etcd_repeats_under_partitions_and_power_cuts_in_any_folder() {
         for kind in ["etcd-servers", "http-servers"]
             .into_iter()

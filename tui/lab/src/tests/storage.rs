@@ -350,7 +350,10 @@ fn two_engines_side_by_side() {
 fn a_node_that_is_down_shows_no_storage() {
     let down = store(2, "hash", "a hash-indexed log: writes append", None);
     for size in [LARGE, SMALL] {
-        let driven = showing(size, &[down.clone(), lsm_store()]);
+        let mut driven = showing(size, &[down.clone(), lsm_store()]);
+        let shown = driven.screen();
+        assert!(shown.contains("uses none of Seedbed's"), "{shown}");
+        driven.lab_mut().view.nodes[down.node.index()].state = NodeState::Down;
         let shown = driven.screen();
         assert!(shown.contains("This node is down."), "{shown}");
     }

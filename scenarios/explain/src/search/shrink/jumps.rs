@@ -17,17 +17,22 @@
 //! events. A fault that affected a thousand operations over a minute may have the same effect on
 //! one operation in a few milliseconds.
 
+use std::cmp::Reverse;
+
 use seedbed_ordered::SortSlice;
 use seedbed_sim::{NodeId, Span};
 
 use super::explicit::{ExplicitRun, calmed};
 use super::lab::Goal;
 use super::times::{closer, moment_of};
-use crate::file::model::{Scenario, Step, When};
+use crate::file::model::{Scenario, Step, TimedFault, When};
 use crate::search::timed::{self, TimedSetting};
 
 /// The maximum number of steps in a subset that is also tried with shorter gaps.
 const SMALL: usize = 200;
+
+/// The number of faults that can be removed one by one, even if runs are slow.
+const FEW_FAULTS: usize = 8;
 
 /// The limits to try for the gap between consecutive events.
 const GAPS_MS: [u64; 4] = [1_000, 100, 10, 1];
@@ -58,6 +63,35 @@ enum Variant {
     Drawn,
     /// Link delays are fixed, and consecutive events are at most this far apart.
     Closer(Span),
+}
+
+/// Replaces the many faults of an outside program's run with a single long one, if that violates
+/// the check too. Such runs are slow, and any removed fault changes the timing of all that follows,
+/// so removing faults one by one would take too long.
+pub(super) fn with_one_long_fault(scenario: &Scenario, goal: &Goal<'_>) -> Option<Scenario> {
+    if !scenario.cluster.protocol.needs_program() || scenario.faults.len() <= FEW_FAULTS {
+        return None;
+    }
+    // Each distinct fault, from its first start to its last end, with the number of its uses.
+    let mut merged: Vec<(TimedFault, usize)> = Vec::new();
+    for timed in &scenario.faults {
+        match merged.iter_mut().find(|it| it.0.faults == timed.faults) {
+            Some((long, uses)) => {
+                long.at = long.at.min(timed.at);
+                long.until = long.until.zip(timed.until).map(|(a, b)| a.max(b));
+                *uses += 1;
+            }
+            None => merged.push((timed.clone(), 1)),
+        }
+    }
+    merged.retain(|it| it.1 > 1);
+    merged.order_by_key(|it| Reverse(it.1));
+    let with = |index: usize| Scenario {
+        faults: vec![merged[index].0.clone()],
+        ..calmed(scenario, 0.5)
+    };
+    let found = goal.first_of(merged.len().min(FEW_FAULTS), &with, false);
+    found.map(|(_, scenario)| scenario)
 }
 
 /// Returns the first subset of the run that violates the check.

@@ -316,9 +316,10 @@ struct Found {
 
 /// Writes a run down and reduces it, relaxing the goal's requirements if necessary.
 fn search(scenario: &Scenario, goal: &mut Goal<'_>) -> Result<Found, ShrinkError> {
-    let (written, before) = loop {
+    let simpler = jumps::with_one_long_fault(scenario, goal);
+    let (written, mut before) = loop {
         match (
-            explicit::write_down(scenario, goal),
+            explicit::write_down(simpler.as_ref().unwrap_or(scenario), goal),
             goal.requirements.relaxed(),
         ) {
             (Err(error), Some(relaxed)) if error != ShrinkError::Ended => {
@@ -327,6 +328,9 @@ fn search(scenario: &Scenario, goal: &mut Goal<'_>) -> Result<Found, ShrinkError
             (result, _) => break result?,
         }
     };
+    if simpler.is_some() {
+        before.faults = size(scenario).faults;
+    }
     let mut smallest = reduce::minimise(&written, goal);
     let is_least = !goal.is_over();
     if files::is_expressible(scenario) {

@@ -141,6 +141,11 @@ const SHAPE_RANK: u8 = 2;
 
 fn draw_store(model: &Model, store: &StorageView, area: Rect, canvas: &mut Canvas<'_>) {
     let width = usize::from(area.width);
+    let is_running = |it: &NodeView| matches!(it.state, NodeState::Up | NodeState::Paused);
+    if store.inside.is_none() && node(model, store).is_some_and(is_running) {
+        let none = format!("{} uses none of Seedbed's storage engines.", store.name);
+        return canvas.put(area, 0, &Line::from(none));
+    }
     canvas.put(area, 0, &heading(model, store, width));
     let Some(inside) = &store.inside else {
         let down = match node(model, store) {
