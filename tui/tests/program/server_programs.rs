@@ -122,6 +122,47 @@ fn the_http_adapter_tells_a_store_from_one_that_forgets() {
 
 #[test]
 #[ignore = "needs Python"]
+fn a_template_that_finds_no_value_passes_nothing() {
+    let bench = store("web_store.py");
+    bench.put(
+        "it.toml",
+        &bench
+            .get("it.toml")
+            .replace("absent = 404", "absent = 404, value = '/missing'"),
+    );
+    let report = report(&bench, "run it.toml --server web_store.py", 1);
+    assert!(report.contains("no read returned a value"), "{report}");
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_connection_that_is_opened_while_its_peer_starts_succeeds() {
+    let code = "import os, socket; s = socket.create_server((str(), 8000)); \
+        [socket.create_connection((it, 8000)) for it in os.getenv('SEEDBED_ADDRESSES').split(',')]; \
+        print('connected', flush=True); os.read(os.pipe()[0], 1)";
+    let rest = format!(
+        "workload = 'echo'\n[[cluster.process]]\ncommand = \"\"\"python3 -c \"{code}\" \"\"\"\nready = 'connected'"
+    );
+    let bench = bench("echo", &rest);
+    bench.put(
+        "it.toml",
+        &bench.get("it.toml").replace("'10ms'", "'200ms'"),
+    );
+    bench.put("echo.py", "#!/usr/bin/env python3\nimport json, sys\nfor m in map(json.loads, sys.stdin):\n b = m['body']\n b.update(type=b['type'] + '_ok', in_reply_to=b.pop('msg_id'))\n print(json.dumps(dict(src=m['dest'], dest=m['src'], body=b)), flush=True)\n");
+    bench.ends(
+        "run it.toml --server python3 --bin python3 --bin-arg echo.py",
+        0,
+    );
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_node_is_not_told_the_folder_of_the_command() {
+    echo("assert 'PYENV_DIR' not in os.environ", "", 0);
+}
+
+#[test]
+#[ignore = "needs Python"]
 fn a_server_that_needs_udp_is_undecided() {
     let code = "import socket; socket.socket(type=2).bind((str(), 53))";
     let bench = store(&format!("python3 -c \"{code}\""));

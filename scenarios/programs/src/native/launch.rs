@@ -239,11 +239,19 @@ fn behind_shim(file: &Path) -> Option<PathBuf> {
 }
 
 fn inherited_variables() -> Vec<(OsString, OsString)> {
-    // Shims that a wrapper script calls look for their version file in these folders.
+    // Shims that a wrapper script calls look for their version file in these folders. Without such a
+    // file they are left out, because even the length of a variable can change a run.
     let here = env::current_dir().unwrap_or_default();
-    let mut variables = Vec::from(
-        ["PYENV_DIR", "RBENV_DIR", "NODENV_DIR"].map(|name| (name.into(), here.clone().into())),
-    );
+    let folder_of = |(name, file): (&str, &str)| {
+        let folder = here.ancestors().find(|it| it.join(file).is_file())?;
+        Some((name.into(), folder.into()))
+    };
+    let managers = [
+        ("PYENV_DIR", ".python-version"),
+        ("RBENV_DIR", ".ruby-version"),
+        ("NODENV_DIR", ".node-version"),
+    ];
+    let mut variables = Vec::from_iter(managers.into_iter().filter_map(folder_of));
     for (name, mut value) in env::vars_os() {
         let text = name.to_string_lossy();
         if text.ends_with("PATH") && !value.is_empty() {

@@ -27,8 +27,25 @@ impl Checks for Settings {
                     .to_owned(),
             );
         }
+        if self.workload == Workload::LinKv
+            && matches!(verdicts[1].judgement, Judgement::Holds)
+            && let Some(reason) = unusable_reads(run.question.history)
+        {
+            verdicts[1].judgement = Judgement::NotJudged(reason);
+        }
         verdicts
     }
+}
+
+/// Says so if reads succeed only for keys without a value, as with a wrong template for their answers.
+fn unusable_reads(history: &History) -> Option<String> {
+    const UNKNOWN_MIN: usize = 5;
+    let reads = || history.operations().filter(|it| !it.is_update());
+    let unknown = reads().filter(|it| !it.is_ok() && !it.is_fail()).count();
+    let has_value = reads().any(|it| matches!(it.returned(), Some(Value::Int(_))));
+    (unknown >= UNKNOWN_MIN && !has_value).then(|| {
+        format!("no read returned a value, and {unknown} got no answer that could be used")
+    })
 }
 
 fn judgement(check: &str, run: &FinishedRun<'_>) -> Judgement {

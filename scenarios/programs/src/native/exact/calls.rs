@@ -7,6 +7,7 @@ use nix::libc::*;
 use nix::sys::ptrace;
 use nix::unistd::Pid;
 
+use super::aio::AIO_CALLS;
 use super::file_calls::CHANGING;
 use super::identity::NAMING;
 use super::machine::MACHINE_CALLS;
@@ -41,7 +42,7 @@ pub(super) const REFUSED: [(i64, i32); 3] = [
 ];
 
 /// The calls that are not trapped although they can block.
-const BLOCKING: [(i64, &str); 7] = [
+const BLOCKING: [(i64, &str); 8] = [
     (SYS_write, "write (to a full pipe)"),
     (SYS_writev, "writev (to a full pipe)"),
     (SYS_sendto, "sendto (to a full socket)"),
@@ -49,6 +50,7 @@ const BLOCKING: [(i64, &str); 7] = [
     (SYS_flock, "flock"),
     (SYS_fcntl, "fcntl"),
     (SYS_splice, "splice"),
+    (SYS_io_getevents, "io_getevents"),
 ];
 
 pub(super) const NANOS_PER_SEC: u64 = 1_000_000_000;
@@ -144,6 +146,7 @@ impl Tracer {
             number if self.has_servers && MACHINE_CALLS.contains(&number) => {
                 self.machine_call(call)
             }
+            number if AIO_CALLS.contains(&number) => self.aio_call(call),
             SYS_sendto | SYS_sendmsg => Ok(Reply::Allow),
             SYS_socket => {
                 if matches!(call.arguments[0] as i32, AF_INET | AF_INET6) {

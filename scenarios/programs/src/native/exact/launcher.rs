@@ -19,6 +19,7 @@ use rustix::process::{
 };
 use seccompiler::sock_filter;
 
+use super::aio::AIO_CALLS;
 use super::calls::{REFUSED, SIMULATED, UNSIMULATED};
 use super::file_calls::{CHANGING, CHANGING_FLAGS, OPENING};
 use super::identity::NAMING;
@@ -166,6 +167,7 @@ fn filter(traps: Traps) -> Vec<sock_filter> {
         (traps.has_files, CHANGING),
         (traps.edition >= 3, SOCKET_CALLS),
         (traps.edition >= 3, NAMING),
+        (traps.has_servers, AIO_CALLS),
         (traps.has_servers, WRITING),
         (traps.has_servers, MACHINE_CALLS),
     ] {

@@ -14,7 +14,7 @@
 //! would block is parked (`waits.rs`), so the kernel never decides when a thread wakes. Computation
 //! takes no virtual time, but each trap and each reading of the clock takes about a microsecond.
 //!
-//! `timers.rs`, `futexes.rs` and `network/` replace those parts of the kernel, `streams.rs` continues
+//! `timers.rs`, `futexes.rs`, `aio.rs` and `network/` replace those parts of the kernel, `streams.rs` continues
 //! calls on sockets and pipes, and `identity.rs` and `machine.rs` hide what differs between runs. In a
 //! crash test, `disk.rs` ends a step before each file operation, and `folder/` knows what a power cut may undo.
 //!
@@ -24,6 +24,7 @@
 //! rr and Hermit also preempt threads at exact points, using hardware counters. Here threads switch
 //! only at traps, and `watchdog.rs` interrupts a thread that never reaches one.
 
+mod aio;
 mod calls;
 mod disk;
 mod file_calls;

@@ -14,6 +14,7 @@ use nix::unistd::Pid;
 use rustix::event::{PollFd, PollFlags, Timespec};
 use rustix::fs::FileType;
 
+use super::aio::has_completions;
 use super::calls::{Call, NANOS_PER_SEC, Reply};
 use super::futexes::Futex;
 use super::streams::{await_stream, is_nonblocking};
@@ -55,6 +56,11 @@ pub(super) enum Condition {
     Disk {
         round: u64,
         sequence: u64,
+    },
+    /// So many asynchronous file operations of a context have completed.
+    Completions {
+        context: u64,
+        count: u64,
     },
     /// The other threads of the process have ended.
     LastThread,
@@ -325,6 +331,9 @@ impl Tracer {
                     .filter(|it| nix::sys::signal::kill(**it, None).is_ok())
                     .peekable();
                 children.peek().is_none() || children.any(|it| !self.processes.contains_key(it))
+            }
+            Condition::Completions { context, count } => {
+                has_completions(self.process(call).ok()?, *context, *count)
             }
             Condition::LastThread => {
                 (self.threads.iter()).all(|it| it.process != call.process || it.id == call.thread)

@@ -219,13 +219,7 @@ impl Sockets {
                 self.admit(segment, client, server, now).is_none()
             }
             SegmentBody::Started => {
-                let stale = self
-                    .connections
-                    .iter()
-                    .filter(|it| it.1.peer == segment.from);
-                for key in Vec::from_iter(stale.map(|it| *it.0)) {
-                    self.abort(key, Errno::ECONNRESET);
-                }
+                self.on_peer_started(segment.from);
                 false
             }
             SegmentBody::Accept | SegmentBody::Data(_) | SegmentBody::KeepAlive => true,
@@ -239,6 +233,24 @@ impl Sockets {
                 body: SegmentBody::Reset,
                 ..*segment
             });
+        }
+    }
+
+    /// Breaks the connections to a node that has just started. An attempt to connect may have reached
+    /// either of its lives, so it is repeated instead, as TCP would repeat it.
+    fn on_peer_started(&mut self, peer: u32) {
+        let affected = self.connections.iter().filter(|it| it.1.peer == peer);
+        for key in Vec::from_iter(affected.map(|it| *it.0)) {
+            let connection = self.connections.get_mut(&key).expect("it was just found");
+            let socket = connection.inode.and_then(|it| self.sockets.get(&it));
+            match socket.filter(|_| connection.is_connecting) {
+                Some(socket) => {
+                    let body = SegmentBody::Connect(socket.local, connection.server);
+                    connection.sent_count = 0;
+                    self.send(key, body);
+                }
+                None => self.abort(key, Errno::ECONNRESET),
+            }
         }
     }
 
