@@ -306,6 +306,27 @@ fn redis_loses_writes_in_a_partition_and_repeats_that() {
     }
 }
 
+#[test]
+#[ignore = "needs Redis"]
+fn redis_survives_power_cuts_only_if_it_syncs_each_write() {
+    for (policy, status) in [("always", 0), ("no", 1)]
+        .into_iter()
+        .filter(|_| is_installed("redis-server"))
+    {
+        let rest = format!(
+            "workload = 'g-set'\ncrashes = 'power'\nrest = '100ms'\nadapter = {{ kind = 'redis', port = 6379 }}\n\
+             [[cluster.process]]\nready = 'Ready to accept'\n\
+             command = 'redis-server --protected-mode no --appendonly yes --appendfsync {policy}'\n\
+             [[fault]]\nkind = 'crash'\nnode = 'n0'\nat = '3s'\nuntil = '3.1s'"
+        );
+        let bench = bench("no-lost-element", &rest);
+        bench.ends(
+            "sweep it.toml --set replicas=1 --seeds 1..4 --server redis-server",
+            status,
+        );
+    }
+}
+
 mod long {
     use super::*;
 

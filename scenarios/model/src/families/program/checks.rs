@@ -37,13 +37,17 @@ impl Checks for Settings {
     }
 }
 
-/// Says so if reads succeed only for keys without a value, as with a wrong template for their answers.
+/// Says so if writes succeed, but reads only for keys without a value, as with a wrong template.
 fn unusable_reads(history: &History) -> Option<String> {
-    const UNKNOWN_MIN: usize = 5;
+    const COUNT_MIN: usize = 5;
+    let written = history
+        .operations()
+        .filter(|it| it.is_update() && it.is_ok())
+        .count();
     let reads = || history.operations().filter(|it| !it.is_update());
     let unknown = reads().filter(|it| !it.is_ok() && !it.is_fail()).count();
     let has_value = reads().any(|it| matches!(it.returned(), Some(Value::Int(_))));
-    (unknown >= UNKNOWN_MIN && !has_value).then(|| {
+    (unknown.min(written) >= COUNT_MIN && !has_value).then(|| {
         format!("no read returned a value, and {unknown} got no answer that could be used")
     })
 }

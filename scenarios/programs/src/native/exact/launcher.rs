@@ -192,7 +192,7 @@ fn filter(traps: Traps) -> Vec<sock_filter> {
     }
     if traps.has_servers && !traps.has_files {
         // Nothing is lost without a crash test, so nobody needs to wait for the real disk.
-        for call in [libc::SYS_fsync, libc::SYS_fdatasync] {
+        for call in [libc::SYS_fsync, libc::SYS_fdatasync, libc::SYS_syncfs] {
             program.extend([compare(call as u32, 0, 1), answer(libc::SECCOMP_RET_ERRNO)]);
         }
     }

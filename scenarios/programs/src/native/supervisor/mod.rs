@@ -67,6 +67,11 @@ fn supervise(plan: &Plan) -> Result<(), String> {
             await_ready(process, &signal, address, deadline)?;
         }
     }
+    // A cluster is tested as if it had been installed long before, so no power cut undoes its set-up.
+    if deadline.is_some() {
+        let synced = File::open(".").and_then(|it| Ok(rustix::fs::syncfs(it)?));
+        synced.map_err(|it| format!("cannot sync the node's folder: {it}"))?;
+    }
     if servers.adapter.kind != AdapterKind::Program {
         adapter::serve(servers, address);
         return Ok(());
