@@ -126,7 +126,7 @@ fn an_unused_clock_leaves_the_history_unchanged() {
 fn a_setting_that_has_an_effect_is_not_reported() {
     #[rustfmt::skip]
     let used: &[(&str, &[&str])] = &[
-        ("single-leader", &["election={timeout='200ms'}", "rewound=park", "node.b.may_lead=false", "node.a.apply={takes='1ms'}"]),
+        ("single-leader", &["election={timeout='200ms'}", "rewound=park", "node.b.may_lead=false", "node.a.apply={takes='1ms'}", "promote_after_backlog=true"]),
         ("single-leader", &["retention={keep='slots'}", "setup=copy-files", "acknowledgement=all"]),
         // The setting is used by one replica that inherits it.
         ("single-leader", &["cluster.apply={workers=4}", "node.c.apply={takes='1ms'}"]),

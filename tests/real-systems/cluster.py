@@ -46,6 +46,10 @@ class Cluster(ABC):
         """Returns the site to connect to, given the one that the client would try."""
         return site
 
+    async def conflict_count(self) -> int | None:
+        """Returns the number of values that conflicts hide, if the system keeps such values."""
+        return None
+
     def connect(self, site: int) -> Connection:
         """Returns a new connection to a replica."""
         return self.connection_type(self.ports.number(Port.CLIENT, site))

@@ -1,6 +1,7 @@
 """The common part of the database clients. Unlike real drivers, they never retry."""
 
 import asyncio
+import re
 from abc import ABC, abstractmethod
 from contextlib import closing
 from typing import Any
@@ -42,6 +43,10 @@ class Connection(ABC):
     async def write(self, key: str, value: str, session: Session) -> None:
         """Sets a key, and waits for the acknowledgement."""
 
+    async def delete(self, key: str, session: Session) -> None:
+        """Removes a key, and waits for the acknowledgement."""
+        raise NotImplementedError("this system's client cannot delete")
+
     @abstractmethod
     async def contents(self) -> dict[str, str]:
         """Returns this replica's own copy of the data."""
@@ -60,6 +65,21 @@ class Connection(ABC):
                 raise Refused("connection refused") from None
             await self.handshake(self.writer)
         self.writer.write(data)
+
+    async def http(self, line: str, body: str, *headers: str) -> tuple[int, bytes]:
+        """Sends an HTTP request, whose `line` has a method and a path. Returns status and body."""
+        lines = [f"{line} HTTP/1.1", f"Host: {HOST}", f"Content-Length: {len(body)}", *headers]
+        await self.send("\r\n".join([*lines, "", body]).encode())
+        head = (await self.reader.readuntil(b"\r\n\r\n")).decode().lower()
+        if length := re.search(r"content-length: (\d+)", head):
+            reply = await self.reader.readexactly(int(length[1]))
+        else:
+            reply = b""
+            while chunk_size := int(await self.reader.readuntil(b"\n"), 16):
+                reply += (await self.reader.readexactly(chunk_size + 2))[:-2]
+            while (await self.reader.readline()).strip():
+                pass  # Trailers follow the last chunk.
+        return int(head.split()[1]), reply
 
     async def call_once(self, *request: Any) -> Any:
         """Makes one call and closes the connection."""

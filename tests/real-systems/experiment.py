@@ -14,7 +14,7 @@ class Session:
     """A client that repeats one operation. README.md describes the fields."""
 
     name: str
-    f: Literal["read", "write"]
+    f: Literal["read", "write", "delete"]
     key: str
     think_ms: float
     node: int = 1
@@ -24,6 +24,10 @@ class Session:
     wait: int = 0
     w: int | str = "majority"
     mode: str = "primary"
+    r: int = 2
+    keys: int = 0
+    start_s: float = 0
+    count: int | None = None
 
 
 @dataclass(frozen=True)

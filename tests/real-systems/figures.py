@@ -8,14 +8,17 @@ from experiment import Session
 from workload import Operation, Workload
 
 
-def compute_figures(workload: Workload, final_keys: set[str]) -> dict[str, float]:
-    """Returns all figures. `final_keys` are those that some replica holds at the end."""
+def compute_figures(workload: Workload, final: dict[str, str]) -> dict[str, float]:
+    """Returns all figures. `final` has the keys that some replica holds at the end."""
     writes = [op for op in workload.operations if op.session.f == "write" and op.outcome == "ok"]
     figures: dict[str, float] = {}
     for session in workload.cluster.experiment.sessions:
         figures |= session_figures(workload, session, writes)
+        if session.keys and session.f == "write":
+            wins = sum(op.session == session and final.get(op.key) == op.value for op in writes)
+            figures[f"{session.name}.wins_percent"] = 100 * wins / session.keys
     figures["acknowledged"] = len(writes)
-    figures["lost"] = sum(write.key not in final_keys for write in writes)
+    figures["lost"] = sum(write.key not in final for write in writes)
     if workload.fault_s is not None:
         began = workload.began_unix
         promotions = [time - began for time in workload.cluster.promotion_times() if time > began]
@@ -38,7 +41,7 @@ def session_figures(
     figures = {f"{name}.p50_ms": latency_s * 1000}
     if session.f == "read":
         figures[f"{name}.stale_percent"] = 100 * count_stale(successes, writes) / len(successes)
-    if workload.fault_s is not None:
+    if workload.fault_s is not None and session.count is None:
         times = [op.ended_s for op in successes] + [workload.duration_s]
         figures[f"{name}.longest_gap_s"] = max(end - start for start, end in pairwise(times))
         figures[f"{name}.refused"] = sum(op.outcome == "fail" for op in operations)

@@ -64,7 +64,10 @@ async def evaluate(workload: Workload, seedbed: str) -> dict[str, Any]:
     contents = await final_contents(workload.cluster)
     replicas = [{"name": f"n{site}", "contents": data} for site, data in contents.items()]
     final.write_text(json.dumps({"schema": 1, "replicas": replicas}))
-    figures = compute_figures(workload, {key for data in contents.values() for key in data})
+    merged = {key: value for data in contents.values() for key, value in data.items()}
+    figures = compute_figures(workload, merged)
+    if (conflicts := await workload.cluster.conflict_count()) is not None:
+        figures["conflicts"] = conflicts
     return {**figures, "violated": violated_guarantees(seedbed, history, final)}
 
 

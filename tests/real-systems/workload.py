@@ -35,14 +35,18 @@ class Client:
         self.session = session
         self.site = session.node
         self.connection: Connection | None = None
+        self.done = 0
 
     async def perform(self, key: str, value: str | None) -> str | None:
-        """Writes a value, or reads if it is None. Returns the value written or read."""
+        """Performs the session's operation. Returns the value written or read."""
         async with asyncio.timeout(CLIENT_TIMEOUT_S):
             if not self.connection:
                 self.site = await self.cluster.route(self.session, self.site)
                 self.connection = self.cluster.connect(self.site)
             await self.cluster.network.wait_for_link(self.session.side, self.site)
+            if self.session.f == "delete":
+                await self.connection.delete(key, self.session)
+                return None
             if value is None:
                 return await self.connection.read(key, self.session)
             await self.connection.write(key, value, self.session)
@@ -79,9 +83,11 @@ class Workload:
     async def run_session(self, session: Session) -> None:
         """Alternates between one operation and the think time."""
         process = next(self.process_ids)
+        await asyncio.sleep(session.start_s)
         with closing(Client(self.cluster, session)) as client:
-            while self.elapsed_s() < self.duration_s:
+            while self.elapsed_s() < self.duration_s and client.done != session.count:
                 operation = await self.run_operation(client, process)
+                client.done += 1
                 self.operations.append(operation)
                 if operation.outcome != "ok":
                     client.close()
@@ -95,6 +101,8 @@ class Workload:
         session = client.session
         value = f"v{next(self.value_ids)}" if session.f == "write" else None
         key = session.key + value if value and session.key.endswith("-") else session.key
+        if session.keys:
+            key = f"{session.key}{client.done % session.keys}"
         event = {"process": process, "session": session.name, "f": session.f, "key": key}
         began_s = self.add_event(type="invoke", value=value, **event)
         try:

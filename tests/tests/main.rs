@@ -44,6 +44,7 @@ mod storage_planted;
 mod swarm;
 mod time_travel;
 mod transactions;
+mod unreachable_replicas;
 mod users_names;
 mod views;
 mod why;

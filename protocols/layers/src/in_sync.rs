@@ -188,17 +188,28 @@ impl Controller {
     }
 
     /// Returns whether the arbiter may see an event. It never sees a candidate that may not lead.
-    pub(super) fn admits(&mut self, input: &Input) -> bool {
+    ///
+    /// The arbiter appoints the longest log, but Kafka takes the first in-sync replica, however far
+    /// behind it is. The positions of in-sync replicas are therefore replaced by their ranks.
+    pub(super) fn admits(&mut self, input: &mut Input) -> bool {
         let Input::Message(
             from,
-            LowerMessage::SingleLeader(Either::Basic(Replication::LogEnd { epoch, .. })),
+            LowerMessage::SingleLeader(Either::Basic(Replication::LogEnd {
+                epoch,
+                last,
+                last_epoch,
+            })),
         ) = input
         else {
             return true;
         };
         self.answers = self.answers.max((epoch.0, 0));
         self.answers.1 |= u64::from(self.answers.0 == epoch.0) << from.0;
-        self.is_unclean || self.roster.members >> from.0 & 1 == 1
+        let is_in_sync = self.roster.members >> from.0 & 1 == 1;
+        if is_in_sync {
+            (*last_epoch, last.0) = (*epoch, u64::from(!from.0));
+        }
+        is_in_sync || self.is_unclean
     }
 
     /// Handles a proposal from the current leader. Its first one only asks for the set.

@@ -236,7 +236,8 @@ impl<P: Upper> Layered<P> {
                 member.on_input(input, &mut self.shared, cx)
             }
             Duty::Controller(seat, arbiter, controller) if seat.part == part => {
-                if controller.admits(&input) {
+                let mut input = input;
+                if controller.admits(&mut input) {
                     arbiter.handle(*seat, &config.layout, input, cx)?;
                 }
                 Ok(())

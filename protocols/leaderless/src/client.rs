@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use seedbed_ordered::SortedMap;
+use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_sim::{Halt, LocalInstant, NodeId, Outcome, Reason, RequestId, WallTime};
 
 use super::cells::Update;
@@ -15,6 +15,7 @@ use super::note::Note;
 use super::record::Record;
 use super::rings::{RingEpoch, Rings};
 use super::timestamps;
+use super::unreachable::CLOSED;
 use seedbed_base::inspect::{Inspect, Status};
 use seedbed_base::kv::{CausalContext, Level, Operation, Reply, Request};
 use seedbed_base::replication::calls::{Calls, OpenCall, StoredSize};
@@ -37,6 +38,8 @@ pub struct Client {
     /// The last timestamp that the client used. The next timestamp is always later, regardless of
     /// the clock.
     last_timestamp: WallTime,
+    /// The coordinators that have not answered, if the client makes a single attempt.
+    avoided: SortedSet<NodeId>,
 }
 
 /// A request and the coordinators that have been tried for it.
@@ -54,20 +57,33 @@ impl NodeRole<Node> for Client {
             calls: Calls::boot(cx.disk())?,
             coordinator: Coordinator::new(
                 &config.settings,
-                (config.clusters.of_site(config.site), RingEpoch::default()),
+                (&config.clusters, RingEpoch::default()),
                 config.site,
                 cx,
             ),
             actor: ActorId(cx.random().next_u64() as u32),
             counters: SortedMap::new(),
             last_timestamp: WallTime::from_nanos(0),
+            avoided: SortedSet::new(),
             rings: Arc::clone(config.clusters.of_site(config.site)),
             config: config.clone(),
         })
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) -> Handled {
+        self.coordinator.hear(from, &message, cx);
         let (call, result) = match message {
+            // The request did not reach a process, so it can go to another coordinator.
+            Message::Failed {
+                call,
+                reason: CLOSED,
+            } => {
+                self.avoid(&[from]);
+                if let Some(open) = self.calls.take_if(call, |it| it.retry.is_none()) {
+                    self.send(open, cx);
+                }
+                return Ok(());
+            }
             Message::Done {
                 call,
                 value,
@@ -105,6 +121,7 @@ impl NodeRole<Node> for Client {
             Timer::GiveUp(call) => {
                 if let Some(open) = self.calls.take(call) {
                     cx.note(Note::GaveUp { call });
+                    self.avoid(&open.details.tried);
                     self.reply(open, Outcome::Info(Reason::Timeout), cx);
                 }
             }
@@ -241,7 +258,20 @@ impl Client {
         let tried = &open.details.tried;
         let untried = |it: &&NodeId| !tried.contains(it);
         let near = |it: &&NodeId| settings.site_of(**it) == self.config.site;
-        let replicas = || ring.replicas(segment).iter().filter(untried);
+        if ring
+            .replicas(segment)
+            .iter()
+            .all(|it| self.avoided.contains(it))
+        {
+            self.avoided.clear();
+        }
+        let is_trusted = |it: &&NodeId| !self.avoided.contains(it);
+        let replicas = || {
+            ring.replicas(segment)
+                .iter()
+                .filter(untried)
+                .filter(is_trusted)
+        };
         let nearest = || replicas().filter(near).copied();
         let count = nearest().count() as u64;
         let drawn = (count > 0).then(|| cx.random().below(count));
@@ -252,8 +282,12 @@ impl Client {
         });
         let to = open
             .at
-            .or(drawn)
-            .or_else(|| ring.stand_ins(segment).find(|it| untried(&it)));
+            .filter(|it| untried(&it))
+            .or(drawn.filter(|_| open.at.is_none()))
+            .or_else(|| {
+                ring.stand_ins(segment)
+                    .find(|it| open.at.is_none() && untried(&it))
+            });
         let Some(to) = to else {
             self.calls.opens(open);
             return;
@@ -270,11 +304,18 @@ impl Client {
         let is_safe = !open.details.request.operation.updates_data_type();
         if let Some(after) = settings.retry_after
             && open.at.is_none()
+            && !self.config.clusters.extensions.single_attempt
             && (is_safe || settings.retry_updates)
         {
             open.retry = Some(cx.set_timer(after, Timer::Retry(open.call)));
         }
         self.calls.opens(open);
+    }
+
+    fn avoid(&mut self, coordinators: &[NodeId]) {
+        if self.config.clusters.extensions.single_attempt {
+            self.avoided.extend(coordinators.iter().copied());
+        }
     }
 
     fn retry(&mut self, call: Call, cx: &mut Cx<'_>) {

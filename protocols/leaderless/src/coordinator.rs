@@ -16,10 +16,11 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use seedbed_ordered::SortedSet;
+use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_sim::{LocalInstant, NodeId, Reason, Span, TimerHandle};
 
 use super::Cx;
+use super::clusters::Clusters;
 use super::config::{Conflicts, Hints, Planted, ReadRepair, Settings};
 use super::message::{Coordinate, Message, Timer};
 use super::note::Note;
@@ -147,6 +148,7 @@ impl Request {
 #[derive(Clone, Debug)]
 pub(super) struct Coordinator {
     pub(super) settings: Arc<Settings>,
+    pub(super) clusters: Arc<Clusters>,
     pub(super) rings: Arc<Rings>,
     /// The latest ring epoch known to this node.
     pub(super) epoch: RingEpoch,
@@ -156,6 +158,8 @@ pub(super) struct Coordinator {
     last_number: u64,
     /// The replicas that appear to be down. Requests do not wait for them.
     pub(super) down: SortedSet<NodeId>,
+    /// For each replica, the time of the first request since its last message.
+    pub(super) unanswered_since: SortedMap<NodeId, LocalInstant>,
     /// The latencies of recent reads, newest first. They are recorded only if needed.
     pub(super) latencies: VecDeque<Span>,
     /// The messages that this node has sent to itself.
@@ -177,13 +181,14 @@ pub(super) struct Finished {
 impl Coordinator {
     pub(super) fn new(
         settings: &Arc<Settings>,
-        (rings, epoch): (&Arc<Rings>, RingEpoch),
+        (clusters, epoch): (&Arc<Clusters>, RingEpoch),
         site: u32,
         cx: &mut Cx<'_>,
     ) -> Self {
         Self {
             settings: Arc::clone(settings),
-            rings: Arc::clone(rings),
+            clusters: Arc::clone(clusters),
+            rings: Arc::clone(clusters.of_site(site)),
             epoch,
             id: cx.node(),
             site,
@@ -191,6 +196,7 @@ impl Coordinator {
             // Responses to an earlier incarnation of this node must not match a new request.
             last_number: cx.random().next_u64() >> 1,
             down: SortedSet::new(),
+            unanswered_since: SortedMap::new(),
             latencies: VecDeque::new(),
             to_self: VecDeque::new(),
             finished: VecDeque::new(),
@@ -205,7 +211,10 @@ impl Coordinator {
     pub(super) fn can_be_met(&self, request: &Coordinate) -> bool {
         let (is_read, level) = (request.operation.is_read(), request.level);
         // For a write, other nodes can stand in for the replicas.
-        if self.down.is_empty() || !is_read && self.settings.counts_hints(level) {
+        if self.down.is_empty()
+            || self.degrades(is_read)
+            || !is_read && self.settings.counts_hints(level)
+        {
             return true;
         }
         let segment = self.rings.segment_of(request.operation.key());
@@ -216,11 +225,17 @@ impl Coordinator {
         })
     }
 
+    /// Returns how long the coordinator waits for the replicas.
+    pub(super) fn timeout(&self, is_read: bool) -> Span {
+        let of_reads = self.clusters.extensions.read_timeout.filter(|_| is_read);
+        of_reads.unwrap_or(self.settings.request_timeout)
+    }
+
     /// Sends a request to the replicas of its key.
     pub(super) fn begin(&mut self, task: Task, cx: &mut Cx<'_>) {
         self.last_number += 1;
         let number = self.last_number;
-        let expires = cx.set_timer(self.settings.request_timeout, Timer::Expire(number));
+        let expires = cx.set_timer(self.timeout(task.write.is_none()), Timer::Expire(number));
         let mut timers = Vec::new();
         let has_stand_ins = match task.write {
             Some(_) => self.settings.counts_hints(task.level),
@@ -327,6 +342,7 @@ impl Coordinator {
             sends_record: !self.settings.digests || asked.is_empty() || is_late,
             is_current: false,
         });
+        self.expect_answer(node, cx);
         // Requests do not wait for a replica that appears to be down, but still contact it in case
         // it has recovered.
         self.send_task(index, (node, replica), cx);
@@ -473,7 +489,11 @@ impl Coordinator {
             let is_counted = |it: &ContactedNode| (it.replica == replica) & counts(it);
             asked.iter().fold(false, |found, it| found | is_counted(it))
         };
+        let is_done = |replica: &NodeId| counts(*replica) || self.down.contains(replica);
         self.are_enough(index, counts)
+            || self.degrades(self.requests[index].task.write.is_none())
+                && self.replicas(index).iter().all(is_done)
+                && self.replicas(index).iter().any(|it| counts(*it))
     }
 
     /// Returns whether the replicas that satisfy `has_answered` are enough to meet a request's
@@ -554,11 +574,16 @@ impl Coordinator {
             return Finished::default();
         };
         let request = &self.requests[index];
-        let is_answered = request.stage == Stage::Answered;
-        let answer = (!is_answered).then(|| Answer {
-            caller: request.task.caller.clone(),
-            result: Err(Reason::Timeout),
-        });
+        let is_stored =
+            request.task.write.is_some() && request.asked.iter().any(|it| it.is_current);
+        let answer = match request.stage {
+            Stage::Answered => None,
+            _ if is_stored && self.degrades(false) => Some(self.answer(index)),
+            _ => Some(Answer {
+                caller: request.task.caller.clone(),
+                result: Err(Reason::Timeout),
+            }),
+        };
         let missed = self.finish(index, cx);
         Finished { answer, missed }
     }

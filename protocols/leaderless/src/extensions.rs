@@ -1,5 +1,5 @@
-//! Additional cluster settings: per-site replication factors, scheduled maintenance, and the source
-//! of timestamps.
+//! Additional cluster settings: per-site replication factors, scheduled maintenance, the source
+//! of timestamps, and the handling of [unreachable replicas](super::unreachable).
 
 use seedbed_sim::{NodeId, Span};
 
@@ -25,6 +25,20 @@ pub struct Extensions {
     pub cleanups: Vec<Maintenance>,
     /// The clock that timestamps writes under last-write-wins.
     pub timestamps: Timestamps,
+    /// How long a coordinator waits for the replicas of a read, if not as long as for a write.
+    pub read_timeout: Option<Span>,
+    /// Whether a read chooses at random among replicas that are equally near.
+    pub spread_reads: bool,
+    /// Whether clients send each request only once, and avoid a coordinator that has not answered.
+    pub single_attempt: bool,
+    /// Whether other nodes notice a crash through their connections.
+    pub crash_closes_connections: bool,
+    /// How long a replica may leave requests unanswered before a coordinator counts it as down.
+    pub down_after: Option<Span>,
+    /// Whether a read needs only the replicas that are not down.
+    pub degraded_reads: bool,
+    /// Whether a write needs only the replicas that are not down, or one replica at its timeout.
+    pub degraded_writes: bool,
 }
 
 /// A replication factor.

@@ -114,6 +114,7 @@ mod store;
 mod tests;
 mod timestamps;
 mod tombstones;
+mod unreachable;
 mod views;
 mod writes;
 

@@ -10,6 +10,7 @@ use super::replica::Replica;
 use seedbed_base::replication::node_role::{NodeRole, nodes};
 
 nodes! {
+    closing_message = super::unreachable::closing_message;
     /// A node that stores keys and coordinates requests.
     Replica,
     /// A node that sends requests.

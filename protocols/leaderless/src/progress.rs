@@ -123,15 +123,17 @@ impl Node {
         };
         let here = coordinator.site;
         let elsewhere = settings.sites.iter().find(|it| **it != here);
-        let overlap = if !overlaps(here, here) {
-            Overlap::NotGuaranteed
-        } else if elsewhere.is_some_and(|it| settings.cluster_per_site || !overlaps(here, *it)) {
-            Overlap::WithinSite
-        } else if settings.hints == Hints::Sloppy || settings.write == Level::Any {
-            Overlap::UnlessSloppy
-        } else {
-            Overlap::Always
-        };
+        let overlap =
+            if !overlaps(here, here) || coordinator.degrades(true) || coordinator.degrades(false) {
+                Overlap::NotGuaranteed
+            } else if elsewhere.is_some_and(|it| settings.cluster_per_site || !overlaps(here, *it))
+            {
+                Overlap::WithinSite
+            } else if settings.hints == Hints::Sloppy || settings.write == Level::Any {
+                Overlap::UnlessSloppy
+            } else {
+                Overlap::Always
+            };
         QuorumSizes {
             replicas: replicas.to_vec(),
             write: size(settings.write),

@@ -18,6 +18,7 @@ use std::borrow::Cow;
 
 use seedbed_ordered::SortSlice;
 use seedbed_sim::{NodeId, Span};
+use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::Cx;
 use super::config::{ReadsAsk, Speculation};
@@ -41,7 +42,7 @@ impl Coordinator {
         }
         let asked = request.asked.iter().map(|it| it.replica);
         let mut targets: Vec<NodeId> = asked.filter(|it| replicas.contains(it)).collect();
-        for replica in self.nearest_first(replicas.into_owned()) {
+        for replica in self.nearest_first(index) {
             if self.are_enough(index, |it| targets.contains(&it)) {
                 break;
             }
@@ -52,9 +53,14 @@ impl Coordinator {
         Cow::Owned(targets)
     }
 
-    /// Sorts replicas by preference, with this node first, then the replicas in its site, then the
+    /// Sorts a request's replicas by preference, with this node first, then the replicas in its site, then the
     /// others. Replicas that appear to be down come last.
-    fn nearest_first(&self, mut replicas: Vec<NodeId>) -> Vec<NodeId> {
+    fn nearest_first(&self, index: usize) -> Vec<NodeId> {
+        let mut replicas = self.replicas(index).into_owned();
+        if self.clusters.extensions.spread_reads {
+            let number = self.requests[index].number;
+            replicas.order_by_key(|it| xxh3_64_with_seed(&it.0.to_le_bytes(), number));
+        }
         replicas.order_by_key(|it| {
             let is_far = self.settings.site_of(*it) != self.site;
             (self.down.contains(it), *it != self.id, is_far)
@@ -74,7 +80,7 @@ impl Coordinator {
             Speculation::After(span) => span,
             Speculation::Percentile(per_mille) => self.percentile(per_mille).unwrap_or_else(|| {
                 // Cassandra also starts with half of its read timeout.
-                Span::from_nanos(self.settings.request_timeout.as_nanos() / 2)
+                Span::from_nanos(self.timeout(true).as_nanos() / 2)
             }),
         };
         let number = self.requests[index].number;
@@ -94,7 +100,7 @@ impl Coordinator {
     fn ask_one_more(&mut self, index: usize, cx: &mut Cx<'_>) {
         let asked = &self.requests[index].asked;
         let is_new = |it: &NodeId| !asked.iter().any(|asked| asked.replica == *it);
-        let nearest = self.nearest_first(self.replicas(index).into_owned());
+        let nearest = self.nearest_first(index);
         if let Some(replica) = nearest.into_iter().find(is_new) {
             self.requests[index].is_late = true;
             self.ask(index, (replica, replica), cx);

@@ -20,6 +20,7 @@ use super::record::Record;
 use super::rings::Rings;
 use super::store::{Receipt, Store};
 use super::tombstones::PendingRemoval;
+use super::unreachable::CLOSED;
 use seedbed_base::kv::{CausalContext, Operation};
 use seedbed_base::replication::node_role::NodeRole;
 use seedbed_crdt::versioning::ActorId;
@@ -72,7 +73,7 @@ impl NodeRole<Node> for Replica {
         let rings = clusters.of_site(site);
         let (store, found) = Store::open(storage, rings, cx.disk())?;
         let mut replica = Self {
-            coordinator: Coordinator::new(settings, (rings, found.epoch), site, cx),
+            coordinator: Coordinator::new(settings, (clusters, found.epoch), site, cx),
             id: cx.node(),
             actor: ActorId(0),
             next_peer: cx.node().0,
@@ -112,7 +113,10 @@ impl NodeRole<Node> for Replica {
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) -> Handled {
-        if !self.silent_since.is_empty() {
+        self.coordinator.hear(from, &message, cx);
+        if !self.silent_since.is_empty()
+            && !matches!(message, Message::Failed { reason: CLOSED, .. })
+        {
             self.silent_since.remove(&from);
         }
         self.receive(from, message, cx)?;

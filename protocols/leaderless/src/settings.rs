@@ -99,4 +99,23 @@ pub const EXTENSIONS: &[Setting<Extensions>] = settings! {
     /// whose clock stamps a write, with `last-write-wins`. `coordinator`: that of the node that
     /// coordinates it. `client`: that of the client, whichever node coordinates it
     timestamps: word(Timestamps::CATALOG);
+    /// how long a coordinator waits for the replicas of a read, instead of `request_timeout`
+    read_timeout: optional_duration();
+    /// whether a read with `reads_ask = "enough"` chooses at random among replicas that are equally
+    /// near, instead of in the order of the ring
+    spread_reads: flag();
+    /// whether clients send each request only once, instead of after each `retry_after`. They then
+    /// avoid a coordinator that has not answered, until all have failed them
+    single_attempt: flag();
+    /// whether a crash kills only the process, so that its machine closes its connections and
+    /// refuses new ones. `site-down` stays silent
+    crash_closes_connections: flag();
+    /// how long a replica may leave a coordinator's requests unanswered before it counts as down,
+    /// without gossip. A closed connection counts at once
+    down_after: optional_duration();
+    /// whether a read succeeds below its level, once all replicas that are not down have answered
+    degraded_reads: flag();
+    /// the same for a write, which also succeeds at its timeout if one replica has it. This is
+    /// CouchDB's answer 202
+    degraded_writes: flag();
 };

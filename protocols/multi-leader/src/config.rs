@@ -333,6 +333,8 @@ impl Settings {
 pub struct Extensions {
     /// See [`Nodes::evicting_after`]. Default: eviction is disabled.
     pub evict_after: Option<Span>,
+    /// See [`Nodes::with_revision_trees`].
+    pub revision_trees: bool,
 }
 
 impl Extensions {
@@ -356,6 +358,14 @@ impl Nodes {
     #[must_use]
     pub fn evicting_after(mut self, timeout: Span) -> Self {
         Arc::make_mut(&mut self.topology).evict_after = Some(timeout);
+        self
+    }
+
+    /// Keeps concurrent values as branches of a revision tree, and shows only the longest branch that
+    /// does not end in a deletion. It is meant for [`Conflicts::Siblings`].
+    #[must_use]
+    pub fn with_revision_trees(mut self) -> Self {
+        Arc::make_mut(&mut self.topology).has_revision_trees = true;
         self
     }
 

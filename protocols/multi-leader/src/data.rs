@@ -1,11 +1,12 @@
 //! Counters, sets and lists, which merge automatically. They are built on the types in [`crdt`].
 
 use bytes::{BufMut, Bytes, BytesMut};
-use seedbed_ordered::SortedMap;
+use seedbed_ordered::{SortSlice, SortedMap};
 use seedbed_sim::{NodeId, WallTime};
 
 use super::change::Stamp;
 use super::parts::{PartReader, push_number, push_part};
+use super::revisions::Leaf;
 use seedbed_base::kv::{Content, Operation};
 use seedbed_crdt::crdt::{self, DataType, Encode, Origin, Update, Value};
 use seedbed_crdt::versioning::{ActorId, HybridTimestamp};
@@ -35,9 +36,11 @@ enum Kind {
     Counter,
     Set,
     List,
+    /// The leaves of a [revision tree](super::revisions).
+    Revisions,
 }
 
-const KINDS: [Kind; 3] = [Kind::Counter, Kind::Set, Kind::List];
+const KINDS: [Kind; 4] = [Kind::Counter, Kind::Set, Kind::List, Kind::Revisions];
 
 /// The state of a key's data, or the delta of an update. Each kind of data merges independently, so
 /// one leader can use a key as a counter while another concurrently uses it as a set.
@@ -120,11 +123,41 @@ impl Data {
         }
     }
 
+    /// Returns the leaves of the revision tree in rising rank, so that the winner is last.
+    pub(super) fn leaves(&self) -> Vec<Leaf> {
+        let Some(crdt::Content::Elements(mut all)) =
+            self.values.get(&Kind::Revisions).map(Value::content)
+        else {
+            return Vec::new();
+        };
+        all.order();
+        all.into_iter().map(Leaf::decode).collect()
+    }
+
+    /// Extends the winning revision with a value or a deletion, and returns the delta.
+    pub(super) fn revise(mut self, value: Option<Bytes>, writer: Writer) -> Self {
+        let parent = self.leaves().pop();
+        let child = Leaf::new(parent.as_ref(), writer.leader, value);
+        let removal = parent.map(|it| Update::Remove(it.encode()));
+        let tree = self
+            .values
+            .entry(Kind::Revisions)
+            .or_insert_with(|| Value::new(DataType::AddWinsSet));
+        let mut delta = Self::default();
+        for update in removal.into_iter().chain([Update::Add(child.encode())]) {
+            let change = tree
+                .update(writer.origin(), &update)
+                .expect("a set takes both updates");
+            delta.merge_value(Kind::Revisions, &change);
+        }
+        delta
+    }
+
     /// Resets counters and removes elements where the data type allows it, and returns the delta.
     /// Concurrent updates are preserved.
     pub(super) fn empty(&mut self, writer: Writer) -> Self {
         let mut delta = Self::default();
-        for (kind, value) in &mut self.values {
+        for (kind, value) in self.values.iter_mut().filter(|it| *it.0 != Kind::Revisions) {
             let updates = match value.content() {
                 crdt::Content::Number(number) => {
                     let amount = u64::try_from(number.unsigned_abs()).unwrap_or(u64::MAX);
@@ -168,6 +201,9 @@ impl Data {
     /// Returns the content that clients read, or `None` if the data contains neither a counter nor
     /// any elements.
     pub(super) fn content(&self) -> Option<Content> {
+        if let Some(value) = self.leaves().pop().and_then(|it| it.value) {
+            return Some(Content::Value(value));
+        }
         let elements = |kind| match self.values.get(&kind)?.content() {
             crdt::Content::Elements(elements) if !elements.is_empty() => Some(elements),
             _ => None,

@@ -96,6 +96,7 @@ mod parts;
 mod record;
 mod replica;
 mod requests;
+mod revisions;
 mod settings;
 mod store;
 #[cfg(test)]

@@ -171,6 +171,10 @@ impl Conflict {
             Conflicts::LastWriteWins => "the last write wins",
             Conflicts::HighestReplica => "the leader listed last wins",
             Conflicts::Merge => "values are merged",
+            // Only a revision tree hides a sibling that has a value.
+            Conflicts::Siblings if self.discarded.iter().any(|it| it.value.is_some()) => {
+                "the longest history wins, and the others stay hidden"
+            }
             Conflicts::Siblings => "both stay until the next write",
             Conflicts::Edits => "texts are merged",
             Conflicts::Handler => "the handler decides",

@@ -19,6 +19,7 @@ use super::config::{Conflicts, HandlerRuns, Planted, Settings};
 use super::data::Data;
 use super::handler::Surroundings;
 use super::parts::{PartReader, push_number, push_part, push_vector};
+use super::revisions;
 use super::texts::{Text, Texts};
 use super::transform::Shared;
 use seedbed_base::kv::Content;
@@ -96,7 +97,12 @@ impl Record {
         here: Surroundings,
     ) -> Option<Conflict> {
         if let Update::Data(delta) | Update::Delete(Some(delta)) = &change.update {
+            let leaves = |it: &Self| it.data.as_ref().map_or_else(Vec::new, Data::leaves);
+            let before = leaves(self);
             self.merge_data(delta);
+            if let Some(conflict) = revisions::conflict(&before, &leaves(self), change) {
+                return Some(conflict);
+            }
         }
         if let Update::Edits(edits) = &change.update {
             self.apply_edits(edits, settings)

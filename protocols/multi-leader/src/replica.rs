@@ -257,6 +257,7 @@ impl Replica {
         }
         // Only updates that are merged need to read the existing record.
         let is_merged = written_value(&asked.operation).is_none()
+            || self.config.topology.has_revision_trees
             || self.config.settings.conflicts == Conflicts::Edits;
         let record = if is_merged {
             self.store.get(cx.disk(), &key)?
@@ -295,7 +296,8 @@ impl Replica {
             return Ok(Update::Edits(own.write(self.actor, &text)));
         }
         let is_delete = matches!(operation, Operation::Delete { .. });
-        if let Some(value) = written_value(operation) {
+        let has_trees = self.config.topology.has_revision_trees;
+        if let Some(value) = written_value(operation).filter(|_| !has_trees) {
             return Ok(Update::Put(value.clone()));
         }
         let writer = Writer {
@@ -306,6 +308,15 @@ impl Replica {
             sets: settings.sets,
         };
         let mut data = record.data().cloned();
+        let value = written_value(operation).cloned();
+        let is_live = || {
+            data.as_ref()
+                .and_then(|it| it.leaves().pop()?.value)
+                .is_some()
+        };
+        if value.is_some() || is_delete && is_live() {
+            return Ok(Update::Data(data.unwrap_or_default().revise(value, writer)));
+        }
         if is_delete {
             return Ok(Update::Delete(data.as_mut().map(|data| data.empty(writer))));
         }

@@ -86,4 +86,8 @@ pub const EXTENSIONS: &[Setting<Extensions>] = settings! {
     /// how long a leader may be silent before a majority of the leaders continues without it, with
     /// synchronous detection. If unset, writes fail while any leader is unreachable
     evict_after: optional_duration();
+    /// with `conflicts = "siblings"`: clients see only the value with the longest history, and a
+    /// write replaces only that one, as in CouchDB. Any value beats a deletion, so deleting the winner
+    /// shows the next one
+    revision_trees: flag();
 };

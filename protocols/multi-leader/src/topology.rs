@@ -69,6 +69,8 @@ pub struct Topology {
     /// How long a leader may be unresponsive before the others continue without it, or `None` if
     /// leaders are never evicted.
     pub(super) evict_after: Option<Span>,
+    /// Whether values are stored in [revision trees](super::revisions).
+    pub(super) has_revision_trees: bool,
 }
 
 type Links = DiGraph<(), ()>;
@@ -147,6 +149,7 @@ impl Topology {
         Self {
             stages,
             evict_after: None,
+            has_revision_trees: false,
         }
     }
 

@@ -17,6 +17,13 @@ impl Replica {
     /// every replica does so, because a leader that has lost its disk does not know that it led.
     pub(super) fn announce_start(&mut self, cx: &mut Cx<'_>) {
         let extensions = &self.core.extensions;
+        if let Some(member) = self
+            .member
+            .as_mut()
+            .filter(|_| extensions.restart_keeps_role)
+        {
+            member.awaits_demotion = member.reign().voted_for() == Some(cx.node());
+        }
         match self.core.config.arbiter() {
             Some(_) if extensions.arbiter_quorum.is_some() => {
                 for arbiter in &extensions.arbiters {
@@ -33,6 +40,12 @@ impl Replica {
     /// Returns whether this replica leads until an arbiter demotes it, whatever other replicas say.
     pub(super) fn ignores_other_leaders(&self) -> bool {
         self.core.extensions.demote_after.is_some() && matches!(self.role, Role::Leader(_))
+            || self.awaits_demotion()
+    }
+
+    /// Returns whether this replica led before it restarted, and no arbiter has deposed it since.
+    pub(super) fn awaits_demotion(&self) -> bool {
+        self.member.as_ref().is_some_and(|it| it.awaits_demotion)
     }
 
     /// Notifies the arbiter that this replica is no longer the leader, if the replica was leading
@@ -76,6 +89,7 @@ impl Replica {
         // A replica that led in this epoch before crashing is not queried again, but a delayed
         // query may still arrive.
         let member = self.member.as_mut().expect("only members are asked");
+        member.awaits_demotion = false;
         let has_led = member.reign().voted_for().is_some();
         if let Role::Unled(unled) = &mut self.role {
             unled.is_candidate = !has_led;
@@ -86,7 +100,17 @@ impl Replica {
             last: log.written(),
             last_epoch: log.last_epoch(),
         };
-        cx.send(arbiter, end);
+        let disconnected = member.disconnected_for(&self.core, cx);
+        if self
+            .core
+            .extensions
+            .disconnected_max
+            .is_some_and(|max| disconnected > max)
+        {
+            cx.send_extra(arbiter, ExtraMessage::Disconnected(disconnected, end));
+        } else {
+            cx.send(arbiter, end);
+        }
         Ok(())
     }
 

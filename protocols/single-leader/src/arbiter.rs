@@ -117,6 +117,7 @@ use super::config::ArbiterConfig;
 use super::detector::Detector;
 use super::extended::ExtraMessage;
 use super::host::Handlers;
+use super::in_sync::{Roster, RosterFile};
 use super::message::{Message, Timer};
 use super::note::Note;
 use super::planted::Planted;
@@ -138,6 +139,7 @@ pub struct Arbiter {
     /// The current epoch and the leader appointed for it.
     pub(super) reign: Reign,
     appointments: Appointments,
+    in_sync: Option<RosterFile>,
     task: Task,
     detector: Detector,
     timer: Option<TimerHandle>,
@@ -185,6 +187,10 @@ impl Handlers for Arbiter {
             task: Task::asks(None),
             appointments: Appointments::boot(reign.epoch(), reign.voted_for()),
             reign,
+            in_sync: extensions
+                .in_sync
+                .then(|| RosterFile::open(cx.disk()))
+                .transpose()?,
             detector: Detector::new(
                 config.arbitration.timeout,
                 config.settings.phi,
@@ -264,6 +270,17 @@ impl Handlers for Arbiter {
                 self.on_alive(from, (epoch, acknowledged), cx);
                 if epoch == self.reign.epoch() {
                     cx.send_extra(from, ExtraMessage::Renewed(sent_at));
+                }
+                Ok(())
+            }
+            ExtraMessage::InSync(roster) => {
+                if roster.epoch == self.reign.epoch() {
+                    let file = self
+                        .in_sync
+                        .as_mut()
+                        .expect("all nodes have the same settings");
+                    file.record(cx.disk(), roster.clone())?;
+                    cx.send_extra(from, ExtraMessage::InSyncOk(roster));
                 }
                 Ok(())
             }
@@ -462,9 +479,14 @@ impl Arbiter {
             (None, Planted::AppointWhoAnswersFirst) if !ends.is_empty() => {
                 Ok(*ends.keys().next().expect("one has answered"))
             }
-            _ => self
-                .appointments
-                .candidate(&self.config, &self.extensions, ends),
+            _ => {
+                let roster = self.in_sync.as_ref().and_then(|it| it.current.as_ref());
+                let eligible = roster.map_or_else(|| Ok(ends.clone()), |it| it.candidates(ends));
+                eligible.and_then(|it| {
+                    self.appointments
+                        .candidate(&self.config, &self.extensions, &it)
+                })
+            }
         };
         let leader = match candidate {
             Ok(leader) => leader,
@@ -475,6 +497,14 @@ impl Arbiter {
         };
         let epoch = self.reign.epoch();
         self.appointments.add(epoch, leader);
+        if let Some(file) = &mut self.in_sync {
+            let settings = &self.config.settings;
+            let wait = settings.acknowledgement_under(leader).wait;
+            file.record(
+                cx.disk(),
+                Roster::first(epoch, leader, &wait, &settings.replicas),
+            )?;
+        }
         if self.config.settings.planted != Planted::ForgetAppointments {
             self.reign.adopt(cx.disk(), epoch, Some(leader))?;
         }

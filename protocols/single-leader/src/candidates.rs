@@ -26,6 +26,7 @@
 //!   [allowed](super::Arbitration::lag_max). An operator must then decide how much data loss is
 //!   acceptable. Nothing is lost while the arbiter waits for that decision or for the old leader to
 //!   return.
+//! - A replica that is not [in sync](super::in_sync), if the leader keeps such a set.
 
 use std::fmt::Display;
 
@@ -80,6 +81,8 @@ pub(super) enum Vacancy {
         /// The acknowledgement mode, such as `any 1`.
         mode: String,
     },
+    /// Too few of the replicas that are in sync have responded.
+    NobodyInSync { silent: Vec<NodeId> },
     /// None of the replicas that have responded is allowed to lead.
     NobodyMayLead { answered: usize },
     /// A replica that must not lead may have an acknowledged write that the candidate lacks.
@@ -137,7 +140,8 @@ impl Appointments {
         extensions: &Extensions,
         ends: &LogEnds,
     ) -> Result<NodeId, Vacancy> {
-        let is_careful = !extensions.promote_any;
+        // With a set of in-sync followers, `ends` holds only replicas that are safe to promote.
+        let is_careful = !extensions.promote_any && !extensions.in_sync;
         let replicas = &config.replicas;
         let wanted = if is_careful {
             replicas.len().div_ceil(2)
@@ -279,7 +283,9 @@ impl Vacancy {
     /// prevents a leader from being appointed.
     pub(super) fn needs_people(&self) -> bool {
         match self {
-            Self::MayBeCutOff { .. } | Self::MayLackWrites { .. } => false,
+            Self::MayBeCutOff { .. } | Self::MayLackWrites { .. } | Self::NobodyInSync { .. } => {
+                false
+            }
             Self::NobodyMayLead { .. } | Self::MustNotLead { .. } | Self::TooFarBehind { .. } => {
                 true
             }
@@ -313,6 +319,13 @@ impl Vacancy {
                 };
                 format!(
                     "{of}, but with `{mode}` it needs {wanted} to be sure of every acknowledged write"
+                )
+            }
+            Self::NobodyInSync { silent } => {
+                let names = Vec::from_iter(silent.iter().map(|it| name(*it).to_string()));
+                format!(
+                    "only a replica that was in sync may lead, and there is no answer from {}",
+                    names.join(" or ")
                 )
             }
             Self::NobodyMayLead { answered: 1 } => {

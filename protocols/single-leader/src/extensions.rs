@@ -50,9 +50,31 @@ pub struct Extensions {
     pub demote_after: Option<Span>,
     /// Whether each arbiter shares a replica's side of every partition.
     pub arbiters_beside_replicas: bool,
+    /// Whether the leader keeps a set of in-sync followers, the only ones that may be promoted.
+    pub in_sync: bool,
+    /// The size of that set below which nothing is committed.
+    pub min_in_sync: Option<u32>,
+    /// The longest time without a leader after which a replica may still be promoted.
+    pub disconnected_max: Option<Span>,
+    /// The time for which an arbiter that would replace the leader waits for votes.
+    pub vote_timeout: Option<Span>,
+    /// Whether a leader that restarts after it was replaced follows nobody until it is demoted.
+    pub restart_keeps_role: bool,
+    /// Whether a new leader applies its backlog before it serves requests.
+    pub promote_after_backlog: bool,
+    /// Whether the arbiters are voters without data.
+    pub arbiters_vote: bool,
+    /// The time for which followers get nothing after a restart at either end.
+    pub resync_takes: Option<Span>,
+    /// Whether a leader sends no heartbeats while its disk is stalled.
+    pub heartbeats_need_disk: bool,
+    /// Whether a volatile log survives a crash that kills only the process.
+    pub kills_keep_log: bool,
+    /// The fewest new entries for which a volatile log is saved.
+    pub save_entries: Option<u32>,
     /// The planned changes of voters, in chronological order.
     pub membership: Vec<VoterChange>,
-    /// The nodes of all arbiters, if there is an `arbiter_quorum`.
+    /// The nodes of all arbiters.
     pub arbiters: Vec<NodeId>,
     /// Whether the network may duplicate a request. If so, a refusal does not prove that a write
     /// had no effect.
@@ -96,6 +118,15 @@ impl Extensions {
     /// Returns whether clients learn the leader from the arbiters.
     pub(super) fn asks_arbiters(&self) -> bool {
         self.single_attempt && self.arbiter_quorum.is_some()
+    }
+
+    /// Returns the voters without data.
+    pub(super) fn witnesses(&self) -> &[NodeId] {
+        if self.arbiters_vote {
+            &self.arbiters
+        } else {
+            &[]
+        }
     }
 
     /// Returns those of `replicas` that vote after the first `changes` changes of membership.
@@ -174,6 +205,41 @@ pub const EXTENSIONS: &[Setting<Extensions>] = settings! {
     /// whether the first arbiter shares the first replica's side of every partition, the second
     /// that of the second, and so on
     arbiters_beside_replicas: flag();
+    /// whether the leader keeps a set of in-sync followers, which the arbiter records. Writes wait
+    /// only for these, and only these may be promoted. With `wait = "first"` the set has `count`
+    /// members, and otherwise all that have caught up. The leader replaces disconnected members
+    /// whenever it reports to the arbiter
+    in_sync: flag();
+    /// with `in_sync`: the fewest followers in the set with which writes are acknowledged. Without
+    /// it, a leader that has lost them all continues alone, and nobody can replace it
+    min_in_sync: optional_number(1..=1000);
+    /// with an `arbiter_quorum`: no replica is promoted if it had been disconnected for longer than
+    /// this when the arbiter found the leader silent
+    disconnected_max: optional_duration();
+    /// with an `arbiter_quorum`: how long an arbiter that would replace the leader waits for votes,
+    /// instead of four reports. Late votes replace even a leader that answers again
+    vote_timeout: optional_duration();
+    /// with `demote_after`: whether a leader that restarts after it was replaced follows nobody until
+    /// an arbiter demotes it. It takes no writes meanwhile
+    restart_keeps_role: flag();
+    /// whether a new leader serves nothing until it has applied its backlog, at the mean rate of its
+    /// `apply` settings. Otherwise that takes no time
+    promote_after_backlog: flag();
+    /// with an `election`: each arbiter is a voter without data, and appoints nobody. It grants no
+    /// vote within its `timeout` of a heartbeat. A `majority` acknowledgement needs as many replicas
+    /// as make a majority of all voters, or all replicas if there are fewer
+    arbiters_vote: flag();
+    /// how long a follower must wait for the log after it or its leader has restarted, as for a full
+    /// copy. A follower's restart is noticed only with `crash_closes_connections`
+    resync_takes: optional_duration();
+    /// whether a leader sends no heartbeats while a sync of its log is overdue, so that a stalled
+    /// disk leads to a failover
+    heartbeats_need_disk: flag();
+    /// whether a `volatile_log` survives a crash that kills only the process, as a file's unsynced
+    /// pages do. Needs `crash_closes_connections`
+    kills_keep_log: flag();
+    /// with `save_every`: the log is saved only if it has at least this many new entries
+    save_entries: optional_number(1..=2_147_483_647);
     /// planned changes of the voters, each of which adds or removes one. A replica without a vote
     /// still receives the log. Needs an `election` and `majority` acknowledgement
     membership: structured("none");

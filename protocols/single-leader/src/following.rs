@@ -94,6 +94,7 @@ impl Replica {
     fn follow(&mut self, leader: NodeId, epoch: Epoch, cx: &mut Cx<'_>) {
         self.leave(epoch, cx);
         cx.note(Note::Follows { leader, epoch });
+        self.core.has_followed = true;
         self.role = Role::Follower(Follower::join(&self.core, leader, cx));
         self.redirect_kept(leader, cx);
     }

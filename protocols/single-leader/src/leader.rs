@@ -1,16 +1,19 @@
 //! The leader, which accepts writes, makes them durable in groups, and acknowledges and ships them.
 //! [`followers`] handles messages from followers.
 
+mod backlog;
 mod contact;
 mod followers;
 mod reports;
+mod standbys;
 
 use std::sync::Arc;
 
 use bytes::Bytes;
 use seedbed_sim::{Halt, LocalInstant, NodeId, Reason, Span, TimerHandle};
 
-use super::acknowledgement::{CommitPoint, Confirmed, UNACKNOWLEDGED_MAX};
+use self::standbys::Standbys;
+use super::acknowledgement::{CommitPoint, Confirmed, UNACKNOWLEDGED_MAX, Wait};
 use super::cascade::dismiss_guests;
 use super::commits::Commits;
 use super::conditional;
@@ -20,12 +23,12 @@ use super::long_reads::CancelScope;
 use super::message::{Message, Timer};
 use super::note::Note;
 use super::planted::Planted;
-use super::progress::{FollowerKind, FollowerProgress};
+use super::progress::{FollowerKind, FollowerProgress, Resync};
 use super::reads::Rounds;
 use super::replica_core::Core;
 use super::retention::Slots;
 use super::{Cx, Handled};
-use seedbed_base::replication::log::{LogIndex, Proposal};
+use seedbed_base::replication::log::{Epoch, LogIndex, Proposal};
 use seedbed_base::replication::state::{self, Standing};
 use seedbed_storage::SnapshotId;
 
@@ -56,6 +59,11 @@ pub(super) struct Leader {
     renewed_at: LocalInstant,
     /// Whether the last write was refused for lack of followers.
     is_refusing: bool,
+    standbys: Option<Box<Standbys>>,
+    /// Whether the leader is still applying the entries that it had received as a follower.
+    has_backlog: bool,
+    /// The end of the log at the last heartbeat.
+    written_at_heartbeat: LogIndex,
 }
 
 impl Leader {
@@ -79,6 +87,9 @@ impl Leader {
             heartbeat_at: now,
             renewed_at: now,
             is_refusing: false,
+            standbys: None,
+            has_backlog: false,
+            written_at_heartbeat: LogIndex::ZERO,
         };
         leader.start(core, cx);
         leader
@@ -100,12 +111,23 @@ impl Leader {
         let reign = core.log.append(cx.disk(), epoch, first)?;
         core.log.begin_sync(cx.disk())?;
         let now = cx.clock();
-        let progress = |node: &NodeId| FollowerProgress::not_joined(*node, now);
+        let has_restarted = !core.has_followed && epoch > Epoch::default().next();
+        let witnesses = core.extensions.witnesses();
+        let progress = |node: &NodeId| {
+            let mut progress = FollowerProgress::not_joined(*node, now);
+            if witnesses.contains(node) {
+                progress.kind = FollowerKind::Witness;
+            } else if has_restarted {
+                progress.resync = Resync::Needed;
+            }
+            progress
+        };
+        let replicas = Vec::from_iter(peers.iter().copied().filter(|it| !witnesses.contains(it)));
         let outside = FollowerProgress::outside_store(core, now);
         let mut leader = Self {
             followers: peers.iter().map(progress).chain(outside).collect(),
             commits: Commits::elected(core, reign, cx),
-            slots: Slots::boot(core, peers),
+            slots: Slots::boot(core, &replicas),
             copies: Copies::default(),
             answered: reign,
             reign,
@@ -115,6 +137,9 @@ impl Leader {
             heartbeat_at: now,
             renewed_at: now,
             is_refusing: false,
+            standbys: Standbys::new(core),
+            has_backlog: backlog::begin(core, cx),
+            written_at_heartbeat: LogIndex::ZERO,
         };
         leader.start(core, cx);
         Ok(leader)
@@ -213,7 +238,7 @@ impl Leader {
                 .respond(client, Message::Refused { call, reason }, cx);
             return Ok(());
         }
-        if self.lacks_followers(core, cx) {
+        if self.has_backlog || self.lacks_followers(core, cx) {
             let reason = Reason::Unavailable;
             core.forwarding
                 .respond(client, Message::Refused { call, reason }, cx);
@@ -255,6 +280,17 @@ impl Leader {
 
     /// Applies and acknowledges all eligible entries.
     fn advance(&mut self, core: &mut Core, cx: &mut Cx<'_>) -> Handled {
+        if self
+            .standbys
+            .as_ref()
+            .is_some_and(|it| it.needs_review(core))
+        {
+            self.review_standbys(core, cx);
+        }
+        self.propose_standbys(core, cx);
+        if self.has_backlog {
+            return Ok(());
+        }
         let durable = core.log.durable();
         let confirmed = self.confirmed(core, durable, cx.clock(), |it| it.confirmed);
         // Replicating entries from past epochs does not commit them until an entry from this epoch
@@ -326,6 +362,9 @@ impl Leader {
             let position = |node| self.progress(node).map_or(durable, &reached);
             return core.voters.reached_by_majority(position).min(durable);
         }
+        if let Some(position) = self.reached_by_standbys(core, &reached) {
+            return position;
+        }
         let silence = core.follower_timeout();
         let of = |follower: &FollowerProgress| Confirmed {
             node: follower.node,
@@ -333,6 +372,14 @@ impl Leader {
             is_connected: follower.is_connected(now, silence),
         };
         let wait = &core.config.acknowledgement.wait;
+        if *wait == Wait::Majority && core.extensions.arbiters_vote {
+            let replicas: Arc<[NodeId]> = self.members().map(|it| it.node).collect();
+            let voters = 1 + replicas.len() + core.extensions.arbiters.len();
+            return match replicas.len().min(voters / 2) {
+                0 => durable,
+                count => Wait::Any(count, replicas).confirmed(self.members().map(of), durable),
+            };
+        }
         wait.confirmed(self.members().map(of), durable)
     }
 
@@ -368,6 +415,15 @@ impl Leader {
     /// the next heartbeat.
     fn send_heartbeats(&mut self, core: &Core, next_in: Span, cx: &mut Cx<'_>) {
         self.heartbeat_at = cx.clock();
+        let overdue = std::mem::replace(&mut self.written_at_heartbeat, core.log.written());
+        // The first heartbeat comes at once, so the one after it may be too early to judge by.
+        if core.extensions.heartbeats_need_disk
+            && core.log.durable() < overdue
+            && overdue > self.reign
+        {
+            self.heartbeat = Some(cx.set_timer(next_in, Timer::Heartbeat));
+            return;
+        }
         // Skipping a heartbeat can double a follower's silence, which a short timeout would mistake
         // for a failure.
         let skips = core
@@ -395,6 +451,17 @@ impl Leader {
 
     /// Returns a short status line.
     pub(super) fn doing(&self, core: &Core) -> String {
+        if self.has_backlog {
+            return "applies its backlog".to_owned();
+        } else if self.is_refusing {
+            return "refuses writes, because too few followers are connected".to_owned();
+        } else if self
+            .standbys
+            .as_ref()
+            .is_some_and(|it| it.is_too_small(core))
+        {
+            return "has too few followers in sync".to_owned();
+        }
         let doing = self.commits.doing(core.log.durable());
         if !doing.is_empty() {
             return doing;

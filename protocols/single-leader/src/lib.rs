@@ -184,6 +184,7 @@ mod following;
 mod forwarding;
 pub mod handover;
 mod host;
+mod in_sync;
 mod known_positions;
 mod leader;
 pub mod long_reads;
@@ -214,6 +215,7 @@ mod token_store;
 mod volatile;
 mod voters;
 mod waiting;
+mod witness;
 
 pub use acknowledgement::{Acknowledgement, CommitPoint, Level, Wait};
 pub use apply::Apply;

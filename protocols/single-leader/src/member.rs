@@ -15,6 +15,7 @@ use super::host::random_span;
 use super::message::Timer;
 use super::options::Reads;
 use super::reign::Reign;
+use super::replica_core::Core;
 use seedbed_base::replication::log::Epoch;
 
 /// The additional state of a replica in a group that elects its leader.
@@ -31,6 +32,10 @@ pub(super) struct Member {
     /// The time at which the member last heard from a leader or had a reason to wait for one. This
     /// is `None` if the member is the first to stand for election in a new group.
     heard_at: Option<LocalInstant>,
+    /// The time at which the leader's connection closed, unless a leader has been heard from since.
+    pub(super) closed_at: Option<LocalInstant>,
+    /// See [`Extensions::restart_keeps_role`].
+    pub(super) awaits_demotion: bool,
     /// The time at which the member last confirmed that it follows its leader, or may have done so
     /// before a crash. This is used only with leader leases.
     lease_granted_at: Option<LocalInstant>,
@@ -85,7 +90,13 @@ impl Member {
         let has_leases = config.settings.reads == Reads::Lease;
         let may_have_given = has_leases && !is_new;
         Ok(Self {
-            peers: Arc::clone(peers),
+            peers: peers
+                .iter()
+                .chain(extensions.witnesses())
+                .copied()
+                .collect(),
+            closed_at: None,
+            awaits_demotion: false,
             timeout,
             detector: Detector::new(
                 timeout.unwrap_or_default(),
@@ -116,7 +127,15 @@ impl Member {
 
     pub(super) fn hears(&mut self, cx: &Cx<'_>) {
         self.heard_at = Some(cx.clock());
+        self.closed_at = None;
         self.pre_votes.clear();
+    }
+
+    /// Returns the time since the connection to the last leader closed or timed out.
+    pub(super) fn disconnected_for(&self, core: &Core, cx: &Cx<'_>) -> Span {
+        let timed_out = self.heard_at.map(|at| at + core.follower_timeout());
+        let since = self.closed_at.into_iter().chain(timed_out).min();
+        since.map_or(Span::ZERO, |at| cx.clock().since(at))
     }
 
     /// Records another message from the current leader. Intervals shorter than the heartbeat

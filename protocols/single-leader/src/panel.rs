@@ -76,6 +76,18 @@ struct Watch {
     /// The time of this arbiter's last vote, plus a random delay that separates the next attempts.
     voted_at: Option<LocalInstant>,
     attempt: Option<Attempt>,
+    /// The reason why the silent leader has not been replaced, once that is overdue.
+    obstacle: Option<Obstacle>,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Obstacle {
+    /// Only this many arbiters find the leader silent.
+    Quorum(usize),
+    /// The last attempt got only this many votes.
+    Votes(usize),
+    NoCandidate,
+    Disconnected,
 }
 
 /// This arbiter's attempt to appoint a leader.
@@ -84,6 +96,8 @@ struct Attempt {
     epoch: Epoch,
     candidates: Vec<NodeId>,
     stage: Stage,
+    /// Whether a candidate was dropped, because it had been disconnected for too long.
+    has_dropped: bool,
     deadline: LocalInstant,
 }
 
@@ -200,6 +214,12 @@ impl Handlers for PanelArbiter {
                     cx.send(from, Message::Outdated { epoch: known });
                 }
             }
+            ExtraMessage::Disconnected(time, end) => {
+                if self.drops_candidate(from, time, cx) {
+                    return Ok(());
+                }
+                self.on_message(from, end, cx)?;
+            }
             ExtraMessage::FindLeader(call) => {
                 cx.send_extra(from, ExtraMessage::LeaderIs(call, watch.leader));
             }
@@ -217,6 +237,14 @@ impl Handlers for PanelArbiter {
         let silent = self.silence(cx) >= self.config.arbitration.timeout;
         if silent && (self.watch.suspecting.insert(cx.node()) || is_ping_due) {
             self.broadcast(&ExtraMessage::Suspect(self.watch.epoch), cx);
+        }
+        let count = self.watch.suspecting.len();
+        if self.silence(cx) >= self.config.arbitration.timeout + self.patience() {
+            if let Some(Stage::Voting(votes)) = self.watch.attempt.as_ref().map(|it| &it.stage) {
+                self.watch.obstacle = Some(Obstacle::Votes(votes.len()));
+            } else if count < self.quorum() {
+                self.watch.obstacle = Some(Obstacle::Quorum(count));
+            }
         }
         self.handle_rivals(cx);
         if self.watch.attempt.is_some() {
@@ -244,10 +272,23 @@ impl Inspect for PanelArbiter {
     }
 
     fn seeking(&self, _: &dyn Fn(NodeId) -> String) -> Option<Seeking> {
-        let epoch = self.watch.attempt.as_ref()?.epoch.0;
-        Some(Seeking {
-            epoch,
-            waits_for: None,
+        let all = self.extensions.arbiters.len();
+        let waits_for = self.watch.obstacle.map(|it| match it {
+            Obstacle::Quorum(count) => format!(
+                "the leader is silent for {count} of the {all} arbiters, but the quorum is {}",
+                self.quorum()
+            ),
+            Obstacle::Votes(count) => format!(
+                "it needs the votes of {} of the {all} arbiters, and its last attempt got {count}",
+                self.votes_needed()
+            ),
+            Obstacle::NoCandidate => "no replica that may lead has answered".to_owned(),
+            Obstacle::Disconnected => "the replicas have been disconnected for too long".to_owned(),
+        });
+        let attempt = self.watch.attempt.as_ref();
+        (attempt.is_some() || waits_for.is_some()).then(|| Seeking {
+            epoch: attempt.map_or(self.watch.epoch.next(), |it| it.epoch).0,
+            waits_for,
         })
     }
 }
@@ -265,7 +306,27 @@ impl PanelArbiter {
             .expect("a panel has a quorum") as usize
     }
 
-    /// Returns how long the arbiter waits for votes, and by default for positions.
+    fn votes_needed(&self) -> usize {
+        (self.extensions.arbiters.len() / 2 + 1).max(self.quorum())
+    }
+
+    /// Drops a replica from the failover if it had been disconnected for too long when the leader was
+    /// found silent, and returns whether it did.
+    fn drops_candidate(&mut self, replica: NodeId, disconnected: Span, cx: &Cx<'_>) -> bool {
+        let since_found = self
+            .silence(cx)
+            .saturating_sub(self.config.arbitration.timeout);
+        let limit = self.extensions.disconnected_max.map(|it| it + since_found);
+        let is_dropped =
+            !self.watch.suspecting.is_empty() && limit.is_some_and(|it| disconnected > it);
+        if let Some(attempt) = self.watch.attempt.as_mut().filter(|_| is_dropped) {
+            attempt.candidates.retain(|it| *it != replica);
+            attempt.has_dropped = true;
+        }
+        is_dropped
+    }
+
+    /// Returns how long the arbiter waits for votes and positions by default.
     fn patience(&self) -> Span {
         silence_max(self.period())
     }
@@ -306,7 +367,7 @@ impl PanelArbiter {
         let watch = &mut self.watch;
         let is_leader = from == watch.leader;
         if is_leader {
-            watch.unanswered_since = None;
+            (watch.unanswered_since, watch.obstacle) = (None, None);
             watch.suspecting.clear();
         }
         let is_own_choice =
@@ -406,11 +467,14 @@ impl PanelArbiter {
         let (epoch, after) = (self.reign.epoch().next(), self.watch.epoch);
         self.vote(epoch, cx.node(), cx)?;
         self.broadcast(&ExtraMessage::Nominate { epoch, after }, cx);
+        let is_failover = !self.watch.suspecting.is_empty();
+        let patience = self.extensions.vote_timeout.filter(|_| is_failover);
         self.watch.attempt = Some(Attempt {
             epoch,
             candidates,
             stage: Stage::Voting(SortedSet::from([cx.node()])),
-            deadline: cx.clock() + self.patience(),
+            has_dropped: false,
+            deadline: cx.clock() + patience.unwrap_or(self.patience()),
         });
         Ok(())
     }
@@ -423,7 +487,7 @@ impl PanelArbiter {
 
     /// Moves the attempt on to its next stage, if it has enough responses or has timed out.
     fn continue_attempt(&mut self, cx: &mut Cx<'_>) {
-        let votes_needed = (self.extensions.arbiters.len() / 2 + 1).max(self.quorum());
+        let votes_needed = self.votes_needed();
         let patience = self.extensions.candidate_timeout.unwrap_or(self.patience());
         let Some(attempt) = &mut self.watch.attempt else {
             return;
@@ -446,7 +510,14 @@ impl PanelArbiter {
             Stage::Voting(_) if is_overdue => None,
             _ => return,
         };
+        let obstacle = match &attempt.stage {
+            Stage::Voting(votes) => Obstacle::Votes(votes.len()),
+            Stage::Asking(_) if attempt.has_dropped => Obstacle::Disconnected,
+            Stage::Asking(_) => Obstacle::NoCandidate,
+        };
         self.watch.attempt = None;
+        self.watch.obstacle =
+            Some(obstacle).filter(|_| chosen.is_none() && !self.watch.suspecting.is_empty());
         let Some(leader) = chosen else {
             return cx.note_extra(ExtraNote::FailoverFailed);
         };

@@ -21,6 +21,17 @@ pub(super) enum FollowerKind {
     /// An external store. It receives only acknowledged entries, and users receive their responses
     /// once it has them.
     OutsideStore,
+    /// A [voter without data](super::witness), which gets only heartbeats.
+    Witness,
+}
+
+/// Whether a follower must wait for [`resync_takes`](super::Extensions::resync_takes).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Resync {
+    NotNeeded,
+    /// The wait begins when the follower asks to join.
+    Needed,
+    Until(LocalInstant),
 }
 
 /// The known state of one follower, or the assumed state until the follower responds.
@@ -46,6 +57,7 @@ pub(super) struct FollowerProgress {
     pub(super) heard_at: LocalInstant,
     /// Whether the follower's connection has closed since that message.
     pub(super) is_closed: bool,
+    pub(super) resync: Resync,
     /// The batches that have been sent but not acknowledged, oldest first.
     in_flight: VecDeque<Batch>,
     in_flight_bytes: u64,
@@ -72,6 +84,7 @@ impl FollowerProgress {
             applied: LogIndex::ZERO,
             heard_at: now,
             is_closed: false,
+            resync: Resync::NotNeeded,
             in_flight: VecDeque::new(),
             in_flight_bytes: 0,
         }
@@ -219,7 +232,7 @@ impl FollowerProgress {
         }
         let end = match self.kind {
             FollowerKind::OutsideStore => core.log.durable().min(committed),
-            FollowerKind::Own | FollowerKind::Guest => core.log.durable(),
+            _ => core.log.durable(),
         };
         let (epoch, window, batch) = (
             core.config.epoch,

@@ -119,7 +119,18 @@ impl Handlers for Replica {
                 leader.on_closed(&mut self.core, from, cx)?;
             }
             (ExtraMessage::Renewed(sent_at), Role::Leader(leader)) => leader.on_renewed(sent_at),
-            (ExtraMessage::Closed { .. } | ExtraMessage::Renewed(_), _) => {}
+            (ExtraMessage::InSyncOk(roster), Role::Leader(leader)) => {
+                leader.on_standbys_recorded(&mut self.core, &roster, cx)?;
+            }
+            (ExtraMessage::Closed { .. }, Role::Follower(follower)) => {
+                if let Some(member) = self.member.as_mut().filter(|_| follower.leader() == from) {
+                    member.closed_at.get_or_insert(cx.clock());
+                }
+            }
+            (
+                ExtraMessage::Closed { .. } | ExtraMessage::Renewed(_) | ExtraMessage::InSyncOk(_),
+                _,
+            ) => {}
             (ExtraMessage::Forward(client, request), _) => {
                 self.on_forward(from, (client, request), cx)?;
             }
@@ -146,6 +157,7 @@ impl Handlers for Replica {
             }
             (ExtraMessage::Ping(pinged_in), role) => {
                 let (epoch, leads) = (self.core.config.epoch, matches!(role, Role::Leader(_)));
+                let leads = leads || pinged_in > epoch && self.awaits_demotion();
                 cx.send_extra(
                     from,
                     ExtraMessage::Pong {
@@ -169,6 +181,9 @@ impl Handlers for Replica {
             (ExtraTimer::FollowerSilent(epoch), Role::Leader(leader)) if epoch == current => {
                 leader.on_follower_silent(&mut self.core, cx)?;
                 self.step_down_if_alone(cx);
+            }
+            (ExtraTimer::Backlog(epoch), Role::Leader(leader)) if epoch == current => {
+                leader.on_backlog_applied(&mut self.core, cx)?;
             }
             // The replica no longer leads in the timer's epoch.
             _ => {}

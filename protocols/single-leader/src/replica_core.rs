@@ -18,12 +18,11 @@ use super::options::Rewound;
 use super::parking::{PARKED_MAX, Parking, parked_write};
 use super::planted::Planted;
 use super::routing::unwrapped;
-use super::volatile::discard_unsaved;
+use super::volatile::{Saves, discard_unsaved};
 use super::voters::Voters;
 use super::{Cx, Handled};
 use seedbed_base::replication::log::{self, Call, Entry, LogIndex, Proposal, ReplicatedLog};
 use seedbed_base::replication::state::State;
-use seedbed_storage::frame::FrameLog;
 use seedbed_storage::{Change, EngineError};
 
 /// The part of a replica's state that is independent of its role.
@@ -56,7 +55,9 @@ pub(super) struct Core {
     pub(super) voters: Voters,
     pub(super) forwarding: Forwarding,
     /// The record of how far a volatile log has been saved.
-    pub(super) saves: Option<Box<FrameLog>>,
+    pub(super) saves: Option<Box<Saves>>,
+    /// Whether this incarnation has followed a leader.
+    pub(super) has_followed: bool,
 }
 
 impl Core {
@@ -126,9 +127,10 @@ impl Core {
             copies_taken: 0,
             parking: parking.map(Box::new),
             long_reads: OpenReads::default(),
-            voters: Voters::all(&config.settings.replicas),
+            voters: Voters::all(&[&config.settings.replicas, extensions.witnesses()].concat()),
             forwarding: Forwarding::default(),
             saves,
+            has_followed: false,
         };
         core.reload_voters(cx.disk())?;
         Ok(core)

@@ -23,12 +23,19 @@ const FILE_KIND: FileKind = FileKind {
     name: "the saved end of a volatile log",
 };
 
-/// Discards the engine and the unsaved entries at boot. Returns the file that records saves.
+/// The file that records saves, and the last entry that it covers.
+#[derive(Clone, Debug)]
+pub(super) struct Saves {
+    file: FrameLog,
+    saved: LogIndex,
+}
+
+/// Discards the engine and the unsaved entries at boot.
 pub(super) fn discard_unsaved(
     extensions: &Extensions,
     log: &mut ReplicatedLog,
     cx: &mut Cx<'_>,
-) -> Result<FrameLog, Halt> {
+) -> Result<Saves, Halt> {
     let mut saved = LogIndex::ZERO;
     let mut read = |_, payload: &[u8]| {
         let ([index, epoch], []) = payload.as_chunks() else {
@@ -47,7 +54,7 @@ pub(super) fn discard_unsaved(
         &mut read,
     )?;
     let lost = log.written().since(saved);
-    if lost > 0 {
+    if lost > 0 && !(extensions.kills_keep_log && cx.disk().machine_survived()) {
         wipe(cx.disk(), is_file_of_log)?;
         log.truncate(cx.disk(), saved)?;
         cx.note_extra(ExtraNote::LostUnsaved(lost));
@@ -56,20 +63,27 @@ pub(super) fn discard_unsaved(
         let first = first_period(extensions, period, cx);
         cx.set_extra_timer(first, ExtraTimer::Save);
     }
-    Ok(file)
+    Ok(Saves { file, saved })
 }
 
 impl Core {
     pub(super) fn on_save_due(&mut self, cx: &mut Cx<'_>) -> Handled {
-        let (file, period) = self
+        let (saves, period) = self
             .saves
             .as_mut()
             .zip(self.extensions.save_every)
             .expect("the log is saved");
         cx.set_extra_timer(period, ExtraTimer::Save);
-        let end = [self.log.durable().0, self.log.last_epoch().0];
-        file.append(cx.disk(), end.map(u64::to_le_bytes).as_flattened())?;
-        file.sync(cx.disk())?;
+        let durable = self.log.durable();
+        if durable.since(saves.saved) < self.extensions.save_entries.map_or(0, u64::from) {
+            return Ok(());
+        }
+        saves.saved = durable;
+        let end = [durable.0, self.log.last_epoch().0];
+        saves
+            .file
+            .append(cx.disk(), end.map(u64::to_le_bytes).as_flattened())?;
+        saves.file.sync(cx.disk())?;
         Ok(())
     }
 }

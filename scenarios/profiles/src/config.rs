@@ -1,11 +1,13 @@
 //! Collects a cluster's settings, and decides how each is treated.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use seedbed_text::diagnostic::{Diagnostic, Problem};
 use seedbed_text::near::{alternatives, nearest, quoted};
 
-use crate::{Position, Profile, Setting, files};
+use crate::files::{self, Rank};
+use crate::setting::Standbys;
+use crate::{Position, Profile, Setting};
 
 /// The opening delimiters of variables in shell, Jinja, Helm and ERB templates.
 const PLACEHOLDER_MARKS: [&str; 3] = ["$", "{{", "<%"];
@@ -16,6 +18,9 @@ pub struct Config {
     pub(crate) profile: Profile,
     pub(crate) entries: BTreeMap<String, Entry>,
     pub(crate) ignored: Vec<String>,
+    /// The settings of all files, from which those that count are chosen.
+    candidates: Vec<(String, Rank, Entry)>,
+    has_complete_file: bool,
 }
 
 /// A setting that the user gave.
@@ -46,6 +51,8 @@ impl Config {
             profile,
             entries: BTreeMap::new(),
             ignored: Vec::new(),
+            candidates: Vec::new(),
+            has_complete_file: false,
         }
     }
 
@@ -101,52 +108,40 @@ impl Config {
     /// Adds the settings of one of the system's own files.
     ///
     /// # Errors
-    /// Returns the first syntax error, invalid value, or value that differs from another file's.
+    /// Returns the first syntax error, invalid value, or value that differs from that of another
+    /// file with the same precedence.
     pub fn add_file(&mut self, file: &str, text: &str) -> Result<(), Box<Diagnostic>> {
+        let settings = files::read(&self.profile, file, text)?;
+        self.has_complete_file |= settings.is_complete;
         // A file's last value counts, so read backwards and keep the first.
-        let (mut translated, mut placeholders) = (Vec::new(), Vec::new());
-        for pair in files::read(self.profile.name(), file, text)?
-            .into_iter()
-            .rev()
-        {
+        let (mut seen, mut placeholders) = (BTreeSet::new(), Vec::new());
+        for pair in settings.pairs.into_iter().rev() {
             let name = self.profile.canonical(&pair.name);
-            let old = self.entries.get(&name);
-            if translated.contains(&name) || old.is_some_and(|it| it.position.is_none()) {
+            let is_repeated = !seen.insert((name.clone(), pair.rank));
+            if is_repeated && (!pair.is_item || self.profile.setting(&name).is_some())
+                || self
+                    .entries
+                    .get(&name)
+                    .is_some_and(|it| it.position.is_none())
+            {
                 continue;
             }
-            let treatment = match self.treatment(&name, &pair.value) {
+            let treatment = match self.treatment_in_file(&name, &pair.value) {
+                _ if !self.counts(pair.rank) => Treatment::Irrelevant,
                 Err(_) if PLACEHOLDER_MARKS.iter().any(|it| pair.value.contains(it)) => {
-                    translated.push(name.clone());
                     placeholders.push((name, pair.position));
                     continue;
                 }
                 other => other.map_err(|it| pair.position.locate(it))?,
             };
-            if let Treatment::Translated(_) = treatment {
-                translated.push(name.clone());
-                if let Some(other) = old
-                    .filter(|it| it.treatment != treatment)
-                    .and_then(|it| it.position.as_ref())
-                {
-                    let message = format!(
-                        "`{name}` has another value at {}:{}",
-                        other.file, other.line
-                    );
-                    let expected =
-                        format!("one value for all replicas; `config.{name}` can choose it");
-                    return Err(pair.position.error(&message, &expected));
-                }
-            }
-            if old.is_none() || treatment == Treatment::NotModelled {
-                self.entries.insert(
-                    name,
-                    Entry {
-                        treatment,
-                        position: Some(pair.position),
-                    },
-                );
-            }
+            let entry = Entry {
+                treatment,
+                position: Some(pair.position),
+            };
+            self.check_agreement(&name, pair.rank, &entry)?;
+            self.candidates.push((name, pair.rank, entry));
         }
+        self.choose_entries();
         let Some((name, position)) = placeholders.last() else {
             return Ok(());
         };
@@ -163,6 +158,81 @@ impl Config {
         ))
     }
 
+    /// Returns whether the system reads the settings of a rank, given the files so far.
+    fn counts(&self, rank: Rank) -> bool {
+        rank != Rank::Unread && (rank != Rank::Provisional || !self.has_complete_file)
+    }
+
+    fn check_agreement(&self, name: &str, rank: Rank, new: &Entry) -> Result<(), Box<Diagnostic>> {
+        if !matches!(new.treatment, Treatment::Translated(_)) {
+            return Ok(());
+        }
+        let mut peers = self
+            .candidates
+            .iter()
+            .filter(|it| it.0 == name && it.1 == rank);
+        let other = peers
+            .find(|it| it.2.treatment != new.treatment)
+            .and_then(|it| it.2.position.as_ref());
+        other
+            .zip(new.position.as_ref())
+            .map_or(Ok(()), |(other, own)| {
+                Err(own.error(
+                    &format!(
+                        "`{name}` has another value at {}:{}",
+                        other.file, other.line
+                    ),
+                    &format!("one value for all replicas; `config.{name}` can choose it"),
+                ))
+            })
+    }
+
+    /// Takes each setting of the files from its place with the highest rank. Among equals, a value
+    /// that is not modelled wins.
+    fn choose_entries(&mut self) {
+        let mut chosen =
+            Vec::from_iter(self.candidates.iter().filter(|it| self.counts(it.1)).rev());
+        chosen.sort_by_key(|it| (it.1, it.2.treatment == Treatment::NotModelled));
+        let of_files = chosen.into_iter().map(|it| (it.0.clone(), it.2.clone()));
+        let set = self
+            .entries
+            .clone()
+            .into_iter()
+            .filter(|it| it.1.position.is_none());
+        self.entries = of_files.chain(set).collect();
+    }
+
+    /// Returns the settings that would matter, but stand where the system does not read them.
+    pub fn unread(&self) -> Vec<(&str, &Position)> {
+        let all = self
+            .candidates
+            .iter()
+            .filter(|it| !self.counts(it.1) && self.profile.matters(&it.0));
+        // A provisional value that another place replaces is no surprise.
+        let lost = all.filter(|it| it.1 == Rank::Unread || !self.entries.contains_key(&it.0));
+        lost.filter_map(|it| Some((&*it.0, it.2.position.as_ref()?)))
+            .collect()
+    }
+
+    /// Returns the settings that are not modelled, but are known not to affect a rehearsal's failure.
+    pub fn irrelevant_to(&self, failure: &str) -> Vec<&str> {
+        let is_spared = |name: &str| {
+            let failures = self.profile.gap(name).and_then(|it| it.only_in);
+            failures.is_some_and(|it| !it.split(' ').any(|it| it == failure))
+        };
+        let gaps = self
+            .entries
+            .iter()
+            .filter(|it| it.1.treatment == Treatment::NotModelled);
+        gaps.map(|it| &**it.0).filter(|it| is_spared(it)).collect()
+    }
+
+    /// Returns whether a setting that is not modelled may stand for others, as a directive that
+    /// includes a file does. Any unknown setting may.
+    pub fn may_hide_settings(&self, name: &str) -> bool {
+        !self.profile.matters(name) || name.starts_with("include")
+    }
+
     /// Records that the cluster has a setting that is not modelled, unless it was already given.
     pub fn add_not_modelled(&mut self, name: &str) {
         let entry = Entry {
@@ -177,6 +247,22 @@ impl Config {
     /// Lets a setting that is not modelled withhold no verdict. It becomes a caveat instead.
     pub fn ignore(&mut self, name: &str) {
         self.ignored.push(self.profile.canonical(name));
+    }
+
+    /// Like [`treatment`](Self::treatment), but as strict as the real system. A scenario's own
+    /// `config` may name replicas such as `follower-1` without quotes.
+    fn treatment_in_file(&self, name: &str, value: &str) -> Result<Treatment, Problem> {
+        let is_standbys = self
+            .profile
+            .setting(name)
+            .is_some_and(|it| it.syntax() == "standbys");
+        if is_standbys && Standbys::parse(value).is_some_and(|it| it.lacks_quotes) {
+            return Err(
+                Problem::new(0..0, format!("`{name}` has a name that PostgreSQL refuses"))
+                    .expected("double quotes around a name with a hyphen or a dot"),
+            );
+        }
+        self.treatment(name, value)
     }
 
     fn treatment(&self, name: &str, value: &str) -> Result<Treatment, Problem> {

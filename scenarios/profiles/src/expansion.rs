@@ -8,7 +8,7 @@ use toml_edit::{DocumentMut, Item, Value};
 
 use crate::formula::Variables;
 use crate::profile::{members, text};
-use crate::setting::{Standbys, longest_save_period};
+use crate::setting::{Standbys, slowest_save_point};
 use crate::{Config, Treatment};
 
 /// The number of settings that one sentence names.
@@ -22,6 +22,8 @@ pub struct Expansion {
     pub settings: String,
     /// The name and the timeout of the arbiters, if the system needs any.
     pub arbiter: Option<(String, String)>,
+    /// The number of arbiters, if they are numbered.
+    pub arbiter_count: Option<usize>,
     /// The time in which a failover normally completes, in milliseconds.
     pub failover_millis: u64,
     /// The limits that every report must state.
@@ -62,6 +64,7 @@ impl Config {
     pub fn expand(&self, replicas: &[&str]) -> Result<Expansion, Box<Refusal>> {
         let mut variables = self.variables(replicas);
         let (mut expansion, mut settings) = (Expansion::default(), DocumentMut::new());
+        let mut by_rule = BTreeMap::new();
         for rule in self.profile.tables("rule") {
             if !variables.holds(text(rule, "when")) {
                 continue;
@@ -83,12 +86,15 @@ impl Config {
             settings.extend(set.iter().map(|(name, it)| (name, it.clone())));
             expansion.caveats.extend(filled("caveat"));
             expansion.not_modelled.extend(filled("gap"));
+            by_rule.extend(filled("gap").zip(text(rule, "withholds")));
         }
         let failover = variables.value(self.profile.text("failover_ms").unwrap_or_default());
         expansion.failover_millis = failover.parse().expect("a time is a number");
         let arbiter = settings.remove("arbiter").unwrap_or_default();
         let field = |key| text(&arbiter, key).map(str::to_owned);
         expansion.arbiter = field("name").zip(field("timeout"));
+        let count = arbiter.get("count").and_then(Item::as_integer);
+        expansion.arbiter_count = count.map(|it| it as usize);
         expansion.settings = settings.to_string();
         let changes = self
             .profile
@@ -101,7 +107,15 @@ impl Config {
                 format!("an empty restart (the fault `replace`) is not modelled: {why}")
             }),
         );
-        self.withhold(&mut expansion);
+        expansion
+            .caveats
+            .extend(self.unread().iter().map(|(name, at)| {
+                format!(
+                    "`{name}` at {}:{} has no effect, because the system does not read it there",
+                    at.file, at.line
+                )
+            }));
+        self.withhold(&mut expansion, &by_rule);
         Ok(expansion)
     }
 
@@ -111,8 +125,11 @@ impl Config {
             |name: &str, value: &dyn ToString| all.insert(name.to_owned(), value.to_string());
         define("profile", &self.profile.name());
         define("replicas", &replicas.len());
-        for name in self.entries.keys() {
+        for (name, entry) in &self.entries {
             define(&format!("has:{name}"), &true);
+            if entry.treatment == Treatment::NotModelled {
+                define(&format!("has:{name}.gap"), &true);
+            }
         }
         for setting in self.profile.settings() {
             let value = self.value(setting);
@@ -122,10 +139,9 @@ impl Config {
                 &value.to_lowercase().replace('_', "-"),
             );
             if setting.syntax() == "save-points" {
-                define(
-                    "save.longest",
-                    &longest_save_period(&value).expect("the value was checked"),
-                );
+                let [seconds, changes] = slowest_save_point(&value).expect("the value was checked");
+                define("save.longest", &seconds);
+                define("save.changes", &changes);
             } else if setting.syntax() == "standbys" {
                 let standbys = Standbys::parse(&value).expect("the value was checked");
                 let followers = standbys.followers(replicas);
@@ -139,8 +155,8 @@ impl Config {
     }
 
     /// Withholds the checks that depend on settings that are not modelled. Any check may depend on
-    /// an unknown one.
-    fn withhold(&self, expansion: &mut Expansion) {
+    /// an unknown one. `by_rule` has the checks that rules have named in place of a gap's own.
+    fn withhold(&self, expansion: &mut Expansion, by_rule: &BTreeMap<String, &str>) {
         let given = self
             .entries
             .iter()
@@ -152,12 +168,8 @@ impl Config {
             .partition(|it| self.ignored.contains(it));
         let mut causes: BTreeMap<&str, Vec<&String>> = BTreeMap::new();
         for name in others {
-            for check in self
-                .profile
-                .gap(name)
-                .map_or("all", |it| it.withholds)
-                .split(' ')
-            {
+            let of_gap = self.profile.gap(name).map_or("all", |it| it.withholds);
+            for check in by_rule.get(name).unwrap_or(&of_gap).split(' ') {
                 causes.entry(check).or_default().push(name);
             }
         }

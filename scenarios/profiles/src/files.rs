@@ -1,10 +1,10 @@
 //! Reads the systems' own files into names and values. No error quotes any part of a file.
 
-use std::collections::BTreeSet;
-
 use seedbed_text::diagnostic::{Diagnostic, Origin, Problem};
 use yaml_rust2::parser::{Event, Parser};
 use yaml_rust2::scanner::{Marker, TScalarStyle};
+
+use crate::{Profile, dialects, foreign};
 
 const DEPTH_MAX: usize = 32;
 const NAME_BYTES_MAX: usize = 100;
@@ -26,9 +26,46 @@ pub(crate) struct Pair {
     pub(crate) value: String,
     /// The position of the value.
     pub(crate) position: Position,
+    pub(crate) rank: Rank,
+    /// Whether it is one of several values that all count, so that a later one does not replace it.
+    pub(crate) is_item: bool,
 }
 
-type Outcome<T> = Result<T, Box<Diagnostic>>;
+/// The precedence of the place at which a setting is given. A higher rank overrides a lower one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Rank {
+    /// The system does not look for the setting there.
+    Unread,
+    Base,
+    /// It counts only if no file is [complete](Settings::is_complete).
+    Provisional,
+    Usual,
+    Override,
+    Final,
+}
+
+/// The settings of one file, in its order.
+#[derive(Default)]
+pub(crate) struct Settings {
+    pub(crate) pairs: Vec<Pair>,
+    pub(crate) is_yaml: bool,
+    /// Whether the system takes this file in place of all provisional settings.
+    pub(crate) is_complete: bool,
+}
+
+impl Pair {
+    pub(crate) fn new(name: String, value: String, position: Position) -> Self {
+        Self {
+            name,
+            value,
+            position,
+            rank: Rank::Usual,
+            is_item: false,
+        }
+    }
+}
+
+pub(crate) type Outcome<T> = Result<T, Box<Diagnostic>>;
 
 impl Position {
     /// Returns an error at this position, without an excerpt.
@@ -46,8 +83,16 @@ impl Position {
     }
 }
 
-/// Returns the settings of a file. A later one overrides an earlier one of the same name.
-pub(crate) fn read(profile: &str, file: &str, text: &str) -> Outcome<Vec<Pair>> {
+/// Returns the name of a file without its folders, in lower case.
+pub(crate) fn base_name(file: &str) -> String {
+    file.rsplit(['/', '\\'])
+        .next()
+        .unwrap_or(file)
+        .to_lowercase()
+}
+
+/// Returns the settings of a file, as the system of `profile` reads them.
+pub(crate) fn read(profile: &Profile, file: &str, text: &str) -> Outcome<Settings> {
     let text = text
         .trim_start_matches('\u{feff}')
         .replace("\r\n", "\n")
@@ -58,21 +103,34 @@ pub(crate) fn read(profile: &str, file: &str, text: &str) -> Outcome<Vec<Pair>> 
         .find(|it| !is_blank(it))
         .unwrap_or_default();
     let after_name = first.trim_start_matches(is_name).trim_start();
-    let pairs = if first.starts_with('{') {
+    let is_yaml = first.starts_with(['{', '-', '%', '"', '\'']) || after_name.starts_with(':');
+    let is_ini = profile.name().starts_with("couchdb")
+        && (!is_yaml || first.starts_with('-') && first != "---");
+    let pairs = if is_ini {
+        ini(file, &text)?
+    } else if first.starts_with('{') {
         // The MongoDB shell's output is YAML, except that it may be indented with tabs.
         Yaml::read(file, &text.replace('\t', " "))?
-    } else if first.starts_with(['-', '%', '"', '\'']) || after_name.starts_with(':') {
+    } else if is_yaml {
         Yaml::read(file, &text)?
     } else {
-        lines(file, &text)?
+        // In Redis's files, only whole lines are comments.
+        lines(file, &text, profile.name() != "redis-sentinel")?
     };
-    match profile {
-        "redis-sentinel" => redis(pairs),
-        "etcd" => Ok(pairs.into_iter().map(etcd).collect()),
-        "patroni" => Ok(patroni(pairs)),
-        "mongodb" => Ok(mongodb(pairs)),
-        _ => Ok(pairs),
+    let name = base_name(file);
+    if let Some((kind, pair)) = foreign::wrapper(&name, &pairs).filter(|_| is_yaml) {
+        return Err(pair.position.error(
+            &format!("this is {kind}, and the settings inside it are not read"),
+            "the file that the server itself reads, or each of its settings as `--set config.NAME=VALUE`",
+        ));
     }
+    let mut settings = Settings {
+        pairs,
+        is_yaml,
+        is_complete: false,
+    };
+    dialects::apply(profile, &name, &mut settings)?;
+    Ok(settings)
 }
 
 fn is_blank(line: &str) -> bool {
@@ -84,7 +142,7 @@ fn is_name(c: char) -> bool {
 }
 
 /// Truncates a name at its first invalid character, because a missing space can join a password to it.
-fn printable(name: &str) -> String {
+pub(crate) fn printable(name: &str) -> String {
     match name
         .find(|it| !is_name(it))
         .unwrap_or(name.len())
@@ -95,8 +153,47 @@ fn printable(name: &str) -> String {
     }
 }
 
+/// Reads CouchDB's files: `name = value` under `[section]`, and the Erlang options of `vm.args`.
+fn ini(file: &str, text: &str) -> Outcome<Vec<Pair>> {
+    let (mut pairs, mut section) = (Vec::new(), None);
+    for (whole, line) in text.lines().zip(1..) {
+        let content = whole.split(" ;").next().unwrap_or(whole).trim();
+        let at = |rest: &str| Position {
+            file: file.to_owned(),
+            line,
+            column: whole[..whole.rfind(rest).unwrap_or(0)].chars().count() + 1,
+        };
+        let words = Vec::from_iter(content.split_whitespace());
+        let (name, value) = match (&words[..], &section, content.split_once('=')) {
+            _ if is_blank(content) => continue,
+            _ if content.starts_with('[') && content.ends_with(']') => {
+                section = Some(printable(content.trim_matches(['[', ']'])));
+                continue;
+            }
+            (["-kernel", name, value, ..], None, _) => {
+                (format!("kernel.{}", printable(name)), *value)
+            }
+            ([flag, ..], None, _) if flag.starts_with(['-', '+']) => {
+                (format!("vm.{}", printable(&flag[1..])), "")
+            }
+            (_, Some(section), Some((name, value))) => (
+                format!("{section}.{}", printable(name.trim())),
+                value.trim(),
+            ),
+            _ => {
+                return Err(at(content).error(
+                    "this line is not a setting",
+                    "`name = value` under a `[section]`",
+                ));
+            }
+        };
+        pairs.push(Pair::new(name, value.to_owned(), at(value)));
+    }
+    Ok(pairs)
+}
+
 /// Reads lines of the forms `name value`, `name = value` and `export NAME=value`.
-fn lines(file: &str, text: &str) -> Outcome<Vec<Pair>> {
+fn lines(file: &str, text: &str, has_comments: bool) -> Outcome<Vec<Pair>> {
     let mut pairs = Vec::new();
     let mut lines = text.lines().map(str::trim_end).zip(1..);
     while let Some((whole, line)) = lines.next() {
@@ -126,27 +223,23 @@ fn lines(file: &str, text: &str) -> Outcome<Vec<Pair>> {
             value.pop();
             value += lines.next().map_or("", |it| it.0);
         }
-        let value = unquote(&value).ok_or_else(|| {
+        let value = unquote(&value, has_comments).ok_or_else(|| {
             position.error(
                 "this value does not end",
                 "a closing quote on the same line",
             )
         })?;
-        pairs.push(Pair {
-            name: printable(name).to_lowercase(),
-            value,
-            position,
-        });
+        pairs.push(Pair::new(printable(name).to_lowercase(), value, position));
     }
     Ok(pairs)
 }
 
 /// Removes the quotes and any comment from a value. Returns `None` if a quote stays open.
-fn unquote(value: &str) -> Option<String> {
+fn unquote(value: &str, has_comments: bool) -> Option<String> {
     let (mut plain, mut quote, mut chars) = (String::new(), None, value.chars());
     while let Some(c) = chars.next() {
         match (quote, c) {
-            (None, '#') => break,
+            (None, '#') if has_comments => break,
             (None, '"' | '\'') => quote = Some(c),
             (Some(open), _) if open == c => quote = None,
             (Some(_), '\\') => plain.extend(chars.next()),
@@ -203,18 +296,18 @@ impl<'a> Yaml<'a> {
             Event::Scalar(..) if name.is_empty() => {
                 return Err(position.error("this is not a setting", "`name: value`"));
             }
-            Event::Scalar(value, ..) => self.pairs.push(Pair {
-                name,
-                value,
-                position,
-            }),
+            Event::Scalar(value, ..) => self.pairs.push(Pair::new(name, value, position)),
             // Aliases are not followed. No profile translates the name that one gets here.
-            Event::Alias(_) => self.pairs.push(Pair {
-                name: name + ".alias",
-                value: String::new(),
-                position,
-            }),
-            Event::SequenceStart(..) => while self.node(path, depth + 1)? {},
+            Event::Alias(_) => self
+                .pairs
+                .push(Pair::new(name + ".alias", String::new(), position)),
+            Event::SequenceStart(..) => {
+                let first = self.pairs.len();
+                while self.node(path, depth + 1)? {}
+                self.pairs[first..]
+                    .iter_mut()
+                    .for_each(|it| it.is_item = true);
+            }
             Event::MappingStart(..) => loop {
                 match self.next()? {
                     (Event::MappingEnd, _) => break,
@@ -233,105 +326,4 @@ impl<'a> Yaml<'a> {
         }
         Ok(true)
     }
-}
-
-/// Joins the `save` lines, and turns the first master's `sentinel OPTION MASTER VALUE` into `OPTION VALUE`.
-fn redis(mut pairs: Vec<Pair>) -> Outcome<Vec<Pair>> {
-    const OF_A_MASTER: [&str; 5] = [
-        "monitor",
-        "down-after-milliseconds",
-        "failover-timeout",
-        "parallel-syncs",
-        "master-reboot-down-after-period",
-    ];
-    let (mut save, mut first_master) = (String::new(), None);
-    for pair in &mut pairs {
-        if pair.name == "save" {
-            save = if pair.value.is_empty() {
-                String::new()
-            } else {
-                format!("{save} {}", pair.value)
-            };
-            pair.value.clone_from(&save);
-        } else if pair.name == "rename-command" {
-            let command = pair.value.split_whitespace().next();
-            pair.value = command.unwrap_or_default().to_lowercase();
-        } else if pair.name == "sentinel" {
-            let line = std::mem::take(&mut pair.value);
-            let words = Vec::from_iter(line.split_whitespace());
-            pair.name = printable(words.first().unwrap_or(&"sentinel")).to_lowercase();
-            let (name, master, value) = match (&*pair.name, &words[..]) {
-                (name, _) if !OF_A_MASTER.contains(&name) => continue,
-                ("monitor", &[_, master, _, _, quorum]) => ("quorum", master, quorum),
-                ("monitor", _) => {
-                    return Err(pair.position.error(
-                        "`monitor` has the wrong number of values",
-                        "a master's name, address, port and quorum",
-                    ));
-                }
-                (name, &[_, master, value]) => (name, master, value),
-                _ => {
-                    return Err(pair.position.error(
-                        "this option has the wrong number of values",
-                        "a master's name and one value",
-                    ));
-                }
-            };
-            let is_first = first_master.get_or_insert_with(|| master.to_owned()) == master;
-            pair.name = if is_first { name } else { "other-masters" }.to_owned();
-            pair.value = value.to_owned();
-        }
-    }
-    Ok(pairs)
-}
-
-/// Gives a variable the name of its flag, and counts the members.
-fn etcd(mut pair: Pair) -> Pair {
-    if let Some(flag) = pair.name.strip_prefix("etcd_") {
-        pair.name = flag.replace('_', "-");
-    }
-    if pair.name == "initial-cluster" {
-        let names = pair
-            .value
-            .split(',')
-            .filter_map(|it| Some(it.split_once('=')?.0.trim()));
-        pair.value = BTreeSet::from_iter(names).len().to_string();
-        pair.name = "members".to_owned();
-    }
-    pair
-}
-
-/// Lets a member's own parameters override those in `bootstrap`. Patroni reads the cluster's
-/// settings only from there, so in a member's file any at the top level are marked as misplaced.
-fn patroni(mut pairs: Vec<Pair>) -> Vec<Pair> {
-    let is_local = |it: &Pair| {
-        matches!(
-            it.name.split('.').next(),
-            Some("scope" | "name" | "namespace" | "restapi" | "bootstrap")
-        )
-    };
-    if pairs.iter().any(is_local) {
-        for pair in pairs
-            .iter_mut()
-            .filter(|it| !is_local(it) && !it.name.contains('.'))
-        {
-            pair.name.insert_str(0, "top-level.");
-        }
-    }
-    pairs.sort_by_key(|it| !it.name.starts_with("bootstrap."));
-    pairs
-}
-
-/// Converts the shell's numbers, such as `Long("1")`, to plain ones, and counts the members.
-fn mongodb(mut pairs: Vec<Pair>) -> Vec<Pair> {
-    let count = pairs.iter().filter(|it| it.name == "members.host").count();
-    for pair in &mut pairs {
-        if pair.name == "members.host" {
-            (pair.name, pair.value) = ("members".to_owned(), count.to_string());
-        } else if let Some(("Long" | "NumberLong" | "NumberInt", rest)) = pair.value.split_once('(')
-        {
-            pair.value = rest.trim_matches([')', '"', '\'']).to_owned();
-        }
-    }
-    pairs
 }

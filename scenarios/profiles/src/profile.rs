@@ -5,7 +5,7 @@ use toml_edit::{DocumentMut, Item};
 use crate::files;
 use crate::setting::{Setting, flag};
 
-const CATALOG: [(&str, &str); 6] = [
+const CATALOG: [(&str, &str); 8] = [
     ("etcd", include_str!("../systems/etcd.toml")),
     (
         "redis-sentinel",
@@ -15,6 +15,11 @@ const CATALOG: [(&str, &str); 6] = [
     ("patroni", include_str!("../systems/patroni.toml")),
     ("mongodb", include_str!("../systems/mongodb.toml")),
     ("cassandra", include_str!("../systems/cassandra.toml")),
+    ("couchdb", include_str!("../systems/couchdb.toml")),
+    (
+        "couchdb-replication",
+        include_str!("../systems/couchdb-replication.toml"),
+    ),
 ];
 
 /// The description of a real system.
@@ -30,6 +35,8 @@ pub(crate) struct Gap<'a> {
     pattern: &'a str,
     assumed: Option<&'a str>,
     pub(crate) withholds: &'a str,
+    /// The failures of a rehearsal in which it matters, if it does not in all.
+    pub(crate) only_in: Option<&'a str>,
 }
 
 impl Profile {
@@ -50,10 +57,10 @@ impl Profile {
 
     /// Returns the profile of a file, if its name or most of its settings point to only one.
     pub fn recognise(file_name: &str, contents: &str) -> Option<Self> {
-        let file_name = file_name.rsplit(['/', '\\']).next()?.to_lowercase();
+        let file_name = files::base_name(file_name);
         let score = |profile: &Self| {
             let mut hints = profile.text("file_names").unwrap_or_default().split(' ');
-            let pairs = files::read(profile.name, "", contents).unwrap_or_default();
+            let pairs = files::read(profile, "", contents).unwrap_or_default().pairs;
             let known = pairs
                 .iter()
                 .filter(|it| profile.knows(&profile.canonical(&it.name)))
@@ -128,6 +135,7 @@ impl Profile {
                     pattern: pattern.unwrap_or(word),
                     assumed,
                     withholds: text(table, "withholds").unwrap_or("all"),
+                    only_in: text(table, "only_in"),
                 }
             })
         });
@@ -139,9 +147,12 @@ impl Profile {
             .layers
             .iter()
             .flat_map(|it| words(it.as_item(), "irrelevant"));
-        self.setting(name).is_some()
-            || self.gap(name).is_some()
-            || irrelevant.any(|it| matches(it, name))
+        self.matters(name) || irrelevant.any(|it| matches(it, name))
+    }
+
+    /// Returns whether a setting is translated, or is known to affect a failure.
+    pub(crate) fn matters(&self, name: &str) -> bool {
+        self.setting(name).is_some() || self.gap(name).is_some()
     }
 
     /// Returns a string of the profile's own file.

@@ -32,6 +32,8 @@ pub(crate) struct Standbys {
     pub(crate) wait: &'static str,
     pub(crate) count: usize,
     names: Vec<String>,
+    /// Whether PostgreSQL would refuse a name for its lack of double quotes.
+    pub(crate) lacks_quotes: bool,
 }
 
 impl<'a> Setting<'a> {
@@ -64,6 +66,9 @@ impl<'a> Setting<'a> {
             "duration" => self
                 .min()
                 .map(|it| format!("milliseconds from {it}, or a time such as `5s`")),
+            "decimal" => self
+                .min()
+                .map(|it| format!("a number from {it} to {}, which is rounded", self.max())),
             _ => self
                 .min()
                 .map(|it| format!("a whole number from {it} to {NUMBER_MAX}")),
@@ -80,6 +85,13 @@ impl<'a> Setting<'a> {
         self.data.get("min")?.as_integer()
     }
 
+    fn max(self) -> i64 {
+        self.data
+            .get("max")
+            .and_then(Item::as_integer)
+            .unwrap_or(NUMBER_MAX)
+    }
+
     /// Returns the normal form of a value, or `None` if it is invalid.
     pub(crate) fn normalise(self, value: &str) -> Option<String> {
         let value = value.trim();
@@ -91,11 +103,12 @@ impl<'a> Setting<'a> {
         }
         let number = match self.syntax() {
             "standbys" => return Standbys::parse(value).map(|_| value.to_owned()),
-            "save-points" => return longest_save_period(value).map(|_| value.to_owned()),
+            "save-points" => return slowest_save_point(value).map(|_| value.to_owned()),
             "duration" => milliseconds(value)?,
+            "decimal" => value.parse::<f64>().ok()?.round() as i64,
             _ => value.parse().ok()?,
         };
-        (self.min()?..=NUMBER_MAX)
+        (self.min()?..=self.max())
             .contains(&number)
             .then(|| number.to_string())
     }
@@ -115,17 +128,15 @@ fn milliseconds(value: &str) -> Option<i64> {
     Some((number.trim().parse::<f64>().ok()? * factor).round() as i64)
 }
 
-/// Returns the longest period of Redis's `save`, in seconds, or 0 if it has none.
-pub(crate) fn longest_save_period(value: &str) -> Option<u32> {
+/// Returns the seconds and changes of Redis's `save` point with the longest period, or zeros.
+pub(crate) fn slowest_save_point(value: &str) -> Option<[u32; 2]> {
     let numbers: Vec<u32> = value
         .split_whitespace()
         .map(|it| it.parse().ok())
         .collect::<Option<_>>()?;
-    let longest = numbers.iter().copied().step_by(2).max();
-    numbers
-        .len()
-        .is_multiple_of(2)
-        .then(|| longest.unwrap_or(0))
+    let (points, rest) = numbers.as_chunks();
+    rest.is_empty()
+        .then(|| points.iter().copied().max().unwrap_or_default())
 }
 
 impl Standbys {
@@ -147,19 +158,25 @@ impl Standbys {
             None if value.is_empty() => (0, "*"),
             None => (1, &*value),
         };
-        let mut names = Vec::new();
+        let (mut names, mut lacks_quotes) = (Vec::new(), false);
         for name in list.split(',').map(str::trim) {
             let is_plain = !name.is_empty()
                 && name
                     .chars()
                     .all(|it| it.is_alphanumeric() || "_-.$*".contains(it));
             let quoted = name.strip_prefix('"').and_then(|it| it.strip_suffix('"'));
+            lacks_quotes |= quoted.is_none() && name.contains(['-', '.']);
             let name = quoted.or(is_plain.then_some(name))?.to_owned();
             if !names.contains(&name) {
                 names.push(name);
             }
         }
-        Some(Self { wait, count, names })
+        Some(Self {
+            wait,
+            count,
+            names,
+            lacks_quotes,
+        })
     }
 
     /// Returns the followers that the names stand for. A name that no replica has takes the next

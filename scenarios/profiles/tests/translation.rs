@@ -3,7 +3,7 @@
 use seedbed_profiles::{Config, Expansion, Profile, Treatment};
 
 /// Files with their profile, and a plain setting that they must give.
-const FILES: [(&str, &str, &str); 11] = [
+const FILES: [(&str, &str, &str); 12] = [
     (
         "etcd",
         "# [member]\nexport ETCD_HEARTBEAT_INTERVAL=\"50\" # fast\nETCD_INITIAL_CLUSTER=\"a=x,\\\n b=y,c=z\"\nETCD_AUTH_TOKEN=hunter2",
@@ -58,6 +58,11 @@ const FILES: [(&str, &str, &str); 11] = [
         "cassandra",
         "commitlog_sync: batch\nmax_hint_window: 1h\nserver_encryption_options:\n  keystore_password: hunter2",
         "hint_window = \"3600000ms\"",
+    ),
+    (
+        "couchdb",
+        "; local\n[admins]\nadmin = hunter2\n[cluster]\nn = 2 ; copies\n[fabric]\nrequest_timeout = 9000",
+        "copies = 2",
     ),
 ];
 
@@ -129,18 +134,12 @@ fn settings_that_are_not_modelled_withhold_checks_until_they_are_ignored() {
             "other-masters",
             "all",
         ),
-        ("postgresql", "fsync = off", "fsync", "all"),
+        ("postgresql", "fsync = off", "fsync", "safety"),
         (
             "postgresql",
             "synchronous_commit = false",
             "synchronous_commit",
-            "all",
-        ),
-        (
-            "patroni",
-            "scope: x\nsynchronous_mode: true",
-            "top-level.synchronous_mode",
-            "all",
+            "safety",
         ),
         (
             "patroni",
@@ -246,4 +245,97 @@ fn files_must_agree_unless_the_value_is_set() {
     config.add_file("one", "ttl: 40").unwrap();
     config.add_file("other", "ttl: 50").unwrap();
     assert_eq!(expand(&config).arbiter.unwrap().1, "60s");
+}
+
+#[test]
+fn a_setting_counts_only_where_the_system_reads_it_and_with_its_precedence() {
+    const BOOTSTRAP: &str = "scope: x\nbootstrap: {dcs: {synchronous_mode: true}}";
+    let sync = "in_sync = true";
+    let cases: [(_, &[(&str, &str)], _, _); 10] = [
+        ("patroni", &[("a.yml", BOOTSTRAP)], sync, true),
+        (
+            "patroni",
+            &[("a.yml", BOOTSTRAP), ("live.yml", "ttl: 30")],
+            sync,
+            false,
+        ),
+        (
+            "patroni",
+            &[("live.yml", "ttl: 30"), ("a.yml", BOOTSTRAP)],
+            sync,
+            false,
+        ),
+        (
+            "patroni",
+            &[("a.yml", "scope: x\nsynchronous_mode: true")],
+            sync,
+            false,
+        ),
+        (
+            "patroni",
+            &[(
+                "live.yml",
+                "postgresql: {parameters: {synchronous_mode: true}}",
+            )],
+            sync,
+            false,
+        ),
+        (
+            "postgresql",
+            &[
+                ("postgresql.auto.conf", "wal_sender_timeout = 7"),
+                ("postgresql.conf", "wal_sender_timeout = 8"),
+            ],
+            "\"7ms\"",
+            true,
+        ),
+        (
+            "etcd",
+            &[
+                ("env", "ETCD_HEARTBEAT_INTERVAL=77"),
+                ("etcd.yml", "name: a"),
+            ],
+            "77ms",
+            false,
+        ),
+        (
+            "etcd",
+            &[(
+                "env",
+                "ETCD_HEARTBEAT_INTERVAL=77\nETCD_HEARTBEAT_INTERVAL=",
+            )],
+            "77ms",
+            false,
+        ),
+        (
+            "redis-sentinel",
+            &[(
+                "s.conf",
+                "sentinel monitor m h 1 2\nsentinel known-sentinel m h 2 id",
+            )],
+            "arbiter_quorum = 2",
+            true,
+        ),
+        (
+            "couchdb",
+            &[
+                ("local.ini", "[cluster]\nn = 1"),
+                ("default.ini", "[cluster]\nn = 3"),
+            ],
+            "copies = 1",
+            true,
+        ),
+    ];
+    for (profile, files, setting, counts) in cases {
+        let mut config = defaults(profile);
+        for (name, text) in files {
+            config.add_file(name, text).unwrap();
+        }
+        let expansion = expand(&config);
+        assert_eq!(expansion.settings.contains(setting), counts, "{files:?}");
+        assert!(expansion.withheld.is_empty(), "{files:?}: {expansion:?}");
+    }
+    let misplaced = read("patroni", "scope: x\nsynchronous_mode: true").unwrap();
+    let caveats = expand(&misplaced).caveats.concat();
+    assert!(caveats.contains("`synchronous_mode` at file:2 has no effect"));
 }

@@ -174,7 +174,8 @@ impl<P: Process> Shared<P> {
         let now = self.time.now();
         let mut state = self.state();
         state.happened("end", node, now);
-        if state.machine(node).process.is_some() {
+        let was_running = state.machine(node).process.is_some();
+        if was_running {
             for to in (0..state.machines.len() as u32)
                 .map(NodeId)
                 .filter(|it| *it != node)
@@ -183,6 +184,9 @@ impl<P: Process> Shared<P> {
             }
         }
         let open = state.machine(node).end_life(now);
+        if was_running && state.closing_message(node, None).is_some() {
+            state.machine(node).disk.mark_machine_survived();
+        }
         for request in open {
             state.answer(request, now, Outcome::Info(Reason::ClientCrashed));
             self.news.notify_one();
@@ -224,6 +228,17 @@ impl<P: Process> Shared<P> {
 }
 
 impl<P: Process> State<P> {
+    /// Returns the message that a dead process's machine sends, unless the machine is off.
+    fn closing_message(
+        &mut self,
+        node: NodeId,
+        refused: Option<&P::Message>,
+    ) -> Option<P::Message> {
+        let is_off = |it: &Active| it.switched.is_some() && it.fault == Fault::Crash { node };
+        let message = P::closing_message(&self.machine(node).spec.config, refused)?;
+        (!self.faults.iter().any(is_off)).then_some(message)
+    }
+
     /// Sends the [closing message](Process::closing_message) of a dead process. The process has no
     /// socket, so the message goes straight to the receiver's inbox.
     pub(crate) fn close_connection(
@@ -232,11 +247,10 @@ impl<P: Process> State<P> {
         refused: Option<&P::Message>,
         now: Instant,
     ) {
-        let Some(message) = P::closing_message(&self.machine(from).spec.config, refused) else {
+        let Some(message) = self.closing_message(from, refused) else {
             return;
         };
-        let is_off = |it: &Active| it.switched.is_some() && it.fault == Fault::Crash { node: from };
-        if self.faults.iter().any(is_off) || self.machine(to).process.is_none() {
+        if self.machine(to).process.is_none() {
             return;
         }
         let (lives, faults) = (

@@ -130,6 +130,7 @@ impl SimDisk {
             self.record_effects(|kind| matches!(kind, DiskFaultKind::Crashes(_)));
         }
         let at = self.crashed_at.unwrap_or(at);
+        self.machine_survived = false;
         self.handles.clear();
         self.issued.clear();
         self.armed = 0;
@@ -142,6 +143,13 @@ impl SimDisk {
     /// that everything written survives.
     pub(crate) fn keep_unsynced_writes(&mut self) {
         self.crash_policy = CrashPolicy::Keep;
+    }
+
+    /// Records that the last [`crash`](Self::crash) left the machine running. See
+    /// [`Disk::machine_survived`](crate::Disk::machine_survived).
+    #[doc(hidden)]
+    pub fn mark_machine_survived(&mut self) {
+        self.machine_survived = true;
     }
 
     /// Replaces this disk with an empty one. Ticket numbering continues, and active faults remain

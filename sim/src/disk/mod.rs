@@ -166,6 +166,12 @@ pub enum DiskError {
 /// As in POSIX, a handle stays valid when its file is renamed or removed. Offsets and lengths are
 /// in bytes.
 pub trait Disk: Send + Sync {
+    /// Returns whether the last crash ended only the process, while its machine went on and
+    /// [closed its connections](crate::Process::closing_message). It does not change what the disk kept.
+    fn machine_survived(&self) -> bool {
+        false
+    }
+
     /// Opens the file `name`.
     fn open(&mut self, name: &str, mode: OpenMode) -> Result<FileHandle, DiskError>;
 

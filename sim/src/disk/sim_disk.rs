@@ -62,6 +62,8 @@ pub struct SimDisk {
     pub(super) killed: Option<u32>,
     /// The time of the node's crash, if the disk has not been used since.
     pub(super) crashed_at: Option<Instant>,
+    /// Whether the last crash ended only the process.
+    pub(super) machine_survived: bool,
     /// The policy that determines what survives the crash recorded in `crashed_at`.
     pub(super) crash_policy: CrashPolicy,
     /// The active faults, if any.
@@ -116,6 +118,7 @@ impl SimDisk {
             armed: 0,
             killed: None,
             crashed_at: None,
+            machine_survived: false,
             crash_policy: CrashPolicy::Drop,
             troubles: None,
             effective_faults: Vec::new(),
@@ -372,6 +375,10 @@ impl SimDisk {
 }
 
 impl Disk for SimDisk {
+    fn machine_survived(&self) -> bool {
+        self.machine_survived
+    }
+
     fn open(&mut self, name: &str, mode: OpenMode) -> Result<FileHandle, DiskError> {
         self.begin()?;
         check_name(name)?;

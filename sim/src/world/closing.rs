@@ -18,7 +18,8 @@ impl<P: Process> World<P> {
         let Some(message) = self.closing_message(node, None) else {
             return;
         };
-        let state = &self.nodes[node.index()];
+        let state = &mut self.nodes[node.index()];
+        state.disk.mark_machine_survived();
         // The boot of this incarnation has the path with the plain number.
         let path = PathKey::of_name(&state.spec.name, !u64::from(state.incarnation.0));
         let (handler, after) = (Handler { node, event, path }, at.since(self.now));

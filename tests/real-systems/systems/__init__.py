@@ -2,6 +2,7 @@
 
 from cluster import Cluster
 
+from .couchdb import CouchDb, CouchDbReplication
 from .etcd import Etcd
 from .mongodb import MongoDb
 from .patroni import Patroni
@@ -10,6 +11,8 @@ from .redis_sentinel import RedisSentinel
 
 # The keys are the names of the files in experiments/.
 SYSTEMS: dict[str, type[Cluster]] = {
+    "couchdb": CouchDb,
+    "couchdb-replication": CouchDbReplication,
     "etcd": Etcd,
     "mongodb": MongoDb,
     "patroni": Patroni,

@@ -2,33 +2,21 @@
 
 import base64
 import json
-import re
 from datetime import datetime
 from typing import Any
 
 from cluster import Cluster, wait_until
 from connection import Connection, ServerError
 from experiment import SITES, Session
-from ports import HOST, Port
+from ports import Port
 
 
 class EtcdConnection(Connection):
     """A client of etcd's JSON gateway."""
 
     async def call(self, path: str, request: dict[str, object]) -> Any:
-        body = json.dumps(request)
-        head = f"POST /v3/{path} HTTP/1.1\r\nHost: {HOST}\r\nContent-Length: {len(body)}"
-        await self.send(f"{head}\r\n\r\n{body}".encode())
-        head = (await self.reader.readuntil(b"\r\n\r\n")).decode().lower()
-        if length := re.search(r"content-length: (\d+)", head):
-            reply = await self.reader.readexactly(int(length[1]))
-        else:
-            reply = b""
-            while chunk_size := int(await self.reader.readuntil(b"\n"), 16):
-                reply += (await self.reader.readexactly(chunk_size + 2))[:-2]
-            while (await self.reader.readline()).strip():
-                pass  # Trailers follow the last chunk.
-        if head.split()[1] != "200":
+        status, reply = await self.http(f"POST /v3/{path}", json.dumps(request))
+        if status != 200:
             raise ServerError(reply.decode())
         return json.loads(reply)
 

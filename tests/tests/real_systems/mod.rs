@@ -5,16 +5,25 @@ mod scenario;
 
 use std::collections::BTreeSet;
 
+use seedbed_scenarios::bounds::{self, Subject};
 use seedbed_scenarios::history::Operation;
 use seedbed_scenarios::report::Report;
-use seedbed_scenarios::session::{Keep, open};
+use seedbed_scenarios::session::{Keep, Session, open};
 use seedbed_sim::{Instant, Seed};
 use seedbed_test_size as size;
 use seedbed_tests::runs::parse;
 use seedbed_tests::sources::{read, root};
 use serde_json::Value;
 
-const SYSTEMS: [&str; 5] = ["etcd", "redis-sentinel", "postgresql", "patroni", "mongodb"];
+const SYSTEMS: [&str; 7] = [
+    "etcd",
+    "redis-sentinel",
+    "postgresql",
+    "patroni",
+    "mongodb",
+    "couchdb",
+    "couchdb-replication",
+];
 const CHECKS: [&str; 4] = [
     "linearizable",
     "durability",
@@ -22,7 +31,7 @@ const CHECKS: [&str; 4] = [
     "monotonic-reads-in-real-time",
 ];
 /// The experiments of a small run, which cover every system and every kind of figure.
-const SMALL: [&str; 7] = [
+const SMALL: [&str; 9] = [
     "etcd-serializable",
     "etcd-kill",
     "redis-empty-restart",
@@ -30,6 +39,8 @@ const SMALL: [&str; 7] = [
     "pg-async",
     "patroni-kill",
     "mongo-majority",
+    "couch-kill-202",
+    "couch-deleted-winner",
 ];
 const PAGE: &str = "book/src/real-systems.md";
 const MARKER: &str = "<!-- The test real_systems writes the rest of this page. -->\n";
@@ -79,7 +90,7 @@ impl Results {
             let mut run = open("experiment", scenario.clone(), Seed(seed), Keep::Digest);
             run.run_to_end();
             let report = run.report();
-            results.add(figure(experiment, &run.operations(), &report), |check| {
+            results.add(figure(experiment, &*run, &report), |check| {
                 report
                     .verdicts
                     .iter()
@@ -118,13 +129,25 @@ fn ended(operation: &Operation) -> f64 {
     seconds(operation.completed.as_ref().expect("it succeeded").at)
 }
 
-fn figure(experiment: &Value, operations: &[Operation], report: &Report) -> f64 {
-    let Some((session, name)) = text(&experiment["main"]).split_once('.') else {
-        assert_eq!(experiment["main"], "lost");
-        return report.loss.as_ref().expect("the run has settled").lost as f64;
-    };
+fn figure(experiment: &Value, run: &dyn Session, report: &Report) -> f64 {
+    let operations = run.operations();
     let successes = operations.iter().filter(|it| it.is_ok());
-    let own = Vec::from_iter(successes.clone().filter(|it| *it.load == *session));
+    let Some((session, name)) = text(&experiment["main"]).split_once('.') else {
+        return match text(&experiment["main"]) {
+            "lost" => report.loss.as_ref().expect("the run has settled").lost as f64,
+            "acknowledged" => successes.filter(|it| it.is_update()).count() as f64,
+            "conflicts" => {
+                let measure = bounds::find("discarded-writes").expect("it is in the catalog");
+                run.measure(&[(measure, Subject::Run)]).unwrap()[0].expect("it is measured") as f64
+            }
+            other => panic!("{other} is not a figure"),
+        };
+    };
+    let own = Vec::from_iter(
+        successes
+            .clone()
+            .filter(|it| *it.load == *session || *it.user == *session),
+    );
     match name {
         "p50_ms" => {
             let mut latencies =
@@ -140,6 +163,14 @@ fn figure(experiment: &Value, operations: &[Operation], report: &Report) -> f64 
         "stale_percent" => {
             let writes = Vec::from_iter(successes.filter(|it| it.is_update()));
             100.0 * own.iter().filter(|it| is_stale(it, &writes)).count() as f64 / own.len() as f64
+        }
+        "wins_percent" => {
+            let keys = BTreeSet::from_iter(own.iter().map(|it| &it.key));
+            let is_final = |it: &&&Operation| {
+                let value = it.function.argument().map(|it| format!("\"{it}\""));
+                run.stored_values(&it.key)[0] == value
+            };
+            100.0 * own.iter().filter(is_final).count() as f64 / keys.len() as f64
         }
         other => panic!("{other} is not a figure"),
     }
@@ -164,6 +195,9 @@ fn label(figure: &str) -> (&'static str, usize) {
         Some("p50_ms") => ("median latency, ms", 0),
         Some("longest_gap_s") => ("longest pause, s", 2),
         Some("stale_percent") => ("stale reads, %", 0),
+        Some("wins_percent") => ("keys that one writer wins, %", 0),
+        Some("conflicts") => ("hidden values", 0),
+        Some("acknowledged") => ("acknowledged writes", 0),
         _ => ("lost writes", 0),
     }
 }

@@ -11,35 +11,53 @@ pub(super) const START_S: f64 = 10.0;
 pub(super) fn write(system: &str, experiment: &Value) -> String {
     let sessions = list(&experiment["sessions"]);
     let end_s = START_S + number(&experiment["duration_s"]);
+    // In a multi-leader cluster, only the first replica of a site leads.
+    let sites = if system == "couchdb-replication" {
+        ["one", "two", "three"]
+    } else {
+        ["servers"; 3]
+    };
+    let mut distinct = sites.to_vec();
+    distinct.dedup();
     let mut file = format!(
         r#"schema = 1
 title = {}
 duration = "{}s"
-node = [{{ name = "n1", site = "servers" }}, {{ name = "n2", site = "servers" }}, {{ name = "n3", site = "servers" }}]
+node = [{{ name = "n1", site = "{}" }}, {{ name = "n2", site = "{}" }}, {{ name = "n3", site = "{}" }}]
 expect = [{{ check = "linearizable", verdict = "holds" }}]
 
 [cluster]
 like = "{system}"
-sites = ["servers", "apps"]
+sites = {:?}
 client_timeout = "500ms"
 config = {{ {} }}
 
 [network]
 {}
 
-[[link]]
-between = ["apps", "servers"]
-delay = {{ distribution = "uniform", low = "100us", high = "300us" }}
 "#,
         experiment["name"],
         end_s + aftermath_s(experiment),
+        sites[0],
+        sites[1],
+        sites[2],
+        Vec::from_iter(distinct.iter().chain(&["apps"])),
         config(experiment),
         delay(&experiment["delay_ms"]),
     );
+    for site in distinct {
+        file += &format!(
+            "[[link]]\nbetween = [\"apps\", \"{site}\"]\n\
+             delay = {{ distribution = \"uniform\", low = \"100us\", high = \"300us\" }}\n"
+        );
+    }
     if let Some(near) = experiment.get("delay_n1_n3_ms") {
         file += &format!("[[link]]\nbetween = [\"n1\", \"n3\"]\n{}\n", delay(near));
     }
-    file.extend(sessions.iter().map(|it| load(it, end_s)));
+    file.extend(sessions.iter().map(|it| match it["count"].as_u64() {
+        Some(count) => steps(it, count),
+        None => load(it, end_s),
+    }));
     file + &fault(system, &experiment["fault"], sessions)
 }
 
@@ -59,7 +77,7 @@ fn aftermath_s(experiment: &Value) -> f64 {
 fn config(experiment: &Value) -> String {
     let mut config = experiment["config"].as_object().expect("an object").clone();
     for session in list(&experiment["sessions"]) {
-        for (option, setting) in [("wait", "WAIT"), ("w", "w")] {
+        for (option, setting) in [("wait", "WAIT"), ("w", "w"), ("r", "r")] {
             config.extend(
                 session
                     .get(option)
@@ -85,6 +103,32 @@ fn delay(millis: &Value) -> String {
         r#"delay = {{ distribution = "uniform", low = "{low}ms", high = "{}ms" }}"#,
         low + 1.0
     )
+}
+
+/// Writes a session that has a fixed number of operations as a client with a step for each. Real
+/// sessions drift apart, so those at different nodes are a little out of step.
+fn steps(session: &Value, count: u64) -> String {
+    let (name, keys) = (
+        text(&session["name"]),
+        session["keys"].as_u64().expect("a number"),
+    );
+    let step = |index: u64| {
+        let at_ms = 1e3 * (START_S + number(&session["start_s"]))
+            + index as f64 * number(&session["think_ms"])
+            + 5.0 * number(&session["node"]);
+        let action = match text(&session["f"]) {
+            "delete" => "do = \"delete\"".to_owned(),
+            _ => format!("do = \"put\"\nvalue = \"{name}-{index}\""),
+        };
+        format!(
+            "[[step]]\nat = \"{at_ms}ms\"\nclient = \"{name}\"\nreplica = \"n{}\"\nkey = \"{}{}\"\n{action}\n",
+            session["node"],
+            text(&session["key"]),
+            index % keys
+        )
+    };
+    format!("[[client]]\nname = \"{name}\"\nsite = \"apps\"\n")
+        + &String::from_iter((0..count).map(step))
 }
 
 fn load(session: &Value, end_s: f64) -> String {

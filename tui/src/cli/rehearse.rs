@@ -12,7 +12,7 @@ use seedbed_scenarios::catalog;
 use seedbed_scenarios::compare::SEEDS_MAX;
 use seedbed_scenarios::file::{self, edit};
 use seedbed_scenarios::profiles::Profile;
-use seedbed_scenarios::rehearsal::{self, FAILURES, Rehearsal, RehearsalError};
+use seedbed_scenarios::rehearsal::{self, Rehearsal, RehearsalError};
 use seedbed_scenarios::report::shell_word;
 use seedbed_scenarios::sweep::Seeds;
 use seedbed_sim::Span;
@@ -66,11 +66,11 @@ struct Options {
     seeds: Seeds,
     #[arg(long, value_name = "N", help = workers::help("The number of parallel runs"))]
     jobs: Option<NonZeroUsize>,
-    /// Print the scenario of one failure instead
-    #[arg(long, value_name = "FAILURE", value_parser = FAILURES)]
+    /// Print the scenario of one failure instead, such as leader-isolated or follower-lost:NAME
+    #[arg(long, value_name = "FAILURE")]
     show: Option<String>,
     /// Open one failure in the lab instead
-    #[arg(long, value_name = "FAILURE", value_parser = FAILURES, conflicts_with = "show", hide_possible_values = true)]
+    #[arg(long, value_name = "FAILURE", conflicts_with = "show")]
     open: Option<String>,
     /// The seed of the run that is opened
     #[arg(long, value_name = "N", requires = "open")]
@@ -106,9 +106,13 @@ pub(super) fn rehearse(env: &Environment, matches: &ArgMatches) -> anyhow::Resul
     let options = Options::from_arg_matches(matches)?;
     let rehearsal = prepare(env, &options)?;
     if let Some(failure) = options.show.as_ref().or(options.open.as_ref()) {
-        let text = rehearsal
-            .scenario(failure)
-            .map_err(|why| anyhow!("{failure} is not modelled: {why}"))?;
+        let text = rehearsal.scenario(failure).map_err(|why| {
+            let names = rehearsal.case_names();
+            anyhow!(
+                "{failure:?} is not rehearsed: {why}; expected {}",
+                seedbed_text::near::alternatives(names.iter().map(String::as_str))
+            )
+        })?;
         match options.show {
             Some(_) => print_file(text)?,
             None => open(env, failure, text, options.seed)?,
@@ -208,7 +212,10 @@ fn open(env: &Environment, failure: &str, text: &str, seed: Option<u64>) -> anyh
         env.program()
     );
     let mut file = tempfile::Builder::new()
-        .prefix(&format!("{failure}-"))
+        .prefix(&format!(
+            "{}-",
+            failure.split(':').next().unwrap_or(failure)
+        ))
         .suffix(".toml")
         .tempfile()?;
     file.write_all(text.as_bytes())?;

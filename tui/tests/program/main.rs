@@ -33,6 +33,7 @@ mod query_languages;
 mod query_pictures;
 mod rehearse;
 mod reports;
+mod server_profiles;
 mod server_programs;
 mod store;
 mod store_kills;

@@ -343,3 +343,76 @@ fn a_sweep_says_that_its_seeds_share_the_phase_of_heartbeats() {
         );
     }
 }
+
+/// Returns the row of one failure in a rehearsal at one seed.
+fn row(bench: &Bench, options: &str, failure: &str) -> serde_json::Value {
+    let command = format!("rehearse {options} --seeds 1..2 --rate 2");
+    let (answer, _) = bench.answer(&Vec::from_iter(command.split(' ')));
+    let mut rows = answer["failures"].as_array().unwrap().iter();
+    let row = rows.find(|it| it["failure"] == failure);
+    row.unwrap_or_else(|| panic!("{answer}")).clone()
+}
+
+#[test]
+fn a_cluster_that_cannot_fail_over_gets_a_reason_and_no_duration() {
+    let bench = Bench::new();
+    let two = "sentinel known-replica m h 1\nsentinel known-sentinel m h 2 id\n";
+    bench.put("redis.conf", &format!("{REDIS}{two}"));
+    let row = row(&bench, "redis.conf", "site-lost");
+    assert_eq!(row["figures"]["write outage"]["open"], true);
+    let reason = row["did_not_recover"]["reason"].to_string();
+    assert!(reason.contains("the quorum is 2"), "{reason}");
+    let table = bench.prints("rehearse --like etcd --set replicas=2 --seeds 1..2 --rate 2");
+    assert!(table.contains("did not recover"), "{table}");
+}
+
+#[test]
+fn the_worst_follower_is_reported_and_can_be_shown() {
+    let bench = Bench::new();
+    let cluster = "like = 'postgresql'\nconfig = { synchronous_standby_names = 'follower-2', wal_sender_timeout = 1000 }";
+    bench.put("my.toml", &scenario(cluster));
+    let row = row(&bench, "my.toml", "follower-lost");
+    assert!(row["worst"] == "follower-2" && row["did_not_recover"].is_object());
+    let shown = bench.prints("rehearse my.toml --show follower-lost:follower-2");
+    assert!(shown.contains("nodes = [\"follower-2\"]"), "{shown}");
+}
+
+#[test]
+fn the_loss_of_the_coordination_store_stops_patroni() {
+    let row = row(&Bench::new(), "--like patroni", "store-lost");
+    assert!(row["did_not_recover"].is_object(), "{row}");
+}
+
+#[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
+fn keys_without_a_quorum_are_shown_as_a_share_of_writes() {
+    let options =
+        "--like cassandra --set config.replication_factor=2 --set config.write_consistency=QUORUM";
+    let row = row(&Bench::new(), options, "follower-lost");
+    let share = row["figures"]["failed writes"]["max"].as_u64().unwrap();
+    assert!((40..95).contains(&share), "{row}");
+}
+
+#[test]
+fn a_file_that_is_not_a_servers_own_is_refused_by_name() {
+    let bench = Bench::new();
+    for (name, contents, words) in [
+        ("redis.conf", "# nothing\n", "has no settings"),
+        ("empty", "", "is empty"),
+        (
+            "compose.yml",
+            "services:\n  redis: {command: redis-server}",
+            "a Compose file",
+        ),
+        ("values.yaml", "sentinel: {quorum: 3}", "Helm"),
+        ("my.cnf", "[mysqld]\nlog_bin = on", "MySQL"),
+        ("server.properties", "broker.id=1", "Kafka"),
+    ] {
+        bench.put(name, contents);
+        let error = bench.refuses(&["rehearse", name]);
+        assert!(
+            error.contains(words) && !error.contains("--ignore"),
+            "{error}"
+        );
+    }
+}

@@ -274,7 +274,7 @@ fn starter(kind: &str, changes: &[(&str, &str)], more: &str) -> Bench {
     bench
 }
 
-fn is_installed(program: &str) -> bool {
+pub(crate) fn is_installed(program: &str) -> bool {
     let is_found = std::process::Command::new(program)
         .arg("--version")
         .output()

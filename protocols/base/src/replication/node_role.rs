@@ -45,6 +45,9 @@ pub trait NodeRole<N: Process>: Inspect + Sized {
 #[macro_export]
 macro_rules! nodes {
     ($($(#[$about:meta])* $part:ident,)+) => {
+        $crate::nodes! { closing_message = |_, _| None; $($(#[$about])* $part,)+ }
+    };
+    (closing_message = $closing:expr; $($(#[$about:meta])* $part:ident,)+) => {
         /// The context that a handler uses to interact with its host.
         pub(super) type Cx<'a> = seedbed_sim::Context<'a, Node>;
 
@@ -94,6 +97,11 @@ macro_rules! nodes {
                     $(Self::$part(part) => part.on_request(id, request, cx),)+
                 }
                 Ok(())
+            }
+
+            fn closing_message(config: &Config, refused: Option<&Message>) -> Option<Message> {
+                let message: fn(&Config, Option<&Message>) -> Option<Message> = $closing;
+                message(config, refused)
             }
         }
 

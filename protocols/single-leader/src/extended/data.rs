@@ -4,9 +4,10 @@ use std::fmt::{self, Debug, Display};
 use std::hash::{Hash, Hasher};
 
 use bytes::Bytes;
-use seedbed_sim::{Datum, Kind, LocalInstant, NodeId, Payload};
+use seedbed_sim::{Datum, Kind, LocalInstant, NodeId, Payload, Span};
 
 use crate as basic;
+use crate::in_sync::Roster;
 use seedbed_base::replication::log::{Call, Epoch, LogIndex};
 use seedbed_base::replication::vocabulary::joined;
 use seedbed_base::replication::vocabulary::{CALL_BYTES, ENVELOPE_BYTES, amount, counted, kinds};
@@ -145,6 +146,13 @@ pub enum ExtraMessage {
     FindLeader(Call),
     /// An arbiter's response to `FindLeader`.
     LeaderIs(Call, NodeId),
+    /// A leader's proposal of its in-sync followers.
+    InSync(Roster),
+    /// The arbiter's confirmation that it has recorded a proposal.
+    InSyncOk(Roster),
+    /// A replica's response to `Depose` after it has had no leader for the given time. It holds the
+    /// usual response.
+    Disconnected(Span, basic::Message),
 }
 
 kinds! { ExtraMessage:
@@ -163,6 +171,9 @@ kinds! { ExtraMessage:
     "nominate" => Self::Nominate { .. },
     "find-leader" => Self::FindLeader(_),
     "leader-is" => Self::LeaderIs(..),
+    "in-sync" => Self::InSync(_),
+    "in-sync-ok" => Self::InSyncOk(_),
+    "disconnected" => Self::Disconnected(..),
 }
 
 impl Datum for Box<ExtraMessage> {
@@ -177,6 +188,8 @@ impl ExtraMessage {
             Self::Forward(_, it) | Self::Relay(_, it) | Self::Relayed(_, it) => {
                 return 4 + it.size_bytes();
             }
+            Self::Disconnected(_, it) => return 8 + it.size_bytes(),
+            Self::InSync(it) | Self::InSyncOk(it) => 24 + 4 * it.followers.len() as u32,
             Self::Closed { .. } | Self::Started => 0,
             Self::ReadIndex { key, .. } => CALL_BYTES + 12 + key.len() as u32,
             Self::Renew { .. } => 24,
@@ -203,6 +216,8 @@ pub enum ExtraTimer {
     FollowerSilent(Epoch),
     /// A volatile log is due to be saved.
     Save,
+    /// A new leader has applied its backlog.
+    Backlog(Epoch),
 }
 
 kinds! { ExtraTimer:
@@ -210,6 +225,7 @@ kinds! { ExtraTimer:
     "lease-due" => Self::Lease(_),
     "follower-due" => Self::FollowerSilent(_),
     "save-due" => Self::Save,
+    "backlog-due" => Self::Backlog(_),
 }
 
 /// A note that only extensions use.
@@ -232,6 +248,12 @@ pub enum ExtraNote {
     AddsVoter(NodeId),
     /// A leader has logged the removal of a voter.
     RemovesVoter(NodeId),
+    /// A follower has joined the set of in-sync followers.
+    InSync(NodeId),
+    /// A follower has left the set of in-sync followers.
+    OutOfSync(NodeId),
+    /// A new leader must first apply this many entries.
+    AppliesBacklog(u64),
 }
 
 kinds! { ExtraNote:
@@ -243,6 +265,9 @@ kinds! { ExtraNote:
     "failover-failed" => Self::FailoverFailed,
     "adds-voter" => Self::AddsVoter(_),
     "removes-voter" => Self::RemovesVoter(_),
+    "now-in-sync" => Self::InSync(_),
+    "out-of-sync" => Self::OutOfSync(_),
+    "applies-backlog" => Self::AppliesBacklog(_),
 }
 
 impl ExtraNote {
@@ -264,6 +289,11 @@ impl ExtraNote {
             }
             Self::AddsVoter(node) => format!("adds {} to the voters", name(node)),
             Self::RemovesVoter(node) => format!("removes {} from the voters", name(node)),
+            Self::InSync(node) => format!("counts {} as in sync", name(node)),
+            Self::OutOfSync(node) => format!("no longer counts {} as in sync", name(node)),
+            Self::AppliesBacklog(count) => {
+                format!("serves nothing until it has applied {}", counted(count))
+            }
         }
     }
 }

@@ -13,10 +13,12 @@ use seedbed_sim::{Context, Halt, NodeId, Process, RequestId, SyncTicket};
 use super::host::Handlers;
 use super::panel::PanelArbiter;
 use super::requests::call_of;
+use super::witness::Witness;
 use super::{Arbiter, Client, Extensions, Handled, OutsideStore, Replica, TokenStore};
 use seedbed_base::inspect::{Inspect, Positions, Progress};
 use seedbed_base::kv::{Reply, Request};
 
+pub use super::in_sync::Roster;
 pub use data::{
     Either, ExtraMessage, ExtraNote, ExtraTimer, MESSAGE_KINDS, Message, NOTE_KINDS, Note, Timer,
 };
@@ -45,6 +47,7 @@ enum Role {
     Client(Box<Client>),
     Arbiter(Box<Arbiter>),
     PanelArbiter(Box<PanelArbiter>),
+    Witness(Box<Witness>),
     TokenStore(Box<TokenStore>),
     OutsideStore(Box<OutsideStore>),
 }
@@ -57,6 +60,7 @@ macro_rules! with_role {
             Role::Client($it) => $body,
             Role::Arbiter($it) => $body,
             Role::PanelArbiter($it) => $body,
+            Role::Witness($it) => $body,
             Role::TokenStore($it) => $body,
             Role::OutsideStore($it) => $body,
         }
@@ -79,6 +83,9 @@ impl Process for Node {
             Basic::Client(it) => Role::Client(Client::boot(it, more, cx)?.into()),
             Basic::Arbiter(it) if more.arbiter_quorum.is_some() => {
                 Role::PanelArbiter(PanelArbiter::boot(it, more, cx)?.into())
+            }
+            Basic::Arbiter(it) if more.arbiters_vote => {
+                Role::Witness(Witness::boot(it, more, cx)?.into())
             }
             Basic::Arbiter(it) => Role::Arbiter(Arbiter::boot(it, more, cx)?.into()),
             Basic::TokenStore(it) => Role::TokenStore(TokenStore::boot(it, more, cx)?.into()),

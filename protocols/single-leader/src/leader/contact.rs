@@ -5,13 +5,13 @@ use seedbed_sim::{LocalInstant, NodeId, Span};
 use super::Leader;
 use crate::commits::silence_max;
 use crate::extended::{ExtraNote, ExtraTimer};
-use crate::progress::FollowerProgress;
+use crate::progress::{FollowerProgress, Resync};
 use crate::replica_core::Core;
 use crate::{Cx, Handled};
 
 impl Core {
     /// Returns how long a follower can be silent and still count as connected.
-    pub(super) fn follower_timeout(&self) -> Span {
+    pub(crate) fn follower_timeout(&self) -> Span {
         self.extensions
             .follower_timeout
             .unwrap_or(silence_max(self.config.settings.heartbeat))
@@ -21,6 +21,20 @@ impl Core {
 impl FollowerProgress {
     pub(super) fn is_connected(&self, now: LocalInstant, timeout: Span) -> bool {
         !self.is_closed && now <= self.heard_at + timeout
+    }
+}
+
+impl FollowerProgress {
+    /// Returns whether a follower that asks to join must still wait for a resynchronisation.
+    pub(super) fn awaits_resync(&mut self, core: &Core, now: LocalInstant) -> bool {
+        if let Some(takes) = core
+            .extensions
+            .resync_takes
+            .filter(|_| self.resync == Resync::Needed)
+        {
+            (self.resync, self.is_joined) = (Resync::Until(now + takes), false);
+        }
+        matches!(self.resync, Resync::Until(end) if now < end)
     }
 }
 
@@ -86,7 +100,7 @@ impl Leader {
         cx: &mut Cx<'_>,
     ) -> Handled {
         if let Some(follower) = self.followers.iter_mut().find(|it| it.node == node) {
-            follower.is_closed = true;
+            (follower.is_closed, follower.resync) = (true, Resync::Needed);
         }
         self.advance(core, cx)
     }

@@ -79,7 +79,7 @@ impl Leader {
         let Some(follower) = record_contact(&mut self.followers, from, cx) else {
             return Ok(());
         };
-        if !follower.acknowledges(durable) {
+        if follower.kind == FollowerKind::Witness || !follower.acknowledges(durable) {
             return Ok(());
         }
         follower.resume_if_caught_up(core);
@@ -88,6 +88,7 @@ impl Leader {
         let counts = match follower.kind {
             // An external store only ever reports its durable position.
             FollowerKind::OutsideStore => true,
+            FollowerKind::Witness => false,
             FollowerKind::Own | FollowerKind::Guest => {
                 let comes_first = *level <= Level::Durable || core.applies_after_commit();
                 *wait != Wait::Nobody && comes_first
@@ -118,6 +119,9 @@ impl Leader {
         let Some(follower) = record_contact(&mut self.followers, from, cx) else {
             return Ok(());
         };
+        if follower.awaits_resync(core, cx.clock()) {
+            return Ok(());
+        }
         let ends = EntryId {
             index: have,
             epoch: have_epoch,

@@ -44,9 +44,10 @@ impl Leader {
         }
     }
 
-    pub(super) fn report_with_heartbeat(&self, core: &Core, cx: &mut Cx<'_>) {
+    pub(super) fn report_with_heartbeat(&mut self, core: &Core, cx: &mut Cx<'_>) {
         if core.extensions.report_every.is_none() && core.extensions.arbiter_quorum.is_none() {
             self.report(core, cx);
+            self.review_standbys(core, cx);
         }
     }
 
@@ -92,8 +93,11 @@ impl Replica {
     pub(in super::super) fn on_report_due(&mut self, cx: &mut Cx<'_>) {
         let period = self.core.report_period().expect("reports have a timer");
         cx.set_extra_timer(period, ExtraTimer::Report(self.core.config.epoch));
-        match &self.role {
-            Role::Leader(leader) => leader.report(&self.core, cx),
+        match &mut self.role {
+            Role::Leader(leader) => {
+                leader.report(&self.core, cx);
+                leader.review_standbys(&self.core, cx);
+            }
             _ => self.resign(cx),
         }
     }

@@ -62,11 +62,11 @@ fn model_fields(pass: &mut Pass<'_>, it: &mut Model) {
 }
 
 fn withheld_fields(pass: &mut Pass<'_>, it: &mut Withheld) {
-    let checks = Vec::from_iter(CATALOG.iter().map(|it| it.name).chain(["all"]));
+    let checks = Vec::from_iter(CATALOG.iter().map(|it| it.name).chain(["all", "safety"]));
     fields!(pass, "withheld" {
         /// The check that is reported as undecided.
         check: form::keyword(&checks) => it.check, required: "the name of a check",
-            values: "a check's name, or `all`";
+            values: "a check's name, `all`, or `safety` for all but availability and liveness";
         /// The reason that reports give.
         reason: form::sentence(TEXT_BYTES_MAX) => it.reason, required: "why it gets no verdict";
     });

@@ -150,7 +150,9 @@ impl Family for Settings {
             && is_strict(self.write)
             && scenario.steps.iter().all(|it| it.level.is_none())
             && self.hints != Hints::Sloppy
-            && !self.cluster_per_site;
+            && !self.cluster_per_site
+            && extended::parts(&scenario.cluster.protocol)
+                .is_none_or(|(_, it)| !it.degraded_reads && !it.degraded_writes);
         let orders_writes = self.read_repair == ReadRepair::Blocking
             && self.conflicts == Conflicts::LastWriteWins
             && self.coordination == Coordination::Client;

@@ -210,6 +210,7 @@ fn conflicts(service: &Service, is_second: bool, cluster: &Cluster, refuse: &dyn
     let has_quorum = parts
         .as_ref()
         .is_some_and(|(_, it)| it.arbiter_quorum.is_some());
+    let votes = parts.as_ref().is_some_and(|(_, it)| it.arbiters_vote);
     let basic = parts.map(|(settings, _)| Protocol::SingleLeader(settings.clone()));
     let (protocol, kind) = (basic.as_ref().unwrap_or(&cluster.protocol), &service.kind);
     let unused = match (protocol, protocol.name()) {
@@ -236,7 +237,7 @@ fn conflicts(service: &Service, is_second: bool, cluster: &Cluster, refuse: &dyn
     }
     match kind {
         _ if !is_second => {}
-        Arbiter(_) if has_quorum => {}
+        Arbiter(_) if has_quorum || votes => {}
         Arbiter(_) => refuse(
             "a second arbiter",
             "only one arbiter, because two could disagree, or an `arbiter_quorum` in [cluster]",
@@ -276,9 +277,9 @@ fn conflicts(service: &Service, is_second: bool, cluster: &Cluster, refuse: &dyn
             "an arbiter, which this protocol does not support",
             "`protocol = \"single-leader\"`, because with tables the leader never changes",
         ),
-        (Arbiter(_), Protocol::SingleLeader(it)) if it.election.is_some() => refuse(
+        (Arbiter(_), Protocol::SingleLeader(it)) if it.election.is_some() && !votes => refuse(
             "an arbiter, but the replicas elect their leader",
-            "no `election` in [cluster], or no arbiter",
+            "no `election` in [cluster], `arbiters_vote`, or no arbiter",
         ),
         (Arbiter(_), Protocol::SingleLeader(it)) if !it.upstreams.is_empty() => refuse(
             "an arbiter, but some replicas have a fixed upstream",

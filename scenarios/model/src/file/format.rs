@@ -54,6 +54,7 @@ pub(super) const EXAMPLES: &[(&str, &str)] = &[
     ),
     ("lesson.toml", include_str!("examples/lesson.toml")),
     ("quiet.toml", include_str!("examples/quiet.toml")),
+    ("revisions.toml", include_str!("examples/revisions.toml")),
     ("services.toml", include_str!("examples/services.toml")),
     ("tables.toml", include_str!("examples/tables.toml")),
     (

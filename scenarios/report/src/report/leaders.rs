@@ -271,20 +271,22 @@ pub(super) fn failovers(out: &mut Page, report: &Report) {
         }
     }
     for vacancy in &report.vacancies {
-        out.paragraph("", &vacant(vacancy));
+        out.paragraph("", &vacancy.in_words());
     }
 }
 
-/// Describes a period in which no leader could be appointed, as in `judge appointed nobody from 3 s
-/// to 9.3 s: 2 of 4 replicas answered, and …`.
-fn vacant(vacancy: &VacancyReport) -> String {
-    let to = vacancy.to_ms.map_or("the end".to_owned(), clock);
-    format!(
-        "{} appointed nobody from {} to {to}: {}",
-        vacancy.arbiter,
-        clock(vacancy.from_ms),
-        vacancy.waits_for
-    )
+impl VacancyReport {
+    /// Describes the period, as in `judge appointed nobody from 3 s to 9.3 s: 2 of 4 replicas
+    /// answered, and …`.
+    pub fn in_words(&self) -> String {
+        let to = self.to_ms.map_or("the end".to_owned(), clock);
+        format!(
+            "{} appointed nobody from {} to {to}: {}",
+            self.arbiter,
+            clock(self.from_ms),
+            self.waits_for
+        )
+    }
 }
 
 fn outage(failover: &FailoverReport) -> String {

@@ -114,6 +114,9 @@ struct Additions<'a> {
     headline: String,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     diagnoses: &'a [Diagnosis],
+    /// An empty list, if an arbiter sought a leader and never found one. A [`Report`] leaves that out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    failovers: Option<[(); 0]>,
     summary: &'a [String],
     story: &'a [StoryLine],
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
@@ -228,6 +231,7 @@ impl NarratedReport {
             outcome: self.conclusion(),
             headline: short::headline(self),
             diagnoses: &self.diagnoses,
+            failovers: (self.failovers.is_empty() && !self.vacancies.is_empty()).then_some([]),
             summary: &self.summary,
             story: &self.story,
             cause: &self.cause,

@@ -7,8 +7,8 @@ use super::expectations::Outcome;
 use super::page::Page;
 use super::text::{self, short_label as label};
 use super::{
-    ChangedRun, Conclusion, Diagnosis, NarratedReport, VerdictReport, example, run_command,
-    sections, with_settings,
+    ChangedRun, Conclusion, Diagnosis, NarratedReport, VacancyReport, VerdictReport, example,
+    run_command, sections, with_settings,
 };
 
 /// The maximum number of lines for a protocol's own table or chart.
@@ -16,6 +16,9 @@ const SECTION_LINES_MAX: usize = 10;
 
 /// The number of further anomalies, and of measured bounds, that get a line of their own.
 const LISTED_MAX: usize = 2;
+
+/// The shortest time without a leader that is mentioned, in milliseconds.
+const NOTABLE_VACANCY_MS: u64 = 1_000;
 
 /// The tables that show a script's operations better than a timeline does.
 const OPERATION_TABLES: [&str; 2] = ["Transactions", "Quorums"];
@@ -25,6 +28,15 @@ pub(super) fn render(report: &NarratedReport, columns: usize, change: Option<&Ch
         answer(out, report, &report.conclusion().to_string(), change);
         out.line("");
         other_verdicts(out, report);
+        let length_ms =
+            |it: &&VacancyReport| (it.to_ms.unwrap_or(report.virtual_ms) - it.from_ms) as u64;
+        let notable = report
+            .vacancies
+            .iter()
+            .filter(|it| length_ms(it) >= NOTABLE_VACANCY_MS);
+        if let Some(vacancy) = notable.max_by_key(length_ms) {
+            out.paragraph(&label("Failover"), &format!("{}.", vacancy.in_words()));
+        }
         for warning in &report.warnings {
             out.paragraph(&label("Warning"), warning);
         }

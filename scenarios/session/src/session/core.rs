@@ -435,9 +435,14 @@ impl Core {
                 &mut self.lifecycle.history,
             );
         }
-        let is_paused = || self.cluster.node_state(node) == NodeState::Paused;
+        let activity = || {
+            (
+                self.cluster.node_state(node) == NodeState::Paused,
+                self.cluster.busy_until(node),
+            )
+        };
         self.leadership
-            .observe_replica(plan, (node, process), &state, at, is_paused);
+            .observe_replica(plan, (node, process), &state, at, activity);
         if plan.trace == TraceLevel::Full {
             let milestones = process.and_then(Inspect::milestones);
             self.engine_events.observe(index, at, milestones);

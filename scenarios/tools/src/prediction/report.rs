@@ -180,7 +180,11 @@ impl Report {
             t_visibility_interval_ms: intervals(&it.visible_after),
             read_ms: values(&it.reads),
             write_ms: values(&it.writes),
-            k_staleness: versions.into(),
+            // The bound assumes random quorums, but with sites the nearest replicas answer first.
+            k_staleness: versions
+                .into_iter()
+                .filter(|_| sites.counts().len() == 1)
+                .collect(),
             samples: self.inputs.samples,
             seed: self.inputs.seed.0,
             sites: (sites.counts().len() > 1).then(|| SitesJson {

@@ -16,7 +16,12 @@ impl Report {
     pub fn to_text(&self) -> String {
         let mut out = String::new();
         match self.inputs.quorums {
-            Quorums::One(_) => one(&mut out, &self.predictions[0], self.measured.first()),
+            Quorums::One(_) => one(
+                &mut out,
+                &self.predictions[0],
+                self.measured.first(),
+                self.inputs.sites.counts().len() > 1,
+            ),
             Quorums::All(_) => {
                 all(&mut out, &self.predictions);
                 if !self.measured.is_empty() {
@@ -114,7 +119,7 @@ fn head(out: &mut String, title: &str) {
     line(out, "");
 }
 
-fn one(out: &mut String, it: &Prediction, measured: Option<&Measurement>) {
+fn one(out: &mut String, it: &Prediction, measured: Option<&Measurement>, has_sites: bool) {
     let (n, r, w) = (it.quorum.n(), it.quorum.r(), it.quorum.w());
     let title = format!(
         "n = {n}, r = {r}, w = {w}: a read waits for {r} of {}, a write for {w}",
@@ -129,7 +134,10 @@ fn one(out: &mut String, it: &Prediction, measured: Option<&Measurement>) {
         paragraph(out, "", &why);
     } else {
         freshness(out, it, measured);
-        versions(out, it);
+        // With sites, the nearest replicas answer first, so quorums are not random.
+        if !has_sites {
+            versions(out, it);
+        }
     }
     line(out, "");
     let row = |name: &str, cells: Vec<String>| {
@@ -191,7 +199,7 @@ fn freshness(out: &mut String, it: &Prediction, measured: Option<&Measurement>) 
 fn versions(out: &mut String, it: &Prediction) {
     let share = |versions| percent(it.quorum.within_versions(versions));
     let text = format!(
-        "Whatever the latencies are, a read returns one of the 2 newest versions in at least {} of \
+        "If quorums are random, a read returns one of the 2 newest versions in at least {} of \
          cases, one of 3 in {}, of 5 in {}, of 10 in {}.",
         share(2),
         share(3),

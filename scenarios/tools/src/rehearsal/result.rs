@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use super::{FIGURES, Figures, Rehearsal};
+use super::{Case, FIGURES, Figure, Figures, Rehearsal};
+use crate::report::shell_word;
 use crate::sweep::Seeds;
 
 /// The indices of [`FIGURES`] by importance: losses, outage, stale reads, two leaders.
@@ -21,12 +22,19 @@ pub struct Findings {
     pub(super) skipped: BTreeMap<&'static str, String>,
     pub(super) settings: BTreeMap<&'static str, Vec<String>>,
     pub(super) caveats: Vec<String>,
+    #[serde(skip)]
+    pub(super) ignorable: Vec<String>,
 }
 
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct Row {
     pub(super) failure: &'static str,
-    /// The figures by title. One is `None` unless every seed has it.
+    /// The follower or site of the worst run, if there are several.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) worst: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) did_not_recover: Option<NoRecovery>,
+    /// The figures by title, each of the worst case at each seed. One is `None` unless every run has it.
     pub(super) figures: BTreeMap<&'static str, Option<Range>>,
     pub(super) command: String,
     pub(super) advice: Option<Advice>,
@@ -34,11 +42,20 @@ pub(super) struct Row {
     pub(super) alternatives: Vec<Advice>,
 }
 
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct NoRecovery {
+    /// The number of seeds at which writes had not recovered when the failure ended.
+    pub(super) runs: u64,
+    pub(super) reason: String,
+}
+
 #[derive(Clone, Copy, Debug, Serialize)]
 pub(super) struct Range {
     pub(super) min: u64,
     pub(super) max: u64,
     pub(super) unit: &'static str,
+    /// Whether the harm lasted as long as the failure in some run, so that `max` is only a lower bound.
+    pub(super) open: bool,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -57,83 +74,61 @@ pub(super) struct Shift {
     pub(super) unit: &'static str,
     pub(super) from: f64,
     pub(super) to: f64,
+    pub(super) from_open: bool,
+    pub(super) to_open: bool,
 }
 
-/// The runs, by failure, design and seed.
+impl Shift {
+    fn is_gain(&self) -> bool {
+        (self.to_open, self.to) < (self.from_open, self.from)
+    }
+}
+
+/// The runs of each failure.
 struct Runs<'a> {
     rehearsal: &'a Rehearsal,
-    by_design: Vec<&'a [Figures]>,
+    seed_count: usize,
+    /// For each failure, its cases with their runs by design and seed.
+    rows: Vec<Vec<(&'a Case, &'a [Figures])>>,
 }
 
 impl Rehearsal {
     /// Sums up all the [runs](Self::run). `command` is the shell command of this rehearsal.
     pub fn findings(&self, seeds: Seeds, figures: &[Figures], command: &str) -> Findings {
+        let seed_count = seeds.count() as usize;
+        let by_case = figures.chunks(seed_count * (self.changes.len() + 1));
+        let cases = Vec::from_iter(self.cases.iter().zip(by_case));
+        let rows = cases.chunk_by(|a, b| a.0.failure == b.0.failure);
         let runs = Runs {
             rehearsal: self,
-            by_design: figures.chunks(seeds.count() as usize).collect(),
+            seed_count,
+            rows: rows.map(<[_]>::to_vec).collect(),
         };
-        let row = |index: usize| {
-            let failure = self.rows[index].0;
-            let range = |figure: usize| {
-                let values = runs.values(index, 0, figure)?;
-                Some(Range {
-                    min: *values.iter().min()?,
-                    max: *values.iter().max()?,
-                    unit: FIGURES[figure].1,
-                })
-            };
-            let harm = |run: &Figures| {
-                run.0
-                    .as_ref()
-                    .map(|it| PRIORITY.map(|figure| it[figure]))
-                    .map_err(|_| ())
-            };
-            let worst = runs
-                .of(index, 0)
+        let aborted = runs.rows.iter().filter_map(|row| {
+            let why = row
                 .iter()
-                .zip(seeds.from..seeds.to)
-                .max_by_key(|it| harm(it.0));
-            let mut advice = runs
-                .helpful(index)
-                .into_iter()
-                .map(|it| runs.advice(index, it));
-            Row {
-                failure,
-                figures: (0..FIGURES.len())
-                    .map(|it| (FIGURES[it].0, range(it)))
-                    .collect(),
-                command: format!(
-                    "{command} --open {failure} --seed {}",
-                    worst.map_or(seeds.from, |it| it.1)
-                ),
-                advice: advice.next(),
-                alternatives: advice.collect(),
-            }
-        };
-        let aborted = self
-            .rows
-            .iter()
-            .enumerate()
-            .filter_map(|(index, (failure, _))| {
-                let why = runs
-                    .of(index, 0)
-                    .iter()
-                    .find_map(|it| it.0.as_ref().err())?;
-                Some(format!("{failure} has no figures: {why}"))
-            });
+                .flat_map(|it| &it.1[..seed_count])
+                .find_map(|it| it.0.as_ref().err())?;
+            Some(format!("{} has no figures: {why}", row[0].0.failure))
+        });
+        let cluster = &self.cases[0].designs[0].scenario;
         let timeline = self.timeline;
         Findings {
             schema: 1,
             title: self.title.clone(),
             seeds,
             conditions: format!(
-                "{} replicas. Each failure lasts {}, and is watched for {}. Clients pause {} between operations, so a shorter outage shows as 0.",
-                self.rows[0].1[0].scenario.replicas.len(),
+                "{} replicas. Each failure lasts {}, and is watched for {}. Clients give up after {}. They pause {} between operations, so a shorter outage shows as 0.",
+                cluster.replicas.len(),
                 timeline.length,
                 timeline.end.saturating_sub(timeline.start),
+                cluster.cluster.client_timeout,
                 timeline.pause,
             ),
-            failures: (0..self.rows.len()).map(row).collect(),
+            failures: (0..runs.rows.len())
+                .map(|it| runs.row(it, seeds, command))
+                .collect(),
+            ignorable: self.ignorable.clone(),
             skipped: self.skipped.iter().cloned().collect(),
             settings: self.settings.iter().cloned().collect(),
             caveats: aborted.chain(self.caveats.iter().cloned()).collect(),
@@ -157,26 +152,90 @@ impl Findings {
 }
 
 impl Runs<'_> {
-    fn of(&self, row: usize, design: usize) -> &[Figures] {
-        self.by_design[row * (self.rehearsal.changes.len() + 1) + design]
+    fn row(&self, index: usize, seeds: Seeds, command: &str) -> Row {
+        let range = |figure: usize| {
+            let figures = self.values(index, 0, figure)?;
+            let values = || figures.iter().map(|it| it.value);
+            Some(Range {
+                min: values().min()?,
+                max: values().max()?,
+                unit: FIGURES[figure].1,
+                open: figures.iter().any(|it| it.is_open),
+            })
+        };
+        // Of equally bad runs, the last case's comes first, so that the first case's is chosen.
+        let all = self.rows[index].iter().rev().flat_map(|(case, runs)| {
+            runs.iter()
+                .zip(seeds.from..seeds.to)
+                .map(move |(run, seed)| (case, seed, run.0.as_ref().ok()))
+        });
+        let (case, seed, _) = all
+            .clone()
+            .max_by_key(|it| {
+                it.2.map(|it| PRIORITY.map(|figure| it.figures[figure]))
+                    .ok_or(())
+            })
+            .expect("a failure has runs");
+        let stopped = all.filter_map(|it| it.2).max_by_key(|it| it.figures[0]);
+        let did_not_recover = stopped.and_then(|it| {
+            Some(NoRecovery {
+                runs: self
+                    .values(index, 0, 0)?
+                    .iter()
+                    .filter(|it| it.is_open)
+                    .count() as u64,
+                reason: it.obstacle.clone()?,
+            })
+        });
+        let mut advice = self
+            .helpful(index)
+            .into_iter()
+            .map(|it| self.advice(index, it));
+        Row {
+            failure: case.failure,
+            worst: case.target.clone(),
+            did_not_recover,
+            figures: (0..FIGURES.len())
+                .map(|it| (FIGURES[it].0, range(it)))
+                .collect(),
+            command: format!(
+                "{command} --open {} --seed {seed}",
+                shell_word(&case.name())
+            ),
+            advice: advice.next(),
+            alternatives: advice.collect(),
+        }
     }
 
-    fn values(&self, row: usize, design: usize, figure: usize) -> Option<Vec<u64>> {
-        self.of(row, design)
-            .iter()
-            .map(|it| it.0.as_ref().ok()?[figure])
-            .collect()
+    /// Returns a figure at each seed, in the case in which it is worst.
+    fn values(&self, row: usize, design: usize, figure: usize) -> Option<Vec<Figure>> {
+        let worst = |seed: usize| {
+            self.rows[row]
+                .iter()
+                .try_fold(Figure::default(), |worst, (_, runs)| {
+                    let run = runs[design * self.seed_count + seed].0.as_ref().ok()?;
+                    Some(worst.max(run.figures[figure]?))
+                })
+        };
+        (0..self.seed_count).map(worst).collect()
     }
 
     /// Returns the difference if it is at least a fifth, and has its sign at three seeds in four. Any
-    /// harm that the unchanged design never has counts too.
+    /// harm that the unchanged design never has counts too. Two open figures cannot be compared, so a
+    /// difference in them counts only if one design is open at half of the seeds more than the other.
     fn shift(&self, row: usize, design: usize, figure: usize) -> Option<Shift> {
         let (old, new) = (
             self.values(row, 0, figure)?,
             self.values(row, design, figure)?,
         );
-        let [from, to] =
-            [&old, &new].map(|it| it.iter().map(|it| *it as f64).sum::<f64>() / it.len() as f64);
+        let [old_open, new_open] = [&old, &new].map(|it| it.iter().filter(|it| it.is_open).count());
+        let differs_in_kind = 2 * old_open.abs_diff(new_open) >= old.len();
+        let pairs = old.into_iter().zip(new).filter(|(a, b)| {
+            differs_in_kind == (a.is_open != b.is_open) && !(a.is_open && b.is_open)
+        });
+        let (old, new): (Vec<_>, Vec<_>) = pairs.map(|(a, b)| (a.value, b.value)).unzip();
+        let [from, to] = [&old, &new]
+            .map(|it| it.iter().map(|it| *it as f64).sum::<f64>() / it.len().max(1) as f64);
         let agreeing = old
             .iter()
             .zip(&new)
@@ -185,12 +244,14 @@ impl Runs<'_> {
         let is_clear =
             (from - to).abs() > from / 5.0 && (from == 0.0 || 4 * agreeing >= 3 * old.len());
         let (figure, unit, _) = FIGURES[figure];
-        is_clear.then_some(Shift {
-            failure: self.rehearsal.rows[row].0,
+        (is_clear || differs_in_kind).then_some(Shift {
+            failure: self.rows[row][0].0.failure,
             figure,
             unit,
             from,
             to,
+            from_open: differs_in_kind && old_open > new_open,
+            to_open: differs_in_kind && new_open > old_open,
         })
     }
 
@@ -198,7 +259,7 @@ impl Runs<'_> {
     /// best first. They must not worsen a more important figure, or lack one that the unchanged
     /// design has.
     fn helpful(&self, row: usize) -> Vec<usize> {
-        let (changes, rows) = (&self.rehearsal.changes, 0..self.rehearsal.rows.len());
+        let (changes, rows) = (&self.rehearsal.changes, 0..self.rows.len());
         let is_measured = |design: &usize| {
             rows.clone().all(|row| {
                 PRIORITY.iter().all(|it| {
@@ -211,7 +272,7 @@ impl Runs<'_> {
             .filter_map(|design| {
                 let (rank, shift) = (0..PRIORITY.len())
                     .find_map(|rank| Some((rank, self.shift(row, design, PRIORITY[rank])?)))?;
-                (shift.to < shift.from).then_some((rank, shift.to as u64, design))
+                shift.is_gain().then_some((rank, shift.to as u64, design))
             });
         let mut helpful = Vec::from_iter(helpful);
         helpful.sort_unstable();
@@ -220,20 +281,20 @@ impl Runs<'_> {
     }
 
     fn advice(&self, row: usize, design: usize) -> Advice {
-        let (changes, rows) = (&self.rehearsal.changes, 0..self.rehearsal.rows.len());
+        let (changes, rows) = (&self.rehearsal.changes, 0..self.rows.len());
         let cost = |figure| {
             let mut shifts = [row]
                 .into_iter()
                 .chain(rows.clone())
                 .filter_map(|it| self.shift(it, design, figure));
-            shifts.find(|it| it.to > it.from)
+            shifts.find(|it| !it.is_gain())
         };
         let shifts = PRIORITY
             .into_iter()
             .filter_map(|it| self.shift(row, design, it));
         Advice {
             set: changes[design - 1].assignments.clone(),
-            gains: shifts.filter(|it| it.to < it.from).collect(),
+            gains: shifts.filter(Shift::is_gain).collect(),
             costs: (0..FIGURES.len()).filter_map(cost).collect(),
             risk: changes[design - 1].risk.clone(),
         }

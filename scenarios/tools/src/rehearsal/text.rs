@@ -4,12 +4,13 @@ use seedbed_text::layout::{Grid, width};
 use seedbed_text::words::grouped;
 use seedbed_text::wrap::wrap;
 
-use super::failures::EMPTY;
+use super::failures::{EMPTY, STORE};
 use super::result::{Advice, Findings, Range, Row, Shift};
 use super::{FAILURES, FIGURES};
 use crate::compare::words;
 use crate::measures::plural;
 use crate::report::shell_word;
+use crate::visible;
 
 impl Findings {
     /// Returns the findings as text. Paragraphs are wrapped at `columns`, but commands are not.
@@ -30,24 +31,52 @@ impl Findings {
         );
         out += &paragraph("", &self.conditions);
         out += &self.table();
+        if let Some(names) = self.settings.get("without effect") {
+            let names = names.join(", ");
+            out += "\n";
+            out += &paragraph(
+                "",
+                &format!("The system does not read these where the files have them: {names}."),
+            );
+        }
         if let Some(names) = self
             .settings
             .get("not modelled")
             .filter(|_| !self.is_complete())
         {
-            out += "\n";
-            out += &paragraph(
-                "",
-                "Some settings are not modelled. If they do not matter, add this:",
-            );
-            out += &format!("  --ignore {}\n", shell_word(&names.join(",")));
+            let (known, others): (Vec<_>, Vec<_>) = names
+                .iter()
+                .map(String::as_str)
+                .partition(|name| self.ignorable.iter().any(|it| it == name));
+            if !others.is_empty() {
+                out += "\n";
+                out += &paragraph(
+                    "",
+                    &format!(
+                        "These settings are unknown, or may hold others: {}. Give any files that they include too, and \
+                     any setting inside them with --set. Only then can --ignore set them aside.",
+                        others.join(", ")
+                    ),
+                );
+            }
+            if !known.is_empty() {
+                out += "\n";
+                out += &paragraph(
+                    "",
+                    "Some settings are not modelled. If they do not matter, add this:",
+                );
+                out += &format!("  --ignore {}\n", shell_word(&known.join(",")));
+            }
         }
         for row in self
             .failures
             .iter()
             .filter(|it| it.figures.values().any(Option::is_some))
         {
-            out += &format!("\n{}\n", row.failure);
+            out += &format!("\n{}\n", label(row));
+            if let Some(it) = &row.did_not_recover {
+                out += &paragraph("  why     ", &it.reason);
+            }
             out.extend(
                 advice(row)
                     .iter()
@@ -59,7 +88,7 @@ impl Findings {
             out += "\nSettings\n";
         }
         for (treatment, names) in self.settings.iter().rev() {
-            out += &paragraph(&format!("  {treatment:14}"), &names.join(", "));
+            out += &paragraph(&format!("  {treatment:16}"), &names.join(", "));
         }
         if !self.caveats.is_empty() {
             out += "\nLimits\n";
@@ -71,14 +100,22 @@ impl Findings {
     fn table(&self) -> String {
         let titles = || FIGURES[..4].iter().map(|it| it.0);
         let head = Vec::from_iter(["failure"].into_iter().chain(titles()));
-        let rows = FAILURES.map(|failure| {
-            let mut cells = vec![failure.to_owned()];
-            match self.failures.iter().find(|it| it.failure == failure) {
-                Some(row) => cells.extend(titles().map(|it| cell(row.figures[it]))),
-                None => cells.push("not modelled".to_owned()),
-            }
-            cells
-        });
+        let failures = FAILURES.into_iter().chain([STORE]);
+        let rows = Vec::from_iter(failures.filter_map(|failure| {
+            let Some(row) = self.failures.iter().find(|it| it.failure == failure) else {
+                return self
+                    .skipped
+                    .contains_key(failure)
+                    .then(|| vec![failure.to_owned(), "not modelled".to_owned()]);
+            };
+            let others = FIGURES[1..4].iter().map(|it| cell(row.figures[it.0]));
+            Some(
+                [label(row), self.outage(row)]
+                    .into_iter()
+                    .chain(others)
+                    .collect(),
+            )
+        }));
         let (mut grid, mut out) = (Grid::default(), "\n".to_owned());
         grid.fit(&head);
         rows.iter().for_each(|it| grid.fit(it));
@@ -87,9 +124,33 @@ impl Findings {
         rows.iter().for_each(|it| grid.push_row(it, &mut out));
         out
     }
+
+    fn outage(&self, row: &Row) -> String {
+        let (outage, failed) = (row.figures[FIGURES[0].0], row.figures[FIGURES[5].0]);
+        match (&row.did_not_recover, failed.filter(|it| it.min > 0)) {
+            (None, _) => cell(outage),
+            (_, Some(_)) => format!("{} of writes fail", cell(failed)),
+            (Some(it), _) if it.runs == self.seeds.count() => "did not recover".to_owned(),
+            (Some(it), _) => format!("did not recover in {}", plural(it.runs, "run")),
+        }
+    }
 }
 
+fn label(row: &Row) -> String {
+    let target = row
+        .worst
+        .as_ref()
+        .map(|it| format!(" ({})", visible::line(it)));
+    format!("{}{}", row.failure, target.unwrap_or_default())
+}
+
+/// The words for a figure that grows for as long as the failure lasts.
+const OPEN: &str = "unbounded";
+
 fn cell(range: Option<Range>) -> String {
+    if range.is_some_and(|it| it.open) {
+        return OPEN.to_owned();
+    }
     match range.map(|it| [it.min, it.max].map(|end| amount(it.unit, end as f64))) {
         None => "not checked".to_owned(),
         Some([min, max]) if min == max => min,
@@ -98,7 +159,9 @@ fn cell(range: Option<Range>) -> String {
 }
 
 fn amount(unit: &str, number: f64) -> String {
-    if number == 0.0 || unit.is_empty() && number.fract() == 0.0 {
+    if unit == "%" {
+        format!("{number:.0}%")
+    } else if number == 0.0 || unit.is_empty() && number.fract() == 0.0 {
         grouped(number as u64)
     } else {
         words::amount(unit, number)
@@ -129,7 +192,13 @@ fn advice(row: &Row) -> Vec<(&'static str, String)> {
 
 fn change(label: &'static str, advice: &Advice, row: &Row) -> [(&'static str, String); 3] {
     let describe = |it: &Shift| {
-        let [from, to] = [it.from, it.to].map(|mean| amount(it.unit, mean));
+        let [from, to] = [(it.from, it.from_open), (it.to, it.to_open)].map(|(mean, is_open)| {
+            if is_open {
+                OPEN.to_owned()
+            } else {
+                amount(it.unit, mean)
+            }
+        });
         let place = (it.failure != row.failure).then(|| format!(" in {}", it.failure));
         format!("{} {from} → {to}{}", it.figure, place.unwrap_or_default())
     };

@@ -5,13 +5,14 @@ use std::sync::Arc;
 
 use seedbed_ordered::SortSlice;
 use seedbed_scenarios::experiment::Variant;
+use seedbed_scenarios::measures::{Access, availability_of};
 use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::{Keep, Session};
 use seedbed_scenarios::view::{
     ExplanationView, IncidentView, OperationState, OperationView, View, Window,
 };
 use seedbed_scenarios::visible;
-use seedbed_sim::{Instant, Seed};
+use seedbed_sim::{Instant, Seed, Span};
 
 use super::Desktop;
 use crate::cli::output::print;
@@ -111,8 +112,19 @@ fn print_timeline(
         view.now,
         view.ended.unwrap_or_default()
     ))?;
+    let report = run.outcome();
+    for vacancy in &report.vacancies {
+        say(&format!("{}.", vacancy.in_words()))?;
+    }
+    let outage =
+        Span::from_nanos(availability_of(&run.history(), Access::Writes).longest_outage_ns);
+    let stop = (outage > Span::ZERO).then(|| format!("no write succeeded for {outage}"));
     say(&match incidents.len() {
-        0 => match run.outcome().not_checked() {
+        0 => match stop
+            .into_iter()
+            .chain(report.not_checked())
+            .reduce(|a, b| format!("{a}, and {b}"))
+        {
             Some(clause) => format!("No anomalies, but {clause}."),
             None => "No anomalies.".to_owned(),
         },

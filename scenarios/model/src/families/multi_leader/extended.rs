@@ -1,7 +1,9 @@
 //! A multi-leader cluster whose file uses [`Extensions`]. See
 //! [`families::extended`](crate::families::extended).
 
-use seedbed_protocols::replication::multi_leader::{EXTENSIONS, Extensions, SETTINGS, Settings};
+use seedbed_protocols::replication::multi_leader::{
+    Conflicts, EXTENSIONS, Extensions, SETTINGS, Settings,
+};
 use seedbed_protocols::settings::Setting;
 
 use crate::families::extended::{self, Extension};
@@ -33,6 +35,7 @@ impl Extension for Extensions {
         if old.follows != new.follows {
             Some("which replicas lead, because each leader numbers its own writes")
         } else if old.conflicts != new.conflicts
+            || self.revision_trees != new_extensions.revision_trees
             || old.clock != new.clock
             || old.texts != new.texts
             || old.counters != new.counters
@@ -46,7 +49,13 @@ impl Extension for Extensions {
         }
     }
 
-    fn fields(&mut self, _: &Settings, pass: &mut Pass<'_>, _: &Members<'_>) {
+    fn fields(&mut self, base: &Settings, pass: &mut Pass<'_>, _: &Members<'_>) {
         declared::plain(pass, EXTENSIONS, self, &Self::default());
+        if let Some(value) = pass.given("revision_trees")
+            && self.revision_trees
+            && base.conflicts != Conflicts::Siblings
+        {
+            value.out_of_place("it needs `conflicts = \"siblings\"`");
+        }
     }
 }

@@ -379,6 +379,9 @@ impl Hosted for Node {
         if let Some(timeout) = extensions.evict_after {
             nodes = nodes.evicting_after(timeout);
         }
+        if extensions.revision_trees {
+            nodes = nodes.with_revision_trees();
+        }
         let replicas = scenario.replicas.iter();
         let replicas = replicas.map(|it| nodes.replica(it.storage.clone()));
         let clients = scenario.clients.iter().zip(0..);

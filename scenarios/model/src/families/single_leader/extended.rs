@@ -52,6 +52,10 @@ impl Extension for Extensions {
             Some("`membership`, because its logs refer to the planned changes")
         } else if self.arbiter_quorum.is_some() != extensions.arbiter_quorum.is_some() {
             Some("whether it has an `arbiter_quorum`, because the arbiters' votes depend on that")
+        } else if (self.in_sync, self.arbiters_vote)
+            != (extensions.in_sync, extensions.arbiters_vote)
+        {
+            Some("`in_sync` or `arbiters_vote`, because the arbiters' records depend on them")
         } else if self.volatile_log != extensions.volatile_log {
             Some("`volatile_log`, because the replicas restart for a change")
         } else {
@@ -163,7 +167,14 @@ pub(in crate::families) fn check_requirements(
     require(
         "an `election` or an arbiter",
         elects || arbiters > 0,
-        &["prompt_commit_notice", "apply_on_receipt", "volatile_log"],
+        &[
+            "prompt_commit_notice",
+            "apply_on_receipt",
+            "volatile_log",
+            "promote_after_backlog",
+            "resync_takes",
+            "heartbeats_need_disk",
+        ],
     );
     require(
         "an `election`",
@@ -172,7 +183,7 @@ pub(in crate::families) fn check_requirements(
     );
     require(
         "an arbiter",
-        arbiters > 0,
+        arbiters > 0 && !elects,
         &[
             "report_every",
             "candidate_timeout",
@@ -185,13 +196,18 @@ pub(in crate::families) fn check_requirements(
             "at least that many arbiters, and a quorum of {} among {arbiters} can never fail over",
             quorum.unwrap_or(0)
         ),
-        quorum.is_none_or(|it| it as usize <= arbiters),
+        quorum.is_none_or(|it| it as usize <= arbiters && !elects),
         &["arbiter_quorum"],
     );
     require(
         "an `arbiter_quorum`",
         quorum.is_some(),
-        &["failover_retry", "demote_after"],
+        &[
+            "failover_retry",
+            "demote_after",
+            "disconnected_max",
+            "vote_timeout",
+        ],
     );
     require(
         "`report_every`, and no `arbiter_quorum`",
@@ -204,6 +220,33 @@ pub(in crate::families) fn check_requirements(
         &["min_followers_lag"],
     );
     require("`volatile_log`", it.volatile_log, &["save_every"]);
+    require(
+        "`demote_after`",
+        it.demote_after.is_some(),
+        &["restart_keeps_role"],
+    );
+    require("`save_every`", it.save_every.is_some(), &["save_entries"]);
+    require(
+        "`volatile_log` and `crash_closes_connections`",
+        it.volatile_log && it.crash_closes_connections,
+        &["kills_keep_log"],
+    );
+    let rule = &base.acknowledgement;
+    require(
+        "one arbiter, and a `wait` for `first`, `any` or `all` that does not fall back",
+        arbiters == 1
+            && !elects
+            && quorum.is_none()
+            && rule.fall_back_after.is_none()
+            && !matches!(rule.wait, Wait::Nobody | Wait::Majority),
+        &["in_sync"],
+    );
+    require("`in_sync`", it.in_sync, &["min_in_sync"]);
+    require(
+        "an `election` and an arbiter, without leases or `membership`",
+        elects && arbiters > 0 && base.reads != Reads::Lease && it.membership.is_empty(),
+        &["arbiters_vote"],
+    );
     require(
         "the whole log, so no `retention`",
         base.retention.keep == Keep::Everything,

@@ -20,8 +20,9 @@ use crate::file::model::{self, Scenario};
 
 /// Returns the first key and the settings of each partition.
 fn partitions(scenario: &Scenario, planted: Planted) -> Vec<(Bytes, Settings)> {
-    let (model, _) = parts(&scenario.cluster.protocol).expect("the scenario has a single leader");
-    let arbiter = arbiter(scenario);
+    let (model, extensions) =
+        parts(&scenario.cluster.protocol).expect("the scenario has a single leader");
+    let arbiter = arbiter(scenario).filter(|_| !extensions.arbiters_vote);
     let common = Settings {
         arbitration: arbiter,
         phi: arbiter.map_or(model.phi, |it| it.phi),

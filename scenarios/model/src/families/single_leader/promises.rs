@@ -3,7 +3,7 @@
 
 use seedbed_protocols::replication::single_leader::{Extensions, Reads, Routing, Settings, Wait};
 use seedbed_protocols::storage::EngineKind;
-use seedbed_sim::{Fault, Span};
+use seedbed_sim::{Fault, NodeId, Span};
 
 use crate::file::model::{Load, Scenario};
 use crate::history::Function;
@@ -61,7 +61,62 @@ pub(super) fn caveats(settings: &Settings, scenario: &Scenario) -> Vec<String> {
             replica.name
         )
     }));
+    caveats.extend(instant_backlog(settings, scenario));
+    caveats.extend(arbiter_on_both_sides(scenario));
     caveats
+}
+
+/// Warns that a slow follower catches up in no time when it is promoted.
+fn instant_backlog(settings: &Settings, scenario: &Scenario) -> Option<String> {
+    let slow = scenario
+        .replicas
+        .iter()
+        .find(|it| it.may_lead && it.apply.takes > Span::ZERO)?;
+    (has_failover(settings, scenario) && !has(scenario, |it| it.promote_after_backlog)).then(|| {
+        format!(
+            "if {} is promoted, it applies its backlog in no time; `promote_after_backlog = true` \
+             adds that time to the outage",
+            slow.name
+        )
+    })
+}
+
+/// Warns of a partition that divides the replicas, but forgets an arbiter that a profile has added.
+fn arbiter_on_both_sides(scenario: &Scenario) -> Option<String> {
+    scenario.model()?;
+    let is_apart = |id: &NodeId| scenario.service(*id).is_some() && scenario.host_of(*id).is_none();
+    let mut faults = scenario.faults.iter().flat_map(|it| &it.faults);
+    let omitted = faults.find_map(|fault| {
+        let Fault::Partition { sides, .. } = fault else {
+            return None;
+        };
+        let mut apart = scenario.node_ids().filter(is_apart);
+        apart.find(|id| !sides.is_empty() && sides.iter().all(|it| !it.contains(id)))
+    })?;
+    Some(format!(
+        "{} is on neither side of a partition, so both sides still reach it; add it to one of the `sides`",
+        scenario.name(omitted)
+    ))
+}
+
+impl Scenario {
+    /// Returns whether the replicas elect their leader.
+    #[doc(hidden)]
+    pub fn elects(&self) -> bool {
+        self.descriptor().elects
+    }
+
+    /// Returns the replica whose machine an arbiter shares, if it shares one.
+    #[doc(hidden)]
+    pub fn host_of(&self, arbiter: NodeId) -> Option<NodeId> {
+        let appoints = |id: &NodeId| self.service(*id).is_some_and(|it| it.kind.appoints());
+        let rank = self
+            .node_ids()
+            .filter(appoints)
+            .position(|it| it == arbiter)?;
+        (rank < self.replicas.len() && has(self, |it| it.arbiters_beside_replicas))
+            .then_some(NodeId(rank as u32))
+    }
 }
 
 /// Warns that a scripted fault meets the same point between two heartbeats at every seed, if that

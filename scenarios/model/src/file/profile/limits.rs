@@ -3,7 +3,8 @@
 use crate::file::Scenario;
 
 /// The measures that depend on a check, by parts of their names.
-const MEASURES: [(&str, &[&str]); 2] = [
+const MEASURES: [(&str, &[&str]); 3] = [
+    ("safety", &["stale"]),
     ("durability", &["lost", "loss"]),
     ("availability", &["outage", "availab", "operations"]),
 ];
@@ -17,6 +18,10 @@ impl Scenario {
         let withheld = model.withheld.iter().map(|it| match it.check {
             "all" => format!(
                 "nothing is checked and any figure may be wrong, because {}",
+                it.reason
+            ),
+            "safety" => format!(
+                "only availability and liveness are checked, because {}",
                 it.reason
             ),
             check => format!("{check} is not checked, because {}", it.reason),
@@ -33,6 +38,10 @@ impl Scenario {
     pub fn why_withheld(&self, check: &str) -> Option<&str> {
         let covers = |name: &str| {
             name == "all"
+                || name == "safety"
+                    && !["all", "availability", "liveness"]
+                        .iter()
+                        .any(|it| check.starts_with(it))
                 || check
                     .strip_prefix(name)
                     .is_some_and(|it| it.is_empty() || it.starts_with('-'))

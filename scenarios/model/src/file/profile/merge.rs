@@ -35,17 +35,18 @@ impl System {
                     "[[service]]\nname = \"{name}\"\nkind = \"arbiter\"\ntimeout = \"{timeout}\"\n"
                 )
             };
-            let beside = |index: usize| {
+            let is_beside = settings.contains_key("arbiters_beside_replicas");
+            let numbered = |index: usize| {
                 let site = array(tree, "node")
                     .get(index)
+                    .filter(|_| is_beside)
                     .and_then(|it| string(it, "site"));
                 let site = site.map_or_else(String::new, |it| format!("site = {}\n", quoted(it)));
                 table(&format!("{name}-{}", index + 1)) + &site
             };
-            arbiters = if settings.contains_key("arbiters_beside_replicas") {
-                (0..self.replica_count).map(beside).collect()
-            } else {
-                table(name)
+            arbiters = match expansion.arbiter_count {
+                Some(count) => (0..count).map(numbered).collect(),
+                None => table(name),
             };
         }
         let overridden = overridden

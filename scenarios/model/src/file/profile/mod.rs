@@ -45,7 +45,6 @@ pub struct System {
     pub config: Config,
     #[doc(hidden)]
     pub expansion: Expansion,
-    replica_count: usize,
 }
 
 pub(super) fn profile_fields(pass: &mut Pass<'_>) {
@@ -122,13 +121,7 @@ impl System {
         }
         let replicas = replicas.filter(|_| problems.is_empty())?;
         let refusal = match config.expand(&Vec::from_iter(replicas.iter().map(String::as_str))) {
-            Ok(expansion) => {
-                return Some(Self {
-                    config,
-                    expansion,
-                    replica_count: replicas.len(),
-                });
-            }
+            Ok(expansion) => return Some(Self { config, expansion }),
             Err(refusal) => refusal,
         };
         let position = config

@@ -95,6 +95,14 @@ impl System {
             ("translated", values(true)),
             ("defaults", values(false)),
             ("not modelled", not_modelled.iter().cloned().collect()),
+            (
+                "without effect",
+                self.config
+                    .unread()
+                    .iter()
+                    .map(|it| it.0.to_owned())
+                    .collect(),
+            ),
             ("irrelevant", irrelevant.map(|it| it.0.clone()).collect()),
         ];
         groups.retain(|it| !it.1.is_empty());

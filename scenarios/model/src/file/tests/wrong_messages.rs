@@ -17,7 +17,7 @@ fn a_kind_that_the_protocol_does_not_have() {
     small.toml:58:8: error: `kind` is `apend`, which is unknown
        |
     58 | kind = "apend"
-       |        ^^^^^^^ expected `put`, `delete`, `get`, `write-ok`, `get-ok`, `refused`, `append`, `heartbeat`, `append-ok`, `want`, `received`, `written`, `applied`, `join`, `rewind`, `vote-request`, `vote`, `outdated`, `redirect`, `get-after`, `behind`, `how-far`, `so-far`, `alive` or 34 others
+       |        ^^^^^^^ expected `put`, `delete`, `get`, `write-ok`, `get-ok`, `refused`, `append`, `heartbeat`, `append-ok`, `want`, `received`, `written`, `applied`, `join`, `rewind`, `vote-request`, `vote`, `outdated`, `redirect`, `get-after`, `behind`, `how-far`, `so-far`, `alive` or 37 others
        |
        = help: did you mean `append`?
     "#);

@@ -73,13 +73,14 @@ impl Leadership {
     }
 
     /// Records the state of a replica after an event. Its process is `None` while it is down.
+    /// `activity` returns whether it is paused, and the end of its current handler.
     pub(super) fn observe_replica(
         &mut self,
         plan: &Plan,
         (node, process): (NodeId, Option<&dyn Inspect>),
         state: &ReplicaState,
         at: Instant,
-        is_paused: impl FnOnce() -> bool,
+        activity: impl FnOnce() -> (bool, Instant),
     ) {
         let index = node.index();
         let ReplicaState {
@@ -109,16 +110,24 @@ impl Leadership {
             // Most events change nothing. Only a reign also depends on the time and on pauses.
             return;
         }
+        let (is_paused, busy_until) = progress.leads.map_or((false, at), |_| activity());
         let seen = ReplicaObservation {
             at,
             written: positions.unwrap_or_default().written,
             last_epoch: positions.unwrap_or_default().last_epoch,
             leads: progress.leads,
-            is_paused: progress.leads.is_some() && is_paused(),
+            is_paused,
+            busy_until,
         };
         let log = || process.and_then(Inspect::log).unwrap_or_default().holds;
         let name = &plan.shared_names[index];
-        self.reigns[self.lag.component(index)].observe((index, name), seen, log);
+        let reigns = &mut self.reigns[self.lag.component(index)];
+        let before = reigns.all().len();
+        reigns.observe((index, name), seen, log);
+        // The arbiter that was seeking a leader may be down, and another may have appointed one.
+        if reigns.all().len() > before && plan.scenario.services.len() > 1 {
+            self.vacancies.end(at);
+        }
     }
 
     /// Records whether a service is trying to appoint a leader after an event.

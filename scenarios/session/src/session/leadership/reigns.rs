@@ -2,7 +2,7 @@
 //! epochs on timelines are derived from these terms.
 //!
 //! A replica's ability to acknowledge writes is inferred rather than queried. A replica counts as
-//! unable to acknowledge writes while it is down or paused, and from the moment that it stops
+//! unable to acknowledge writes while it is down, paused or blocked, and from the moment that it stops
 //! making progress on its unacknowledged writes.
 
 use std::sync::Arc;
@@ -21,6 +21,8 @@ pub(super) struct ReplicaObservation {
     pub(super) last_epoch: u64,
     pub(super) leads: Option<Leading>,
     pub(super) is_paused: bool,
+    /// The end of the handler that the replica is running, which a stalled disk can put far off.
+    pub(super) busy_until: Instant,
 }
 
 /// The tracked state of a leader.
@@ -33,6 +35,8 @@ struct TrackedLeader {
     /// The time since which the leader has made no progress despite having unacknowledged writes,
     /// or `None` if it has no such writes.
     stuck_since: Option<Instant>,
+    /// The start and the end of its latest handler.
+    busy: (Instant, Instant),
 }
 
 /// All leadership terms of one component in a run. Each component has its own leader.
@@ -94,6 +98,11 @@ impl Reigns {
         self.leaders[replica] = Some(TrackedLeader {
             acknowledged,
             stuck_since: stuck_since(&watched, acknowledged, &seen),
+            busy: if seen.busy_until == watched.busy.1 {
+                watched.busy
+            } else {
+                (seen.at, seen.busy_until)
+            },
             ..watched
         });
         let reign = &self.all[watched.reign];
@@ -144,6 +153,7 @@ impl Reigns {
             epoch,
             acknowledged: 0,
             stuck_since: None,
+            busy: (at, at),
         }
     }
 
@@ -162,7 +172,12 @@ impl Reigns {
         let others = others.filter(|(other, _)| *other != replica);
         let able =
             others.filter_map(|(_, it)| it.filter(|it| self.all[it.reign].able_at.is_some()));
-        let until = able.map(|it| it.stuck_since.unwrap_or(at)).max();
+        let until = able
+            .map(|it| {
+                it.stuck_since
+                    .unwrap_or(if it.busy.1 > at { it.busy.0 } else { at })
+            })
+            .max();
         let nobody_since = self.last_able.max(until);
         let leader = self.leaders[replica].expect("it leads");
         let reign = &mut self.all[leader.reign];
@@ -242,6 +257,7 @@ mod tests {
                     acknowledged,
                 }),
                 is_paused,
+                busy_until: ms(millis),
             };
             let log = || {
                 vec![Stretch {

@@ -7,13 +7,13 @@ use seedbed_sim::Instant;
 
 use crate::failovers::Vacancy;
 
-/// All periods of a run in which the arbiter could not appoint a leader. A cluster has at most one
-/// arbiter.
+/// All periods of a run in which the arbiter could not appoint a leader. Of several arbiters, the
+/// first to seek a leader speaks for all.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Vacancies {
     all: Vec<Vacancy>,
-    /// The time since which the arbiter has been seeking a leader.
-    seeks_since: Option<Instant>,
+    /// The arbiter that is seeking a leader, and the time at which it began.
+    seeker: Option<(Arc<str>, Instant)>,
 }
 
 impl Vacancies {
@@ -22,20 +22,30 @@ impl Vacancies {
         &self.all
     }
 
+    /// Records that a leader has been appointed.
+    pub(super) fn end(&mut self, at: Instant) {
+        if self.seeker.take().is_some()
+            && let Some(last) = self.all.last_mut()
+        {
+            last.to.get_or_insert(at);
+        }
+    }
+
     /// Records the state of a running arbiter after an event. Time that the arbiter spends merely
     /// waiting for its first responses does not count as a vacancy, because every failover includes
     /// that wait.
     pub(super) fn observe(&mut self, at: Instant, arbiter: &Arc<str>, seeking: Option<Seeking>) {
-        let open = self.all.last_mut().filter(|it| it.to.is_none());
-        let Some(seeking) = seeking else {
-            if self.seeks_since.take().is_some()
-                && let Some(open) = open
-            {
-                open.to = Some(at);
-            }
+        if self.seeker.as_ref().is_some_and(|it| it.0 != *arbiter) {
             return;
+        }
+        let Some(seeking) = seeking else {
+            return self.end(at);
         };
-        let since = *self.seeks_since.get_or_insert(at);
+        let open = self.all.last_mut().filter(|it| it.to.is_none());
+        let since = self
+            .seeker
+            .get_or_insert_with(|| (Arc::clone(arbiter), at))
+            .1;
         let Some(waits_for) = seeking.waits_for else {
             return;
         };
