@@ -228,11 +228,7 @@ pub(super) fn cases(failure: &str, cluster: &Scenario) -> Vec<Case> {
             firsts.into_iter().map(case).collect()
         }
         _ => {
-            let is_arbiter = |id| {
-                cluster
-                    .service(id)
-                    .is_some_and(|it| it.kind.name() == "arbiter")
-            };
+            let is_arbiter = |id| cluster.service(id).is_some_and(|it| it.kind.appoints());
             let mut arbiters = servers.iter().filter(|id| is_arbiter(**id));
             let is_apart = arbiters
                 .next()

@@ -166,11 +166,7 @@ fn obstacle(run: &dyn Session, scenario: &Scenario) -> String {
         return format!("{} {}", node.name, node.doing);
     }
     let voters = scenario.replicas.len() + scenario.services.len();
-    let is_arbiter = |id| {
-        scenario
-            .service(id)
-            .is_some_and(|it| it.kind.name() == "arbiter")
-    };
+    let is_arbiter = |id| scenario.service(id).is_some_and(|it| it.kind.appoints());
     match (
         scenario.cluster.protocol.name(),
         scenario.node_ids().any(is_arbiter),

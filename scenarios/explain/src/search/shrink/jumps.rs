@@ -20,6 +20,7 @@
 use std::cmp::Reverse;
 
 use seedbed_ordered::SortSlice;
+use seedbed_sim::fault::{Fault, InFlight};
 use seedbed_sim::{NodeId, Span};
 
 use super::explicit::{ExplicitRun, calmed};
@@ -75,13 +76,14 @@ pub(super) fn with_one_long_fault(scenario: &Scenario, goal: &Goal<'_>) -> Optio
     // Each distinct fault, from its first start to its last end, with the number of its uses.
     let mut merged: Vec<(TimedFault, usize)> = Vec::new();
     for timed in &scenario.faults {
+        let timed = as_isolation(timed, scenario).unwrap_or_else(|| timed.clone());
         match merged.iter_mut().find(|it| it.0.faults == timed.faults) {
             Some((long, uses)) => {
                 long.at = long.at.min(timed.at);
                 long.until = long.until.zip(timed.until).map(|(a, b)| a.max(b));
                 *uses += 1;
             }
-            None => merged.push((timed.clone(), 1)),
+            None => merged.push((timed, 1)),
         }
     }
     merged.retain(|it| it.1 > 1);
@@ -92,6 +94,21 @@ pub(super) fn with_one_long_fault(scenario: &Scenario, goal: &Goal<'_>) -> Optio
     };
     let found = goal.first_of(merged.len().min(FEW_FAULTS), &with, false);
     found.map(|(_, scenario)| scenario)
+}
+
+/// Replaces a fault on a replica's link with a partition that isolates the replica. Faults on
+/// several links often act together, and one partition can do the work of them all.
+fn as_isolation(timed: &TimedFault, scenario: &Scenario) -> Option<TimedFault> {
+    let source = timed.faults.first()?.link()?.from;
+    let replicas = (0..scenario.replicas.len() as u32).map(NodeId);
+    let (alone, others): (Vec<_>, Vec<_>) = replicas.partition(|it| *it == source);
+    (!alone.is_empty() && !others.is_empty()).then(|| TimedFault {
+        faults: vec![Fault::Partition {
+            sides: vec![alone, others],
+            in_flight: InFlight::Held,
+        }],
+        ..timed.clone()
+    })
 }
 
 /// Returns the first subset of the run that violates the check.
