@@ -38,6 +38,9 @@ pub struct Table {
     pub(crate) checks: Vec<Check>,
     /// The schema in which the table was created, unless that is the default one.
     pub(crate) schema: Option<String>,
+    /// What a dump defined for the table and was left out, such as a trigger. The table then refuses
+    /// writes, because they would have other effects than in the original.
+    pub(crate) lacking: Option<String>,
     /// The prefix of the table's keys. The store assigns it.
     pub(crate) id: u32,
 }
@@ -269,6 +272,7 @@ impl Table {
             materialised: None,
             checks: Vec::new(),
             schema: None,
+            lacking: None,
             id: 0,
         }
     }

@@ -152,6 +152,12 @@ impl<'d> Database<'d> {
         self.atomically(|store| commands::load(store, table, rows, duplicates))
     }
 
+    /// Runs a command that returns no rows, as one statement.
+    pub(crate) fn run_command(&mut self, command: crate::plan::Command) -> Result<()> {
+        self.atomically(|store| commands::run(store, command, &mut Rows::default()))
+            .map(drop)
+    }
+
     fn atomically<E: From<Error>>(
         &mut self,
         change: impl FnOnce(&mut Store<'d>) -> Result<Report, E>,

@@ -38,6 +38,7 @@ pub(super) struct Checks {
 
 impl Inserter {
     pub(super) fn new(store: &Store<'_>, table: &Arc<Table>) -> Result<Self> {
+        check_writable(table)?;
         Ok(Self {
             table: Arc::clone(table),
             checks: Checks::new(table, &table.checks)?,
@@ -110,6 +111,7 @@ impl Change {
     }
 
     fn write(&mut self, store: &mut Store<'_>, table: &Arc<Table>) -> Result<()> {
+        check_writable(table)?;
         match self {
             Self::Update(rows) => {
                 store.update(table, rows)?;
@@ -174,6 +176,17 @@ impl Change {
         let rows = rows.into_iter().map(update);
         rows.collect::<Result<_>>().map(Self::Update)
     }
+}
+
+fn check_writable(table: &Table) -> Result<()> {
+    let Some(lacking) = &table.lacking else {
+        return Ok(());
+    };
+    let error = Error::new(format!(
+        "`{}` is read-only, because its {lacking} was left out of the dump",
+        table.name
+    ));
+    Err(error.help("CREATE TABLE … AS SELECT makes a copy that can be changed."))
 }
 
 impl Checks {

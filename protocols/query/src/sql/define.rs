@@ -212,8 +212,7 @@ impl<'a> Binder<'a> {
 
     /// Returns the schema that a new table gets, unless that is the default one.
     pub(super) fn schema_for(&self, name: &Ident) -> Option<String> {
-        let schema = self.source.qualifier(name).or(self.context.schema.clone());
-        schema.filter(|schema| !DEFAULT_SCHEMAS.iter().any(|it| is_same_name(it, schema)))
+        own_schema(self.source.qualifier(name).or(self.context.schema.clone()))
     }
 
     /// Checks that a table is in the schema that its name is written with, if there is one.
@@ -282,6 +281,11 @@ impl<'a> Binder<'a> {
         };
         Err(error.at(name.range()))
     }
+}
+
+/// Returns a schema unless it is the default one.
+pub(super) fn own_schema(schema: Option<String>) -> Option<String> {
+    schema.filter(|schema| !DEFAULT_SCHEMAS.iter().any(|it| is_same_name(it, schema)))
 }
 
 /// Returns whether two commands drop tables of which the first refers to the second.

@@ -22,9 +22,10 @@ const FOREIGN: &[(&[&str], &str)] = &[
     (&["SHOW", "DESCRIBE"], "SHOW TABLES lists the tables and their columns."),
     (&["ROLLBACK", "ABORT", "SAVEPOINT", "RELEASE"],
      "There are no transactions. Each statement takes effect at once, and cannot be undone."),
-    (&["CREATE TRIGGER", "CREATE RULE"], "Skipping it could change later results. To run the script without it, remove it."),
+    (&["CREATE TRIGGER", "CREATE RULE"], "Skipping it could change later results. With --dialect, a file is loaded without it."),
     (&["CREATE TYPE"], "For an enum, remove this statement and use TEXT in its columns and casts. It then sorts as text."),
     (&["CREATE SEQUENCE"], "A sequence must start with 1 and count by 1. Use SELECT setval(…) to move it."),
+    (&[". import", ". mode"], "This is a command of `sqlite3`. Use `seedbed query --load FILE` to load a file."),
     (&["COPY", "LOAD", "\\ copy"], "Use `seedbed query --load FILE` to load a file."),
     (&["TRUNCATE"], "Use DELETE FROM without a WHERE clause."),
     (&["QUALIFY"], "Compute the window function in a subquery, and filter its rows."),
@@ -54,7 +55,9 @@ pub(super) fn unsupported(what: &str) -> Error {
 fn refusal(phrase: &str, range: Range<usize>) -> Error {
     let found = FOREIGN.iter().find(|(all, _)| all.contains(&phrase));
     let help = found.map_or(SEE_REFERENCE, |(_, help)| help);
-    unsupported(&format!("`{phrase}`")).help(help).at(range)
+    unsupported(&format!("`{}`", phrase.replace(". ", ".")))
+        .help(help)
+        .at(range)
 }
 
 impl Source {

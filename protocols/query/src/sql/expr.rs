@@ -111,6 +111,10 @@ impl<'a> Binder<'a> {
             Is::LongArrow => self.json_path(left, Function::JsonScalarAt, right),
             Is::PGLikeMatch => self.like(left, right, None),
             Is::PGNotLikeMatch => Ok(not_if(true, self.like(left, right, None)?)),
+            Is::PGILikeMatch | Is::PGNotILikeMatch => {
+                let like = ignoring_case(self.below(1, |it| it.like(left, right, None))?);
+                Ok(not_if(*operator == Is::PGNotILikeMatch, like))
+            }
             Is::PGRegexMatch => self.regex_match(left, right, ""),
             Is::PGRegexIMatch => self.regex_match(left, right, "i"),
             Is::PGRegexNotMatch => Ok(not_if(true, self.regex_match(left, right, "")?)),

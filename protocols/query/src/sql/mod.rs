@@ -26,6 +26,7 @@ mod compare;
 mod convert;
 mod define;
 mod dialect;
+pub mod dump;
 mod errors;
 mod expr;
 mod from;

@@ -47,9 +47,11 @@ const PSQL_COMMANDS: &[&str] = &["c", "connect", "restrict", "unrestrict", "echo
 /// build and that enforces nothing.
 pub(super) fn kind(text: &str, is_dump: bool) -> Option<&'static str> {
     if let Some(phrase) = ALWAYS.iter().find(|it| starts_with(text, it)) {
-        // Elsewhere, `BEGIN` starts a block of statements.
-        let is_block =
-            *phrase == "BEGIN" && words(text).any(|it| is_same_name(it.1, "INTO") || it.1 == "=");
+        // Elsewhere, `BEGIN` starts a block of statements, of which only the first is in `text`.
+        let is_block = match *phrase {
+            "BEGIN" => words(text).any(|it| is_same_name(it.1, "INTO") || it.1 == "="),
+            _ => phrase.starts_with("CREATE") && words(text).any(|it| is_same_name(it.1, "BEGIN")),
+        };
         return (!is_block).then_some(phrase);
     }
     let words = Vec::from_iter(words(text).take(200).map(|it| it.1.to_ascii_lowercase()));
@@ -127,10 +129,8 @@ impl Bind for Skipped {
     }
 
     fn caveat(&self) -> Option<&str> {
-        self.is_from_sqlite.then_some(
-            "unlike in SQLite, LIKE heeds case, and ILIKE ignores it; \
-             the book's SQL reference lists the other differences",
-        )
+        self.is_from_sqlite
+            .then_some(super::dump::Dialect::Sqlite.caveat())
     }
 
     fn bind(&self, _: &Catalog, _: &Options) -> Result<Command> {

@@ -2,8 +2,8 @@
 //! format, and a list is its length followed by its items. The version also covers everything else
 //! that the store writes.
 //!
-//! Version 2 of a table's record continues after the end of version 1. It is written only for a
-//! table that needs it, so that older programs can read all others.
+//! Each version of a table's record continues after the end of the one before. It is written only
+//! for a table that needs it, so that older programs can read all others.
 
 use super::{index, row};
 use crate::catalog::{
@@ -13,7 +13,7 @@ use crate::catalog::{
 use crate::value::Precision;
 use crate::{Error, Layout, Result, TableEngine, Type, Value};
 
-const FORMAT_VERSION: usize = 2;
+const FORMAT_VERSION: usize = 3;
 
 const ACTIONS: [Action; 4] = [
     Action::Refuse,
@@ -27,8 +27,8 @@ struct Writer(Vec<u8>);
 struct Reader<'a>(&'a [u8]);
 
 pub(super) fn encode_table(table: &Table) -> Vec<u8> {
-    let is_extended = needs_extension(table);
-    let mut out = Writer::new(1 + usize::from(is_extended));
+    let is_extended = table.lacking.is_some() || needs_extension(table);
+    let mut out = Writer::new(1 + usize::from(is_extended) + usize::from(table.lacking.is_some()));
     out.text(&table.name);
     out.text(table.layout.name());
     out.list(&table.columns, |out, column| {
@@ -52,6 +52,9 @@ pub(super) fn encode_table(table: &Table) -> Vec<u8> {
     });
     if is_extended {
         out.extension(table);
+    }
+    if let Some(lacking) = &table.lacking {
+        out.text(lacking);
     }
     out.0
 }
@@ -116,11 +119,13 @@ pub(super) fn decode_table(engine: TableEngine, id: u32, bytes: &[u8]) -> Result
             .pop(),
         checks: Vec::new(),
         schema: None,
+        lacking: None,
         id,
     };
     if version > 1 {
         from.extension(&mut table)?;
     }
+    table.lacking = (version > 2).then(|| from.text()).transpose()?;
     let is_paired =
         |key: &ForeignKey| !key.columns.is_empty() && key.columns.len() == key.parent_columns.len();
     let is_valid = |it: &Index| it.id != 0 && index::validate(&table, it).is_ok();

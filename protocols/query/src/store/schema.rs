@@ -77,7 +77,7 @@ impl Store<'_> {
     pub(crate) fn redefine(&mut self, table: Table) -> Result<Arc<Table>> {
         let old = self.definition_to_change(&table)?;
         let table = self.save_table(table)?;
-        for key in &table.foreign_keys[old.foreign_keys.len()..] {
+        for key in table.foreign_keys.iter().skip(old.foreign_keys.len()) {
             self.check_foreign_key(&table, key)?;
             let mut references = References::new(self, &table, key)?;
             self.for_each_values(&table, |store, row| {

@@ -18,6 +18,7 @@
 
 mod column;
 mod date;
+mod dump;
 mod header;
 mod names;
 mod notes;
@@ -36,6 +37,7 @@ use seedbed_text::diagnostic::{Diagnostic, Problem};
 use seedbed_text::near::quoted;
 
 pub use date::DateOrder;
+pub use dump::Dump;
 pub(crate) use names::in_sql;
 pub use names::table_name;
 pub use number::Decimal;

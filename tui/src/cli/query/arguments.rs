@@ -10,6 +10,7 @@ use seedbed_ordered::SortSlice;
 use seedbed_workbench::DISK_BYTES_DEFAULT;
 use seedbed_workbench::load::{self, DateOrder, Decimal};
 use seedbed_workbench::navigation::Model;
+use seedbed_workbench::query::sql::dump::Dialect;
 use seedbed_workbench::query::{self, Language, Layout, TableEngine};
 use seedbed_workbench::render::Format;
 use seedbed_workbench::sample::{self, Sample};
@@ -50,11 +51,14 @@ pub(super) struct Arguments {
     /// `-` is standard input. Turtle (.ttl) goes into the table `triples`
     #[arg(long, value_name = "[NAME=]FILE", help_heading = DATA)]
     load: Vec<PathBuf>,
-    /// Run the statements in a file. --load, --file and --sample can be repeated, and run in order
+    /// Run the statements in a file, or load a dump. --load, --file and --sample can be repeated, and run in order
     #[arg(long, value_name = "FILE", help_heading = DATA)]
     file: Vec<PathBuf>,
     #[arg(long, value_name = "NAME[=SCALE]", value_parser = parse_sample, help = sample_help(), help_heading = DATA)]
     sample: Vec<SampleRequest>,
+    /// Load each --file of SQL as a dump or script of this system [default: detected]
+    #[arg(long, value_enum, ignore_case = true, value_name = "SYSTEM", help_heading = DATA)]
+    dialect: Option<System>,
     /// The seed of the samples
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = parse_seed, help_heading = DATA)]
     pub(super) seed: u64,
@@ -159,6 +163,15 @@ enum OutputFormat {
     Text,
     Csv,
     Json,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum System {
+    Sqlite,
+    #[value(alias = "postgres")]
+    Postgresql,
+    #[value(alias = "mariadb")]
+    Mysql,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
@@ -268,6 +281,14 @@ impl Arguments {
         });
         options.lacks_header = self.no_header;
         options
+    }
+
+    pub(super) fn dialect(&self) -> Option<Dialect> {
+        self.dialect.map(|system| match system {
+            System::Sqlite => Dialect::Sqlite,
+            System::Postgresql => Dialect::PostgreSql,
+            System::Mysql => Dialect::MySql,
+        })
     }
 
     pub(super) fn disk_bytes(&self) -> u64 {

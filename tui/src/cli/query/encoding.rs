@@ -32,6 +32,19 @@ pub(super) fn from_windows_1252(mut file: &File) -> io::Result<Option<File>> {
     Ok(Some(copy))
 }
 
+/// Returns whether a file is a script for PostgreSQL that says it is in Latin-1 or Windows-1252.
+pub(super) fn declares_latin_1(mut file: &File) -> bool {
+    let start = file
+        .rewind()
+        .and_then(|()| read_chunk(file))
+        .unwrap_or_default();
+    let start = String::from_utf8_lossy(&start).to_ascii_uppercase();
+    let mut settings = start
+        .lines()
+        .filter(|it| it.starts_with("SET CLIENT_ENCODING"));
+    settings.any(|it| it.contains("'LATIN1'") || it.contains("'WIN1252'"))
+}
+
 /// UTF-16 has a byte-order mark, and archives have a zero among their first bytes.
 pub(super) fn is_utf16_or_binary(start: &[u8]) -> bool {
     matches!(start, [0xFF, 0xFE, ..] | [0xFE, 0xFF, ..]) || start.iter().take(16).any(|&it| it == 0)

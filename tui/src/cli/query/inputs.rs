@@ -6,19 +6,23 @@ use std::path::Path;
 
 use anyhow::{Context, bail};
 use indicatif::ProgressBar;
+use seedbed_text::diagnostic::Diagnostic;
 use seedbed_workbench::Script;
-use seedbed_workbench::load::{Survey, table_name};
+use seedbed_workbench::load::{Dump, Survey, table_name};
 use seedbed_workbench::near::alternatives;
 use seedbed_workbench::query::Language;
 use seedbed_workbench::sample::Sample;
 
 use super::arguments::{Arguments, Encoding, Request, SampleRequest, split_name};
-use super::encoding::{from_windows_1252, is_utf16_or_binary};
+use super::encoding::{declares_latin_1, from_windows_1252, is_utf16_or_binary};
 use crate::cli::console::Console;
 use crate::cli::input::{self, STDIN};
 
 /// The size limit of a file of statements, which is parsed as a whole.
 const SCRIPT_BYTES_MAX: u64 = 32 << 20;
+
+const DIALECT_HELP: &str =
+    "if the file was written for SQLite, PostgreSQL or MySQL, name the system with --dialect";
 
 /// The extensions of files that hold rows.
 const ROW_EXTENSIONS: [&str; 6] = ["csv", "tsv", "jsonl", "ndjson", "json", "ttl"];
@@ -46,7 +50,15 @@ pub(super) struct Inputs {
 pub(super) enum Setup {
     Load(Box<Load>),
     Script(Script),
+    Dump(DumpFile),
     Sample(SampleRequest),
+}
+
+/// The dump of another database.
+pub(super) struct DumpFile {
+    pub(super) name: String,
+    pub(super) file: File,
+    pub(super) dump: Dump,
 }
 
 /// A file to load.
@@ -66,14 +78,17 @@ impl Inputs {
         let mut queries = parse_all(language, "query", &arguments.queries)?;
         let setup = arguments.setup.iter().map(|request| match request {
             Request::Load(path) => Ok(Setup::Load(survey(path, arguments, console)?.into())),
-            Request::File(path) => read_script(path, arguments, console).map(Setup::Script),
+            Request::File(path) => read_script(path, arguments, console),
             Request::Sample(sample) => Ok(Setup::Sample(*sample)),
         });
-        let setup = setup.collect::<anyhow::Result<_>>()?;
+        let mut setup = setup.collect::<anyhow::Result<Vec<_>>>()?;
         let has_pipe = console.transcript.is_none() && !io::stdin().is_terminal();
         if queries.is_empty() && has_pipe && arguments.stdin_uses() == 0 {
-            let piped = read_script(Path::new(STDIN), arguments, console)?;
-            queries.extend((!piped.statements().is_empty()).then_some(piped));
+            match read_script(Path::new(STDIN), arguments, console)? {
+                Setup::Script(piped) if piped.statements().is_empty() => {}
+                Setup::Script(piped) => queries.push(piped),
+                dump => setup.push(dump),
+            }
         }
         Ok(Self { setup, queries })
     }
@@ -137,10 +152,8 @@ fn open(path: &Path, arguments: &Arguments, console: &Console) -> anyhow::Result
         )
     };
     let copy = match arguments.encoding {
-        Encoding::Utf8 => None,
-        Encoding::Windows1252 => {
-            from_windows_1252(&file).with_context(|| format!("can't convert {name}"))?
-        }
+        Encoding::Utf8 if !declares_latin_1(&file) => None,
+        _ => from_windows_1252(&file).with_context(|| format!("can't convert {name}"))?,
     };
     Ok((name, copy.unwrap_or(file)))
 }
@@ -171,25 +184,42 @@ fn language_of(path: &Path, chosen: Option<Language>) -> anyhow::Result<Option<L
     }
 }
 
-fn read_script(path: &Path, arguments: &Arguments, console: &Console) -> anyhow::Result<Script> {
+fn read_script(path: &Path, arguments: &Arguments, console: &Console) -> anyhow::Result<Setup> {
     let language = language_of(path, arguments.language)?;
     let (name, mut file) = open(path, arguments, console)?;
+    if language.is_none_or(|it| it == Language::Sql) {
+        // Queries from a pipe are in Seedbed's own SQL, whatever system the files are from.
+        let is_file = path.as_os_str() != STDIN || arguments.stdin_uses() > 0;
+        let bar = console.progress(&format!("checking {name}"), file.metadata()?.len());
+        let source = |offset| read_at(&file, offset, &bar);
+        if let Some(dump) = Dump::check(&name, &source, arguments.dialect().filter(|_| is_file))? {
+            return Ok(Setup::Dump(DumpFile { name, file, dump }));
+        }
+    }
     let mut bytes = Vec::new();
     file.rewind()
         .and_then(|()| file.take(SCRIPT_BYTES_MAX + 1).read_to_end(&mut bytes))
         .with_context(|| format!("can't read {name}"))?;
     if bytes.len() as u64 > SCRIPT_BYTES_MAX {
         let limit = SCRIPT_BYTES_MAX >> 20;
-        bail!("{name} exceeds the limit of {limit} MiB of statements; use --load for many rows");
+        bail!("{name} exceeds the limit of {limit} MiB of statements; {DIALECT_HELP}");
     }
-    Script::decode(language, &name, &bytes).map_err(|mut error| {
+    Script::decode(language, &name, &bytes).map(Setup::Script).map_err(|mut error| {
         if !is_utf16_or_binary(&bytes) && std::str::from_utf8(&bytes).is_err() {
             let help = "if the file is in Windows-1252 or Latin-1, add `--encoding windows-1252`; \
                         otherwise save it as UTF-8";
             error.help = Some(help.to_owned());
+        } else if language == Some(Language::Sql) {
+            suggest_dialect(&mut error);
         }
         error.into()
     })
+}
+
+/// Adds to an error in a file of SQL that the file may have been written for another system.
+pub(super) fn suggest_dialect(error: &mut Diagnostic) {
+    let own = error.help.take().map(|it| it + " ").unwrap_or_default();
+    error.help = Some(format!("{own}({DIALECT_HELP})"));
 }
 
 fn survey(argument: &Path, arguments: &Arguments, console: &Console) -> anyhow::Result<Load> {

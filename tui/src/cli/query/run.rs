@@ -6,12 +6,12 @@ use anyhow::{Context, bail};
 use seedbed_sim::Seed;
 use seedbed_workbench::Script;
 use seedbed_workbench::load::{LoadError, load_turtle};
-use seedbed_workbench::query::{Database, Report, Statement};
+use seedbed_workbench::query::{Database, Language, Report, Statement};
 use seedbed_workbench::render::{self, Format, ResultWriter, counted};
 
 use super::advised;
 use super::arguments::{Arguments, SampleRequest};
-use super::inputs::{Load, Setup, read_at};
+use super::inputs::{DumpFile, Load, Setup, read_at};
 use crate::cli::console::Console;
 
 /// How much a part of the command prints.
@@ -40,6 +40,7 @@ impl Runner<'_> {
             match part {
                 Setup::Load(load) => self.load(database, load)?,
                 Setup::Sample(sample) => self.sample(database, *sample)?,
+                Setup::Dump(dump) => self.dump(database, dump)?,
                 Setup::Script(script) => {
                     for statement in self.meaningful(script) {
                         self.statement(database, script, statement)?;
@@ -134,6 +135,46 @@ impl Runner<'_> {
         if self.detail == Detail::Plans {
             database.settle_into(&mut loaded.report);
             self.write(|_| Ok(loaded.report))?;
+        }
+        Ok(())
+    }
+
+    fn dump(self, database: &mut Database<'_>, input: &DumpFile) -> anyhow::Result<()> {
+        let DumpFile { name, file, dump } = input;
+        let (dialect, before) = (dump.dialect(), database.cost());
+        let bar = self
+            .console
+            .progress(&format!("loading {name}"), file.metadata()?.len());
+        let source = |offset| read_at(file, offset, &bar);
+        let restored = dump.load(database, &source, &mut |database, text| {
+            let script =
+                Script::parse_as(Some(Language::Sql), &format!("a query of {name}"), text)?;
+            self.statement(database, &script, &script.statements()[0])
+                .map(drop)
+        })?;
+        bar.finish_and_clear();
+        let summary = format!(
+            "loaded {} from {name}, as a dump of {}",
+            counted(restored.rows, "row"),
+            dialect.name()
+        );
+        self.note(&summary);
+        self.note(&format!("note: {name}: {}", dialect.caveat()));
+        if !restored.differences.is_empty() {
+            self.note(&format!(
+                "warning: {name} is not loaded exactly as in {}:",
+                dialect.name()
+            ));
+        }
+        for line in &restored.differences {
+            self.note(&format!("- {line}"));
+        }
+        if self.detail == Detail::Plans {
+            let mut report = Report::default();
+            (report.change, report.rows) = (Some(summary), restored.rows);
+            report.cost = database.cost() - before;
+            database.settle_into(&mut report);
+            self.write(|_| Ok(report))?;
         }
         Ok(())
     }

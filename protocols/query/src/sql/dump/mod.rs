@@ -1,0 +1,307 @@
+//! Loads the dump of another database as data that already exists.
+//!
+//! ```text
+//!   chunks ─► reader ─┬─► rows:   INSERT and COPY, in batches    ─► a column widens if a value needs it
+//!                     ├─► schema: tables, with their columns     ─► constraints, views and indexes wait
+//!                     └─► any other statement, in Seedbed's SQL      until the rows are there
+//! ```
+//!
+//! The rows matter most, so they are never changed to suit a definition. A definition that cannot
+//! be honoured is left out and named in [`Restored::differences`], and the load goes on. Only damage
+//! to the file, or a change of rows that cannot be made, stops it.
+//!
+//! The file is read in chunks, so memory holds only one statement and one batch of rows.
+
+mod columns;
+mod dialect;
+mod doubts;
+mod postponed;
+mod reader;
+mod rows;
+mod schema;
+mod words;
+
+use std::fmt;
+
+use seedbed_ordered::{SortedMap, SortedSet};
+
+pub use dialect::Dialect;
+
+use super::skipped;
+use crate::catalog::ForeignKey;
+use crate::{Database, Error, Result};
+use postponed::Postponed;
+use reader::{CUT_SHORT, Reader};
+use rows::Batch;
+use words::{Name, Word, has, join, strip};
+
+/// Returns the next bytes of a file, or none at its end.
+pub type Chunks<'a> = dyn FnMut() -> Result<Vec<u8>> + 'a;
+
+/// Runs a query that a dump contains, which is given in Seedbed's SQL.
+pub type Queries<'a, E> = dyn FnMut(&mut Database<'_>, &str) -> Result<(), E> + 'a;
+
+/// The outcome of loading a dump.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Restored {
+    /// The number of rows that the dump lists.
+    pub rows: u64,
+    /// A line for each way in which the database differs from the original. It names every object
+    /// that is affected.
+    pub differences: Vec<String>,
+}
+
+/// The reason why a dump was not loaded to its end.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct DumpError {
+    /// The line of the statement or row, from 1.
+    pub line: usize,
+    /// The column at which it starts, from 1.
+    pub column: usize,
+    /// The start of its text.
+    pub excerpt: String,
+    /// What is wrong. Its own position has no meaning.
+    pub error: Error,
+}
+
+/// A way in which the database differs from the original.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Difference {
+    LeftOut,
+    ReadOnly,
+    Doubtful,
+    Null,
+    Widened,
+    Text,
+}
+
+/// The state of a load. Names that serve as keys are in lower case.
+struct Loader<'a, 'd> {
+    database: &'a mut Database<'d>,
+    reader: Reader<'a>,
+    dialect: Dialect,
+    /// The schema or database that unqualified names belong to.
+    schema: Option<String>,
+    /// Whether the script's own changes check foreign keys and cascade.
+    are_keys_on: bool,
+    batch: Option<Batch>,
+    rows: u64,
+    postponed: Vec<Postponed>,
+    /// Existing foreign keys that were removed to let rows in, with their tables.
+    lifted_keys: Vec<(String, ForeignKey)>,
+    /// The base type of each domain.
+    domains: SortedMap<String, Vec<Word>>,
+    /// The tables that could not be created, whose rows are left out too.
+    missing_tables: Vec<Name>,
+    /// The tables that must refuse writes after the load, each with what it lacks.
+    read_only: SortedMap<String, String>,
+    /// The views that may give other rows than the original.
+    doubtful_views: SortedSet<String>,
+    /// Whether the original compares some text without regard to case.
+    ignores_case: bool,
+    differences: SortedSet<(Difference, String)>,
+}
+
+/// The first words of statements that affect only a server or its session.
+const IGNORED: &str =
+    "LOCK UNLOCK FLUSH PRAGMA VACUUM REINDEX OPTIMIZE CLUSTER RESET SAVEPOINT RELEASE";
+
+/// The first words of statements that may be left out. Any other that fails stops the load.
+const OPTIONAL: &str = "SET SELECT SHOW DESC DESCRIBE EXPLAIN CALL DO LOAD COPY SOURCE REFRESH";
+
+/// Reads a dump without loading it.
+///
+/// # Errors
+/// Fails if the file is cut short, or if it takes its changes back.
+pub fn check(dialect: Dialect, chunks: &mut Chunks<'_>) -> Result<(), DumpError> {
+    let mut chunks = || chunks();
+    let (mut reader, mut unfinished) = (Reader::new(&mut chunks, dialect), None);
+    let mut read = || {
+        while reader.next_statement()? {
+            if reader.is_copy() {
+                while reader.next_row()?.is_some() {}
+            } else if reader.is(0, "ROLLBACK") {
+                return Err(super::errors::unsupported("`ROLLBACK`"));
+            } else if reader.is(0, "BEGIN") {
+                let error = Error::new("this transaction does not end").expected("COMMIT");
+                unfinished = Some(reader.locate(error.help(CUT_SHORT)));
+            } else if reader.is(0, "COMMIT") || reader.is(0, "END") {
+                unfinished = None;
+            }
+        }
+        Ok(())
+    };
+    read().map_err(|error| reader.locate(error))?;
+    unfinished.map_or(Ok(()), Err)
+}
+
+/// Loads a dump that has passed [`check`].
+///
+/// # Errors
+/// Fails if a table exists already, if rows cannot be read, stored or changed, or if a query
+/// fails. What was loaded until then stays.
+pub fn load<E: From<DumpError>>(
+    database: &mut Database<'_>,
+    dialect: Dialect,
+    chunks: &mut Chunks<'_>,
+    queries: &mut Queries<'_, E>,
+) -> Result<Restored, E> {
+    let mut chunks = || chunks();
+    let mut loader = Loader {
+        database,
+        reader: Reader::new(&mut chunks, dialect),
+        dialect,
+        schema: None,
+        are_keys_on: dialect != Dialect::Sqlite,
+        batch: None,
+        rows: 0,
+        postponed: Vec::new(),
+        lifted_keys: Vec::new(),
+        domains: SortedMap::new(),
+        missing_tables: Vec::new(),
+        read_only: SortedMap::new(),
+        doubtful_views: SortedSet::new(),
+        ignores_case: dialect == Dialect::MySql,
+        differences: SortedSet::new(),
+    };
+    while let Some(query) = loader
+        .until_query()
+        .map_err(|it| loader.reader.locate(it))?
+    {
+        queries(loader.database, &query)?;
+    }
+    Ok(Restored {
+        rows: loader.rows,
+        differences: loader.describe_differences(),
+    })
+}
+
+impl Loader<'_, '_> {
+    /// Runs statements up to the next query, and returns it. Without one, completes the load.
+    fn until_query(&mut self) -> Result<Option<String>> {
+        while self.reader.next_statement()? {
+            if self.read_rows()? {
+                continue;
+            }
+            self.end_batch()?;
+            let words = self.reader.translate(0..self.reader.words.len())?;
+            if let Some(query) = self.statement(&words)? {
+                return Ok(Some(query));
+            }
+        }
+        self.end_batch()?;
+        self.finish().map(|()| None)
+    }
+
+    /// Runs a statement that lists no rows, or returns it if it is a query.
+    fn statement(&mut self, words: &[Word]) -> Result<Option<String>> {
+        let (verb, rest, text) = (&words[0], &words[1..], join(words));
+        let is_setting = verb.is("SET PRAGMA");
+        if is_setting && has(rest, "foreign_keys FOREIGN_KEY_CHECKS") {
+            self.are_keys_on = !has(rest, "OFF 0 false no");
+        } else if let Some([.., schema]) = strip(words, "USE") {
+            self.schema = Some(schema.unquoted());
+        } else if let Some([_, schema, ..]) = strip(words, "SET search_path") {
+            self.schema =
+                Some(schema.unquoted()).filter(|it| !it.is_empty() && !it.starts_with('$'));
+        } else if verb.is("CREATE") {
+            self.create(words)?;
+        } else if verb.is("DROP") {
+            self.drop_objects(words)?;
+        } else if verb.is(IGNORED)
+            || (is_setting && (self.dialect == Dialect::MySql || !has(rest, "timezone zone")))
+            || skipped::kind(&text, false).is_some()
+        {
+            // None of these changes a row or an answer.
+        } else if let Some(rest) = strip(words, "ALTER TABLE") {
+            self.alter_table(rest)?;
+        } else if has(rest, "setval sqlite_sequence sqlite_schema sqlite_master")
+            || verb.is("ALTER")
+            || verb.text.starts_with(['\\', '.'])
+        {
+            self.attempt(&text, &self.quote(&text))?;
+        } else {
+            return self.read_or_change(words);
+        }
+        Ok(None)
+    }
+
+    /// Runs a statement that must see the constraints and views before it, or returns a query.
+    fn read_or_change(&mut self, words: &[Word]) -> Result<Option<String>> {
+        self.add_postponed(false)?;
+        let text = join(words);
+        let (catalog, options) = (self.database.catalog(), self.database.options());
+        if let Ok([statement]) = super::parse(&text).as_deref()
+            && statement.is_query()
+            && statement.bind(catalog, options).is_ok()
+        {
+            return Ok(Some(text));
+        }
+        if words[0].is(OPTIONAL) {
+            self.attempt(&text, &self.quote(&text))?;
+            return Ok(None);
+        }
+        self.database.execute(&text)?;
+        if let Some(reason) = self.doubt(&words[1..]) {
+            self.note(
+                Difference::Doubtful,
+                format!("{} ({reason})", self.quote(&text)),
+            );
+        }
+        Ok(None)
+    }
+
+    /// Runs a statement, or else notes that `what` is left out. Returns whether it ran.
+    fn attempt(&mut self, statement: &str, what: &str) -> Result<bool> {
+        let result = self.database.execute(statement).map(drop);
+        self.tolerate(result, what)
+    }
+
+    fn tolerate(&mut self, result: Result<()>, what: &str) -> Result<bool> {
+        match result {
+            Err(error) if error.cause.is_some() => return Err(error),
+            Err(error) => self.note(Difference::LeftOut, format!("{what} ({})", error.message)),
+            Ok(()) => return Ok(true),
+        }
+        Ok(false)
+    }
+
+    /// Names the current statement by its first words and its line.
+    fn quote(&self, text: &str) -> String {
+        const CHARACTERS: usize = 50;
+        let start = String::from_iter(text.chars().take(CHARACTERS));
+        let dots = if start.len() < text.len() { "…" } else { "" };
+        format!("`{start}{dots}` on line {}", self.reader.line())
+    }
+
+    fn note(&mut self, difference: Difference, what: String) {
+        self.differences.insert((difference, what));
+    }
+
+    fn describe_differences(&self) -> Vec<String> {
+        let all = Vec::from_iter(&self.differences);
+        let lines = all.chunk_by(|a, b| a.0 == b.0).map(|same| {
+            let heading = match same[0].0 {
+                Difference::LeftOut => "left out",
+                Difference::ReadOnly => "read-only, for lack of a trigger or the like",
+                Difference::Doubtful => "may give other rows",
+                Difference::Null => "NULL where a value could not be computed",
+                Difference::Widened => "given a wider type, so that no value is rounded or changed",
+                Difference::Text => "kept as text, which sorts by its bytes",
+            };
+            let names = Vec::from_iter(same.iter().map(|it| it.1.as_str()));
+            format!("{heading}: {}", names.join("; "))
+        });
+        lines.collect()
+    }
+}
+
+impl fmt::Display for DumpError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "line {}: {}", self.line, self.error)
+    }
+}
+
+impl std::error::Error for DumpError {}
