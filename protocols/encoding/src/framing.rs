@@ -207,13 +207,18 @@ fn is_grpc(mut bytes: &[u8]) -> bool {
 
 fn registry_prefix(format: Format, input: &mut Input<'_, '_>) -> Result<()> {
     let marker = input.byte("a marker")?;
-    if marker != 0 {
+    if marker > 1 {
         let error = input.error(format!("the marker of a schema registry is {marker}"));
-        return Err(error.expected("0"));
+        return Err(error.expected("0, or 1 before a GUID"));
     }
     input.note(Role::Framing, || "marker of a schema registry".into());
-    let id = u32::from_be_bytes(input.array("a schema id")?);
-    input.note(Role::Tag, || format!("schema id {id}"));
+    if marker == 1 {
+        let guid = u128::from_be_bytes(input.array("a schema's GUID")?);
+        input.note(Role::Tag, || format!("schema GUID {guid:032x}"));
+    } else {
+        let id = u32::from_be_bytes(input.array("a schema id")?);
+        input.note(Role::Tag, || format!("schema id {id}"));
+    }
     if format != Format::Protobuf {
         return Ok(());
     }

@@ -35,6 +35,8 @@ pub enum Dialect {
     Lenient(Separator),
     /// Tabs and no quoting. A field may contain the escapes `\t`, `\n`, `\r` and `\\`.
     EscapedTabs,
+    /// Tabs, with neither quoting nor escapes. Spaces around a field are ignored.
+    PlainTabs,
 }
 
 /// A field of a row.
@@ -91,14 +93,14 @@ impl Dialect {
     pub fn separator(self) -> Separator {
         match self {
             Self::Strict(separator) | Self::Lenient(separator) => separator,
-            Self::EscapedTabs => Separator::Tab,
+            Self::EscapedTabs | Self::PlainTabs => Separator::Tab,
         }
     }
 
     /// Returns what ends a row.
     pub fn framing(self) -> Framing {
         match self {
-            Self::EscapedTabs => Framing::Lines,
+            Self::EscapedTabs | Self::PlainTabs => Framing::Lines,
             _ => Framing::Quoted(self.separator()),
         }
     }
@@ -137,12 +139,12 @@ struct Cursor<'a> {
 impl<'a> Cursor<'a> {
     /// Parses the next field, which ends at a separator or at the end of the line.
     fn field(&mut self, dialect: Dialect) -> Result<Field<'a>, Problem> {
-        let is_lenient = matches!(dialect, Dialect::Lenient(_));
+        let is_lenient = matches!(dialect, Dialect::Lenient(_) | Dialect::PlainTabs);
         if is_lenient {
             self.skip_spaces();
         }
         let begin = self.at;
-        if dialect != Dialect::EscapedTabs && self.text[begin..].starts_with('"') {
+        if dialect.framing() != Framing::Lines && self.text[begin..].starts_with('"') {
             let text = self.quoted()?;
             let span = begin..self.at;
             if is_lenient {
@@ -154,7 +156,7 @@ impl<'a> Cursor<'a> {
         let mut raw = self.unquoted();
         let text = match dialect {
             Dialect::EscapedTabs => unescape(raw, begin)?,
-            Dialect::Lenient(_) => {
+            Dialect::Lenient(_) | Dialect::PlainTabs => {
                 raw = raw.trim_ascii_end();
                 Cow::Borrowed(raw)
             }

@@ -240,9 +240,23 @@ fn locate(file: &str, text: &str, problem: Problem) -> Diagnostic {
         span: start..end,
         message: problem.message,
         expected: problem.expected,
-        help: problem.help,
+        help: problem
+            .help
+            .or_else(|| invisible_cause(excerpt, excerpt_start).map(str::to_owned)),
         excerpt: excerpt.to_owned(),
         excerpt_span: excerpt_start..excerpt_end,
+    }
+}
+
+/// Names a cause that an editor hides or that came with copied text, for an error at an offset in a line.
+fn invisible_cause(line: &str, offset: usize) -> Option<&'static str> {
+    if line[offset..].starts_with(|c: char| c.is_whitespace() && !c.is_ascii()) {
+        Some("this is a no-break space or another special space; replace it with an ordinary one")
+    } else if line.starts_with("```") {
+        Some("this line is a Markdown fence; remove it, and the other one")
+    } else {
+        line.contains('\r')
+            .then_some("lines must end with LF or CRLF, not with CR alone")
     }
 }
 

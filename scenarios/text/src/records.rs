@@ -28,6 +28,8 @@ pub enum Framing {
     /// The end of a JSON object. Outside objects, each byte of white space or punctuation is a
     /// record, and so is the rest of a line that has anything else.
     JsonObjects,
+    /// A number of bytes.
+    Bytes(usize),
 }
 
 /// A cursor over the records of a file.
@@ -122,6 +124,7 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Records<F> {
         self.length = match (framing, self.peek(|text| !text.is_empty())?.first()) {
             (Framing::JsonObjects, Some(b'{')) => self.measure_object()?,
             (Framing::JsonObjects, Some(b'[' | b',' | b']' | b' ' | b'\t' | b'\r')) => 1,
+            (Framing::Bytes(count), _) => self.peek(|text| text.len() >= count)?.len().min(count),
             _ => self.measure(framing)?,
         };
         Ok(self.length > 0)

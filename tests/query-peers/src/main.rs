@@ -6,6 +6,7 @@
 //! $ cargo query-peers -- --dir target/star --no-growth --steps --query sum --runs 500 columns
 //! $ cargo query-peers -- migration
 //! $ cargo query-peers -- tpch FOLDER --scale 0.1
+//! $ cargo query-peers -- dump
 //! ```
 //!
 //! Every system uses one thread, a real directory and otherwise its default settings. A figure is
@@ -22,7 +23,10 @@
 //! SQLite. Here, `--rows` is the number of edges.
 //!
 //! The fifth runs TPC-H beside DuckDB. `tpch.rs` describes the files that it needs.
+//!
+//! The sixth loads a dump of single inserts beside the program `sqlite3`, and one of ten times the size.
 
+mod dump;
 mod figures;
 mod migration;
 mod ours;
@@ -41,7 +45,7 @@ use peers::{DUCKDB, Job, Peers, SQLITE};
 use star::{QUERIES, Query};
 
 const USAGE: &str = "usage: query-peers [--rows N] [--runs N] [--no-growth] [--steps] [--dir DIR] \
-    [--query NAME]… [heap|clustered|columns|duckdb|sqlite]… [migration | tpch FOLDER [--scale S]]";
+    [--query NAME]… [heap|clustered|columns|duckdb|sqlite]… [dump | migration | tpch FOLDER [--scale S]]";
 
 /// The highest acceptable ratio of the times at the full size and at a tenth of it.
 const GROWTH_LIMIT: f64 = 12.0;
@@ -51,6 +55,7 @@ struct Plan {
     /// The number of facts or edges, unless it is the default.
     rows: Option<i64>,
     is_migration: bool,
+    is_dump: bool,
     /// The folder with the files of TPC-H, if that is to be measured, and the scale factor.
     tpch: Option<PathBuf>,
     scale: String,
@@ -98,6 +103,7 @@ fn read_arguments() -> anyhow::Result<Plan> {
     let mut plan = Plan {
         rows: None,
         is_migration: false,
+        is_dump: false,
         tpch: None,
         scale: "0.1".to_owned(),
         runs: 5,
@@ -120,6 +126,7 @@ fn read_arguments() -> anyhow::Result<Plan> {
         };
         match argument.as_str() {
             "--rows" => plan.rows = Some(number(value()?, 10)?.into()),
+            "dump" => plan.is_dump = true,
             "migration" => plan.is_migration = true,
             "tpch" => plan.tpch = Some(value()?.into()),
             "--scale" => plan.scale = value()?,
@@ -147,6 +154,9 @@ fn read_arguments() -> anyhow::Result<Plan> {
 fn run(plan: &Plan) -> anyhow::Result<bool> {
     let temporary = tempfile::tempdir()?;
     let directory = plan.directory.as_deref().unwrap_or(temporary.path());
+    if plan.is_dump {
+        return dump::run(plan, directory);
+    }
     if plan.is_migration {
         return migration::run(plan, directory);
     }

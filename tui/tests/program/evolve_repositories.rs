@@ -136,7 +136,10 @@ fn a_repository_needs_no_preparation() {
         &report,
         &["the imports that were not found (tax/rate.proto)"],
     );
-    assert!(!report.contains("drafts"), "{report}");
+    says(
+        &report,
+        &["api/drafts/order.proto, which buf.yaml leaves out"],
+    );
     let complete = run(
         "seedbed evolve --against HEAD -I deps -I \"$PWD/shared\"",
         0,
@@ -459,4 +462,31 @@ fn a_branch_that_is_behind_gets_a_note() {
     assert!(!run("seedbed evolve api --against topic").contains("lacks commits"));
     let behind = run("git checkout -q topic && seedbed evolve api --against main");
     says(&behind, &["this branch lacks commits of main"]);
+}
+
+#[test]
+fn includes_and_excludes_belong_to_their_module() {
+    for (modules, status) in [
+        (
+            "[{path: api, excludes: [api/billing]}, {path: api/billing}]",
+            1,
+        ),
+        ("[{path: api, excludes: [api/billing]}]", 0),
+        ("[{path: api, includes: [api/shop]}]", 0),
+    ] {
+        let bench = Bench::of(&["evolve"]);
+        for (version, kind) in [("old", "string"), ("new", "int32")] {
+            for (folder, kind) in [("shop", "string"), ("billing", kind)] {
+                fs::create_dir_all(bench.path(&format!("{version}/api/{folder}"))).unwrap();
+                let text =
+                    format!("syntax = 'proto3'; package {folder}; message M {{ {kind} a = 1; }}");
+                bench.put(&format!("{version}/api/{folder}/m.proto"), &text);
+            }
+            bench.put(
+                &format!("{version}/buf.yaml"),
+                &format!("version: v2\nmodules: {modules}"),
+            );
+        }
+        bench.ends("old new", status);
+    }
 }

@@ -465,3 +465,20 @@ fn compare_tries_indexes_on_a_directory_without_changing_it() {
     );
     assert_eq!(contents(&bench, "d"), before);
 }
+
+#[test]
+fn a_dump_gives_one_warning_and_runs_its_queries() {
+    let bench = bench();
+    bench.put(
+        "d.sql",
+        "CREATE TABLE t (a money, b point); INSERT INTO t VALUES ('$1', NULL); SELECT a FROM t;",
+    );
+    says(
+        &bench.refuses("--file d.sql"),
+        &["name the system with --dialect"],
+    );
+    let output = bench.ends("--file d.sql --dialect postgresql --format csv", 0);
+    assert_eq!(text(&output.stdout), "a\n$1\n");
+    assert_eq!(text(&output.stderr).matches("warning:").count(), 1);
+    says(&text(&output.stderr), &["`t.a` (money); `t.b` (point)"]);
+}

@@ -576,3 +576,19 @@ fn a_value_without_an_end_is_refused() {
     assert!(said.contains("limit for a value"), "{said}");
     assert!(bench.files().is_empty());
 }
+
+#[test]
+fn csv_protects_formulas_and_loads_back_unchanged() {
+    let bench = bench();
+    for (key, value) in [("a", "=1+1"), ("b", "'=1"), ("c", "x;=1")] {
+        bench.prints(&["--engine", "lsm", "put", key, value]);
+    }
+    let (rows, table) = (
+        bench.prints(&["scan"]),
+        bench.prints(&["scan", "--format", "csv"]),
+    );
+    assert_eq!(table, "key,value\na,'=1+1\nb,''=1\nc,\"x;=1\"\n");
+    bench.put("rows.csv", &table);
+    bench.prints(&["load", "rows.csv"]);
+    assert_eq!(bench.prints(&["scan"]), rows);
+}

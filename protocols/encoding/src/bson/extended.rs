@@ -1,7 +1,9 @@
 //! Encodes the records that stand for the BSON types that JSON lacks.
 
 use super::{EXPONENT_BIAS, OLD_BINARY, length_bytes, string_bytes, write_document};
-use crate::error::Result;
+use base64::prelude::{BASE64_STANDARD, Engine};
+
+use crate::error::{Error, Result};
 use crate::text::notation::parse_hex;
 use crate::value::Value;
 
@@ -15,28 +17,42 @@ pub(super) fn encode(value: &Value) -> Result<(u8, Vec<u8>)> {
         let length = length_bytes(4 + code.len() + scope.len())?;
         return Ok((0x0f, [&length[..], &code, &scope].concat()));
     }
+    if has_date_as_text(value) {
+        let error = Error::new("a `$date` in text is not supported");
+        return Err(error.expected("milliseconds since 1970, such as 1614834367000"));
+    }
     scalar(value).map_or_else(|| Ok((0x03, write_document(value)?)), Ok)
 }
 
 /// Returns a decoded document in a form that [`encode`] does not take for another type.
 pub(super) fn document(value: Value) -> Value {
-    if scalar(&value).is_some() || members(&value, ["$code", "$scope"]).is_some() {
+    if scalar(&value).is_some()
+        || has_date_as_text(&value)
+        || members(&value, ["$code", "$scope"]).is_some()
+    {
         return value.into_map();
     }
     value
 }
 
+fn has_date_as_text(value: &Value) -> bool {
+    matches!(members(value, ["$date"]), Some([Value::String(_)]))
+}
+
+fn binary(data: &[u8], subtype: u8) -> Option<(u8, Vec<u8>)> {
+    let inner = length_bytes(data.len()).ok()?;
+    let inner = if subtype == OLD_BINARY {
+        &inner[..]
+    } else {
+        &[]
+    };
+    let length = length_bytes(inner.len() + data.len()).ok()?;
+    Some((0x05, [&length[..], &[subtype], inner, data].concat()))
+}
+
 fn scalar(value: &Value) -> Option<(u8, Vec<u8>)> {
     if let Some([Value::Bytes(data), subtype]) = members(value, ["$binary", "$type"]) {
-        let subtype = integer(subtype)?;
-        let inner = length_bytes(data.len()).ok()?;
-        let inner = if subtype == OLD_BINARY {
-            &inner[..]
-        } else {
-            &[]
-        };
-        let length = length_bytes(inner.len() + data.len()).ok()?;
-        return Some((0x05, [&length[..], &[subtype], inner, data].concat()));
+        return binary(data, integer(subtype)?);
     }
     let Value::Record(record) = value else {
         return None;
@@ -47,6 +63,20 @@ fn scalar(value: &Value) -> Option<(u8, Vec<u8>)> {
     Some(match (name.as_str(), inner) {
         ("$undefined", Value::Bool(true)) => (0x06, Vec::new()),
         ("$oid", _) => (0x07, object_id(value)?),
+        ("$numberInt", Value::String(text)) => {
+            (0x10, text.parse::<i32>().ok()?.to_le_bytes().into())
+        }
+        ("$numberLong", Value::String(text)) => {
+            (0x12, text.parse::<i64>().ok()?.to_le_bytes().into())
+        }
+        ("$binary", _) => {
+            let [data, subtype] = members(inner, ["base64", "subType"])?.map(Value::as_str);
+            binary(
+                &BASE64_STANDARD.decode(data?).ok()?,
+                u8::from_str_radix(subtype?, 16).ok()?,
+            )?
+        }
+        ("$date", Value::Record(_)) => (0x09, scalar(inner).filter(|it| it.0 == 0x12)?.1),
         ("$date", _) => (0x09, integer::<i64>(inner)?.to_le_bytes().into()),
         ("$regularExpression", _) => {
             let [pattern, options] = members(inner, ["pattern", "options"])?;

@@ -164,6 +164,7 @@ pub fn compare(old: &Schema, new: &Schema, options: &Options) -> Result<Report> 
         std::mem::take(&mut readings[0].survey)
     };
     let mut findings = Vec::from_iter(readings.iter_mut().flat_map(|it| it.findings.drain(..)));
+    findings.iter_mut().for_each(|it| services.name_method(it));
     findings.order_by_key(|it| (it.direction, Reverse(it.verdict)));
 
     let (mut unpaired, mut enums) = (rest.unpaired, survey.enums.clone());
@@ -207,6 +208,8 @@ pub fn compare(old: &Schema, new: &Schema, options: &Options) -> Result<Report> 
     let mut not_compared = [gaps.not_compared, rest.not_compared, services.not_compared].concat();
     not_compared.extend((!is_whole && !old.outline.services.is_empty()).then(|| "services".into()));
     not_compared.extend(warnings::removed_fields(schemas, &survey.records));
+    let unchecked = SortedSet::from_iter(new.unchecked_keywords().into_iter().map(|it| it.0));
+    not_compared.extend(unchecked.iter().map(|it| format!("the effect of `{it}`")));
     not_compared.extend(out_of_scope(versions).iter().map(|it| (*it).to_owned()));
     let assumptions = SortedSet::from_iter(readings.iter().flat_map(|it| &it.assumptions));
     let [backward, forward, rewrite] = readings.each_ref().map(|it| it.verdict);

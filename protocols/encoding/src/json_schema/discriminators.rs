@@ -22,8 +22,8 @@ pub(super) struct Inheritance<'a> {
     links: SortedSet<usize>,
     /// The position of the choice of each parent's subtypes.
     choices: SortedMap<(usize, Role), Option<usize>>,
-    /// The branches, each with the subschema that demands its tag.
-    tags: Vec<[usize; 2]>,
+    /// The branches, each with the subschema that demands its tag, and whether a mapping gives that.
+    tags: Vec<([usize; 2], bool)>,
 }
 
 impl<'a> Loader<'a> {
@@ -108,7 +108,13 @@ impl<'a> Loader<'a> {
     /// Makes each branch demand its tag, unless it lists other values for that property. It would
     /// then allow nothing.
     pub(super) fn demand_tags(&mut self) {
-        for [branch, demand] in std::mem::take(&mut self.inheritance.tags) {
+        for ([branch, demand], is_mapped) in std::mem::take(&mut self.inheritance.tags) {
+            // A union has the tags of its own branches, and not its name.
+            let mut choices = self.all(branch).flat_map(|it| &it.choices);
+            if !is_mapped && choices.any(|it| ["oneOf", "anyOf"].contains(&it.keyword)) {
+                continue;
+            }
+            drop(choices);
             let (name, tags) = self
                 .get(demand)
                 .properties
@@ -137,12 +143,13 @@ impl<'a> Loader<'a> {
     fn tag(&mut self, owner: Target<'a>, name: &str, branch: usize) {
         let property = property(owner.1).expect("there is a discriminator");
         let mut tags = Vec::from_iter(mapping(owner.1).filter(|it| it.1 == name).map(|it| it.0));
-        tags.extend(tags.is_empty().then_some(name));
+        let is_mapped = !tags.is_empty();
+        tags.extend((!is_mapped).then_some(name));
         let (mut values, mut demand) = (JsonType::default(), requiring(&[property]));
         restrict(&mut values, tags.into_iter().map(Value::from));
         (demand.properties).insert(property.to_owned(), self.add(owner, values));
         let demand = self.add(owner, demand);
-        self.inheritance.tags.push([branch, demand]);
+        self.inheritance.tags.push(([branch, demand], is_mapped));
     }
 
     /// Returns the components that extend a parent, by name. The parent counts if a tag is mapped to it.

@@ -4,7 +4,9 @@ use seedbed_ordered::{SortSlice, SortedMap};
 
 use super::documents::{Target, attribute};
 use super::load::{Loader, Role};
-use super::{ANY, Bound, Choice, JsonType, OBJECT, Opaque, Selector, Types, ValueType};
+use super::{
+    ANY, Bound, Choice, JsonType, Length, Limits, OBJECT, Opaque, Selector, Types, ValueType,
+};
 use super::{discriminators, float, integer, key};
 use crate::error::{Error, Result};
 use crate::input::DEPTH_MAX;
@@ -68,9 +70,17 @@ impl<'a> Loader<'a> {
             }
             _ => return Err(node.mismatch("a schema: an object, `true` or `false`")),
         };
-        // Up to draft 7, the keywords beside a `$ref` have no effect.
-        let only_reference = self.documents[file].draft().is_some() && node.get("$ref").is_some();
         let is_api = role != Role::Data || self.documents[file].root.get("openapi").is_some();
+        // A file of schemas has the version of the document that refers to it.
+        let mut documents = [&self.documents[file]].into_iter().chain(self.documents);
+        let version = documents
+            .find_map(|it| it.root.get("openapi"))
+            .filter(|_| is_api);
+        let is_3_0 = version.is_some_and(|it| it.string().map_or(true, |it| it.starts_with("3.0")));
+        // Up to draft 7, and in OpenAPI 3.0, the keywords beside a `$ref` have no effect.
+        let only_reference =
+            (is_3_0 || self.documents[file].draft().is_some()) && node.get("$ref").is_some();
+        let has_nullable = is_api && (is_3_0 || version.is_none()) && !only_reference;
         let mut builder = Builder {
             loader: self,
             position,
@@ -81,13 +91,23 @@ impl<'a> Loader<'a> {
         };
         // Two subschemas with the same keywords in another order must come out alike.
         let mut members = sorted(members);
+        let is_ignored = |it: &&&Member| match &*it.name {
+            "nullable" => !has_nullable && is_set(node, "nullable"),
+            "x-nullable" => is_set(node, "x-nullable"),
+            name => only_reference && name != "$ref" && restricts(name),
+        };
+        let ignored = members.iter().filter(is_ignored);
+        let ignored =
+            Vec::from_iter(ignored.map(|it| format!("{}: {}", it.name, key(&it.value.to_value()))));
+        builder.ty.limits.ignored = (is_api && !ignored.is_empty()).then(|| ignored.join(", "));
+        builder.ty.limits.is_text = role == Role::Text;
         members.retain(|it| !only_reference || it.name == "$ref");
         for member in members {
             (builder.ty.keywords).insert(member.name.clone(), member.name_span.clone());
             builder.keyword(member)?;
         }
         // This is how OpenAPI 3.0 allows null. People mean that even beside `allOf` or `enum`.
-        if is_api && is_set(node, "nullable") {
+        if has_nullable && is_set(node, "nullable") {
             let own = std::mem::take(&mut builder.ty);
             let branches = [own, JsonType::allowing(NULL)].map(|it| builder.add(it));
             builder.choice("nullable", Selector::AtLeastOne, branches.into());
@@ -142,6 +162,9 @@ impl<'a> Builder<'_, 'a> {
                     ["format", "contentEncoding", "contentMediaType"].map(|it| attribute(node, it));
                 let all = Vec::from_iter(all.into_iter().flatten());
                 limits.format = (!all.is_empty()).then(|| all.join(", "));
+                if member.name == "format" && self.role != Role::Data {
+                    apply_format(limits, value.string().unwrap_or_default());
+                }
             }
             "pattern" => match value.string().ok().and_then(|it| self.loader.pattern(it)) {
                 Some(pattern) => limits.pattern = Some(pattern),
@@ -351,7 +374,9 @@ impl<'a> Builder<'_, 'a> {
         let flag = match self.role {
             Role::Request => "readOnly",
             Role::Reply => "writeOnly",
-            Role::Data | Role::Component => return self.loader.position(target, self.role),
+            Role::Data | Role::Component | Role::Text => {
+                return self.loader.position(target, self.role);
+            }
         };
         let resolver = &self.loader.resolver;
         let referred = |it: &Target<'a>| resolver.resolve((it.0, it.1.get("$ref")?)).ok()?;
@@ -402,6 +427,39 @@ impl<'a> Builder<'_, 'a> {
             subschemas,
         });
     }
+}
+
+/// Applies what a `format` of OpenAPI says about the range of integers or the length of strings.
+fn apply_format(limits: &mut Limits, format: &str) {
+    let range = match format
+        .strip_prefix('u')
+        .unwrap_or(format)
+        .strip_prefix("int")
+        .map(str::parse)
+    {
+        Some(Ok(bits @ (8 | 16 | 32 | 64_u32))) if format.starts_with('u') => {
+            Some([0, (1 << bits) - 1])
+        }
+        Some(Ok(bits @ (8 | 16 | 32 | 64))) => Some([-(1 << (bits - 1)), (1 << (bits - 1)) - 1]),
+        _ => None,
+    };
+    for (keyword, limit) in ["minimum", "maximum"]
+        .into_iter()
+        .zip(range.into_iter().flatten())
+    {
+        limits.bounds.push(Bound {
+            keyword,
+            limit: Value::Int(limit),
+        });
+    }
+    let (min, max) = match format {
+        "uuid" => (36, 36),
+        "date" => (10, 10),
+        "ipv4" => (7, 15),
+        "ipv6" => (2, 45),
+        _ => return,
+    };
+    limits.format_length = Length { min, max };
 }
 
 pub(super) fn is_set(node: &Node, flag: &str) -> bool {

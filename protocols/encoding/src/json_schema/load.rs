@@ -94,6 +94,8 @@ pub(super) enum Role {
     Component,
     Request,
     Reply,
+    /// A parameter or a header that is not JSON.
+    Text,
 }
 
 pub(super) struct Loader<'a> {
@@ -158,7 +160,7 @@ impl<'a> Loader<'a> {
         }
         let is_schema = |it: &&Member| it.value.object().is_ok();
         for Member { name, value, .. } in collections::schemas(top).filter(is_schema) {
-            let keys = [Role::Request, Role::Reply].map(|it| (address(value), it));
+            let keys = [Role::Request, Role::Reply, Role::Text].map(|it| (address(value), it));
             if keys.iter().any(|it| self.positions.contains_key(it)) {
                 collection.used.insert(name.clone());
                 continue;

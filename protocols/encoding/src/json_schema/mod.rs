@@ -98,6 +98,12 @@ pub(crate) struct Limits {
     pub(crate) discriminator: Option<String>,
     pub(crate) xml: Option<String>,
     pub(crate) required_flag: Option<String>,
+    /// The keywords that look like restrictions, but that the document's version of OpenAPI ignores.
+    pub(crate) ignored: Option<String>,
+    /// The lengths of the strings that have the `format`, in an API.
+    format_length: Length,
+    /// Whether the value travels as text, as a parameter does.
+    pub(crate) is_text: bool,
     pub(crate) has_unique_items: bool,
     /// The required names, in ascending order.
     required: Vec<String>,

@@ -19,6 +19,17 @@ const METHODS: [&str; 9] = [
     "get", "put", "post", "delete", "options", "head", "patch", "trace", "query",
 ];
 
+/// The values of `in`, including those that documents keep from Swagger 2.
+const PLACES: [&str; 7] = [
+    "path",
+    "query",
+    "header",
+    "cookie",
+    "querystring",
+    "body",
+    "formData",
+];
+
 /// The most combinations of OAuth's flows that are told apart in one item of `security`.
 const WAYS_MAX: usize = 16;
 
@@ -37,7 +48,8 @@ pub(crate) struct Operation {
     pub(crate) replies: SortedMap<String, HttpMessage>,
     /// The sets of credentials and scopes, of which a client needs one.
     pub(crate) security: Vec<SortedSet<String>>,
-    pub(crate) servers: SortedSet<String>,
+    /// The URL of each server, under the method and the whole address of the operation there.
+    pub(crate) servers: SortedMap<String, String>,
 }
 
 #[derive(Clone, Debug)]
@@ -56,6 +68,8 @@ pub(crate) struct HttpMessage {
 pub(crate) struct Style {
     /// The `style` and `explode` of a parameter, or its media type.
     pub(crate) text: String,
+    /// The same, but equal for all styles that write an array alike.
+    pub(crate) for_arrays: String,
     /// Whether it writes a single value as it is, as most styles do.
     pub(crate) is_plain: bool,
 }
@@ -109,8 +123,7 @@ impl<'a> Loader<'a> {
                     }));
                 }
                 // Paths that differ only in their parameters' names are invalid, but they occur.
-                let key =
-                    String::from_iter(name.split(['{', '}']).step_by(2).flat_map(|it| [it, "\0"]));
+                let key = without_names(&name);
                 let key = if api.contains_key(&key) || !item.kind.is_empty() {
                     key + &item.path
                 } else {
@@ -135,10 +148,16 @@ impl<'a> Loader<'a> {
         } else {
             [Role::Request, Role::Reply]
         };
-        let parameters = self.parameters([item.target, own], &item.path)?;
+        let mut parameters = self.parameters([item.target, own], &item.path)?;
+        // OpenAPI describes these headers by other means, and ignores parameters with their names.
+        let [_, _, authorization] = ["accept", "content-type", "authorization"]
+            .map(|it| parameters.remove(&format!("header:{it}")));
         let body = own.1.get("requestBody").map(|it| self.follow((own.0, it)));
         let body = body.transpose()?;
         let mut request = self.message(name, own, &parameters, body, roles[0])?;
+        let is_required = authorization.is_some_and(|it| it.1).to_string();
+        let detail = "`required` of the ignored parameter `Authorization`";
+        request.details.insert(detail.to_owned(), is_required);
         for (position, name) in (1..).zip(item.path.split(['{', '}']).skip(1).step_by(2)) {
             (request.details).insert(
                 format!("The position of `{name}` in the path"),
@@ -154,6 +173,7 @@ impl<'a> Loader<'a> {
                 let name = format!("header:{}", header.name.to_lowercase());
                 headers.insert(name, (target, is_set(target.1, "required")));
             }
+            headers.remove("header:content-type");
             let name = format!("{name} {}", member.name);
             let mut message = self.message(&name, reply, &headers, Some(reply), roles[1])?;
             message.location = Location {
@@ -173,6 +193,10 @@ impl<'a> Loader<'a> {
         let mut security = security.collect::<Result<Vec<_>>>()?.concat();
         let mut servers = SortedSet::from_iter(list("servers").iter().filter_map(server_url));
         servers.extend(servers.is_empty().then(|| "/".to_owned()));
+        let address = |url: &str| {
+            without_names(name).replacen(" /", &format!(" {}/", url.trim_end_matches('/')), 1)
+        };
+        let servers = SortedMap::from_iter(servers.into_iter().map(|url| (address(&url), url)));
         security.extend(security.is_empty().then(SortedSet::new));
         Ok(Operation {
             name: name.to_owned(),
@@ -199,6 +223,18 @@ impl<'a> Loader<'a> {
                         Error::new("this parameter is incomplete").at(target.1.span.clone());
                     return self.located(target.0, Err(error.expected("`name` and `in`")));
                 };
+                if !PLACES.contains(&place) {
+                    let span = target
+                        .1
+                        .get("in")
+                        .map(|it| it.span.clone())
+                        .unwrap_or_default();
+                    let error = Error::new(format!("a parameter cannot be in `{place}`")).at(span);
+                    return self.located(
+                        target.0,
+                        Err(error.expected("`path`, `query`, `header` or `cookie`")),
+                    );
+                }
                 let mut variables = path.split(['{', '}']).skip(1).step_by(2);
                 let name = match (place, variables.position(|it| it == name)) {
                     ("path", Some(index)) => (index + 1).to_string(),
@@ -227,7 +263,7 @@ impl<'a> Loader<'a> {
         for (name, &(target, _)) in parameters {
             let content = self.members(target, "content")?.next();
             let holder = content.map_or(target.1, |it| &it.value);
-            let position = self.schema_in((target.0, holder), role);
+            let position = self.schema_in((target.0, holder), content.map_or(Role::Text, |_| role));
             object.properties.insert(name.clone(), position);
             if target.0 == own.0 {
                 (object.required_spans).insert(name.clone(), target.1.span.clone());
@@ -236,6 +272,7 @@ impl<'a> Loader<'a> {
                 || style(name, target.1),
                 |it| Style {
                     text: it.name.clone(),
+                    for_arrays: it.name.clone(),
                     is_plain: false,
                 },
             );
@@ -387,11 +424,14 @@ fn describe_scheme(scheme: &Node) -> Vec<String> {
     let words = |node: &Node, names: &[&str]| {
         Vec::from_iter(names.iter().filter_map(|it| attribute(node, it))).join(" ")
     };
-    let own = words(
+    // The names of headers and of HTTP's schemes ignore case, but those in a query or a cookie do not.
+    let mut own = words(
         scheme,
         &["type", "scheme", "in", "name", "openIdConnectUrl"],
-    )
-    .to_lowercase();
+    );
+    if !matches!(attribute(scheme, "in"), Some("query" | "cookie")) {
+        own = own.to_lowercase();
+    }
     let flows = scheme
         .get("flows")
         .and_then(|it| it.object().ok())
@@ -407,6 +447,11 @@ fn describe_scheme(scheme: &Node) -> Vec<String> {
     if flows.is_empty() { vec![own] } else { flows }
 }
 
+/// Removes the names of the parameters from a path.
+fn without_names(path: &str) -> String {
+    String::from_iter(path.split(['{', '}']).step_by(2).flat_map(|it| [it, "\0"]))
+}
+
 fn is_extension(member: &Member) -> bool {
     member.name.starts_with("x-") && !member.name.contains('/')
 }
@@ -418,8 +463,15 @@ fn style(name: &str, parameter: &Node) -> Style {
     let explodes = parameter
         .get("explode")
         .map_or(style == "form", |_| is_set(parameter, "explode"));
+    let text = format!("style: {style}, explode: {explodes}");
+    let for_arrays = match (style, explodes) {
+        ("simple", _) => style.to_owned(),
+        ("form" | "spaceDelimited" | "pipeDelimited", true) => "repeated".to_owned(),
+        _ => text.clone(),
+    };
     Style {
-        text: format!("style: {style}, explode: {explodes}"),
+        text,
+        for_arrays,
         is_plain: !matches!(style, "label" | "matrix"),
     }
 }

@@ -50,9 +50,16 @@ struct Automata<'a>(Vec<(&'a Pattern, Cache)>);
 impl<'a> View<'a> {
     /// Returns the strings that the patterns and the limits on the length allow.
     pub(crate) fn strings(&self) -> Strings<'a> {
+        // A format narrows the lengths, unless the other keywords may contradict it.
+        let (patterns, mut length) = (self.patterns(), self.length());
+        for own in self.types().map(|it| it.limits.format_length) {
+            if patterns.is_empty() && own.min <= length.max && length.min <= own.max {
+                (length.min, length.max) = (length.min.max(own.min), length.max.min(own.max));
+            }
+        }
         Strings {
-            patterns: self.patterns(),
-            length: self.length(),
+            patterns,
+            length,
             excluded: SortedSet::new(),
         }
     }

@@ -97,6 +97,16 @@ pub(super) fn parse_all(sources: &Sources, set: &mut FileSet<'_>) -> Result<Vec<
 
 /// Returns one of Google's well-known files.
 fn well_known(name: &str) -> Option<FileDescriptorProto> {
+    // These files define only options for generated code, and options are not resolved.
+    let language = name
+        .strip_prefix("google/protobuf/")
+        .and_then(|it| it.strip_suffix("_features.proto"));
+    if matches!(language, Some("cpp" | "java" | "go")) {
+        return Some(FileDescriptorProto {
+            name: Some(name.to_owned()),
+            ..Default::default()
+        });
+    }
     Some(GoogleFileResolver::new().open_file(name).ok()?.into())
 }
 

@@ -367,6 +367,16 @@ impl Evolution {
                 (None, false) => {}
             }
         }
+        // A warning is about a harm that the verdicts cannot see.
+        for sentence in sentences.iter_mut().filter(|_| self.warning_count() > 0) {
+            if let Some((subject, _)) = sentence
+                .split_once("Upgrade")
+                .filter(|it| it.1.ends_with("any order."))
+            {
+                *sentence =
+                    format!("{subject}Check the warnings before you choose an order of upgrades.");
+            }
+        }
         sentences
     }
 

@@ -12,6 +12,7 @@ use std::borrow::Cow;
 
 use bytes::Bytes;
 use seedbed_storage::KEY_BYTES_MAX;
+use seedbed_text::csv::{is_formula, push_field};
 use seedbed_text::diagnostic::{Diagnostic, Problem};
 use seedbed_text::json::{find_field, syntax_problem};
 use seedbed_text::near::{nearest, quoted};
@@ -206,6 +207,11 @@ pub fn cells(key: &[u8], value: &[u8], table: Table, spelling: Spelling) -> Resu
             format!("the {what} of the row \"{shown}\" is not text; --hex prints bytes as digits")
         })?;
         Ok::<_, String>(match table {
+            Table::Csv if needs_apostrophe(&text) || text.contains([';', '\t']) => {
+                let mut field = String::new();
+                push_field(&text, needs_apostrophe(&text), &mut field);
+                field
+            }
             // Without quotes, a row of two empty cells would be skipped when it is read.
             Table::Csv
                 if text.contains([',', '"', '\n', '\r'])
@@ -227,6 +233,12 @@ pub fn cells(key: &[u8], value: &[u8], table: Table, spelling: Spelling) -> Resu
         cell(key, "key")?,
         cell(value, "value")?
     ))
+}
+
+/// Returns whether a cell of CSV gets an apostrophe, so that a spreadsheet does not run it. A cell
+/// that only looks protected gets one too, so that loading can always remove it.
+fn needs_apostrophe(text: &str) -> bool {
+    is_formula(text.trim_start_matches('\''))
 }
 
 /// Converts bytes to text, or returns `None` if they are not valid UTF-8.

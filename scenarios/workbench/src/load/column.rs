@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use seedbed_ordered::SortedSet;
+use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_query::catalog::Column;
 use seedbed_query::{Type, Value};
 use seedbed_text::diagnostic::Problem;
@@ -14,6 +14,9 @@ use super::reader::{Excerpt, json_string};
 
 /// The largest integer below which every integer is also a real number.
 const EXACT_REAL_MAX: u64 = 1 << 53;
+
+/// The number of different fractions in a column that later values are compared with.
+const FRACTIONS_MAX: usize = 256;
 
 /// The words that programs and people write for a missing value, in lower case.
 #[rustfmt::skip]
@@ -60,6 +63,13 @@ pub(super) struct Profile {
     pub(super) has_groups: bool,
     /// The first integer that a real number may not hold exactly.
     large_integer: Option<Excerpt>,
+    /// The first value that would lose digits as a number, or become equal to another, as `1.10` and
+    /// `1.1` would.
+    lossy: Option<Excerpt>,
+    /// The first value such as `1E5`, which is a code unless there are fractions beside it.
+    exponent: Option<Excerpt>,
+    /// The length of some values with fractions, by their text without trailing zeros.
+    fractions: SortedMap<String, usize>,
     /// The values as numbers with a decimal point, and with a decimal comma.
     readings: [Reading; 2],
     /// The first value that is a different number in each reading, such as `1,234`.
@@ -123,6 +133,9 @@ impl Profile {
         self.has_groups |= point.is_some() && has_groups(text);
         if point.is_some() || comma.is_some() {
             self.dates.add_number(excerpt);
+            if let Some(Number::Real(real)) = point {
+                self.add_real(text, real, excerpt);
+            }
         } else if is_marker(text) {
             self.missing += 1;
             self.markers.insert(text.to_owned());
@@ -133,6 +146,40 @@ impl Profile {
         let is_code = point.or(comma).is_some() && is_code(text);
         self.near_numbers += u64::from(is_code || point == Some(Number::HugeInteger));
         self.add_readings([point, comma].map(|it| it.filter(|_| !is_code)), excerpt);
+    }
+
+    /// Checks whether a field loses anything as a real number.
+    fn add_real(&mut self, text: &str, real: f64, excerpt: &dyn Fn() -> Excerpt) {
+        let Some((_, fraction)) = text.split_once('.') else {
+            if text.bytes().all(|it| it.is_ascii_digit() || it == b'E') {
+                self.exponent.get_or_insert_with(excerpt);
+            }
+            return;
+        };
+        let short = text.trim_end_matches('0');
+        if !self.fractions.contains_key(short) && self.fractions.len() < FRACTIONS_MAX {
+            self.fractions.insert(short.to_owned(), text.len());
+        }
+        let is_plain = text
+            .bytes()
+            .all(|it| it.is_ascii_digit() || b".-".contains(&it));
+        let collides = !short.ends_with('.')
+            && self
+                .fractions
+                .get(short)
+                .is_some_and(|it| *it != text.len());
+        // Up to 17 digits are how programs print a real number, and more may be its exact value.
+        let is_rounded = short.trim_start_matches(['-', '0', '.']).len() > 18
+            && format!("{real:.0$}", fraction.len()) != text;
+        if is_plain && (collides || is_rounded) {
+            self.lossy.get_or_insert_with(excerpt);
+        }
+    }
+
+    /// Returns the first value that a column of real numbers would not keep.
+    fn first_lost(&self) -> Option<&Excerpt> {
+        let code = self.exponent.as_ref().filter(|_| self.fractions.is_empty());
+        self.large_integer.as_ref().or(self.lossy.as_ref()).or(code)
     }
 
     /// Counts a field that is not a number.
@@ -237,7 +284,7 @@ impl Profile {
             Type::Text
         } else if !reading.has_reals {
             Type::Integer
-        } else if self.large_integer.is_some() {
+        } else if self.first_lost().is_some() {
             Type::Text
         } else {
             Type::Real
@@ -247,7 +294,7 @@ impl Profile {
     /// Returns the first value that makes a column of mostly numbers text.
     pub(super) fn obstacle_to_numbers(&self, decimal: Decimal) -> Option<&Excerpt> {
         let reading = self.reading(decimal);
-        let first = reading.first_other.as_ref().or(self.large_integer.as_ref());
+        let first = reading.first_other.as_ref().or(self.first_lost());
         first.filter(|_| self.is_mostly(reading.numbers + self.near_numbers))
     }
 

@@ -35,6 +35,8 @@ pub(super) struct Header {
     pub(super) skipped: usize,
     /// Whether the file is the output of TPC-H's generator, where spaces are part of the values.
     pub(super) is_tbl: bool,
+    /// Whether quotes are part of the values, as in many files with tabs.
+    pub(super) is_unquoted: bool,
 }
 
 /// A record that is not blank.
@@ -53,7 +55,9 @@ impl Header {
     }
 
     pub(super) fn dialect(self) -> Dialect {
-        if self.is_tbl {
+        if self.is_unquoted {
+            Dialect::PlainTabs
+        } else if self.is_tbl {
             Dialect::Strict(self.separator)
         } else {
             Dialect::Lenient(self.separator)
@@ -99,6 +103,7 @@ pub(super) fn find(
         } else {
             position + 1
         },
+        is_unquoted: false,
         is_tbl: options.lacks_header && separator == Separator::Bar && file.name.ends_with(".tbl"),
     })
 }

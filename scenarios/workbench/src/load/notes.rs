@@ -7,6 +7,7 @@ use seedbed_text::near::quoted;
 use super::Decimal;
 use super::column::{Notation, is_numeric};
 use super::date;
+use super::number::Number;
 use super::survey::FileColumn;
 use crate::render::counted;
 
@@ -29,9 +30,16 @@ pub(super) fn on_text(column: &FileColumn) -> Option<String> {
     if let Some(example) = profile.unsortable_time() {
         return Some(stays_text("times", example));
     }
-    if let Some(example) = profile.typical(&profile.quoted_numbers).map(quoted) {
+    if profile.typical(&profile.quoted_numbers).is_some() {
+        return None;
+    }
+    if profile
+        .decimal()
+        .is_some_and(|it| it != decimal && profile.kind(it) != Type::Text)
+    {
         return Some(format!(
-            "numbers in {name} such as {example} are strings, and sort as text; use CAST(… AS REAL)"
+            "{name} is TEXT, because its values are numbers only with another decimal mark than the file's; \
+             --decimal chooses the mark"
         ));
     }
     if column.notation.is_json && profile.booleans > 0 {
@@ -66,8 +74,16 @@ pub(super) fn on_text(column: &FileColumn) -> Option<String> {
         ));
     };
     let (line, text) = (other.origin.line, quoted(other.text()));
+    let is_lost = what == "numbers"
+        && !super::number::is_code(other.value())
+        && matches!(decimal.parse(other.value()), Some(Number::Real(_)));
+    let loss = if is_lost {
+        ", which a number would not keep apart from others; to convert them, create the table first"
+    } else {
+        ""
+    };
     Some(format!(
-        "{name} has {what}, but is TEXT because line {line} has {text}"
+        "{name} has {what}, but is TEXT because line {line} has {text}{loss}"
     ))
 }
 
@@ -89,7 +105,20 @@ pub(super) fn on_conversions(columns: &[(&FileColumn, Type)]) -> Vec<String> {
         kind == Type::Text && EXPORTED_NULLS.iter().any(|it| markers.contains(*it))
     });
     let with_quotes = names(|it, _| it.profile.typical(&it.profile.single_quoted).is_some());
+    let with_strings = names(|it, kind| {
+        kind == Type::Text && it.profile.typical(&it.profile.quoted_numbers).is_some()
+    });
+    let mut profiles = columns
+        .iter()
+        .filter(|it| it.1 == Type::Text)
+        .map(|it| &it.0.profile);
+    let example = profiles
+        .find_map(|it| it.typical(&it.quoted_numbers))
+        .map(quoted);
     let shared = [
+        with_strings.zip(example).map(|(it, example)| {
+            format!("numbers in {it} such as {example} are strings, and sort as text; use CAST(… AS REAL)")
+        }),
         with_quotes.map(|it| format!("the single quotes are part of the values of {it}")),
         on_missing_values(columns),
         with_words

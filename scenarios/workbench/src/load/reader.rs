@@ -47,6 +47,8 @@ pub(super) enum Objects {
     /// The objects follow each other, and each may have several lines.
     Concatenated,
     InArray,
+    /// The array is a member of the file's only object, and starts at this offset.
+    Wrapped(usize),
 }
 
 /// One value in a row. Its text is a field without its quotes, or JSON.
@@ -80,6 +82,8 @@ pub(super) struct Reader<'a> {
     syntax: Syntax,
     /// The characters that may come next in a JSON array.
     allowed: &'static str,
+    /// The current object with `null` in place of each `NaN`, if it has any.
+    pub(super) without_nan: Option<Vec<u8>>,
 }
 
 impl<'a> File<'a> {
@@ -126,8 +130,9 @@ impl<'a> File<'a> {
             .unwrap_or_default();
         let json = Syntax::Json(match first_line.trim_ascii_end() {
             [b'[', ..] => Objects::InArray,
-            b"{" => Objects::Concatenated,
-            _ if extension.as_deref() == Some("json") => Objects::Concatenated,
+            line if line == b"{" || extension.as_deref() == Some("json") => self
+                .wrapped_rows()
+                .map_or(Objects::Concatenated, Objects::Wrapped),
             _ => Objects::OnePerLine,
         });
         match extension.as_deref() {
@@ -136,6 +141,35 @@ impl<'a> File<'a> {
             _ if starts_as_json => Ok(json),
             _ => header::find(self, Separator::Comma, options).map(Syntax::Table),
         }
+    }
+
+    /// Returns the offset of the rows in a file such as `{"count": 2, "items": [{…}, {…}]}`. An
+    /// object with an ID or with several such arrays is a document, and so is one among others.
+    fn wrapped_rows(self) -> Option<usize> {
+        let (mut records, mut found) = (self.records().ok()?, None);
+        while records.advance(Framing::JsonObjects).ok()? {
+            let text = std::str::from_utf8(records.bytes()).ok()?;
+            if text.trim_ascii().is_empty() {
+                continue;
+            }
+            let is_id = |it: json::FieldSpan| ["\"id\"", "\"_id\""].contains(&&text[it.name]);
+            let is_rows = |it: &json::FieldSpan| {
+                let items = text
+                    .get(it.value.clone())
+                    .and_then(|it| it.strip_prefix('['));
+                items.is_some_and(|it| it.trim_ascii_start().starts_with('{'))
+            };
+            let arrays = Vec::from_iter(json::fields(text, 0).filter(is_rows));
+            if arrays.len() != 1
+                || found.is_some()
+                || !text.ends_with('}')
+                || json::fields(text, 0).any(is_id)
+            {
+                return None;
+            }
+            found = Some(records.origin().offset + arrays[0].value.start);
+        }
+        found
     }
 }
 
@@ -167,10 +201,13 @@ impl<'a> Reader<'a> {
                 records,
                 syntax,
                 allowed: "[",
+                without_nan: None,
             },
             Headings::default(),
         );
-        if let Syntax::Table(header) = syntax {
+        if let Syntax::Json(Objects::Wrapped(offset)) = syntax {
+            reader.records.advance(Framing::Bytes(offset))?;
+        } else if let Syntax::Table(header) = syntax {
             for _ in 0..=header.position {
                 reader.advance()?;
             }
@@ -188,12 +225,19 @@ impl<'a> Reader<'a> {
 
     /// Moves to the next row. Returns `false` at the end of the file.
     pub(super) fn advance(&mut self) -> Result<bool, Box<Diagnostic>> {
-        self.records.advance(match self.syntax {
-            Syntax::Table(header) => Framing::Quoted(header.separator),
-            Syntax::Json(Objects::OnePerLine) => Framing::JsonLines(OBJECT),
-            Syntax::Json(Objects::Concatenated) => Framing::JsonObjects,
-            Syntax::Json(Objects::InArray) => return self.advance_in_array(),
-        })
+        self.without_nan = None;
+        let has_row = match self.syntax {
+            Syntax::Table(header) => return self.records.advance(header.dialect().framing()),
+            Syntax::Json(Objects::OnePerLine) => self.records.advance(Framing::JsonLines(OBJECT)),
+            Syntax::Json(Objects::Concatenated) => self.records.advance(Framing::JsonObjects),
+            Syntax::Json(Objects::InArray | Objects::Wrapped(_)) => self.advance_in_array(),
+        };
+        self.without_nan = without_nan(self.records.bytes());
+        has_row
+    }
+
+    fn bytes(&self) -> &[u8] {
+        self.without_nan.as_deref().unwrap_or(self.records.bytes())
     }
 
     /// Moves to the next object of an array, and checks the punctuation before it.
@@ -223,6 +267,9 @@ impl<'a> Reader<'a> {
             };
             if first == Some('{') {
                 return Ok(true);
+            } else if first == Some(']') && matches!(self.syntax, Syntax::Json(Objects::Wrapped(_)))
+            {
+                return Ok(false);
             }
         }
     }
@@ -232,7 +279,7 @@ impl<'a> Reader<'a> {
         &self,
         headings: &mut Headings,
     ) -> Result<Option<Vec<Cell<'_>>>, Box<Diagnostic>> {
-        let cells = text_of(self.records.bytes()).and_then(|text| match self.syntax {
+        let cells = text_of(self.bytes()).and_then(|text| match self.syntax {
             // With only one column, an empty line is the way to write NULL.
             Syntax::Table(header) if headings.names.len() == 1 => {
                 table_cells(text, header, headings)
@@ -246,7 +293,7 @@ impl<'a> Reader<'a> {
 
     /// Returns the current row, whose cells have been read.
     pub(super) fn text(&self) -> &str {
-        text_of(self.records.bytes()).unwrap_or_default()
+        text_of(self.bytes()).unwrap_or_default()
     }
 
     /// Returns the span of the whole current row, which is empty at the end of the file.
@@ -367,6 +414,23 @@ impl Headings {
             self.names.len() - 1
         })
     }
+}
+
+/// Replaces each `NaN` outside strings with `null`. Python writes it, although JSON lacks it.
+fn without_nan(json: &[u8]) -> Option<Vec<u8>> {
+    if !json.contains(&b'N') {
+        return None;
+    }
+    let (mut copy, mut is_in_string, mut is_escaped) = (Vec::new(), false, false);
+    for &byte in json {
+        is_in_string ^= byte == b'"' && !is_escaped;
+        is_escaped = byte == b'\\' && !is_escaped;
+        copy.push(byte);
+        if !is_in_string && copy.ends_with(b"NaN") {
+            copy.splice(copy.len() - 3.., *b"null");
+        }
+    }
+    (copy.len() > json.len()).then_some(copy)
 }
 
 /// Returns whether a file begins with a tag, and not with a heading such as `<DATE>`.

@@ -9,7 +9,7 @@ use super::column::{Notation, Profile, is_numeric};
 use super::date::{self, DateOrder};
 use super::notes::DATES_HELP;
 use super::number::is_number;
-use super::reader::{Cell, Excerpt, File, NO_HEADER_HELP, Reader, Syntax};
+use super::reader::{Cell, Excerpt, File, NO_HEADER_HELP, Objects, Reader, Syntax};
 use super::{Decimal, Source, names};
 use crate::render::counted;
 
@@ -82,9 +82,23 @@ impl Survey {
         options: Options,
     ) -> Result<Self, Box<Diagnostic>> {
         let input = File { name: file, source };
+        let syntax = input.syntax(options)?;
+        Self::read(input, syntax, options).or_else(|error| match syntax {
+            // Many programs write tabs without any quoting. Every line must then be a whole row.
+            Syntax::Table(mut header)
+                if header.separator == Separator::Tab && error.message.contains("quote") =>
+            {
+                header.is_unquoted = true;
+                Self::read(input, Syntax::Table(header), options).or(Err(error))
+            }
+            _ => Err(error),
+        })
+    }
+
+    fn read(input: File<'_>, syntax: Syntax, options: Options) -> Result<Self, Box<Diagnostic>> {
         let mut survey = Self {
-            file: file.to_owned(),
-            syntax: input.syntax(options)?,
+            file: input.name.to_owned(),
+            syntax,
             columns: Vec::new(),
             notes: Vec::new(),
             rows: 0,
@@ -97,7 +111,15 @@ impl Survey {
             );
             survey.notes.push(note);
         }
-        let mut profiles: Vec<Profile> = Vec::new();
+        survey.notes.extend(match syntax {
+            Syntax::Table(header) if header.is_unquoted => Some("the file has no quoting, so quotes are part of the values".to_owned()),
+            Syntax::Json(Objects::Wrapped(_)) => Some(
+                "the rows are the items of the file's only array of objects, and the other fields are skipped; \
+                 to load it as one row, put it between `[` and `]`".to_owned(),
+            ),
+            _ => None,
+        });
+        let (mut profiles, mut has_nan) = (Vec::<Profile>::new(), false);
         let (mut empty_rows, mut total_line, mut joined_line) = (0, None, None);
         while reader.advance()? {
             let Some(cells) = reader.cells(&mut headings)? else {
@@ -105,6 +127,7 @@ impl Survey {
                 continue;
             };
             survey.rows += 1;
+            has_nan |= reader.without_nan.is_some();
             profiles.resize_with(headings.names.len(), Profile::default);
             let first = cells.iter().find_map(|cell| cell.text.as_deref());
             total_line = first.is_some_and(is_total).then(|| reader.line());
@@ -126,10 +149,14 @@ impl Survey {
             }
         }
         if empty_rows > 0 {
-            survey
-                .notes
-                .push(format!("skipped {}", counted(empty_rows, "empty row")));
+            survey.notes.push(format!(
+                "skipped {}, although an export can mean a row of NULLs by that",
+                counted(empty_rows, "empty row")
+            ));
         }
+        survey
+            .notes
+            .extend(has_nan.then(|| "`NaN` is read as NULL".to_owned()));
         let totals = total_line
             .map(|line| format!("line {line} looks like a total, but is loaded as a row"));
         survey.notes.extend(totals);
@@ -254,33 +281,49 @@ impl Survey {
         }
     }
 
-    /// Decides how each column's numbers are read: by its own values, or else by the other columns,
-    /// or else by the convention that goes with the separator.
+    /// Decides the one decimal mark of the file: by its columns of numbers, or else by the convention
+    /// that goes with the separator.
     fn choose_decimals(&mut self, given: Option<Decimal>) {
         let Syntax::Table(header) = self.syntax else {
             return;
         };
-        let mut evidence = self.columns.iter().flatten().filter_map(|column| {
-            let is_numeric = |&it: &Decimal| column.profile.kind(it) != Type::Text;
-            column.profile.decimal().filter(is_numeric)
-        });
-        let of_file = evidence
-            .next()
-            .filter(|&first| evidence.all(|other| other == first));
+        // Between commas, `"1,2"` may well be a list and `192.168.100.101` an address. Only fractions
+        // are evidence for the comma there, and any decimal point outweighs them.
+        let has_commas = header.separator == Separator::Comma;
+        let votes = |decimal| {
+            let profiles = self.columns.iter().flatten().map(|it| &it.profile);
+            let is_evidence = |kind| {
+                kind == Type::Real
+                    || (kind == Type::Integer && (!has_commas || decimal == Decimal::Point))
+            };
+            profiles
+                .filter(|it| it.decimal() == Some(decimal) && is_evidence(it.kind(decimal)))
+                .count()
+        };
+        let of_file = match (votes(Decimal::Point), votes(Decimal::Comma)) {
+            (0, 0) => None,
+            (points, commas) if points >= commas || (has_commas && points > 0) => {
+                Some(Decimal::Point)
+            }
+            _ => Some(Decimal::Comma),
+        };
+        let is_disputed = votes(Decimal::Point).min(votes(Decimal::Comma)) > 0;
         let (usual, mark) = match header.separator {
             Separator::Semicolon => (Decimal::Comma, ','),
             _ => (Decimal::Point, '.'),
         };
         for column in self.columns.iter_mut().flatten() {
-            let known = given.or(column.profile.decimal()).or(of_file);
+            let known = given.or(of_file);
             let ambiguous = column.profile.ambiguous.as_ref();
             column.notation.decimal = known.unwrap_or(if ambiguous.is_some() {
                 usual
             } else {
                 Decimal::Point
             });
-            column.is_certain =
-                known.is_some() || ambiguous.is_some_and(|it| it.text().contains(mark));
+            column.is_certain = given.is_some()
+                || column.profile.decimal().is_some()
+                || (known.is_some() && !is_disputed)
+                || (!is_disputed && ambiguous.is_some_and(|it| it.text().contains(mark)));
         }
     }
 }

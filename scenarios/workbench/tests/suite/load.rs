@@ -659,3 +659,62 @@ fn a_line_may_end_with_two_carriage_returns() {
     let text = "\"a\",\"b\"\r\r\n\"1\",\"x\"\r\r\n";
     assert_eq!(load("", text).rows, "1 'x'");
 }
+
+#[test]
+fn a_guess_needs_evidence_from_the_whole_file() {
+    for (text, columns, note) in [
+        (
+            "a,b\n2.50,\"1,2\"\n3.75,3\n",
+            "a REAL, b TEXT",
+            "another decimal mark",
+        ),
+        (
+            "a,b\nx,192.168.100.101\n",
+            "a TEXT, b TEXT",
+            "another decimal mark",
+        ),
+        (
+            "a;b;c\n2,5;1,5;1.5\n",
+            "a REAL, b REAL, c TEXT",
+            "another decimal mark",
+        ),
+        (
+            "a\n1.1\n1.10\n",
+            "a TEXT",
+            "line 3 has `1.10`, which a number",
+        ),
+        ("a\n0.12345678901234567890123\n", "a TEXT", "which a number"),
+        ("a\n1E5\n200\n", "a TEXT", "line 2 has `1E5`"),
+        ("a,b\n1E5,1.50\n2.5,1.0\n3,1\n", "a REAL, b REAL", ""),
+        (
+            "a\tb\n1\t\"Soon\" they said\n2\t\"\n",
+            "a INTEGER, b TEXT",
+            "no quoting",
+        ),
+        (
+            "{\"a\": NaN, \"b\": \"NaN\"}\n{\"a\": 1.5}\n",
+            "a REAL, b TEXT",
+            "`NaN` is read as NULL",
+        ),
+        (
+            "{\n\"n\": 2, \"items\": [{\"a\": 1}, {\"a\": 2}], \"next\": null}",
+            "a INTEGER",
+            "only array",
+        ),
+        (
+            "{\n\"id\": 2, \"items\": [{\"a\": 1}]}",
+            "id INTEGER, items JSON",
+            "",
+        ),
+        (
+            "{\"a\": \"1.5\", \"b\": \"2\"}",
+            "a TEXT, b TEXT",
+            "numbers in `a`, `b` such as `1.5` are strings",
+        ),
+    ] {
+        let outcome = load("", text);
+        assert_eq!(outcome.columns, columns, "{text}");
+        assert!(outcome.notes.contains(note), "{text}: {}", outcome.notes);
+    }
+    refuses("", "```csv\na,b\n1,2\n```\n", &["Markdown fence"]);
+}

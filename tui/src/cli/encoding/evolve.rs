@@ -199,7 +199,9 @@ impl Found {
         });
         let protocols = (self.project.protocols.iter().min())
             .map(|it| format!("Avro protocols such as {it}, unless they are imported"));
-        json.into_iter().chain(protocols).collect()
+        let not_built = (self.project.not_built.iter().min())
+            .map(|it| format!("files such as {it}, which buf.yaml leaves out"));
+        json.into_iter().chain(protocols).chain(not_built).collect()
     }
 
     /// Reads the files in one language, or all files.

@@ -2,7 +2,7 @@
 
 use anyhow::ensure;
 use seedbed_inspector::encoding::schema::Language;
-use seedbed_ordered::{SortSlice, SortedSet};
+use seedbed_ordered::SortSlice;
 
 use super::buf;
 use super::files::{Entry, Store, tidy};
@@ -29,6 +29,8 @@ pub(super) struct Project {
     pub(super) language: Option<Language>,
     /// The JSON and YAML files that were left out because they are beside another language.
     pub(super) skipped: Vec<String>,
+    /// The files that the configuration of buf leaves out.
+    pub(super) not_built: Vec<String>,
     /// The Avro protocols in JSON, which are read only as imports.
     pub(super) protocols: Vec<String>,
 }
@@ -111,19 +113,23 @@ impl Search<'_> {
     /// Lists the files that have the extension of a schema language.
     fn candidates(&self, top: &str, project: &mut Project) -> anyhow::Result<Vec<String>> {
         let (mut files, mut folders) = (Vec::new(), vec![top.to_owned()]);
-        let mut not_built = SortedSet::new();
+        let mut selections = Vec::new();
         while let Some(folder) = folders.pop() {
             let inside = |name: &String| tidy(&format!("{folder}/{name}"));
             let entries = self.store.list(&folder)?.unwrap_or_default();
             for entry in entries.iter().filter(|it| buf::FILES.contains(&&*it.name)) {
                 let path = inside(&entry.name);
+                if buf::is_left_out(&selections, &path) {
+                    continue;
+                }
                 let text = self.store.text(&path)?.unwrap_or_default();
-                let layout = buf::read(&self.store.name(&path), &text)?;
-                not_built.extend(layout.excluded.iter().map(inside));
+                let layout = buf::read(&self.store.name(&path), &text, &inside)?;
+                selections.extend(layout.selections);
                 // The modules of a nested workspace are not for the other files. Its own find them
                 // by inference.
-                let modules = layout.modules.iter().filter(|_| folder == top);
-                project.include.extend(modules.map(inside));
+                project
+                    .include
+                    .extend(layout.modules.into_iter().filter(|_| folder == top));
             }
             for Entry { name, is_folder } in entries {
                 let path = inside(&name);
@@ -131,8 +137,10 @@ impl Search<'_> {
                     (false, None) if !name.ends_with(".avpr") => {}
                     _ if self.is_skipped(top, &path, &name) => {}
                     (false, None) => project.protocols.push(path),
-                    (_, None | Some(Language::Protobuf)) if not_built.contains(&path) => {}
                     (true, _) => folders.push(path),
+                    (false, _) if buf::is_left_out(&selections, &path) => {
+                        project.not_built.push(path)
+                    }
                     (false, Some(_)) => files.push(path),
                 }
             }

@@ -160,6 +160,12 @@ impl Runner<'_> {
         );
         self.note(&summary);
         self.note(&format!("note: {name}: {}", dialect.caveat()));
+        if self.arguments.dialect().is_some() {
+            self.note(&format!(
+                "note: {name}: values are stored as they are written, although {} may round, pad or number some differently",
+                dialect.name()
+            ));
+        }
         if !restored.differences.is_empty() {
             self.note(&format!(
                 "warning: {name} is not loaded exactly as in {}:",

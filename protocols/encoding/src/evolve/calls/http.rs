@@ -14,8 +14,18 @@ const DIRECTIONS: [Direction; 2] = [Direction::Backward, Direction::Forward];
 impl<'a> Services<'a> {
     /// Compares two documents. `file` is the start of the new one.
     pub(in crate::evolve) fn api(&mut self, [old, new]: [&'a Api; 2], file: &Location) {
+        // A part of the address may have moved between the server's URL and the path.
+        let addresses = new.iter().filter(|it| !old.contains_key(it.0));
+        let addresses =
+            addresses.flat_map(|it| it.1.servers.keys().map(move |address| (address, it.0)));
+        let (addresses, mut unpaired, mut kept) = (
+            SortedMap::from_iter(addresses),
+            SortedMap::from_iter(new),
+            Vec::new(),
+        );
         for (key, operation) in old {
-            let Some(partner) = new.get(key) else {
+            let moved = operation.servers.keys().find_map(|it| addresses.get(it));
+            let Some(partner) = unpaired.remove(*moved.unwrap_or(&key)) else {
                 let subject = Subject {
                     path: operation.name.clone(),
                     locations: [operation.request.location.clone(), file.clone()],
@@ -35,7 +45,12 @@ impl<'a> Services<'a> {
                 continue;
             };
             self.operation([operation, partner]);
-            for url in operation.servers.difference(&partner.servers) {
+            kept.push(operation);
+            for (_, url) in operation
+                .servers
+                .iter()
+                .filter(|it| !partner.servers.contains_key(it.0))
+            {
                 let message =
                     format!("The server `{url}` is no longer listed, but old clients may call it.");
                 self.warnings.push(Warning {
@@ -44,10 +59,7 @@ impl<'a> Services<'a> {
                 });
             }
         }
-        let added = new.iter().filter(|it| !old.contains_key(it.0));
-        let added = Vec::from_iter(added.map(|it| it.1));
-        let kept = old.iter().filter(|it| new.contains_key(it.0));
-        let kept = Vec::from_iter(kept.map(|it| it.1));
+        let added = Vec::from_iter(unpaired.into_values());
         self.warnings
             .extend(paths::shadows(self.schemas[0], &kept, &added));
         self.added.extend(added.iter().map(|it| it.name.clone()));
@@ -241,7 +253,7 @@ impl<'a> Services<'a> {
             Shape::on(Side::Reader, self.schemas[1], &message.parameters).view(ValueType::Object);
         let shape = object.expect("it is an object").child(&parameter.into());
         !styles.iter().all(|it| it.is_plain)
-            || shape.allows(ValueType::Array)
+            || (shape.allows(ValueType::Array) && styles[0].for_arrays != styles[1].for_arrays)
             || shape.allows(ValueType::Object)
     }
 }

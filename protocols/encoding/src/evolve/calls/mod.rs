@@ -35,6 +35,8 @@ pub(super) struct Services<'a> {
     findings: Vec<(Part, Finding)>,
     methods_compared: usize,
     added: Vec<String>,
+    /// The old and the new name of each type that a method has exchanged, with that method.
+    exchanged: Vec<([String; 2], String)>,
     pub(super) warnings: Vec<Warning>,
     pub(super) not_compared: Vec<String>,
 }
@@ -61,6 +63,7 @@ impl<'a> Services<'a> {
             findings: Vec::new(),
             methods_compared: 0,
             added: Vec::new(),
+            exchanged: Vec::new(),
             warnings: Vec::new(),
             not_compared: Vec::new(),
         }
@@ -134,6 +137,21 @@ impl<'a> Services<'a> {
             .iter()
             .filter(|it| self.travels(it.0, it.1.direction));
         findings.map(|it| it.1.clone())
+    }
+
+    /// Names the method that makes two different types meet in a finding, if one does.
+    pub(super) fn name_method(&self, finding: &mut Finding) {
+        let is_root = |name: &String| {
+            finding
+                .path
+                .strip_prefix(name)
+                .is_some_and(|it| it.is_empty() || it.starts_with('.'))
+        };
+        if let Some(([old, new], method)) =
+            self.exchanged.iter().find(|it| it.0.iter().any(is_root))
+        {
+            finding.explanation += &format!(" `{method}` has `{new}` in place of `{old}`.");
+        }
     }
 
     /// Nobody writes a request or a reply back.
@@ -304,6 +322,10 @@ impl<'a> Services<'a> {
 
     fn message(&mut self, part: Part, subject: &Subject, messages: [&'a Message; 2]) {
         self.messages[part as usize].push(messages.map(|it| &it.ty));
+        let names = [0, 1].map(|side| self.schemas[side].type_name(&messages[side].ty));
+        if names[0] != names[1] {
+            self.exchanged.push((names, subject.path.clone()));
+        }
         for direction in [Direction::Backward, Direction::Forward] {
             let [writer, reader] = direction.orient(messages);
             let [writing, reading] = direction.orient(["old", "new"]);

@@ -5,6 +5,7 @@
 //! the rules reduce to smaller goals and to doubts:
 //!
 //! - `rules.rs` compares the constraints on one value, and `objects.rs` those on its properties.
+//! - `text.rs` compares parameters whose types differ.
 //! - `choices.rs` divides the writer's values into cases, and finds the reader's branch for each.
 //! - `proofs.rs` decides whether a goal holds, so that a branch can be tried without reporting it.
 //! - This file follows the goals from the roots, and builds a whole value for each doubt.
@@ -23,6 +24,7 @@ mod drops;
 mod objects;
 mod proofs;
 mod rules;
+mod text;
 mod warnings;
 
 pub(super) use drops::{check_declared, lost_property, rewrite};

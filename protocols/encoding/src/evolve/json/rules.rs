@@ -46,6 +46,8 @@ impl<'a> Prover<'a> {
                     written,
                     read,
                 }));
+            } else if let Some(obligations) = super::text::obligations(goal, &written) {
+                others.extend(obligations);
             } else if !self.is_vacuous(goal, ty) {
                 let cause = if goal.reader.allows_nothing() && goal.ty.is_some() {
                     Cause::Refused

@@ -19,7 +19,7 @@ const PLACES_PER_SUBSCHEMA: usize = 20;
 /// The way to an annotation, its name, and the effect of changing it.
 type Annotation = (fn(&Limits) -> &Option<String>, &'static str, &'static str);
 
-const ANNOTATIONS: [Annotation; 4] = [
+const ANNOTATIONS: [Annotation; 5] = [
     (
         |it| &it.format,
         "format",
@@ -39,6 +39,11 @@ const ANNOTATIONS: [Annotation; 4] = [
         |it| &it.required_flag,
         "flag `required`",
         "The other version may lack it.",
+    ),
+    (
+        |it| &it.ignored,
+        "ignored keyword",
+        "It has no effect in this version of OpenAPI, but some programs apply it.",
     ),
 ];
 

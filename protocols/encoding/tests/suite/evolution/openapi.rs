@@ -457,3 +457,157 @@ fn a_property_that_leaves_a_reply_gets_a_warning_whatever_takes_its_place() {
     let withheld = warnings(from, [from, "note: {type: string, writeOnly: true}"]);
     assert!(withheld[0].starts_with("`note` was removed"));
 }
+
+/// Says whether old clients keep working after one part of an operation changes, and counts the
+/// warnings.
+fn effect(operation: &str, [old, new]: [&str; 2], versions: [&str; 2]) -> (Option<bool>, usize) {
+    let [old, new] = [(old, versions[0]), (new, versions[1])].map(|(part, version)| {
+        let text = format!(
+            "openapi: {version}\npaths: {{/a: {{post: {{{}}}}}}}\ncomponents: {{schemas: {{Name: {{type: string}}}}}}",
+            operation.replace('?', part)
+        );
+        Schema::parse("a.yaml", &text).unwrap()
+    });
+    let report = compare(&old, &new, &Options::default()).unwrap();
+    (
+        report.calls.unwrap().old_clients_work,
+        report.warnings.len(),
+    )
+}
+
+#[test]
+fn parameters_are_text() {
+    let operation = "parameters: [{in: query, name: p, schema: {?}}]";
+    for (old, new, works) in [
+        ("type: integer", "type: string", Some(true)),
+        ("type: string", "type: integer", Some(false)),
+        ("type: integer", "type: string, pattern: '^[0-9]$'", None),
+        ("type: integer", "type: string, enum: ['1']", Some(false)),
+        (
+            "type: boolean",
+            "type: string, enum: ['true', 'false']",
+            Some(true),
+        ),
+        (
+            "type: string, enum: ['1', '20']",
+            "type: integer, maximum: 9",
+            Some(false),
+        ),
+        (
+            "type: integer",
+            "type: array, items: {type: string}",
+            Some(true),
+        ),
+        (
+            "type: string",
+            "type: array, items: {type: integer}",
+            Some(false),
+        ),
+        (
+            "type: array, items: {type: integer}",
+            "type: integer",
+            Some(false),
+        ),
+    ] {
+        assert_eq!(
+            effect(operation, [old, new], ["3.0.3"; 2]).0,
+            works,
+            "{old} to {new}"
+        );
+    }
+}
+
+#[test]
+fn each_version_of_the_specification_is_followed() {
+    let request = "requestBody: {content: {application/json: {schema: {?}}}}";
+    let reply = "responses: {200: {content: {application/json: {schema: {?}}}}}";
+    let (old, new, moved) = (["3.0.3"; 2], ["3.1.0"; 2], ["3.0.3", "3.1.0"]);
+    let beside = [
+        "$ref: '#/components/schemas/Name'",
+        "$ref: '#/components/schemas/Name', maxLength: 2",
+    ];
+    let header =
+        "parameters: [{in: header, name: ?, schema: {type: array, items: {type: string}}}]";
+    for (operation, parts, versions, expected) in [
+        (
+            reply,
+            [
+                "type: integer, format: int32",
+                "type: integer, format: int64",
+            ],
+            old,
+            (Some(false), 1),
+        ),
+        (
+            request,
+            [
+                "type: integer, format: int32",
+                "type: integer, format: int64",
+            ],
+            old,
+            (Some(true), 1),
+        ),
+        (
+            request,
+            ["format: uuid", "format: uuid, maxLength: 36"],
+            old,
+            (Some(true), 0),
+        ),
+        (
+            request,
+            ["format: uuid", "format: uuid, maxLength: 35"],
+            old,
+            (Some(false), 0),
+        ),
+        (
+            request,
+            ["type: string, nullable: true"; 2],
+            moved,
+            (Some(false), 1),
+        ),
+        (
+            reply,
+            ["type: string", "type: string, x-nullable: true"],
+            old,
+            (Some(true), 1),
+        ),
+        (request, beside, old, (Some(true), 1)),
+        (request, beside, new, (Some(false), 0)),
+        (
+            header,
+            ["Tags", "Tags, explode: true"],
+            old,
+            (Some(true), 0),
+        ),
+        (
+            header,
+            ["Accept", "Accept, required: true"],
+            old,
+            (Some(true), 0),
+        ),
+    ] {
+        assert_eq!(
+            effect(operation, parts, versions),
+            expected,
+            "{parts:?} in {versions:?}"
+        );
+    }
+}
+
+#[test]
+fn an_operation_is_known_by_its_whole_address() {
+    let moved = SHOP
+        .replace("url: /v1", "url: /")
+        .replace("/orders/", "/v1/orders/");
+    let [old, new] = [SHOP, &moved].map(|it| Schema::parse("shop.yaml", it).unwrap());
+    let report = compare(&old, &new, &Options::default()).unwrap();
+    assert_eq!(
+        (report.calls.unwrap().rollout_name(), report.warnings.len()),
+        ("any-order", 0)
+    );
+    let error = Schema::parse("shop.yaml", &SHOP.replace("in: query", "in: QUERY")).unwrap_err();
+    assert!(
+        error.to_string().contains("cannot be in `QUERY`"),
+        "{error}"
+    );
+}

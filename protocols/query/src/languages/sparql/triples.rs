@@ -19,6 +19,9 @@ use crate::database::Duplicates;
 use crate::store::ascending_parts;
 use crate::{Database, Error, Layout, Options, Report, Result, Type, Value};
 
+/// The base of relative IRIs in a file without `@base`.
+const BASE: &str = "file:///";
+
 const TABLE: &str = "triples";
 pub(super) const COLUMNS: [&str; 3] = ["subject", "predicate", "object"];
 
@@ -107,7 +110,10 @@ impl Database<'_> {
         read: &mut dyn FnMut() -> Result<Vec<u8>, E>,
     ) -> Result<Report, E> {
         let mut turtle = Turtle {
-            parser: TurtleParser::new().low_level(),
+            parser: TurtleParser::new()
+                .with_base_iri(BASE)
+                .expect("it is an IRI")
+                .low_level(),
             chunk: Vec::new(),
             offset: 0,
             gap_bytes: 0,
@@ -208,9 +214,5 @@ impl Turtle {
 fn syntax_error(error: &TurtleSyntaxError) -> Error {
     let Range { start, end } = error.location();
     let error = Error::new(format!("this is not valid Turtle: {}", error.message()));
-    let error = error.at(start.offset as usize..end.offset as usize);
-    if error.message.contains("No scheme") {
-        return error.help("write the whole IRI, or begin the file with `@base <IRI> .`");
-    }
-    error
+    error.at(start.offset as usize..end.offset as usize)
 }

@@ -11,7 +11,7 @@ use crate::sql::type_names::WrittenType;
 
 /// The words that start a clause of a column's definition.
 const CLAUSES: &str = "CONSTRAINT NOT NULL DEFAULT PRIMARY KEY UNIQUE CHECK REFERENCES COLLATE GENERATED \
-                       AS AUTO_INCREMENT AUTOINCREMENT COMMENT ON CHARSET";
+                       AS AUTO_INCREMENT AUTOINCREMENT COMMENT ON CHARSET AFTER FIRST";
 
 /// The parts of a table's definition that it has from the start.
 #[derive(Default)]
@@ -76,6 +76,14 @@ impl Loader<'_, '_> {
         );
         let (written, mut rest) = definition[1..].split_at(next_clause(&definition[1..], 0));
         (column.kind, column.width) = self.column_type(written, &what);
+        let short = if self.dialect == Dialect::MySql {
+            "FLOAT"
+        } else {
+            "REAL FLOAT4"
+        };
+        if self.dialect != Dialect::Sqlite && has(written, short) {
+            self.short_reals.insert(column.name.to_ascii_lowercase());
+        }
         if has(written, "SERIAL BIGSERIAL SMALLSERIAL SERIAL4 SERIAL8") {
             column.generator = Some(counter(table, &column, written));
         }
@@ -89,6 +97,9 @@ impl Loader<'_, '_> {
                 || (first.is("GENERATED") && has(clause, "IDENTITY"))
             {
                 column.generator = Some(counter(table, &column, clause));
+                if number_after(clause, "INCREMENT").is_some_and(|it| it != 1) {
+                    self.note(Difference::LeftOut, format!("the increment of {what}"));
+                }
             } else if first.is("DEFAULT") {
                 self.set_default(&mut column, argument);
             } else if first.is("PRIMARY KEY") {
@@ -142,7 +153,14 @@ impl Loader<'_, '_> {
         let mut words = base.map_or(written, Vec::as_slice).to_vec();
         words.retain(|it| !it.is("UNSIGNED SIGNED ZEROFILL"));
         words.iter_mut().for_each(|it| it.is_spaced &= !it.is("("));
-        let text = join(&words).to_ascii_uppercase();
+        let mut text = join(&words).to_ascii_uppercase();
+        // MySQL rounds the values of these types.
+        match text.split_once('(').unwrap_or((&text, "")) {
+            _ if self.dialect != Dialect::MySql => {}
+            ("DECIMAL" | "NUMERIC", "") => text = "DECIMAL(10)".to_owned(),
+            ("FLOAT" | "DOUBLE", size) if size.contains(',') => text = format!("DECIMAL({size}"),
+            _ => {}
+        }
         let (range, contains) = (0..0, |parts: &str| {
             parts.split(' ').any(|it| text.contains(it))
         });
@@ -152,7 +170,11 @@ impl Loader<'_, '_> {
         })
         .resolve()
         {
-            return resolved;
+            return match self.dialect {
+                Dialect::Sqlite if text == "STRING" => (Type::Any, None),
+                Dialect::Sqlite => (resolved.0, None),
+                _ => resolved,
+            };
         }
         let kind = match self.dialect {
             // These are SQLite's own rules for the affinity of a column.

@@ -20,7 +20,7 @@ impl Loader<'_, '_> {
     pub(super) fn doubt(&self, words: &[Word]) -> Option<String> {
         let (operators, functions) = match self.dialect {
             Dialect::Sqlite => ("LIKE", "avg length replace substr trim instr"),
-            Dialect::PostgreSql => ("ORDER", "length lower upper replace concat btrim"),
+            Dialect::PostgreSql => ("ORDER", "length lower upper replace btrim"),
             Dialect::MySql => ("LIKE |", "char_length lower upper replace"),
         };
         for (at, word) in words.iter().enumerate() {
@@ -32,6 +32,11 @@ impl Loader<'_, '_> {
             if (is_call && !is_known)
                 || word.is(operators)
                 || word.is("LIMIT FETCH INTERSECT INTERVAL / %")
+                || (word.is_fraction() && has(words, "* + -") && self.dialect != Dialect::Sqlite)
+                || self
+                    .short_reals
+                    .contains(&word.unquoted().to_ascii_lowercase())
+                    && has(words, "WHERE ON HAVING CASE sum * + -")
                 || (word.is("-") && strip(rest, ">").is_some())
                 || (word.text.starts_with('\'') && word.text.contains('\\'))
                 || self
@@ -66,12 +71,21 @@ impl Loader<'_, '_> {
                 .flat_map(|it| &it.definition.columns);
             columns.extend(of_view.map(|it| (&**it, Type::Text)));
         }
+        // MySQL evaluates each assignment with the results of the earlier ones.
+        if self.dialect == Dialect::MySql
+            && has(words, "SET")
+            && has(words, ",")
+            && has(words, "+ - *")
+        {
+            return Some("it has several assignments".to_owned());
+        }
         let orders = has(words, "< > BETWEEN min max");
         columns.retain(|(_, kind)| match (kind, self.dialect) {
             (Type::Text, Dialect::PostgreSql) => orders || self.ignores_case,
             (Type::Text, _) => self.ignores_case,
             // SQLite compares dates as the text that they are written as.
             (kind, Dialect::Sqlite) if kind.is_temporal() => true,
+            (kind, Dialect::MySql) if kind.is_temporal() => has(words, "+ -"),
             (kind, _) => matches!(kind, Type::Any | Type::Json),
         });
         let merges = self.ignores_case && has(words, "DISTINCT UNION EXCEPT GROUP ORDER NATURAL");

@@ -86,6 +86,8 @@ struct Loader<'a, 'd> {
     schema: Option<String>,
     /// Whether the script's own changes check foreign keys and cascade.
     are_keys_on: bool,
+    /// Whether 0 stands for the next number of a counter, as it does in MySQL by default.
+    numbers_zero: bool,
     batch: Option<Batch>,
     rows: u64,
     postponed: Vec<Postponed>,
@@ -99,6 +101,8 @@ struct Loader<'a, 'd> {
     read_only: SortedMap<String, String>,
     /// The views that may give other rows than the original.
     doubtful_views: SortedSet<String>,
+    /// The names of the columns that have only 32 bits in the original.
+    short_reals: SortedSet<String>,
     /// Whether the original compares some text without regard to case.
     ignores_case: bool,
     differences: SortedSet<(Difference, String)>,
@@ -106,7 +110,7 @@ struct Loader<'a, 'd> {
 
 /// The first words of statements that affect only a server or its session.
 const IGNORED: &str =
-    "LOCK UNLOCK FLUSH PRAGMA VACUUM REINDEX OPTIMIZE CLUSTER RESET SAVEPOINT RELEASE";
+    "LOCK UNLOCK FLUSH PRAGMA VACUUM REINDEX OPTIMIZE CLUSTER RESET SAVEPOINT RELEASE ROLLBACK";
 
 /// The first words of statements that may be left out. Any other that fails stops the load.
 const OPTIONAL: &str = "SET SELECT SHOW DESC DESCRIBE EXPLAIN CALL DO LOAD COPY SOURCE REFRESH";
@@ -122,9 +126,12 @@ pub fn check(dialect: Dialect, chunks: &mut Chunks<'_>) -> Result<(), DumpError>
         while reader.next_statement()? {
             if reader.is_copy() {
                 while reader.next_row()?.is_some() {}
-            } else if reader.is(0, "ROLLBACK") {
+            } else if reader.is(0, "ROLLBACK")
+                && (unfinished.is_some() || dialect == Dialect::MySql)
+            {
                 return Err(super::errors::unsupported("`ROLLBACK`"));
-            } else if reader.is(0, "BEGIN") {
+            } else if reader.is(0, "BEGIN") || (reader.is(0, "START") && dialect != Dialect::MySql)
+            {
                 let error = Error::new("this transaction does not end").expected("COMMIT");
                 unfinished = Some(reader.locate(error.help(CUT_SHORT)));
             } else if reader.is(0, "COMMIT") || reader.is(0, "END") {
@@ -155,6 +162,7 @@ pub fn load<E: From<DumpError>>(
         dialect,
         schema: None,
         are_keys_on: dialect != Dialect::Sqlite,
+        numbers_zero: dialect == Dialect::MySql,
         batch: None,
         rows: 0,
         postponed: Vec::new(),
@@ -163,13 +171,11 @@ pub fn load<E: From<DumpError>>(
         missing_tables: Vec::new(),
         read_only: SortedMap::new(),
         doubtful_views: SortedSet::new(),
+        short_reals: SortedSet::new(),
         ignores_case: dialect == Dialect::MySql,
         differences: SortedSet::new(),
     };
-    while let Some(query) = loader
-        .until_query()
-        .map_err(|it| loader.reader.locate(it))?
-    {
+    while let Some(query) = loader.until_query().map_err(|it| loader.locate(it))? {
         queries(loader.database, &query)?;
     }
     Ok(Restored {
@@ -199,6 +205,7 @@ impl Loader<'_, '_> {
     fn statement(&mut self, words: &[Word]) -> Result<Option<String>> {
         let (verb, rest, text) = (&words[0], &words[1..], join(words));
         let is_setting = verb.is("SET PRAGMA");
+        self.numbers_zero &= !(is_setting && text.contains("NO_AUTO_VALUE_ON_ZERO"));
         if is_setting && has(rest, "foreign_keys FOREIGN_KEY_CHECKS") {
             self.are_keys_on = !has(rest, "OFF 0 false no");
         } else if let Some([.., schema]) = strip(words, "USE") {
@@ -268,6 +275,16 @@ impl Loader<'_, '_> {
         Ok(false)
     }
 
+    /// Places an error, which may well follow from something that was left out.
+    fn locate(&self, error: Error) -> DumpError {
+        let is_cause = |it: &String| error.help.is_none() && it.starts_with("left out");
+        let cause = self.describe_differences().into_iter().find(is_cause);
+        self.reader.locate(match cause {
+            Some(cause) => error.help(format!("Until here, this was {cause}")),
+            None => error,
+        })
+    }
+
     /// Names the current statement by its first words and its line.
     fn quote(&self, text: &str) -> String {
         const CHARACTERS: usize = 50;
@@ -286,7 +303,7 @@ impl Loader<'_, '_> {
             let heading = match same[0].0 {
                 Difference::LeftOut => "left out",
                 Difference::ReadOnly => "read-only, for lack of a trigger or the like",
-                Difference::Doubtful => "may give other rows",
+                Difference::Doubtful => "may give other rows, because case, NULL, rounding and dates have other rules here",
                 Difference::Null => "NULL where a value could not be computed",
                 Difference::Widened => "given a wider type, so that no value is rounded or changed",
                 Difference::Text => "kept as text, which sorts by its bytes",

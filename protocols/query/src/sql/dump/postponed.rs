@@ -49,7 +49,7 @@ impl Loader<'_, '_> {
         } else {
             Stage::Constraint
         };
-        let start = constraint.split_inclusive(')').next().unwrap_or_default();
+        let start = constraint.split(" REFERENCES").next().unwrap_or_default();
         let what = format!("{} of `{}`", start.replace('"', ""), table.own);
         let constraint = constraint.trim_end_matches(" NOT VALID");
         self.postpone(

@@ -52,6 +52,9 @@ impl Loader<'_, '_> {
             .is_none_or(|it| it.header != reader.before(values))
         {
             let (header, words) = (reader.before(values).to_vec(), reader.translate(1..values)?);
+            if reader.is(0, "REPLACE") || has(&words, "IGNORE REPLACE") {
+                self.note_conflicts();
+            }
             let words = after(&words, "INTO").unwrap_or(skip(&words, &["IGNORE"]));
             let is_internal = |(table, _): &(Name, _)| table.own.starts_with("sqlite_");
             let Some((table, columns)) = name(words).filter(|it| !is_internal(it)) else {
@@ -85,15 +88,23 @@ impl Loader<'_, '_> {
             self.add_row(items.drain(..), Self::literal)?;
             at += 1 + usize::from(self.reader.is(at + 1, ",") && self.reader.is(at + 2, "("));
         }
-        // `pg_dump --on-conflict-do-nothing` adds a clause that has no effect on a new table.
+
         let rest = self.reader.translate(at..self.reader.words.len())?;
-        if rest.is_empty() || matches!(after(&rest, "DO NOTHING"), Some([])) {
+        if rest.is_empty() {
+            return Ok(());
+        } else if matches!(after(&rest, "DO NOTHING"), Some([])) {
+            self.note_conflicts();
             return Ok(());
         }
         Err(unsupported(&format!(
             "`{}` after the rows",
             join(&rest[..rest.len().min(4)])
         )))
+    }
+
+    fn note_conflicts(&mut self) {
+        let what = "inserts that skip or replace duplicates (every row is kept)";
+        self.note(Difference::Doubtful, what.to_owned());
     }
 
     fn copy(&mut self) -> Result<()> {
@@ -164,7 +175,7 @@ impl Loader<'_, '_> {
         }
         if let Some(lacking) = self.read_only.get(&key).filter(|it| it.contains("trigger")) {
             let what = format!(
-                "the rows of `{}` were inserted without its {lacking}",
+                "the rows of `{}` were inserted without its {lacking}, which may change other tables too",
                 name.own
             );
             self.note(Difference::Doubtful, what);
@@ -259,7 +270,16 @@ impl Loader<'_, '_> {
                 _ if matches!(kind, Type::Decimal | Type::Text) && digits.contains('.') => None,
                 _ => Value::parse_exact_number(&digits),
             };
-            return Ok(Some(number.unwrap_or_else(|| Value::text(&digits))));
+            let has_counter = matches!(
+                table.columns[position].generator,
+                Some(Generator::Counter { .. })
+            );
+            return Ok(Some(match digits.parse::<u8>() {
+                Ok(0) if has_counter && self.numbers_zero => Value::Null,
+                // This is how people write the value of a `BIT`.
+                Ok(byte) if is_mysql && kind == Type::Blob => blob(&[byte]),
+                _ => number.unwrap_or_else(|| Value::text(&digits)),
+            }));
         } else if is_single && reader.is(item.start, "NULL") {
             return Ok(Some(Value::Null));
         } else if is_single && reader.is(item.start, "DEFAULT") {
@@ -295,9 +315,10 @@ impl Loader<'_, '_> {
                 Some(Value::text(&word.unquoted()))
             }
             _ if self.dialect == Dialect::MySql && has(words, "/ |") => None,
+            _ if has(words, ": CAST") && words.iter().any(Word::is_fraction) => None,
             _ => self
                 .database
-                .execute(&format!("SELECT {}", join(words)))
+                .execute(&format!("SELECT ({})", join(words)))
                 .ok()?
                 .rows
                 .pop()?

@@ -32,7 +32,11 @@ impl Loader<'_, '_> {
         } else if kind.is("TABLE") && !has(head, "VIRTUAL FOREIGN") {
             self.create_table(name, rest, strip(tail, "IF").is_some())?;
         } else if kind.is("VIEW") {
-            self.postpone_view(&name, has(head, "MATERIALIZED"), rest);
+            let is_materialised = has(head, "MATERIALIZED");
+            self.postpone_view(&name, is_materialised, rest);
+            if is_materialised && after(rest, "WITH NO DATA").is_none() {
+                self.add_postponed(false)?;
+            }
         } else if kind.is("INDEX") {
             // An index that enforces nothing cannot change an answer, so it is left out in silence.
             let what = if has(head, "UNIQUE") { &what } else { "" };
@@ -154,8 +158,12 @@ impl Loader<'_, '_> {
 
     /// Runs one action of `ALTER TABLE`. `text` is the statement with only that action.
     fn alter(&mut self, name: &Name, action: &[Word], text: &str) -> Result<()> {
-        let mut table = Table::clone(self.database.catalog().table(&name.own)?);
         let (verb, rest) = (&action[0], skip(&action[1..], &["COLUMN"]));
+        // Earlier views and constraints must not see a change of the columns.
+        if verb.is("ADD DROP") && !has(rest, "CONSTRAINT KEY INDEX UNIQUE CHECK") {
+            self.add_postponed(false)?;
+        }
+        let mut table = Table::clone(self.database.catalog().table(&name.own)?);
         let column = rest
             .first()
             .and_then(|it| table.column(&it.unquoted()).ok());
@@ -197,9 +205,6 @@ impl Loader<'_, '_> {
         } else if verb.is("AUTO_INCREMENT") {
             self.set_counter(name, action)?;
         } else if !verb.is("ENABLE DISABLE OWNER CLUSTER REPLICA ENGINE") {
-            if verb.is("DROP") {
-                self.add_postponed(false)?;
-            }
             self.database.execute(text)?;
         }
         Ok(())

@@ -26,6 +26,10 @@ impl Word {
         keywords.split(' ').any(|it| is_same_name(it, &self.text))
     }
 
+    pub(super) fn is_fraction(&self) -> bool {
+        self.text.contains('.') && self.text.parse::<f64>().is_ok()
+    }
+
     /// Returns the text without its quotes.
     pub(super) fn unquoted(&self) -> String {
         match self.text.as_bytes() {

@@ -9,7 +9,7 @@ TRUNCATE t
 REPLACE INTO t VALUES (1, 'a')
 --> error at «REPLACE»: `REPLACE` is not supported. The book's SQL reference lists what is supported.
 CREATE TRIGGER x AFTER INSERT ON t BEGIN SELECT 1; END
---> error at «CREATE TRIGGER»: `CREATE TRIGGER` is not supported. Skipping it could change later results. To run the script without it, remove it.
+--> error at «CREATE TRIGGER»: `CREATE TRIGGER` is not supported. Skipping it could change later results. With --dialect, a file is loaded without it.
 CREATE TEMP TABLE u (a)
 --> error at «CREATE TEMP»: `CREATE TEMP` is not supported. The book's SQL reference lists what is supported.
 CREATE OR REPLACE VIEW v AS SELECT 1

@@ -95,12 +95,20 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Reader<F> {
             return read_json_line(record, self.spelling).map(Some);
         }
         let dialect = self.dialect.unwrap_or_else(|| table::dialect(record));
-        let fields = table::fields(record, dialect)?;
+        let mut fields = table::fields(record, dialect)?;
         if self.dialect.replace(dialect).is_none() {
             table::read_header(&fields, dialect.separator())?;
         } else if fields.iter().all(|field| field.span.is_empty()) {
             self.empty_rows += 1;
         } else {
+            for field in fields
+                .iter_mut()
+                .filter(|_| dialect != Dialect::EscapedTabs)
+            {
+                if field.text.starts_with('\'') && super::needs_apostrophe(&field.text) {
+                    field.text.to_mut().remove(0);
+                }
+            }
             return table::read_row(&fields, self.spelling).map(Some);
         }
         Ok(None)
