@@ -57,6 +57,14 @@ struct Builder<'l, 'a> {
 }
 
 impl<'a> Loader<'a> {
+    /// Returns whether a file of an API follows OpenAPI 3.0 or something older. A file of schemas
+    /// has the version of the document that refers to it.
+    fn is_3_0(&self, file: usize) -> bool {
+        let mut documents = [&self.documents[file]].into_iter().chain(self.documents);
+        let version = documents.find_map(|it| attribute(&it.root, "openapi"));
+        version.is_none_or(|it| it.starts_with("3.0"))
+    }
+
     pub(super) fn convert(
         &mut self,
         position: usize,
@@ -71,16 +79,11 @@ impl<'a> Loader<'a> {
             _ => return Err(node.mismatch("a schema: an object, `true` or `false`")),
         };
         let is_api = role != Role::Data || self.documents[file].root.get("openapi").is_some();
-        // A file of schemas has the version of the document that refers to it.
-        let mut documents = [&self.documents[file]].into_iter().chain(self.documents);
-        let version = documents
-            .find_map(|it| it.root.get("openapi"))
-            .filter(|_| is_api);
-        let is_3_0 = version.is_some_and(|it| it.string().map_or(true, |it| it.starts_with("3.0")));
+        let is_3_0 = is_api && self.is_3_0(file);
         // Up to draft 7, and in OpenAPI 3.0, the keywords beside a `$ref` have no effect.
         let only_reference =
             (is_3_0 || self.documents[file].draft().is_some()) && node.get("$ref").is_some();
-        let has_nullable = is_api && (is_3_0 || version.is_none()) && !only_reference;
+        let has_nullable = is_3_0 && !only_reference;
         let mut builder = Builder {
             loader: self,
             position,
@@ -91,8 +94,19 @@ impl<'a> Loader<'a> {
         };
         // Two subschemas with the same keywords in another order must come out alike.
         let mut members = sorted(members);
+        let listed = node.get("enum").and_then(|it| it.array().ok());
+        let listed = listed.map(|all| {
+            all.iter()
+                .fold(0, |types, it| types | ValueType::of(&it.to_value()).bit())
+        });
         let is_ignored = |it: &&&Member| match &*it.name {
-            "nullable" => !has_nullable && is_set(node, "nullable"),
+            "nullable" => {
+                is_set(node, "nullable")
+                    && (!has_nullable || listed.is_some_and(|it| it & NULL == 0))
+            }
+            "type" if !only_reference && !is_set(node, "nullable") => {
+                named_types(&it.value).is_ok_and(|types| listed.is_some_and(|it| it & !types != 0))
+            }
             "x-nullable" => is_set(node, "x-nullable"),
             name => only_reference && name != "$ref" && restricts(name),
         };
@@ -381,7 +395,8 @@ impl<'a> Builder<'_, 'a> {
         let resolver = &self.loader.resolver;
         let referred = |it: &Target<'a>| resolver.resolve((it.0, it.1.get("$ref")?)).ok()?;
         let mut chain = std::iter::successors(Some(target), referred).take(DEPTH_MAX);
-        if !chain.any(|it| is_set(it.1, flag)) {
+        let is_ignored = |it: Target<'a>| it.1.get("$ref").is_some() && self.loader.is_3_0(it.0);
+        if !chain.any(|it| is_set(it.1, flag) && !is_ignored(it)) {
             return self.loader.position(target, self.role);
         }
         let mut withheld = JsonType::allowing(0);

@@ -98,7 +98,7 @@ pub(crate) struct Limits {
     pub(crate) discriminator: Option<String>,
     pub(crate) xml: Option<String>,
     pub(crate) required_flag: Option<String>,
-    /// The keywords that look like restrictions, but that the document's version of OpenAPI ignores.
+    /// The keywords that OpenAPI ignores in their place, or that contradict the `enum` beside them.
     pub(crate) ignored: Option<String>,
     /// The lengths of the strings that have the `format`, in an API.
     format_length: Length,

@@ -4,7 +4,7 @@
 //! with names such as `query:limit`. A parameter of the path is named by its position, and a header
 //! in lower case, because that is all that the other side sees.
 
-use seedbed_ordered::{SortedMap, SortedSet};
+use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
 
 use super::documents::{Target, attribute};
 use super::keywords::{is_set, requiring};
@@ -29,6 +29,9 @@ const PLACES: [&str; 7] = [
     "body",
     "formData",
 ];
+
+/// The most URLs that the variables of one server are expanded to.
+const URLS_MAX: usize = 64;
 
 /// The most combinations of OAuth's flows that are told apart in one item of `security`.
 const WAYS_MAX: usize = 16;
@@ -191,7 +194,7 @@ impl<'a> Loader<'a> {
             .iter()
             .map(|it| self.credentials(it, scopes[2]));
         let mut security = security.collect::<Result<Vec<_>>>()?.concat();
-        let mut servers = SortedSet::from_iter(list("servers").iter().filter_map(server_url));
+        let mut servers = SortedSet::from_iter(list("servers").iter().flat_map(server_urls));
         servers.extend(servers.is_empty().then(|| "/".to_owned()));
         let address = |url: &str| {
             without_names(name).replacen(" /", &format!(" {}/", url.trim_end_matches('/')), 1)
@@ -256,11 +259,18 @@ impl<'a> Loader<'a> {
         body: Option<Target<'a>>,
         role: Role,
     ) -> Result<HttpMessage> {
-        let required = parameters.iter().filter(|it| it.1.1);
-        let mut object = requiring(&Vec::from_iter(required.map(|it| it.0.as_str())));
+        let mut object = requiring(&[]);
         object.limits.is_record = true;
         let (mut styles, mut details) = (SortedMap::new(), SortedMap::new());
-        for (name, &(target, _)) in parameters {
+        for (name, &(target, is_required)) in parameters {
+            if self.explode(name, (target, is_required), &mut object) {
+                styles.insert(name.clone(), style(name, target.1));
+                continue;
+            }
+            object
+                .limits
+                .required
+                .extend(is_required.then(|| name.clone()));
             let content = self.members(target, "content")?.next();
             let holder = content.map_or(target.1, |it| &it.value);
             let position = self.schema_in((target.0, holder), content.map_or(Role::Text, |_| role));
@@ -287,6 +297,7 @@ impl<'a> Loader<'a> {
                 );
             }
         }
+        object.limits.required.order();
         let mut bodies = SortedMap::new();
         if let Some((file, body)) = body {
             for Member {
@@ -320,6 +331,50 @@ impl<'a> Loader<'a> {
             details,
             bodies,
         })
+    }
+
+    /// Adds the properties of an object that a query spells out, as in `?page=2&size=10`, as
+    /// parameters of their own. Returns `false` for any other parameter.
+    fn explode(
+        &mut self,
+        name: &str,
+        ((file, parameter), is_required): (Target<'a>, bool),
+        object: &mut JsonType,
+    ) -> bool {
+        // An optional object may demand its properties together, which single parameters cannot say.
+        let is_exploded =
+            name.starts_with("query:") && style(name, parameter).for_arrays == "repeated";
+        let schema = parameter
+            .get("schema")
+            .filter(|_| is_exploded)
+            .and_then(|it| self.follow((file, it)).ok());
+        let is_plain = |it: &Target<'a>| {
+            ["allOf", "anyOf", "oneOf", "additionalProperties"]
+                .iter()
+                .all(|name| it.1.get(name).is_none())
+        };
+        let is_whole = |it: &Target<'a>| is_required || it.1.get("required").is_none();
+        let Some((file, schema)) = schema.filter(is_plain).filter(is_whole) else {
+            return false;
+        };
+        let required = schema
+            .get("required")
+            .and_then(|it| it.array().ok())
+            .unwrap_or_default();
+        let properties = schema.get("properties").and_then(|it| it.object().ok());
+        for Member { name, value, .. } in properties.unwrap_or_default() {
+            let own = format!("query:{name}");
+            if required
+                .iter()
+                .any(|it| it.string().is_ok_and(|it| it == name))
+            {
+                object.limits.required.push(own.clone());
+            }
+            object
+                .properties
+                .insert(own, self.position((file, value), Role::Text));
+        }
+        properties.is_some()
     }
 
     fn add_message(&mut self, name: &str, target: Target<'_>, ty: JsonType) -> Type {
@@ -463,7 +518,14 @@ fn style(name: &str, parameter: &Node) -> Style {
     let explodes = parameter
         .get("explode")
         .map_or(style == "form", |_| is_set(parameter, "explode"));
-    let text = format!("style: {style}, explode: {explodes}");
+    let mut text = format!("style: {style}, explode: {explodes}");
+    if style == "matrix" {
+        // This style writes the name into the path.
+        text += &format!(
+            ", name: {}",
+            attribute(parameter, "name").unwrap_or_default()
+        );
+    }
     let for_arrays = match (style, explodes) {
         ("simple", _) => style.to_owned(),
         ("form" | "spaceDelimited" | "pipeDelimited", true) => "repeated".to_owned(),
@@ -476,16 +538,30 @@ fn style(name: &str, parameter: &Node) -> Style {
     }
 }
 
-/// Returns the URL of a server, with the defaults of its variables.
-fn server_url(server: &Node) -> Option<String> {
-    let mut url = attribute(server, "url")?.trim_end_matches('/').to_owned();
+/// Returns the URLs of a server. Each variable takes the values of its `enum`, or else its default.
+fn server_urls(server: &Node) -> Vec<String> {
+    let mut urls =
+        Vec::from_iter(attribute(server, "url").map(|it| it.trim_end_matches('/').to_owned()));
     let variables = server.get("variables").and_then(|it| it.object().ok());
     for Member { name, value, .. } in variables.unwrap_or_default() {
-        url = url.replacen(
-            &format!("{{{name}}}"),
-            attribute(value, "default").unwrap_or_default(),
-            1,
+        let listed = value
+            .get("enum")
+            .and_then(|it| it.array().ok())
+            .unwrap_or_default();
+        let listed = listed
+            .iter()
+            .filter(|_| urls.len() * listed.len() <= URLS_MAX)
+            .flat_map(Node::string);
+        let values =
+            SortedSet::from_iter(listed.chain([attribute(value, "default").unwrap_or_default()]));
+        let with = |url: &String, value: &str| url.replacen(&format!("{{{name}}}"), value, 1);
+        urls = Vec::from_iter(
+            urls.iter()
+                .flat_map(|url| values.iter().map(move |it| with(url, it))),
         );
     }
-    Some(if url.is_empty() { "/".to_owned() } else { url })
+    Vec::from_iter(
+        urls.into_iter()
+            .map(|it| if it.is_empty() { "/".to_owned() } else { it }),
+    )
 }

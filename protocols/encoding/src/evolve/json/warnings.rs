@@ -42,8 +42,8 @@ const ANNOTATIONS: [Annotation; 5] = [
     ),
     (
         |it| &it.ignored,
-        "ignored keyword",
-        "It has no effect in this version of OpenAPI, but some programs apply it.",
+        "doubtful keyword",
+        "OpenAPI ignores it here, or it contradicts `enum`, so programs may treat it differently.",
     ),
 ];
 

@@ -571,6 +571,45 @@ fn each_version_of_the_specification_is_followed() {
             old,
             (Some(true), 1),
         ),
+        (
+            request,
+            [
+                "nullable: true, enum: [a, null]",
+                "nullable: true, enum: [a]",
+            ],
+            old,
+            (Some(true), 1),
+        ),
+        (
+            "parameters: [{in: query, ?}]",
+            [
+                "name: q, schema: {properties: {a: {type: string}}}",
+                "name: a, schema: {type: integer}",
+            ],
+            old,
+            (Some(false), 0),
+        ),
+        (
+            "parameters: [{in: query, ?}]",
+            [
+                "name: q, schema: {properties: {a: {type: string}}}",
+                "name: a, schema: {type: string}",
+            ],
+            old,
+            (Some(true), 0),
+        ),
+        (
+            "servers: [{url: '/{v}', variables: {v: {default: a, enum: ?}}}]",
+            ["[a, b]", "[a]"],
+            old,
+            (Some(true), 1),
+        ),
+        (
+            "parameters: [{in: query, name: q, style: ?, schema: {properties: {a: {}}}}]",
+            ["form", "deepObject"],
+            old,
+            (Some(false), 1),
+        ),
         (request, beside, old, (Some(true), 1)),
         (request, beside, new, (Some(false), 0)),
         (
