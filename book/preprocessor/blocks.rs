@@ -98,7 +98,7 @@ impl Block<'_> {
     pub(crate) fn source(&self) -> String {
         let directive = self.directive.split(ONLY).next().unwrap_or_default();
         let mut source = format!("{{{{#{directive}}}}}\n");
-        if matches!(self.name(), "query" | "encoding") {
+        if matches!(self.name(), "query" | "encoding" | "command") {
             let lines = self.body.get(1..).unwrap_or_default();
             let length = excerpt::command_length(lines).unwrap_or(lines.len().min(1));
             let command = lines[..length].join("\n");

@@ -223,7 +223,7 @@ pub struct Lines {
 }
 
 /// The prefixes of this preprocessor's directives.
-pub(crate) const DIRECTIVES: [&str; 16] = [
+pub(crate) const DIRECTIVES: [&str; 17] = [
     "{{#run",
     "{{#show",
     "{{#screen",
@@ -239,6 +239,7 @@ pub(crate) const DIRECTIVES: [&str; 16] = [
     "{{#reference",
     "{{#query",
     "{{#encoding",
+    "{{#command",
     "{{#warehouse",
 ];
 
@@ -278,7 +279,7 @@ fn parse_inner(inner: &str) -> Result<Directive, String> {
             return Ok(Directive::Warehouse { name, shows });
         }
         "query" => return parse_query(words).map(Directive::Query),
-        "encoding" => return parse_encoding(words),
+        "encoding" | "command" => return parse_encoding(words),
         _ => {}
     }
     let scenario = words
@@ -669,7 +670,7 @@ mod tests {
             ),
             (
                 "{{#running ddia/5-3}}",
-                "unknown directive `running`: expected one of run, show, screen, lab, draw, compare, verdicts, lattice, guarantees, logs, anomalies, exercises, reference, query, encoding, warehouse",
+                "unknown directive `running`: expected one of run, show, screen, lab, draw, compare, verdicts, lattice, guarantees, logs, anomalies, exercises, reference, query, encoding, command, warehouse",
             ),
             ("{{#run ddia/5-3 seed=x}}", "`x` is not a whole number"),
             (

@@ -27,7 +27,7 @@ pub(crate) fn expand<'a>(
     Ok(console("query", &command, &output.text) + &check_and_draw(query, &output)?)
 }
 
-/// Does the same as [`expand`] for `seedbed encode`, `decode` and `evolve`.
+/// Does the same as [`expand`] for `seedbed encode`, `decode`, `evolve`, `disks` and `b-tree`.
 pub(crate) fn expand_encoding<'a>(
     options: &Query,
     status: u8,

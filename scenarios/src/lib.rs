@@ -8,9 +8,9 @@ pub use seedbed_import as import;
 pub use seedbed_model::{catalog, nemesis, promises, trace};
 pub use seedbed_profiles as profiles;
 pub use seedbed_programs as programs;
-pub use seedbed_store::{store, workload};
+pub use seedbed_store::{b_tree, store, workload};
 pub use seedbed_text::{encoding, visible};
-pub use seedbed_tools::{check, compare, draw, export, prediction, recorded, rehearsal};
+pub use seedbed_tools::{check, compare, disks, draw, export, prediction, recorded, rehearsal};
 pub use seedbed_view::view;
 
 /// Reports on the results of a run, as JSON and as human-readable text. [`seedbed_report::report`]

@@ -3,9 +3,10 @@
 use crate::error::{Error, Result};
 use crate::input::{Annotations, Input};
 use crate::schema::{Language, Typed};
+use crate::table::Table;
 use crate::text::{csv, json, xml};
 use crate::value::Value;
-use crate::{avro, bson, json_schema, msgpack, protobuf, thrift};
+use crate::{avro, bson, json_schema, msgpack, parquet, pickle, protobuf, thrift, ubjson};
 
 /// A way to write a value as bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -29,6 +30,12 @@ pub enum Format {
     Protobuf,
     /// One Avro datum, without a schema or a header.
     Avro,
+    /// Universal Binary JSON.
+    Ubjson,
+    /// A Parquet file, whose value is a list of flat records.
+    Parquet,
+    /// Python's pickle. It can only be decoded, and its value is the list of its instructions.
+    Pickle,
 }
 
 /// An encoder and decoder for one format.
@@ -44,7 +51,7 @@ pub struct Codec<'a> {
 }
 
 impl Format {
-    /// All formats, in the order of their introduction in DDIA.
+    /// The formats that are compared and detected, in the order of their introduction in DDIA.
     pub const ALL: [Self; 9] = [
         Self::Json,
         Self::Xml,
@@ -56,6 +63,9 @@ impl Format {
         Self::Protobuf,
         Self::Avro,
     ];
+
+    /// The other formats, which are used only when they are named.
+    pub const OTHERS: &[Self] = &[Self::Ubjson, Self::Parquet, Self::Pickle];
 
     /// Returns the name that options take, such as `thrift-compact`.
     pub fn name(self) -> &'static str {
@@ -88,6 +98,9 @@ impl Format {
             Self::ThriftCompact => ("thrift-compact", "Thrift compact"),
             Self::Protobuf => ("protobuf", "Protobuf"),
             Self::Avro => ("avro", "Avro"),
+            Self::Ubjson => ("ubjson", "UBJSON"),
+            Self::Parquet => ("parquet", "Parquet"),
+            Self::Pickle => ("pickle", "pickle"),
         }
     }
 }
@@ -127,6 +140,10 @@ impl<'a> Codec<'a> {
             }
             Format::Protobuf => protobuf::encode(self.required_schema()?, value),
             Format::Avro => avro::encode(self.required_schema()?, value),
+            _ if cfg!(target_family = "wasm") => Err(not_in_browsers()),
+            Format::Ubjson => ubjson::encode(value),
+            Format::Parquet => Table::of_records(value)?.to_parquet(),
+            Format::Pickle => Err(Error::new("a pickle can only be decoded")),
         }
     }
 
@@ -161,6 +178,10 @@ impl<'a> Codec<'a> {
                 let reader = self.required_schema()?;
                 avro::decode(self.writer.unwrap_or(reader), reader, input)
             }
+            _ if cfg!(target_family = "wasm") => Err(not_in_browsers()),
+            Format::Ubjson => ubjson::decode(input),
+            Format::Parquet => Ok(Value::List(parquet::read(input)?.rows)),
+            Format::Pickle => pickle::decode(input),
         }
     }
 
@@ -181,4 +202,9 @@ impl<'a> Codec<'a> {
             Error::new(format!("{title} needs a schema in its own language"))
         })
     }
+}
+
+/// No scenario can use [`Format::OTHERS`], so the browser's lab is smaller without them.
+fn not_in_browsers() -> Error {
+    Error::new("this format is not available in WebAssembly")
 }

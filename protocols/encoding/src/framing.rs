@@ -73,7 +73,10 @@ impl Framing {
             Self::Documents => format == Format::Bson,
             Self::Confluent => matches!(format, Format::Protobuf | Format::Avro | Format::Json),
             Self::Call => format.language() == Some(Language::Thrift),
-            Self::Varint | Self::Length => !matches!(format, Format::Xml | Format::Csv),
+            Self::Varint | Self::Length => !matches!(
+                format,
+                Format::Xml | Format::Csv | Format::Parquet | Format::Pickle
+            ),
         }
     }
 

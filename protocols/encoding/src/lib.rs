@@ -2,6 +2,7 @@
 
 pub mod avro;
 mod bson;
+pub mod call;
 mod codec;
 mod error;
 pub mod evolve;
@@ -9,13 +10,18 @@ mod framing;
 mod input;
 mod json_schema;
 mod msgpack;
+pub mod parquet;
+mod pickle;
 pub mod protobuf;
 pub mod schema;
+pub mod table;
 mod tagged;
 pub mod text;
 mod thrift;
 mod traps;
+mod ubjson;
 mod value;
+pub mod xsd;
 
 pub use codec::{Codec, Format};
 pub use error::{Details, Error, Place, Result};

@@ -28,7 +28,17 @@ struct Rule {
 const TEXT_FORMATS: &[Format] = &[Format::Json, Format::Xml, Format::Csv];
 const UNTYPED_FORMATS: &[Format] = &[Format::Xml, Format::Csv];
 
-const RULES: [Rule; 10] = [
+const RULES: [Rule; 11] = [
+    Rule {
+        name: "runs-code",
+        formats: &[Format::Pickle],
+        find: |value, _| {
+            let name = value.get("runs_code").and(value.get("op")?.as_str())?;
+            Some(format!(
+                "{name} imports or calls code when the pickle is loaded. Load it only if you trust its author."
+            ))
+        },
+    },
     Rule {
         name: "integer-precision",
         formats: &[Format::Json],
@@ -65,7 +75,7 @@ const RULES: [Rule; 10] = [
     },
     Rule {
         name: "keys-become-strings",
-        formats: &[Format::Json, Format::Bson],
+        formats: &[Format::Json, Format::Bson, Format::Ubjson],
         find: |value, _| {
             let Value::Map(entries) = value else {
                 return None;

@@ -40,6 +40,7 @@ mod value;
 mod views;
 
 pub use cost::{Cost, Footprint, Region, RegionKind, Step};
+pub use database::distributed::{Cluster, Job, TASKS_MAX, Task};
 pub use database::{Database, Report, Rows, Sink};
 pub use error::{Details, Error, Limit, Result};
 pub use languages::cypher::GraphElement;

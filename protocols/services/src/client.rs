@@ -87,6 +87,15 @@ impl NodeRole<Node> for Client {
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) -> Handled {
+        if let Message::Handshake { schema, wanted, .. } = message {
+            cx.send(
+                from,
+                self.system
+                    .settings
+                    .schema_message(schema, wanted.unwrap_or(self.version)),
+            );
+            return Ok(());
+        }
         let done = self.calls.on_response(from, message, &self.system, cx);
         self.finish(done, cx);
         Ok(())

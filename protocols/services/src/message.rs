@@ -193,6 +193,15 @@ pub enum Message {
         last: u64,
         changes: Vec<Body>,
     },
+    /// An instance sends a caller its version of a `schema`, whose text has `text_bytes`. It asks
+    /// for the `wanted` version, or else for the caller's own.
+    Handshake {
+        schema: usize,
+        wanted: Option<Version>,
+        text_bytes: usize,
+    },
+    /// A caller answers a handshake with a `version` of the schema, whose text has `text_bytes`.
+    Schema { version: Version, text_bytes: usize },
 }
 
 kinds! { Message:
@@ -212,6 +221,7 @@ kinds! { Message:
     "lock" => Self::Request(_),
     "capture" => Self::Capture(_),
     "changes" => Self::Changes { .. },
+    "handshake" => Self::Handshake { .. } | Self::Schema { .. },
 }
 
 impl Message {
@@ -251,6 +261,7 @@ impl Payload for Message {
         let own = match self {
             Self::Request(Request { body, .. }) | Self::Deliver { body, .. } => body.key.len(),
             Self::Heartbeat { holds, .. } => 8 * holds.len(),
+            Self::Handshake { text_bytes, .. } | Self::Schema { text_bytes, .. } => *text_bytes,
             Self::Changes { changes, .. } => changes
                 .iter()
                 .map(|it| 8 + it.key.len() + it.record.as_ref().map_or(0, |it| it.bytes.len()))

@@ -24,6 +24,8 @@ pub struct Schema {
     pub is_strict: bool,
     /// Whether a field number with a new name is the same field. Otherwise it has been reused.
     pub allows_renames: bool,
+    /// Whether an instance exchanges schemas with each caller before it serves the first request.
+    pub has_handshake: bool,
     /// The rule by which a registry refuses new versions, if there is a registry.
     pub registry: Option<Compatibility>,
     /// The functions that read this type's definitions, or `None` in a program without them.
@@ -208,6 +210,7 @@ impl Schema {
             versions,
             is_strict: false,
             allows_renames: true,
+            has_handshake: false,
             registry: None,
             codecs: None,
         }

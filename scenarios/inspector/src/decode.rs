@@ -3,7 +3,7 @@
 use seedbed_encoding::avro::{Container, Header};
 use seedbed_encoding::schema::{Language, Typed};
 use seedbed_encoding::text::explicit;
-use seedbed_encoding::{Codec, Error, Format, Framing, Place, Result, Value};
+use seedbed_encoding::{Codec, Error, Format, Framing, Place, Result, Value, parquet, traps};
 
 use crate::encode::{is_explicit, uses};
 use crate::page::{count, shorten};
@@ -48,8 +48,14 @@ impl Decoder<'_> {
         {
             return Ok(self.container(bytes, each));
         }
-        if let Some(format) = by_extension(name).filter(|it| formats.contains(it)) {
+        let is_free = self.format.is_none() && self.schema().is_none() && self.framing.is_none();
+        let is_parquet = bytes.starts_with(parquet::MAGIC) && bytes.ends_with(parquet::MAGIC);
+        let named = is_parquet.then_some(Format::Parquet).or(by_extension(name));
+        if let Some(format) = named.filter(|it| is_free || formats.contains(it)) {
             formats = vec![format];
+        }
+        if formats == [Format::Parquet] {
+            return Ok(parquet_file(bytes, each));
         }
         let bytes = without_byte_order_mark(name, bytes, &formats)?;
         let format = match formats[..] {
@@ -90,6 +96,10 @@ impl Decoder<'_> {
             Ok(mut value) => {
                 dump.notes.extend(self.difference(dump, &value));
                 dump.notes.extend(other_separator(dump.format, &value));
+                if dump.format == Format::Pickle {
+                    dump.traps = traps(dump.format, &value);
+                    dump.notes.push("No instruction was run.".into());
+                }
                 if is_explicit(dump.format) {
                     explicit::mark(&mut value);
                 }
@@ -298,8 +308,40 @@ impl Decoder<'_> {
 }
 
 fn by_extension(name: &str) -> Option<Format> {
-    let extension = name.rsplit_once('.')?.1;
-    (Format::ALL.into_iter()).find(|it| extension.eq_ignore_ascii_case(it.name()))
+    let extension = name.rsplit_once('.')?.1.to_ascii_lowercase();
+    match &*extension {
+        "pkl" => Some(Format::Pickle),
+        "ubj" => Some(Format::Ubjson),
+        _ => Format::ALL
+            .iter()
+            .chain(Format::OTHERS)
+            .copied()
+            .find(|it| extension == it.name()),
+    }
+}
+
+pub(crate) fn parquet_file(bytes: Vec<u8>, each: &mut dyn FnMut(&Value) -> bool) -> Dump {
+    let (file, annotations) = parquet::explain(&bytes);
+    let mut dump = Dump {
+        annotations,
+        ..Dump::new(Format::Parquet, bytes)
+    };
+    match file {
+        Ok(mut file) => {
+            let total = file.rows.iter().take_while(|it| each(it)).count();
+            file.rows.truncate(RECORDS_MAX);
+            (dump.record_count, dump.values) = (Some(total), file.rows);
+            (dump.schema_name, dump.schema_text) = (
+                Some("from the footer".into()),
+                Some(file.footer.join("\n") + "\n"),
+            );
+            dump.notes.extend((total > RECORDS_MAX).then(|| {
+                format!("Only the first {RECORDS_MAX} rows are listed. `decode --format value` prints them all.")
+            }));
+        }
+        Err(error) => dump.error = Some(error),
+    }
+    dump
 }
 
 /// Converts text that begins with a byte-order mark to plain UTF-8.

@@ -29,6 +29,8 @@ pub struct Dump {
     pub schema_text: Option<String>,
     pub(crate) schema_name: Option<String>,
     pub(crate) format: Format,
+    /// What the bytes are, if they are more than a value in the format.
+    pub(crate) subject: Option<&'static str>,
     /// The meanings of the bytes, which may cover only their beginning.
     pub(crate) annotations: Annotations,
     /// The decoded value, or the first ones of a container or a stream.
@@ -75,6 +77,7 @@ impl Dump {
             schema_text: None,
             schema_name: None,
             format,
+            subject: None,
             annotations: Vec::new(),
             values: Vec::new(),
             record_count: None,
@@ -104,7 +107,8 @@ impl Dump {
         if self.explained() == self.bytes.len() && !self.bytes.is_empty() {
             self.write_totals(page.end());
         }
-        if !self.values.is_empty() {
+        // The value of a pickle would only repeat the table.
+        if !self.values.is_empty() && self.format != Format::Pickle {
             let write = |value| notation::write_indented(value, layout.width - 2);
             let values: Vec<_> = self.values.iter().map(write).collect();
             let heading = if self.record_count.is_some() {
@@ -193,9 +197,15 @@ impl Dump {
         boxes.picture()
     }
 
-    fn title(&self) -> String {
-        let (format, size) = (self.format.title(), count(self.bytes.len(), "byte"));
+    pub(crate) fn title(&self) -> String {
+        let (format, size) = (
+            self.subject.unwrap_or(self.format.title()),
+            count(self.bytes.len(), "byte"),
+        );
         match self.record_count {
+            Some(rows) if self.format == Format::Parquet => {
+                format!("{format}, {size}, {}", count(rows, "row"))
+            }
             Some(records) => format!("{format} container, {size}, {}", count(records, "record")),
             None => format!("{format}, {size}"),
         }

@@ -1,6 +1,7 @@
 //! Encodes a user's record, with a schema that was given, built in or inferred.
 
 use seedbed_encoding::avro::{self, Compression};
+use seedbed_encoding::call::Request;
 use seedbed_encoding::schema::{self, Language, SourceFile, Typed};
 use seedbed_encoding::text::{explicit, notation};
 use seedbed_encoding::{Annotations, Codec, Error, Format, Result, Schema, Value, traps};
@@ -60,7 +61,36 @@ impl<'a> Encoder<'a> {
 
     /// Encodes the record in one format.
     pub fn dump(&self, format: Format) -> Result<Dump, Mistake> {
+        if format == Format::Parquet {
+            let bytes = self.encode(format, |_, _| Vec::new())?.bytes;
+            return Ok(Dump {
+                values: Vec::new(),
+                ..crate::decode::parquet_file(bytes, &mut |_| true)
+            });
+        }
         self.encode(format, |codec, bytes| codec.explain(bytes).1)
+    }
+
+    /// Encodes the record as a request: as REST in JSON, as SOAP in XML or as gRPC in Protobuf.
+    /// `name` is that of a service and its method, such as `Orders/Create`.
+    pub fn call(&self, name: &str, format: Format) -> Result<Dump, Mistake> {
+        let (dump, value) = (
+            self.encode(format, |_, _| Vec::new())?,
+            self.value_for(format).0,
+        );
+        let request = self.with_schema(format, &[value], &|typed| {
+            let request = Request::new(name, &Codec::new(format, typed), &dump.bytes)?;
+            let (subject, annotations) = (Some(request.style), request.annotations);
+            Ok(Dump {
+                subject,
+                annotations,
+                ..Dump::new(format, request.bytes)
+            })
+        });
+        Ok(Dump {
+            traps: dump.traps,
+            ..request?
+        })
     }
 
     fn encode(

@@ -1,4 +1,5 @@
 #![doc = include_str!("../README.md")]
 
+pub mod b_tree;
 pub mod store;
 pub mod workload;

@@ -2,6 +2,7 @@
 
 pub mod check;
 pub mod compare;
+pub mod disks;
 pub mod draw;
 pub mod export;
 pub mod prediction;

@@ -123,7 +123,7 @@ fn meanings(command: &str) -> &'static [&'static str] {
         _ if command.starts_with("store ") => &["success", "", BAD_STORE],
         "query" => &[
             "success",
-            "--compare found that the designs gave different rows",
+            "--compare found that the designs gave different rows, or --partitions that one machine does",
             "an argument, file, statement or directory is invalid, or a limit was exceeded",
         ],
         "encode" | "decode" => &[

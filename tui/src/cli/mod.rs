@@ -2,10 +2,12 @@
 //! result. [`exit`] defines the exit statuses.
 
 pub mod arguments;
+mod b_tree;
 mod check;
 pub mod compare;
 mod console;
 pub mod course;
+mod disks;
 mod draw;
 pub mod encoding;
 mod environment;
@@ -50,6 +52,7 @@ use crate::crash;
 pub use draw::diagram;
 
 use arguments::{Arguments, Command, Enough, Format, ReportLayout, TraceFormat};
+use console::Console;
 use environment::Environment;
 use exit::Exit;
 use output::{OutputFile, is_closed_pipe, print, print_exactly, print_file};
@@ -127,6 +130,15 @@ fn colours_are_wanted() -> bool {
     std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
 }
 
+/// Runs the subcommand of `matches` if it is `disks` or `b-tree`.
+fn calculate(matches: &ArgMatches, console: &Console) -> Option<anyhow::Result<Exit>> {
+    match matches.subcommand()? {
+        (disks::NAME, matches) => Some(disks::disks(matches, console)),
+        (b_tree::NAME, matches) => Some(b_tree::b_tree(matches, console)),
+        _ => None,
+    }
+}
+
 fn perform(mut env: Environment, matches: &ArgMatches) -> anyhow::Result<Exit> {
     program::configure(&mut env, matches)?;
     let has = |flag| {
@@ -150,6 +162,9 @@ fn perform(mut env: Environment, matches: &ArgMatches) -> anyhow::Result<Exit> {
     }
     if let Some((explore::lesson::NAME, matches)) = matches.subcommand() {
         return explore::lesson::print_lesson(env, matches);
+    }
+    if let Some(result) = calculate(matches, &Console::standard()) {
+        return result;
     }
     if let Some(result) = encoding::run(matches) {
         return result;

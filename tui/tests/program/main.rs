@@ -3,6 +3,7 @@
 
 mod bench;
 mod book_commands;
+mod calculations;
 mod check;
 mod check_transactions;
 mod cli;
@@ -20,6 +21,7 @@ mod evolve_repositories;
 mod example_programs;
 mod explained_programs;
 mod families;
+mod formats;
 mod hunt;
 mod lab;
 mod machines;

@@ -79,17 +79,31 @@ pub fn write_container(
     records: &[Value],
     compression: Compression,
 ) -> Result<Vec<u8>> {
+    write_container_with(
+        &canonical::write(typed, Form::Writer),
+        typed,
+        records,
+        compression,
+    )
+}
+
+/// Writes a container whose header has the text `schema`, which can include the fields' defaults.
+pub(crate) fn write_container_with(
+    schema: &str,
+    typed: Typed<'_>,
+    records: &[Value],
+    compression: Compression,
+) -> Result<Vec<u8>> {
     if compression == Compression::Snappy {
         return Err(Error::new("cannot write the codec `snappy`").expected("null or deflate"));
     }
-    let schema = canonical::write(typed, Form::Writer);
     // A schema from several files may nest too deeply when it is written as one.
-    load::embedded(&schema)?;
+    load::embedded(schema)?;
     let fingerprint = fingerprint(typed);
     let sync = [fingerprint.to_le_bytes(), (!fingerprint).to_be_bytes()].concat();
     let mut out = MAGIC.to_vec();
     push_count(2, &mut out);
-    for text in ["avro.schema", &schema, "avro.codec", compression.name()] {
+    for text in ["avro.schema", schema, "avro.codec", compression.name()] {
         push_bytes(text.as_bytes(), &mut out);
     }
     push_count(0, &mut out);

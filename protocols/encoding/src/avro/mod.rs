@@ -30,6 +30,7 @@ mod load;
 pub(crate) mod resolution;
 
 pub use canonical::{canonical_form, fingerprint};
+pub(crate) use container::write_container_with;
 pub use container::{BLOCK_BYTES_MAX, Compression, Container, Records, write_container};
 pub(crate) use decode::decode;
 pub(crate) use encode::encode;

@@ -291,7 +291,7 @@ fn out_of_scope(versions: Versions<'_>) -> &'static [&'static str] {
             "annotations such as `description`",
             "definitions that no compared schema uses",
         ],
-        Language::JsonSchema => &[
+        Language::JsonSchema | Language::XmlSchema => &[
             "annotations such as `description`",
             "definitions that no compared schema uses",
         ],
@@ -312,6 +312,9 @@ impl<'a> Versions<'a> {
             (Language::Thrift, _) => (Format::ThriftCompact, UnknownFields::Drop),
             (Language::Avro, _) => (Format::Avro, UnknownFields::Drop),
             (Language::JsonSchema, _) => (Format::Json, UnknownFields::Drop),
+            (Language::XmlSchema, _) => {
+                return Err(Error::new("XML Schemas are compared by `xsd::compare`"));
+            }
         };
         Ok(Self {
             old,

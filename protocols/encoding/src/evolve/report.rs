@@ -103,7 +103,7 @@ pub struct Finding {
     /// The library whose behaviour is assumed, if real ones differ, in full sentences.
     pub assumes: Option<&'static str>,
     /// A value that shows the harm. There is none if the verdict is `Unknown`, if a call fails
-    /// whatever its values are, if the harm is in Protobuf's JSON form, or if only a strict reader of
+    /// whatever its values are, if the harm is in Protobuf's JSON form or in XML, or if only a strict reader of
     /// another format than JSON fails.
     pub witness: Option<Witness>,
 }
@@ -287,7 +287,7 @@ impl Direction {
     }
 
     /// Converts between the orders `[old, new]` and `[writer, reader]`.
-    pub(super) fn orient<T>(self, [first, second]: [T; 2]) -> [T; 2] {
+    pub(crate) fn orient<T>(self, [first, second]: [T; 2]) -> [T; 2] {
         match self {
             Self::Backward => [first, second],
             Self::Forward | Self::Rewrite => [second, first],

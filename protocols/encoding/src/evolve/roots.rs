@@ -153,7 +153,7 @@ pub(super) fn pair_all<'a>(old: &'a Schema, new: &'a Schema) -> Vec<Pair<'a>> {
     }
     // The name of a JSON Schema is its path.
     let short: fn(&str) -> &str = match old.language {
-        Language::JsonSchema => file_name,
+        Language::JsonSchema | Language::XmlSchema => file_name,
         _ => without_package,
     };
     let package = |name: &'a str| &name[..name.len() - short(name).len()];

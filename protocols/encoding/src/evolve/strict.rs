@@ -43,7 +43,7 @@ pub(super) fn findings(walk: &Walk<'_>) -> Vec<Finding> {
     match walk.writer.language {
         Language::Protobuf | Language::Thrift => search.numbers(),
         Language::Avro => search.layouts(),
-        Language::JsonSchema => {}
+        Language::JsonSchema | Language::XmlSchema => {}
     }
     search.findings
 }

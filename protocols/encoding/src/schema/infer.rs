@@ -28,6 +28,7 @@ pub fn infer_common(language: Language, records: &[Value]) -> Result<SourceFile>
         Language::Thrift => ("inferred.thrift", ""),
         Language::Avro => ("inferred.avsc", ""),
         Language::JsonSchema => return Err(Error::new("JSON needs no schema")),
+        Language::XmlSchema => return Err(Error::new("XML needs no schema")),
     };
     let mut writer = Writer {
         language,

@@ -15,6 +15,7 @@ mod infer;
 pub(crate) mod lexer;
 mod mistakes;
 pub(crate) mod outline;
+mod python;
 mod sources;
 
 use std::ops::{Range, RangeInclusive};
@@ -56,6 +57,8 @@ pub enum Language {
     Avro,
     /// `.json`, `.yaml` and `.yml` files, including OpenAPI documents.
     JsonSchema,
+    /// `.xsd` and `.wsdl` files. Their schema has only its files, for [`xsd::compare`](crate::xsd::compare).
+    XmlSchema,
 }
 
 /// A type together with the schema that defines its names.
@@ -271,7 +274,7 @@ impl Schema {
             Some(language) if !paths.is_empty() => language,
             _ => sources::common_language(paths)?,
         };
-        if sources.is_tolerant {
+        if sources.is_tolerant && language != Language::XmlSchema {
             return mistakes::load(language, sources, paths);
         }
         Self::load_strictly(language, sources, paths)
@@ -283,6 +286,16 @@ impl Schema {
             Language::Thrift => crate::thrift::load(sources, paths),
             Language::Avro => crate::avro::load(sources, paths, true),
             Language::JsonSchema => crate::json_schema::load(sources, paths),
+            Language::XmlSchema => Ok(Self {
+                language,
+                files: paths
+                    .iter()
+                    .map(|it| sources.open(it))
+                    .collect::<Result<_>>()?,
+                definitions: Vec::new(),
+                roots: Vec::new(),
+                outline: outline::Outline::default(),
+            }),
         }
     }
 

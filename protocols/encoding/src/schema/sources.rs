@@ -133,6 +133,7 @@ impl Language {
             "thrift" => Some(Self::Thrift),
             "avsc" | "avdl" => Some(Self::Avro),
             "json" | "yaml" | "yml" => Some(Self::JsonSchema),
+            "xsd" | "wsdl" => Some(Self::XmlSchema),
             _ => None,
         }
     }
@@ -144,6 +145,7 @@ impl Language {
             Self::Thrift => "Thrift",
             Self::Avro => "Avro",
             Self::JsonSchema => "JSON Schema",
+            Self::XmlSchema => "XML Schema",
         }
     }
 }

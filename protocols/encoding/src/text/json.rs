@@ -19,7 +19,7 @@ pub(crate) fn decode(input: &mut Input<'_, '_>) -> Result<Value> {
     Ok(Dialect::Standard.document(input)?.to_value())
 }
 
-pub(super) fn to_text(value: &Value) -> Result<String> {
+pub(crate) fn to_text(value: &Value) -> Result<String> {
     let mut text = String::new();
     write(value, &mut text)?;
     Ok(text)

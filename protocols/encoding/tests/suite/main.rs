@@ -9,3 +9,4 @@ mod protobuf;
 mod random;
 mod self_describing;
 mod thrift;
+mod xsd;

@@ -1,7 +1,9 @@
 //! The public interface of a database.
 
 mod commands;
+pub(crate) mod distributed;
 mod explain;
+mod result_columns;
 mod writes;
 
 use std::ops::ControlFlow;

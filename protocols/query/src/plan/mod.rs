@@ -18,7 +18,8 @@ use std::sync::Arc;
 
 pub(crate) use command::{Command, Procedure, Session};
 pub(crate) use expr::{
-    Aggregate, AggregateKind, Arithmetic, Comparison, Expr, Function, Subquery, SubqueryKind,
+    Aggregate, AggregateKind, Arithmetic, Comparison, Custom, Expr, Function, Subquery,
+    SubqueryKind,
 };
 
 pub(crate) use walk::References;
@@ -36,6 +37,8 @@ pub(crate) struct Variable(pub(crate) u32);
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Variables {
     names: Vec<String>,
+    /// The type of each variable, as far as the language knows it.
+    pub(crate) types: Vec<Option<crate::Type>>,
 }
 
 /// A complete query.

@@ -111,7 +111,8 @@ impl<'a> Binder<'a> {
         }
     }
 
-    pub(super) fn finish(self, rows: Rows) -> Query {
+    pub(super) fn finish(mut self, rows: Rows) -> Query {
+        self.state.variables.types = self.state.types;
         Query {
             plan: rows.plan,
             headings: rows.names,

@@ -226,8 +226,8 @@ fn a_damaged_catalog_record_is_rejected_or_gives_another_table() {
                 }
             }
         }
-        let newer = [&row::encode(&[3.into()]), &record[1..]].concat();
-        let message = "the tables are stored in format 3; expected at most format 2";
+        let newer = [&row::encode(&[4.into()]), &record[1..]].concat();
+        let message = "the tables are stored in format 4; expected at most format 3";
         assert_eq!(decode(&newer).unwrap_err().to_string(), message);
     }
 }

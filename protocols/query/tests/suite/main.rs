@@ -6,6 +6,7 @@ mod cypher;
 mod damage;
 mod datalog;
 mod disks;
+mod distributed;
 mod documents;
 mod execution;
 mod properties;

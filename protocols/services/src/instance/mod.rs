@@ -7,6 +7,7 @@
 //! `task.rs` runs a handler's steps, and `lifecycle.rs` starts, drains and stops the instance. An
 //! instance keeps nothing on its disk. After a restart it asks its balancer for its version.
 
+mod handshakes;
 mod lifecycle;
 mod task;
 
@@ -24,8 +25,8 @@ use super::message::Answer;
 use super::node::{Cx, Handled, Node};
 use super::system::{Server, Target, fresh_number};
 use super::{
-    Activity, Body, Encoded, Failure, Gauges, Message, Note, Operation, Planted, Service, System,
-    Timer, Usage,
+    Activity, Body, Encoded, Failure, Gauges, Message, Note, Operation, Planted, Request, Service,
+    System, Timer, Usage, Version,
 };
 use seedbed_base::inspect::{Inspect, Rest, Status};
 use seedbed_base::replication::node_role::NodeRole;
@@ -55,6 +56,7 @@ struct State {
     tasks: SortedMap<u64, Box<Task>>,
     next_task: u64,
     calls: Calls,
+    handshakes: handshakes::Handshakes,
     /// The records that `write memory` has kept, which are the state of actors or a cache.
     memory: OrdMap<Bytes, Encoded>,
     /// The consumer and the tag of each delivery that has not been acknowledged.
@@ -113,6 +115,7 @@ impl State {
             // The timers of an earlier start must not match a task.
             next_task: session,
             calls: Calls::new(cx),
+            handshakes: handshakes::Handshakes::default(),
             memory: OrdMap::new(),
             deliveries: SortedSet::new(),
             recent_tells: 0,
@@ -146,17 +149,19 @@ impl NodeRole<Node> for Instance {
     fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) -> Handled {
         self.meter.advance(self.state.tasks.len(), cx.clock());
         match message {
-            Message::Request(request) => {
-                let Operation::Handle(handler) = request.operation else {
-                    unreachable!("no instance receives {request:?}");
-                };
-                self.admit(
-                    handler,
-                    request.body,
-                    Origin::Caller(request.reply_to),
-                    request.deadline,
-                    cx,
+            Message::Request(request) => self.on_call(request, cx),
+            Message::Handshake { schema, wanted, .. } => {
+                cx.send(
+                    from,
+                    self.system
+                        .settings
+                        .schema_message(schema, wanted.or(self.version()).unwrap_or(1)),
                 );
+            }
+            Message::Schema { version, .. } => {
+                for request in self.state.handshakes.learn(from, version) {
+                    self.on_call(request, cx);
+                }
             }
             Message::Deliver {
                 consumer,
@@ -210,6 +215,36 @@ impl NodeRole<Node> for Instance {
 }
 
 impl Instance {
+    /// Returns the version of the program, if it is running.
+    fn version(&self) -> Option<Version> {
+        match self.phase {
+            Phase::Ready(version) | Phase::Draining(version) => Some(version),
+            _ => None,
+        }
+    }
+
+    fn on_call(&mut self, request: Request, cx: &mut Cx<'_>) {
+        let (settings, schema) = (&self.system.settings, self.settings().schema);
+        let request = match self.version() {
+            Some(version) => self
+                .state
+                .handshakes
+                .screen(request, settings, schema, version, cx),
+            None => Some(request),
+        };
+        let Some(request) = request else { return };
+        let Operation::Handle(handler) = request.operation else {
+            unreachable!("no instance receives {request:?}");
+        };
+        self.admit(
+            handler,
+            request.body,
+            Origin::Caller(request.reply_to),
+            request.deadline,
+            cx,
+        );
+    }
+
     fn settings(&self) -> &Service {
         &self.system.settings.services[self.service]
     }
@@ -260,7 +295,7 @@ impl Instance {
 
     /// Gives waiting requests to free workers.
     fn dispatch(&mut self, cx: &mut Cx<'_>) {
-        while let Phase::Ready(version) | Phase::Draining(version) = self.phase
+        while let Some(version) = self.version()
             && self.state.tasks.len() < self.settings().workers as usize
         {
             let is_lifo = self.settings().is_lifo;

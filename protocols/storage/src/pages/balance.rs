@@ -164,6 +164,9 @@ pub(super) fn separator<S: WritePages>(
     if store.is_planted(Planted::TreeSeparatorTooLow) && below.rest.is_none() {
         return Ok(inner_cell(below, PageNo::NONE));
     }
+    if !store.abbreviates() && above.rest.is_none() {
+        return Ok(inner_cell(above, PageNo::NONE));
+    }
     if common < above.inline.len() && common < KEY_INLINE_BYTES {
         let key = CellKey {
             inline: &above.inline[..common + 1],

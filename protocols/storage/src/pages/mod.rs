@@ -87,6 +87,7 @@ pub(super) mod bulk;
 pub(super) mod chain;
 pub(super) mod check;
 pub(super) mod file;
+pub mod lessons;
 pub(super) mod meta;
 pub(super) mod node;
 mod page;
@@ -176,6 +177,11 @@ pub(super) trait ReadPages {
 
 /// Write access to a tree's pages. If any change in a batch fails, the whole batch is rolled back.
 pub(super) trait WritePages: ReadPages {
+    /// Returns whether separators are abbreviated. Only a [lesson](lessons) does without that.
+    fn abbreviates(&self) -> bool {
+        true
+    }
+
     /// Returns the root of the tree being modified.
     fn root(&self) -> Root;
 

@@ -3,11 +3,11 @@
 use seedbed_encoding::evolve::{Direction, Options};
 use seedbed_encoding::schema::Typed;
 use seedbed_encoding::text::notation::{parse, parse_hex};
-use seedbed_encoding::{Codec, Format, Schema, Value};
+use seedbed_encoding::{Codec, Format, Schema, Value, parquet};
 
 use super::{Exercise, Requirements, SchemaFile, Task, WIDTH};
 use crate::page::count;
-use crate::{Decoder, Evolution, Layout, Mistake, Version};
+use crate::{Decoder, Dump, Evolution, Layout, Mistake, Version};
 
 /// The result of grading an answer that could be read.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,6 +44,10 @@ impl Exercise {
             Task::Encode { format, record } => {
                 let bytes = parse_hex(&without_comments(text)).map_err(in_answer)?;
                 grade_bytes(decoder(*format), *format, bytes, &given(record))
+            }
+            Task::Positions { runs, bytes_max } => {
+                let bytes = parse_hex(&without_comments(text)).map_err(in_answer)?;
+                Ok(grade_positions(bytes, runs, *bytes_max))
             }
             Task::Decode { format, hex } => {
                 let bytes = parse_hex(hex).expect("the given bytes are hexadecimal");
@@ -162,6 +166,29 @@ fn grade_bytes(
         ))
     };
     Ok(grade.with(explain(decoder, bytes)?.1))
+}
+
+fn grade_positions(bytes: Vec<u8>, runs: &[(usize, u32)], bytes_max: usize) -> Grade {
+    let expected = Vec::from_iter(runs.iter().flat_map(|it| std::iter::repeat_n(it.1, it.0)));
+    let (positions, annotations) = parquet::explain_positions(&bytes, expected.len());
+    let grade = match &positions {
+        Ok(it) if *it != expected => Grade::failed("Your bytes give other positions:"),
+        Ok(_) if bytes.len() > bytes_max => Grade::failed(format!(
+            "The positions are right, but take {} bytes.",
+            bytes.len()
+        )),
+        Ok(_) => Grade::passed("The positions are right, and the page is small enough."),
+        Err(_) => Grade::failed(format!(
+            "Your bytes are not a page with {} positions:",
+            expected.len()
+        )),
+    };
+    let dump = Dump {
+        annotations,
+        error: positions.err(),
+        ..Dump::new(Format::Parquet, bytes)
+    };
+    grade.with(dump.text(Layout::new(WIDTH)))
 }
 
 fn grade_value(decoder: Decoder<'_>, bytes: Vec<u8>, answer: &Value) -> Result<Grade, Mistake> {

@@ -65,6 +65,11 @@ enum Task {
     },
     /// Write the record that the last schema reads from bytes that the first schema wrote.
     Decode { format: Format, hex: &'static str },
+    /// Write the values of a Parquet page. Each run is a length and a position in the dictionary.
+    Positions {
+        runs: &'static [(usize, u32)],
+        bytes_max: usize,
+    },
     /// Write a schema that is backward and forward compatible with every given one.
     Schema(Requirements),
 }
@@ -87,7 +92,7 @@ impl Exercise {
     /// Returns the name of the kind of task: `encode`, `decode` or `schema`.
     pub fn kind(&self) -> &'static str {
         match self.task {
-            Task::Encode { .. } => "encode",
+            Task::Encode { .. } | Task::Positions { .. } => "encode",
             Task::Decode { .. } => "decode",
             Task::Schema(_) => "schema",
         }
@@ -104,6 +109,19 @@ impl Exercise {
         };
         match &self.task {
             Task::Encode { record, .. } => listing("The data", record),
+            Task::Positions { runs, .. } => {
+                let run = |&(length, it): &(usize, u32)| {
+                    if length == 1 {
+                        it.to_string()
+                    } else {
+                        format!("{it} ({length} times)")
+                    }
+                };
+                listing(
+                    "The positions",
+                    &Vec::from_iter(runs.iter().map(run)).join(", "),
+                );
+            }
             Task::Decode { hex, .. } => listing("The bytes", hex),
             Task::Schema(Requirements { records: [], .. }) => {}
             Task::Schema(Requirements { records, .. }) => {

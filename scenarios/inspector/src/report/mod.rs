@@ -22,7 +22,7 @@ use seedbed_encoding::evolve::{
     self, Calls, Direction, Finding, Harm, Options, Report, Verdict, Warning, Witness,
 };
 use seedbed_encoding::schema::{Language, Location};
-use seedbed_encoding::{Format, Schema, Value};
+use seedbed_encoding::{Format, Schema, Value, xsd};
 use seedbed_ordered::SortSlice;
 
 pub use accepted::Objection;
@@ -152,7 +152,13 @@ impl Evolution {
             (first_reader..=last).flat_map(|later| (0..later).map(move |it| (later, it)))
         {
             let (old, new) = (&versions[earlier], &versions[later]);
-            let report = match evolve::compare(&old.schema, &new.schema, options) {
+            let is_xml = new.schema.language == Language::XmlSchema;
+            let compare = if is_xml {
+                xsd::compare
+            } else {
+                evolve::compare
+            };
+            let report = match compare(&old.schema, &new.schema, options) {
                 Ok(report) => report,
                 // Two old versions that cannot be compared only leave a gap in the matrix.
                 Err(_) if later < last => continue,

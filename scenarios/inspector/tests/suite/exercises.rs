@@ -32,7 +32,7 @@ fn check_edits(slug: &str, edits: &[(&str, &str, &str)]) {
 
 #[test]
 fn solutions_pass_and_starters_and_given_schemas_do_not() {
-    assert_eq!(CATALOG.len(), 8);
+    assert_eq!(CATALOG.len(), 9);
     for exercise in CATALOG {
         for solution in [
             exercise.solution,
@@ -214,6 +214,22 @@ fn the_middle_version_must_suit_both_neighbours() {
             (r#""fax""#, r#""phone", "aliases": ["fax"]"#, &with("v1")),
             (r#""email""#, r#""mail", "aliases": ["email"]"#, &with("v3")),
             ("Supplier", "Other", "invalid"),
+        ],
+    );
+}
+
+#[test]
+fn a_page_of_parquet_must_have_the_right_positions_in_few_bytes() {
+    check_edits(
+        "write-runs",
+        &[
+            ("d9", "67", "failed: Your bytes give other positions"),
+            (
+                "50 00",
+                "28 00 28 00",
+                "failed: The positions are right, but take 10 bytes",
+            ),
+            ("28 03", "14 03", "failed: Your bytes are not a page"),
         ],
     );
 }

@@ -11,6 +11,7 @@
 //! | [`charts`] | line charts |
 //! | [`cycle`] | a cycle of dependencies between transactions |
 //! | [`bars`] | bar charts |
+//! | [`flows`] | the amounts that some parties send to others |
 //! | [`boxes`] | rows of boxes, such as the files of a storage engine |
 //! | [`bytes`] | encoded bytes and their meanings |
 
@@ -21,6 +22,7 @@ pub mod canvas;
 mod caption;
 pub mod charts;
 pub mod cycle;
+pub mod flows;
 pub mod page;
 pub mod picture;
 mod places;

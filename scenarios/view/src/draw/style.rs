@@ -72,7 +72,7 @@ use Declaration::{
 type Rule = (&'static str, &'static [Declaration]);
 
 /// The rules for all pictures.
-const RULES: [Rule; 41] = [
+const RULES: [Rule; 42] = [
     (".halo", &[Halo(3.5)]),
     (".paper", &[Fill("ground")]),
     (".h1", &[Size(17.0), Bold]),
@@ -131,6 +131,7 @@ const RULES: [Rule; 41] = [
     (".badge", &[Fill("witness")]),
     (".badge-text", &[Fill("ground"), Bold, Size(11.0)]),
     (".work", &[Fill("work")]),
+    (".flow", &[Fill("set-off"), FillOpacity(0.35)]),
     (".note", &[Fill("muted")]),
     (
         ".down",

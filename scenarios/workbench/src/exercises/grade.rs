@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 
 use seedbed_ordered::SortSlice;
 use seedbed_query::catalog::Table;
-use seedbed_query::{Database, Language, Report, Rows, Sink, TableEngine, Value, sql};
+use seedbed_query::{Cluster, Database, Language, Report, Rows, Sink, TableEngine, Value, sql};
 use seedbed_sim::{Seed, stable_hash};
 use seedbed_text::diagnostic::Diagnostic;
 use seedbed_text::layout::Grid;
@@ -55,7 +55,7 @@ pub enum Status {
 struct Outcome<'a> {
     step: &'a Step,
     report: Report,
-    /// How the rows differ from those of the reference query.
+    /// How the rows differ from those of the reference query, or the shuffle from its limit.
     difference: Option<Difference>,
 }
 
@@ -237,10 +237,26 @@ fn run_step<'a>(
         flatten(&mut rows, language, language);
         flatten(expected, Language::Sql, language);
     }
+    let mut difference = expected.and_then(|expected| difference(rows, expected));
+    if let Some(limit) = step.pairs_max.filter(|_| difference.is_none()) {
+        let mut cluster = Cluster::new(4);
+        cluster.combines = true;
+        let job = database
+            .run_distributed(&script.statements()[0], &cluster)
+            .map_err(|error| failed(&error.message))?;
+        let sent: u64 = job.shuffle.iter().flatten().sum();
+        difference = (sent > limit).then(|| Difference {
+            summary: format!(
+                "sends {} in its shuffle; the limit is {limit}",
+                counted(sent, "pair")
+            ),
+            examples: render::job(&job, Language::Sql, WIDTH),
+        });
+    }
     Ok(Outcome {
         step,
         report,
-        difference: expected.and_then(|expected| difference(rows, expected)),
+        difference,
     })
 }
 

@@ -85,6 +85,8 @@ struct Step {
     /// A query of the sample's tables that gives the right rows, in any order.
     reference: Option<&'static str>,
     budget: Option<Budget>,
+    /// The most pairs that its shuffle may send, on four machines with a combiner.
+    pairs_max: Option<u64>,
 }
 
 /// Where the statement of a step comes from.
@@ -237,7 +239,13 @@ impl Exercise {
         if self.query_language().is_none() {
             command += &format!(" --file {}", path(WORKLOAD_FILE));
         }
-        command + " --explain"
+        let is_spread = self.workload.iter().any(|it| it.pairs_max.is_some());
+        command
+            + if is_spread {
+                " --partitions 4 --combine"
+            } else {
+                " --explain"
+            }
     }
 }
 
@@ -282,6 +290,7 @@ impl Step {
             source: Source::Sql(sql),
             reference: None,
             budget: None,
+            pairs_max: None,
         }
     }
 
@@ -294,6 +303,11 @@ impl Step {
 
     const fn same_as(mut self, reference: &'static str) -> Self {
         self.reference = Some(reference);
+        self
+    }
+
+    const fn shuffles(mut self, pairs: u64) -> Self {
+        self.pairs_max = Some(pairs);
         self
     }
 
@@ -318,7 +332,10 @@ impl Step {
     fn heading(&self) -> String {
         let rows = self.reference.map(|_| "the right rows".to_owned());
         let budget = self.budget.map(|budget| format!("at most {budget}"));
-        let requirements: Vec<String> = rows.into_iter().chain(budget).collect();
+        let pairs = self
+            .pairs_max
+            .map(|it| format!("at most {} in the shuffle", counted(it, "pair")));
+        let requirements: Vec<String> = rows.into_iter().chain(budget).chain(pairs).collect();
         if requirements.is_empty() {
             self.title()
         } else {

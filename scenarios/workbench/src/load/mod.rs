@@ -23,6 +23,7 @@ mod header;
 mod names;
 mod notes;
 mod number;
+mod rdf_xml;
 mod reader;
 mod survey;
 mod turtle;
@@ -41,6 +42,7 @@ pub use dump::Dump;
 pub(crate) use names::in_sql;
 pub use names::table_name;
 pub use number::Decimal;
+pub use rdf_xml::load_rdf_xml;
 pub use survey::{Options, Survey};
 pub use turtle::load_turtle;
 

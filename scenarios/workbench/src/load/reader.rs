@@ -118,7 +118,7 @@ impl<'a> File<'a> {
         if is_xml(&start[..start.len().min(START_BYTES)]) {
             let problem = Problem::new(0..0, "this is XML or HTML")
                 .expected(FORMATS)
-                .help("convert RDF/XML to Turtle (.ttl), and other XML to CSV or JSON");
+                .help("give RDF/XML the extension .rdf, and convert other XML to CSV or JSON");
             return Err(records.locate(problem));
         }
         let in_array = start.strip_prefix(b"[").map(<[u8]>::trim_ascii_start);

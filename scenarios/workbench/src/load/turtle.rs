@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use seedbed_query::{Database, Error};
+use seedbed_query::{Database, Error, Report};
 use seedbed_text::diagnostic::Diagnostic;
 use seedbed_text::records::Framing;
 
@@ -26,15 +26,22 @@ pub fn load_turtle(
         lines.advance(Framing::Lines)?;
         Ok(lines.bytes().to_vec())
     };
-    let report = database
-        .load_turtle(&mut read)
-        .map_err(|error| match &error {
-            LoadError::Database(cause) => match cause.span.clone() {
-                Some(span) => LoadError::File(locate(file, cause, span).unwrap_or_else(|it| it)),
-                None => error,
-            },
-            LoadError::File(_) => error,
-        })?;
+    let report = database.load_turtle(&mut read);
+    loaded(database, report.map_err(|error| located(file, error))?)
+}
+
+/// Gives an error of the database its line and column, if it has a position in the file.
+pub(super) fn located(file: File<'_>, error: LoadError) -> LoadError {
+    match &error {
+        LoadError::Database(cause) => match cause.span.clone() {
+            Some(span) => LoadError::File(locate(file, cause, span).unwrap_or_else(|it| it)),
+            None => error,
+        },
+        LoadError::File(_) => error,
+    }
+}
+
+pub(super) fn loaded(database: &Database<'_>, report: Report) -> Result<Loaded, LoadError> {
     let mut summary = format!("loaded {} into triples", counted(report.rows, "row"));
     let all = database.row_count(database.catalog().table("triples")?);
     if all > report.rows {

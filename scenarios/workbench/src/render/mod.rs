@@ -5,6 +5,7 @@
 //! that a spreadsheet would run as a formula, which CSV protects unless it is raw.
 
 pub(crate) mod csv;
+mod job;
 pub(crate) mod json;
 mod plan;
 mod writer;
@@ -15,6 +16,7 @@ use seedbed_query::{Cost, Language, Rows, Sink, Value};
 use seedbed_sim::Span;
 use seedbed_text::visible;
 
+pub use job::{job, job_picture};
 pub(crate) use plan::outline;
 pub use plan::{plan, region};
 pub use seedbed_checkers::measures::{grouped, plural as counted};

@@ -55,7 +55,7 @@ fn the_exercises_keep_their_order() {
         slugs.join(" "),
         "column-order covering-index index-budget bounding-box text-search etl star-query \
          sort-key live-cube find-profiles join-fan-out employers reduce-twice any-depth \
-         recursive-sql optional-spouse left-africa"
+         recursive-sql optional-spouse left-africa small-shuffle"
     );
 }
 
@@ -367,7 +367,8 @@ fn a_task_about_a_data_model_lists_only_the_tables_that_it_needs() {
             "vertices edges",
             "vertices edges",
             "triples",
-            "name within born_in lives_in"
+            "name within born_in lives_in",
+            "sightings"
         ]
     );
 }
@@ -413,4 +414,16 @@ fn a_query_answer_is_one_query_that_computes_its_rows() {
     });
     let answer = format!("VALUES ({})", copied.replace("; ", "),(").replace(' ', ","));
     assert_grade("join-fan-out", &answer, Status::Failed, "another seed");
+}
+
+#[test]
+fn a_shuffle_is_small_only_if_a_combiner_can_shrink_it() {
+    let by_id =
+        "count(DISTINCT species) FROM (SELECT family, species FROM sightings GROUP BY id, family,";
+    let inner = "count(*)\nFROM (SELECT family, species FROM sightings GROUP BY family,";
+    check(
+        "small-shuffle",
+        "has no combiner",
+        &[(inner, by_id, "sends 2,000 pairs")],
+    );
 }

@@ -569,7 +569,10 @@ fn a_malformed_file_is_refused_at_its_line_and_column() {
         ("{\"a\":\"\\ud800\"}\n", ["1:6:", "surrogate"]),
         ("PK\x03\x04\x14", ["1:1:", "binary file"]),
         ("<?xml version=\"1.0\"?>\n<a/>\n", ["1:1:", "this is XML"]),
-        ("<rdf:RDF\n xmlns:rdf=\"urn:x\">\n", ["1:1:", "Turtle"]),
+        (
+            "<rdf:RDF\n xmlns:rdf=\"urn:x\">\n",
+            ["1:1:", "extension .rdf"],
+        ),
         ("<a>\n<b>1</b>\n</a>\n", ["1:1:", "this is XML"]),
     ] {
         refuses("", text, &phrases);

@@ -19,7 +19,7 @@ pub(super) struct Exercise {
     pub(super) answer_file: &'static str,
     /// The file in which the learner works.
     pub(super) edited_file: &'static str,
-    summary: String,
+    pub(super) summary: String,
     pub(super) hints: Vec<String>,
     /// A solution, with where to write it and why it is correct.
     pub(super) solution: String,
@@ -38,6 +38,7 @@ pub(super) fn built_in() -> Vec<Exercise> {
             .map(Exercise::from),
     );
     all.extend(encoding::CATALOG.iter().map(Exercise::from));
+    all.push(super::estimate::exercise());
     all.order_by_key(|it| it.number);
     all
 }

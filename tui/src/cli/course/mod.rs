@@ -15,6 +15,7 @@ mod catalog;
 mod chapters;
 mod check;
 mod compile;
+mod estimate;
 mod exercise;
 mod folder;
 mod grade;

@@ -11,6 +11,8 @@ const ENCODE_EXAMPLES: &str = r#"Examples:
   seedbed encode ddia --as protobuf --svg bytes.svg
   seedbed encode '{"id": 9007199254740993}' --as json
   seedbed encode order.json --schema order.proto --as protobuf --out order.bin
+  seedbed encode ddia --call People/Create
+  seedbed encode --schema order.proto --format python
   seedbed encode orders.json --schema order.avsc --container --out orders.avro"#;
 
 const DECODE_EXAMPLES: &str = "Examples:
@@ -42,7 +44,8 @@ pub(super) enum Command {
 #[derive(Args)]
 pub(super) struct Encode {
     /// A JSON file, JSON text, `-` for standard input, or `ddia` for the book's example
-    pub(super) record: String,
+    #[arg(required_unless_present = "schema")]
+    pub(super) record: Option<String>,
     /// The format to encode in. Without it, the sizes of all formats are compared
     #[arg(long = "as", value_name = "FORMAT", value_parser = formats())]
     pub(super) wire_format: Option<Format>,
@@ -55,6 +58,10 @@ pub(super) struct Encode {
     /// Write an Avro container file. The items of a list, or JSON Lines, become its records
     #[arg(long)]
     pub(super) container: bool,
+    /// Wrap the record in a request to this method: as REST, SOAP and gRPC, or with --as json, xml or
+    /// protobuf as one of them
+    #[arg(long, value_name = "SERVICE/METHOD", conflicts_with = "container")]
+    pub(super) call: Option<String>,
     /// Compress the container's blocks
     #[arg(long, requires = "container")]
     pub(super) deflate: bool,
@@ -197,6 +204,8 @@ pub(super) enum EncodeOutput {
     Raw,
     /// The inferred or built-in schema
     Schema,
+    /// Typed Python classes for the schema. With --schema, no record is needed
+    Python,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -224,6 +233,8 @@ pub(super) enum SchemaLanguage {
     Avro,
     /// JSON Schema or OpenAPI, in JSON or YAML
     JsonSchema,
+    /// XML Schema, alone or in WSDL. Only this option finds such files in folders
+    XmlSchema,
 }
 
 #[derive(Clone, Copy, ValueEnum)]
@@ -258,8 +269,13 @@ fn framings() -> impl TypedValueParser<Value = Framing> {
 }
 
 fn formats() -> impl TypedValueParser<Value = Format> {
-    PossibleValuesParser::new(Format::ALL.map(Format::name)).map(|name| {
-        let format = Format::ALL.into_iter().find(|it| it.name() == name);
+    let all = || {
+        Format::ALL
+            .into_iter()
+            .chain(Format::OTHERS.iter().copied())
+    };
+    PossibleValuesParser::new(all().map(Format::name)).map(move |name| {
+        let format = all().find(|it| it.name() == name);
         format.expect("the name is a possible value")
     })
 }

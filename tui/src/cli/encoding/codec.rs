@@ -2,9 +2,9 @@
 
 use std::io::{self, IsTerminal};
 
-use anyhow::{bail, ensure};
+use anyhow::{Context, bail, ensure};
 use seedbed_inspector::encoding::avro::Compression;
-use seedbed_inspector::encoding::schema::Typed;
+use seedbed_inspector::encoding::schema::{Sources, Typed};
 use seedbed_inspector::encoding::text::notation;
 use seedbed_inspector::encoding::{Error, Format, Framing, Schema};
 use seedbed_inspector::{Decoder, Encoder, Layout, Mistake, decode_text, sample};
@@ -32,6 +32,14 @@ pub(super) fn encode(arguments: &Encode, console: &Console) -> anyhow::Result<Ex
         .iter()
         .map(|path| load(path, lookup, console));
     let loaded: Vec<Schema> = loaded.collect::<anyhow::Result<_>>()?;
+    if arguments.format == EncodeOutput::Python && !loaded.is_empty() {
+        ensure!(
+            loaded.len() == 1 && out.is_none(),
+            "--format python takes one --schema, and no --out"
+        );
+        console.print(&loaded[0].to_python().map_err(Mistake::from)?)?;
+        return Ok(Exit::Done);
+    }
     let mut schemas: Vec<(&str, Typed<'_>)> = Vec::new();
     for (path, schema) in arguments.schema.iter().zip(&loaded) {
         if let Some((other, _)) = schemas
@@ -46,7 +54,13 @@ pub(super) fn encode(arguments: &Encode, console: &Console) -> anyhow::Result<Ex
         lookup.root.is_none() || !schemas.is_empty(),
         "--type needs --schema"
     );
-    let (name, text) = read_record(&arguments.record, console)?;
+    let (name, text) = read_record(
+        arguments
+            .record
+            .as_deref()
+            .context("expected a record to encode")?,
+        console,
+    )?;
     let read = if arguments.container {
         Encoder::of_sequence
     } else {
@@ -54,6 +68,17 @@ pub(super) fn encode(arguments: &Encode, console: &Console) -> anyhow::Result<Ex
     };
     let encoder = read(&name, &text, &schemas)?;
     let Some(format) = format else {
+        if let Some(name) = &arguments.call {
+            ensure!(
+                arguments.format == EncodeOutput::Text && display.svg.is_none(),
+                "with --call, --svg and --format need --as json, xml or protobuf"
+            );
+            print_page(
+                console,
+                &encoder.calls(name, layout(console, display.details))?,
+            )?;
+            return Ok(Exit::Done);
+        }
         let sizes = encoder.sizes()?;
         write_picture(&|| sizes.picture(), display, image.as_ref(), console)?;
         match arguments.format {
@@ -69,13 +94,24 @@ pub(super) fn encode(arguments: &Encode, console: &Console) -> anyhow::Result<Ex
             format.title()
         );
     }
-    let dump = match (arguments.container, arguments.deflate) {
-        (false, _) => encoder.dump(format)?,
-        (true, false) => encoder.container(Compression::Null)?,
-        (true, true) => encoder.container(Compression::Deflate)?,
+    let dump = match (&arguments.call, arguments.container, arguments.deflate) {
+        (Some(name), ..) => encoder.call(name, format)?,
+        (_, false, _) => encoder.dump(format)?,
+        (_, true, false) => encoder.container(Compression::Null)?,
+        (_, true, true) => encoder.container(Compression::Deflate)?,
     };
-    if arguments.format == EncodeOutput::Schema && dump.schema_text.is_none() {
-        bail!("--format schema needs Protobuf, Thrift or Avro, and no --schema");
+    let schema_text = dump
+        .schema_text
+        .as_deref()
+        .filter(|_| format.language().is_some());
+    if matches!(
+        arguments.format,
+        EncodeOutput::Schema | EncodeOutput::Python
+    ) && schema_text.is_none()
+    {
+        bail!(
+            "--format schema needs Protobuf, Thrift or Avro, and no --schema; --format python needs one of these"
+        );
     }
     write_picture(&|| dump.picture(), display, image.as_ref(), console)?;
     if let Some(file) = out {
@@ -86,7 +122,14 @@ pub(super) fn encode(arguments: &Encode, console: &Console) -> anyhow::Result<Ex
         EncodeOutput::Json => console.print(&dump.json())?,
         EncodeOutput::Hex => console.print(&(notation::hex(&dump.bytes) + "\n"))?,
         EncodeOutput::Raw => draw::write_image(&dump.bytes, None)?,
-        EncodeOutput::Schema => console.print(dump.schema_text.as_deref().unwrap_or_default())?,
+        EncodeOutput::Schema => console.print(schema_text.unwrap_or_default())?,
+        EncodeOutput::Python => {
+            let mut sources = Sources::in_memory([("schema", schema_text.unwrap_or_default())]);
+            sources.language = format.language();
+            let classes =
+                Schema::load(&sources, &["schema".to_owned()]).and_then(|it| it.to_python());
+            console.print(&classes.map_err(Mistake::from)?)?;
+        }
     }
     let warnings = dump.warnings(Layout::new(console.width));
     if matches!(arguments.format, EncodeOutput::Hex | EncodeOutput::Raw) && !warnings.is_empty() {
@@ -157,8 +200,9 @@ fn wire_format(arguments: &Encode) -> anyhow::Result<Option<Format>> {
         "--container needs --as avro"
     );
     let is_report = matches!(arguments.format, EncodeOutput::Text | EncodeOutput::Json);
-    if format.is_none() && (arguments.out.is_some() || !is_report) {
-        bail!("--out and --format hex, raw or schema need --as FORMAT");
+    let has_classes = arguments.format == EncodeOutput::Python && !arguments.schema.is_empty();
+    if format.is_none() && (arguments.out.is_some() || !is_report && !has_classes) {
+        bail!("--out and --format hex, raw, schema or python need --as FORMAT");
     }
     if arguments.format == EncodeOutput::Raw && io::stdout().is_terminal() {
         bail!("raw bytes can't be written to a terminal; use a pipe, --out or --format hex");

@@ -111,6 +111,9 @@ fn compare(
     let worst = worst.expect("there is a language");
     if let Some(file) = scenario_file {
         let (schemas, report) = worst.worst();
+        if schemas[1].language == Language::XmlSchema {
+            bail!("can't write a scenario for XML Schema");
+        }
         let text = upgrade_scenario(schemas, &options(arguments), report, &required);
         let text = text.map_err(|error| anyhow!("can't write a scenario: {error}"))?;
         file.write(|out| out.write_all(text.as_bytes()))?;
@@ -174,6 +177,7 @@ impl Found {
                 SchemaLanguage::Thrift => Language::Thrift,
                 SchemaLanguage::Avro => Language::Avro,
                 SchemaLanguage::JsonSchema => Language::JsonSchema,
+                SchemaLanguage::XmlSchema => Language::XmlSchema,
             }),
         };
         Ok(Self {
@@ -201,7 +205,12 @@ impl Found {
             .map(|it| format!("Avro protocols such as {it}, unless they are imported"));
         let not_built = (self.project.not_built.iter().min())
             .map(|it| format!("files such as {it}, which buf.yaml leaves out"));
-        json.into_iter().chain(protocols).chain(not_built).collect()
+        let xml = (self.project.xml_schemas.iter().min())
+            .map(|it| format!("files such as {it}, which --language xml-schema checks"));
+        [json, protocols, not_built, xml]
+            .into_iter()
+            .flatten()
+            .collect()
     }
 
     /// Reads the files in one language, or all files.

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use anyhow::{Context, bail, ensure};
-use seedbed_inspector::encoding::avro::Header;
+use seedbed_inspector::encoding::avro::{Container, Header};
 use seedbed_inspector::encoding::protobuf::descriptor_set;
 use seedbed_inspector::encoding::schema::{Files, Sources};
 use seedbed_inspector::encoding::{self, Schema};
@@ -30,7 +30,7 @@ pub(super) struct Store {
     folder: PathBuf,
     /// The commit that supplies the files inside its repository.
     commit: Option<Commit>,
-    /// The texts of the files in descriptor sets.
+    /// The texts of the files in descriptor sets and containers.
     unpacked: RefCell<SortedMap<String, String>>,
     /// The files that git ignores. A search skips them, and a commit takes them from the disk.
     ignored: Option<Rc<Ignored>>,
@@ -123,6 +123,19 @@ impl Store {
         let texts = files.iter().map(|it| it.text.to_string());
         (self.unpacked.borrow_mut()).extend(paths.iter().cloned().zip(texts));
         Ok(paths)
+    }
+
+    /// Makes the schema of an Avro container file readable as a file, and returns its path.
+    pub(super) fn unpack_container(&self, path: &str) -> anyhow::Result<String> {
+        let bytes = self.bytes(path)?.unwrap_or_default();
+        let container =
+            Container::open(&bytes, None).map_err(|it| Mistake::in_bytes(&it, &self.name(path)))?;
+        let (inside, text) = (
+            format!("{path}/schema.avsc"),
+            container.schema.files[0].text.to_string(),
+        );
+        self.unpacked.borrow_mut().insert(inside.clone(), text);
+        Ok(inside)
     }
 
     /// Returns whether git ignores a path, or a folder above it.

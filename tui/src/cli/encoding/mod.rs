@@ -47,7 +47,7 @@ pub(super) fn run(matches: &ArgMatches) -> Option<anyhow::Result<Exit>> {
 /// `width` columns wide. `arguments` follow the word `seedbed`, and paths start in `folder`.
 ///
 /// # Errors
-/// Fails if the arguments are not those of `encode`, `decode` or `evolve`.
+/// Fails if the arguments are not those of `encode`, `decode`, `evolve`, `disks` or `b-tree`.
 pub fn transcript(
     arguments: &[String],
     folder: &Path,
@@ -56,9 +56,12 @@ pub fn transcript(
     let program = clap::Command::new("seedbed").no_binary_name(true);
     let matches = program
         .subcommands(commands())
+        .subcommands([super::disks::command(), super::b_tree::command()])
         .try_get_matches_from(arguments)?;
     let console = Console::recording(folder, width);
-    let exit = perform(&matches, &console).unwrap_or_else(|error| {
+    let result =
+        super::calculate(&matches, &console).unwrap_or_else(|| perform(&matches, &console));
+    let exit = result.unwrap_or_else(|error| {
         console.tell(&super::describe(&error, false));
         Exit::BadInput
     });

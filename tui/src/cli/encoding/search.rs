@@ -31,6 +31,8 @@ pub(super) struct Project {
     pub(super) skipped: Vec<String>,
     /// The files that the configuration of buf leaves out.
     pub(super) not_built: Vec<String>,
+    /// The XML Schemas, which are compared only if their language is named.
+    pub(super) xml_schemas: Vec<String>,
     /// The Avro protocols in JSON, which are read only as imports.
     pub(super) protocols: Vec<String>,
 }
@@ -55,6 +57,9 @@ impl Search<'_> {
                 continue;
             } else if self.store.list(&path)?.is_some() {
                 self.folder(&path, &mut project)?;
+                path
+            } else if extension(&path) == "avro" {
+                project.files.push(self.store.unpack_container(&path)?);
                 path
             } else if DESCRIPTOR_EXTENSIONS.contains(&extension(&path).as_str()) {
                 project.files.extend(self.store.unpack(&path)?);
@@ -138,8 +143,11 @@ impl Search<'_> {
                     _ if self.is_skipped(top, &path, &name) => {}
                     (false, None) => project.protocols.push(path),
                     (true, _) => folders.push(path),
+                    (false, found @ Some(Language::XmlSchema)) if found != self.language => {
+                        project.xml_schemas.push(path);
+                    }
                     (false, _) if buf::is_left_out(&selections, &path) => {
-                        project.not_built.push(path)
+                        project.not_built.push(path);
                     }
                     (false, Some(_)) => files.push(path),
                 }

@@ -4,14 +4,15 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use anyhow::bail;
-use clap::builder::{PossibleValuesParser, TypedValueParser};
+use clap::builder::{PossibleValuesParser, RangedU64ValueParser, TypedValueParser};
 use clap::{ArgMatches, Args, FromArgMatches, ValueEnum, value_parser};
+use seedbed_inspector::encoding;
 use seedbed_ordered::SortSlice;
 use seedbed_workbench::DISK_BYTES_DEFAULT;
 use seedbed_workbench::load::{self, DateOrder, Decimal};
 use seedbed_workbench::navigation::Model;
 use seedbed_workbench::query::sql::dump::Dialect;
-use seedbed_workbench::query::{self, Language, Layout, TableEngine};
+use seedbed_workbench::query::{self, Cluster, Language, Layout, TableEngine};
 use seedbed_workbench::render::Format;
 use seedbed_workbench::sample::{self, Sample};
 
@@ -30,12 +31,15 @@ const EXAMPLES: &str = r#"Examples:
   seedbed query --load sales.csv --compare --indexes "CREATE INDEX by_city ON sales (city)" \
       "SELECT * FROM sales WHERE city = 'Oslo'"
   seedbed query --sample migration "MATCH (p:Person)-[:LIVES_IN]->({name: 'London'}) RETURN p"
+  seedbed query --sample sharks --partitions 4 "SELECT family, count(*) FROM sightings GROUP BY 1"
+  seedbed query --load sales.csv --format parquet --out sales.parquet "SELECT * FROM sales"
   seedbed query --load graph.ttl --file friends.rq
   seedbed query --sample resume --compare --question colleagues"#;
 
 const DATA: &str = "Tables";
 const OUTPUT: &str = "Output";
 const COMPARISON: &str = "Comparison";
+const MAP_REDUCE: &str = "MapReduce";
 const LIMITS: &str = "Limits";
 
 #[derive(Debug, Args)]
@@ -48,7 +52,7 @@ pub(super) struct Arguments {
     pub(super) language: Option<Language>,
 
     /// Load CSV, TSV, JSON or JSON Lines into the table NAME, or the one that the file's name gives;
-    /// `-` is standard input. Turtle (.ttl) goes into the table `triples`
+    /// `-` is standard input. Turtle (.ttl) and RDF/XML (.rdf, .owl) go into the table `triples`
     #[arg(long, value_name = "[NAME=]FILE", help_heading = DATA)]
     load: Vec<PathBuf>,
     /// Run the statements in a file, or load a dump. --load, --file and --sample can be repeated, and run in order
@@ -90,6 +94,9 @@ pub(super) struct Arguments {
     /// The format of results
     #[arg(long, value_enum, default_value_t, help_heading = OUTPUT)]
     format: OutputFormat,
+    /// Write the result of --format parquet or avro to this file
+    #[arg(long, value_name = "FILE", help_heading = OUTPUT)]
+    pub(super) out: Option<PathBuf>,
     /// In CSV, do not put an apostrophe before text that a spreadsheet would run as a formula
     #[arg(long, help_heading = OUTPUT)]
     raw: bool,
@@ -113,12 +120,25 @@ pub(super) struct Arguments {
     /// Run an example of a navigational data model, beside the same questions in SQL
     #[arg(long, value_name = "MODEL", value_parser = models(), exclusive = true, help_heading = COMPARISON)]
     pub(super) navigate: Option<Model>,
-    /// Draw the comparison in this file, as PNG if its name ends in .png
-    #[arg(long, value_name = "FILE", requires = "compare", help_heading = COMPARISON)]
+    /// Draw the comparison, or the job of --partitions, in this file, as PNG if its name ends in .png
+    #[arg(long, value_name = "FILE", help_heading = COMPARISON)]
     pub(super) svg: Option<PathBuf>,
-    /// Replace the file of --svg or --picture if it exists
+    /// Replace the file of --out, --svg or --picture if it exists
     #[arg(long, help_heading = COMPARISON)]
     pub(super) force: bool,
+
+    /// Run the query's GROUP BY or mapReduce on this many partitions, each with a mapper
+    #[arg(long, value_name = "N", value_parser = task_counts(), help_heading = MAP_REDUCE)]
+    partitions: Option<usize>,
+    /// The number of reducers [default: that of the partitions]
+    #[arg(long, value_name = "N", requires = "partitions", value_parser = task_counts(), help_heading = MAP_REDUCE)]
+    reducers: Option<usize>,
+    /// Let each mapper reduce its own pairs before the shuffle
+    #[arg(long, requires = "partitions", help_heading = MAP_REDUCE)]
+    combine: bool,
+    /// Let these tasks fail halfway and run again, such as map-2,reduce-1
+    #[arg(long, value_name = "TASK", value_delimiter = ',', requires = "partitions", help_heading = MAP_REDUCE)]
+    fail: Vec<String>,
 
     /// The memory for one statement's sorts, joins, groups and recursion, in MiB unless it has a unit
     /// [default: 1GiB]
@@ -163,6 +183,8 @@ enum OutputFormat {
     Text,
     Csv,
     Json,
+    Parquet,
+    Avro,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
@@ -244,6 +266,21 @@ impl Arguments {
                 "the engine memory keeps nothing in a directory; use memory-log, or leave out --dir"
             );
         }
+        let has_other_mode =
+            self.compare || self.explain || self.show_rounds || self.screen.picture.is_some();
+        if self.has_single_query() && has_other_mode
+            || self.partitions.is_some() && self.file_format().is_some()
+        {
+            bail!(
+                "--partitions and --format parquet or avro do not go with each other, or with --compare, --explain, --show-rounds or --picture"
+            );
+        }
+        if self.out.is_some() && self.file_format().is_none() {
+            bail!("--out needs --format parquet or avro");
+        }
+        if self.svg.is_some() && !self.compare && self.partitions.is_none() {
+            bail!("--svg needs --compare or --partitions");
+        }
         if self.stdin_uses() > 1 {
             bail!("standard input can be read only once");
         }
@@ -261,11 +298,32 @@ impl Arguments {
 
     pub(super) fn format(&self) -> Format {
         match self.format {
-            OutputFormat::Text => Format::Text,
+            OutputFormat::Text | OutputFormat::Parquet | OutputFormat::Avro => Format::Text,
             OutputFormat::Csv if self.raw => Format::RawCsv,
             OutputFormat::Csv => Format::Csv,
             OutputFormat::Json => Format::Json,
         }
+    }
+
+    /// Returns the format of the result, if it is a binary file.
+    pub(super) fn file_format(&self) -> Option<encoding::Format> {
+        match self.format {
+            OutputFormat::Parquet => Some(encoding::Format::Parquet),
+            OutputFormat::Avro => Some(encoding::Format::Avro),
+            _ => None,
+        }
+    }
+
+    pub(super) fn cluster(&self) -> Option<Cluster> {
+        let mut cluster = Cluster::new(self.partitions?);
+        cluster.reducers = self.reducers.unwrap_or(cluster.reducers);
+        (cluster.combines, cluster.failures) = (self.combine, self.fail.clone());
+        Some(cluster)
+    }
+
+    /// Returns whether the query is left to [`Single`](super::single::Single).
+    pub(super) fn has_single_query(&self) -> bool {
+        self.partitions.is_some() || self.file_format().is_some()
     }
 
     pub(super) fn load_options(&self) -> load::Options {
@@ -329,6 +387,10 @@ fn languages() -> impl TypedValueParser<Value = Language> {
     PossibleValuesParser::new(Language::ALL.iter().map(|language| language.name())).map(|name| {
         Language::from_name(&name.to_lowercase()).expect("the name is a possible value")
     })
+}
+
+fn task_counts() -> impl TypedValueParser<Value = usize> {
+    RangedU64ValueParser::new().range(1..=query::TASKS_MAX as u64)
 }
 
 fn models() -> impl TypedValueParser<Value = Model> {

@@ -25,7 +25,7 @@ const DIALECT_HELP: &str =
     "if the file was written for SQLite, PostgreSQL or MySQL, name the system with --dialect";
 
 /// The extensions of files that hold rows.
-const ROW_EXTENSIONS: [&str; 6] = ["csv", "tsv", "jsonl", "ndjson", "json", "ttl"];
+const ROW_EXTENSIONS: [&str; 8] = ["csv", "tsv", "jsonl", "ndjson", "json", "ttl", "rdf", "owl"];
 
 /// The extensions of files that hold statements, with the language if there is only one.
 const SCRIPT_EXTENSIONS: [(&str, Option<Language>); 9] = [
@@ -67,6 +67,8 @@ pub(super) struct Load {
     pub(super) name: String,
     pub(super) file: File,
     pub(super) size_bytes: u64,
+    /// Whether the file is RDF/XML.
+    pub(super) is_xml: bool,
     /// This is `None` for Turtle, which is checked while it is loaded.
     pub(super) survey: Option<Survey>,
 }
@@ -224,12 +226,13 @@ pub(super) fn suggest_dialect(error: &mut Diagnostic) {
 
 fn survey(argument: &Path, arguments: &Arguments, console: &Console) -> anyhow::Result<Load> {
     let (table, path) = split_name(argument);
-    let is_turtle = matches!(extension(path).as_deref(), Some("ttl" | "nt"));
+    let is_xml = matches!(extension(path).as_deref(), Some("rdf" | "owl"));
+    let has_triples = is_xml || matches!(extension(path).as_deref(), Some("ttl" | "nt"));
     let table = match table {
-        Some(table) if is_turtle && table != "triples" => {
-            bail!("Turtle is always loaded into the table `triples`; leave out `{table}=`")
+        Some(table) if has_triples && table != "triples" => {
+            bail!("RDF is always loaded into the table `triples`; leave out `{table}=`")
         }
-        None if is_turtle => "triples".to_owned(),
+        None if has_triples => "triples".to_owned(),
         Some("") => bail!("--load {} has no table name before `=`", argument.display()),
         Some(table) => table.to_owned(),
         None if path.as_os_str() == STDIN => "stdin".to_owned(),
@@ -243,13 +246,14 @@ fn survey(argument: &Path, arguments: &Arguments, console: &Console) -> anyhow::
     let bar = console.progress(&format!("checking {name}"), size_bytes);
     let source = |offset| read_at(&file, offset, &bar);
     let survey =
-        (!is_turtle).then(|| Survey::with_options(&name, &source, arguments.load_options()));
+        (!has_triples).then(|| Survey::with_options(&name, &source, arguments.load_options()));
     let survey = survey.transpose()?;
     Ok(Load {
         table,
         name,
         file,
         size_bytes,
+        is_xml,
         survey,
     })
 }

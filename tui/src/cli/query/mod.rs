@@ -14,10 +14,13 @@ mod arguments;
 mod compare;
 mod directory;
 mod encoding;
+mod export;
 mod inputs;
 mod run;
 mod screen;
+mod single;
 
+use std::cell::Cell;
 use std::io::{self, IsTerminal};
 use std::path::Path;
 
@@ -35,6 +38,7 @@ use arguments::{Arguments, is_volatile};
 use directory::Access;
 use inputs::Inputs;
 use run::{Detail, Runner};
+use single::Single;
 
 /// Runs the command with the program's standard streams.
 pub(super) fn query(matches: &ArgMatches) -> anyhow::Result<Exit> {
@@ -72,7 +76,10 @@ fn perform(arguments: &Arguments, console: &Console) -> anyhow::Result<Exit> {
     let mut inputs = Inputs::read(arguments, console)?;
     let is_terminal = io::stdin().is_terminal() && io::stdout().is_terminal();
     let opens_screen = picture.is_some()
-        || inputs.queries.is_empty() && is_terminal && console.transcript.is_none();
+        || inputs.queries.is_empty()
+            && !arguments.has_single_query()
+            && is_terminal
+            && console.transcript.is_none();
     let screen_queries = if opens_screen {
         std::mem::take(&mut inputs.queries)
     } else {
@@ -81,9 +88,16 @@ fn perform(arguments: &Arguments, console: &Console) -> anyhow::Result<Exit> {
     if inputs.setup.is_empty() && inputs.queries.is_empty() && !opens_screen {
         bail!("expected a query, --load, --file or --sample; the screen needs a terminal");
     }
+    let single = arguments
+        .has_single_query()
+        .then(|| Single::new(&inputs, arguments, console));
+    let (single, exit) = (single.transpose()?, Cell::new(Exit::Done));
     let work = |database: &mut Database<'_>| {
         let before = designs_of_tables(database);
         run(database, &inputs, arguments, console)?;
+        if let Some(single) = &single {
+            exit.set(single.run(database, arguments, console)?);
+        }
         let after = designs_of_tables(database);
         if !opens_screen && after.iter().all(|table| before.contains(table)) {
             note_unused_design(arguments, console);
@@ -110,7 +124,7 @@ fn perform(arguments: &Arguments, console: &Console) -> anyhow::Result<Exit> {
         let mut disk = simulated_disk(arguments.disk_bytes());
         work(&mut Database::open(&mut disk, arguments.options()).map_err(advised)?)?;
     }
-    Ok(Exit::Done)
+    Ok(exit.get())
 }
 
 fn run(
@@ -124,6 +138,8 @@ fn run(
         console,
         detail: if explains {
             Detail::Plans
+        } else if arguments.has_single_query() {
+            Detail::Notes
         } else {
             Detail::Results
         },

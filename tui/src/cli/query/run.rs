@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use anyhow::{Context, bail};
 use seedbed_sim::Seed;
 use seedbed_workbench::Script;
-use seedbed_workbench::load::{LoadError, load_turtle};
+use seedbed_workbench::load::{LoadError, load_rdf_xml, load_turtle};
 use seedbed_workbench::query::{Database, Language, Report, Statement};
 use seedbed_workbench::render::{self, Format, ResultWriter, counted};
 
@@ -81,10 +81,11 @@ impl Runner<'_> {
         for note in script.skipped().as_deref().into_iter().chain(caveat) {
             self.note(&format!("note: {}: {note}", script.name()));
         }
+        let omits_queries = self.arguments.has_single_query();
         script
             .statements()
             .iter()
-            .filter(|it| it.skipped().is_none())
+            .filter(move |it| it.skipped().is_none() && !(omits_queries && it.is_query()))
     }
 
     fn prints_results(self) -> bool {
@@ -117,6 +118,7 @@ impl Runner<'_> {
         let source = |offset| read_at(&load.file, offset, &bar);
         let loaded = match &load.survey {
             Some(survey) => survey.load(database, &load.table, &source),
+            None if load.is_xml => load_rdf_xml(database, &load.name, &source),
             None => load_turtle(database, &load.name, &source),
         };
         let mut loaded = match loaded {
@@ -232,7 +234,7 @@ impl Runner<'_> {
     }
 
     /// Prints the rows that `run` produces, and then its plan.
-    fn write(
+    pub(super) fn write(
         self,
         run: impl FnOnce(&mut ResultWriter<'_>) -> anyhow::Result<Report>,
     ) -> anyhow::Result<Report> {

@@ -5,7 +5,7 @@ use seedbed_encoding::avro::{Compression, Container, write_container};
 use seedbed_encoding::evolve::{Options, compare};
 use seedbed_encoding::schema::{Sources, Typed};
 use seedbed_encoding::text::notation;
-use seedbed_encoding::{Codec, Error, Format, Place, Schema, Value};
+use seedbed_encoding::{Codec, Error, Format, Place, Schema, Value, xsd};
 
 /// The schemas, which use most features of their languages. The last two are imported.
 const FILES: [(&str, &str); 7] = [
@@ -24,6 +24,11 @@ const FILES: [(&str, &str); 7] = [
 const RECORD: &str = r#"{"name": "Zoë <&\"", "count": 1337, "prices": [0.5, -1e300],
     "tags": {"a": "GREEN"}, "next": {"name": "b", "prices": []}, "photo": {"$hex": "00ff"}}"#;
 
+const ROWS: &str = r#"[{"a": "x", "b": 1, "c": true}, {"a": "x", "b": 2, "d": 0.5}, {"a": "y", "b": 3}, {"a": "x", "b": 4}]"#;
+const PICKLE: &[u8] =
+    b"\x80\x04(\x8c\x01aK\x01\x8a\x02\xff\xffG\0\0\0\0\0\0\0\0cm\nf\nI1\nB\x01\0\0\0x\x85Rl.";
+const XSD: &str = include_str!("sample.xsd");
+
 /// A decoder or a schema parser.
 pub(crate) struct Target {
     /// Valid inputs.
@@ -38,6 +43,8 @@ enum Subject {
     Container(Schema),
     /// The path of a sample, and its schema.
     Parser(&'static str, Schema),
+    /// The comparison of XML Schemas.
+    Xsd,
 }
 
 /// Returns the name of every target.
@@ -45,7 +52,12 @@ pub(crate) fn names() -> Vec<&'static str> {
     let parsers = FILES[..5].iter().map(|(path, _)| &path["sample.".len()..]);
     let parsers = parsers.map(|it| if it == "json" { "json-schema" } else { it });
     let decoders = Format::ALL.map(Format::name).into_iter();
-    decoders.chain(["container"]).chain(parsers).collect()
+    let others = Format::OTHERS.iter().map(|it| it.name()).chain(["xsd"]);
+    decoders
+        .chain(["container"])
+        .chain(parsers)
+        .chain(others)
+        .collect()
 }
 
 impl Target {
@@ -65,6 +77,16 @@ impl Target {
             let value = schemas.first().map_or(record.clone(), conformed);
             let bytes = Codec::new(format, schemas.first().map(root)).encode(&value);
             (vec![bytes.unwrap()], Subject::Decoder(format, schemas))
+        } else if let Some(&format) = Format::OTHERS.iter().find(|it| it.name() == name) {
+            let encode = |value: &Value| Codec::new(format, None).encode(value).unwrap();
+            let seeds = match format {
+                Format::Pickle => vec![PICKLE.to_vec()],
+                Format::Parquet => vec![encode(&notation::parse(ROWS).unwrap())],
+                _ => vec![encode(&record), b"[N{$i#U\x01U\x01a\x05HU\x011Cx]".to_vec()],
+            };
+            (seeds, Subject::Decoder(format, Vec::new()))
+        } else if name == "xsd" {
+            (vec![XSD.into()], Subject::Xsd)
         } else if name == "container" {
             let writer = sample("sample.avsc");
             let records = [conformed(&writer), conformed(&writer)];
@@ -95,6 +117,14 @@ impl Target {
                     check_decoder(Codec::new(*format, None), input);
                 }
                 check_decoder(Codec::new(*format, writer), input)
+            }
+            Subject::Xsd => {
+                let [old, new] = [XSD, &String::from_utf8_lossy(input)]
+                    .map(|it| Schema::parse("a.xsd", it).unwrap());
+                let report = xsd::compare(&old, &new, &Options::default());
+                report
+                    .inspect_err(|error| check_error(error, input))
+                    .is_ok()
             }
             Subject::Container(reader) => Container::open(input, Some(&mut Vec::new()))
                 .inspect_err(|error| check_error(error, input))

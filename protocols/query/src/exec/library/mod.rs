@@ -8,6 +8,7 @@ mod formats;
 pub(crate) mod lists;
 pub(crate) mod numbers;
 pub(crate) mod text;
+mod xml;
 
 use std::{fmt, ptr};
 
@@ -39,7 +40,13 @@ pub(crate) enum Returns {
 
 /// Returns the functions that a query can call by name.
 pub(crate) fn named() -> impl Iterator<Item = &'static Builtin> {
-    let lists = [numbers::NAMED, text::NAMED, dates::NAMED, formats::NAMED];
+    let lists = [
+        numbers::NAMED,
+        text::NAMED,
+        dates::NAMED,
+        formats::NAMED,
+        xml::NAMED,
+    ];
     lists.into_iter().flatten()
 }
 

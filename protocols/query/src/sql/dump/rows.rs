@@ -197,7 +197,7 @@ impl Loader<'_, '_> {
     fn add_row<T>(
         &mut self,
         items: impl ExactSizeIterator<Item = T>,
-        read: fn(&mut Self, T, (&Table, usize)) -> Result<Option<Value>>,
+        read: impl Fn(&mut Self, T, (&Table, usize)) -> Result<Option<Value>>,
     ) -> Result<()> {
         let batch = self.batch.as_ref().expect("a batch has been started");
         let (table, mut targets) = (batch.declared.clone(), batch.named.clone());

@@ -25,7 +25,7 @@ fn spliced(seeds: &[&str], random: &mut Stream) -> String {
 #[test]
 fn a_damaged_statement_runs_or_is_refused_at_a_position() {
     let count = size(300, 1_000);
-    for name in ["cypher", "datalog", "pipeline", "mapreduce"] {
+    for name in ["cypher", "datalog", "pipeline", "mapreduce", "xml-value"] {
         let (target, mut random) = (Target::new(name), Stream::named(Seed(1), name));
         let edits = (0..count).map(|_| spliced(&target.seeds, &mut random));
         let ran = edits.filter(|text| target.check(text)).count();

@@ -1,11 +1,14 @@
 //! The checks that any text must pass in each language. The fuzzer in `tests/fuzz` shares them.
 
-use seedbed_query::{Database, Error, Language, Options, Rows};
+use seedbed_query::{Database, Error, Language, Options, Rows, Value};
 use seedbed_sim::{DiskConfig, SimDisk};
+
+const XML: &str = "<?xml version='1.0'?> <a > <b /> <b id='1 &lt; 2' > é &amp; <![CDATA[ x ]]> <c > y </c> </b> <!-- z --> </a>";
 
 /// A language, its statements from the golden scripts, and the data that those scripts store.
 pub(crate) struct Target {
-    language: Language,
+    /// The language, or `None` for XML.
+    language: Option<Language>,
     pub(crate) seeds: Vec<&'static str>,
     disk: SimDisk,
 }
@@ -24,6 +27,7 @@ impl Target {
                 include_str!("../documents/refusals.txt"),
             ],
             "mapreduce" => &[include_str!("../documents/map_reduce.txt")],
+            "xml-value" => &[XML],
             _ => panic!("there is no target `{name}`"),
         };
         let lines = scripts.iter().flat_map(|script| script.lines());
@@ -40,8 +44,8 @@ impl Target {
         }
         database.settle().expect("the disk does not fail");
         drop(database);
-        seeds.retain(|it| Language::detect(it) != Language::Sql);
-        let language = Language::from_name(name).expect("a language");
+        let language = Language::from_name(name);
+        seeds.retain(|it| language.is_none() || Language::detect(it) != Language::Sql);
         Self {
             language,
             seeds,
@@ -57,7 +61,15 @@ impl Target {
             assert!(place.is_some(), "{error:?} is outside {text:?}");
         };
         Language::detect(text);
-        let Ok(statements) = self.language.parse(text).inspect_err(is_located) else {
+        let Some(language) = self.language else {
+            let mut disk = self.disk.clone();
+            let document = Value::text(text).literal();
+            let query = format!(
+                "SELECT xml_value({document}, '/a/b[2]'), xml_value({document}, '/a/b/@id')"
+            );
+            return open(&mut disk).execute(&query).is_ok();
+        };
+        let Ok(statements) = language.parse(text).inspect_err(is_located) else {
             return false;
         };
         let mut disk = self.disk.clone();

@@ -2,6 +2,7 @@
 
 mod binary;
 mod evolution;
+mod parquet;
 mod text;
 
 use super::Exercise;
@@ -16,4 +17,5 @@ pub static CATALOG: &[Exercise] = &[
     evolution::REPAIR_PROTOBUF,
     evolution::REPAIR_THRIFT,
     evolution::TWO_STEPS,
+    parquet::WRITE_RUNS,
 ];

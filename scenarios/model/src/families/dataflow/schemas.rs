@@ -92,6 +92,9 @@ fn schema_fields(pass: &mut Pass<'_>, it: &mut Schema) {
         /// Whether a field number with a new name is still the same field. Otherwise the number has
         /// been reused, and the value counts as misread.
         renames: form::flag() => it.allows_renames;
+        /// For Avro: whether an instance and each of its callers exchange their schemas once, before
+        /// the first request is served. Otherwise every version is known everywhere, at no cost.
+        handshake: form::flag() => it.has_handshake;
         /// The rule by which a registry refuses the rollout of a version. `backward`: it must read
         /// the previous version's data. `forward`: the previous version must read its data. `full`:
         /// both. `backward-transitive`: it must read the data of all earlier versions.
@@ -183,6 +186,12 @@ pub(super) fn read(table: &Table<'_>, name: &str, protocols: Protocols) -> Schem
         Some(Language::Avro) => Format::Avro,
         _ => Format::Json,
     });
+    if let Some(it) = pass
+        .given("handshake")
+        .filter(|_| schema.has_handshake && schema.format != Format::Avro)
+    {
+        it.out_of_place("only Avro needs the writer's schema");
+    }
     let root = root
         .as_ref()
         .and_then(|it| Some((it, it.text(KEY_BYTES_MAX)?)));

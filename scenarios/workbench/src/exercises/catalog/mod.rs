@@ -26,6 +26,7 @@ mod live_cube;
 mod optional_spouse;
 mod recursive_sql;
 mod reduce_twice;
+mod small_shuffle;
 mod sort_key;
 mod star_query;
 mod text_search;
@@ -55,4 +56,5 @@ pub static MODEL_CATALOG: &[Exercise] = &[
     recursive_sql::EXERCISE,
     optional_spouse::EXERCISE,
     left_africa::EXERCISE,
+    small_shuffle::EXERCISE,
 ];

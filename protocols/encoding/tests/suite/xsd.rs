@@ -1,0 +1,80 @@
+//! The comparison of XML Schemas.
+
+use seedbed_encoding::evolve::{Options, Report, Verdict};
+use seedbed_encoding::{Schema, xsd};
+
+const INT: &str = r#"<xs:element name="a" type="xs:int"/>"#;
+const EXTRA: &str = r#"<xs:element name="b" type="xs:string" minOccurs="0"/>"#;
+const ANY: &str = r#"<xs:any processContents="lax" minOccurs="0"/>"#;
+
+fn schema(items: &str) -> String {
+    format!(
+        r#"<xs:schema xmlns:xs="http://www.w3.org/2001/XMLSchema"><xs:element name="top" type="T"/>
+           <xs:complexType name="T"><xs:sequence>{items}</xs:sequence></xs:complexType></xs:schema>"#
+    )
+}
+
+fn compare(path: &str, texts: [&str; 2]) -> Report {
+    let [old, new] = texts.map(|it| Schema::parse(path, it).unwrap());
+    xsd::compare(&old, &new, &Options::default()).unwrap()
+}
+
+fn verdicts(report: &Report) -> String {
+    [report.backward, report.forward, report.rewrite]
+        .map(Verdict::name)
+        .join(" ")
+}
+
+#[test]
+fn each_change_has_its_verdicts_and_a_document_that_shows_them() {
+    let with = |extra: &str| INT.replace("/>", &format!(" {extra}/>"));
+    let recursive = r#"<xs:element name="next" type="T" minOccurs="0"/>"#;
+    #[rustfmt::skip]
+    let changes = [
+        (INT.to_owned(), INT.to_owned(), "ok ok ok", ""),
+        (INT.into(), INT.replace("int", "long"), "ok error error", "<top><a>2147483648</a></top>"),
+        (INT.into(), format!("{INT}{EXTRA}"), "ok error error", "<top><a>0</a><b>x</b></top>"),
+        (format!("{INT}{EXTRA}"), format!("{EXTRA}{INT}"), "error error error", "<b>x</b><a>0</a>"),
+        (with("maxOccurs='3'"), with("maxOccurs='2'"), "error ok ok", "<top><a>0</a><a>0</a><a>0</a></top>"),
+        (INT.into(), with("minOccurs='0'"), "ok error error", "<top></top>"),
+        (with("nillable='true'"), INT.into(), "error ok ok", "xsi:nil"),
+        (format!("{INT}{ANY}"), format!("{INT}{EXTRA}"), "error ok lossy", "<a>0</a><b><x/></b>"),
+        (format!("{INT}{recursive}"), format!("{INT}{recursive}"), "ok ok ok", ""),
+        (INT.into(), format!("{INT}{EXTRA}{ANY}"), "unknown unknown unknown", "1.0 forbids"),
+        (INT.into(), format!("<xs:choice>{INT}</xs:choice>"), "unknown unknown unknown", "xs:choice"),
+        (INT.into(), with("default='1'"), "unknown unknown unknown", "`default`"),
+        (INT.into(), INT.replace("xs:int", "Missing"), "unknown unknown unknown", "`Missing`"),
+        (with("maxOccurs='4000000000'"), with("maxOccurs='4000000001'"), "unknown unknown unknown", "so many states"),
+    ];
+    for (old, new, expected, phrase) in changes {
+        let report = compare("a.xsd", [&schema(&old), &schema(&new)]);
+        let said = String::from_iter(report.findings.iter().map(|it| &*it.explanation));
+        assert!(
+            verdicts(&report) == expected && said.contains(phrase),
+            "{old} to {new}: {report:?}"
+        );
+    }
+}
+
+#[test]
+fn the_schemas_in_wsdl_are_compared_and_its_other_changes_are_unknown() {
+    let wsdl = |items: &str, operation: &str| {
+        format!(
+            r#"<definitions xmlns="http://schemas.xmlsoap.org/wsdl/"><types>{}</types>
+               <portType name="P"><operation name="{operation}"/></portType></definitions>"#,
+            schema(items).replace("<xs:schema", "<xs:schema xmlns=''")
+        )
+    };
+    let old = wsdl(INT, "get");
+    let wider = wsdl(&INT.replace("int", "string"), "get");
+    assert_eq!(
+        verdicts(&compare("a.wsdl", [&old, &wider])),
+        "ok error error"
+    );
+    assert_eq!(
+        verdicts(&compare("a.wsdl", [&old, &wsdl(INT, "fetch")])),
+        "unknown unknown unknown"
+    );
+    let renamed = old.replace("name=\"top\"", "name=\"root\"");
+    assert_eq!(compare("a.wsdl", [&old, &renamed]).backward.name(), "error");
+}
