@@ -42,7 +42,9 @@ expect 0 rehearse --like etcd --seeds 1..2
 expect 0 draw my.toml --out diagram.png
 expect 0 picture my.toml --out screen.svg
 expect 0 predict --n 3 --r 1 --w 1 --write-latency 5ms --samples 1000
+expect 0 disks --disks 100 --years 100
 expect 0 store --dir rows --engine lsm put key value
+expect 0 b-tree latches
 expect 0 query --sample shop=100 'SELECT count(*) FROM orders'
 expect 0 encode ddia --as protobuf --format schema
 mv output person.proto

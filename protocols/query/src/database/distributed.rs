@@ -253,9 +253,8 @@ impl Runner<'_, '_> {
 
     /// Replaces the pairs of each key with one pair of partial results.
     fn combine(&self, pairs: &[Vec<Value>]) -> Result<Pairs> {
-        self.for_each_key(
-            pairs,
-            &|aggregate, key, values| match (aggregate.kind, &self.reduce) {
+        self.for_each_key(pairs, |aggregate, key, values| {
+            match (aggregate.kind, &self.reduce) {
                 _ if aggregate.is_distinct => Err(no_combiner("an aggregate with DISTINCT")),
                 (AggregateKind::Count, _) => Ok(Value::Integer(values.len() as i64)),
                 (AggregateKind::Min | AggregateKind::Max, _) => Ok(merged(aggregate.kind, values)),
@@ -273,8 +272,8 @@ impl Runner<'_, '_> {
                         .unwrap_or_default())
                 }
                 _ => Err(no_combiner("an aggregate that lists its values")),
-            },
-        )
+            }
+        })
     }
 
     fn reduce(&mut self, pairs: &[Vec<Value>], are_combined: bool) -> Result<Pairs> {
