@@ -19,7 +19,7 @@ const ATOMIC: [&str; 2] = [
     "scenarios/explain/src/search/shrink/lab.rs",
 ];
 /// The files that may each contain one of the forbidden words.
-const EXCEPTIONS: [(&str, &str); 12] = [
+const EXCEPTIONS: [(&str, &str); 11] = [
     // A panic hook hands the place of a panic to the thread that catches it.
     ("sim/search/src/panics.rs", "thread_local"),
     // Each name of a kind is allocated once.
@@ -41,8 +41,6 @@ const EXCEPTIONS: [(&str, &str); 12] = [
     ("scenarios/model/src/file/format.rs", "LazyLock"),
     // The word is in the list of JavaScript's keywords that are refused.
     ("protocols/query/src/languages/documents/parser.rs", "await"),
-    // The word is part of `COPY … FROM stdin`, whose rows follow in the script.
-    ("protocols/query/src/sql/split.rs", "stdin"),
 ];
 
 #[test]

@@ -80,8 +80,10 @@ fn evolve_compares_the_containers_from_before_and_after_a_change_to_a_table() {
     bench.put("reader.avsc", schema);
     says(
         &bench.prints(&["decode", "1.avro", "--reader-schema", "reader.avsc"]),
-        &["Oslo", "\"default\": 5"],
+        &["Oslo"],
     );
+    let container = std::fs::read(bench.path("1.avro")).unwrap();
+    says(&String::from_utf8_lossy(&container), &["\"default\":5"]);
 }
 
 #[test]

@@ -22,8 +22,9 @@ pub(super) struct Inheritance<'a> {
     links: SortedSet<usize>,
     /// The position of the choice of each parent's subtypes.
     choices: SortedMap<(usize, Role), Option<usize>>,
-    /// The branches, each with the subschema that demands its tag, and whether a mapping gives that.
-    tags: Vec<([usize; 2], bool)>,
+    /// The branches, each with the subschema that demands its tag, its name, and whether a mapping
+    /// gives the tag.
+    tags: Vec<([usize; 2], String, bool)>,
 }
 
 impl<'a> Loader<'a> {
@@ -50,8 +51,7 @@ impl<'a> Loader<'a> {
         nodes: &'a [Node],
         branches: &[usize],
     ) -> bool {
-        let references: Option<Vec<_>> = nodes.iter().map(|it| attribute(it, "$ref")).collect();
-        let Some(references) = references.filter(|_| property(owner.1).is_some()) else {
+        let Some(references) = references(nodes).filter(|_| property(owner.1).is_some()) else {
             return false;
         };
         for (reference, &branch) in references.into_iter().zip(branches) {
@@ -106,9 +106,9 @@ impl<'a> Loader<'a> {
     }
 
     /// Makes each branch demand its tag, unless it lists other values for that property. It would
-    /// then allow nothing.
+    /// then allow nothing, so its tags are only noted, and a change to them gets a warning.
     pub(super) fn demand_tags(&mut self) {
-        for ([branch, demand], is_mapped) in std::mem::take(&mut self.inheritance.tags) {
+        for ([branch, demand], schema, is_mapped) in std::mem::take(&mut self.inheritance.tags) {
             // A union has the tags of its own branches, and not its name.
             let mut choices = self.all(branch).flat_map(|it| &it.choices);
             if !is_mapped && choices.any(|it| ["oneOf", "anyOf"].contains(&it.keyword)) {
@@ -135,6 +135,10 @@ impl<'a> Loader<'a> {
                 .all(|it| tags.keys().any(|tag| it.contains_key(tag)))
             {
                 self.get_mut(branch).all.push(demand);
+            } else {
+                let tags = Vec::from_iter(tags.keys().map(String::as_str)).join(", ");
+                let text = format!("{name} = {{{tags}: {schema}}}");
+                self.get_mut(branch).limits.discriminator = Some(text);
             }
         }
     }
@@ -149,7 +153,7 @@ impl<'a> Loader<'a> {
         restrict(&mut values, tags.into_iter().map(Value::from));
         (demand.properties).insert(property.to_owned(), self.add(owner, values));
         let demand = self.add(owner, demand);
-        self.inheritance.tags.push(([branch, demand], is_mapped));
+        (self.inheritance.tags).push(([branch, demand], name.to_owned(), is_mapped));
     }
 
     /// Returns the components that extend a parent, by name. The parent counts if a tag is mapped to it.
@@ -180,14 +184,20 @@ impl<'a> Loader<'a> {
     }
 }
 
-/// Describes the `discriminator` of a parent. A choice of its subtypes elsewhere depends on it too.
+/// Describes a `discriminator` that does not tag branches beside it: that of a parent, on which a
+/// choice of its subtypes elsewhere depends too, or of a choice whose branches are not all references.
 pub(super) fn describe(node: &Node) -> Option<String> {
+    let branches = node.get("oneOf").or(node.get("anyOf"));
+    if branches.is_some_and(|it| it.array().ok().and_then(references).is_some()) {
+        return None;
+    }
     let tags = SortedSet::from_iter(mapping(node).map(|(tag, target)| format!("{tag}: {target}")));
     let tags = Vec::from_iter(tags).join(", ");
-    Some(format!(
-        "{} = {{{tags}}}",
-        property(node).filter(|_| is_parent(node))?
-    ))
+    Some(format!("{} = {{{tags}}}", property(node)?))
+}
+
+fn references(branches: &[Node]) -> Option<Vec<&str>> {
+    branches.iter().map(|it| attribute(it, "$ref")).collect()
 }
 
 fn is_parent(node: &Node) -> bool {

@@ -93,8 +93,8 @@ pub(crate) struct Limits {
     pattern: Option<Arc<Pattern>>,
     /// Only some validators enforce it, so it never makes a value invalid.
     pub(crate) format: Option<String>,
-    /// The texts of OpenAPI's `discriminator` in a parent, of its `xml`, and of a `required` that
-    /// is not a list.
+    /// The texts of OpenAPI's `discriminator` where no branch demands its tags, of its `xml`, and of
+    /// a `required` that is not a list.
     pub(crate) discriminator: Option<String>,
     pub(crate) xml: Option<String>,
     pub(crate) required_flag: Option<String>,

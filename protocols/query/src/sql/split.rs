@@ -171,7 +171,7 @@ fn has_body(statement: &str) -> bool {
 }
 
 fn is_copy(statement: &str) -> bool {
-    starts_with(statement, "COPY") && words(statement).any(|it| it.1.eq_ignore_ascii_case("stdin"))
+    starts_with(statement, "COPY") && words(statement).any(|it| it.1.eq_ignore_ascii_case("STDIN"))
 }
 
 /// Returns the lines between the one that contains `position` and the line `\.`.

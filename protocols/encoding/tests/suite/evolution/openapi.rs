@@ -650,3 +650,20 @@ fn an_operation_is_known_by_its_whole_address() {
         "{error}"
     );
 }
+
+#[test]
+fn a_changed_tag_gets_a_warning_where_no_branch_requires_it() {
+    let listed = SHOP.replace(
+        "kind: {type: string}, digits",
+        "kind: {enum: [card]}, digits",
+    );
+    let inline = SHOP.replace("{$ref: '#/components/schemas/Cash'}", "{type: string}");
+    for old in [listed, inline] {
+        let new = old.replace("mapping: {card:", "mapping: {credit:");
+        let [old, new] = [old, new].map(|it| Schema::parse("shop.yaml", &it).unwrap());
+        let report = compare(&old, &new, &Options::default()).unwrap();
+        let names_tag = |it: &str| it.contains("discriminator") && it.contains("credit");
+        let messages = Vec::from_iter(report.warnings.iter().map(|it| &*it.message));
+        assert!(messages.iter().any(|it| names_tag(it)), "{messages:?}");
+    }
+}

@@ -113,7 +113,7 @@ impl<'a> Reader<'a> {
 
     /// Returns whether the current statement is followed by rows.
     pub(super) fn is_copy(&self) -> bool {
-        self.is(0, "COPY") && (0..self.words.len()).any(|it| self.is(it, "stdin"))
+        self.is(0, "COPY") && (0..self.words.len()).any(|it| self.is(it, "STDIN"))
     }
 
     /// Returns some words of the current statement, with Seedbed's own forms of strings and names.

@@ -109,8 +109,8 @@ impl Loader<'_, '_> {
 
     fn copy(&mut self) -> Result<()> {
         let words = self.reader.translate(1..self.reader.words.len())?;
-        let (table, rest) = name(&words).expect("the statement has the word `stdin`");
-        let options = after(rest, "FROM stdin").unwrap_or_default();
+        let (table, rest) = name(&words).expect("the statement has the word `STDIN`");
+        let options = after(rest, "FROM STDIN").unwrap_or_default();
         if has(options, "CSV BINARY HEADER") {
             let help = "Put the rows in a file of their own, and use --load.";
             return Err(unsupported("this format of COPY").help(help));
