@@ -107,7 +107,7 @@ def exported_tables() -> Iterator[None]:
                 "query", "--file", "t.sql", "--format", kind, "--out", f"t.{kind}", "--force", query
             )
         assert pyarrow.parquet.read_table("t.parquet").to_pylist() == rows
-        assert duckdb.sql("FROM 't.parquet'").fetchall() == [tuple(it.values()) for it in rows]
+        assert duckdb.execute("FROM 't.parquet'").fetchall() == [tuple(it.values()) for it in rows]
         with open("t.avro", "rb") as file:
             assert list(fastavro.reader(file)) == rows
         metadata = pyarrow.parquet.read_metadata("t.parquet")
@@ -121,7 +121,7 @@ def exported_tables() -> Iterator[None]:
     query = "SELECT n, n / 1000 AS k FROM generate_series(1, 140000) AS g(n)"
     run("query", "--format", "parquet", "--out", "groups.parquet", query)
     assert pyarrow.parquet.read_metadata("groups.parquet").num_row_groups == 3
-    found = duckdb.sql("SELECT count(*), min(n) FROM 'groups.parquet' WHERE k = 65").fetchall()
+    found = duckdb.execute("SELECT count(*), min(n) FROM 'groups.parquet' WHERE k = 65").fetchall()
     assert found == [(1000, 65000)]
     yield
 
