@@ -1,6 +1,7 @@
 //! Loads RDF/XML, by passing its triples to the loader of Turtle.
 
 use oxrdfxml::RdfXmlParser;
+use quick_xml::escape::escape;
 use quick_xml::events::Event;
 use seedbed_query::{Database, Error};
 use seedbed_text::records::Framing;
@@ -27,12 +28,13 @@ pub fn load_rdf_xml(
     while lines.advance(Framing::Lines)? && text.len() <= BYTES_MAX {
         text.extend(lines.bytes());
     }
-    check(&text).map_err(|it| located(file, it.into()))?;
+    let plain = Plain::of(&text).map_err(|it| located(file, it.into()))?;
+    drop(text);
     let mut parser = RdfXmlParser::new()
         .with_base_iri("file:///")
         .expect("it is an IRI")
-        .for_slice(&text);
-    // For each triple, its end in the Turtle, and its place in the file.
+        .for_slice(&plain.text);
+    // For each triple, its end in the Turtle, and its place in the XML.
     let (mut places, mut end) = (Vec::new(), 0);
     let mut read = || {
         let line = parser
@@ -55,46 +57,89 @@ pub fn load_rdf_xml(
         let place = places
             .iter()
             .find(|it| it.0 > span.start)
-            .map_or(0, |it| it.1);
+            .map_or(0, |it| plain.origin(it.1));
         located(file, Error::new(&error.message).at(place..place).into())
     })?;
     loaded(database, report)
 }
 
-/// Refuses what the parser would accept: a file that is cut short, and the entities with which a
-/// small file could expand to a huge one.
-fn check(text: &[u8]) -> Result<(), Error> {
-    if text.len() > BYTES_MAX {
-        return Err(
-            Error::new("the file exceeds the limit of 256 MiB for RDF/XML")
-                .help("convert it to Turtle"),
-        );
-    }
-    let (mut reader, mut depth, mut has_element) = (quick_xml::Reader::from_reader(text), 0, false);
-    loop {
-        let start = reader.buffer_position() as usize;
-        match reader.read_event() {
-            Ok(Event::DocType(it)) => {
-                let declarations = String::from_utf8_lossy(&it).replace("&amp;", "");
-                let mut entities = declarations
-                    .split("<!ENTITY")
-                    .skip(1)
-                    .filter_map(|it| it.split('"').nth(1));
-                if entities.any(|it| it.len() > 200 || it.contains('&')) {
-                    let error = Error::new("an entity is not supported").at(start..start);
-                    return Err(error.expected("at most 200 bytes, without another entity"));
-                }
-            }
-            Ok(Event::Start(_)) => (depth, has_element) = (depth + 1, true),
-            Ok(Event::Empty(_)) => has_element = true,
-            Ok(Event::End(_)) => depth -= 1,
-            Ok(Event::Eof) if depth > 0 || !has_element => {
-                let end = text.trim_ascii_end().len();
-                return Err(Error::new("the XML ends too early").at(end..end));
-            }
-            // The parser reports any other mistake.
-            Ok(Event::Eof) | Err(_) => return Ok(()),
-            Ok(_) => {}
+/// A file's XML in the form that the parser reads correctly. The parser keeps only one piece of a text
+/// that a comment or CDATA divides, and does not normalize white space as XML requires.
+#[derive(Default)]
+struct Plain {
+    text: Vec<u8>,
+    /// The last byte of each piece that moved, as its offset here and its offset in the file.
+    moves: Vec<(usize, usize)>,
+}
+
+impl Plain {
+    /// Also refuses what the parser would accept: a file that is cut short, and the entities with
+    /// which a small file could expand to a huge one.
+    fn of(text: &[u8]) -> Result<Self, Error> {
+        if text.len() > BYTES_MAX {
+            let error = Error::new("the file exceeds the limit of 256 MiB for RDF/XML");
+            return Err(error.help("convert it to Turtle"));
         }
+        let text = str::from_utf8(text).map_err(|cause| {
+            let place = cause.valid_up_to();
+            let error = Error::new("this is not UTF-8 text").at(place..place);
+            error.help("save the file as UTF-8")
+        })?;
+        // The reader would skip a second byte order mark without counting it.
+        if text.starts_with('\u{feff}') {
+            return Err(Error::new("a byte order mark is repeated").at(0..0));
+        }
+        let (mut plain, mut reader) = (Self::default(), quick_xml::Reader::from_str(text));
+        let (mut depth, mut has_element) = (0, false);
+        loop {
+            let start = reader.buffer_position() as usize;
+            let event = reader.read_event().map_err(|cause| {
+                let place = reader.error_position() as usize;
+                Error::new(format!("this is not valid XML: {cause}")).at(place..place)
+            })?;
+            let end = reader.buffer_position() as usize;
+            let mut piece = text[start..end].replace("\r\n", "\n").replace('\r', "\n");
+            match event {
+                Event::DocType(_) => {
+                    let declarations = piece.replace("&amp;", "");
+                    let mut entities = declarations
+                        .split("<!ENTITY")
+                        .skip(1)
+                        .filter_map(|it| it.split('"').nth(1));
+                    if entities.any(|it| it.len() > 200 || it.contains('&')) {
+                        let error = Error::new("an entity is not supported").at(start..start);
+                        return Err(error.expected("at most 200 bytes, without another entity"));
+                    }
+                }
+                Event::Start(_) | Event::Empty(_) => {
+                    depth += usize::from(matches!(event, Event::Start(_)));
+                    has_element = true;
+                    piece = piece.replace(['\t', '\n'], " ");
+                }
+                Event::End(_) => depth -= 1,
+                Event::CData(_) => {
+                    piece = escape(&piece["<![CDATA[".len()..piece.len() - "]]>".len()]).into();
+                }
+                Event::Comment(_) | Event::PI(_) => continue,
+                Event::Eof if depth > 0 || !has_element => {
+                    let end = text.trim_ascii_end().len();
+                    return Err(Error::new("the XML ends too early").at(end..end));
+                }
+                Event::Eof => return Ok(plain),
+                Event::Text(_) | Event::Decl(_) => {}
+            }
+            plain.text.extend(piece.bytes());
+            let last = plain.text.len().saturating_sub(1);
+            if !piece.is_empty() && plain.origin(last) != end - 1 {
+                plain.moves.push((last, end - 1));
+            }
+        }
+    }
+
+    /// Returns the offset in the file of the last byte of a piece.
+    fn origin(&self, offset: usize) -> usize {
+        let before = &self.moves[..self.moves.partition_point(|it| it.0 <= offset)];
+        let (here, there) = before.last().unwrap_or(&(0, 0));
+        there + (offset - here)
     }
 }

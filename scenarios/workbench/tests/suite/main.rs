@@ -2,6 +2,7 @@
 //! linked separately.
 
 mod compare;
+mod damage;
 mod dumps;
 mod exercises;
 mod load;

@@ -1,6 +1,6 @@
-//! Turtle files.
+//! Turtle and RDF/XML files.
 
-use seedbed_workbench::load::{LoadError, Loaded, load_turtle};
+use seedbed_workbench::load::{LoadError, Loaded, load_rdf_xml, load_turtle};
 use seedbed_workbench::query::Database;
 
 use crate::{answer, with_database};
@@ -53,5 +53,46 @@ fn an_error_in_turtle_has_its_line_and_column_and_creates_no_table() {
             assert_eq!((error.line, error.column), (3, column), "{error}");
             assert_eq!(database.catalog().tables().count(), 0);
         });
+    }
+}
+
+/// Loads RDF/XML with one subject, whose start tag `rest` continues. Returns the objects, or the error.
+fn objects_in_xml(rest: &[u8]) -> String {
+    let start = "\u{feff}<r:RDF xmlns:r='http://www.w3.org/1999/02/22-rdf-syntax-ns#' xmlns:x='u:'>\r\n<r:Description";
+    let bytes = [start.as_bytes(), rest, b"</r:Description></r:RDF>"].concat();
+    let source = |offset| Ok(bytes[offset as usize..].to_vec());
+    with_database("", |it| match load_rdf_xml(it, "a.rdf", &source) {
+        Ok(_) => answer(it, "SELECT ?o { ?s ?p ?o }"),
+        Err(LoadError::File(error)) => error.to_string(),
+        Err(other) => panic!("{other:?}"),
+    })
+}
+
+#[test]
+fn text_in_rdf_xml_is_whole_and_has_normal_line_ends() {
+    for (rest, object) in [
+        ("><x:p>a &amp; <![CDATA[<&>]]>b</x:p>", r#""a & <&>b""#),
+        ("><x:p> <![CDATA[a]]> </x:p>", r#"" a ""#),
+        ("><x:p>a<!-- b -->c<?d?> </x:p>", r#""ac ""#),
+        ("><x:p>a\r\nb\rc&#13;</x:p>", "\"a\nb\nc\r\""),
+        (" x:p='a\r\n\tb&#10;'>", "\"a  b\n\""),
+    ] {
+        assert_eq!(objects_in_xml(rest.as_bytes()), object, "{rest}");
+    }
+}
+
+#[test]
+fn an_error_in_rdf_xml_has_its_line_and_column_in_the_file() {
+    let cases: [(&[u8], _); 3] = [
+        (
+            b"><!--\r\n--><x:p><![CDATA[<]]></x:p>\r\n<y:p/><!-- -->",
+            "a.rdf:4:6:",
+        ),
+        (b"><!--\r\n--><x:p></x:q>", "a.rdf:3:9:"),
+        (b"><x:p>\r\nZo\xeb</x:p>", "a.rdf:3:3:"),
+    ];
+    for (rest, place) in cases {
+        let error = objects_in_xml(rest);
+        assert!(error.starts_with(place), "{error}");
     }
 }
