@@ -114,13 +114,15 @@ impl Fleet {
         let mut log_chance = -f64::from(self.disks) * libm::log1p(odds);
         let (mut rate, mut safe) = (0.0, 0.0);
         for down in 0..self.disks {
-            let (chance, up) = (
-                libm::exp(log_chance + log_safe(down)),
-                f64::from(self.disks - down),
-            );
+            let up = f64::from(self.disks - down);
+            let hazard =
+                -up / self.lifetime_days * libm::expm1(choose(down, self.copies - 1) * per_subset);
+            // Only the first loss counts, and losses come in clusters. So discount each state by the
+            // risk that it has already led to a loss since its latest failure.
+            let age = self.repair_days / f64::from(down + 1);
+            let chance = libm::exp(log_chance + log_safe(down)) / (1.0 + hazard * age);
             safe += chance;
-            rate -= chance * up / self.lifetime_days
-                * libm::expm1(choose(down, self.copies - 1) * per_subset);
+            rate += chance * hazard;
             log_chance += libm::log(odds * up / f64::from(down + 1));
         }
         if safe > 0.0 {
