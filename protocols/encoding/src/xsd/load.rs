@@ -321,7 +321,7 @@ impl<'a, 'x> Loader<'a, 'x> {
             return Err(format!("a sequence of more than {PARTICLES_MAX} items"));
         } else if is_ambiguous(&particles, target(node)) {
             return Err(
-                "a sequence in which two items can match one element, which XML Schema 1.0 forbids"
+                "a sequence in which two items can match one element, which validators refuse"
                     .into(),
             );
         }

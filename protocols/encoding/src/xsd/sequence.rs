@@ -101,11 +101,13 @@ pub(super) fn shortest<'a>(particles: &'a [Particle], namespace: &str) -> Option
     rest(particles, (0, 0), &names(particles.iter(), namespace))
 }
 
-/// Returns whether two particles can compete for one child, which makes a schema invalid.
+/// Returns whether two particles can compete for one child, which makes a schema invalid. A fixed
+/// count above one settles the matter in the standard, but libxml2 refuses such a schema too.
 pub(super) fn is_ambiguous(particles: &[Particle], namespace: &str) -> bool {
     let names = names(particles.iter(), namespace);
     particles.iter().enumerate().any(|(at, first)| {
-        let rivals = successors(particles, (at + 1, 0)).filter(|_| first.max != Some(first.min));
+        let rivals =
+            successors(particles, (at + 1, 0)).filter(|_| (first.min, first.max) != (1, Some(1)));
         rivals.into_iter().any(|it| {
             first
                 .term
