@@ -73,7 +73,16 @@ pub(super) struct Wildcard {
     pub(super) is_lax: bool,
 }
 
-/// A construct that is not supported, as a noun phrase.
+/// The terms of a writer that are known to pass a reader's lax validation.
+#[derive(Clone, Copy)]
+pub(super) enum LaxSafety {
+    Nothing,
+    /// Declared elements that hold only text.
+    SimpleElements,
+    Everything,
+}
+
+/// A value, or a noun phrase for the construct that is not supported.
 type Plain<T> = Result<T, String>;
 
 struct Loader<'a, 'x> {
@@ -143,27 +152,22 @@ impl Declarations {
         &self.contents[element.content]
     }
 
-    /// Returns whether lax validation accepts what a writer's term allows, given that their global
-    /// elements are compatible. It could reject an element that only the reader takes for a global one.
-    pub(super) fn validates_alike(&self, writer: &Self, term: &Term) -> bool {
+    /// Returns the terms of a writer whose elements pass this reader's lax validation, given that
+    /// their global elements are compatible. An element may fail if only the reader treats it as global.
+    pub(super) fn lax_safety(&self, writer: &Self) -> LaxSafety {
         let is_local = |it: &&Element| writer.globals.get(&it.name) != Some(&it.id);
+        let mut locals = writer.elements.iter().filter(is_local);
+        if locals.any(|it| self.globals.contains_key(&it.name)) {
+            return LaxSafety::Nothing;
+        }
         let skips = |it: &Particle| matches!(&it.term, Term::Any(any) if !any.is_lax);
-        let has_skipping = writer
-            .contents
-            .iter()
-            .any(|it| matches!(it, Content::Sequence(all) if all.iter().any(skips)));
-        let is_declared = matches!(term, Term::Element(it) if matches!(writer.content(writer.element(it)), Content::Simple(_)));
-        !writer
-            .elements
-            .iter()
-            .filter(is_local)
-            .any(|it| self.globals.contains_key(&it.name))
-            && (is_declared
-                || !has_skipping
-                    && self
-                        .globals
-                        .keys()
-                        .all(|it| writer.globals.contains_key(it)))
+        let has_skip = |it: &Content| matches!(it, Content::Sequence(all) if all.iter().any(skips));
+        let is_new = |it: &Name| !writer.globals.contains_key(it);
+        if writer.contents.iter().any(has_skip) || self.globals.keys().any(is_new) {
+            LaxSafety::SimpleElements
+        } else {
+            LaxSafety::Everything
+        }
     }
 }
 

@@ -13,7 +13,7 @@ use std::collections::VecDeque;
 
 use seedbed_ordered::SortedSet;
 
-use self::load::{Content, Declarations, Element, Name, Particle, Term};
+use self::load::{Content, Declarations, Element, LaxSafety, Name, Particle, Term};
 use self::sequence::Step;
 use crate::codec::Format;
 use crate::error::{Error, Result};
@@ -34,8 +34,7 @@ struct Walk<'a> {
     reader: &'a Declarations,
     direction: Direction,
     drops_unknown: bool,
-    /// Whether all global elements are compared.
-    is_whole: bool,
+    lax_safety: LaxSafety,
     waiting: VecDeque<Pair<'a>>,
     seen: SortedSet<[usize; 2]>,
     steps: usize,
@@ -74,7 +73,11 @@ pub fn compare(old: &Schema, new: &Schema, options: &Options) -> Result<Report> 
             reader,
             direction,
             drops_unknown: direction == Direction::Rewrite && unknown_fields == UnknownFields::Drop,
-            is_whole: options.root.is_none(),
+            // Lax validation may use any global element, so all of them must be compared.
+            lax_safety: match options.root {
+                None => reader.lax_safety(writer),
+                Some(_) => LaxSafety::Nothing,
+            },
             waiting: VecDeque::new(),
             seen: SortedSet::new(),
             steps: STEPS_MAX,
@@ -274,9 +277,7 @@ impl<'a> Walk<'a> {
                     self.reject(pair, "wildcard-narrowed", &reason, document);
                 }
                 (written, Term::Any(wildcard)) => {
-                    if wildcard.is_lax
-                        && !(self.is_whole && self.reader.validates_alike(self.writer, written))
-                    {
+                    if wildcard.is_lax && !self.passes_lax_validation(written) {
                         self.doubt(pair, "the lax validation of elements that xs:any accepts");
                     } else if self.drops_unknown && matches!(written, Term::Element(_)) {
                         let reason = format!(
@@ -292,6 +293,19 @@ impl<'a> Walk<'a> {
                     }
                 }
             }
+        }
+    }
+
+    fn passes_lax_validation(&self, written: &Term) -> bool {
+        match (self.lax_safety, written) {
+            (LaxSafety::Everything, _) => true,
+            (LaxSafety::SimpleElements, Term::Element(it)) => {
+                matches!(
+                    self.writer.content(self.writer.element(it)),
+                    Content::Simple(_)
+                )
+            }
+            _ => false,
         }
     }
 

@@ -58,6 +58,25 @@ fn each_change_has_its_verdicts_and_a_document_that_shows_them() {
 }
 
 #[test]
+fn lax_validation_is_unknown_if_a_global_element_could_reject_what_the_writer_allows() {
+    let global = |name: &str| format!(r#"<xs:element name="{name}" type="xs:int"/></xs:schema>"#);
+    let nested = r#"<xs:element name="b" type="T" minOccurs="0"/>"#;
+    for (written, added, backward) in [
+        (ANY, None, "ok"),
+        (ANY, Some("c"), "unknown"),
+        (EXTRA, Some("c"), "ok"),
+        (EXTRA, Some("b"), "unknown"),
+        (nested, None, "ok"),
+        (nested, Some("c"), "unknown"),
+    ] {
+        let end = added.map_or("</xs:schema>".to_owned(), global);
+        let new = schema(ANY).replace("</xs:schema>", &end);
+        let report = compare("a.xsd", [&schema(written), &new]);
+        assert_eq!(report.backward.name(), backward, "{written} {added:?}");
+    }
+}
+
+#[test]
 fn the_schemas_in_wsdl_are_compared_and_its_other_changes_are_unknown() {
     let wsdl = |items: &str, operation: &str| {
         format!(
