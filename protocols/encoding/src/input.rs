@@ -251,6 +251,20 @@ impl<'a, 'n> Input<'a, 'n> {
     }
 }
 
+/// Converts at most eight bytes to an integer. The most significant byte comes first.
+pub(crate) fn unsigned<'a>(bytes: impl IntoIterator<Item = &'a u8>) -> u64 {
+    bytes
+        .into_iter()
+        .fold(0, |all, &it| all << 8 | u64::from(it))
+}
+
+/// Converts at most 16 bytes of two's complement to an integer. The most significant byte comes first.
+pub(crate) fn signed<'a>(bytes: impl IntoIterator<Item = &'a u8>) -> i128 {
+    let mut bytes = bytes.into_iter();
+    let first = bytes.next().map_or(0, |it| it.cast_signed().into());
+    bytes.fold(first, |all, &it| all << 8 | i128::from(it))
+}
+
 /// Creates the error for nesting beyond [`DEPTH_MAX`].
 pub(crate) fn too_deep() -> Error {
     Error::new("the nesting is too deep").expected(format!("at most {DEPTH_MAX} levels"))

@@ -251,6 +251,5 @@ fn read_extension(length: u64, input: &mut Input<'_, '_>) -> Result<Value> {
 }
 
 fn read_unsigned(size: u64, what: &str, input: &mut Input<'_, '_>) -> Result<u64> {
-    let bytes = input.take(size, what)?.iter();
-    Ok(bytes.fold(0, |number, &byte| number << 8 | u64::from(byte)))
+    Ok(crate::input::unsigned(input.take(size, what)?))
 }

@@ -4,7 +4,7 @@
 //! lists the instructions and runs none of them, so it does not know what object they would build.
 
 use crate::error::Result;
-use crate::input::{Input, Role};
+use crate::input::{Input, Role, signed, unsigned};
 use crate::value::Value;
 
 /// The form of an instruction's argument.
@@ -29,7 +29,7 @@ enum Argument {
 
 use Argument::{Bytes, Float, Line, Long, Name, Nothing, Signed, Text, Unsigned};
 
-/// The effects that run code all begin with this.
+/// The prefix of every description of an instruction that runs code.
 const RUNS: &str = "RUNS CODE";
 
 const INTEGER: &str = "push an integer";
@@ -119,27 +119,22 @@ fn read_argument(input: &mut Input<'_, '_>, form: Argument) -> Result<Option<Val
         Nothing => return Ok(None),
         Line => Value::String(line(input)?),
         Name => Value::String(format!("{} {}", line(input)?, line(input)?)),
-        Unsigned(size) => Value::Int(unsigned(input, size)?.into()),
+        Unsigned(size) => Value::Int(read_unsigned(input, size)?.into()),
         Signed => Value::Int(i32::from_le_bytes(input.array("an integer")?).into()),
         Float => Value::Float(f64::from_be_bytes(input.array("a float")?)),
         Text(size) | Bytes(size) | Long(size) => {
-            let length = unsigned(input, size)?;
+            let length = read_unsigned(input, size)?;
             match (form, input.take(length, "an argument")?) {
                 (Text(_), bytes) => crate::tagged::text_or_bytes(bytes),
-                (Long(_), []) => Value::Int(0),
-                (Long(_), [low @ .., high]) if low.len() < 16 => {
-                    Value::Int(low.iter().rfold(high.cast_signed().into(), |all, &it| {
-                        all << 8 | i128::from(it)
-                    }))
-                }
+                (Long(_), bytes) if bytes.len() <= 16 => Value::Int(signed(bytes.iter().rev())),
                 (_, bytes) => Value::Bytes(bytes.to_vec()),
             }
         }
     }))
 }
 
-fn unsigned(input: &mut Input<'_, '_>, size: u64) -> Result<u64> {
-    Ok((input.take(size, "a number")?.iter()).rfold(0, |all, &it| all << 8 | u64::from(it)))
+fn read_unsigned(input: &mut Input<'_, '_>, size: u64) -> Result<u64> {
+    Ok(unsigned(input.take(size, "a number")?.iter().rev()))
 }
 
 fn line(input: &mut Input<'_, '_>) -> Result<String> {

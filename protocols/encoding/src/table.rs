@@ -25,7 +25,7 @@ pub struct Column {
     pub kind: Kind,
     /// Whether it may hold null.
     pub is_nullable: bool,
-    /// The value of rows that are older than the column, or null.
+    /// The default value, which readers use for rows that were written without this column.
     pub default: Value,
 }
 
@@ -83,9 +83,11 @@ impl Column {
             }
             _ => false,
         };
-        let error = || Error::new(format!("{value} does not fit the type of its column"));
-        fits.then_some(())
-            .ok_or_else(|| error().inside(&*self.name))
+        if !fits {
+            let error = Error::new(format!("{value} does not fit the type of its column"));
+            return Err(error.inside(&*self.name));
+        }
+        Ok(())
     }
 
     /// Returns the field of an Avro record. A union's default must belong to its first branch.

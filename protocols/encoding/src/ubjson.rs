@@ -5,7 +5,7 @@
 //! type before that, its values have no letters. An array of `U` stands for a binary string.
 
 use crate::error::{Error, Result};
-use crate::input::{Input, Role};
+use crate::input::{Input, Role, signed};
 use crate::text::members;
 use crate::value::Value;
 
@@ -102,12 +102,7 @@ fn read_integer(input: &mut Input<'_, '_>, letter: u8) -> Result<i128> {
             (input.error(format!("the byte 0x{letter:02x} is not valid here"))).expected("a type"),
         );
     };
-    let bytes = input.take(size as u64, "an integer")?;
-    Ok(
-        (bytes[1..].iter()).fold(bytes[0].cast_signed().into(), |all, &it| {
-            all << 8 | i128::from(it)
-        }),
-    )
+    Ok(signed(input.take(size as u64, "an integer")?))
 }
 
 fn read_length(input: &mut Input<'_, '_>, name: &str) -> Result<u64> {

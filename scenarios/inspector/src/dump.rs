@@ -29,7 +29,7 @@ pub struct Dump {
     pub schema_text: Option<String>,
     pub(crate) schema_name: Option<String>,
     pub(crate) format: Format,
-    /// What the bytes are, if they are more than a value in the format.
+    /// A name that replaces the format's in the title, such as `gRPC`.
     pub(crate) subject: Option<&'static str>,
     /// The meanings of the bytes, which may cover only their beginning.
     pub(crate) annotations: Annotations,

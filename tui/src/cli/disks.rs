@@ -110,13 +110,14 @@ pub(super) fn disks(matches: &ArgMatches, console: &Console) -> anyhow::Result<E
     console.print(&match options.format {
         Format::Text => text(&fleet, &independent, correlated.as_ref(), console.width),
         Format::Json => {
+            let predicted = fleet.chance_of_loss();
             let simulation = |it: &Simulation| {
                 json!({
                     "failures_per_day": it.failures_per_day, "chance_of_loss": it.chance_of_loss(),
-                    "interval": it.interval(), "years": it.years, "confirms_formula": it.confirms(fleet.chance_of_loss()),
+                    "interval": it.interval(), "years": it.years, "confirms_formula": it.confirms(predicted),
                 })
             };
-            let formula = json!({"failures_per_day": fleet.failures_per_day(), "chance_of_loss": fleet.chance_of_loss()});
+            let formula = json!({"failures_per_day": fleet.failures_per_day(), "chance_of_loss": predicted});
             let all = json!({
                 "schema": 1, "copysets": fleet.copysets().round(), "formula": formula,
                 "independent": simulation(&independent), "correlated": correlated.as_ref().map(simulation),

@@ -1,8 +1,8 @@
-//! A column's type, and the reading of its plain values.
+//! Interprets a column's type, and reads its plain-encoded values.
 
-use super::read::{number, symbol, unsupported};
+use super::read::{number, preview, symbol, unsupported};
 use crate::error::{Error, Result};
-use crate::input::{Input, Role};
+use crate::input::{Input, Role, signed, unsigned};
 use crate::value::Value;
 
 pub(super) struct Column {
@@ -14,7 +14,7 @@ pub(super) struct Column {
     meaning: Meaning,
 }
 
-/// What the numbers or bytes of a column stand for.
+/// The logical type of a column's numbers or bytes.
 #[derive(Clone, Copy, PartialEq)]
 enum Meaning {
     Plain,
@@ -25,7 +25,7 @@ enum Meaning {
     Date,
     /// A time whose seconds have this many digits after the point.
     Time(usize),
-    /// As `Time`, with a date, and whether it is in UTC.
+    /// A timestamp with this many digits after the point. The flag is set if it is in UTC.
     Timestamp(usize, bool),
 }
 
@@ -113,7 +113,7 @@ impl Column {
         format!("column {}: {}{meaning}{nulls}", self.name, self.physical)
     }
 
-    /// Reads `count` values that follow each other.
+    /// Reads `count` consecutive values.
     pub(super) fn read_plain(&self, input: &mut Input<'_, '_>, count: usize) -> Result<Vec<Value>> {
         let mut values = Vec::new();
         if self.physical == "BOOLEAN" {
@@ -129,11 +129,9 @@ impl Column {
             values.push(self.value(bytes).map_err(|it| input.error(&it.message))?);
         }
         input.note(Role::Data, || {
-            let first = Vec::from_iter(values.iter().take(9).map(Value::to_string));
             format!(
-                "{count} values in full: {}{}",
-                first.join(", "),
-                if count > 9 { ", …" } else { "" }
+                "{count} values in full: {}",
+                preview(&values, Value::to_string)
             )
         });
         Ok(values)
@@ -142,15 +140,6 @@ impl Column {
     /// Converts the bytes of one value.
     pub(super) fn value(&self, bytes: &[u8]) -> Result<Value> {
         let is_decimal = matches!(self.meaning, Meaning::Decimal(_));
-        let integer = |big_endian: &mut dyn Iterator<Item = &u8>| {
-            let first = big_endian.next().copied().unwrap_or(0);
-            let first = if self.meaning == Meaning::Unsigned {
-                first.into()
-            } else {
-                i128::from(first.cast_signed())
-            };
-            big_endian.fold(first, |all, &it| all << 8 | i128::from(it))
-        };
         let number = match (&*self.physical, bytes.len()) {
             (_, length) if self.size.is_some_and(|it| it != length as u64) => {
                 return Err(Error::new("a value has the wrong size"));
@@ -166,8 +155,11 @@ impl Column {
                     Input::new(bytes, None).array("")?,
                 )));
             }
-            ("INT32" | "INT64", _) => integer(&mut bytes.iter().rev()),
-            (_, ..=16) if is_decimal => integer(&mut bytes.iter()),
+            ("INT32" | "INT64", _) if self.meaning == Meaning::Unsigned => {
+                unsigned(bytes.iter().rev()).into()
+            }
+            ("INT32" | "INT64", _) => signed(bytes.iter().rev()),
+            (_, ..=16) if is_decimal => signed(bytes),
             _ if is_decimal => return Err(Error::new("a decimal has more than 16 bytes")),
             (_, length) if self.meaning == Meaning::Text => {
                 return Ok(Input::new(bytes, None).text(length as u64)?.into());

@@ -3,15 +3,15 @@
 //! ```text
 //! file         = "PAR1", row groups, footer, the footer's length, "PAR1"
 //! row group    = a column chunk for each column
-//! column chunk = perhaps a dictionary page, data pages
-//! page         = header, values (perhaps compressed)
+//! column chunk = optional dictionary page, data pages
+//! page         = header, values (optionally compressed)
 //! ```
 //!
 //! The footer and the headers are structs in Thrift's compact protocol. The footer has the place and
 //! the statistics of each chunk, so a reader can skip the columns and row groups that it does not need.
 //!
-//! Nested columns, the delta encodings, encryption and every codec but
-//! Snappy are refused. Page indexes and Bloom filters are skipped.
+//! Nested columns, the delta encodings, encryption and every codec but Snappy are refused. Page
+//! indexes and Bloom filters are skipped.
 
 mod column;
 mod page;

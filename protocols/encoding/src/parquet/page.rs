@@ -13,7 +13,7 @@ use crate::schema::Schema;
 use crate::thrift;
 use crate::value::Value;
 
-/// The memory that the rows may take. A run repeats a value for free, so the input is no bound.
+/// The memory limit for the rows. Run-length encoding lets a small file expand to any size.
 const MEMORY_BYTES_MAX: usize = 512 << 20;
 
 pub(super) struct Reader {
@@ -32,7 +32,7 @@ impl Reader {
         }
     }
 
-    /// Reads a page, which may have at most `missing` values. A dictionary is kept, and gives none.
+    /// Reads a page, which may have at most `missing` values. A dictionary page is stored instead.
     pub(super) fn page(
         &mut self,
         column: &Column,
@@ -106,7 +106,7 @@ impl Reader {
         })
     }
 
-    /// Calls `read` on the rest of a page. A compressed page gets one annotation.
+    /// Decompresses the rest of a page and passes it to `read`. Compressed data gets a single annotation.
     fn inflated(
         &mut self,
         codec: &str,

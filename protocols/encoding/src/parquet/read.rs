@@ -25,7 +25,7 @@ pub(crate) fn read(input: &mut Input<'_, '_>) -> Result<File> {
     let file = input.delimited(start as u64 - 4, "the row groups", |it| {
         groups(&mut reader, &footer, it)
     });
-    // A mistake without a place of its own is in a value from the footer.
+    // An error without a position comes from a value in the footer.
     let file = file.map_err(|it| {
         if it.place == crate::Place::Value {
             it.at(span.clone())
@@ -176,6 +176,17 @@ pub(super) fn skip(input: &mut Input<'_, '_>, length: usize) -> Result<()> {
         "not needed for the rows, such as an index or padding".into()
     });
     Ok(())
+}
+
+/// Lists the first few items, for an annotation.
+pub(super) fn preview<T>(items: &[T], describe: impl Fn(&T) -> String) -> String {
+    let first = Vec::from_iter(items.iter().take(9).map(describe));
+    let more = if items.len() > first.len() {
+        ", …"
+    } else {
+        ""
+    };
+    first.join(", ") + more
 }
 
 fn list<'a>(parent: &'a Value, name: &str) -> &'a [Value] {

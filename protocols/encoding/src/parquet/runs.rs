@@ -7,8 +7,9 @@
 
 use seedbed_codec::varint;
 
+use super::read::preview;
 use crate::error::Result;
-use crate::input::{Input, Role};
+use crate::input::{Input, Role, unsigned};
 
 /// Appends values that have at most `width` bits.
 pub(super) fn write(mut values: &[u32], width: usize, out: &mut Vec<u8>) {
@@ -71,21 +72,16 @@ pub(super) fn read(
             };
             values.extend((0..length.saturating_mul(8).min(missing) as usize).map(value));
             input.note(Role::Data, || {
-                let first = Vec::from_iter(values[start..].iter().take(9).map(|it| describe(*it)));
-                let more = if values.len() - start > 9 {
-                    ", …"
-                } else {
-                    ""
-                };
+                let packed = &values[start..];
                 format!(
-                    "{} values packed into bits: {}{more}",
-                    values.len() - start,
-                    first.join(", ")
+                    "{} values packed into bits: {}",
+                    packed.len(),
+                    preview(packed, |it| describe(*it))
                 )
             });
         } else if length <= missing {
             let bytes = input.take(width.div_ceil(8) as u64, "the value of a run")?;
-            let value = bytes.iter().rfold(0, |all, &it| all << 8 | u32::from(it));
+            let value = unsigned(bytes.iter().rev()) as u32;
             if u64::from(value) >> width != 0 {
                 return Err(input.error(format!("the value {value} has more than {width} bits")));
             }

@@ -253,7 +253,7 @@ fn int(number: usize) -> Value {
     Value::Int(number as i128)
 }
 
-/// Returns a struct whose only field is empty, as a choice without details is written.
+/// Returns a Thrift union whose selected field is an empty struct.
 fn only(name: &str) -> Value {
     Value::record([(name, Value::record::<&str>([]))])
 }

@@ -57,7 +57,7 @@ pub enum Language {
     Avro,
     /// `.json`, `.yaml` and `.yml` files, including OpenAPI documents.
     JsonSchema,
-    /// `.xsd` and `.wsdl` files. Their schema has only its files, for [`xsd::compare`](crate::xsd::compare).
+    /// `.xsd` and `.wsdl` files. These are not parsed until [`xsd::compare`](crate::xsd::compare) runs.
     XmlSchema,
 }
 

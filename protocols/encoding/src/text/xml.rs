@@ -70,7 +70,7 @@ fn write_field(name: &str, value: &Value, out: &mut String) -> Result<()> {
     })
 }
 
-fn write_text(text: &str, out: &mut String) -> Result<()> {
+pub(crate) fn write_text(text: &str, out: &mut String) -> Result<()> {
     for character in text.chars() {
         match character {
             '<' => *out += "&lt;",

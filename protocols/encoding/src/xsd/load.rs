@@ -13,7 +13,7 @@ use crate::text::xml;
 const XS: &str = "http://www.w3.org/2001/XMLSchema";
 const WSDL: &str = "http://schemas.xmlsoap.org/wsdl/";
 
-/// The number of particles in a sequence.
+/// The maximum number of particles in a sequence.
 const PARTICLES_MAX: usize = 1_000;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -47,7 +47,7 @@ pub(super) struct Element {
 pub(super) enum Content {
     Simple(Simple),
     Sequence(Vec<Particle>),
-    /// Something else, as a noun phrase.
+    /// A noun phrase that names an unsupported construct.
     Unsupported(String),
 }
 
@@ -102,7 +102,7 @@ pub(super) fn load(schema: &Schema) -> Result<Declarations> {
     }
     let mut documents = Vec::new();
     for file in &schema.files {
-        // This also bounds the nesting.
+        // The decoder limits the nesting depth, which protects the recursion below.
         xml::decode(&mut Input::new(file.text.as_bytes(), None)).map_err(|it| it.in_file(file))?;
         documents.push(
             Document::parse(&file.text).map_err(|it| Error::new(it.to_string()).in_file(file))?,
@@ -201,7 +201,7 @@ impl Term {
 }
 
 impl<'a, 'x> Loader<'a, 'x> {
-    /// Notes the global declarations below a node, and the rest of a WSDL document.
+    /// Records the global declarations below a node, and the outline of a WSDL document.
     fn gather(&mut self, file: usize, node: Node<'a, 'x>) -> Result<()> {
         if node.has_tag_name((XS, "schema")) {
             for child in children(node) {
@@ -421,7 +421,7 @@ fn children<'a, 'x>(node: Node<'a, 'x>) -> impl Iterator<Item = Node<'a, 'x>> {
         .filter(|it| it.is_element() && !it.has_tag_name((XS, "annotation")))
 }
 
-/// Fails at an attribute that is not listed. Those of other namespaces have no effect.
+/// Fails if the node has an attribute that is not listed. Attributes in other namespaces are ignored.
 fn allow(node: Node<'_, '_>, names: &[&str]) -> Plain<()> {
     let mut own = node
         .attributes()

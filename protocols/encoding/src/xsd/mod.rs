@@ -19,6 +19,7 @@ use crate::codec::Format;
 use crate::error::{Error, Result};
 use crate::evolve::{Direction, Finding, Options, Report, Root, UnknownFields, Verdict};
 use crate::schema::{Location, Schema};
+use crate::text::xml;
 
 /// The number of steps that the comparison of sequences may take in one direction.
 const STEPS_MAX: usize = 5_000_000;
@@ -51,7 +52,7 @@ struct Pair<'a> {
     namespace: &'a str,
 }
 
-/// Compares two XML Schemas, like [`compare`](crate::evolve::compare) does other schemas.
+/// Compares two XML Schemas. [`evolve::compare`](crate::evolve::compare) handles the other languages.
 pub fn compare(old: &Schema, new: &Schema, options: &Options) -> Result<Report> {
     if options.are_servers_first || options.are_readers_strict {
         return Err(Error::new(
@@ -149,7 +150,8 @@ impl<'a> Walk<'a> {
                 document,
             );
             let finding = self.findings.last_mut().expect("it was just added");
-            return finding.new = Location::default();
+            finding.new = Location::default();
+            return;
         }
         self.waiting.push_back(pair);
         while let Some(pair) = self.waiting.pop_front() {
@@ -257,16 +259,11 @@ impl<'a> Walk<'a> {
                 (Term::Any(_), Term::Element(read)) => {
                     // The writer's wildcard lets it put anything into this element.
                     let (start, end) = tags(&meeting.step.name, &name.namespace);
-                    let is_text = matches!(
-                        self.reader.content(self.reader.element(read)),
-                        Content::Simple(_)
-                    );
+                    let content = self.reader.content(self.reader.element(read));
+                    let is_text = matches!(content, Content::Simple(_));
                     let inside = if is_text { "<x/>" } else { "x" };
                     let is_free = self.writer.global(&meeting.step.name).is_none()
-                        && !matches!(
-                            self.reader.content(self.reader.element(read)),
-                            Content::Unsupported(_)
-                        );
+                        && !matches!(content, Content::Unsupported(_));
                     let parts = before.zip(after).filter(|_| is_free);
                     let document = parts.map(|(before, after)| {
                         format!("{open}>{before}{start}>{inside}{end}{after}{close}")
@@ -331,12 +328,14 @@ impl<'a> Walk<'a> {
                 (_, Some(global)) => self.smallest(global, outer, depth)?,
                 (_, None) => format!("{}/>", tags(&step.name, outer).0),
             };
-            (text.len() < DOCUMENT_BYTES_MAX).then_some(())?;
+            if text.len() >= DOCUMENT_BYTES_MAX {
+                return None;
+            }
         }
         Some(text)
     }
 
-    /// Reports that the reader rejects `element`. Without a whole document, that is not proved.
+    /// Reports that the reader rejects `element`. The verdict is unknown unless a whole document shows it.
     fn reject(
         &mut self,
         pair: &Pair<'_>,
@@ -402,9 +401,9 @@ fn locations(pair: &Pair<'_>) -> [Location; 2] {
 }
 
 fn escaped(text: &str) -> String {
-    text.replace('&', "&amp;")
-        .replace('<', "&lt;")
-        .replace('>', "&gt;")
+    let mut out = String::new();
+    xml::write_text(text, &mut out).expect("the text came from an XML document");
+    out
 }
 
 fn not_compared(what: &str) -> String {

@@ -1,7 +1,7 @@
 //! Decides whether one sequence accepts every list of children that another allows.
 //!
 //! A sequence is an automaton whose state is a particle and the number of its occurrences so far.
-//! It is deterministic, because XML Schema forbids that two particles compete for a child. A
+//! It is deterministic, because XML Schema does not let two particles match one child. A
 //! breadth-first search runs both automata on the children that the writer allows.
 
 use seedbed_ordered::SortedSet;
@@ -21,7 +21,7 @@ pub(super) struct Step<'a> {
     pub(super) name: Name,
 }
 
-/// A child that both accept, within a list that the writer allows.
+/// A child that both sequences accept, within a list that the writer allows.
 pub(super) struct Meeting<'a> {
     pub(super) before: Vec<Step<'a>>,
     pub(super) step: Step<'a>,
@@ -96,28 +96,23 @@ pub(super) fn compare<'a>(
     Some(outcome)
 }
 
-/// Returns the shortest list of children that a sequence allows, unless it is very long.
+/// Returns the shortest list of children that a sequence allows, or `None` if it is too long.
 pub(super) fn shortest<'a>(particles: &'a [Particle], namespace: &str) -> Option<Vec<Step<'a>>> {
     rest(particles, (0, 0), &names(particles.iter(), namespace))
 }
 
-/// Returns whether two particles can compete for one child, which makes a schema invalid. A fixed
-/// count above one settles the matter in the standard, but libxml2 refuses such a schema too.
+/// Returns whether two particles can compete for one child, which makes a schema invalid. The
+/// standard allows this after a fixed count above one, but libxml2 rejects that too.
 pub(super) fn is_ambiguous(particles: &[Particle], namespace: &str) -> bool {
     let names = names(particles.iter(), namespace);
     particles.iter().enumerate().any(|(at, first)| {
-        let rivals =
-            successors(particles, (at + 1, 0)).filter(|_| (first.min, first.max) != (1, Some(1)));
-        rivals.into_iter().any(|it| {
-            first
-                .term
-                .names(&names)
-                .any(|name| particles[it.0].term.matches(name))
-        })
+        let mut rivals = successors(particles, (at + 1, 0)).map(|it| &particles[it.0].term);
+        (first.min, first.max) != (1, Some(1))
+            && rivals.any(|it| first.term.names(&names).any(|name| it.matches(name)))
     })
 }
 
-/// Lists a new name for each namespace that the particles tell apart, and then the declared names.
+/// Lists the names to try: an undeclared one in each relevant namespace, and then the declared ones.
 fn names<'a>(particles: impl Iterator<Item = &'a Particle> + Clone, namespace: &str) -> Vec<Name> {
     let declared = SortedSet::from_iter(particles.clone().filter_map(|it| it.term.name()));
     let targets = particles.filter_map(|it| match &it.term {
@@ -168,7 +163,7 @@ fn can_end(particles: &[Particle], state: State) -> bool {
     missing(particles, state).next().is_none()
 }
 
-/// Returns the fewest children that complete a sequence, unless they are very many.
+/// Returns the shortest list of children that completes a sequence, or `None` if it exceeds 10,000.
 fn rest<'a>(particles: &'a [Particle], state: State, names: &[Name]) -> Option<Vec<Step<'a>>> {
     let mut steps = Vec::new();
     for (particle, count) in missing(particles, state) {

@@ -1,9 +1,9 @@
 //! Simple types: strings and integers with their restrictions, and the other built-in types by name.
 
-/// The texts that an element may hold.
+/// A simple type, which defines the text that an element may contain.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Simple {
-    /// A string with a range of lengths, and perhaps only these values.
+    /// A string with a range of lengths and an optional enumeration of values.
     Text([u64; 2], Option<Vec<String>>),
     /// An integer in a range. The ends of `i128` stand for no limit.
     Integer([i128; 2]),
@@ -101,7 +101,7 @@ impl Simple {
         Ok(self)
     }
 
-    /// Returns a text that only this type allows, `None` if there is none, or what prevents a proof.
+    /// Returns a value that this type allows and the reader rejects. Fails if that cannot be decided.
     pub(super) fn outside(&self, reader: &Self) -> Result<Option<String>, String> {
         let is_within = match (self, reader) {
             (_, Self::Text([0, u64::MAX], None))

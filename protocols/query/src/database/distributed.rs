@@ -38,7 +38,7 @@ pub struct Cluster {
     pub failures: Vec<String>,
 }
 
-/// What a job did.
+/// The result and the statistics of a job.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Job {
@@ -64,7 +64,7 @@ pub struct Task {
     pub input: u64,
     /// The number of pairs that a mapper emits, or of groups that a reducer returns.
     pub output: u64,
-    /// The keys that a mapper emits or a reducer receives, each with its number of pairs, largest first.
+    /// The keys that a mapper emits or a reducer receives, with their counts, most frequent first.
     pub keys: Vec<(Vec<Value>, u64)>,
     /// For each failed attempt, the size of the output that was thrown away.
     pub discarded: Vec<u64>,
@@ -386,7 +386,7 @@ fn first_grouping<'p>(plan: &'p mut Plan, reduce: &mut Option<Custom>) -> Result
     }
 }
 
-/// Returns the scan whose rows can be split, because the plan treats each of them alone.
+/// Returns the scan whose rows can be split, because the plan processes each row independently.
 fn first_table(plan: &mut Plan) -> Result<&mut Plan> {
     match plan {
         Plan::Scan(_) | Plan::Values { .. } => Ok(plan),

@@ -7,8 +7,8 @@ use crate::value::{DAY, Moment, parse_time};
 use crate::{Error, Result, Statement, Type, Value};
 
 impl Database<'_> {
-    /// Returns the columns of a query's result, without running it. One that comes straight from a
-    /// table has its definition. A type that only the values can show is [`Type::Any`].
+    /// Returns the columns of a query's result, without running it. A column that comes straight
+    /// from a table keeps its definition. The type is [`Type::Any`] if it depends on the values.
     ///
     /// # Errors
     /// Fails if the statement is invalid, or is not a plain query.
@@ -43,7 +43,7 @@ impl Database<'_> {
     }
 }
 
-/// Returns the column of a table whose values an output has.
+/// Returns the table column that an output copies unchanged, if there is one.
 fn source(plan: &Plan, variable: Variable) -> Option<&Column> {
     match plan {
         Plan::Scan(scan) => scan

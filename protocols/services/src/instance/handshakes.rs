@@ -16,7 +16,7 @@ const PATIENCE: Span = Span::from_millis(500);
 pub(super) struct Handshakes {
     /// Each caller whose schema is known, with its version.
     known: SortedSet<(NodeId, Version)>,
-    /// For each other caller, the time of giving up, and its requests.
+    /// The deadline and the waiting requests of each caller whose handshake is in progress.
     waiting: SortedMap<NodeId, (LocalInstant, Vec<Request>)>,
 }
 
@@ -57,7 +57,7 @@ impl Handshakes {
         None
     }
 
-    /// Notes a caller's schema, and returns the requests that waited.
+    /// Records a caller's schema version, and returns the requests that were waiting for it.
     pub(super) fn learn(&mut self, caller: NodeId, version: Version) -> Vec<Request> {
         self.known.insert((caller, version));
         self.waiting

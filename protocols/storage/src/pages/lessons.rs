@@ -54,14 +54,14 @@ struct Memory<const LINKED: bool> {
     /// The pages, from number 1 on.
     pages: Vec<PageRef>,
     root: Root,
-    has_whole_keys: bool,
+    abbreviates: bool,
     reads: Vec<PageNo>,
     writes: Vec<PageNo>,
 }
 
 /// Runs a lookup during a split, in every order of their page accesses.
 pub fn reader_during_split(disk: &mut dyn Disk) -> Result<Vec<Interleaving>, EngineError> {
-    let mut before = Memory::<false>::new(false);
+    let mut before = Memory::<false>::new(true);
     // Four of these rows fill a leaf.
     let value = [0; 950];
     for key in &ROWS[..8] {
@@ -100,7 +100,7 @@ pub fn reader_during_split(disk: &mut dyn Disk) -> Result<Vec<Interleaving>, Eng
                     order.steps.push((true, written.0, tree.keys(written)));
                 }
             }
-            // The reader holds a latch on the root or the leaf throughout. So does the writer on the root.
+            // The reader always holds a latch on the root or the leaf. The writer holds one on the root.
             let is_root_free = first == 0 || first == after.writes.len();
             order.is_possible_with_latches =
                 is_root_free && !after.writes[first..second].contains(&no);
@@ -118,9 +118,9 @@ pub fn shape(
     has_links: bool,
 ) -> Result<Shape, EngineError> {
     if has_links {
-        Memory::<true>::new(!abbreviates).measure(disk, keys)
+        Memory::<true>::new(abbreviates).measure(disk, keys)
     } else {
-        Memory::<false>::new(!abbreviates).measure(disk, keys)
+        Memory::<false>::new(abbreviates).measure(disk, keys)
     }
 }
 
@@ -129,7 +129,7 @@ fn index(no: PageNo) -> usize {
 }
 
 impl<const LINKED: bool> Memory<LINKED> {
-    fn new(has_whole_keys: bool) -> Self {
+    fn new(abbreviates: bool) -> Self {
         let (pages, root) = (
             vec![Page::new(Kind::Leaf, 0).into()],
             Root {
@@ -140,7 +140,7 @@ impl<const LINKED: bool> Memory<LINKED> {
         Self {
             pages,
             root,
-            has_whole_keys,
+            abbreviates,
             ..Self::default()
         }
     }
@@ -215,7 +215,7 @@ impl<const LINKED: bool> ReadPages for Memory<LINKED> {
 
 impl<const LINKED: bool> WritePages for Memory<LINKED> {
     fn abbreviates(&self) -> bool {
-        !self.has_whole_keys
+        self.abbreviates
     }
 
     fn root(&self) -> Root {

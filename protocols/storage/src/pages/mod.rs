@@ -177,7 +177,7 @@ pub(super) trait ReadPages {
 
 /// Write access to a tree's pages. If any change in a batch fails, the whole batch is rolled back.
 pub(super) trait WritePages: ReadPages {
-    /// Returns whether separators are abbreviated. Only a [lesson](lessons) does without that.
+    /// Returns whether separators are abbreviated. Only a [lesson](lessons) turns this off.
     fn abbreviates(&self) -> bool {
         true
     }

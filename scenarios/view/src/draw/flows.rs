@@ -11,7 +11,7 @@ use super::picture::{MARGIN, WIDE};
 pub struct Party {
     /// The lines of text.
     pub lines: Vec<String>,
-    /// Something that went wrong.
+    /// A description of a failure.
     pub warning: Option<String>,
 }
 

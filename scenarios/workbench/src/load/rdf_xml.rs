@@ -10,7 +10,7 @@ use super::reader::File;
 use super::turtle::{loaded, located};
 use super::{LoadError, Loaded, Source};
 
-/// The size of a file, which is held in memory.
+/// The maximum size of a file. The whole file is held in memory.
 const BYTES_MAX: usize = 256 << 20;
 
 /// Loads the triples of a file. `name` stands for it in error messages.
@@ -73,8 +73,8 @@ struct Plain {
 }
 
 impl Plain {
-    /// Also refuses what the parser would accept: a file that is cut short, and the entities with
-    /// which a small file could expand to a huge one.
+    /// Normalizes a file. Unlike the parser, this rejects a truncated file, and entities that could
+    /// expand a small file to a huge one.
     fn of(text: &[u8]) -> Result<Self, Error> {
         if text.len() > BYTES_MAX {
             let error = Error::new("the file exceeds the limit of 256 MiB for RDF/XML");
@@ -136,7 +136,7 @@ impl Plain {
         }
     }
 
-    /// Returns the offset in the file of the last byte of a piece.
+    /// Converts the offset of a piece's last byte in the normalized text to its offset in the file.
     fn origin(&self, offset: usize) -> usize {
         let before = &self.moves[..self.moves.partition_point(|it| it.0 <= offset)];
         let (here, there) = before.last().unwrap_or(&(0, 0));

@@ -56,7 +56,7 @@ fn an_error_in_turtle_has_its_line_and_column_and_creates_no_table() {
     }
 }
 
-/// Loads RDF/XML with one subject, whose start tag `rest` continues. Returns the objects, or the error.
+/// Appends `rest` to an unfinished start tag and loads the document. Returns the objects, or the error.
 fn objects_in_xml(rest: &[u8]) -> String {
     let start = "\u{feff}<r:RDF xmlns:r='http://www.w3.org/1999/02/22-rdf-syntax-ns#' xmlns:x='u:'>\r\n<r:Description";
     let bytes = [start.as_bytes(), rest, b"</r:Description></r:RDF>"].concat();

@@ -30,7 +30,7 @@ pub(super) struct Store {
     folder: PathBuf,
     /// The commit that supplies the files inside its repository.
     commit: Option<Commit>,
-    /// The texts of the files in descriptor sets and containers.
+    /// The schema files that were extracted from descriptor sets and Avro containers.
     unpacked: RefCell<SortedMap<String, String>>,
     /// The files that git ignores. A search skips them, and a commit takes them from the disk.
     ignored: Option<Rc<Ignored>>,

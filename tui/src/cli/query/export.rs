@@ -69,7 +69,7 @@ pub(super) fn export(
     Ok(bytes.map_err(|it| Mistake::new(&it).about(&format!("can't write {}", format.title())))?)
 }
 
-/// Returns a column's type in a file. Its values decide what the query does not declare.
+/// Returns a column's type in a file. If the query declares none, it is inferred from the values.
 fn kind(column: &catalog::Column, values: &[&Value]) -> Kind {
     let all = |test: fn(&Value) -> bool| {
         values.iter().any(|it| test(it)) && values.iter().all(|it| it.is_null() || test(it))

@@ -1,4 +1,4 @@
-//! The options that treat one query in their own way: `--partitions`, and the formats of files.
+//! Runs the single query of `--partitions`, `--format parquet` or `--format avro`.
 
 use std::io::{self, IsTerminal};
 

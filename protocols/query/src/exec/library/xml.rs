@@ -1,4 +1,4 @@
-//! The function `xml_value`, which follows a small part of XPath.
+//! The function `xml_value`, which implements a small subset of XPath.
 
 use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
@@ -22,7 +22,7 @@ pub(super) static NAMED: &[Builtin] = &[Builtin::new("xml_value", [2, 2], Type::
 type Parsed<T> = Result<T, Box<dyn std::error::Error>>;
 
 struct Path<'a> {
-    /// Each name as the document writes it, and its position among the siblings of that name.
+    /// Each step's element name, including any prefix, and its optional position among siblings of that name.
     steps: Vec<(&'a str, Option<usize>)>,
     attribute: Option<&'a str>,
 }
