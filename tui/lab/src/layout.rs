@@ -411,6 +411,15 @@ pub fn inside(frame: Rect) -> Rect {
     frame.inner(Margin::new(1, 1))
 }
 
+/// Returns the area for a panel's contents. A lesson's picture has a title, but no frame.
+pub(crate) fn content(lab: &Lab, frame: Rect) -> Rect {
+    if lab.lesson.is_shown {
+        split_top(frame, 1).1
+    } else {
+        inside(frame)
+    }
+}
+
 /// Shrinks an area by one column on each side.
 pub fn padded(area: Rect) -> Rect {
     area.inner(Margin::new(1, 0))

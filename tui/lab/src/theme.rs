@@ -9,6 +9,7 @@ use std::str::FromStr;
 
 use ratatui::style::{Color, Modifier, Style};
 use ratatui::text::{Line, Span};
+use seedbed_scenarios::view::marks::Sign;
 use seedbed_scenarios::view::{NodeState, OperationState};
 
 /// A colour scheme.
@@ -45,6 +46,59 @@ pub enum Tint {
     /// One of several categories, such as kinds of messages. The colours repeat after four.
     Category(u8),
 }
+
+/// A colour in a figure. A value's hue is `None` if it stands for the absence of a value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Ink {
+    /// The colour of a role.
+    Tint(Tint),
+    /// Text and lines in the colour of a value.
+    Value(Option<u8>),
+    /// Text on a band or in a box that has the colour of a value.
+    OnBand(Option<u8>),
+    /// A glyph in the colour of a value, on the band of another.
+    Mixed { glyph: Option<u8>, band: Option<u8> },
+    /// A glyph in the colour of a role, on the band of a value.
+    TintOnBand(Tint, Option<u8>),
+    /// The pattern that fills a band. It has the band's own colour, so it shows only without colours.
+    Fill(Option<u8>),
+}
+
+impl From<Tint> for Ink {
+    fn from(tint: Tint) -> Self {
+        Self::Tint(tint)
+    }
+}
+
+impl From<Sign> for Tint {
+    fn from(sign: Sign) -> Self {
+        match sign {
+            Sign::Routine => Self::Dim,
+            Sign::Protection => Self::Good,
+            Sign::Trouble => Self::Doubtful,
+            Sign::Harm => Self::Bad,
+        }
+    }
+}
+
+/// The two shades of a value's colour, as indexes into the 256-colour palette.
+#[derive(Clone, Copy)]
+struct Shades {
+    line: u8,
+    band: u8,
+}
+
+const fn shades(line: u8, band: u8) -> Shades {
+    Shades { line, band }
+}
+
+/// The colours of values: blue, orange, purple, teal, pink and olive. Red and green are for marks.
+#[rustfmt::skip]
+const DARK_VALUES: [Shades; 6] =
+    [shades(111, 24), shades(215, 94), shades(183, 54), shades(80, 23), shades(218, 89), shades(186, 58)];
+#[rustfmt::skip]
+const LIGHT_VALUES: [Shades; 6] =
+    [shades(26, 153), shades(130, 223), shades(91, 183), shades(23, 158), shades(125, 218), shades(58, 187)];
 
 impl Theme {
     /// All themes.
@@ -95,6 +149,31 @@ impl Theme {
             Self::Dark => style.fg(Color::Indexed(dark)),
             Self::Light => style.fg(Color::Indexed(light)),
             Self::Mono => style,
+        }
+    }
+
+    /// Returns the style for an ink.
+    pub(crate) fn ink(self, ink: Ink) -> Style {
+        let shades = |hue: Option<u8>| match (self, hue.map(usize::from)) {
+            (Self::Light, Some(hue)) => LIGHT_VALUES[hue % LIGHT_VALUES.len()],
+            (Self::Light, None) => shades(240, 254),
+            (_, Some(hue)) => DARK_VALUES[hue % DARK_VALUES.len()],
+            (_, None) => shades(248, 236),
+        };
+        let line = |hue| Color::Indexed(shades(hue).line);
+        let band = |hue| Color::Indexed(shades(hue).band);
+        let plain = self.style(Tint::Plain);
+        match ink {
+            Ink::Tint(tint) => self.style(tint),
+            Ink::TintOnBand(tint, _) if self == Self::Mono => self.style(tint),
+            Ink::Fill(_) if self == Self::Mono => self.style(Tint::Dim),
+            _ if self == Self::Mono => plain,
+            Ink::Value(hue) => plain.fg(line(hue)),
+            Ink::OnBand(None) => plain.fg(line(None)).bg(band(None)),
+            Ink::OnBand(hue) => self.style(Tint::Strong).not_bold().bg(band(hue)),
+            Ink::Mixed { glyph, band: hue } => plain.fg(line(glyph)).bg(band(hue)),
+            Ink::TintOnBand(tint, hue) => self.style(tint).bg(band(hue)),
+            Ink::Fill(hue) => plain.fg(band(hue)).bg(band(hue)),
         }
     }
 }

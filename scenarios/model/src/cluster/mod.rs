@@ -43,7 +43,7 @@ pub use self::hosted::node_specs;
 pub(crate) use self::hosted::{DecodeResult, ListAccesses};
 pub use self::journal::Journal;
 pub use self::journal::JournalEntry;
-use self::recorder::{Recorder, RunContext};
+use self::recorder::{Recorder, RunContext, StoryScope};
 pub use self::repair::RepairAction;
 pub use self::repair::RepairNote;
 pub use self::requests::Answer;
@@ -54,6 +54,7 @@ pub use self::step_log::Details;
 pub use self::step_log::StepLog;
 use crate::file::model::Scenario;
 use crate::view::ProtocolSection;
+use crate::view::values::ValuesView;
 
 /// The facts about a replica that a session reads after each of the replica's events.
 #[derive(Default)]
@@ -165,6 +166,8 @@ pub trait Cluster: Send + Sync {
     fn record(&mut self, run: RunContext<'_>, nodes: &[NodeId]) -> Vec<(&'static str, String)>;
     /// Returns the recorder's sections, with `key` as the selected key.
     fn recorded_sections(&self, run: RunContext<'_>, key: &str) -> Vec<ProtocolSection>;
+    /// See [`Recorder::values`].
+    fn recorded_values(&self, run: RunContext<'_>, story: &StoryScope<'_>) -> Option<ValuesView>;
     /// Returns the recorder's warnings.
     fn recorded_warnings(&self, run: RunContext<'_>) -> Vec<String>;
     /// Returns the recorder's labels for pictures.

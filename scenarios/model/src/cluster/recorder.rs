@@ -4,6 +4,8 @@
 //! step's messages and notes with their contents, keeps what its sections need, and is copied with
 //! every checkpoint. It changes nothing, so it does not affect digests.
 
+use std::sync::Arc;
+
 use seedbed_sim::{DropReason, EventId, Instant, NodeId, NodeState, Process, World};
 use seedbed_view::draw::scene::Annotations;
 
@@ -12,7 +14,8 @@ use crate::checkers::Verdict;
 use crate::checkers::isolation::IsolationAnomaly;
 use crate::file::model::{Component, Scenario};
 use crate::history::History;
-use crate::view::{ColumnStyle, ProtocolSection, TableColumn};
+use crate::view::values::ValuesView;
+use crate::view::{ColumnStyle, IncidentView, ProtocolSection, TableColumn};
 
 /// An observer that builds a protocol family's `ProtocolSection`s from the events of a run. This is
 /// not a stable interface.
@@ -27,6 +30,12 @@ pub trait Recorder<P: Process>: Send + Sync {
 
     /// Returns the current sections, most important first. `key` is the selected key.
     fn sections(&self, state: &RunState<'_, P>, key: &str) -> Vec<ProtocolSection>;
+
+    /// Returns the values picture of a finished run, for a family whose operations are not plain
+    /// reads and writes of replicas. By default, the session replays the run and reads the replicas.
+    fn values(&self, _: &RunState<'_, P>, _: &StoryScope<'_>) -> Option<ValuesView> {
+        None
+    }
 
     /// Returns warnings about the parts of the scenario that a finished run has not used.
     fn warnings(&self, _: &RunState<'_, P>) -> Vec<String> {
@@ -50,6 +59,15 @@ pub trait Recorder<P: Process>: Send + Sync {
 
     /// Returns a copy of the recorder.
     fn fork(&self) -> Box<dyn Recorder<P>>;
+}
+
+/// The part of a finished run that its values picture is about.
+#[derive(Clone, Copy)]
+pub struct StoryScope<'a> {
+    /// The keys that a lesson asks for. If there are none, the incidents and the script decide.
+    pub keys: &'a [String],
+    /// What went wrong, in order.
+    pub incidents: &'a [Arc<IncidentView>],
 }
 
 /// The contents of a message. All text is safe to print. This is not a stable interface.

@@ -18,7 +18,7 @@ use seedbed_view::draw::scene::Annotations;
 
 use super::hosted::{Hosted, disk_times, node_specs};
 use super::monitors::Monitors;
-use super::recorder::{Contents, Observed, Recorder, RunContext, RunState, Step};
+use super::recorder::{Contents, Observed, Recorder, RunContext, RunState, Step, StoryScope};
 use super::requests::Requests;
 use super::step_log::{NoteText, StepLog};
 use super::{
@@ -27,6 +27,7 @@ use super::{
 };
 use crate::file::model::Scenario;
 use crate::view::ProtocolSection;
+use crate::view::values::ValuesView;
 
 #[derive(Clone)]
 struct WorldCluster<P: Hosted> {
@@ -400,6 +401,14 @@ impl<P: Hosted> Cluster for WorldCluster<P> {
         recording.events.clear();
         self.recording = Some(recording);
         highlights
+    }
+
+    fn recorded_values(&self, run: RunContext<'_>, story: &StoryScope<'_>) -> Option<ValuesView> {
+        let mut first = None;
+        self.each_recorder(run, &mut |recorder, state| {
+            first = first.take().or_else(|| recorder.values(state, story));
+        });
+        first
     }
 
     fn annotations(&self, run: RunContext<'_>) -> Option<Annotations> {

@@ -23,6 +23,8 @@ pub enum MainPicture {
     Protocol,
     /// The nodes and their links, with the value that each replica holds.
     Cluster,
+    /// The value that each replica holds over time, with the writes and reads.
+    Values,
 }
 
 /// A moment at which a walk through a run's story stops.
@@ -54,6 +56,7 @@ impl MainPicture {
         ("logs", Self::Logs),
         ("protocol", Self::Protocol),
         ("cluster", Self::Cluster),
+        ("values", Self::Values),
     ];
 
     /// Returns the title of the section that is this picture, if every family uses the same one.

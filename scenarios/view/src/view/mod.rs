@@ -8,10 +8,14 @@ mod columns;
 mod comparison;
 mod diagram;
 pub(crate) mod distribution;
+#[doc(hidden)]
+pub mod drawings;
 mod graph;
 mod incidents;
 mod leaders;
 mod lesson;
+#[doc(hidden)]
+pub mod marks;
 mod protocol_section;
 mod section;
 mod series;
@@ -22,6 +26,8 @@ mod sweep;
 mod table;
 mod table_layout;
 pub mod ticks;
+#[doc(hidden)]
+pub mod values;
 
 use std::sync::Arc;
 

@@ -7,6 +7,7 @@
 
 use seedbed_sim::{EventId, Instant, NodeId};
 
+use super::drawings::Drawing;
 use super::{
     ColumnStyle, DistributionView, GraphView, SectionView, SeriesView, StorageView, TableCell,
     TableColumn, TableRow, TableView, Tone,
@@ -31,6 +32,9 @@ pub struct ProtocolSection {
     pub is_history: bool,
     /// Whether reports include the section.
     pub is_reported: bool,
+    /// The picture that a lesson shows instead of the contents.
+    #[doc(hidden)]
+    pub drawing: Option<Drawing>,
 }
 
 /// The contents of a section.
@@ -106,6 +110,7 @@ impl ProtocolSection {
             notes: Vec::new(),
             is_history: false,
             is_reported: false,
+            drawing: None,
         }
     }
 

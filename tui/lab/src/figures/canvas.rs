@@ -3,10 +3,11 @@
 use ratatui::buffer::{Buffer, Cell};
 use ratatui::layout::Rect;
 use ratatui::style::Color;
+use seedbed_scenarios::view::marks::Mark;
 
 use super::Hit;
 use crate::text;
-use crate::theme::{Theme, Tint};
+use crate::theme::{Ink, Theme, Tint};
 
 /// A cell position relative to the top left corner of the canvas. It may lie outside the canvas.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -127,17 +128,51 @@ impl<'a> Canvas<'a> {
     }
 
     /// Draws a glyph that lines and labels may cover.
-    pub(super) fn rule(&mut self, at: Point, glyph: &str, tint: Tint) {
-        self.put(at, glyph, tint, Content::Rule);
+    pub(super) fn rule(&mut self, at: Point, glyph: &str, ink: impl Into<Ink>) {
+        self.put(at, glyph, ink.into(), Content::Rule);
     }
 
     /// Draws a glyph that lines and labels avoid.
-    pub(super) fn glyph(&mut self, at: Point, glyph: &str, tint: Tint) {
-        self.put(at, glyph, tint, Content::Text);
+    pub(super) fn glyph(&mut self, at: Point, glyph: &str, ink: impl Into<Ink>) {
+        self.put(at, glyph, ink.into(), Content::Text);
     }
 
     /// Writes text, clipped at the right edge, and returns its width.
-    pub(super) fn text(&mut self, at: Point, text: &str, tint: Tint) -> i32 {
+    pub(super) fn text(&mut self, at: Point, text: &str, ink: impl Into<Ink>) -> i32 {
+        self.write(at, text, ink.into())
+    }
+
+    /// Writes a mark's sign and words, and returns their width.
+    pub(super) fn mark(&mut self, at: Point, mark: &Mark) -> i32 {
+        self.text(at, &mark.to_string(), Tint::from(mark.sign))
+    }
+
+    /// Paints `columns` cells of a row in the colour of a value. Without colours, adjacent values
+    /// have different patterns.
+    pub(super) fn band(&mut self, at: Point, columns: i32, hue: Option<u8>) {
+        let pattern = hue.map_or("·", |hue| ["═", "━", "┅"][usize::from(hue % 3)]);
+        for x in 0..columns {
+            self.rule(at.offset(x, 0), pattern, Ink::Fill(hue));
+        }
+    }
+
+    /// Draws a frame with rounded corners, given its top left and bottom right cells.
+    pub(super) fn frame(&mut self, first: Point, last: Point, ink: Ink) {
+        for x in first.x + 1..last.x {
+            self.rule(point(x, first.y), "─", ink);
+            self.rule(point(x, last.y), "─", ink);
+        }
+        for y in first.y + 1..last.y {
+            self.rule(point(first.x, y), "│", ink);
+            self.rule(point(last.x, y), "│", ink);
+        }
+        self.rule(first, "╭", ink);
+        self.rule(point(last.x, first.y), "╮", ink);
+        self.rule(point(first.x, last.y), "╰", ink);
+        self.rule(last, "╯", ink);
+    }
+
+    fn write(&mut self, at: Point, text: &str, ink: Ink) -> i32 {
         let Some(index) = self.index(at) else {
             return 0;
         };
@@ -145,7 +180,7 @@ impl<'a> Canvas<'a> {
         let (x, y) = self.on_screen(at);
         let (end, _) =
             self.buffer
-                .set_stringn(x, y, text::fit(text, room), room, self.theme.style(tint));
+                .set_stringn(x, y, text::fit(text, room), room, self.theme.ink(ink));
         self.contents[index..][..usize::from(end - x)].fill(Content::Text);
         i32::from(end - x)
     }
@@ -181,7 +216,7 @@ impl<'a> Canvas<'a> {
         self.put(
             at,
             glyph.encode_utf8(&mut [0; 4]),
-            pen.tint,
+            pen.tint.into(),
             Content::Dots(bits),
         );
         self.hit(at, 1, pen.hit);
@@ -227,10 +262,10 @@ impl<'a> Canvas<'a> {
         (covered <= covered_max).then_some(at)
     }
 
-    fn put(&mut self, at: Point, glyph: &str, tint: Tint, content: Content) {
+    fn put(&mut self, at: Point, glyph: &str, ink: Ink, content: Content) {
         if let Some(index) = self.index(at) {
             self.contents[index] = content;
-            let style = self.theme.style(tint);
+            let style = self.theme.ink(ink);
             self.cell(at).set_symbol(glyph).set_style(style);
         }
     }

@@ -11,6 +11,7 @@
 mod canvas;
 pub mod cluster;
 pub mod diagram;
+pub(crate) mod drawings;
 mod symbols;
 #[cfg(test)]
 mod tests;

@@ -127,7 +127,7 @@ impl Lab {
     /// Returns the panel with the main picture.
     pub(crate) fn main_panel(&self) -> PanelId {
         match self.picture() {
-            MainPicture::Messages => PanelId::Diagram,
+            MainPicture::Messages | MainPicture::Values => PanelId::Diagram,
             MainPicture::Cluster => PanelId::Cluster,
             MainPicture::Lag if self.has_followers() => PanelId::Lag,
             MainPicture::Storage => PanelId::Storage,

@@ -80,7 +80,7 @@ impl Query {
     /// Builds a query for the data that fits on the screen.
     pub fn of(model: &Model, lab: &Lab) -> Self {
         let layout = layout::lab(model, lab);
-        let inside = |panel| layout.find(panel).map(layout::inside);
+        let inside = |panel| Some(layout::content(lab, layout.find(panel)?));
         let rows = |panel| RowsQuery {
             cursor: lab.list(panel).cursor,
             room: inside(panel).map_or(0, |area| usize::from(area.height.saturating_sub(1))),

@@ -34,6 +34,7 @@ use crate::canvas::Canvas;
 use crate::layout;
 use crate::model::{Lab, Model};
 use crate::text::{self, Pattern};
+use crate::theme::Tint;
 
 /// The identifier of a panel. The variants are in the same order as [`CATALOG`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -143,7 +144,12 @@ pub fn draw(id: PanelId, model: &Model, lab: &Lab, frame: Rect, canvas: &mut Can
             title = format!("{title} · {part}");
         }
     }
-    let area = canvas.frame(frame, &title, lab.focus == id && !lab.lesson.is_shown);
+    if lab.lesson.is_shown {
+        canvas.text(frame, 0, &title, Tint::Dim);
+    } else {
+        canvas.frame(frame, &title, lab.focus == id);
+    }
+    let area = layout::content(lab, frame);
     let width = (text::width(&name) as u16 + 2).min(frame.width);
     canvas.on_row(Rect { width, ..frame }, 0, id.action().into());
     if !area.is_empty() {

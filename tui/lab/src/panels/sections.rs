@@ -17,9 +17,10 @@ use super::boxes::{self, Label};
 use super::components;
 use super::{Panel, PanelId, scroll};
 use crate::canvas::Canvas;
+use crate::figures::drawings;
 use crate::model::{Lab, List, Model};
-use crate::text;
 use crate::theme::Tint;
+use crate::{layout, text};
 
 pub(super) const PANEL: Panel = Panel {
     id: PanelId::Sections,
@@ -135,6 +136,11 @@ fn draw(model: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
         };
         return canvas.text(area, 0, words, Tint::Dim);
     };
+    if let Some(drawing) = section.drawing.as_ref().filter(|_| lab.lesson.is_shown) {
+        return drawings::draw(canvas.theme, drawing, area, canvas.buffer);
+    }
+    // A lesson has no frame for the notes, so they get its last line.
+    let area = layout::split_top(area, area.height.saturating_sub(lab.lesson.is_shown.into())).0;
     let is_chart = is_measurement(section) || matches!(section.kind, SectionKind::Chart(_));
     if !is_chart && !lab.zoomed && *lab.list(PanelId::Sections) == List::default() {
         return draw_cut(model, lab, section, area, canvas);

@@ -23,7 +23,7 @@ pub(super) fn shift(model: &mut Model, by: isize) -> Reaction {
         model.catalog.selected = moved(model.catalog.selected, by, model.catalog.shown().len());
         return NOTHING;
     };
-    let area = layout::inside(layout.find(lab.focus).unwrap_or_default());
+    let area = layout::content(lab, layout.find(lab.focus).unwrap_or_default());
     let line = moved(selected_line(lab), by, panels::line_count(model, lab, area));
     select_line(self::lab(model)?, line);
     NOTHING

@@ -4,8 +4,11 @@ use seedbed_protocols::layers::{Layered, Message, Note, Upper};
 use seedbed_sim::{EventId, NodeId};
 use seedbed_view::draw::scene::Annotations;
 
-use crate::cluster::recorder::{Contents, Observed, Processes, Recorder, RunState, Step};
+use crate::cluster::recorder::{
+    Contents, Observed, Processes, Recorder, RunState, Step, StoryScope,
+};
 use crate::view::ProtocolSection;
+use crate::view::values::ValuesView;
 
 type State<'a, P> = RunState<'a, Layered<P>>;
 
@@ -108,6 +111,10 @@ impl<P: Upper, R: Recorder<P> + Clone + 'static> Recorder<Layered<P>> for UpperR
 
     fn warnings(&self, state: &State<'_, P>) -> Vec<String> {
         with_upper(state, |it| self.0.warnings(it))
+    }
+
+    fn values(&self, state: &State<'_, P>, story: &StoryScope<'_>) -> Option<ValuesView> {
+        with_upper(state, |upper| self.0.values(upper, story))
     }
 
     fn annotations(&self, state: &State<'_, P>) -> Option<Annotations> {

@@ -1,0 +1,219 @@
+//! The values picture: which replica, cache or row holds which value, and when.
+//!
+//! ```text
+//!                 writes "milk"                 reads nothing               a request, on an actor
+//!   user          ●━✓                           ●━✗ stale read              its mark
+//!                 │                             │                           lines
+//!   leader      ▏ ▼ "milk" ═════════════════════════════════════════════    a band
+//!                  ╰─ on its way for 122 ms ────│────────────╮              a slow line
+//!   follower-1  ▏ nothing ······················◉············▼ "milk" ══    a change
+//! ```
+//!
+//! A view holds a whole story, and says only what happened and in which order. The lab chooses the
+//! rows and columns once, and reveals each item when the run reaches its event.
+
+use seedbed_sim::{EventId, Instant, NodeId};
+
+use super::marks::Mark;
+
+/// The story of a few keys. Items refer to lanes by index, and may be in any order.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ValuesView {
+    /// What the bands show, such as the name of the key.
+    pub title: String,
+    /// The bands from top to bottom, and the actors. The lab puts each actor above or below them.
+    pub lanes: Vec<Lane>,
+    /// The values of the bands. A band's first change is its value at the start of the story.
+    pub changes: Vec<Change>,
+    /// What the actors asked for.
+    pub requests: Vec<Request>,
+    /// The writes, reads and messages between lanes.
+    pub lines: Vec<Line>,
+    /// The roles, faults, locks and snapshots that are written along the lanes.
+    pub periods: Vec<Period>,
+    /// What happened at one point of a lane.
+    pub remarks: Vec<Remark>,
+    /// The bands that end the run with different values, although they should agree.
+    pub disagreement: Option<Disagreement>,
+}
+
+/// A point in a run. Several events can share an instant, so the event decides the order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct When {
+    /// The latest event of the trace.
+    pub event: EventId,
+    /// The time.
+    pub at: Instant,
+}
+
+impl When {
+    /// The start of a run. The values that bands have then need no column.
+    pub const START: Self = Self {
+        event: EventId::OUTSIDE,
+        at: Instant::ZERO,
+    };
+}
+
+/// A row of the picture.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Lane {
+    /// The name of the node, the user or the transaction.
+    pub name: String,
+    /// The key of a band, if its node has several bands. These must be adjacent.
+    pub key: Option<String>,
+    /// The node that a click on the name selects.
+    pub node: Option<NodeId>,
+    /// Whether the lane holds values. Otherwise it is an actor, which makes requests.
+    pub is_band: bool,
+}
+
+/// A value, or the content of a message.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Datum {
+    /// The value in words, such as `"milk"`, `12` or `nothing`.
+    pub text: String,
+    /// The number of its colour, or `None` for the absence of a value. See [`Palette`].
+    pub hue: Option<u8>,
+}
+
+/// Gives each distinct value the next colour, so that a value has one colour everywhere.
+#[derive(Clone, Debug, Default)]
+pub struct Palette {
+    values: Vec<String>,
+}
+
+impl Palette {
+    /// Returns a value with its colour.
+    pub fn datum(&mut self, text: String) -> Datum {
+        let known = self.values.iter().position(|value| *value == text);
+        let index = known.unwrap_or_else(|| {
+            self.values.push(text.clone());
+            self.values.len() - 1
+        });
+        // Themes have fewer colours than this, and repeat them.
+        let hue = Some(index as u8);
+        Datum { text, hue }
+    }
+}
+
+impl Datum {
+    /// Returns words that stand for no value, such as `nothing` or `deleted`.
+    pub fn colourless(text: impl Into<String>) -> Self {
+        let text = text.into();
+        Self { text, hue: None }
+    }
+}
+
+/// The start of a band's next value.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Change {
+    /// The band.
+    pub lane: usize,
+    /// The point from which the band holds the value.
+    pub when: When,
+    /// The value, or several siblings.
+    pub values: Vec<Datum>,
+}
+
+/// An operation or a statement, from its start to its reply.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Request {
+    /// The actor.
+    pub lane: usize,
+    /// The start.
+    pub begun: When,
+    /// The reply.
+    pub ended: When,
+    /// The start of the label, such as `writes` or `reads`.
+    pub verb: String,
+    /// The rest of the label, which also gives it its colour. The text may be empty.
+    pub object: Datum,
+    /// Whether the object is the reply's content, and so is hidden until the reply.
+    pub is_result: bool,
+    /// Why the request did not succeed, or `None` if it did.
+    pub failure: Option<Mark>,
+    /// A mark that replaces the ending from a point on, which may be long after the reply.
+    pub verdict: Option<(When, Mark)>,
+}
+
+/// A write, a read or a message. An actor's lines begin during one of its requests.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Line {
+    /// The sender's lane.
+    pub from: usize,
+    /// The receiver's lane.
+    pub to: usize,
+    /// The point at which it left.
+    pub left: When,
+    /// The point at which it arrived, took effect or was lost.
+    pub arrived: When,
+    /// What it carries or, for a read, finds. The text is its label, and may be empty.
+    pub carries: Datum,
+    /// What it does at the receiver.
+    pub landing: Landing,
+}
+
+/// The end of a [`Line`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Landing {
+    /// The receiver takes the value.
+    Written,
+    /// The line samples the receiver's value.
+    Read,
+    /// The receiver gets the value, but does not take it.
+    Refused,
+    /// The message never arrives.
+    Lost,
+}
+
+/// A condition of a lane. A lane's periods should not overlap; a later one covers an earlier one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Period {
+    /// The lane.
+    pub lane: usize,
+    /// The start.
+    pub from: When,
+    /// The end, or `None` if the condition outlasts the story.
+    pub to: Option<When>,
+    /// How the period is drawn.
+    pub kind: PeriodKind,
+    /// A few words, such as `leads` or `locked by alice`.
+    pub words: String,
+}
+
+/// The look of a [`Period`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PeriodKind {
+    /// The node leads. It has a star.
+    Leads,
+    /// The node acts as the leader after it was replaced.
+    Deposed,
+    /// The node has crashed, so its band is greyed out.
+    Down,
+    /// The node is paused, so its band is shaded.
+    Paused,
+    /// Any other fault, such as a cut or a wrong clock. It is a dashed line.
+    Fault,
+    /// Something that is held on purpose, such as a lock, a lease or a snapshot. It is a dotted line.
+    Held,
+}
+
+/// A mark at one point of a lane.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Remark {
+    /// The lane.
+    pub lane: usize,
+    /// The point.
+    pub when: When,
+    /// The sign and the words.
+    pub mark: Mark,
+}
+
+/// Bands that never come to agree.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Disagreement {
+    /// Two of the bands.
+    pub lanes: [usize; 2],
+    /// The point from which their values are final.
+    pub when: When,
+}

@@ -1,0 +1,14 @@
+//! The pictures that stand for sections in a lesson.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use seedbed_scenarios::view::drawings::Drawing;
+
+use super::canvas::Canvas;
+use crate::theme::Theme;
+
+/// Draws a section's picture so that it fills `area`.
+pub(crate) fn draw(theme: Theme, drawing: &Drawing, area: Rect, buffer: &mut Buffer) {
+    let _canvas = &mut Canvas::new(theme, area, buffer);
+    match *drawing {}
+}
