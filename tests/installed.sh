@@ -40,6 +40,7 @@ expect 0 compare my.toml --set routing=leader,any-follower --seeds 1..3
 expect 0 shrink my.toml --out small.toml
 expect 0 rehearse --like etcd --seeds 1..2
 expect 0 draw my.toml --out diagram.png
+expect 0 draw my.toml --lesson --out lesson.png
 expect 0 picture my.toml --out screen.svg
 expect 0 predict --n 3 --r 1 --w 1 --write-latency 5ms --samples 1000
 expect 0 disks --disks 100 --years 100

@@ -90,6 +90,12 @@ pub fn focused_cells(model: &Model) -> (&'static str, Buffer) {
     )
 }
 
+/// Returns the cells of a lesson's picture, without its title, its sentence and its keys.
+#[doc(hidden)]
+pub fn picture_cells(model: &Model) -> Buffer {
+    canvas::crop(&screen(model), layout::regions(model).body)
+}
+
 /// Returns the full text of the open page or, if no page is open, the visible text of the focused
 /// panel.
 pub fn focused_text(model: &Model) -> String {

@@ -87,6 +87,7 @@ const CHECK_EXAMPLES: &str = "Examples:
     subcommands = [explore::lesson::command(), super::disks::command(), super::b_tree::command()],
     subcommands = encoding::commands(),
     mut_subcommands = super::rehearse::add_options,
+    mut_subcommands = super::explore::lesson_picture::add_options,
     mut_subcommands = |it| exit::document(program::add_options(super::check::add_options(sweep::add_options(exit::add_options(it))))),
 )]
 pub struct Arguments {
@@ -288,6 +289,7 @@ Press ? in the lab to list all keys.")]
   seedbed draw ddia/5-3 --out stale-read.svg
   seedbed draw ddia/5-4 --around anomaly:2 --theme dark --out second.png
   seedbed draw lag/crash-catch-up --from 1190ms --to 1230ms > catch-up.svg
+  seedbed draw ddia/5-3 --lesson --out answer.png
 
 By default it draws the first anomaly and what led to it, or the whole run if there is none.")]
     Draw {

@@ -1,5 +1,5 @@
 //! The `seedbed draw` command, which draws a run's space-time diagram, the timeline of its history,
-//! its replicated logs, or the versions of a key, as SVG or PNG.
+//! its replicated logs, the versions of a key, or the picture of its lesson, as SVG or PNG.
 
 use std::io::{self, IsTerminal, Write};
 use std::path::Path;
@@ -13,6 +13,7 @@ use seedbed_sim::{Instant, Seed};
 use super::Environment;
 use super::arguments::{DrawOptions, ImageFormat};
 use super::exit::Exit;
+use super::explore::lesson_picture;
 use super::output::OutputFile;
 use super::source::{self};
 use crate::crash;
@@ -27,6 +28,7 @@ pub(super) fn draw(
     argument: &str,
     seed: Option<u64>,
     options: &DrawOptions,
+    lesson: &lesson_picture::Options,
 ) -> anyhow::Result<Exit> {
     let format = options
         .format
@@ -40,8 +42,15 @@ pub(super) fn draw(
         bail!("a PNG can't be written to a terminal; name a file with --out");
     }
     let trace = super::explore::recorded::open(argument, seed)?;
+    if lesson.is_wanted && trace.is_none() {
+        let model = lesson.model(env, argument, seed, options.theme)?;
+        let cells = seedbed_lab::draw::picture_cells(&model);
+        let image = encode_cells(&cells, &seedbed_lab::draw::title(&model), format)?;
+        write_image(&image, out.as_ref())?;
+        return Ok(Exit::Done);
+    }
     let picture = match (trace, options.timeline, options.logs, &options.versions) {
-        (Some(run), false, None, None) if options.around.is_none() => {
+        (Some(run), false, None, None) if options.around.is_none() && !lesson.is_wanted => {
             let [from, to] =
                 [options.from, options.to].map(|it| it.map(|span| Instant::ZERO + span));
             run.picture(from, to)?
@@ -111,7 +120,11 @@ pub(super) fn encode_screen(
     title: &str,
     path: Option<&Path>,
 ) -> anyhow::Result<Vec<u8>> {
-    match by_name(path) {
+    encode_cells(cells, title, by_name(path))
+}
+
+fn encode_cells(cells: &Buffer, title: &str, format: ImageFormat) -> anyhow::Result<Vec<u8>> {
+    match format {
         ImageFormat::Svg => Ok(seedbed_lab::picture::svg(cells, title).into_bytes()),
         #[cfg(feature = "png")]
         ImageFormat::Png => Ok(seedbed_lab::picture::png(cells)),

@@ -318,7 +318,10 @@ fn perform(mut env: Environment, matches: &ArgMatches) -> anyhow::Result<Exit> {
             which,
             seed,
             options,
-        }) => draw::draw(env, &which.scenario, given(seed), &options),
+        }) => {
+            let lesson = explore::lesson_picture::Options::of(matches)?;
+            draw::draw(env, &which.scenario, given(seed), &options, &lesson)
+        }
         Some(Command::Check { options }) => check::check(&options, check::total(matches), env),
         Some(Command::Predict { options }) => predict::predict(&options),
         Some(Command::Store { options, command }) => store::store(&options, &command),

@@ -21,7 +21,7 @@ const ANSWER: &str = "Answer  ";
 /// comes with the answer.
 pub(super) fn draw_title(model: &Model, lab: &Lab, canvas: &mut Canvas<'_>) {
     let mut line = layout::regions(model).header;
-    let count = lab.lesson.stops.len() + usize::from(lab.scene().is_none());
+    let count = lab.moment_count();
     let now = text::short(lab.view.now.since(Instant::ZERO));
     let place = match lab.current_stop() {
         _ if lab.is_at_start() => format!("seed {}", lab.view.seed),

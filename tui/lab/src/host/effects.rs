@@ -81,7 +81,7 @@ impl Host {
                 Ok(Reply::Proposed(kind, proposal))
             }
             Effect::Play(until) => return self.travel(Work::Playback, Goal::Time(until)),
-            Effect::Travel(goal) => return self.travel(Work::Command, goal),
+            Effect::Travel(goal) => return self.approach(goal),
             other => return self.start(other),
         };
         receive(&mut self.model, reply.unwrap_or_else(Reply::Refused));
@@ -115,19 +115,18 @@ impl Host {
         }
     }
 
-    fn travel(&mut self, work: Work, goal: Goal) {
+    pub(super) fn travel(&mut self, work: Work, goal: Goal) {
         let (Some(session), Some(lab)) = (&mut self.session, &self.model.lab) else {
             return;
         };
         let duration = lab.view.duration;
+        let may_leap = work == Work::Command || lab.lesson.playback.is_some();
         let mut fork = match &self.finished {
             Some(finished) if runs::is_just_ahead(&**session, &**finished, goal) => {
                 self.answered = None;
                 return runs::jump(&mut **session, goal);
             }
-            Some(finished)
-                if work == Work::Command && runs::is_far_ahead(&**session, goal, duration) =>
-            {
+            Some(finished) if may_leap && runs::is_far_ahead(&**session, goal, duration) => {
                 finished.fork()
             }
             _ => session.fork(),

@@ -9,11 +9,13 @@ use seedbed_scenarios::session::{Keep, Session};
 use seedbed_scenarios::view::{
     IncidentKind, IncidentView, MainPicture, ProtocolSection, SectionKind, StopView,
 };
+use seedbed_sim::Instant;
 
 use super::Host;
 use super::runs::{Opener, SLICE_STEPS};
 use super::tasks::{Message, Slices};
-use crate::model::{Lab, Rerun, Work};
+use crate::model::{Goal, Lab, Rerun, Work};
+use crate::update::show_stop;
 
 /// The size of the largest run whose cause is traced and whose suggestions are tried automatically.
 const TRIED_EVENTS_MAX: u64 = 500_000;
@@ -26,6 +28,7 @@ const SMALL_LINES: usize = 12;
 /// The parts of the lesson that a finished run supplies.
 pub(super) struct Findings {
     stops: Vec<StopView>,
+    beats: Vec<Instant>,
     script: Result<Script, String>,
     figures: Figures,
     symptom: Option<&'static str>,
@@ -69,6 +72,7 @@ impl Findings {
         Self {
             figures: Figures::of(finished, about.original.scenario()),
             symptom,
+            beats: super::playback::beats(finished),
             picture_lines,
             sections,
             script: match &about.lesson {
@@ -86,6 +90,7 @@ impl Findings {
         (lab.lesson.derived, lab.lesson.last_sections) = (self.stops, self.sections);
         lab.lesson.script = Some(self.script);
         lab.choose_stops();
+        lab.lesson.beats = self.beats.into();
         // The layout stays as it is in other branches, unless they need more room.
         if lab.branches.current == 0 || lab.lesson.picture_lines.is_some() {
             lab.lesson.picture_lines = self.picture_lines.max(lab.lesson.picture_lines);
@@ -167,6 +172,23 @@ impl Host {
             .as_ref()
             .and_then(|it| it.lesson.script.clone());
         Ok(script.ok_or("the run is too long")??.scenes.len() + 1)
+    }
+
+    /// Goes to the moment with this number, as the lesson's title counts them, or else to the answer.
+    ///
+    /// # Errors
+    /// Returns an error if there is no such moment.
+    #[doc(hidden)]
+    pub fn show_moment(&mut self, number: Option<usize>) -> Result<(), String> {
+        self.seek(Goal::End);
+        let count = self.model.lab.as_ref().map_or(0, Lab::moment_count);
+        let number = number.unwrap_or(count);
+        if !(1..=count).contains(&number) {
+            return Err(format!("there is no moment {number}; the last is {count}"));
+        }
+        self.effects.extend(show_stop(&mut self.model, number - 1)?);
+        let _ = self.poll();
+        Ok(())
     }
 
     /// Starts the runs that show what the latest change did, and which suggestions are cures.

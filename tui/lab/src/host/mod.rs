@@ -15,7 +15,9 @@
 
 mod effects;
 mod lesson;
+mod opening;
 mod platform;
+mod playback;
 mod runs;
 mod tasks;
 
@@ -56,6 +58,9 @@ pub struct Host {
     pub program: &'static str,
     /// Whether a run opens with the panels instead of its lesson.
     pub opens_panels: bool,
+    /// Whether a lesson plays up to its next moment. If so, the driver must send ticks.
+    #[doc(hidden)]
+    pub plays_moments: bool,
     platform: Box<dyn Platform>,
     opener: Opener,
     session: Option<Box<dyn Session>>,
@@ -83,6 +88,7 @@ impl Host {
             model,
             program: platform.program(),
             opens_panels: false,
+            plays_moments: false,
             platform,
             opener: Opener::default(),
             session: None,
@@ -289,7 +295,9 @@ impl Host {
     }
 
     fn handle(&mut self, input: Input) {
-        self.effects.extend(update(&mut self.model, input));
+        if !self.play(input) {
+            self.effects.extend(update(&mut self.model, input));
+        }
     }
 
     fn take(&mut self, message: Message) {
@@ -360,6 +368,15 @@ impl Host {
         for _ in 0..4 {
             if let Some(lab) = self.model.lab.as_mut().filter(|it| it.lesson.is_shown) {
                 lab.focus = lab.main_panel();
+                if lab.is_at_start() && lab.lesson.opening.is_none() {
+                    // A fork of an external program would start its processes.
+                    let protocol = &lab.branches.current().variant.scenario().cluster.protocol;
+                    let session = self
+                        .session
+                        .as_deref()
+                        .filter(|_| !protocol.needs_program());
+                    lab.lesson.opening = session.map(opening::opening);
+                }
             }
             let (Some(session), Some(lab)) = (&self.session, &self.model.lab) else {
                 return;

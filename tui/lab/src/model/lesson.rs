@@ -1,8 +1,12 @@
 //! The lesson of the open run: its question, its story, and the effects of the latest change.
 
+use std::ops::Range;
+use std::sync::Arc;
+use std::time::Duration;
+
 use seedbed_ordered::SortedMap;
 use seedbed_scenarios::lesson::{Effects, Figures, Scene, Script, Topic};
-use seedbed_scenarios::view::{MainPicture, ProtocolSection, StopView};
+use seedbed_scenarios::view::{ClusterView, MainPicture, ProtocolSection, StopView, View};
 use seedbed_sim::{EventId, Instant};
 
 use super::{Goal, Lab};
@@ -24,6 +28,14 @@ pub(crate) struct Lesson {
     pub(crate) stops: Vec<StopView>,
     /// The stop that the user went to last. Several stops can share a step.
     pub(crate) visited: Option<usize>,
+    /// The instants at which something happens to the story, in order.
+    pub(crate) beats: Arc<[Instant]>,
+    /// The playback that leads to the visited stop.
+    pub(crate) playback: Option<Playback>,
+    /// The cluster on the first screen, once that screen has been shown.
+    pub(crate) opening: Option<Opening>,
+    /// The moment whose picture stays on the screen after a change has removed the written lesson.
+    pub(crate) kept_scene: Option<Scene>,
     /// The number of lines that the main picture needs, if more would not improve it.
     pub(crate) picture_lines: Option<u16>,
     /// The sections that show quantities, as they are at the end of the run.
@@ -34,6 +46,24 @@ pub(crate) struct Lesson {
     pub(crate) cures: SortedMap<usize, bool>,
     /// The labels of the diagram's messages, by their send events.
     pub(crate) labels: SortedMap<EventId, String>,
+}
+
+/// A short playback from one moment to the next.
+#[derive(Clone, Debug)]
+pub(crate) struct Playback {
+    /// The indexes of the beats on the way.
+    pub(crate) beats: Range<usize>,
+    /// The position of the next moment.
+    pub(crate) goal: Goal,
+    /// The real time since the key press.
+    pub(crate) elapsed: Duration,
+}
+
+/// The cluster just after its boot.
+#[derive(Clone, Debug)]
+pub(crate) struct Opening {
+    pub(crate) view: View,
+    pub(crate) cluster: ClusterView,
 }
 
 /// Returns the position of a stop in its run.
@@ -69,7 +99,18 @@ impl Lab {
     }
 
     pub(crate) fn pictured_scene(&self) -> Option<&Scene> {
-        self.scene().filter(|_| self.lesson.has_walked)
+        let kept = self.lesson.kept_scene.as_ref();
+        let scene = self.scene().or(kept.filter(|_| self.lesson.is_shown));
+        scene.filter(|_| self.lesson.has_walked)
+    }
+
+    /// Keeps the picture that is on the screen for the run that is about to replace this one.
+    pub(crate) fn keep_picture(&mut self) {
+        self.lesson.kept_scene = self.pictured_scene().cloned().map(|mut scene| {
+            // The other run may not have these operations.
+            scene.focus = None;
+            scene
+        });
     }
 
     /// Returns the picture for the current moment. A lesson opens with the nodes.
@@ -91,6 +132,11 @@ impl Lab {
     pub(crate) fn section_title(&self) -> Option<&str> {
         (self.pictured_scene().and_then(|it| it.section.as_deref()))
             .or(self.picture().section_title())
+    }
+
+    /// Returns the number of screens after the question, including the answer.
+    pub(crate) fn moment_count(&self) -> usize {
+        self.lesson.stops.len() + usize::from(self.scene().is_none())
     }
 
     /// Returns whether the lesson has reached its answer.
@@ -142,6 +188,8 @@ impl Lab {
             stops.partition_point(|it| it.event.0 <= self.view.events && it.at <= self.view.now);
         let is_here = |index: &usize| *index < passed && stops[*index].at == self.view.now;
         match self.lesson.visited.filter(is_here) {
+            // The sentence and the kind of picture are the next moment's from the first frame on.
+            _ if self.lesson.playback.is_some() => self.lesson.visited,
             None if self.view.ended.is_some() => Some(stops.len()),
             // Playback stays on the last moment; the answer needs a key press or the run's end.
             None if self.lesson.is_shown

@@ -15,7 +15,7 @@ pub use catalog::{Catalog, Entry};
 pub use command::{Command, Goal, Moment};
 pub(crate) use lab::speeds;
 pub use lab::{Bookmark, Explanation, Lab, LagUnit, List, Outcome, SPEEDS};
-pub(crate) use lesson::{Lesson, Rerun, goal_of_stop};
+pub(crate) use lesson::{Lesson, Opening, Playback, Rerun, goal_of_stop};
 pub use snapshot::{Query, Rows, RowsQuery, Snapshot};
 
 use ratatui::layout::Rect;
@@ -185,7 +185,8 @@ impl Model {
 
     /// Returns whether virtual time is advancing. Playback pauses while a menu or a page is open.
     pub fn is_playing(&self) -> bool {
-        self.overlay.is_none() && self.lab.as_ref().is_some_and(|lab| lab.playing)
+        let advances = |lab: &Lab| lab.playing || lab.lesson.playback.is_some();
+        self.overlay.is_none() && self.lab.as_ref().is_some_and(advances)
     }
 
     /// Returns the progress of the given work, or `None` if it is not running.

@@ -88,6 +88,7 @@ impl Query {
         };
         let (from, to) = lab.chart_period();
         let scene = lab.pictured_scene().filter(|it| it.stop.at == lab.view.now);
+        let approached = lab.scene().filter(|_| lab.lesson.playback.is_some());
         Self {
             window: Window {
                 columns: inside(PanelId::Lag)
@@ -98,7 +99,7 @@ impl Query {
             },
             diagram: inside(PanelId::Diagram).map(|area| DiagramQuery {
                 span: lab.diagram_span,
-                filter: match scene {
+                filter: match scene.or(approached) {
                     Some(_) => "only:story".to_owned(),
                     None => lab.list(PanelId::Diagram).filter.clone(),
                 },

@@ -53,10 +53,16 @@ pub(super) const CLUSTER: Panel = Panel {
         } else {
             cluster::draw
         };
+        let (view, cluster) = match &lab.lesson.opening {
+            Some(opening) if lab.lesson.is_shown && lab.is_at_start() => {
+                (&opening.view, &opening.cluster)
+            }
+            _ => (&lab.view, &lab.snapshot.cluster),
+        };
         let hits = draw(
             canvas.theme,
-            &lab.view,
-            &lab.snapshot.cluster,
+            view,
+            cluster,
             values(lab),
             selected,
             area,

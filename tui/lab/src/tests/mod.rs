@@ -8,6 +8,7 @@ mod leaders;
 mod lesson;
 mod mouse;
 mod navigation;
+mod playback;
 mod properties;
 mod quorums;
 mod screens;

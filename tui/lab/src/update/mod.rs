@@ -13,6 +13,7 @@ mod time;
 
 pub(crate) use panels::show_panels;
 pub use replies::{Reply, receive};
+pub(crate) use time::show_stop;
 
 use std::time::Duration;
 

@@ -201,7 +201,8 @@ fn walk_story(model: &mut Model, is_forward: bool) -> Reaction {
     show_stop(model, index)
 }
 
-fn show_stop(model: &mut Model, index: usize) -> Reaction {
+/// Goes to a stop of the story, or to the result if the index is past the last stop.
+pub(crate) fn show_stop(model: &mut Model, index: usize) -> Reaction {
     let lab = lab(model)?;
     let Some(stop) = lab.lesson.stops.get(index).cloned() else {
         return travel(lab, Goal::End);

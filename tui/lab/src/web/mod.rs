@@ -144,6 +144,7 @@ impl WebLab {
         });
         host.model.notice = None;
         host.press(&link.keys)?;
+        host.plays_moments = true;
         // A short run needs one slice for its lookahead, and one for its reruns.
         host.work();
         host.work();
@@ -272,7 +273,9 @@ impl WebLab {
 fn catalog_host(nodes: &'static [Nodes], size: Size) -> Host {
     let mut model = Model::new(size, Theme::Dark, Parent::Catalog);
     model.catalog = Catalog::load();
-    Host::new(model, Box::new(WebPage(nodes)))
+    let mut host = Host::new(model, Box::new(WebPage(nodes)));
+    host.plays_moments = true;
+    host
 }
 
 fn key_named(name: &str) -> Option<Key> {

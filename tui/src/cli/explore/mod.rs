@@ -4,6 +4,7 @@
 mod commands;
 mod desktop;
 pub(super) mod lesson;
+pub(super) mod lesson_picture;
 mod plain;
 mod preferences_file;
 pub(super) mod recorded;
@@ -225,6 +226,7 @@ fn start(
     let mut host = Host::new(model, Box::new(Desktop));
     host.program = env.program();
     host.opens_panels = file.opens_panels;
+    host.plays_moments = file.animates;
     Ok((host, file))
 }
 

@@ -22,6 +22,8 @@ pub(super) struct PreferencesFile {
     stored: Preferences,
     /// Whether the file has `screen = "panels"`.
     pub(super) opens_panels: bool,
+    /// Whether `n` plays up to the next moment, which `animate = false` switches off.
+    pub(super) animates: bool,
 }
 
 /// Returns the default path of the file, or `None` if the user has no home directory.
@@ -46,6 +48,7 @@ impl PreferencesFile {
             path,
             stored,
             opens_panels,
+            animates: document.get("animate").and_then(Item::as_bool) != Some(false),
         })
     }
 
@@ -150,6 +153,8 @@ fn parse(text: &str) -> Result<(DocumentMut, Preferences), Mistake> {
             "tour_seen" => preferences.tour_seen = item.as_bool().ok_or(wrong("true or false"))?,
             "screen" if matches!(item.as_str(), Some("lesson" | "panels")) => {}
             "screen" => return Err(wrong(r#""lesson" or "panels""#)),
+            "animate" if item.is_bool() => {}
+            "animate" => return Err(wrong("true or false")),
             "panels" => {
                 let names = item
                     .as_array()
@@ -166,7 +171,7 @@ fn parse(text: &str) -> Result<(DocumentMut, Preferences), Mistake> {
                 let names = fields(&preferences).map(|(name, _)| name).join(", ");
                 return Err(expected(
                     document.key(name).and_then(Key::span),
-                    &format!("one of {names}, screen"),
+                    &format!("one of {names}, screen, animate"),
                 ));
             }
         }
@@ -260,6 +265,7 @@ mod tests {
         for (text, told) in [
             ("theme = \"blue\"", ":1:9: error: expected \"dark\""),
             ("\ncolour = 1", ":2:1: error: expected one of theme"),
+            ("animate = 0", ":1:11: error: expected true or false"),
             ("panels = []", ":1:10: error: expected a list"),
             (
                 "panels = [\"lag\", 3]",

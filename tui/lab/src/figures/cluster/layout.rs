@@ -8,6 +8,7 @@
 use seedbed_scenarios::view::{ClusterShape, ClusterView, NodeView, PoolView, View};
 use seedbed_sim::NodeId;
 
+use super::enlarge::enlarge;
 use crate::figures::canvas::{Dot, Point, width};
 use crate::figures::symbols::full_name;
 
@@ -15,7 +16,7 @@ use crate::figures::symbols::full_name;
 /// topology. Larger sites always use a grid.
 const SHAPED_MAX: usize = 24;
 /// The clearance, in dots, that a link needs.
-const LINK_ROOM: i32 = 8;
+pub(super) const LINK_ROOM: i32 = 8;
 
 /// A rectangle of cells.
 #[derive(Clone, Copy, PartialEq)]
@@ -151,7 +152,7 @@ impl Detail {
 }
 
 impl<'a> Layout<'a> {
-    pub(super) fn new(view: &'a View, cluster: &ClusterView, area: Region) -> Self {
+    pub(super) fn new(view: &'a View, cluster: &ClusterView, area: Region, is_large: bool) -> Self {
         let is_pooled = |id| {
             cluster
                 .pools
@@ -170,6 +171,9 @@ impl<'a> Layout<'a> {
             layout.sites.clear();
             layout.is_grid = false;
             layout.place(&nodes, cluster, area);
+        }
+        if is_large {
+            enlarge(&mut layout, area);
         }
         for pool in &cluster.pools {
             let card = layout.card(pool.nodes.start);
@@ -237,7 +241,7 @@ impl<'a> Layout<'a> {
         self.assign(nodes, cards);
     }
 
-    fn assign(&mut self, nodes: &[&NodeView], cards: Vec<Card>) {
+    pub(super) fn assign(&mut self, nodes: &[&NodeView], cards: Vec<Card>) {
         for (node, card) in nodes.iter().zip(cards) {
             self.cards[node.id.index()] = Some(card);
         }
@@ -409,7 +413,7 @@ fn arrange(
     (free_x >= 0 && free_y >= 0).then(|| spots.iter().map(card).collect())
 }
 
-fn clearance(cards: &[Card]) -> i32 {
+pub(super) fn clearance(cards: &[Card]) -> i32 {
     let nearest = |index: usize| {
         cards[..index]
             .iter()

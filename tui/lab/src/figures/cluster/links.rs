@@ -1,7 +1,7 @@
 //! Links between cards, their labels, and the messages that travel along them.
 
 use seedbed_scenarios::view::{ClusterView, Flow, LinkView, MessageKind, MessageView, View};
-use seedbed_sim::{Instant, NodeId};
+use seedbed_sim::{Instant, NodeId, Span};
 
 use super::layout::Layout;
 use crate::figures::Hit;
@@ -306,6 +306,7 @@ fn label(canvas: &mut Canvas<'_>, link: &LinkView, count: usize, route: Route) {
             loss,
         ],
         _ if link.is_faulty => vec![format!("! {delay}"), "!".to_owned()],
+        _ if link.delay == Span::ZERO => Vec::new(),
         _ => vec![delay],
     };
     let is_cut = link.is_cut || link.is_cut_back;

@@ -6,12 +6,13 @@
 //! The last row explains the message abbreviations. It also describes the selected node if that
 //! node's card is too small for the description.
 
+mod enlarge;
 mod layout;
 mod links;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use seedbed_scenarios::view::{ClusterView, Flow, MemberView, NodeState, NodeView, View};
+use seedbed_scenarios::view::{ClusterView, Flow, LinkView, MemberView, NodeState, NodeView, View};
 use seedbed_sim::{NodeId, Span};
 
 use self::layout::{Card, Detail, Layout, Region};
@@ -88,6 +89,21 @@ pub(crate) fn draw_plainly(
     (cluster.links).retain(|it| {
         it.flow != Flow::None || it.is_faulty && is_replica(it.from) && is_replica(it.to)
     });
+    // A lone replica has no links to others, and every request goes to it.
+    if let [replica, others @ ..] = &view.nodes[..]
+        && others.iter().all(|node| node.role == "client")
+    {
+        cluster.links.extend(others.iter().map(|client| LinkView {
+            from: client.id,
+            to: replica.id,
+            flow: Flow::OneWay,
+            delay: Span::ZERO,
+            loss_per_million: 0,
+            is_cut: false,
+            is_cut_back: false,
+            is_faulty: false,
+        }));
+    }
     let canvas = Canvas::new(theme, area, buffer);
     draw_on(canvas, view, &cluster, values, (selected, true))
 }
@@ -111,6 +127,7 @@ fn draw_on(
             width: canvas.width,
             height: canvas.height - 1,
         },
+        is_plain,
     );
     for (site, region) in &layout.sites {
         draw_frame(
@@ -255,13 +272,21 @@ fn draw_card(
     {
         status.remove(0);
     }
-    for (row, pieces) in (0..region.height).zip([&title[..], &status, &warnings]) {
+    let rows = [0, (region.height / 2).max(1), (region.height - 1).max(2)];
+    let rows = rows.into_iter().filter(|row| *row < region.height);
+    for (row, pieces) in rows.zip([&title[..], &status, &warnings]) {
         let indent = if detail > Detail::Lines {
             0
         } else {
             (room - pieces_width(pieces)).max(0) / 2
         };
-        draw_pieces(canvas, at.offset(indent, row), pieces, room);
+        let used = draw_pieces(canvas, at.offset(indent, row), pieces, room);
+        // Words on the frame have a space on each side.
+        if is_plain && indent > 0 && used > 0 {
+            for x in [indent - 1, indent + used] {
+                canvas.glyph(at.offset(x, row), " ", Tint::Plain);
+            }
+        }
     }
 }
 
