@@ -15,6 +15,8 @@ pub use seedbed_tables as tables;
 /// The applied state of one replica, which results from applying the changes in its log.
 /// [`seedbed_base::replication::state`] has the details.
 pub mod state {
+    #[doc(hidden)]
+    pub use seedbed_base::replication::state::is_change_of_voters;
     pub use seedbed_base::replication::state::{
         Standing, State, USER_KEY_BYTES_MAX, engine_key, reign, user_key,
     };

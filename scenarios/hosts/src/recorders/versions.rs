@@ -12,8 +12,12 @@ use crate::cluster::recorder::RunState;
 use crate::families::words;
 use crate::history::History;
 use crate::report::text::plural;
+use crate::view::drawings::Drawing;
+use crate::view::drawings::versions::{Version, VersionsDrawing};
+use crate::view::marks::Sign;
 use crate::view::{
-    ColumnStyle, ProtocolSection, SectionKind, TableCell, TableColumn, TableRow, TableView, Tone,
+    ColumnStyle, GraphView, ProtocolSection, SectionKind, TableCell, TableColumn, TableRow,
+    TableView, Tone,
 };
 
 /// The maximum number of keys in the table. `REPLICAS_MAX` is the maximum number of replicas.
@@ -246,7 +250,11 @@ fn graph(
     summary.extend((siblings > 1).then(|| format!("{siblings} remain as siblings")));
     let title = format!("Writes of {}", words::plain(key, words::VALUE_CHARS_MAX));
     (writes.len() > 1).then(|| {
-        ProtocolSection::new(title, summary.join(", "), SectionKind::Graph(graph))
+        let drawing = drawing(key, writes, &graph, &of_owners);
+        let mut section =
+            ProtocolSection::new(title, summary.join(", "), SectionKind::Graph(graph));
+        section.drawing = Some(Drawing::Versions(drawing));
+        section
             .with_legend(&[
                 ("●", "stored"),
                 ("○", "no longer stored"),
@@ -256,4 +264,45 @@ fn graph(
             .with_history(true)
             .with_reported(siblings > 1)
     })
+}
+
+/// Returns a lesson's picture of the `graph` of `writes`.
+fn drawing(
+    key: &Bytes,
+    writes: &[Write],
+    graph: &GraphView,
+    owners: &[&Holdings<'_>],
+) -> VersionsDrawing {
+    let count = |owner: &&Holdings<'_>| match owner.values.as_deref() {
+        Some([StoredValue::Present(Content::Siblings(values)), ..]) => values.len(),
+        _ => 1,
+    };
+    let siblings = owners.iter().map(count).max().unwrap_or(0);
+    let mut versions = Vec::new();
+    for (index, (write, node)) in writes.iter().zip(&graph.nodes).enumerate() {
+        let successors = words::list(graph.successors(index).map(|later| later + 1));
+        let is_overtaken = graph.successors(index).any(|later| !writes[later].is_open);
+        let fate = match (node.is_current, is_overtaken) {
+            (true, false) if siblings > 1 => Sign::Protection.mark("kept as a sibling"),
+            (true, false) => Sign::Routine.mark("stored"),
+            (true, true) if siblings > 1 => {
+                Sign::Harm.mark(format!("a false sibling: {successors} had seen it"))
+            }
+            _ if node.status.tone == Tone::Bad => Sign::Harm.mark("lost"),
+            _ => Sign::Routine.mark(&node.status.text),
+        };
+        versions.push(Version {
+            writer: write.writer.clone(),
+            value: node.label.clone(),
+            seen: Vec::from_iter(write.based_on.iter().copied().filter(|seen| *seen < index)),
+            is_stored: node.is_current,
+            fate,
+        });
+    }
+    let key = words::plain(key, words::VALUE_CHARS_MAX);
+    VersionsDrawing {
+        key,
+        siblings,
+        versions,
+    }
 }

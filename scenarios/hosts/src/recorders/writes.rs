@@ -18,6 +18,8 @@ pub(super) const RECENT_EVENTS: u32 = 4_096;
 pub struct Write {
     /// The written value, or `None` for a deletion.
     pub(crate) value: Option<Bytes>,
+    /// The user or the replica that made the write.
+    pub(crate) writer: String,
     /// A description of who made the write, and when.
     pub(crate) origin: String,
     /// The indexes of the earlier writes that this write was based on.
@@ -98,6 +100,7 @@ pub fn writes_in_history(history: &History, key: &str, from: Place) -> Vec<Write
                 based_on.order();
                 writes.push(Write {
                     value: written.map(|it| it.to_string().into()),
+                    writer: operation.user.to_string(),
                     origin: format!(
                         "{} at {}",
                         operation.user,

@@ -1,7 +1,7 @@
 //! Reads the clients' writes in a replicated log, for its picture.
 
 use seedbed_protocols::replication::log::{Limit, ReplicatedLog};
-use seedbed_protocols::replication::state::user_key;
+use seedbed_protocols::replication::state::{is_change_of_voters, user_key};
 use seedbed_protocols::storage::Change;
 use seedbed_sim::SimDisk;
 
@@ -36,6 +36,9 @@ pub fn logged_writes(disk: &SimDisk) -> Vec<((u64, u64), Option<String>)> {
 fn describe(change: &Change) -> Option<String> {
     let text = |bytes: &[u8]| without_padding(&String::from_utf8_lossy(bytes)).into_owned();
     match change {
+        _ if is_change_of_voters(change) => Some("voters change".to_owned()),
+        // A compare-and-set that fails is logged as the deletion of an internal key.
+        Change::Delete(key) if user_key(key).is_none() => Some("refused write".to_owned()),
         Change::Put(key, value) => Some(format!("{}={}", text(user_key(key)?), text(value))),
         Change::Delete(key) => Some(format!("delete {}", text(user_key(key)?))),
         Change::DeleteRange { .. } => None,

@@ -171,6 +171,7 @@ impl ChangeLog {
             };
             Write {
                 value: own.value().cloned(),
+                writer: state.name(own.change.leader).to_owned(),
                 origin: format!(
                     "{} at {}",
                     state.name(own.change.leader),

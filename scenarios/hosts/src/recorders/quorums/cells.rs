@@ -106,15 +106,19 @@ pub(super) fn replica_cell(request: &Request, replica: NodeId, state: &State<'_>
     cell
 }
 
-fn response_cell(request: &Request, response: &Response) -> TableCell {
-    let obstacle = response.obstacle.map(|it| match it {
+pub(super) fn obstacle_text(obstacle: Obstacle) -> &'static str {
+    match obstacle {
         Obstacle::Down => "down",
         Obstacle::Paused => "paused",
         Obstacle::RequestLost(DropReason::Cut) => "link cut",
         Obstacle::RequestLost(DropReason::InboxFull | DropReason::QueueFull) => "overloaded",
         Obstacle::RequestLost(_) => "request lost",
         Obstacle::AnswerLost => "answer lost",
-    });
+    }
+}
+
+fn response_cell(request: &Request, response: &Response) -> TableCell {
+    let obstacle = response.obstacle.map(obstacle_text);
     let Some(answered_at) = response.answered_at else {
         return match obstacle {
             Some(obstacle) => TableCell::new(format!("✗ {obstacle}"), Tone::Bad),
@@ -159,7 +163,7 @@ pub(super) fn result_cell(request: &Request) -> TableCell {
 }
 
 /// Describes the state of a request: its result, what it is waiting for, or why it failed.
-fn result_text(request: &Request) -> String {
+pub(super) fn result_text(request: &Request) -> String {
     let counted = request.replicas.iter().filter(|replica| {
         let mut responses = request.responses.iter();
         responses.any(|it| it.replica == **replica && it.is_counted)
@@ -191,14 +195,12 @@ fn result_text(request: &Request) -> String {
 
 fn success_cell(request: &Request) -> TableCell {
     let record = request.record.clone().unwrap_or_default();
-    match (record.content(), &request.expected) {
-        (content, Some(expected))
-            if !record.includes(expected) && content != expected.content() =>
-        {
+    match record.content() {
+        _ if request.has_stale_result() => {
             TableCell::new(format!("{}, stale", record_text(&record)), Tone::Bad)
         }
         _ if request.is_read => TableCell::new(record_text(&record), Tone::Plain),
-        (Some(Content::Siblings(values)), _) => {
+        Some(Content::Siblings(values)) => {
             TableCell::new(format!("ok, {} siblings", values.len()), Tone::Warning)
         }
         _ => TableCell::new("ok", Tone::Plain),
@@ -248,7 +250,7 @@ pub(super) fn failure(request: &Request, state: &State<'_>) -> String {
     format!("{client}, {operation}: {}", result_text(request))
 }
 
-fn record_text(record: &Record) -> String {
+pub(super) fn record_text(record: &Record) -> String {
     match record.content() {
         Some(content) => words::content(&content, VALUE_CHARS_MAX),
         None if record.is_deleted() => "deleted".to_owned(),

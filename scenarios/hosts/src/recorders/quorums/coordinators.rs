@@ -50,7 +50,7 @@ impl QuorumLog {
 
     fn begin(&mut self, node: NodeId, progress: RequestProgress<'_>, state: &State<'_>) {
         let (key, written) = (progress.key(), progress.written());
-        let request = Request {
+        let mut request = Request {
             coordinator: Some(node),
             is_read: written.is_none(),
             level: Some((progress.needed(), progress.level())),
@@ -59,6 +59,11 @@ impl QuorumLog {
             expected: self.newest.get(key).filter(|_| written.is_none()).cloned(),
             ..self.request_of(progress.caller(), key, state)
         };
+        if written.is_some() && request.is_from_client(state) {
+            let version = self.versions.entry(key.clone()).or_default();
+            *version += 1;
+            request.version = *version;
+        }
         if let Some(record) = written.filter(|_| request.replicas.contains(&node)) {
             self.catch_up(node, key, record, CatchUp::Write, state);
         }
@@ -81,9 +86,10 @@ impl QuorumLog {
         for asked in progress.asked() {
             let is_known = |it: &Response| (it.node, it.replica) == (asked.node, asked.replica);
             if !request.responses.iter().any(is_known) {
-                request
-                    .responses
-                    .push(Response::new(asked.node, asked.replica));
+                request.responses.push(Response {
+                    asked_after: state.now.since(request.began_at),
+                    ..Response::new(asked.node, asked.replica)
+                });
             }
             if !request.replicas.contains(&asked.replica) {
                 request.replicas.push(asked.replica);

@@ -5,6 +5,7 @@ use seedbed_protocols::replication::leaderless::{Message, Node, Note, ring_posit
 use seedbed_protocols::replication::log::Call;
 use seedbed_sim::{DropReason, EventId, NodeId, Reason};
 
+use super::drawing::Milestone;
 use super::request::{CatchUp, Hint, Obstacle, Request, RequestResult, Response};
 use super::{InFlight, QuorumLog, RequestId, SentCall, State};
 
@@ -201,6 +202,9 @@ impl QuorumLog {
     }
 
     pub(super) fn on_note(&mut self, node: NodeId, note: &Note, state: &State<'_>) {
+        if let Some(milestone) = Milestone::of(note, state.now) {
+            self.milestones.insert(node, milestone);
+        }
         match note {
             Note::GaveUp { call } => {
                 if self

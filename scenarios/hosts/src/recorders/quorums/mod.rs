@@ -13,6 +13,7 @@
 
 mod cells;
 mod coordinators;
+mod drawing;
 mod messages;
 mod overlap;
 mod request;
@@ -34,6 +35,7 @@ use super::{ring, versions};
 use crate::cluster::recorder::{Observed, Recorder, RunState, Step};
 use crate::recorders::writes;
 use crate::view::ProtocolSection;
+use crate::view::drawings::Drawing;
 
 /// The number of recently finished requests to keep. A run with no more requests than this is shown
 /// in full.
@@ -73,6 +75,10 @@ pub(crate) struct QuorumLog {
     in_flight: SortedMap<EventId, InFlight>,
     /// The newest record of each key that a request has written or returned.
     newest: imbl::OrdMap<Bytes, Record>,
+    /// The number of writes that clients have made to each key.
+    versions: imbl::OrdMap<Bytes, u64>,
+    /// The latest milestone of each replica.
+    milestones: SortedMap<NodeId, drawing::Milestone>,
     next_id: RequestId,
     highlights: Vec<(&'static str, String)>,
 }
@@ -181,8 +187,14 @@ impl Recorder<Node> for QuorumLog {
         // Quorums are meaningless with a single copy.
         let has_quorums = sizes.replicas.len() > 1;
         quorums.is_reported &= has_quorums;
+        let owners = replicas_of(key.as_bytes());
+        let drawing = drawing::drawing(self, key, &owners, &sizes, state).map(Drawing::Quorums);
+        let mut overlap = overlap::section(self, key, state);
+        if let Some(overlap) = &mut overlap {
+            overlap.drawing.clone_from(&drawing);
+        }
+        quorums.drawing = drawing;
         sections.insert(if has_quorums { 0 } else { sections.len() }, quorums);
-        let overlap = overlap::section(self, key, state);
         let key = (!key.is_empty()).then(|| (key, ring_position(key.as_bytes())));
         sections.push(ring::chart(state, key, &replicas_at).into());
         sections.extend(overlap);
@@ -214,6 +226,7 @@ impl QuorumLog {
             key: key.clone(),
             is_read: operation.as_ref().is_some_and(Operation::is_read),
             operation,
+            version: 0,
             level: None,
             replicas: Vec::new(),
             record: None,

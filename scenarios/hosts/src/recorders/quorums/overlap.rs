@@ -12,21 +12,17 @@ use crate::view::{
 const NODES_MAX: usize = 9;
 
 pub(super) fn section(log: &QuorumLog, key: &str, state: &State<'_>) -> Option<ProtocolSection> {
-    let mut latest = log.requests.values().rev().filter(|it| {
-        it.key == key && (it.operation.is_some() || state.scenario.client(it.caller).is_some())
-    });
+    let mut latest = log
+        .requests
+        .values()
+        .rev()
+        .filter(|it| it.key == key && it.is_from_client(state));
     let read = latest
         .next()
         .filter(|it| it.is_read && it.result == RequestResult::Succeeded)?;
     let write = latest.find(|it| !it.is_read)?;
-    let counts = |request: &Request, node| {
-        request
-            .responses
-            .iter()
-            .any(|it| it.node == node && it.is_counted)
-    };
     let is_shown =
-        |node: &NodeId| read.replicas.contains(node) || counts(read, *node) || counts(write, *node);
+        |node: &NodeId| read.replicas.contains(node) || read.counts(*node) || write.counts(*node);
     let nodes = Vec::from_iter(state.scenario.node_ids().filter(is_shown));
     if !(2..=NODES_MAX).contains(&nodes.len()) {
         return None;
@@ -52,11 +48,11 @@ pub(super) fn section(log: &QuorumLog, key: &str, state: &State<'_>) -> Option<P
             operation_text(it, false, state),
             "█████",
             Tone::Plain,
-            &|node| counts(it, node),
+            &|node| it.counts(node),
             result_cell(it),
         )
     };
-    let in_both = |node| counts(write, node) && counts(read, node);
+    let in_both = |node| write.counts(node) && read.counts(node);
     let verdict = if nodes.iter().any(|it| in_both(*it)) {
         TableCell::new("they overlap", Tone::Good)
     } else {

@@ -3,7 +3,9 @@
 use bytes::Bytes;
 use seedbed_protocols::kv::Operation;
 use seedbed_protocols::replication::leaderless::Record;
-use seedbed_sim::{DropReason, Instant, NodeId, Reason};
+use seedbed_sim::{DropReason, Instant, NodeId, Reason, Span};
+
+use super::State;
 
 #[derive(Clone, Debug)]
 pub(super) struct Request {
@@ -19,6 +21,8 @@ pub(super) struct Request {
     /// The client's operation, unless the client coordinates the request itself.
     pub(super) operation: Option<Operation>,
     pub(super) is_read: bool,
+    /// The position of a client's write among those of its key, from 1.
+    pub(super) version: u64,
     /// The number of replicas that must respond, and the name of that consistency level.
     pub(super) level: Option<(usize, String)>,
     pub(super) replicas: Vec<NodeId>,
@@ -52,6 +56,8 @@ pub(super) struct Response {
     /// The replica on whose behalf the node responds. This is the node itself unless it is a
     /// stand-in.
     pub(super) replica: NodeId,
+    /// The time for which the coordinator waited for others before it asked this node.
+    pub(super) asked_after: Span,
     pub(super) answered_at: Option<Instant>,
     /// Whether the response arrived while the coordinator still needed responses.
     pub(super) is_counted: bool,
@@ -95,6 +101,7 @@ impl Response {
         Self {
             node,
             replica,
+            asked_after: Span::ZERO,
             answered_at: None,
             is_counted: false,
             record: None,
@@ -108,6 +115,23 @@ impl Response {
 }
 
 impl Request {
+    /// Returns whether a client made the request, and not a replica of another cluster.
+    pub(super) fn is_from_client(&self, state: &State<'_>) -> bool {
+        self.operation.is_some() || state.scenario.client(self.caller).is_some()
+    }
+
+    /// Returns whether a node's response counted toward the quorum.
+    pub(super) fn counts(&self, node: NodeId) -> bool {
+        (self.responses.iter()).any(|response| response.node == node && response.is_counted)
+    }
+
+    /// Returns whether the result lacks what an earlier request had written or returned.
+    pub(super) fn has_stale_result(&self) -> bool {
+        let record = self.record.clone().unwrap_or_default();
+        (self.expected.as_ref())
+            .is_some_and(|newest| !record.includes(newest) && record.content() != newest.content())
+    }
+
     pub(super) fn response_mut(&mut self, node: NodeId) -> Option<&mut Response> {
         self.responses.iter_mut().rfind(|it| it.node == node)
     }

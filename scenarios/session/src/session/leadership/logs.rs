@@ -4,6 +4,7 @@ use seedbed_ordered::{SortSlice, SortedSet};
 use seedbed_protocols::inspect::{LogStatus, ParkedWrite, Role, Stretch};
 use seedbed_sim::{Disk, NodeId, NodeState};
 
+use crate::failovers::Reign;
 use crate::history::without_padding;
 use crate::report::roles::{NamedRole, label_in_role};
 use crate::session::core::Core;
@@ -27,14 +28,8 @@ pub(in crate::session) fn section(
     let mut parts_after = None;
     let mut all: Vec<ReplicaLog> = Vec::new();
     for (group, reigns) in plan.groups().zip(&core.leadership.reigns) {
-        let logs = group
-            .iter()
-            .filter(|id| includes(**id))
-            .filter_map(|id| replica_log(plan, core, *id, cache));
-        let mut logs: Vec<ReplicaLog> = logs.collect();
-        let leader = reigns.all().iter().filter(|it| it.to.is_none());
-        let leader = leader.max_by_key(|it| it.epoch).map(|it| &*it.leader);
-        compare_with_leader(&mut logs, leader);
+        let group = Vec::from_iter(group.iter().copied().filter(|id| includes(*id)));
+        let logs = compared_logs(plan, core, &group, reigns.all(), cache);
         let found = self::parts_after(&logs).into_iter();
         parts_after = found.chain(parts_after).min();
         all.extend(logs);
@@ -47,8 +42,26 @@ pub(in crate::session) fn section(
     Some(section)
 }
 
+/// Returns the logs of replicas that share a leader, each compared with the latest leader's.
+pub(super) fn compared_logs(
+    plan: &Plan,
+    core: &Core,
+    replicas: &[NodeId],
+    reigns: &[Reign],
+    cache: &mut ViewCache,
+) -> Vec<ReplicaLog> {
+    let logs = replicas
+        .iter()
+        .filter_map(|id| replica_log(plan, core, *id, cache));
+    let mut logs: Vec<ReplicaLog> = logs.collect();
+    let leaders = reigns.iter().filter(|reign| reign.to.is_none());
+    let leader = leaders.max_by_key(|reign| reign.epoch);
+    compare_with_leader(&mut logs, leader.map(|reign| &*reign.leader));
+    logs
+}
+
 /// Marks the last entry that the latest leader may acknowledge.
-fn commit_point(core: &Core, logs: &[ReplicaLog]) -> Option<MarkView> {
+pub(super) fn commit_point(core: &Core, logs: &[ReplicaLog]) -> Option<MarkView> {
     let leaders = logs.iter();
     let leaders = leaders.filter_map(|it| core.cluster.process(it.node)?.progress().leads);
     let at = leaders.max_by_key(|it| it.epoch)?.acknowledged;
@@ -60,17 +73,17 @@ fn commit_point(core: &Core, logs: &[ReplicaLog]) -> Option<MarkView> {
 
 /// One replica's log.
 #[derive(Clone, Debug)]
-struct ReplicaLog {
-    node: NodeId,
-    name: String,
+pub(super) struct ReplicaLog {
+    pub(super) node: NodeId,
+    pub(super) name: String,
     /// The replica's role, or `None` while the replica is down.
-    role: Option<Role>,
-    is_starting: bool,
-    status: LogStatus,
+    pub(super) role: Option<Role>,
+    pub(super) is_starting: bool,
+    pub(super) status: LogStatus,
     /// The label of the latest leader, or an empty string if there is no leader.
     leader: String,
     /// The entries that the replica holds but the latest leader does not, which will be truncated.
-    astray: Vec<Stretch>,
+    pub(super) astray: Vec<Stretch>,
 }
 
 fn replica_log(plan: &Plan, core: &Core, id: NodeId, cache: &mut ViewCache) -> Option<ReplicaLog> {

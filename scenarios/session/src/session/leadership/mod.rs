@@ -16,6 +16,7 @@ mod commit_waits;
 mod lag;
 mod lag_points;
 mod lags;
+mod log_drawing;
 mod logs;
 mod reigns;
 mod successions;
@@ -28,6 +29,7 @@ use seedbed_sim::{Instant, NodeId};
 
 use self::commit_waits::CommitWaits;
 pub(super) use self::lags::Lags;
+pub(super) use self::log_drawing::drawing as log_drawing;
 pub(super) use self::logs::section as log_section;
 use self::reigns::{Reigns, ReplicaObservation};
 pub(crate) use self::successions::LeaderTerms;
@@ -154,6 +156,13 @@ impl Leadership {
             .flat_map(|all| all.iter().map(|it| reign_view(plan, it, all)))
             .collect()
     }
+}
+
+/// Returns the name of the replica that leads in the latest epoch, if leaders can change.
+pub(super) fn latest_leader(core: &Core) -> Option<&str> {
+    let reigns = core.leadership.reigns().flatten();
+    let leading = reigns.filter(|reign| reign.to.is_none());
+    Some(&leading.max_by_key(|reign| reign.epoch)?.leader)
 }
 
 /// Builds a report from `facts` and the run's failovers, vacancies and commit waits.

@@ -9,7 +9,10 @@ use seedbed_text::layout::fit;
 use crate::cluster::Cluster;
 use crate::families::logged_writes;
 use crate::session::core::Core;
+use crate::session::leadership;
 use crate::session::plan::Plan;
+use crate::session::view_cache::ViewCache;
+use crate::view::drawings::Drawing;
 use crate::view::{
     ColumnStyle, PartKind, ProtocolSection, RowView, SectionKind, SectionView, TableCell,
     TableColumn, TableRow, TableView, Tone,
@@ -33,6 +36,11 @@ pub(in crate::session) struct SeenEntries {
 }
 
 impl SeenEntries {
+    /// Describes an entry, if it was seen and is more than the start of an epoch.
+    pub(in crate::session) fn write(&self, index: u64, epoch: u64) -> Option<&str> {
+        self.writes.get(&(index, epoch))?.as_deref()
+    }
+
     /// Reads a replica's log if its last entry is new.
     pub(in crate::session) fn observe(&mut self, cluster: &dyn Cluster, replica: NodeId) {
         if !self.are_logs_long
@@ -47,12 +55,19 @@ impl SeenEntries {
     }
 }
 
-/// Replaces the chart of the replicas' logs with a table, if the logs are short.
-pub(super) fn enlarge(plan: &Plan, core: &Core, sections: &mut [ProtocolSection]) {
+/// Adds a lesson's picture to the replicas' logs. Short logs also get a table instead of the chart.
+pub(super) fn enlarge(
+    plan: &Plan,
+    core: &Core,
+    cache: &mut ViewCache,
+    sections: &mut [ProtocolSection],
+) {
     for section in sections.iter_mut().filter(|it| it.title == "Logs") {
+        if !section.summary.starts_with(DIGITS) || plan.replica_count() > REPLICAS_MAX {
+            continue;
+        }
+        section.drawing = leadership::log_drawing(plan, core, cache).map(Drawing::Logs);
         if let SectionKind::Chart(chart) = &section.kind
-            && section.summary.starts_with(DIGITS)
-            && plan.replica_count() <= REPLICAS_MAX
             && let Some(table) = table(plan, core, chart)
         {
             section.notes.extend(
@@ -65,7 +80,13 @@ pub(super) fn enlarge(plan: &Plan, core: &Core, sections: &mut [ProtocolSection]
                 .summary
                 .replace(DIGITS, "each box has an entry's epoch and write")
                 .replace("; they agree", "");
-            section.legend = &[("≠", "the leader does not have it"), ("✗", "erased")];
+            section.legend = &[("✗", "erased")];
+            if chart.parts().any(|part| part.kind == PartKind::Wrong) {
+                let leader = leadership::latest_leader(core).unwrap_or("the leader");
+                section
+                    .notes
+                    .insert(0, format!("≠ {leader} does not have it"));
+            }
             section.kind = SectionKind::Table(table);
         }
     }

@@ -72,7 +72,7 @@ pub(super) fn sections(
     let (history, now) = (&core.lifecycle.history, core.cluster.now());
     (core.requests.clone()).add_sections(&plan.scenario, history, now, &mut sections);
     sections.extend(components::sections(plan, core, cache));
-    entries::enlarge(plan, core, &mut sections);
+    entries::enlarge(plan, core, cache, &mut sections);
     sections.splice(..0, insides::section(plan, core, key));
     sections.splice(..0, keys::section(plan, core));
     sections

@@ -1,5 +1,10 @@
 //! The pictures that stand for sections in a lesson.
 
+mod logs;
+mod quorums;
+mod tiles;
+mod versions;
+
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use seedbed_scenarios::view::drawings::Drawing;
@@ -9,6 +14,10 @@ use crate::theme::Theme;
 
 /// Draws a section's picture so that it fills `area`.
 pub(crate) fn draw(theme: Theme, drawing: &Drawing, area: Rect, buffer: &mut Buffer) {
-    let _canvas = &mut Canvas::new(theme, area, buffer);
-    match *drawing {}
+    let canvas = &mut Canvas::new(theme, area, buffer);
+    match drawing {
+        Drawing::Logs(drawing) => logs::draw(canvas, drawing),
+        Drawing::Quorums(drawing) => quorums::draw(canvas, drawing),
+        Drawing::Versions(drawing) => versions::draw(canvas, drawing),
+    }
 }
