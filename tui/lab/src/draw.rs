@@ -2,6 +2,7 @@
 //! run itself.
 
 mod catalog;
+pub(crate) mod evidence;
 mod footer;
 mod header;
 mod lesson;
@@ -134,6 +135,13 @@ fn draw_lab(model: &Model, lab: &Lab, canvas: &mut Canvas<'_>) {
     }
     for (panel, area) in layout.panels() {
         panels::draw(panel, model, lab, area, canvas);
+    }
+    let body = layout::regions(model).body;
+    for (row, line) in (0..body.height)
+        .rev()
+        .zip(evidence::lines(model, lab).iter().rev())
+    {
+        canvas.put(body, row, line);
     }
     if let Some(area) = layout::story(model, lab) {
         story::draw(lab, model.notice.is_some(), area, canvas);

@@ -163,7 +163,9 @@ fn divide(model: &Model, header_lines: u16, mut footer_lines: u16) -> Regions {
 /// Lays out the lab's panels.
 pub fn lab(model: &Model, lab: &Lab) -> LabLayout {
     if lab.zoomed || lab.lesson.is_shown {
-        let rows = vec![vec![(lab.focus, regions(model).body)]];
+        let mut picture = regions(model).body;
+        picture.height -= crate::draw::evidence::lines(model, lab).len() as u16;
+        let rows = vec![vec![(lab.focus, picture)]];
         return LabLayout { rows };
     }
     let layout = arrange(model, lab, lab.guest);
@@ -175,6 +177,9 @@ pub fn lab(model: &Model, lab: &Lab) -> LabLayout {
 
 /// Returns the area of the story below the panels, if it is shown.
 pub(crate) fn story(model: &Model, lab: &Lab) -> Option<Rect> {
+    if lab.lesson.is_shown {
+        return None;
+    }
     let (body, panels) = (regions(model).body, self::lab(model, lab));
     let bottom = panels.panels().map(|it| it.1.bottom()).max()?;
     Some(split_top(body, bottom - body.y).1).filter(|it| !it.is_empty())

@@ -46,6 +46,14 @@ pub fn wrap(text: &str, columns: usize) -> Vec<String> {
         .collect()
 }
 
+/// Fits text into `columns` by dropping clauses from its end, and truncates the first if it must.
+pub(crate) fn fit_clauses(mut text: &str, columns: usize) -> String {
+    while let Some((start, _)) = text.rsplit_once(", ").filter(|_| width(text) > columns) {
+        text = start;
+    }
+    fit(text, columns)
+}
+
 /// Formats a count with its noun, as in `1 anomaly` or `2 anomalies`.
 pub fn counted(count: usize, one: &str, many: &str) -> String {
     format!("{count} {}", if count == 1 { one } else { many })

@@ -12,7 +12,10 @@
 //! file without one still has a story. Effects compare two
 //! runs at one seed; `compare` is for conclusions that hold across seeds.
 
+mod backlogs;
+mod chronicle;
 mod effects;
+mod evidence;
 mod figures;
 mod people;
 mod script;
@@ -22,7 +25,11 @@ mod topic;
 
 #[doc(hidden)]
 pub use crate::file::Presentation;
+#[doc(hidden)]
+pub use chronicle::chronicle;
 pub use effects::Effects;
+#[doc(hidden)]
+pub use evidence::{FigureGroup, QuotedFigure};
 pub use figures::Figures;
 
 #[doc(hidden)]

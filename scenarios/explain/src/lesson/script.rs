@@ -1,18 +1,19 @@
 //! Finds the moments of a written lesson in a finished run, and fills in their figures.
 
+use std::cell::RefCell;
 use std::sync::Arc;
 
 use seedbed_ordered::{SortSlice, SortedMap};
 use seedbed_sim::{EventId, Instant, NodeId};
 
-use super::Story;
+use super::{FigureGroup, Story, evidence};
 use crate::file::{Figure, MOMENT_EVENTS, Moment, Presentation, Scenario};
 use crate::history::{History, Operation, without_padding};
 use crate::session::comparison::result;
 use crate::session::directions::amount_text;
 use crate::session::{Session, focus_on};
 use crate::trace::{TraceEvent, What};
-use crate::view::{AnomalyView, IncidentKind, MainPicture, StopView, Window, ticks};
+use crate::view::{AnomalyView, IncidentKind, MainPicture, SectionKind, StopView, Window, ticks};
 
 /// The number of periods in which a run's lag is sampled.
 const LAG_SAMPLES: u16 = 1_000;
@@ -31,6 +32,12 @@ pub struct Script {
     pub scenes: Vec<Scene>,
     /// The answer to the question.
     pub answer: String,
+    /// The measures that the answer quotes.
+    #[doc(hidden)]
+    pub figures: Vec<FigureGroup>,
+    /// The place of the answer, unless the lesson has no moments.
+    #[doc(hidden)]
+    pub answer_stop: Option<StopView>,
 }
 
 /// A moment of a [`Script`].
@@ -48,6 +55,9 @@ pub struct Scene {
     /// The latest scripted operations, as a witness to which a diagram fits its window. A moment
     /// about a note or a message has none.
     pub focus: Option<Arc<AnomalyView>>,
+    /// The text of the note that the moment is about, with which a chart labels that time.
+    #[doc(hidden)]
+    pub note: Option<String>,
 }
 
 /// A finished run, which was opened with [`Keep::Everything`](crate::session::Keep).
@@ -83,10 +93,23 @@ impl Script {
             let scene = run.scene(moment, scenes.last().map(|it| &it.stop));
             scenes.push(scene.map_err(|why| format!("moment {number} {why}"))?);
         }
+        let mut figures = Vec::new();
         let answer = run
-            .fill(answer, finished.now())
+            .fill(answer, finished.now(), &mut figures)
             .map_err(|why| format!("the answer {why}"))?;
-        Ok(Self { scenes, answer })
+        let answer_stop = scenes.last().map(|last| {
+            let picture = last
+                .picture
+                .or(lesson.shows)
+                .unwrap_or_else(|| scenario.main_picture());
+            run.answer_stop(last, picture, !figures.is_empty())
+        });
+        Ok(Self {
+            scenes,
+            answer,
+            figures,
+            answer_stop,
+        })
     }
 }
 
@@ -229,7 +252,8 @@ impl<'a> Run<'a> {
                 ));
             }
         }
-        stop.caption = self.fill(&moment.says, stop.at)?;
+        let note = moment.note.is_some().then(|| self.describe(&stop));
+        stop.caption = self.fill(&moment.says, stop.at, &mut Vec::new())?;
         let is_about_clients = moment.note.is_none() && moment.message.is_none();
         let operations =
             self.history.operations().rev().filter(|it| {
@@ -243,7 +267,32 @@ impl<'a> Run<'a> {
             picture: moment.shows,
             section: moment.section.clone(),
             node: node.or(at),
+            note,
         })
+    }
+
+    /// Returns the end of the run if the last picture is a chart, or if it may have figures that
+    /// must agree with those of the answer. A picture of one incident stays at its moment.
+    fn answer_stop(&self, last: &Scene, picture: MainPicture, has_figures: bool) -> StopView {
+        let is_series = || {
+            let mut sections = self.session.protocol_sections(None).into_iter();
+            let shown =
+                sections.find(|section| last.section.iter().all(|title| *title == section.title));
+            shown.is_some_and(|section| matches!(section.kind, SectionKind::Series(_)))
+        };
+        let is_at_end = match picture {
+            _ if last.section.is_some() => has_figures || is_series(),
+            MainPicture::Protocol => has_figures || is_series(),
+            MainPicture::Lag | MainPicture::Load | MainPicture::Latency => true,
+            MainPicture::Storage => has_figures,
+            _ => false,
+        };
+        let mut stop = last.stop.clone();
+        if is_at_end {
+            (stop.at, stop.event) = (self.session.now(), EventId(self.session.event_count()));
+            stop.is_after_event = true;
+        }
+        stop
     }
 
     fn describe(&self, stop: &StopView) -> String {
@@ -412,7 +461,14 @@ impl<'a> Run<'a> {
         same.nth(earlier.count())
     }
 
-    fn fill(&self, sentence: &str, at: Instant) -> Result<String, String> {
+    /// Fills in a sentence's figures, and adds its measures to `quoted`.
+    fn fill(
+        &self,
+        sentence: &str,
+        at: Instant,
+        quoted: &mut Vec<FigureGroup>,
+    ) -> Result<String, String> {
+        let quoted = RefCell::new(quoted);
         let value = |name: &str| match Figure::parse(name, Some(self.scenario))? {
             Figure::Time => Some(ticks::short(at.since(Instant::ZERO))),
             Figure::Result(step) => {
@@ -425,7 +481,8 @@ impl<'a> Run<'a> {
                 ))
             }
             Figure::Measure(entry, subject) => {
-                let number = self.session.measure(&[(entry, subject)]).ok()?[0]?;
+                let number = self.session.measure(&[(entry, subject.clone())]).ok()?[0]?;
+                evidence::add(&mut quoted.borrow_mut(), entry, &subject, number);
                 Some(amount_text(entry, number))
             }
         };

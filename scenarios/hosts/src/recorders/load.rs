@@ -108,8 +108,8 @@ impl LoadLog {
         let total = |value: fn(&Interval) -> u64| self.intervals.iter().map(value).sum::<u64>();
         let (repeated, failed) = (total(|it| it.repeated), total(|it| it.failed));
         let mut rates = vec![
-            series("goodput", Tone::Good, &|it| Some(it.succeeded)),
-            series("offered", Tone::Plain, &|it| Some(it.offered)),
+            series("goodput", Tone::Good, &|it| Some(it.succeeded)).with_caption("succeeded"),
+            series("offered", Tone::Plain, &|it| Some(it.offered)).with_caption("sent"),
         ];
         let mut notes = vec!["goodput: requests that succeeded".to_owned()];
         if failed > 0 {
@@ -117,14 +117,19 @@ impl LoadLog {
             notes.push("failed: errors and timeouts".to_owned());
         }
         if repeated > 0 {
-            rates.push(series("attempts", Tone::Warning, &|it| {
-                Some(it.offered + it.repeated)
-            }));
+            rates.push(
+                series("attempts", Tone::Warning, &|it| {
+                    Some(it.offered + it.repeated)
+                })
+                .with_caption("sent, with retries"),
+            );
             notes.push("attempts: requests, retries and hedged copies".to_owned());
         }
         let latencies = vec![
-            series("p50 latency", Tone::Plain, &|it| Some(it.percentiles?[0])),
-            series("p99 latency", Tone::Plain, &|it| Some(it.percentiles?[1])),
+            series("p50 latency", Tone::Plain, &|it| Some(it.percentiles?[0]))
+                .with_caption("median"),
+            series("p99 latency", Tone::Plain, &|it| Some(it.percentiles?[1]))
+                .with_caption("slowest 1 in 100"),
         ];
         notes.push(format!(
             "latency: of the requests that succeeded in each {}",

@@ -214,6 +214,12 @@ pub trait Session: Send {
         Vec::new()
     }
 
+    /// Returns the number of log entries that a replica had not applied at `at`, even if it was down.
+    #[doc(hidden)]
+    fn backlog(&self, _node: NodeId, _at: Instant) -> u64 {
+        0
+    }
+
     /// Starts recording the event history that sections need, as [`Keep::Everything`] does. Call
     /// this at the start of a run whose sections or report will be needed. Otherwise each request
     /// for them may have to replay the run.

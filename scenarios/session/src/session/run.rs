@@ -377,6 +377,10 @@ impl Session for Run {
         self.core.engine_events.latest(node.index(), usize::MAX)
     }
 
+    fn backlog(&self, node: NodeId, at: Instant) -> u64 {
+        self.core.leadership.lag.backlog(node.index(), at)
+    }
+
     fn annotations(&self) -> Option<Annotations> {
         let run = sections::run_context(&self.plan, &self.core.lifecycle.history);
         self.core.cluster.annotations(run)

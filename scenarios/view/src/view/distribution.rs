@@ -58,7 +58,9 @@ impl Distribution {
         Self { name, counts }
     }
 
-    pub(crate) fn total(&self) -> u64 {
+    /// Returns the number of durations.
+    #[doc(hidden)]
+    pub fn total(&self) -> u64 {
         self.counts.iter().map(|it| it.1).sum()
     }
 

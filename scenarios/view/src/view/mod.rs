@@ -3,6 +3,8 @@
 
 pub mod bars;
 mod boxes;
+#[doc(hidden)]
+pub mod chronicle;
 mod cluster;
 mod columns;
 mod comparison;

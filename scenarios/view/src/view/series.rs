@@ -52,6 +52,10 @@ pub enum SeriesUnit {
 pub struct Series {
     /// The name.
     pub name: String,
+    /// The name in plain words, for a lesson.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub caption: String,
     /// The tone, which determines the colour in the lab.
     #[serde(skip)]
     pub tone: Tone,
@@ -129,17 +133,20 @@ impl SeriesView {
     }
 
     /// Returns each series with its plot.
-    pub(crate) fn all_series(&self) -> impl Iterator<Item = (&Plot, &Series)> {
+    #[doc(hidden)]
+    pub fn all_series(&self) -> impl Iterator<Item = (&Plot, &Series)> {
         (self.plots.iter()).flat_map(|plot| plot.series.iter().map(move |it| (plot, it)))
     }
 
     /// Returns the length of the time axis.
-    pub(crate) fn length_ns(&self) -> u64 {
+    #[doc(hidden)]
+    pub fn length_ns(&self) -> u64 {
         self.interval_ns.saturating_mul(self.interval_count as u64)
     }
 
     /// Converts a number of events in one interval to a rate per second.
-    pub(crate) fn rate(&self, count: u64) -> f64 {
+    #[doc(hidden)]
+    pub fn rate(&self, count: u64) -> f64 {
         count as f64 * 1e9 / self.interval_ns as f64
     }
 
@@ -168,7 +175,8 @@ impl Plot {
     }
 
     /// Returns the highest value of all series.
-    pub(crate) fn peak(&self) -> u64 {
+    #[doc(hidden)]
+    pub fn peak(&self) -> u64 {
         let peaks = self.series.iter().filter_map(Series::peak);
         peaks.max().unwrap_or(0)
     }
@@ -178,7 +186,19 @@ impl Series {
     /// Creates a series.
     pub fn new(name: impl Into<String>, tone: Tone, values: Vec<Option<u64>>) -> Self {
         let name = name.into();
-        Self { name, tone, values }
+        Self {
+            caption: name.clone(),
+            name,
+            tone,
+            values,
+        }
+    }
+
+    /// Sets the name that a lesson shows.
+    #[doc(hidden)]
+    pub fn with_caption(self, caption: impl Into<String>) -> Self {
+        let caption = caption.into();
+        Self { caption, ..self }
     }
 
     /// Returns the highest value.

@@ -228,6 +228,12 @@ impl<'a> Canvas<'a> {
             .is_some_and(|index| self.contents[index] != Content::Text)
     }
 
+    /// Returns whether a cell is on the canvas and nothing is drawn in it.
+    pub(super) fn is_empty(&self, at: Point) -> bool {
+        self.index(at)
+            .is_some_and(|index| self.contents[index] == Content::Empty)
+    }
+
     /// Returns the position in `places` at which a label `columns` wide covers the fewest cells
     /// that contain lines, preferring the first on a tie. The label may cover at most `covered_max`
     /// such cells, and never touches other text.

@@ -9,6 +9,7 @@
 //! omitted. Colour is never the only cue. It always repeats a glyph, a line style or a word.
 
 mod canvas;
+pub(crate) mod charts;
 pub mod cluster;
 pub mod diagram;
 pub(crate) mod drawings;

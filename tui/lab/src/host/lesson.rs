@@ -4,8 +4,9 @@ use std::collections::VecDeque;
 
 use seedbed_scenarios::experiment::Variant;
 use seedbed_scenarios::lesson::Presentation;
-use seedbed_scenarios::lesson::{Figures, People, Script, Story, Topic};
+use seedbed_scenarios::lesson::{Figures, People, Script, Story, Topic, chronicle};
 use seedbed_scenarios::session::{Keep, Session};
+use seedbed_scenarios::view::chronicle::Chronicle;
 use seedbed_scenarios::view::{
     IncidentKind, IncidentView, MainPicture, ProtocolSection, SectionKind, StopView,
 };
@@ -34,6 +35,7 @@ pub(super) struct Findings {
     symptom: Option<&'static str>,
     picture_lines: Option<u16>,
     sections: Vec<ProtocolSection>,
+    chronicle: Chronicle,
 }
 
 impl Findings {
@@ -69,16 +71,18 @@ impl Findings {
                 SectionKind::Series(_) | SectionKind::Distribution(_)
             )
         });
+        let script = match &about.lesson {
+            Some(lesson) => Script::follow(lesson, about.current.scenario(), finished, &story),
+            None => Err("the scenario was changed".to_owned()),
+        };
         Self {
             figures: Figures::of(finished, about.original.scenario()),
             symptom,
             beats: super::playback::beats(finished),
             picture_lines,
             sections,
-            script: match &about.lesson {
-                Some(lesson) => Script::follow(lesson, about.current.scenario(), finished, &story),
-                None => Err("the scenario was changed".to_owned()),
-            },
+            chronicle: chronicle(finished, &story, script.as_ref().ok()),
+            script,
             stops: Vec::from_iter(story.stops.into_iter().map(|mut it| {
                 (it.caption, it.cause) = (people.name(&it.caption), people.name(&it.cause));
                 it
@@ -89,6 +93,7 @@ impl Findings {
     pub(super) fn record(self, lab: &mut Lab) {
         (lab.lesson.derived, lab.lesson.last_sections) = (self.stops, self.sections);
         lab.lesson.script = Some(self.script);
+        lab.lesson.chronicle = Some(self.chronicle);
         lab.choose_stops();
         lab.lesson.beats = self.beats.into();
         // The layout stays as it is in other branches, unless they need more room.

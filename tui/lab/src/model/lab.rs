@@ -230,6 +230,7 @@ impl Lab {
         self.lesson.derived.clear();
         self.lesson.script = None;
         self.lesson.last_sections.clear();
+        self.lesson.chronicle = None;
         (self.lesson.visited, self.lesson.effects) = (None, None);
         for list in &mut self.lists {
             list.cursor = None;

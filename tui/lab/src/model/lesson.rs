@@ -7,6 +7,7 @@ use std::time::Duration;
 use seedbed_ordered::SortedMap;
 use seedbed_scenarios::lesson::{Effects, Figures, Scene, Script, Topic};
 use seedbed_scenarios::view::{ClusterView, MainPicture, ProtocolSection, StopView, View};
+use seedbed_scenarios::view::chronicle::Chronicle;
 use seedbed_sim::{EventId, Instant};
 
 use super::{Goal, Lab};
@@ -40,6 +41,8 @@ pub(crate) struct Lesson {
     pub(crate) picture_lines: Option<u16>,
     /// The sections that show quantities, as they are at the end of the run.
     pub(crate) last_sections: Vec<ProtocolSection>,
+    /// The periods and events of the whole run, which its charts show.
+    pub(crate) chronicle: Option<Chronicle>,
     /// The effects of the change that created the current branch.
     pub(crate) effects: Option<Effects>,
     /// Whether each suggestion is a cure, for those that have been tried at this seed.
@@ -155,8 +158,8 @@ impl Lab {
             Some(it) => Vec::from_iter(
                 it.scenes
                     .iter()
-                    .chain(it.scenes.last())
-                    .map(|it| it.stop.clone()),
+                    .map(|scene| scene.stop.clone())
+                    .chain(it.answer_stop.clone()),
             ),
             None => self.lesson.derived.clone(),
         };

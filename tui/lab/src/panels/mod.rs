@@ -9,6 +9,7 @@
 mod anomalies;
 pub mod bars;
 mod boxes;
+mod charts;
 mod components;
 mod in_flight;
 mod lag;
@@ -23,6 +24,7 @@ mod timeline;
 mod trace;
 
 pub use anomalies::selected_line as selected_anomaly_line;
+pub(crate) use charts::marks_harm;
 pub use in_flight::matching as matching_messages;
 pub use nodes::matching as matching_nodes;
 pub use storage::{TWO_STORES, stores};
@@ -127,6 +129,10 @@ pub fn line_count(model: &Model, lab: &Lab, inside: Rect) -> usize {
 
 /// Draws a panel with its frame.
 pub fn draw(id: PanelId, model: &Model, lab: &Lab, frame: Rect, canvas: &mut Canvas<'_>) {
+    // A lesson's chart has its own headings.
+    if let Some(chart) = charts::Chart::of(id, lab) {
+        return chart.draw(frame, canvas);
+    }
     let panel = id.panel();
     let own_title = sections::title(lab).filter(|_| id == PanelId::Sections);
     let mut name = own_title.unwrap_or(panel.title).to_owned();

@@ -75,6 +75,11 @@ pub(super) fn title(lab: &Lab) -> Option<&str> {
     in_order(lab).next().map(|section| &*section.title)
 }
 
+/// Returns the first section shown, if there is one.
+pub(super) fn first(lab: &Lab) -> Option<&ProtocolSection> {
+    in_order(lab).next()
+}
+
 fn aside(lab: &Lab) -> String {
     let summary = in_order(lab).next().map_or("", |section| &section.summary);
     match in_order(lab).nth(1).filter(|_| !lab.lesson.is_shown) {

@@ -20,21 +20,28 @@ pub(super) fn over_time(samples: &Samples<'_>, state: &State<'_>) -> Option<Prot
     let (mut backlogs, mut queues) = (Vec::new(), Vec::new());
     for (index, consumer) in settings.consumers.iter().enumerate() {
         let name = &consumer.name;
-        backlogs.push(series(format!("{name} lag"), Tone::Warning, &|it| {
-            it.lags[index].peak
-        }));
+        backlogs.push(
+            series(format!("{name} lag"), Tone::Warning, &|it| {
+                it.lags[index].peak
+            })
+            .with_caption(format!("Messages that {name} has not finished")),
+        );
         let dead = series(format!("{name} dead letters"), Tone::Bad, &|it| {
             let all = it.nodes.iter().flat_map(|it| &it.backlogs);
             all.filter(|it| it.consumer == index)
                 .map(|it| it.dead_letters)
                 .sum()
         });
-        backlogs.extend(Some(dead).filter(is_used));
+        backlogs.extend(
+            Some(dead.with_caption(format!("Dead letters: messages that {name} gave up on")))
+                .filter(is_used),
+        );
     }
     let mut exceeds_limit = false;
     for (index, service) in settings.services.iter().enumerate() {
         let name = format!("{} queue", service.name);
-        let queue = series(name, Tone::Warning, &|it| it.queues[index].peak);
+        let queue = series(name, Tone::Warning, &|it| it.queues[index].peak)
+            .with_caption(format!("Requests that wait at {}", service.name));
         exceeds_limit |= queue.peak() > Some(u64::from(service.queue));
         queues.extend(Some(queue).filter(is_used));
     }

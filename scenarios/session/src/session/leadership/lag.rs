@@ -299,6 +299,16 @@ impl LagLog {
         Some(self.lag(applied, self.tips_at(at), at))
     }
 
+    /// Returns the number of entries that a replica had not applied at `at`, even if it was down.
+    pub(super) fn backlog(&self, replica: usize, at: Instant) -> u64 {
+        let points = &self.replicas[replica];
+        let applied = (0..=points.count_at(at))
+            .rev()
+            .find_map(|count| points.applied_after(count));
+        let written = self.end_after(self.tips_at(at)).written;
+        written.saturating_sub(applied.unwrap_or(0))
+    }
+
     /// Returns a replica's worst lag between `from` and `to`, or `None` if it was down throughout.
     pub(super) fn worst(&self, replica: usize, from: Instant, to: Instant) -> Option<Lag> {
         let points = &self.replicas[replica];

@@ -64,6 +64,12 @@ impl Lags {
         self.components[component].at(number, at)
     }
 
+    /// Returns the number of entries that a replica had not applied at `at`, even if it was down.
+    pub(in crate::session) fn backlog(&self, replica: usize, at: Instant) -> u64 {
+        let (component, number) = self.places[replica];
+        self.components[component].backlog(number, at)
+    }
+
     /// Returns a replica's worst lag between `from` and `to`, or `None` if it was down throughout.
     pub(in crate::session) fn worst(
         &self,

@@ -89,6 +89,7 @@ fn replica_count(lab: &Lab) -> usize {
 
 fn aside(lab: &Lab) -> String {
     match lab.view.storage.len() {
+        _ if lab.lesson.is_shown && has_figures_below(lab) => String::new(),
         _ if lab.lesson.is_shown => format!("× is {UNIT}"),
         2 => "tab selects the node, b the one beside it".to_owned(),
         _ => "tab selects the node".to_owned(),
@@ -161,6 +162,7 @@ fn draw_store(model: &Model, store: &StorageView, area: Rect, canvas: &mut Canva
         return;
     };
     let mut top = match lesson(model) {
+        Some(lab) if has_figures_below(lab) => Vec::new(),
         Some(lab) => amplification_bars(model, lab, inside, width),
         None => vec![amplification(model, inside, width)],
     };
@@ -189,6 +191,14 @@ fn node<'a>(model: &'a Model, store: &StorageView) -> Option<&'a NodeView> {
 /// Returns the lab if it shows a lesson, whose picture has only the amplification and the structure.
 fn lesson(model: &Model) -> Option<&Lab> {
     model.lab.as_ref().filter(|it| it.lesson.is_shown)
+}
+
+/// Returns whether the answer's own figures take the place of the amplification.
+fn has_figures_below(lab: &Lab) -> bool {
+    lab.is_at_answer()
+        && lab
+            .script()
+            .is_some_and(|script| !script.figures.is_empty())
 }
 
 /// Returns a bar for each kind of amplification, if all engines on the screen have it. They share a scale.

@@ -1,0 +1,259 @@
+//! Gathers the periods and events that a lesson's charts show from a finished run.
+
+use seedbed_ordered::SortSlice;
+use seedbed_sim::{Fault, Instant, NodeId, Span};
+
+use super::{Script, Story, backlogs};
+use crate::history::{History, Operation};
+use crate::measures::Access;
+use crate::session::Session;
+use crate::trace::What;
+use crate::view::chronicle::{Callout, Chronicle, Lane, Period};
+use crate::view::marks::{Mark, Sign};
+use crate::view::{FaultView, IncidentKind, View, Window};
+
+/// The shortest time without an answer that a lane shows.
+const SILENCE_MIN: Span = Span::from_millis(100);
+
+/// Returns the chronicle of a run that was opened with [`Keep::Everything`](crate::session::Keep).
+pub fn chronicle(finished: &dyn Session, story: &Story, script: Option<&Script>) -> Chronicle {
+    let view = finished.view(Window::plain(Instant::ZERO, finished.now()));
+    let history = finished.history();
+    let nodes = node_lanes(finished, &view);
+    let faults = fault_lanes(&view);
+    let requests = request_lanes(&history, view.now);
+    let (backlogs, mut lag_lanes) = backlogs::of(finished, &view, &nodes);
+    lag_lanes.extend(faults.iter().cloned());
+    lag_lanes.extend(
+        requests
+            .iter()
+            .filter(|lane| !lane.periods.is_empty())
+            .cloned(),
+    );
+
+    // Where replicas answer reads alone, their shares explain the throughput.
+    let reads = history
+        .operations()
+        .filter(|read| read.is_ok() && !read.is_update());
+    let readers = Vec::from_iter(reads.filter_map(|read| read.completed.as_ref()?.replica.clone()));
+    let mut lanes = Vec::new();
+    for (node, mut lane) in view.nodes.iter().zip(nodes) {
+        let count = readers.iter().filter(|name| ***name == node.name).count();
+        let has_share = node.is_replica && !readers.is_empty() && finished.names_replicas();
+        if has_share && count == 0 {
+            lane.usual = Some("up, but answers no reads".to_owned());
+        } else if has_share && view.faults.is_empty() {
+            let percent = (count * 100 + readers.len() / 2) / readers.len();
+            lane.usual = Some(format!("{}, answers {percent}% of the reads", node.role));
+        }
+        if has_share || !lane.periods.is_empty() {
+            lanes.push(lane);
+        }
+    }
+    lanes.extend(faults.into_iter().chain(requests));
+    Chronicle {
+        backlogs,
+        lag_lanes,
+        lanes,
+        callouts: callouts(story, script),
+    }
+}
+
+/// Returns a lane for each node, with the periods in which it leads, is paused or is down.
+fn node_lanes(finished: &dyn Session, view: &View) -> Vec<Lane> {
+    let mut lanes = Vec::from_iter(view.nodes.iter().map(|node| Lane {
+        name: node.name.clone(),
+        usual: Some("up".to_owned()),
+        periods: Vec::new(),
+    }));
+    let mut add = |node: NodeId, from, to: Option<Instant>, mark| {
+        let to = to.unwrap_or(view.now);
+        lanes[node.index()].periods.push(Period { from, to, mark });
+    };
+    for reign in &view.reigns {
+        let words = format!("leads, in epoch {}", reign.epoch);
+        add(reign.node, reign.from, reign.to, Sign::Routine.mark(words));
+    }
+    for fault in &view.faults {
+        if let Fault::Pause { node } = fault.fault {
+            add(node, fault.from, fault.to, Sign::Trouble.mark("paused"));
+        }
+    }
+    // Until its first boot, a node is missing from the cluster.
+    let missing = (Instant::ZERO, Sign::Trouble.mark("not started yet"));
+    let mut downs: Vec<Option<(Instant, Mark)>> = vec![Some(missing); view.nodes.len()];
+    for event in finished.events() {
+        let Some(down) = downs.get_mut(event.node.index()) else {
+            continue;
+        };
+        match event.what {
+            What::Crash { .. } => *down = down.take().or(Some((event.at, Sign::Harm.mark("down")))),
+            What::Halt { .. } => *down = Some((event.at, Sign::Harm.mark("stops itself"))),
+            What::Boot { .. } => {
+                if let Some((from, mark)) = down.take().filter(|(from, _)| *from < event.at) {
+                    add(event.node, from, Some(event.at), mark);
+                }
+            }
+            _ => {}
+        }
+    }
+    for (node, down) in view.nodes.iter().zip(downs) {
+        if let Some((from, mark)) = down.filter(|_| node.role != "client") {
+            add(node.id, from, None, mark);
+        }
+    }
+    lanes
+}
+
+/// Returns lanes for the faults that no node's lane shows. Faults that overlap get separate lanes.
+fn fault_lanes(view: &View) -> Vec<Lane> {
+    let mut lanes: Vec<Lane> = Vec::new();
+    let key = |fault: &FaultView| (fault.fault.name(), fault.from, fault.to);
+    for alike in view.faults.chunk_by(|one, other| key(one) == key(other)) {
+        let Some(mut words) = fault_words(&alike[0], view) else {
+            continue;
+        };
+        if alike.len() > 1 {
+            words += &format!(", and {} more like it", alike.len() - 1);
+        }
+        let period = Period {
+            from: alike[0].from,
+            to: alike[0].to.unwrap_or(view.now),
+            mark: Sign::Trouble.mark(words),
+        };
+        let is_free = |lane: &&mut Lane| lane.periods.iter().all(|other| other.to < period.from);
+        match lanes.iter_mut().find(is_free) {
+            Some(lane) => lane.periods.push(period),
+            None => lanes.push(Lane {
+                name: "fault".to_owned(),
+                usual: None,
+                periods: vec![period],
+            }),
+        }
+    }
+    lanes
+}
+
+fn fault_words(fault: &FaultView, view: &View) -> Option<String> {
+    let name = |node: &NodeId| &*view.nodes[node.index()].name;
+    Some(match &fault.fault {
+        Fault::Crash { .. }
+        | Fault::CrashAtDiskOperation { .. }
+        | Fault::CrashAfterSend { .. }
+        | Fault::CrashAfterNote { .. }
+        | Fault::SiteDown { .. }
+        | Fault::Leave { .. }
+        | Fault::Pause { .. } => return None,
+        Fault::Partition { sides, .. } => {
+            let smallest = sides.iter().min_by_key(|side| side.len())?;
+            let names = Vec::from_iter(smallest.iter().map(name));
+            format!("{} cut off", names.join(" and "))
+        }
+        Fault::Delay { link, extra } => {
+            format!("slow link to {}, {extra} longer", name(&link.to))
+        }
+        Fault::Jitter { link, .. } => {
+            format!(
+                "varying delays from {} to {}",
+                name(&link.from),
+                name(&link.to)
+            )
+        }
+        Fault::Disk(disk) => {
+            format!(
+                "{}, on the disk of {}",
+                disk.kind.name().replace('-', " "),
+                name(&disk.node)
+            )
+        }
+        _ => fault.what.clone(),
+    })
+}
+
+/// Returns one lane for all requests, or one each for reads and writes if only one kind stalls.
+fn request_lanes(history: &History, end: Instant) -> Vec<Lane> {
+    let lane = |name: &str, access: Option<Access>| {
+        let mut requests = Vec::from_iter(history.operations());
+        requests.retain(|request| access.is_none_or(|access| access.includes(request)));
+        let usual = requests.iter().any(|request| request.is_ok());
+        Lane {
+            name: name.to_owned(),
+            usual: usual.then(|| "answered".to_owned()),
+            periods: silences(&requests, end),
+        }
+    };
+    let (reads, writes) = (
+        lane("reads", Some(Access::Reads)),
+        lane("writes", Some(Access::Writes)),
+    );
+    if reads.usual.is_some()
+        && writes.usual.is_some()
+        && reads.periods.len() != writes.periods.len()
+    {
+        return vec![reads, writes];
+    }
+    let all = lane("requests", None);
+    Vec::from_iter((!all.periods.is_empty()).then_some(all))
+}
+
+/// Returns the periods in which clients try, but none of their requests succeeds.
+fn silences(requests: &[&Operation], end: Instant) -> Vec<Period> {
+    let ended = |request: &Operation| request.completed.as_ref().map_or(end, |end| end.at);
+    let successes = requests.iter().filter(|request| request.is_ok());
+    let mut edges = Vec::from_iter(successes.map(|request| ended(request)).chain([end]));
+    edges.order();
+    // A shorter period would be too narrow to see.
+    let shortest = SILENCE_MIN.max(Span::from_nanos(end.as_nanos() / 200));
+    let mut periods = Vec::new();
+    for gap in edges
+        .windows(2)
+        .filter(|gap| gap[1].since(gap[0]) >= shortest)
+    {
+        let (mut from, mut to, mut has_failure) = (gap[1], gap[0], false);
+        for request in requests {
+            if request.invoked_at < gap[1] && ended(request) > gap[0] {
+                from = from.min(request.invoked_at.max(gap[0]));
+                to = to.max(ended(request).min(gap[1]));
+                has_failure |= !request.is_ok();
+            }
+        }
+        if to >= from + shortest {
+            let mark = if has_failure {
+                Sign::Harm.mark("outage, nobody is served")
+            } else {
+                Sign::Trouble.mark("all wait")
+            };
+            periods.push(Period { from, to, mark });
+        }
+    }
+    periods
+}
+
+fn callouts(story: &Story, script: Option<&Script>) -> Vec<Callout> {
+    let mut callouts = Vec::new();
+    for scene in script.iter().flat_map(|script| &script.scenes) {
+        callouts.extend(scene.note.iter().map(|note| Callout {
+            times: vec![scene.stop.at],
+            mark: Sign::Routine.mark(note),
+        }));
+    }
+    for incident in &story.incidents {
+        // Outages have a lane, and a bound is missed by the run as a whole.
+        if matches!(
+            incident.kind,
+            IncidentKind::Outage | IncidentKind::MissedBound
+        ) {
+            continue;
+        }
+        let mark = Sign::Harm.mark(incident.kind.title());
+        match callouts.iter_mut().find(|callout| callout.mark == mark) {
+            Some(callout) => callout.times.push(incident.at),
+            None => callouts.push(Callout {
+                times: vec![incident.at],
+                mark,
+            }),
+        }
+    }
+    callouts.order_by_key(|callout| callout.times[0]);
+    callouts
+}

@@ -1,0 +1,81 @@
+//! The lines between a lesson's last picture and its answer: the figures that the answer quotes, and
+//! the harm that the picture cannot place.
+
+use ratatui::text::Line;
+use seedbed_scenarios::lesson::FigureGroup;
+use seedbed_scenarios::view::marks::Sign;
+use seedbed_scenarios::view::{IncidentKind, MainPicture};
+
+use crate::model::{Lab, Model};
+use crate::theme::Tint;
+use crate::{layout, panels, text};
+
+/// Returns the lines, which take at most half of the picture's space. Only an answer has any.
+pub(crate) fn lines(model: &Model, lab: &Lab) -> Vec<Line<'static>> {
+    let Some(script) = lab
+        .script()
+        .filter(|_| lab.lesson.is_shown && lab.is_at_answer())
+    else {
+        return Vec::new();
+    };
+    let body = layout::regions(model).body;
+    let mut lines = Vec::from_iter(harm(lab).map(|harm| vec![(harm, Tint::Bad)]));
+    for group in &script.figures {
+        lines.extend(group_lines(group, body.width.into()));
+    }
+    lines.truncate(usize::from(body.height / 2));
+    Vec::from_iter(lines.into_iter().map(|pieces| model.theme.line(pieces)))
+}
+
+/// Names the kinds of incident so far, unless the picture marks them where they happen.
+fn harm(lab: &Lab) -> Option<String> {
+    if matches!(lab.picture(), MainPicture::Messages | MainPicture::Values)
+        || panels::marks_harm(lab)
+    {
+        return None;
+    }
+    let mut marks = Vec::new();
+    for incident in lab
+        .incidents()
+        .iter()
+        .filter(|incident| incident.at <= lab.view.now)
+    {
+        let mark = Sign::Harm.mark(incident.kind.title()).to_string();
+        if incident.kind != IncidentKind::MissedBound && !marks.contains(&mark) {
+            marks.push(mark);
+        }
+    }
+    (!marks.is_empty()).then(|| marks.join("   "))
+}
+
+/// Returns a heading and a bar for each figure. A lone figure has nothing to be compared with.
+fn group_lines(group: &FigureGroup, width: usize) -> Vec<Vec<(String, Tint)>> {
+    if let [figure] = &group.figures[..] {
+        let colon = if figure.label.is_empty() { "" } else { " · " };
+        let words = format!("  {}{colon}{}", figure.label, group.about);
+        let words = text::fit_clauses(&words, width.saturating_sub(text::width(&figure.text)));
+        return vec![vec![
+            (figure.text.clone(), Tint::Accent),
+            (words, Tint::Plain),
+        ]];
+    }
+    let (mut label_width, mut text_width, mut most) = (0, 0, 1);
+    for figure in &group.figures {
+        label_width = label_width
+            .max(text::width(&figure.label) + 2)
+            .min(width / 2);
+        text_width = text_width.max(text::width(&figure.text) + 1);
+        most = most.max(figure.number);
+    }
+    let columns = width.saturating_sub(label_width + text_width) as u128;
+    let mut lines = vec![vec![(text::fit_clauses(group.about, width), Tint::Dim)]];
+    for figure in &group.figures {
+        let length = (u128::from(figure.number) * columns).div_ceil(most.into());
+        lines.push(vec![
+            (text::left(&figure.label, label_width), Tint::Plain),
+            ("▆".repeat(length as usize), Tint::Accent),
+            (format!(" {}", figure.text), Tint::Strong),
+        ]);
+    }
+    lines
+}

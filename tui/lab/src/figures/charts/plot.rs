@@ -1,0 +1,142 @@
+//! Plots of columns, each with a heading and a vertical scale.
+
+use std::ops::Range;
+
+use seedbed_scenarios::view::{SeriesUnit, Tone, bars, ticks};
+use seedbed_sim::Span;
+
+use crate::figures::canvas::{Canvas, point, width};
+use crate::theme::{Ink, Tint};
+
+/// The fills of a chart's layers, which tell them apart without colour.
+const FILLS: [&str; 4] = ["█", "░", "▓", "▒"];
+
+/// Quantities that are drawn over each other, with the smallest in front.
+pub(super) struct Chart {
+    pub(super) heading: String,
+    pub(super) layers: Vec<Layer>,
+    /// The highest value of the whole run, which the scale must hold.
+    pub(super) highest: u64,
+    pub(super) unit: SeriesUnit,
+}
+
+/// One quantity, with a value for each column that is revealed.
+pub(super) struct Layer {
+    /// The name in the heading, which may be empty.
+    pub(super) name: String,
+    pub(super) tone: Tone,
+    pub(super) values: Vec<Option<u64>>,
+}
+
+impl Layer {
+    fn ink(&self) -> Ink {
+        match self.tone {
+            Tone::Good => Tint::Good.into(),
+            Tone::Warning => Tint::Doubtful.into(),
+            Tone::Bad => Tint::Bad.into(),
+            _ => Ink::Value(Some(0)),
+        }
+    }
+}
+
+/// Divides `lines` evenly among the charts. Their columns begin at `left`.
+pub(super) fn draw_all(canvas: &mut Canvas<'_>, charts: &[Chart], left: i32, lines: Range<i32>) {
+    let edge =
+        |number: usize| lines.end - (lines.len() * (charts.len() - number) / charts.len()) as i32;
+    for (number, chart) in charts.iter().enumerate() {
+        let gap = i32::from(number > 0 && lines.len() > 8 * charts.len());
+        chart.draw(canvas, left, edge(number) + gap..edge(number + 1));
+    }
+}
+
+impl Chart {
+    fn draw(&self, canvas: &mut Canvas<'_>, left: i32, lines: Range<i32>) {
+        let mut x = canvas.text(point(0, lines.start), &self.heading, Tint::Plain);
+        for (layer, fill) in self
+            .layers
+            .iter()
+            .zip(FILLS)
+            .filter(|(layer, _)| !layer.name.is_empty())
+        {
+            let key = format!("   {fill} {}", layer.name);
+            x += canvas.text(point(x, lines.start), &key, layer.ink());
+        }
+        let (top, rows) = (lines.start + 1, lines.len().saturating_sub(1) as u16);
+        // The scale ends at a number with two significant digits.
+        let grain = 10_u64.pow(self.highest.max(1).ilog10().saturating_sub(1));
+        let most = self.highest.max(1).next_multiple_of(grain);
+        for row in 0..rows {
+            let value = match row {
+                0 => Some(most),
+                _ if row + 1 == rows => Some(0),
+                _ if 2 * row + 1 == rows && rows > 4 && most.is_multiple_of(2) => Some(most / 2),
+                _ => None,
+            };
+            let label = match value {
+                None => "│".to_owned(),
+                Some(nanos) if self.unit == SeriesUnit::Nanoseconds => {
+                    format!("{} ┤", ticks::short(Span::from_nanos(nanos)))
+                }
+                Some(count) => format!("{count} ┤"),
+            };
+            let y = top + i32::from(row);
+            canvas.text(point(left - width(&label), y), &label, Tint::Dim);
+            for column in 0..self.layers[0].values.len() {
+                if let Some((glyph, ink)) = self.cell(column, most, row, rows) {
+                    canvas.glyph(point(left + column as i32, y), glyph, ink);
+                }
+            }
+        }
+        if self.unit == SeriesUnit::Count {
+            self.label_peak(canvas, left, most, top..lines.end);
+        }
+    }
+
+    /// Returns the glyph of the smallest layer that reaches a cell. A column's first layer is solid.
+    fn cell(&self, column: usize, most: u64, row: u16, rows: u16) -> Option<(&'static str, Ink)> {
+        let mut front: Option<(u64, &str, Ink)> = None;
+        let mut is_solid = true;
+        for (layer, fill) in self.layers.iter().zip(FILLS) {
+            let Some(value) = layer.values[column] else {
+                continue;
+            };
+            let glyph = match bars::cell(value, most, row, rows) {
+                " " => None,
+                glyph if is_solid => Some(glyph),
+                "▁" | "▂" | "▃" if row + 1 < rows => None,
+                _ => Some(fill),
+            };
+            is_solid = false;
+            if let Some(glyph) = glyph.filter(|_| front.is_none_or(|(least, ..)| value < least)) {
+                front = Some((value, glyph, layer.ink()));
+            }
+        }
+        let baseline = (row + 1 == rows).then_some(("▁", Tint::Dim.into()));
+        front.map(|(_, glyph, ink)| (glyph, ink)).or(baseline)
+    }
+
+    /// Writes the highest value so far beside its column.
+    fn label_peak(&self, canvas: &mut Canvas<'_>, left: i32, most: u64, lines: Range<i32>) {
+        let columns = self
+            .layers
+            .iter()
+            .flat_map(|layer| layer.values.iter().zip(left..));
+        let Some((&Some(peak @ 1..), x)) = columns.max() else {
+            return;
+        };
+        let label = format!("peak: {peak}");
+        let y = lines.end - (peak * lines.len() as u64).div_ceil(most) as i32;
+        let mut places = Vec::new();
+        for y in [y, y - 1, y - 2] {
+            let starts = (2..8).flat_map(|gap| [x + gap, x - gap + 1 - width(&label)]);
+            places.extend(
+                starts
+                    .filter(|x| *x > left && y >= lines.start - 1)
+                    .map(|x| point(x, y)),
+            );
+        }
+        if let Some(at) = canvas.find_room(&places, width(&label), 0) {
+            canvas.text(at, &label, Tint::Strong);
+        }
+    }
+}
