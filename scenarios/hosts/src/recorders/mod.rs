@@ -3,7 +3,6 @@
 mod changes;
 pub mod clock;
 mod dataflow;
-mod index_entries;
 pub mod latency;
 pub mod load;
 mod partitions;

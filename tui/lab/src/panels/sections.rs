@@ -8,6 +8,7 @@
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use seedbed_ordered::SortSlice;
+use seedbed_scenarios::view::drawings::Drawing;
 use seedbed_scenarios::view::{
     Columns, PlacesView, ProtocolSection, RowView, SectionKind, SectionView, TableCell, TableLines,
     Tone,
@@ -81,11 +82,20 @@ pub(super) fn first(lab: &Lab) -> Option<&ProtocolSection> {
 }
 
 fn aside(lab: &Lab) -> String {
-    let summary = in_order(lab).next().map_or("", |section| &section.summary);
+    let summary = match drawing(lab) {
+        Some(Drawing::Partitions(view)) => &view.caption,
+        _ => in_order(lab).next().map_or("", |section| &section.summary),
+    };
     match in_order(lab).nth(1).filter(|_| !lab.lesson.is_shown) {
         Some(next) => format!("{summary} · b: {}", next.title),
         None => summary.to_owned(),
     }
+}
+
+/// Returns the picture that a lesson shows instead of the first section.
+fn drawing(lab: &Lab) -> Option<&Drawing> {
+    let section = in_order(lab).next().filter(|_| lab.lesson.is_shown)?;
+    section.drawing.as_ref()
 }
 
 /// Returns the sections, starting with the selected one.
@@ -132,6 +142,9 @@ fn is_measurement(section: &ProtocolSection) -> bool {
 }
 
 fn draw(model: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
+    if let Some(drawing) = drawing(lab) {
+        return drawings::draw(canvas.theme, drawing, area, canvas.buffer);
+    }
     components::draw(lab, area, canvas);
     let area = components::rest(lab, area);
     let Some(section) = in_order(lab).next() else {
@@ -141,9 +154,6 @@ fn draw(model: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
         };
         return canvas.text(area, 0, words, Tint::Dim);
     };
-    if let Some(drawing) = section.drawing.as_ref().filter(|_| lab.lesson.is_shown) {
-        return drawings::draw(canvas.theme, drawing, area, canvas.buffer);
-    }
     // A lesson has no frame for the notes, so they get its last line.
     let area = layout::split_top(area, area.height.saturating_sub(lab.lesson.is_shown.into())).0;
     let is_chart = is_measurement(section) || matches!(section.kind, SectionKind::Chart(_));

@@ -2,6 +2,7 @@
 //! the section's table, which has more rows.
 
 pub mod logs;
+pub mod partitions;
 pub mod quorums;
 pub mod versions;
 
@@ -14,4 +15,6 @@ pub enum Drawing {
     Quorums(quorums::QuorumsDrawing),
     /// The graph of a key's writes.
     Versions(versions::VersionsDrawing),
+    /// The partitions on their nodes.
+    Partitions(partitions::PartitionsDrawing),
 }

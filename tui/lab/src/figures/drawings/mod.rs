@@ -1,6 +1,7 @@
 //! The pictures that stand for sections in a lesson.
 
 mod logs;
+mod partitions;
 mod quorums;
 mod tiles;
 mod versions;
@@ -19,5 +20,6 @@ pub(crate) fn draw(theme: Theme, drawing: &Drawing, area: Rect, buffer: &mut Buf
         Drawing::Logs(drawing) => logs::draw(canvas, drawing),
         Drawing::Quorums(drawing) => quorums::draw(canvas, drawing),
         Drawing::Versions(drawing) => versions::draw(canvas, drawing),
+        Drawing::Partitions(drawing) => partitions::draw(canvas, drawing),
     }
 }

@@ -1,5 +1,14 @@
 //! The sections of a partitioned cluster: a chart of each node's ranges and load, and a table of
 //! the partitions. Both show what each node believes, so a range can appear with two owners.
+//!
+//! - `activity.rs` remembers the recent requests and the moves.
+//! - `drawing.rs` builds the picture for lessons, and `requests.rs` describes its requests.
+//! - `index_entries.rs` reads the rows and the secondary index.
+
+mod activity;
+mod drawing;
+mod index_entries;
+mod requests;
 
 use bytes::Bytes;
 use imbl::OrdMap;
@@ -9,10 +18,12 @@ use seedbed_protocols::partitioning::{
 };
 use seedbed_sim::NodeId;
 
-use super::{columns, index_entries};
+use self::activity::Activity;
+use super::columns;
 use crate::cluster::recorder::{Observed, Recorder, RunState, Step};
 use crate::families::words;
 use crate::report::text::plural;
+use crate::view::drawings::Drawing;
 use crate::view::{
     BarsView, ColumnStyle, MarkView, PartKind, PartView, ProtocolSection, RowView, SectionKind,
     SectionView, TableCell, TableRow, TableView, Tone,
@@ -26,6 +37,9 @@ const DISPUTED: (PartKind, &str) = (PartKind::Wrong, "two owners");
 /// The number of partitions above which a report omits their table.
 const REPORTED_MAX: usize = 6;
 
+/// The number of scripted steps up to which rows are shown. Every frame reads all rows.
+const STEPS_MAX: usize = 100;
+
 type State<'a> = RunState<'a, Node>;
 
 /// The number of requests that have been served, which nodes forget when they crash.
@@ -34,6 +48,7 @@ pub(crate) struct RequestCounts {
     by_node: OrdMap<NodeId, u64>,
     /// The requests by their first position, so that they can be attributed to the current partitions.
     by_position: OrdMap<Bytes, u64>,
+    activity: Activity,
 }
 
 /// A partition that a running node believes it owns.
@@ -48,6 +63,7 @@ struct Axis<'a>(Vec<&'a [u8]>);
 
 impl Recorder<Node> for RequestCounts {
     fn record(&mut self, step: &Step<'_, Node>, state: &State<'_>) -> Vec<(&'static str, String)> {
+        self.activity.record(step, state);
         let mut highlights = Vec::new();
         for event in step.events {
             let Observed::Noted { node, note, .. } = event else {
@@ -74,6 +90,11 @@ impl Recorder<Node> for RequestCounts {
         let claims = claims(state);
         let mut sections = Vec::from_iter(index_entries::section(state, settings(state)));
         sections.push(self.chart(state, &claims, key).into());
+        // One picture shows both the index and the partitions.
+        let view = drawing::view(state, &claims, &self.activity);
+        for section in &mut sections {
+            section.drawing = Some(Drawing::Partitions(view.clone()));
+        }
         sections.extend((!state.scenario.loads.is_empty()).then(|| self.load(state)));
         sections.push(self.table(state, &claims));
         sections
@@ -272,6 +293,20 @@ fn settings<'a>(state: &State<'a>) -> &'a Settings {
         Config::DataNode((settings, _)) => settings,
         _ => unreachable!("the first replica is a data node"),
     }
+}
+
+fn is_short_script(state: &State<'_>) -> bool {
+    state.scenario.loads.is_empty() && state.scenario.steps.len() <= STEPS_MAX
+}
+
+/// Returns the key at a position, without the hash that may precede it.
+fn key_at<'a>(position: &'a [u8], state: &State<'_>) -> &'a [u8] {
+    let hash_bytes = settings(state).position(b"").len();
+    position.get(hash_bytes..).unwrap_or(position)
+}
+
+fn plain(bytes: &[u8]) -> String {
+    words::plain(bytes, words::VALUE_CHARS_MAX)
 }
 
 /// Returns the partitions of all running nodes, in order.
