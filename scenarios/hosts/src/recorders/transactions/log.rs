@@ -9,6 +9,7 @@ use seedbed_view::draw::scene::{Annotations, Period};
 
 use super::{State, partition, plain, words};
 use crate::history::{Function, Operation, OperationId};
+use crate::view::values::When;
 use crate::view::{TableCell, Tone};
 
 /// The number of a read's rows that are compared with the partitions' current state.
@@ -19,9 +20,12 @@ const ENTRIES_MAX: usize = 400;
 
 #[derive(Clone)]
 pub(super) struct Log {
-    id: OperationId,
+    pub(super) id: OperationId,
     pub(super) client: NodeId,
     pub(super) lines: Vec<Line>,
+    pub(super) facts: Vec<Fact>,
+    /// The point and the partition at which the latest statement was executed.
+    execution: Option<(When, NodeId)>,
     /// The first key of each statement that has been executed.
     pub(super) keys: Vec<Bytes>,
     /// Whether a snapshot gave the transaction a version that had been replaced.
@@ -39,6 +43,14 @@ pub(super) struct Log {
     last_result: Option<usize>,
     /// The waits, the times in doubt, and the moments at which replicas ended the transaction.
     periods: Vec<Period>,
+}
+
+/// A note about the transaction. A statement's note has the time and the node of its execution.
+#[derive(Clone)]
+pub(super) struct Fact {
+    pub(super) when: When,
+    pub(super) node: NodeId,
+    pub(super) note: Note,
 }
 
 /// An event in the column of a client or a replica.
@@ -60,6 +72,8 @@ impl Log {
             id: operation.id,
             client: state.scenario.client_id(operation.session.0 as usize),
             lines: Vec::new(),
+            facts: Vec::new(),
+            execution: None,
             keys: Vec::new(),
             has_read_old_version: false,
             statements,
@@ -88,7 +102,42 @@ impl Log {
         self.messages[index].1.clone()
     }
 
-    pub(super) fn add_message(&mut self, send: EventId, message: &Message) {
+    /// Returns whether one of the transaction's statements accesses a key, or waits for it.
+    pub(super) fn uses(&self, key: &Bytes) -> bool {
+        self.facts.iter().any(|fact| match &fact.note {
+            Note::Executed { command, .. } => command.keys().contains(key),
+            Note::Waits {
+                lock: Some(lock), ..
+            } => lock.keys.contains(key),
+            _ => false,
+        })
+    }
+
+    /// Returns the verb for a statement that reads.
+    pub(super) fn read_verb(&self, index: usize) -> &'static str {
+        match self
+            .statement(index)
+            .and_then(|(_, text)| text.split(' ').next())
+        {
+            Some("count") => "counts",
+            Some("sum") => "sums",
+            Some("scan") => "scans",
+            _ => "reads",
+        }
+    }
+
+    pub(super) fn add_fact(&mut self, mut fact: Fact) {
+        if matches!(fact.note, Note::Executed { .. })
+            && let Some(execution) = self.execution.take()
+        {
+            (fact.when, fact.node) = execution;
+        }
+        if self.facts.len() < ENTRIES_MAX {
+            self.facts.push(fact);
+        }
+    }
+
+    pub(super) fn add_message(&mut self, sent: When, from: NodeId, message: &Message) {
         if self.messages.len() == ENTRIES_MAX {
             return;
         }
@@ -99,6 +148,7 @@ impl Log {
             }),
             Message::CommitDirectly(..) => Some("commit".to_owned()),
             Message::Result(..) => {
+                self.execution = Some((sent, from));
                 self.last_result = Some(self.messages.len());
                 None
             }
@@ -109,7 +159,7 @@ impl Log {
         if matches!(message, Message::Statement(..)) {
             self.pending.clone_from(&label);
         }
-        self.messages.push((send, label));
+        self.messages.push((sent.event, label));
     }
 
     /// Records a note of `node`, and returns whether it added a line.

@@ -5,11 +5,13 @@
 //! - `schedule.rs` puts a few of these logs side by side.
 //! - `partitions.rs` shows the versions and locks that the partitions hold at one moment.
 //! - `dependencies.rs` shows the cycle of an anomaly.
+//! - `values/` builds the picture for lessons.
 
 mod dependencies;
 mod log;
 mod partitions;
 mod schedule;
+mod values;
 
 use std::sync::Arc;
 
@@ -19,11 +21,12 @@ use seedbed_protocols::transactions::{Node, Note, Partition, TransactionId};
 use seedbed_sim::{EventId, NodeId, Reason};
 use seedbed_view::draw::scene::Annotations;
 
-use self::log::{Line, Log};
+use self::log::{Fact, Line, Log};
 use crate::checkers::isolation::transaction_name;
-use crate::cluster::recorder::{Observed, Recorder, RunState, Step};
+use crate::cluster::recorder::{Observed, Recorder, RunState, Step, StoryScope};
 use crate::families::words;
 use crate::history::OperationId;
+use crate::view::values::{ValuesView, When};
 use crate::view::{ProtocolSection, TableCell, Tone};
 
 /// The maximum number of logs, and of crashes and restarts. The oldest are discarded.
@@ -48,9 +51,21 @@ pub(crate) struct TransactionLogs {
     /// The crashes and restarts of replicas.
     outages: Vector<Line>,
     down: SortedSet<NodeId>,
+    /// The same crashes and restarts as periods.
+    downtimes: Vector<Downtime>,
+    /// The latest event that the recorder has seen.
+    latest: Option<EventId>,
     commit_count: u64,
     abort_count: u64,
     unknown_count: u64,
+}
+
+/// A period in which a node is down, or a group has no leader.
+#[derive(Clone)]
+struct Downtime {
+    node: NodeId,
+    from: When,
+    to: Option<When>,
 }
 
 impl Recorder<Node> for TransactionLogs {
@@ -59,7 +74,9 @@ impl Recorder<Node> for TransactionLogs {
         for event in step.events {
             self.event_count += 1;
             match event {
-                Observed::Noted { node, note, .. } => {
+                Observed::Noted { event, node, note } => {
+                    self.latest = Some(*event);
+                    self.add_fact(*node, note, state);
                     highlights.extend(self.note(*node, note, state));
                     // A node stops when its last handler starts, but that handler's notes follow.
                     if self.outages.back().is_some_and(|it| it.node == *node)
@@ -70,9 +87,16 @@ impl Recorder<Node> for TransactionLogs {
                         self.outage(*node, stop_text(state), Tone::Bad, state);
                     }
                 }
-                Observed::Sent { send, message, .. } => {
+                Observed::Sent {
+                    send,
+                    from,
+                    message,
+                    ..
+                } => {
+                    self.latest = Some(*send);
+                    let when = self.when(state);
                     if let Some(id) = message.transaction().and_then(|it| operation(it, state)) {
-                        self.log(id, state).add_message(*send, message);
+                        self.log(id, state).add_message(when, *from, message);
                     }
                 }
                 _ => {}
@@ -81,9 +105,19 @@ impl Recorder<Node> for TransactionLogs {
         for &node in step.nodes {
             match state.process(node) {
                 None if self.down.insert(node) => {
+                    let (from, to) = (self.when(state), None);
+                    if self.downtimes.len() < LOGS_MAX {
+                        self.downtimes.push_back(Downtime { node, from, to });
+                    }
                     self.outage(node, stop_text(state), Tone::Bad, state);
                 }
                 Some(_) if self.down.remove(&node) => {
+                    let when = self.when(state);
+                    if let Some(downtime) =
+                        self.downtimes.iter_mut().rfind(|down| down.node == node)
+                    {
+                        downtime.to.get_or_insert(when);
+                    }
                     let text = match state.cluster.acting(node).filter(|_| is_group(state)) {
                         Some(leader) => format!("{} now leads", state.names[leader.index()]),
                         None => "restarts".to_owned(),
@@ -105,6 +139,10 @@ impl Recorder<Node> for TransactionLogs {
         sections[0].notes.splice(..0, partitions::in_doubt(state));
         sections.extend(state.anomaly.map(|it| dependencies::section(it, state)));
         sections
+    }
+
+    fn values(&self, state: &State<'_>, scope: &StoryScope<'_>) -> Option<ValuesView> {
+        values::view(self, state, scope)
     }
 
     fn annotations(&self, state: &State<'_>) -> Option<Annotations> {
@@ -131,6 +169,23 @@ impl Recorder<Node> for TransactionLogs {
 }
 
 impl TransactionLogs {
+    fn when(&self, state: &State<'_>) -> When {
+        let (event, at) = (self.latest.unwrap_or(EventId::OUTSIDE), state.now);
+        When { event, at }
+    }
+
+    /// Keeps a note for the values picture. A vacuum belongs to the transaction that holds it back.
+    fn add_fact(&mut self, node: NodeId, note: &Note, state: &State<'_>) {
+        let transaction = match note {
+            Note::Vacuumed { held_back_by, .. } => *held_back_by,
+            _ => note.transaction(),
+        };
+        if let Some(id) = transaction.and_then(|id| operation(id, state)) {
+            let (when, note) = (self.when(state), note.clone());
+            self.log(id, state).add_fact(Fact { when, node, note });
+        }
+    }
+
     /// Records a note, and returns its highlight if it has one.
     fn note(
         &mut self,

@@ -72,7 +72,7 @@ const fn explained(cause: Cause) -> (&'static str, &'static str) {
     (cause.name(), cause.description())
 }
 
-fn design(settings: &Settings) -> String {
+pub(super) fn design(settings: &Settings) -> String {
     let commit = match settings.commit {
         _ if settings.splits.is_empty() => "",
         Commit::TwoPhase => " with two-phase commit",

@@ -53,7 +53,7 @@ pub(super) fn standard() -> Settings {
 
 impl Family for Settings {
     fn main_picture(&self, _: &Scenario) -> MainPicture {
-        MainPicture::Protocol
+        MainPicture::Values
     }
 
     fn descriptor(&self) -> Descriptor {

@@ -1,0 +1,234 @@
+//! Builds the values picture of a few transactions, with an actor for each client and a band for
+//! each row. A band shows the committed value. An uncommitted write is a period along it.
+//!
+//! This file chooses the lanes and adds the faults and the harm. `story.rs` follows the notes.
+
+mod story;
+
+use bytes::Bytes;
+use seedbed_ordered::SortedSet;
+use seedbed_protocols::transactions::{Commit, Keys, Note};
+use seedbed_sim::{NodeId, Span};
+
+use self::story::Story;
+use super::log::Log;
+use super::{State, TransactionLogs, is_group, plain, words};
+use crate::checkers::isolation::IsolationAnomaly;
+use crate::cluster::recorder::StoryScope;
+use crate::view::marks::Sign;
+use crate::view::values::{Lane, Period, PeriodKind, ValuesView, When};
+use crate::view::{IncidentKind, IncidentView};
+
+/// The number of transactions up to which a script is shown as a whole.
+const SCRIPTED_MAX: usize = 12;
+
+/// The number of transactions that are shown of a longer run.
+const CHOSEN_MAX: usize = 4;
+
+/// The maximum number of rows.
+const ROWS_MAX: usize = 4;
+
+/// The lanes of the picture: the rows, then the coordinator, then the clients.
+struct Lanes {
+    keys: Vec<Bytes>,
+    /// The coordinator, if it has stored a decision. Its band shows that decision.
+    coordinator: Option<NodeId>,
+    clients: Vec<NodeId>,
+}
+
+pub(super) fn view(
+    logs: &TransactionLogs,
+    state: &State<'_>,
+    scope: &StoryScope<'_>,
+) -> Option<ValuesView> {
+    let mut incidents = scope.incidents.iter().map(|incident| &**incident);
+    let incident = incidents.find(|incident| incident.anomaly.is_some());
+    let shown = choose(logs, state, incident);
+    let lanes = Lanes::new(&shown, state, scope.keys);
+    let mut facts = Vec::new();
+    let first = shown
+        .iter()
+        .filter_map(|log| log.facts.first())
+        .map(|fact| fact.when)
+        .min()?;
+    let last = shown
+        .iter()
+        .filter_map(|log| log.facts.last())
+        .map(|fact| fact.when)
+        .max()?;
+    // Other transactions are not drawn, but their commits change the rows.
+    for log in logs.logs.values() {
+        let is_shown = shown.iter().any(|other| other.id == log.id);
+        let earlier = log.facts.iter().filter(|fact| fact.when <= last);
+        facts.extend(earlier.map(|fact| (fact, &**log, is_shown)));
+    }
+    facts.sort_by_key(|(fact, ..)| fact.when);
+    let mut story = Story::new(&lanes, logs, state, first);
+    for (fact, log, is_shown) in facts {
+        story.follow(fact, log, is_shown);
+    }
+    if let Some(incident) = incident {
+        story.blame(incident, Sign::Harm.mark(harm(incident, state)));
+    }
+    let mut view = story.finish();
+    view.title = super::schedule::design(state.config.settings());
+    for lane in 0..lanes.count() {
+        view.lanes.push(lanes.describe(lane, state));
+        view.periods
+            .extend(clock(lane, lanes.node(lane, state), state));
+        for outage in &logs.downtimes {
+            let overlaps = outage.from <= last && outage.to.is_none_or(|to| first <= to);
+            if outage.node == lanes.node(lane, state) && overlaps {
+                let words = if is_group(state) {
+                    "no leader"
+                } else {
+                    "crashed"
+                };
+                view.periods.push(Period {
+                    lane,
+                    from: outage.from,
+                    to: outage.to.filter(|to| *to <= last),
+                    kind: PeriodKind::Down,
+                    words: words.to_owned(),
+                });
+            }
+        }
+    }
+    Some(view)
+}
+
+/// Returns all transactions of a short script, or else those of the incident, or else the first.
+fn choose<'a>(
+    logs: &'a TransactionLogs,
+    state: &State<'_>,
+    incident: Option<&IncidentView>,
+) -> Vec<&'a Log> {
+    let all = logs.logs.values().map(|log| &**log);
+    if state.scenario.loads.is_empty() && logs.logs.len() <= SCRIPTED_MAX {
+        return all.collect();
+    }
+    let finding = incident.and_then(|incident| incident.anomaly.as_ref());
+    let is_witness = |log: &&Log| finding.is_none_or(|found| found.operations.contains(&log.id));
+    all.filter(is_witness).take(CHOSEN_MAX).collect()
+}
+
+/// Names an incident as its checker does.
+fn harm(incident: &IncidentView, state: &State<'_>) -> String {
+    match (incident.kind, state.anomaly) {
+        (IncidentKind::IsolationAnomaly, Some(anomaly)) => {
+            let name = IsolationAnomaly::common_name(&anomaly.title());
+            // A code such as G1c keeps its capital.
+            if name.starts_with('G') {
+                name
+            } else {
+                name.to_lowercase()
+            }
+        }
+        (IncidentKind::BrokenAtomicity, _) => "not atomic".to_owned(),
+        _ => incident.title.clone(),
+    }
+}
+
+/// Says how wrong a node's clock is.
+fn clock(lane: usize, node: NodeId, state: &State<'_>) -> Option<Period> {
+    let offset = state.scenario.clock(node).offset_nanos;
+    let error = words::delay(Span::from_nanos(offset.unsigned_abs()));
+    (offset != 0).then(|| Period {
+        lane,
+        from: When::START,
+        to: None,
+        kind: PeriodKind::Fault,
+        words: format!("clock {error} {}", if offset > 0 { "fast" } else { "slow" }),
+    })
+}
+
+impl Lanes {
+    fn new(shown: &[&Log], state: &State<'_>, wanted: &[String]) -> Self {
+        let settings = state.config.settings();
+        let (mut written, mut read, mut coordinator) = (Vec::new(), Vec::new(), None);
+        for fact in shown.iter().flat_map(|log| &log.facts) {
+            match &fact.note {
+                Note::Executed { command, rows, .. } => match command.keys() {
+                    Keys::One(key) if command.writes() => written.push(key),
+                    Keys::One(key) => read.push(key),
+                    Keys::Range(..) => read.extend(rows.iter().map(|row| row.key.clone())),
+                },
+                Note::Decided { .. } if settings.commit == Commit::TwoPhase => {
+                    coordinator = settings.coordinator;
+                }
+                _ => {}
+            }
+        }
+        // Under load, the story is about the rows that several transactions use.
+        let is_shared = |key: &Bytes| shown.iter().filter(|log| log.uses(key)).count() > 1;
+        if !state.scenario.loads.is_empty() && written.iter().any(is_shared) {
+            written.retain(is_shared);
+            read.clear();
+        }
+        let mut keys = SortedSet::from_iter(wanted.iter().map(|key| Bytes::from(key.clone())));
+        for key in written
+            .into_iter()
+            .chain(read)
+            .filter(|_| wanted.is_empty())
+        {
+            if keys.len() < ROWS_MAX {
+                keys.insert(key);
+            }
+        }
+        let users = shown
+            .iter()
+            .filter(|log| keys.iter().any(|key| log.uses(key)));
+        let clients = SortedSet::from_iter(users.map(|log| log.client));
+        Self {
+            keys: Vec::from_iter(keys),
+            coordinator,
+            clients: Vec::from_iter(clients),
+        }
+    }
+
+    fn count(&self) -> usize {
+        self.band_count() + self.clients.len()
+    }
+
+    fn band_count(&self) -> usize {
+        self.keys.len() + usize::from(self.coordinator.is_some())
+    }
+
+    fn of_client(&self, client: NodeId) -> Option<usize> {
+        let index = self.clients.iter().position(|other| *other == client)?;
+        Some(self.band_count() + index)
+    }
+
+    fn of_coordinator(&self) -> Option<usize> {
+        self.coordinator.map(|_| self.keys.len())
+    }
+
+    /// Returns the bands of the rows that a statement accesses.
+    fn of_keys(&self, keys: &Keys) -> Vec<usize> {
+        Vec::from_iter((0..self.keys.len()).filter(|lane| keys.contains(&self.keys[*lane])))
+    }
+
+    /// Returns the node at which a lane lives.
+    fn node(&self, lane: usize, state: &State<'_>) -> NodeId {
+        match (self.keys.get(lane), self.coordinator) {
+            (Some(key), _) => state.config.settings().partition_of(key),
+            (None, Some(coordinator)) if lane == self.keys.len() => coordinator,
+            _ => self.clients[lane - self.band_count()],
+        }
+    }
+
+    fn describe(&self, lane: usize, state: &State<'_>) -> Lane {
+        let node = self.node(lane, state);
+        let (mut name, mut key) = (state.name(node).to_owned(), self.keys.get(lane).map(plain));
+        // A database with one partition needs no name.
+        if state.config.settings().splits.is_empty() {
+            name = key.take().unwrap_or(name);
+        }
+        Lane {
+            name,
+            key,
+            node: Some(node),
+            is_band: lane < self.band_count(),
+        }
+    }
+}
