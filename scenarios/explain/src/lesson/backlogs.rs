@@ -112,7 +112,12 @@ fn periods_behind(
         if is_behind(&stretch[0]) {
             let was_down = first > 0 && follower.time[first - 1].is_none();
             periods.push(Period {
-                from: time(first),
+                // The follower has been behind since the oldest entry that it lacks was written.
+                from: if was_down {
+                    time(first)
+                } else {
+                    Instant::from_nanos(time(first).as_nanos().saturating_sub(tolerated.as_nanos()))
+                },
                 to: time(first + stretch.len()),
                 mark: Sign::Routine.mark(if was_down { "catches up" } else { "behind" }),
             });

@@ -1,66 +1,111 @@
 //! Gathers the periods and events that a lesson's charts show from a finished run.
 
 use seedbed_ordered::SortSlice;
+use seedbed_sim::disk::Syncs;
 use seedbed_sim::{Fault, Instant, NodeId, Span};
 
 use super::{Script, Story, backlogs};
+use crate::file::Scenario;
 use crate::history::{History, Operation};
 use crate::measures::Access;
 use crate::session::Session;
 use crate::trace::What;
 use crate::view::chronicle::{Callout, Chronicle, Lane, Period};
 use crate::view::marks::{Mark, Sign};
-use crate::view::{FaultView, IncidentKind, View, Window};
+use crate::view::{FaultView, IncidentKind, NodeView, View, Window};
 
 /// The shortest time without an answer that a lane shows.
 const SILENCE_MIN: Span = Span::from_millis(100);
 
 /// Returns the chronicle of a run that was opened with [`Keep::Everything`](crate::session::Keep).
-pub fn chronicle(finished: &dyn Session, story: &Story, script: Option<&Script>) -> Chronicle {
+pub fn chronicle(
+    scenario: &Scenario,
+    finished: &dyn Session,
+    story: &Story,
+    script: Option<&Script>,
+) -> Chronicle {
     let view = finished.view(Window::plain(Instant::ZERO, finished.now()));
     let history = finished.history();
-    let nodes = node_lanes(finished, &view);
-    let faults = fault_lanes(&view);
-    let requests = request_lanes(&history, view.now);
-    let (backlogs, mut lag_lanes) = backlogs::of(finished, &view, &nodes);
-    lag_lanes.extend(faults.iter().cloned());
-    lag_lanes.extend(
-        requests
-            .iter()
-            .filter(|lane| !lane.periods.is_empty())
-            .cloned(),
-    );
-
-    // Where replicas answer reads alone, their shares explain the throughput.
-    let reads = history
-        .operations()
-        .filter(|read| read.is_ok() && !read.is_update());
-    let readers = Vec::from_iter(reads.filter_map(|read| read.completed.as_ref()?.replica.clone()));
-    let mut lanes = Vec::new();
-    for (node, mut lane) in view.nodes.iter().zip(nodes) {
-        let count = readers.iter().filter(|name| ***name == node.name).count();
-        let has_share = node.is_replica && !readers.is_empty() && finished.names_replicas();
-        if has_share && count == 0 {
-            lane.usual = Some("up, but answers no reads".to_owned());
-        } else if has_share && view.faults.is_empty() {
-            let percent = (count * 100 + readers.len() / 2) / readers.len();
-            lane.usual = Some(format!("{}, answers {percent}% of the reads", node.role));
-        }
-        if has_share || !lane.periods.is_empty() {
-            lanes.push(lane);
-        }
+    let nodes = node_lanes(finished, &view, &history);
+    let mut others = fault_lanes(&view);
+    if scenario
+        .replicas
+        .iter()
+        .any(|replica| replica.disk.syncs == Syncs::Lying)
+    {
+        let mark =
+            Sign::Trouble.mark("lies: it confirms each sync, but keeps the data in its cache");
+        others.push(Lane {
+            name: "disk".to_owned(),
+            usual: None,
+            periods: vec![Period {
+                from: Instant::ZERO,
+                to: view.now,
+                mark,
+            }],
+        });
     }
-    lanes.extend(faults.into_iter().chain(requests));
+    others.extend(request_lanes(&history, view.now));
+    let (backlogs, lag_lanes) = backlogs::of(finished, &view, &nodes);
     Chronicle {
         backlogs,
-        lag_lanes,
-        lanes,
+        lag_lanes: [lag_lanes, others.clone()].concat(),
+        lanes: [with_roles(finished, &view, &history, nodes), others].concat(),
         callouts: callouts(story, script),
     }
 }
 
-/// Returns a lane for each node, with the periods in which it leads, is paused or is down.
-fn node_lanes(finished: &dyn Session, view: &View) -> Vec<Lane> {
+/// Keeps the lanes of the nodes that have periods, and of replicas that can answer reads alone. It
+/// adds the roles and the shares of the reads, which explain a run's throughput.
+fn with_roles(
+    finished: &dyn Session,
+    view: &View,
+    history: &History,
+    nodes: Vec<Lane>,
+) -> Vec<Lane> {
+    let reads = history
+        .operations()
+        .filter(|read| read.is_ok() && !read.is_update());
+    let readers = Vec::from_iter(reads.filter_map(|read| read.completed.as_ref()?.replica.clone()));
+    let first_fault = view.faults.first().map_or(view.now, |fault| fault.from);
+    let mut healthy = finished.fork();
+    healthy.seek_time(Instant::from_nanos(
+        first_fault.as_nanos().saturating_sub(1),
+    ));
+    let healthy = healthy
+        .view(Window::plain(Instant::ZERO, Instant::ZERO))
+        .nodes;
+    let mut lanes = Vec::new();
+    for ((first, last), mut lane) in healthy.iter().zip(&view.nodes).zip(nodes) {
+        let is_shown = first.is_replica && !readers.is_empty() && finished.names_replicas();
+        let count = readers.iter().filter(|name| ***name == first.name).count();
+        let role = &first.role;
+        if is_shown && *role != last.role {
+            let mark = Sign::Routine.mark(role);
+            lane.periods.insert(
+                0,
+                Period {
+                    from: Instant::ZERO,
+                    to: first_fault,
+                    mark,
+                },
+            );
+        } else if is_shown && count == 0 {
+            lane.usual = Some(format!("{role}, answers no reads"));
+        } else if is_shown && view.faults.is_empty() {
+            let percent = (count * 100 + readers.len() / 2) / readers.len();
+            lane.usual = Some(format!("{role}, answers {percent}% of the reads"));
+        }
+        if is_shown || !lane.periods.is_empty() {
+            lanes.push(lane);
+        }
+    }
+    lanes
+}
+
+/// Returns a lane for each node, with the periods in which it leads, runs a long read, is
+/// paused or is down.
+fn node_lanes(finished: &dyn Session, view: &View, history: &History) -> Vec<Lane> {
     let mut lanes = Vec::from_iter(view.nodes.iter().map(|node| Lane {
         name: node.name.clone(),
         usual: Some("up".to_owned()),
@@ -73,6 +118,25 @@ fn node_lanes(finished: &dyn Session, view: &View) -> Vec<Lane> {
     for reign in &view.reigns {
         let words = format!("leads, in epoch {}", reign.epoch);
         add(reign.node, reign.from, reign.to, Sign::Routine.mark(words));
+    }
+    for read in history
+        .operations()
+        .filter(|read| &*read.load == "script" && !read.is_update())
+    {
+        let end = read
+            .completed
+            .as_ref()
+            .filter(|end| end.at >= read.invoked_at + SILENCE_MIN);
+        let is_there =
+            |node: &&NodeView| end.and_then(|end| end.replica.as_deref()) == Some(&node.name);
+        if let Some(node) = view.nodes.iter().find(is_there) {
+            add(
+                node.id,
+                read.invoked_at,
+                end.map(|end| end.at),
+                Sign::Routine.mark("runs a long read"),
+            );
+        }
     }
     for fault in &view.faults {
         if let Fault::Pause { node } = fault.fault {

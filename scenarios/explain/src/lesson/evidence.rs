@@ -43,7 +43,7 @@ pub(super) fn add(groups: &mut Vec<FigureGroup>, entry: &MeasureEntry, of: &Subj
                 .trim_end_matches(" latency")
                 .trim_end_matches(" of"),
         };
-        let colon = if label.is_empty() { "" } else { ": " };
+        let colon = if label.is_empty() { "" } else { ", " };
         (label, about) = (format!("{label}{colon}{statistic}"), "response time");
     }
     let figure = QuotedFigure {

@@ -55,7 +55,7 @@ pub struct Scene {
     /// The latest scripted operations, as a witness to which a diagram fits its window. A moment
     /// about a note or a message has none.
     pub focus: Option<Arc<AnomalyView>>,
-    /// The text of the note that the moment is about, with which a chart labels that time.
+    /// The note that the moment is about, or the reason for a halt, with which a chart labels that time.
     #[doc(hidden)]
     pub note: Option<String>,
 }
@@ -252,7 +252,10 @@ impl<'a> Run<'a> {
                 ));
             }
         }
-        let note = moment.note.is_some().then(|| self.describe(&stop));
+        let note = match moment.event {
+            Some("crash") => at.and_then(|node| self.halt_reason(node, &stop)),
+            _ => moment.note.is_some().then(|| self.describe(&stop)),
+        };
         stop.caption = self.fill(&moment.says, stop.at, &mut Vec::new())?;
         let is_about_clients = moment.note.is_none() && moment.message.is_none();
         let operations =
@@ -293,6 +296,17 @@ impl<'a> Run<'a> {
             stop.is_after_event = true;
         }
         stop
+    }
+
+    /// Says why a node has just stopped itself, if it has.
+    fn halt_reason(&self, node: NodeId, stop: &StopView) -> Option<String> {
+        let mut run = self.session.fork();
+        run.seek_event(stop.event);
+        let node = run
+            .view(Window::plain(stop.at, stop.at))
+            .nodes
+            .swap_remove(node.index());
+        (!node.doing.is_empty()).then(|| format!("{}: {}", node.name, node.doing))
     }
 
     fn describe(&self, stop: &StopView) -> String {

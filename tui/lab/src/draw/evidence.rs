@@ -51,9 +51,13 @@ fn harm(lab: &Lab) -> Option<String> {
 /// Returns a heading and a bar for each figure. A lone figure has nothing to be compared with.
 fn group_lines(group: &FigureGroup, width: usize) -> Vec<Vec<(String, Tint)>> {
     if let [figure] = &group.figures[..] {
-        let colon = if figure.label.is_empty() { "" } else { " · " };
-        let words = format!("  {}{colon}{}", figure.label, group.about);
-        let words = text::fit_clauses(&words, width.saturating_sub(text::width(&figure.text)));
+        let of = if figure.label.is_empty() {
+            String::new()
+        } else {
+            format!(" ({})", figure.label)
+        };
+        let room = width.saturating_sub(text::width(&figure.text) + text::width(&of) + 2);
+        let words = format!("  {}{of}", text::fit_clauses(group.about, room));
         return vec![vec![
             (figure.text.clone(), Tint::Accent),
             (words, Tint::Plain),

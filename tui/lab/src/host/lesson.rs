@@ -81,7 +81,12 @@ impl Findings {
             beats: super::playback::beats(finished),
             picture_lines,
             sections,
-            chronicle: chronicle(finished, &story, script.as_ref().ok()),
+            chronicle: chronicle(
+                about.current.scenario(),
+                finished,
+                &story,
+                script.as_ref().ok(),
+            ),
             script,
             stops: Vec::from_iter(story.stops.into_iter().map(|mut it| {
                 (it.caption, it.cause) = (people.name(&it.caption), people.name(&it.cause));

@@ -1,7 +1,9 @@
 //! The lanes under a chart, and the callouts above it.
 
+use std::ops::Range;
+
 use seedbed_scenarios::view::chronicle::{Callout, Lane, Period};
-use seedbed_scenarios::view::marks::Sign;
+use seedbed_scenarios::view::marks::{Mark, Sign};
 use seedbed_scenarios::view::{SeriesUnit, SeriesView};
 use seedbed_sim::Instant;
 
@@ -33,79 +35,106 @@ pub(super) fn of_states(view: &SeriesView) -> Vec<Lane> {
     lanes
 }
 
-/// Draws a lane up to the current time, with the words of each state at its start.
-pub(super) fn draw(canvas: &mut Canvas<'_>, lane: &Lane, axis: Axis, y: i32) {
-    // Each column has the last period that covers it, so that even the shortest one shows.
-    let mut columns: Vec<Option<&Period>> = vec![None; (axis.x(axis.now) + 1 - axis.left) as usize];
-    let begun = lane.periods.iter().filter(|period| period.from <= axis.now);
-    for period in begun.filter(|period| period.from.as_nanos() < axis.length_ns) {
-        let (first, last) = (
-            axis.x(period.from),
-            axis.x(period.to.max(period.from).min(axis.now)),
-        );
-        // A routine period that ends under another would be hidden by it.
-        let last = last + i32::from(first == last && period.mark.sign == Sign::Routine);
-        let covered = columns.iter_mut().take((last + 1 - axis.left) as usize);
-        covered
-            .skip((first - axis.left) as usize)
-            .for_each(|column| *column = Some(period));
-    }
-    if lane.usual.is_some() || columns.iter().any(Option::is_some) {
+/// The words of a state, and the columns that the state covers.
+struct Label {
+    columns: Range<i32>,
+    words: String,
+    ink: Ink,
+    is_usual: bool,
+}
+
+/// Draws a lane up to the current time. Adjacent bands would merge, so the usual state is a line
+/// unless the lanes are spaced.
+pub(super) fn draw(canvas: &mut Canvas<'_>, lane: &Lane, axis: Axis, y: i32, is_spaced: bool) {
+    let marks = marks_by_column(lane, axis);
+    if lane.usual.is_some() || marks.iter().any(Option::is_some) {
         let name = text::fit(&lane.name, (axis.left - 1).max(0) as usize);
         canvas.text(point(0, y), &name, Tint::Strong);
     }
+    let usual_ink = if is_spaced && lane.usual.is_some() {
+        Ink::OnBand(Some(0))
+    } else {
+        Ink::Value(Some(0))
+    };
     let (mut x, mut labels) = (axis.left, Vec::new());
-    for stretch in columns.chunk_by(|one, next| one.map(|it| &it.mark) == next.map(|it| &it.mark)) {
-        let length = stretch.len() as i32;
-        match (stretch[0].map(|period| &period.mark), &lane.usual) {
+    for stretch in marks.chunk_by(PartialEq::eq) {
+        let columns = x..x + stretch.len() as i32;
+        x = columns.end;
+        let (words, ink) = match (stretch[0], &lane.usual) {
             (Some(mark), _) if mark.sign != Sign::Routine => {
-                (x..x + length).for_each(|x| canvas.rule(point(x, y), "░", Tint::from(mark.sign)));
-                labels.push((
-                    x,
-                    length,
-                    mark.to_string(),
-                    Ink::from(Tint::from(mark.sign)),
-                ));
+                (mark.to_string(), Tint::from(mark.sign).into())
             }
             (Some(mark), _) => {
-                // Equal states have equal colours, none of which is that of the usual state.
-                let first = lane
-                    .periods
-                    .iter()
-                    .filter(|period| period.mark.sign == Sign::Routine);
-                let number = first.take_while(|period| period.mark != *mark).count();
-                let hue = Some(1 + (number % 5) as u8);
-                canvas.band(point(x, y), length, hue);
-                labels.push((x, length, format!(" {}", mark.words), Ink::OnBand(hue)));
+                // The colour follows from the words, so that a state has one colour in all lanes.
+                let sum: usize = mark.words.bytes().map(usize::from).sum();
+                (
+                    format!(" {}", mark.words),
+                    Ink::OnBand(Some(1 + (sum % 3) as u8)),
+                )
             }
-            (None, Some(usual)) => {
-                canvas.band(point(x, y), length, Some(0));
-                labels.push((x, length, format!(" {usual}"), Ink::OnBand(Some(0))));
+            (None, Some(usual)) => (format!(" {usual}"), usual_ink),
+            (None, None) => continue,
+        };
+        for x in columns.clone() {
+            match ink {
+                Ink::OnBand(hue) => canvas.band(point(x, y), 1, hue),
+                Ink::Value(_) => canvas.rule(point(x, y), "─", ink),
+                _ => canvas.rule(point(x, y), "░", ink),
             }
-            (None, None) => {}
         }
-        x += length;
+        let is_usual = stretch[0].is_none();
+        labels.push(Label {
+            columns,
+            words,
+            ink,
+            is_usual,
+        });
     }
-    // The words of a short period may run on over the usual state, whose own words then follow.
-    let mut free = axis.left;
-    let usual = Ink::OnBand(Some(0));
-    for (index, (start, length, words, ink)) in labels.iter().enumerate() {
-        let next = labels[index + 1..].iter().find(|(.., ink)| *ink != usual);
-        let end = if *ink == usual {
-            start + length
-        } else {
-            next.map_or(canvas.width, |next| next.0)
+    draw_labels(canvas, &labels, y, usual_ink);
+}
+
+/// Returns the state of each column so far. Even the shortest period gets a column.
+fn marks_by_column(lane: &Lane, axis: Axis) -> Vec<Option<&Mark>> {
+    let column = |at: Instant| (axis.x(at.min(axis.now)) - axis.left) as usize;
+    let mut marks = vec![None; column(axis.now) + 1];
+    for period in &lane.periods {
+        if period.from <= axis.now && period.from.as_nanos() < axis.length_ns {
+            let (first, last) = (column(period.from), column(period.to.max(period.from)));
+            // A fault that ends in the same column would cover a short routine period.
+            let extra = usize::from(first == last && period.mark.sign == Sign::Routine);
+            marks[first..=(last + extra).min(column(axis.now))].fill(Some(&period.mark));
+        }
+    }
+    marks
+}
+
+/// Writes each label at the start of its state. The words of a short period run on over the usual
+/// state, whose own words then follow.
+fn draw_labels(canvas: &mut Canvas<'_>, labels: &[Label], y: i32, usual_ink: Ink) {
+    let mut free = 0;
+    for (index, label) in labels.iter().enumerate() {
+        let start = label.columns.start.max(free);
+        let fitted = |end: i32| {
+            let words = text::fit_clauses(&label.words, (end - start).max(0) as usize);
+            Some(words).filter(|words| !words.is_empty() && !words.ends_with('…'))
         };
-        let start = free.max(*start);
-        let inside = text::fit_clauses(words, (*length).max(0) as usize);
-        let words = if inside.ends_with('…') {
-            text::fit_clauses(words, (end - start).max(0) as usize)
-        } else {
-            inside
-        };
-        if !words.ends_with('…') && !words.is_empty() && start + width(&words) <= end {
-            let gap = if start + width(&words) < end { " " } else { "" };
-            free = start + canvas.text(point(start, y), &format!("{words}{gap}"), *ink);
+        let next = labels[index + 1..].iter().find(|next| !next.is_usual);
+        let limit = next.map_or(canvas.width, |next| next.columns.start);
+        if let Some(words) = fitted(label.columns.end) {
+            let gap = if start + width(&words) < label.columns.end {
+                " "
+            } else {
+                ""
+            };
+            free = start + canvas.text(point(start, y), &format!("{words}{gap}"), label.ink);
+        } else if let Some(words) = fitted(limit).filter(|_| !label.is_usual) {
+            if let Ink::OnBand(_) = label.ink {
+                canvas.text(point(start, y), &words, usual_ink);
+                canvas.glyph(point(start, y), "►", label.ink);
+            } else {
+                canvas.text(point(start, y), &words, label.ink);
+            }
+            free = start + width(&words) + 2;
         }
     }
 }
@@ -121,7 +150,7 @@ pub(super) fn draw_callouts(canvas: &mut Canvas<'_>, callouts: &[Callout], axis:
         };
         let is_harm = callout.mark.sign == Sign::Harm;
         let tint = if is_harm { Tint::Bad } else { Tint::Strong };
-        let words = callout.mark.to_string();
+        let words = text::fit_clauses(&callout.mark.to_string(), canvas.width as usize);
         let (start, label) = match width(&words) + 2 {
             _ if times.len() > 1 => (x - width(&words) - 1, format!("{words} ")),
             length if x + length <= canvas.width => (x, format!("╭ {words}")),

@@ -17,7 +17,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use seedbed_ordered::SortSlice;
 use seedbed_scenarios::view::chronicle::{Callout, Lane};
-use seedbed_scenarios::view::{SeriesUnit, SeriesView, ticks};
+use seedbed_scenarios::view::{Plot, Series, SeriesUnit, SeriesView, Tone, ticks};
 use seedbed_sim::{Instant, Span};
 
 use self::plot::{Chart, Layer};
@@ -105,7 +105,7 @@ impl TimeChart<'_> {
             lanes.remove(quiet.unwrap_or(lanes.len() - 1));
         }
         let lane_count = lanes.len() as i32;
-        let is_roomy = room - 2 * lane_count >= 5 * charts.len() as i32 + 2;
+        let is_roomy = room - 2 * lane_count >= 5 * charts.len() as i32 + 1;
         let pitch = match charts.len() {
             0 => (room / lane_count.max(1)).max(1),
             _ => 1 + i32::from(is_roomy),
@@ -115,7 +115,13 @@ impl TimeChart<'_> {
 
         plot::draw_all(canvas, &charts, left, top..top + plot_lines);
         for (number, lane) in (1..).zip(&lanes) {
-            lanes::draw(canvas, lane, axis, top + plot_lines + number * pitch - 1);
+            lanes::draw(
+                canvas,
+                lane,
+                axis,
+                top + plot_lines + number * pitch - 1,
+                pitch > 1,
+            );
         }
         draw_axis(canvas, axis);
         lanes::draw_callouts(canvas, callouts, axis);
@@ -124,67 +130,74 @@ impl TimeChart<'_> {
     /// Returns a chart for each plot that says something. Named counts get a chart each.
     fn charts(&self, axis: Axis) -> Vec<Chart> {
         let (view, mut charts) = (self.series, Vec::new());
-        let counts = view
-            .plots
-            .iter()
-            .filter(|plot| plot.unit == SeriesUnit::Count);
-        let counts_peak =
-            counts.filter(|plot| plot.series.iter().all(|series| series.name.is_empty()));
-        let counts_peak = counts_peak.map(|plot| plot.peak()).max().unwrap_or(0);
+        let layer = |series: &Series| Layer {
+            name: series.caption.clone(),
+            tone: series.tone,
+            values: axis.resample(&series.values, view.interval_count),
+        };
         for plot in view.plots.iter().filter(|plot| !plot.series.is_empty()) {
-            let is_rate = plot.unit == SeriesUnit::PerInterval;
-            let shown = |value: u64| {
-                if is_rate {
-                    view.rate(value).ceil() as u64
-                } else {
-                    value
-                }
-            };
-            let layers = plot.series.iter().map(|series| {
-                let values = axis
-                    .resample(&series.values, view.interval_count)
-                    .into_iter();
-                Layer {
-                    name: series.caption.clone(),
-                    tone: series.tone,
-                    values: Vec::from_iter(values.map(|value| value.map(shown))),
-                }
-            });
-            let chart = |heading: String, layers| Chart {
-                heading,
-                layers,
-                highest: shown(plot.peak()).max(counts_peak),
+            let chart = |heading: &str, series: &[Series], highest| Chart {
+                heading: heading.to_owned(),
+                layers: series.iter().map(layer).collect(),
+                highest,
                 unit: plot.unit.clone(),
             };
             match plot.unit {
-                SeriesUnit::Count if !plot.series[0].name.is_empty() => {
-                    for mut layer in layers {
-                        charts.push(chart(std::mem::take(&mut layer.name), vec![layer]));
+                // Plots with unnamed series are of one quantity, so they share a scale.
+                SeriesUnit::Count if plot.series[0].name.is_empty() => {
+                    let highest = view.plots.iter().map(Plot::peak).max().unwrap_or(0);
+                    charts.push(chart(&plot.title, &plot.series, highest));
+                }
+                SeriesUnit::Count => {
+                    for series in &plot.series {
+                        let unnamed = series.clone().with_caption("");
+                        charts.push(chart(&series.caption, &[unnamed], plot.peak()));
                     }
                 }
-                SeriesUnit::Count => charts.push(chart(plot.title.clone(), layers.collect())),
                 SeriesUnit::PerInterval => {
+                    let rates = stacked_rates(view, plot);
+                    let highest = rates.iter().filter_map(Series::peak).max().unwrap_or(0);
                     charts.push(chart(
-                        format!("{} per second", plot.title),
-                        layers.collect(),
+                        &format!("{} per second", plot.title),
+                        &rates,
+                        highest,
                     ));
                 }
-                SeriesUnit::Nanoseconds => {
-                    // A latency that hardly changes explains nothing.
-                    let mut usual = Vec::from_iter(plot.series[0].values.iter().flatten());
-                    usual.order();
-                    if usual
-                        .get(usual.len() / 4)
-                        .is_some_and(|usual| plot.peak() / 10 > **usual)
-                    {
-                        charts.push(chart("Response time".to_owned(), layers.collect()));
-                    }
+                SeriesUnit::Nanoseconds if has_spike(plot) => {
+                    charts.push(chart("Response time", &plot.series, plot.peak()));
                 }
                 _ => {}
             }
         }
         charts
     }
+}
+
+/// Converts a plot to rates per second. Failures stand on the first series, and in front of the rest.
+fn stacked_rates(view: &SeriesView, plot: &Plot) -> Vec<Series> {
+    let mut rates = plot.series.clone();
+    rates[1..].order_by_key(|series| series.tone != Tone::Bad);
+    for series in &mut rates {
+        for (value, first) in series.values.iter_mut().zip(&plot.series[0].values) {
+            let base = first.filter(|_| series.tone == Tone::Bad).unwrap_or(0);
+            *value = value.map(|count| view.rate(base + count).ceil() as u64);
+        }
+    }
+    for series in rates[1..]
+        .iter_mut()
+        .filter(|series| series.tone == Tone::Plain)
+    {
+        series.tone = Tone::Quiet;
+    }
+    rates
+}
+
+/// Returns whether a plot rises far above its usual values. Otherwise it explains nothing.
+fn has_spike(plot: &Plot) -> bool {
+    let mut values = Vec::from_iter(plot.series[0].values.iter().flatten());
+    values.order();
+    let usual = values.get(values.len() / 4);
+    usual.is_some_and(|usual| plot.peak() / 10 > **usual)
 }
 
 fn draw_axis(canvas: &mut Canvas<'_>, axis: Axis) {

@@ -9,9 +9,9 @@ use crate::figures::canvas::{Canvas, point, width};
 use crate::theme::{Ink, Tint};
 
 /// The fills of a chart's layers, which tell them apart without colour.
-const FILLS: [&str; 4] = ["█", "░", "▓", "▒"];
+const FILLS: [&str; 4] = ["█", "▒", "░", "▓"];
 
-/// Quantities that are drawn over each other, with the smallest in front.
+/// Quantities that are drawn over each other, with the first in front.
 pub(super) struct Chart {
     pub(super) heading: String,
     pub(super) layers: Vec<Layer>,
@@ -34,6 +34,7 @@ impl Layer {
             Tone::Good => Tint::Good.into(),
             Tone::Warning => Tint::Doubtful.into(),
             Tone::Bad => Tint::Bad.into(),
+            Tone::Quiet => Tint::Dim.into(),
             _ => Ink::Value(Some(0)),
         }
     }
@@ -92,27 +93,22 @@ impl Chart {
         }
     }
 
-    /// Returns the glyph of the smallest layer that reaches a cell. A column's first layer is solid.
+    /// Returns the glyph of the first layer that reaches a cell.
     fn cell(&self, column: usize, most: u64, row: u16, rows: u16) -> Option<(&'static str, Ink)> {
-        let mut front: Option<(u64, &str, Ink)> = None;
-        let mut is_solid = true;
-        for (layer, fill) in self.layers.iter().zip(FILLS) {
-            let Some(value) = layer.values[column] else {
-                continue;
-            };
-            let glyph = match bars::cell(value, most, row, rows) {
-                " " => None,
-                glyph if is_solid => Some(glyph),
-                "▁" | "▂" | "▃" if row + 1 < rows => None,
-                _ => Some(fill),
-            };
-            is_solid = false;
-            if let Some(glyph) = glyph.filter(|_| front.is_none_or(|(least, ..)| value < least)) {
-                front = Some((value, glyph, layer.ink()));
+        let is_bottom = row + 1 == rows;
+        let mut sliver = is_bottom.then_some(("▁", Tint::Dim.into()));
+        for (number, (layer, fill)) in self.layers.iter().zip(FILLS).enumerate() {
+            // Counts never overlap, so they need no fills.
+            let is_solid = number == 0 || self.unit == SeriesUnit::Count;
+            match bars::cell(layer.values[column].unwrap_or(0), most, row, rows) {
+                " " => {}
+                // The layer behind may fill more of this cell.
+                glyph @ ("▁" | "▂" | "▃") if is_solid => sliver = Some((glyph, layer.ink())),
+                "▁" | "▂" | "▃" => {}
+                glyph => return Some((if is_solid { glyph } else { fill }, layer.ink())),
             }
         }
-        let baseline = (row + 1 == rows).then_some(("▁", Tint::Dim.into()));
-        front.map(|(_, glyph, ink)| (glyph, ink)).or(baseline)
+        sliver
     }
 
     /// Writes the highest value so far beside its column.
