@@ -62,7 +62,13 @@ impl Topic {
     #[doc(hidden)]
     pub fn with_lesson(scenario: &Scenario, lesson: Presentation) -> Self {
         let question = lesson.question.clone();
-        let picture = lesson.shows.unwrap_or_else(|| scenario.main_picture());
+        // The lab falls back to the messages if a run has no values to show.
+        let picture = lesson
+            .shows
+            .unwrap_or_else(|| match scenario.main_picture() {
+                MainPicture::Messages => MainPicture::Values,
+                picture => picture,
+            });
         let replicas = scenario.main_replicas();
         Self {
             question: question.unwrap_or_else(|| default_question(scenario, picture)),

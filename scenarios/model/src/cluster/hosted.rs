@@ -219,6 +219,12 @@ pub trait Hosted: Process<Request = kv::Request, Reply = kv::Reply> + Inspect {
         None
     }
 
+    /// Returns the mark with which the values picture shows a note, or `None` for most notes.
+    #[doc(hidden)]
+    fn note_mark(_: &Self::Note) -> Option<super::NoteMark> {
+        None
+    }
+
     /// Formats a note as one human-readable line. `names` holds the nodes' names.
     fn tell(note: &Self::Note, names: &[String]) -> String;
 }

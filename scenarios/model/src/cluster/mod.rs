@@ -64,6 +64,14 @@ pub struct ReplicaState {
     pub progress: Progress,
 }
 
+/// The way in which the values picture shows a note.
+#[derive(Clone, Debug)]
+pub struct NoteMark {
+    /// The key that the note is about, or `None` if it is about its node.
+    pub key: Option<Bytes>,
+    pub mark: crate::view::marks::Mark,
+}
+
 /// The nodes, network and disks of one run. Methods that cause events report them in a [`StepLog`].
 ///
 /// Undocumented methods behave like the [`World`](seedbed_sim::World) method of the same name.

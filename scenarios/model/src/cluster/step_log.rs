@@ -6,7 +6,7 @@ use std::sync::Arc;
 use seedbed_sim::lockstep::Heard;
 use seedbed_sim::{EventId, Instant, Kind, NodeId, Record, RecordKind, Span};
 
-use super::{Abort, Answer, JournalEntry, RepairNote};
+use super::{Abort, Answer, JournalEntry, NoteMark, RepairNote};
 use crate::checkers::dataflow::Damage;
 
 /// The events of a step. A session empties the log after each step and reuses its buffers.
@@ -68,6 +68,8 @@ pub trait NoteText: Send + Sync {
     fn milestone_reason(&self) -> String;
     /// See [`Hosted::repair_note`](super::Hosted::repair_note).
     fn repair(&self) -> Option<RepairNote>;
+    /// See [`Hosted::note_mark`](super::Hosted::note_mark).
+    fn mark(&self) -> Option<NoteMark>;
     /// Returns the note itself, if it is [evidence](super::Hosted::is_evidence).
     fn into_evidence(self: Box<Self>) -> Option<Arc<dyn Any + Send + Sync>>;
 }

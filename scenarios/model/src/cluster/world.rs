@@ -593,6 +593,10 @@ impl<P: Hosted> NoteText for NoteOf<P> {
         P::milestone_reason(&self.0)
     }
 
+    fn mark(&self) -> Option<super::NoteMark> {
+        P::note_mark(&self.0)
+    }
+
     fn repair(&self) -> Option<RepairNote> {
         P::repair_note(&self.0)
     }

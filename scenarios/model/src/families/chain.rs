@@ -196,6 +196,10 @@ impl Hosted for Node {
         crate::families::milestones::of_chain(note, name)
     }
 
+    fn note_mark(note: &Note) -> Option<crate::cluster::NoteMark> {
+        crate::families::marks::of_chain(note)
+    }
+
     fn tell(note: &Note, names: &[String]) -> String {
         note.sentence(|node| &names[node.index()])
     }

@@ -282,6 +282,10 @@ impl Hosted for Node {
         crate::families::milestones::of_leaderless(note, name)
     }
 
+    fn note_mark(note: &Note) -> Option<crate::cluster::NoteMark> {
+        crate::families::marks::of_leaderless(note)
+    }
+
     fn repair_note(note: &Note) -> Option<RepairNote> {
         let (key, action) = match note {
             Note::Reaped { key } => (key, RepairAction::RemovedTombstone),

@@ -48,6 +48,7 @@ mod harness;
 pub mod hunting;
 mod invariants;
 pub mod layers;
+mod marks;
 pub mod mechanisms;
 mod milestones;
 pub mod services;

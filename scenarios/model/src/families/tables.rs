@@ -184,6 +184,10 @@ impl Hosted for Node {
         crate::families::milestones::of_tables(note, name)
     }
 
+    fn note_mark(note: &Note) -> Option<crate::cluster::NoteMark> {
+        crate::families::marks::of_tables(note)
+    }
+
     fn tell(note: &Note, names: &[String]) -> String {
         note.sentence(|node| &names[node.index()])
     }

@@ -8,15 +8,20 @@ use seedbed_sim::{Fault, NodeId};
 use super::fields::{Form, form};
 use super::moments::{self, Moment};
 use super::reader::Table;
-use super::{Scenario, ScenarioErrors, TEXT_BYTES_MAX};
+use super::{KEY_BYTES_MAX, Scenario, ScenarioErrors, TEXT_BYTES_MAX};
 use crate::bounds::{Bound, Measured, Subject};
 use crate::view::MainPicture;
+
+/// The number of keys that the values picture can be asked for.
+const KEYS_MAX: usize = 4;
 
 /// The presentation that a file asks for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Presentation {
     pub question: Option<String>,
     pub shows: Option<MainPicture>,
+    /// The keys of the values picture.
+    pub keys: Vec<String>,
     pub situation: Option<String>,
     pub answer: Option<String>,
     pub moments: Vec<Moment>,
@@ -53,6 +58,7 @@ impl Presentation {
             let read = Self {
                 question: prose("question", question()),
                 shows: root.or("shows", None, |it| shows().read(it).map(Some)),
+                keys: root.or("keys", Vec::new(), |it| keys().read(it)),
                 situation: prose("situation", question()),
                 answer: prose("answer", moments::sentence(None)),
                 moments: moments::read(&root, None),
@@ -71,6 +77,10 @@ pub(super) fn question() -> Form<'static, String> {
 
 pub(super) fn shows() -> Form<'static, MainPicture> {
     form::word(MainPicture::NAMES)
+}
+
+pub(super) fn keys() -> Form<'static, Vec<String>> {
+    form::text(KEY_BYTES_MAX).array("keys", KEYS_MAX)
 }
 
 impl Scenario {

@@ -65,6 +65,9 @@ pub(super) fn root_fields(pass: &mut Pass<'_>, head: &mut Head) -> bool {
         /// The picture that gets most of [the lab's screen](../lab.md#the-screen).
         shows: presentation::shows().optional() => head.presentation.shows,
             default: "the one that suits the protocol and the first measure";
+        /// The keys that [the values picture](lab.md#values) shows.
+        keys: presentation::keys().or(Vec::new()) => head.presentation.keys,
+            default: "those of the first incident, or else of the script";
         /// What a [lesson](../writing-lessons.md) says before its question.
         situation: presentation::question().optional() => head.presentation.situation;
         /// The answer with which the lesson ends.

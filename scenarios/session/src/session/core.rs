@@ -35,7 +35,7 @@ use super::storage::judge_bounds;
 use super::{Injection, event_text, latent_damage, sections};
 use crate::bounds::{BoundFact, Samples};
 use crate::checkers::{FinalState, News, Verdict, Witness};
-use crate::cluster::{Cluster, ClusterSpec, Details, RepairNote, StepLog};
+use crate::cluster::{Cluster, ClusterSpec, Details, NoteMark, RepairNote, StepLog};
 use crate::families::checks::Support;
 use crate::history::OperationId;
 use crate::measures::{Divergence, Loss, StaleReads, Typing};
@@ -103,6 +103,8 @@ pub(super) struct Core {
     pub(super) labelled_notes: ChunkedVec<(EventId, Arc<str>)>,
     /// The notes about hints and tombstones. Stored only if the whole trace is kept.
     pub(super) repair_notes: ChunkedVec<(EventId, RepairNote)>,
+    /// The notes that the values picture marks. Stored only if the whole trace is kept.
+    pub(super) marks: ChunkedVec<(EventId, NoteMark)>,
     /// The notes from which the family explains violations. Stored only if the whole trace is kept.
     pub(super) evidence_notes: ChunkedVec<(EventId, Arc<dyn Any + Send + Sync>)>,
     /// The duration of each handler that took a non-zero time, by the event that triggered it.
@@ -164,6 +166,7 @@ impl Core {
             notes: ChunkedVec::default(),
             labelled_notes: ChunkedVec::default(),
             repair_notes: ChunkedVec::default(),
+            marks: ChunkedVec::default(),
             evidence_notes: ChunkedVec::default(),
             took: ChunkedVec::default(),
             arrived: ChunkedVec::default(),
@@ -487,6 +490,9 @@ impl Core {
             self.notes.push((event, text.into()));
             if let Some(repair) = note.repair() {
                 self.repair_notes.push((event, repair));
+            }
+            if let Some(mark) = note.mark() {
+                self.marks.push((event, mark));
             }
             if let Some(note) = note.into_evidence() {
                 self.evidence_notes.push((event, note));

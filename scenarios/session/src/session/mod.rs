@@ -58,6 +58,7 @@ mod storage;
 mod store_audit;
 mod symptoms;
 mod topology;
+mod values;
 mod view_cache;
 mod views;
 mod warnings;
@@ -83,6 +84,7 @@ use crate::history::{History, Operation};
 use crate::nemesis::Kind;
 use crate::report::{NarratedReport, Report};
 use crate::trace::TraceEvent;
+use crate::view::values::ValuesView;
 use crate::view::{
     AnomalyView, CausalityView, ClusterView, DiagramQuery, DiagramView, HighlightView,
     IncidentView, LogLine, OperationView, ProtocolSection, StopView, StorageView, View, Window,
@@ -200,6 +202,13 @@ pub trait Session: Send {
             .into_iter()
             .map(Into::into)
             .collect()
+    }
+
+    /// Returns the values picture of a finished run that was opened with [`Keep::Everything`]. It
+    /// shows `keys`, or chooses them from `incidents`. This replays the run, so cache the result.
+    #[doc(hidden)]
+    fn values(&self, _keys: &[String], _incidents: &[Arc<IncidentView>]) -> Option<ValuesView> {
+        None
     }
 
     /// Returns a replica's storage engine. An LSM tree includes the path that a read of `key` would

@@ -26,11 +26,13 @@ use super::view_cache::ViewCache;
 use super::{Asked, Injection, Session, event_text, events, insides, judgement, sections, views};
 use crate::bounds::{self, RunSeen};
 use crate::cluster::StepLog;
+use crate::cluster::recorder::StoryScope;
 use crate::file::model::Step;
 use crate::history::{History, Operation, OperationId};
 use crate::nemesis::{self, Kind};
 use crate::report::{NarratedReport, Report};
 use crate::trace::TraceEvent;
+use crate::view::values::ValuesView;
 use crate::view::{
     AnomalyView, CausalityView, ClusterView, DiagramQuery, DiagramView, HighlightView,
     IncidentView, LogLine, OperationView, ProtocolSection, StopView, StorageView, View, Window,
@@ -367,6 +369,11 @@ impl Session for Run {
         }
         let mut cache = self.view_cache.borrow_mut();
         sections::sections(&self.plan, &self.core, key, Arc::make_mut(&mut cache))
+    }
+
+    fn values(&self, keys: &[String], incidents: &[Arc<IncidentView>]) -> Option<ValuesView> {
+        let story = StoryScope { keys, incidents };
+        super::values::view(&self.plan, &self.core, self, &story)
     }
 
     fn storage_view(&self, node: NodeId, key: &str) -> Option<StorageView> {

@@ -37,6 +37,28 @@ pub struct ValuesView {
     pub disagreement: Option<Disagreement>,
 }
 
+impl ValuesView {
+    /// Returns the end of a story whose last moment is `last`. What is under way then may finish,
+    /// until the next request begins.
+    pub fn end_of_story(&self, last: When) -> When {
+        let starts = self.requests.iter().map(|request| request.begun);
+        let next = starts.filter(|begun| begun.event > last.event).min();
+        let lines = self.lines.iter().map(|line| (line.left, line.arrived));
+        let requests = self.requests.iter().map(|it| (it.begun, it.ended));
+        let mut under_way = Vec::from_iter(lines.chain(requests));
+        under_way.sort_unstable();
+        let mut end = last;
+        for (from, to) in under_way {
+            if from.event <= end.event && next.is_none_or(|next| to < next) {
+                end = end.max(to);
+            }
+        }
+        // A handler's marks follow it in the trace, at the same instant.
+        let marks = self.remarks.iter().map(|remark| remark.when);
+        marks.filter(|when| when.at == end.at).fold(end, When::max)
+    }
+}
+
 /// A point in a run. Several events can share an instant, so the event decides the order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct When {
@@ -51,6 +73,12 @@ impl When {
     pub const START: Self = Self {
         event: EventId::OUTSIDE,
         at: Instant::ZERO,
+    };
+
+    /// A point after the end of every run.
+    pub const NEVER: Self = Self {
+        event: EventId(u64::MAX),
+        at: Instant::NEVER,
     };
 }
 

@@ -16,6 +16,7 @@ pub(crate) mod drawings;
 mod symbols;
 #[cfg(test)]
 mod tests;
+pub(crate) mod values;
 
 use seedbed_sim::{EventId, Instant, NodeId};
 

@@ -1,12 +1,14 @@
 //! The host's work for the lesson: reading it from a finished run, and the reruns that it needs.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 use seedbed_scenarios::experiment::Variant;
 use seedbed_scenarios::lesson::Presentation;
 use seedbed_scenarios::lesson::{Figures, People, Script, Story, Topic, chronicle};
 use seedbed_scenarios::session::{Keep, Session};
 use seedbed_scenarios::view::chronicle::Chronicle;
+use seedbed_scenarios::view::values::ValuesView;
 use seedbed_scenarios::view::{
     IncidentKind, IncidentView, MainPicture, ProtocolSection, SectionKind, StopView,
 };
@@ -36,6 +38,7 @@ pub(super) struct Findings {
     picture_lines: Option<u16>,
     sections: Vec<ProtocolSection>,
     chronicle: Chronicle,
+    values: Option<ValuesView>,
 }
 
 impl Findings {
@@ -88,6 +91,7 @@ impl Findings {
                 script.as_ref().ok(),
             ),
             script,
+            values: (about.keys.as_ref()).and_then(|keys| finished.values(keys, &story.incidents)),
             stops: Vec::from_iter(story.stops.into_iter().map(|mut it| {
                 (it.caption, it.cause) = (people.name(&it.caption), people.name(&it.cause));
                 it
@@ -99,6 +103,7 @@ impl Findings {
         (lab.lesson.derived, lab.lesson.last_sections) = (self.stops, self.sections);
         lab.lesson.script = Some(self.script);
         lab.lesson.chronicle = Some(self.chronicle);
+        lab.lesson.values = self.values.map(Arc::new);
         lab.choose_stops();
         lab.lesson.beats = self.beats.into();
         // The layout stays as it is in other branches, unless they need more room.
@@ -115,13 +120,20 @@ pub(super) struct About {
     original: Variant,
     current: Variant,
     picture: MainPicture,
+    /// The keys that the lesson asks for, or `None` if it has no values picture.
+    keys: Option<Vec<String>>,
     /// The written lesson, which is only about the original scenario.
     lesson: Option<Presentation>,
 }
 
 impl About {
     pub(super) fn of(lab: &Lab) -> Self {
+        let topic = &lab.lesson.topic;
+        let mut pictures = topic.lesson.moments.iter().map(|moment| moment.shows);
+        let has_values = topic.picture == MainPicture::Values
+            || pictures.any(|picture| picture == Some(MainPicture::Values));
         Self {
+            keys: has_values.then(|| topic.lesson.keys.clone()),
             original: lab.branches.all[0].variant.clone(),
             current: lab.branches.current().variant.clone(),
             picture: lab.lesson.topic.picture,

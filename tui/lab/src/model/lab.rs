@@ -228,7 +228,7 @@ impl Lab {
         self.incident = 0;
         self.lesson.stops.clear();
         self.lesson.derived.clear();
-        self.lesson.script = None;
+        (self.lesson.script, self.lesson.values) = (None, None);
         self.lesson.last_sections.clear();
         self.lesson.chronicle = None;
         (self.lesson.visited, self.lesson.effects) = (None, None);

@@ -8,9 +8,11 @@ use seedbed_ordered::SortedMap;
 use seedbed_scenarios::lesson::{Effects, Figures, Scene, Script, Topic};
 use seedbed_scenarios::view::{ClusterView, MainPicture, ProtocolSection, StopView, View};
 use seedbed_scenarios::view::chronicle::Chronicle;
+use seedbed_scenarios::view::values::{ValuesView, When};
 use seedbed_sim::{EventId, Instant};
 
 use super::{Goal, Lab};
+use crate::figures::values::Reveal;
 use crate::panels::PanelId;
 
 /// The state of the lesson.
@@ -43,6 +45,10 @@ pub(crate) struct Lesson {
     pub(crate) last_sections: Vec<ProtocolSection>,
     /// The periods and events of the whole run, which its charts show.
     pub(crate) chronicle: Option<Chronicle>,
+    /// The values picture of the whole run, once the outcome is known.
+    pub(crate) values: Option<Arc<ValuesView>>,
+    /// Whether the user has asked for the messages instead of the values.
+    pub(crate) prefers_messages: bool,
     /// The effects of the change that created the current branch.
     pub(crate) effects: Option<Effects>,
     /// Whether each suggestion is a cure, for those that have been tried at this seed.
@@ -129,6 +135,30 @@ impl Lab {
             }) => *picture,
             _ => self.lesson.topic.picture,
         }
+    }
+
+    /// Returns whether the screen can switch between the values and the messages.
+    pub(crate) fn has_values(&self) -> bool {
+        self.lesson.is_shown
+            && self.picture() == MainPicture::Values
+            && self.lesson.values.is_some()
+    }
+
+    /// Returns the values picture, if it is on the screen, with the part of it that is revealed.
+    pub(crate) fn shown_values(&self) -> Option<(&ValuesView, Reveal)> {
+        let view = self.lesson.values.as_deref();
+        let view = view.filter(|_| self.has_values() && !self.lesson.prefers_messages)?;
+        let now = When {
+            event: EventId(self.view.events),
+            at: self.view.now,
+        };
+        // A written lesson ends with its last moment, unless the user plays on.
+        let last = self.script().and_then(|script| script.answer_stop.as_ref());
+        let end = last.map(|&StopView { event, at, .. }| view.end_of_story(When { event, at }));
+        let end = end.filter(|end| now.at <= end.at).unwrap_or(When::NEVER);
+        let is_complete = self.is_at_answer() && self.lesson.playback.is_none();
+        let now = if is_complete { end } else { now };
+        Some((view, Reveal { now, end }))
     }
 
     /// Returns the title of the section that is the picture.

@@ -88,6 +88,7 @@ impl Query {
         };
         let (from, to) = lab.chart_period();
         let scene = lab.pictured_scene().filter(|it| it.stop.at == lab.view.now);
+        let diagram_area = inside(PanelId::Diagram).filter(|_| lab.shown_values().is_none());
         let approached = lab.scene().filter(|_| lab.lesson.playback.is_some());
         Self {
             window: Window {
@@ -97,7 +98,7 @@ impl Query {
                     .map_or([None; 2], |area| panels::stores(lab, area.width)),
                 ..Window::plain(from, to)
             },
-            diagram: inside(PanelId::Diagram).map(|area| DiagramQuery {
+            diagram: diagram_area.map(|area| DiagramQuery {
                 span: lab.diagram_span,
                 filter: match scene.or(approached) {
                     Some(_) => "only:story".to_owned(),

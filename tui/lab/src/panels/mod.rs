@@ -135,7 +135,8 @@ pub fn draw(id: PanelId, model: &Model, lab: &Lab, frame: Rect, canvas: &mut Can
     }
     let panel = id.panel();
     let own_title = sections::title(lab).filter(|_| id == PanelId::Sections);
-    let mut name = own_title.unwrap_or(panel.title).to_owned();
+    let mut name =
+        pictures::title(lab).unwrap_or_else(|| own_title.unwrap_or(panel.title).to_owned());
     if !lab.lesson.is_shown {
         name = format!("{} {name}", id.key_name());
     }

@@ -4,7 +4,7 @@ use ratatui::layout::Rect;
 
 use super::{Panel, PanelId};
 use crate::canvas::{Canvas, Target};
-use crate::figures::{Hit, cluster, diagram};
+use crate::figures::{self, Hit, cluster, diagram};
 use crate::menus::MenuKind;
 use crate::model::{Command, Goal, Lab};
 use crate::text;
@@ -13,14 +13,19 @@ pub(super) const DIAGRAM: Panel = Panel {
     id: PanelId::Diagram,
     title: "Diagram",
     about: "A line for each node, with time running to the right. Click an event to see its causes and effects; / filters by node, kind or key.",
-    legend: || diagram::LEGEND.to_vec(),
+    legend: || [diagram::LEGEND, figures::values::LEGEND].concat(),
     aside: |lab| match (lab.event, lab.diagram_span) {
+        _ if lab.shown_values().is_some() => String::new(),
         (Some(event), _) => format!("event {event} · E follows it · Esc clears"),
         (None, Some(_)) => selection(lab) + " · [ ] zoom · a fits",
         (None, None) => selection(lab) + " · time runs to the right",
     },
     line_count: |_, lab, _| lab.view.nodes.len(),
     draw: |_, lab, area, canvas| {
+        if let Some((view, reveal)) = lab.shown_values() {
+            let hits = figures::values::draw(canvas.theme, view, reveal, area, canvas.buffer);
+            return add_targets(hits, canvas);
+        }
         let selected = lab.selected_node().id;
         let hits = diagram::draw_labelled(
             canvas.theme,
@@ -71,6 +76,12 @@ pub(super) const CLUSTER: Panel = Panel {
         add_targets(hits, canvas);
     },
 };
+
+/// Returns the title of the values picture, if that is on the screen.
+pub(super) fn title(lab: &Lab) -> Option<String> {
+    let (view, _) = lab.shown_values()?;
+    Some(format!("Values of {}", view.title))
+}
 
 /// Returns the replicas' values for the latest key. A generated key means nothing to a lesson.
 fn values(lab: &Lab) -> &[Option<String>] {

@@ -56,6 +56,7 @@ pub(super) fn act(model: &mut Model, action: PanelAction) -> Reaction {
         PanelAction::Zoom => lab.zoomed = !lab.zoomed,
         PanelAction::NextNode => lab.node = (lab.node + 1) % nodes,
         PanelAction::PreviousNode => lab.node = (lab.node + nodes - 1) % nodes,
+        PanelAction::Beside if lab.has_values() => lab.lesson.prefers_messages ^= true,
         PanelAction::Beside if lab.focus == PanelId::Sections || shows_only_sections => {
             lab.section += 1;
             lab.list_mut(PanelId::Sections).cursor = None;

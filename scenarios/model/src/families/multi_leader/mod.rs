@@ -406,6 +406,10 @@ impl Hosted for Node {
         crate::families::milestones::of_multi_leader(note, name)
     }
 
+    fn note_mark(note: &Note) -> Option<crate::cluster::NoteMark> {
+        crate::families::marks::of_multi_leader(note)
+    }
+
     fn tell(note: &Note, names: &[String]) -> String {
         note.sentence(|node| &names[node.index()])
     }

@@ -199,6 +199,10 @@ impl Hosted for Node {
         crate::families::milestones::of_single_leader(note, name)
     }
 
+    fn note_mark(note: &Note) -> Option<crate::cluster::NoteMark> {
+        crate::families::marks::of_single_leader(note)
+    }
+
     fn tell(note: &Note, names: &[String]) -> String {
         note.sentence(|node| &names[node.index()])
     }
@@ -265,6 +269,10 @@ impl Hosted for extended::Node {
 
     fn is_evidence(note: &extended::Note) -> bool {
         note.basic().is_some_and(Node::is_evidence)
+    }
+
+    fn note_mark(note: &extended::Note) -> Option<crate::cluster::NoteMark> {
+        note.basic().and_then(Node::note_mark)
     }
 
     fn milestone(note: &extended::Note, name: &dyn Fn(NodeId) -> String) -> Option<String> {

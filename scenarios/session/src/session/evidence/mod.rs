@@ -16,7 +16,8 @@ use std::cell::Cell;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use seedbed_protocols::inspect::Positions;
+use seedbed_protocols::inspect::{Positions, Role, StoredValue};
+use seedbed_protocols::kv::Content;
 use seedbed_sim::{EventId, Instant, NodeId, Span};
 
 pub(crate) use crate::cluster::values::stored_key;
@@ -79,6 +80,12 @@ pub trait Evidence {
     fn value(&self, _node: NodeId, _key: &str) -> Option<Option<Value>> {
         None
     }
+    /// Returns what a node stores under a key, or `None` if it is down or cannot be read.
+    fn stored(&self, node: NodeId, key: &str) -> Option<StoredValue>;
+    /// Returns a node's role, if it is up.
+    fn role(&self, node: NodeId) -> Option<Role>;
+    /// Returns the invocation, timer, boot or fault with which an event's chain of causes began.
+    fn origin(&self, event: EventId) -> EventId;
     /// See [`Hosted::places_keys`](crate::cluster::Hosted::places_keys).
     fn places_keys(&self) -> bool;
     /// See [`Hosted::replicas_of`](crate::cluster::Hosted::replicas_of).
@@ -157,6 +164,26 @@ impl Evidence for Core {
 
     fn value(&self, node: NodeId, key: &str) -> Option<Option<Value>> {
         values::read(&*self.cluster, node, key)
+    }
+
+    fn stored(&self, node: NodeId, key: &str) -> Option<StoredValue> {
+        let (mut process, mut disk) = self.cluster.copy_node(node)?;
+        let key = Bytes::copy_from_slice(key.as_bytes());
+        // Some nodes can only list all their rows.
+        process.value(&mut disk, &key).or_else(|| {
+            let rows = process.contents(&mut disk)?;
+            let row = rows.iter().find(|(name, _)| *name == key);
+            let content = row.map(|(_, value)| Content::from_bytes(value));
+            Some(StoredValue::new(content, false))
+        })
+    }
+
+    fn role(&self, node: NodeId) -> Option<Role> {
+        Some(self.cluster.process(node)?.status().role)
+    }
+
+    fn origin(&self, event: EventId) -> EventId {
+        self.causal_index.origin(event)
     }
 
     fn places_keys(&self) -> bool {

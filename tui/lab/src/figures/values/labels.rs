@@ -1,0 +1,323 @@
+//! The texts of a story, each with the row and the column that it belongs to.
+
+use seedbed_scenarios::view::marks::Mark;
+use seedbed_scenarios::view::values::{
+    Datum, Landing, Line, Period, PeriodKind, Request, ValuesView,
+};
+
+use super::columns::{Columns, is_quick};
+use super::rows::Rows;
+use crate::figures::canvas::width;
+use crate::text;
+use crate::theme::Tint;
+
+/// The words about replicas that end with different values.
+pub(super) const DISAGREEMENT: &str = "✗ never agree";
+
+/// The distance from the end of a request's column to the sign of its outcome.
+pub(super) const BAR_LENGTH: i32 = 2;
+
+/// How much room the texts get.
+#[derive(Clone, Copy)]
+pub(super) struct Detail {
+    value_width: usize,
+    label_width: usize,
+    /// Whether a slow line says what it carries, and that its time is a delay.
+    is_wordy: bool,
+    /// Whether a value gets room on every band. Otherwise its colour may have to stand for it.
+    repeats_values: bool,
+}
+
+impl Detail {
+    /// The levels of detail, from the fullest to the briefest.
+    #[rustfmt::skip]
+    pub(super) const ALL: [Self; 4] = [
+        Self { value_width: 48, label_width: 56, is_wordy: true, repeats_values: true },
+        Self { value_width: 30, label_width: 38, is_wordy: false, repeats_values: true },
+        Self { value_width: 26, label_width: 34, is_wordy: false, repeats_values: false },
+        Self { value_width: 16, label_width: 24, is_wordy: false, repeats_values: false },
+    ];
+}
+
+/// The item that a label belongs to, by its index in the view.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Owner {
+    /// The glyphs and the value of a change.
+    Change(usize),
+    /// The words of a request.
+    Request(usize),
+    /// The sign of a request's outcome, with any words.
+    Ending(usize),
+    Line(usize),
+    Period(usize),
+    Remark(usize),
+    Disagreement,
+    /// A glyph that needs room, but is drawn with its line or its request.
+    Glyph,
+}
+
+/// How a label is attached to its column.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Anchor {
+    /// It starts this many cells to the right of the column.
+    At(i32),
+    /// It starts at the column if there is room, and otherwise slides to the left.
+    Sliding,
+}
+
+/// A text that no other text or line may touch.
+pub(super) struct Label {
+    pub(super) owner: Owner,
+    pub(super) column: usize,
+    pub(super) row: i32,
+    pub(super) anchor: Anchor,
+    pub(super) text: String,
+    /// The number of cells that it needs.
+    pub(super) width: i32,
+    /// The distance of its start from its column, once it is placed.
+    pub(super) offset: i32,
+}
+
+struct Labels<'a> {
+    view: &'a ValuesView,
+    columns: &'a Columns,
+    rows: &'a Rows,
+    detail: Detail,
+    all: Vec<Label>,
+}
+
+/// Returns the labels of all items that are in the picture.
+pub(super) fn all(view: &ValuesView, columns: &Columns, rows: &Rows, detail: Detail) -> Vec<Label> {
+    let mut labels = Labels {
+        view,
+        columns,
+        rows,
+        detail,
+        all: Vec::new(),
+    };
+    labels.add_changes();
+    labels.add_requests();
+    labels.add_lines();
+    labels.add_notes();
+    labels.all
+}
+
+impl Labels<'_> {
+    fn add(
+        &mut self,
+        owner: Owner,
+        column: usize,
+        row: i32,
+        anchor: Anchor,
+        text: String,
+    ) -> &mut Label {
+        self.all.push(Label {
+            owner,
+            column: column.max(self.columns.edge),
+            row,
+            anchor,
+            width: width(&text),
+            text,
+            offset: 0,
+        });
+        self.all.last_mut().expect("it was just added")
+    }
+
+    fn add_changes(&mut self) {
+        let (view, columns) = (self.view, self.columns);
+        for (index, change) in view.changes.iter().enumerate() {
+            let column = columns.changes[index];
+            let Some(rows) = self.rows.lanes[change.lane] else {
+                continue;
+            };
+            let others = || view.changes.iter().zip(&columns.changes);
+            let is_replaced = others().any(|(other, later)| {
+                other.lane == change.lane && other.when > change.when && *later <= columns.edge
+            });
+            if is_replaced || column >= columns.times.len() {
+                continue;
+            }
+            // A value that the story starts with can be written wherever its band has room.
+            let is_new = !others()
+                .any(|(other, _)| other.values == change.values && other.when < change.when);
+            let has_room = columns.shows(column) && (is_new || self.detail.repeats_values);
+            let text = text::fit(&joined(&change.values), self.detail.value_width);
+            let label = self.add(Owner::Change(index), column, rows.main, Anchor::At(0), text);
+            label.width = if has_room { label.width + 2 } else { 1 };
+        }
+    }
+
+    fn add_requests(&mut self) {
+        for (index, request) in self.view.requests.iter().enumerate() {
+            let extent = self.columns.requests[index];
+            let Some(rows) = self.rows.lanes[request.lane] else {
+                continue;
+            };
+            if !self.columns.overlaps(extent) {
+                continue;
+            }
+            let words = format!("{} {}", request.verb, request.object.text);
+            let words = text::fit(words.trim(), self.detail.label_width);
+            self.add(
+                Owner::Request(index),
+                extent.from,
+                rows.notes,
+                Anchor::Sliding,
+                words,
+            );
+            self.add(
+                Owner::Glyph,
+                extent.from,
+                rows.main,
+                Anchor::At(0),
+                String::new(),
+            )
+            .width = 1;
+            if self.columns.shows(extent.to) {
+                let marks = request.failure.iter().chain(verdict(request));
+                let widest = marks.map(|mark| width(&mark.to_string())).max();
+                let anchor = Anchor::At(BAR_LENGTH);
+                self.add(
+                    Owner::Ending(index),
+                    extent.to,
+                    rows.main,
+                    anchor,
+                    String::new(),
+                )
+                .width = widest.unwrap_or(1).max(1);
+            }
+        }
+    }
+
+    fn add_lines(&mut self) {
+        for (index, line) in self.view.lines.iter().enumerate() {
+            let (Some(route), extent) = (self.rows.routes[index], self.columns.lines[index]) else {
+                continue;
+            };
+            let mut changes = self.view.changes.iter().zip(&self.columns.changes);
+            let has_change =
+                changes.any(|(change, column)| change.lane == line.to && *column == extent.to);
+            if let Some(rows) = self.rows.lanes[line.to]
+                && self.columns.shows(extent.to)
+                && self.view.lanes[line.to].is_band
+                && !has_change
+            {
+                self.add(
+                    Owner::Glyph,
+                    extent.to,
+                    rows.main,
+                    Anchor::At(0),
+                    String::new(),
+                )
+                .width = 1;
+            }
+            let words = line_words(self.view, line, route.is_elbow, self.detail);
+            match route.track.filter(|_| !words.is_empty()) {
+                Some(track) if route.is_elbow => {
+                    self.add(
+                        Owner::Line(index),
+                        extent.from,
+                        track,
+                        Anchor::At(3),
+                        format!(" {words} "),
+                    );
+                }
+                Some(track) => {
+                    self.add(Owner::Line(index), extent.to, track, Anchor::Sliding, words);
+                }
+                None => {}
+            }
+        }
+    }
+
+    fn add_notes(&mut self) {
+        for (index, period) in self.view.periods.iter().enumerate() {
+            let extent = self.columns.periods[index];
+            if let Some(rows) = self.rows.lanes[period.lane]
+                && self.columns.overlaps(extent)
+                && !period.words.is_empty()
+            {
+                let words = text::fit(&period_words(period).0, self.detail.label_width);
+                self.add(
+                    Owner::Period(index),
+                    extent.from,
+                    rows.notes,
+                    Anchor::At(0),
+                    words,
+                );
+            }
+        }
+        for (index, remark) in self.view.remarks.iter().enumerate() {
+            let column = self.columns.remarks[index];
+            if let Some(rows) = self.rows.lanes[remark.lane].filter(|_| self.columns.shows(column))
+            {
+                let words = text::fit(&remark.mark.to_string(), Detail::ALL[0].label_width);
+                self.add(
+                    Owner::Remark(index),
+                    column,
+                    rows.notes,
+                    Anchor::Sliding,
+                    words,
+                );
+            }
+        }
+        if let (Some(column), Some(row)) = (self.columns.disagreement, self.rows.disagreement) {
+            self.add(
+                Owner::Disagreement,
+                column,
+                row,
+                Anchor::Sliding,
+                DISAGREEMENT.to_owned(),
+            );
+        }
+    }
+}
+
+/// The text between siblings.
+pub(super) const SIBLING_GAP: &str = " + ";
+
+fn joined(values: &[Datum]) -> String {
+    Vec::from_iter(values.iter().map(|value| &*value.text)).join(SIBLING_GAP)
+}
+
+fn verdict(request: &Request) -> Option<&Mark> {
+    request.verdict.as_ref().map(|(_, mark)| mark)
+}
+
+/// Returns whether a line between bands carries something that its landing does not show.
+pub(super) fn needs_label(view: &ValuesView, line: &Line) -> bool {
+    let is_shown = || {
+        let mut changes = view.changes.iter().filter(|change| change.lane == line.to);
+        line.landing == Landing::Written
+            && changes
+                .any(|change| change.when >= line.arrived && change.values.contains(&line.carries))
+    };
+    view.lanes[line.from].is_band && !line.carries.text.is_empty() && !is_shown()
+}
+
+fn line_words(view: &ValuesView, line: &Line, is_elbow: bool, detail: Detail) -> String {
+    let carried = text::fit(&line.carries.text, detail.value_width);
+    let is_slow = is_elbow && !is_quick(line.left, line.arrived) && line.landing != Landing::Lost;
+    let delay = text::short(line.arrived.at.since(line.left.at));
+    match (needs_label(view, line), is_slow) {
+        (true, true) if detail.is_wordy => format!("{carried}, takes {delay}"),
+        (true, _) => carried,
+        (false, true) if detail.is_wordy => format!("on its way for {delay}"),
+        (false, true) => delay,
+        (false, false) if is_elbow && detail.is_wordy => carried,
+        (false, false) => String::new(),
+    }
+}
+
+/// Returns the words of a period, with its glyph, and their colour.
+pub(super) fn period_words(period: &Period) -> (String, Tint) {
+    let (glyph, tint) = match period.kind {
+        PeriodKind::Leads => ("★ ", Tint::Plain),
+        PeriodKind::Deposed => ("★ ", Tint::Doubtful),
+        PeriodKind::Down => ("× ", Tint::Doubtful),
+        PeriodKind::Paused => ("‖ ", Tint::Doubtful),
+        PeriodKind::Fault => ("", Tint::Doubtful),
+        PeriodKind::Held => ("", Tint::Dim),
+    };
+    (format!("{glyph}{}", period.words), tint)
+}

@@ -1,0 +1,605 @@
+//! Draws a story that has been laid out, up to the present.
+
+use seedbed_ordered::SortSlice;
+use seedbed_scenarios::view::marks::{Mark, Sign};
+use seedbed_scenarios::view::values::{Change, Landing, Line, PeriodKind, Request, When};
+use seedbed_sim::Instant;
+
+use super::Layout;
+use super::labels::{BAR_LENGTH, Label, Owner, SIBLING_GAP, period_words};
+use super::rows::LaneRows;
+use crate::figures::Hit;
+use crate::figures::canvas::{Canvas, point, width};
+use crate::text;
+use crate::theme::{Ink, Tint};
+
+struct Painter<'a, 'c> {
+    canvas: &'a mut Canvas<'c>,
+    layout: &'a Layout<'a>,
+    /// The position of the left edge, after the names.
+    left: i32,
+    /// The position up to which the bands are drawn.
+    front: i32,
+    now: When,
+}
+
+/// A stretch of a band with one value.
+struct Segment<'a> {
+    change: &'a Change,
+    /// The value, as shortened for the picture.
+    text: &'a str,
+    from: i32,
+    to: i32,
+}
+
+/// Draws everything up to `now`. Later layers cover earlier ones, and no line covers a text.
+pub(super) fn paint(canvas: &mut Canvas<'_>, layout: &Layout<'_>, left: i32, now: When) {
+    let mut painter = Painter {
+        canvas,
+        layout,
+        left,
+        front: 0,
+        now,
+    };
+    painter.front = painter.find_front();
+    painter.names();
+    painter.axis();
+    painter.period_lines();
+    painter.request_bars();
+    painter.lines();
+    for lane in 0..layout.view.lanes.len() {
+        painter.band(lane);
+    }
+    painter.disagreement();
+    for label in &layout.spacing.labels {
+        painter.label(label);
+    }
+}
+
+impl<'a> Painter<'a, '_> {
+    fn has_come(&self, when: When) -> bool {
+        when.event <= self.now.event
+    }
+
+    /// Returns the position of a column, or of the edge that it is beyond.
+    fn x(&self, column: usize) -> i32 {
+        let spacing = &self.layout.spacing;
+        self.left + spacing.x.get(column).unwrap_or(&spacing.width)
+    }
+
+    /// Returns the position at which something ends, or the front if that is still to come.
+    fn end(&self, column: usize, when: Option<When>) -> i32 {
+        match when {
+            Some(when) if self.has_come(when) => self.x(column).min(self.front),
+            _ => self.front,
+        }
+    }
+
+    /// Returns the position of the next column, or further right if a value needs the room.
+    fn find_front(&self) -> i32 {
+        let Layout {
+            view,
+            columns,
+            spacing,
+            ..
+        } = self.layout;
+        let count = columns.disagreement.unwrap_or(columns.times.len());
+        let last = self.x(count) - if columns.disagreement.is_some() { 1 } else { 0 };
+        let next = (0..count).find(|column| !self.has_come(columns.times[*column]));
+        let Some(next) = next else { return last };
+        let mut front = (self.x(next) - 1).max(self.x(next.saturating_sub(1)) + BAR_LENGTH + 1);
+        for label in &spacing.labels {
+            if matches!(label.owner, Owner::Change(index) if self.has_come(view.changes[index].when))
+            {
+                front = front.max(self.x(label.column) + label.width + 1);
+            }
+        }
+        front.min(last)
+    }
+
+    fn names(&mut self) {
+        let Layout { view, rows, .. } = self.layout;
+        let room = self.left as usize - 1;
+        let mut previous = None;
+        for (lane, rows) in view.lanes.iter().zip(&rows.lanes) {
+            let Some(rows) = rows else { continue };
+            let mut at = point(0, rows.main);
+            if let Some(key) = &lane.key {
+                self.canvas
+                    .text(at.offset(1, 0), &text::fit(key, room - 1), Tint::Dim);
+                at.y = rows.notes;
+            }
+            if lane.key.is_none() || previous != Some(&lane.name) {
+                let columns = self
+                    .canvas
+                    .text(at, &text::fit(&lane.name, room), Tint::Strong);
+                if let Some(node) = lane.node {
+                    self.canvas.hit(at, columns, Hit::Node(node));
+                }
+            }
+            previous = lane.key.as_ref().map(|_| &lane.name);
+        }
+        if !rows.omitted.is_empty() {
+            let mut names =
+                Vec::from_iter(rows.omitted.iter().map(|lane| &*view.lanes[*lane].name));
+            names.dedup();
+            let words = format!("no room for {}", names.join(", "));
+            self.canvas.text(point(0, rows.axis + 1), &words, Tint::Dim);
+        }
+    }
+
+    fn axis(&mut self) {
+        let (columns, y) = (&self.layout.columns, self.layout.rows.axis);
+        self.canvas.text(point(0, y), "not to scale", Tint::Dim);
+        for x in self.left..self.canvas.width {
+            self.canvas.rule(point(x, y), "─", Tint::Dim);
+        }
+        self.canvas
+            .glyph(point(self.canvas.width - 1, y), "►", Tint::Dim);
+        let (mut free, mut previous) = (0, String::new());
+        for column in columns.edge + 1..columns.disagreement.unwrap_or(columns.times.len()) {
+            let (when, x) = (columns.times[column], self.x(column));
+            let tick = format!("┴{}", text::short(when.at.since(Instant::ZERO)));
+            if self.has_come(when)
+                && x >= free
+                && x + width(&tick) < self.canvas.width
+                && tick != previous
+            {
+                let columns = self.canvas.text(point(x, y), &tick, Tint::Dim);
+                self.canvas.hit(point(x, y), columns, Hit::Time(when.at));
+                (free, previous) = (x + columns + 1, tick);
+            }
+        }
+    }
+
+    /// Draws the dashes that follow the words of a fault or a lock.
+    fn period_lines(&mut self) {
+        let Layout {
+            view,
+            columns,
+            rows,
+            ..
+        } = self.layout;
+        for (period, extent) in view.periods.iter().zip(&columns.periods) {
+            let Some(rows) = rows.lanes[period.lane] else {
+                continue;
+            };
+            let is_band = view.lanes[period.lane].is_band;
+            let glyph = match period.kind {
+                PeriodKind::Fault if !period.words.is_empty() => "╌",
+                PeriodKind::Held if !period.words.is_empty() => "┈",
+                PeriodKind::Down | PeriodKind::Paused if !is_band => "░",
+                _ => continue,
+            };
+            if columns.overlaps(*extent) && self.has_come(period.from) {
+                let y = if is_band { rows.notes } else { rows.main };
+                for x in self.x(extent.from)..self.end(extent.to, period.to) {
+                    self.canvas.rule(point(x, y), glyph, period_words(period).1);
+                }
+            }
+        }
+    }
+
+    fn request_bars(&mut self) {
+        let Layout {
+            view,
+            columns,
+            rows,
+            ..
+        } = self.layout;
+        for (request, extent) in view.requests.iter().zip(&columns.requests) {
+            let Some(rows) = rows.lanes[request.lane] else {
+                continue;
+            };
+            if !columns.overlaps(*extent) || !self.has_come(request.begun) {
+                continue;
+            }
+            let (start, ink) = (
+                point(self.x(extent.from), rows.main),
+                self.request_ink(request),
+            );
+            let end = if self.has_come(request.ended) {
+                self.x(extent.to) + BAR_LENGTH
+            } else {
+                self.front.min(self.x(extent.to) + BAR_LENGTH)
+            };
+            for x in start.x..end {
+                self.canvas.rule(point(x, rows.main), "━", ink);
+            }
+            if columns.shows(extent.from) {
+                self.canvas.glyph(start, "●", ink);
+                self.canvas
+                    .hit(start, end - start.x, Hit::Event(request.begun.event));
+            }
+        }
+    }
+
+    /// Returns the mark that ends a request now, if it is not a plain tick.
+    fn ending(&self, request: &'a Request) -> Option<&'a Mark> {
+        let verdict = request
+            .verdict
+            .as_ref()
+            .filter(|(when, _)| self.has_come(*when));
+        verdict.map(|(_, mark)| mark).or(request.failure.as_ref())
+    }
+
+    fn request_ink(&self, request: &'a Request) -> Ink {
+        let has_ended = self.has_come(request.ended);
+        match self.ending(request) {
+            _ if request.is_result && !has_ended => Tint::Plain.into(),
+            // A write keeps the colour of its value, which leads the eye to its bands.
+            Some(mark) if mark.sign == Sign::Harm && request.is_result => Tint::Bad.into(),
+            _ if request.object.hue.is_none() => Tint::Plain.into(),
+            _ => Ink::Value(request.object.hue),
+        }
+    }
+
+    fn line_ink(&self, line: &Line) -> Ink {
+        let mut requests = self.layout.view.requests.iter();
+        let own = requests.rfind(|request| request.lane == line.from && request.begun <= line.left);
+        match own.map(|request| self.request_ink(request)) {
+            Some(Ink::Tint(Tint::Bad)) if line.landing == Landing::Read => Tint::Bad.into(),
+            _ => Ink::Value(line.carries.hue),
+        }
+    }
+
+    /// Draws the lines between lanes. Their landings are drawn with the bands.
+    fn lines(&mut self) {
+        let Layout {
+            view,
+            columns,
+            rows,
+            ..
+        } = self.layout;
+        let (mut verticals, mut corners) = (Vec::new(), Vec::new());
+        for ((line, route), extent) in view.lines.iter().zip(&rows.routes).zip(&columns.lines) {
+            let (Some(route), Some(from), Some(to)) =
+                (route, rows.lanes[line.from], rows.lanes[line.to])
+            else {
+                continue;
+            };
+            let has_arrived = self.has_come(line.arrived) && columns.shows(extent.to);
+            let (ink, x) = (self.line_ink(line), self.x(extent.to));
+            let goes_down = from.main < to.main;
+            match route.track.filter(|_| route.is_elbow) {
+                Some(track) if self.has_come(line.left) => {
+                    let start = self.x(extent.from) + 1;
+                    let end = if has_arrived {
+                        x
+                    } else {
+                        self.front.min(x) - 1
+                    };
+                    for x in start..end {
+                        self.canvas.rule(point(x, track), "─", ink);
+                    }
+                    if columns.shows(extent.from) {
+                        verticals.push(Vertical::new(start, [from.main, track], ink));
+                        corners.push((
+                            point(start, track),
+                            if goes_down { "╰" } else { "╭" },
+                            "├",
+                            ink,
+                        ));
+                    }
+                    if has_arrived {
+                        verticals.push(Vertical::new(x, [track, to.main], ink));
+                        corners.push((
+                            point(x, track),
+                            if goes_down { "╮" } else { "╯" },
+                            "┤",
+                            ink,
+                        ));
+                    } else if end > start {
+                        self.canvas.rule(point(end, track), "►", ink);
+                    }
+                }
+                None if has_arrived => verticals.push(Vertical::new(x, [from.main, to.main], ink)),
+                _ => {}
+            }
+            if has_arrived && !view.lanes[line.to].is_band {
+                self.canvas
+                    .glyph(point(x, to.main), landing_glyph(line, goes_down, true), ink);
+            }
+        }
+        for vertical in &verticals {
+            for y in vertical.rows.clone() {
+                if self.canvas.is_free(point(vertical.x, y)) {
+                    self.canvas.rule(point(vertical.x, y), "│", vertical.ink);
+                }
+            }
+        }
+        for (at, corner, junction, ink) in corners {
+            let is_passed = verticals
+                .iter()
+                .any(|other| other.x == at.x && other.rows.contains(&at.y));
+            self.canvas
+                .rule(at, if is_passed { junction } else { corner }, ink);
+        }
+    }
+
+    /// Returns the segments of a band so far, from left to right.
+    fn segments(&self, lane: usize) -> Vec<Segment<'a>> {
+        let mut segments = Vec::new();
+        for label in &self.layout.spacing.labels {
+            let Owner::Change(index) = label.owner else {
+                continue;
+            };
+            let change = &self.layout.view.changes[index];
+            if change.lane == lane && self.has_come(change.when) {
+                let (from, to, text) = (self.x(label.column), self.front, &*label.text);
+                segments.push(Segment {
+                    change,
+                    text,
+                    from,
+                    to,
+                });
+            }
+        }
+        segments.order_by_key(|segment| (segment.from, segment.change.when));
+        for index in 1..segments.len() {
+            segments[index - 1].to = segments[index].from;
+        }
+        segments
+    }
+
+    fn band(&mut self, lane: usize) {
+        let Some(rows) = self.layout.rows.lanes[lane] else {
+            return;
+        };
+        let segments = self.segments(lane);
+        for segment in &segments {
+            self.fill(segment, rows);
+        }
+        let hue_at = |x: i32| {
+            let segment = segments.iter().rfind(|segment| segment.from <= x);
+            segment.and_then(|segment| segment.change.values.first()?.hue)
+        };
+        if self.layout.view.lanes[lane].is_band {
+            self.landings(lane, rows, &segments, &hue_at);
+            self.stoppages(lane, rows, &hue_at);
+        }
+        for segment in &segments {
+            self.value(segment, rows.main);
+        }
+    }
+
+    fn fill(&mut self, segment: &Segment<'_>, rows: LaneRows) {
+        let values = &segment.change.values;
+        let hue = |index: usize| {
+            values
+                .get(index % values.len().max(1))
+                .and_then(|value| value.hue)
+        };
+        for y in rows.main - rows.reach..=rows.main + rows.reach {
+            // Siblings take turns, so that the band is striped with all their colours.
+            for x in segment.from..segment.to {
+                self.canvas
+                    .band(point(x, y), 1, hue((x - segment.from) as usize / 2));
+            }
+            if segment.from < segment.to {
+                let edge = Ink::Mixed {
+                    glyph: hue(0),
+                    band: hue(0),
+                };
+                self.canvas.rule(point(segment.from, y), "▏", edge);
+            }
+        }
+    }
+
+    fn landings(
+        &mut self,
+        lane: usize,
+        rows: LaneRows,
+        segments: &[Segment<'_>],
+        hue_at: &dyn Fn(i32) -> Option<u8>,
+    ) {
+        let layout = self.layout;
+        for (index, line) in layout.view.lines.iter().enumerate() {
+            let column = layout.columns.lines[index].to;
+            let Some(from) = layout.rows.lanes[line.from] else {
+                continue;
+            };
+            if line.to != lane || !layout.columns.shows(column) || !self.has_come(line.arrived) {
+                continue;
+            }
+            let (x, goes_down) = (self.x(column), from.main < rows.main);
+            let ink = match self.line_ink(line) {
+                Ink::Tint(tint) => Ink::TintOnBand(tint, hue_at(x)),
+                _ => Ink::Mixed {
+                    glyph: line.carries.hue,
+                    band: hue_at(x),
+                },
+            };
+            let takes_effect = segments.iter().any(|segment| segment.from == x);
+            self.canvas.glyph(
+                point(x, rows.main),
+                landing_glyph(line, goes_down, takes_effect),
+                ink,
+            );
+            if rows.reach > 0 {
+                self.canvas.rule(
+                    point(x, rows.main + if goes_down { -1 } else { 1 }),
+                    "│",
+                    ink,
+                );
+            }
+        }
+    }
+
+    /// Shades a band while its node is down or paused.
+    fn stoppages(&mut self, lane: usize, rows: LaneRows, hue_at: &dyn Fn(i32) -> Option<u8>) {
+        let Layout { view, columns, .. } = self.layout;
+        for (period, extent) in view.periods.iter().zip(&columns.periods) {
+            let is_stoppage = matches!(period.kind, PeriodKind::Down | PeriodKind::Paused);
+            if !is_stoppage
+                || period.lane != lane
+                || !columns.overlaps(*extent)
+                || !self.has_come(period.from)
+            {
+                continue;
+            }
+            let from = self.x(extent.from);
+            for x in from..self.end(extent.to, period.to).max(from + 1) {
+                let is_down = period.kind == PeriodKind::Down;
+                let ink = Ink::Mixed {
+                    glyph: None,
+                    band: hue_at(x).filter(|_| !is_down),
+                };
+                for y in rows.main - rows.reach..=rows.main + rows.reach {
+                    match (self.canvas.is_free(point(x, y)), is_down) {
+                        (true, true) => self.canvas.glyph(point(x, y), "░", ink),
+                        (true, false) => self.canvas.rule(point(x, y), "░", ink),
+                        (false, _) => {}
+                    }
+                }
+            }
+        }
+    }
+
+    /// Writes a segment's value in the first stretch that is long enough, or else in the longest.
+    fn value(&mut self, segment: &Segment<'_>, y: i32) {
+        let cells = Vec::from_iter(segment.from + 1..segment.to);
+        let is_free = |x: &i32| self.canvas.is_free(point(*x, y));
+        let stretches = cells
+            .split(|x| !is_free(x))
+            .filter(|stretch| stretch.len() > 3);
+        let needed = width(segment.text) as usize + 1;
+        let Some(stretch) = stretches
+            .rev()
+            .max_by_key(|stretch| stretch.len().min(needed))
+        else {
+            return;
+        };
+        // A fragment of a value would mislead, and its colour says as much.
+        if stretch.len() < needed.min(8) {
+            return;
+        }
+        let words = text::fit(segment.text, stretch.len() - 1);
+        let padded = format!(" {words}{}", if stretch.len() > needed { " " } else { "" });
+        let (mut at, mut rest) = (point(stretch[0], y), &*padded);
+        // Each sibling is written on its own colour.
+        for (index, value) in segment.change.values.iter().enumerate() {
+            let is_last = index + 1 == segment.change.values.len();
+            let length = (1 + value.text.len() + SIBLING_GAP.len() - 1).min(rest.len());
+            let (own, later) = rest
+                .split_at_checked(length)
+                .filter(|_| !is_last)
+                .unwrap_or((rest, ""));
+            at.x += self.canvas.text(at, own, Ink::OnBand(value.hue));
+            rest = later;
+        }
+    }
+
+    fn disagreement(&mut self) {
+        let Layout {
+            view,
+            columns,
+            rows,
+            ..
+        } = self.layout;
+        let (Some(disagreement), Some(column)) = (&view.disagreement, columns.disagreement) else {
+            return;
+        };
+        let [Some(first), Some(second)] = disagreement.lanes.map(|lane| rows.lanes[lane]) else {
+            return;
+        };
+        if self.has_come(disagreement.when) {
+            let (x, top, bottom) = (
+                self.x(column),
+                first.main.min(second.main),
+                first.main.max(second.main),
+            );
+            for y in top + 1..bottom {
+                self.canvas.rule(point(x, y), "│", Tint::Bad);
+            }
+            self.canvas.text(point(x - 1, top), "─╮", Tint::Bad);
+            self.canvas.text(point(x - 1, bottom), "─╯", Tint::Bad);
+        }
+    }
+
+    fn label(&mut self, label: &Label) {
+        let view = self.layout.view;
+        let at = point(self.x(label.column) + label.offset, label.row);
+        let mut words = label.text.clone();
+        let (when, ink) = match label.owner {
+            Owner::Change(_) | Owner::Glyph => return,
+            Owner::Request(index) => {
+                let request = &view.requests[index];
+                if request.is_result && !self.has_come(request.ended) {
+                    words = text::fit(&request.verb, label.width as usize);
+                }
+                (request.begun, self.request_ink(request))
+            }
+            Owner::Ending(index) => {
+                let (request, tick) = (&view.requests[index], Sign::Protection.mark(""));
+                let mark = self.ending(request).unwrap_or(&tick);
+                words = mark.to_string();
+                // A plain success is routine, so its tick is not green.
+                let ink = if *mark == tick {
+                    self.request_ink(request)
+                } else {
+                    Tint::from(mark.sign).into()
+                };
+                (request.ended, ink)
+            }
+            Owner::Line(index) => {
+                let line = &view.lines[index];
+                let is_elbow = self.layout.rows.routes[index].is_some_and(|route| route.is_elbow);
+                (
+                    if is_elbow { line.left } else { line.arrived },
+                    self.line_ink(line),
+                )
+            }
+            Owner::Period(index) => {
+                let period = &view.periods[index];
+                words.push(' ');
+                (period.from, period_words(period).1.into())
+            }
+            Owner::Remark(index) => {
+                let remark = &view.remarks[index];
+                (remark.when, Tint::from(remark.mark.sign).into())
+            }
+            Owner::Disagreement => {
+                let parting = view
+                    .disagreement
+                    .as_ref()
+                    .map(|disagreement| disagreement.when);
+                (parting.unwrap_or(When::START), Tint::Bad.into())
+            }
+        };
+        if self.has_come(when) {
+            let room = (self.canvas.width - at.x).max(0) as usize;
+            let words = if width(&words) as usize > room {
+                words.trim_end()
+            } else {
+                &words
+            };
+            self.canvas.text(at, words, ink);
+        }
+    }
+}
+
+/// The cells of a vertical line, between the rows that it joins.
+struct Vertical {
+    x: i32,
+    rows: std::ops::Range<i32>,
+    ink: Ink,
+}
+
+impl Vertical {
+    fn new(x: i32, [start, end]: [i32; 2], ink: Ink) -> Self {
+        let rows = start.min(end) + 1..start.max(end);
+        Self { x, rows, ink }
+    }
+}
+
+fn landing_glyph(line: &Line, goes_down: bool, takes_effect: bool) -> &'static str {
+    let [down, up] = match line.landing {
+        Landing::Written if takes_effect => ["▼", "▲"],
+        Landing::Written => ["▽", "△"],
+        Landing::Read => ["◉", "◉"],
+        Landing::Refused => ["┴", "┬"],
+        Landing::Lost => ["╳", "╳"],
+    };
+    if goes_down { down } else { up }
+}
