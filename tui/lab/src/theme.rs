@@ -62,6 +62,8 @@ pub(crate) enum Ink {
     TintOnBand(Tint, Option<u8>),
     /// The pattern that fills a band. It has the band's own colour, so it shows only without colours.
     Fill(Option<u8>),
+    /// The upper and the lower half of a cell, in the colours of two bands.
+    Halves([Option<u8>; 2]),
 }
 
 impl From<Tint> for Ink {
@@ -166,13 +168,14 @@ impl Theme {
         match ink {
             Ink::Tint(tint) => self.style(tint),
             Ink::TintOnBand(tint, _) if self == Self::Mono => self.style(tint),
-            Ink::Fill(_) if self == Self::Mono => self.style(Tint::Dim),
+            Ink::Fill(_) | Ink::Halves(_) if self == Self::Mono => self.style(Tint::Dim),
             _ if self == Self::Mono => plain,
             Ink::Value(hue) => plain.fg(line(hue)),
             Ink::OnBand(None) => plain.fg(line(None)).bg(band(None)),
             Ink::OnBand(hue) => self.style(Tint::Strong).not_bold().bg(band(hue)),
             Ink::Mixed { glyph, band: hue } => plain.fg(line(glyph)).bg(band(hue)),
             Ink::TintOnBand(tint, hue) => self.style(tint).bg(band(hue)),
+            Ink::Halves([upper, lower]) => plain.fg(band(upper)).bg(band(lower)),
             Ink::Fill(hue) => plain.fg(band(hue)).bg(band(hue)),
         }
     }

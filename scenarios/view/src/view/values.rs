@@ -19,7 +19,7 @@ use super::marks::Mark;
 /// The story of a few keys. Items refer to lanes by index, and may be in any order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ValuesView {
-    /// What the bands show, such as the name of the key.
+    /// A heading that says what the bands show.
     pub title: String,
     /// The bands from top to bottom, and the actors. The lab puts each actor above or below them.
     pub lanes: Vec<Lane>,
@@ -37,7 +37,43 @@ pub struct ValuesView {
     pub disagreement: Option<Disagreement>,
 }
 
+/// The length from which a text is too long for a band, if it shares its start with the others.
+const LONG_TEXT_CHARS: usize = 24;
+
 impl ValuesView {
+    /// Leaves out the words with which all long texts begin, since only their differences matter.
+    pub fn trim_common_words(&mut self) {
+        let bands = self
+            .changes
+            .iter_mut()
+            .flat_map(|change| &mut change.values);
+        let requests = self.requests.iter_mut().map(|request| &mut request.object);
+        let lines = self.lines.iter_mut().map(|line| &mut line.carries);
+        let mut long = Vec::from_iter(
+            bands
+                .chain(requests)
+                .chain(lines)
+                .map(|datum| &mut datum.text),
+        );
+        long.retain(|text| text.starts_with('"') && text.chars().count() > LONG_TEXT_CHARS);
+        let Some(first) = long
+            .first()
+            .filter(|first| long.iter().any(|text| text != *first))
+        else {
+            return;
+        };
+        // The last common word stays, to show where the difference is.
+        let spaces = first.match_indices(' ').map(|(at, _)| at + 1);
+        let common = Vec::from_iter(
+            spaces.filter(|end| long.iter().all(|text| text.starts_with(&first[..*end]))),
+        );
+        if let [.., start, _] = common[..] {
+            for text in long {
+                text.replace_range(1..start, "…");
+            }
+        }
+    }
+
     /// Returns the end of a story whose last moment is `last`. What is under way then may finish,
     /// until the next request begins.
     pub fn end_of_story(&self, last: When) -> When {

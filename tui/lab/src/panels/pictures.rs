@@ -80,7 +80,7 @@ pub(super) const CLUSTER: Panel = Panel {
 /// Returns the title of the values picture, if that is on the screen.
 pub(super) fn title(lab: &Lab) -> Option<String> {
     let (view, _) = lab.shown_values()?;
-    Some(format!("Values of {}", view.title))
+    Some(view.title.clone())
 }
 
 /// Returns the replicas' values for the latest key. A generated key means nothing to a lesson.

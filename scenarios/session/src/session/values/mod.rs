@@ -33,7 +33,7 @@ use crate::trace::TraceEvent;
 use crate::view::values::{Change, Datum, Lane, Palette, Request, ValuesView, When};
 
 /// The number of characters of a value that the picture keeps.
-const VALUE_CHARS_MAX: usize = 44;
+const VALUE_CHARS_MAX: usize = 120;
 
 /// A picture that is being built. The first lanes of the view are the bands, in the same order.
 struct Builder<'a> {
@@ -68,7 +68,10 @@ pub(super) fn view(
         run: &run,
         core,
         view: ValuesView {
-            title: scope.keys.join(", "),
+            title: format!(
+                "What each node holds under {}",
+                words::list(scope.keys.iter().map(|key| format!("“{key}”")))
+            ),
             ..ValuesView::default()
         },
         scope,
@@ -81,6 +84,7 @@ pub(super) fn view(
     builder.add_periods();
     builder.add_notes();
     builder.add_harm(story.incidents);
+    builder.view.trim_common_words();
     Some(builder.view)
 }
 

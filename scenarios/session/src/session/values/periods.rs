@@ -182,6 +182,15 @@ impl Builder<'_> {
         else {
             return;
         };
+        // A node that is paused hears nothing anyway.
+        let is_paused = |period: &Period| {
+            period.kind == PeriodKind::Paused
+                && period.from.at == extent.0.at
+                && self.view.lanes[period.lane].node == Some(worst)
+        };
+        if self.view.periods.iter().any(is_paused) {
+            return;
+        }
         let others = unreachable(worst);
         let words = match others.len() {
             2.. if others.len() + 1 >= replicas.len() => "cut off from the others".to_owned(),

@@ -11,6 +11,9 @@ use seedbed_sim::Span;
 /// The longest delay that the picture treats as none.
 const QUICK: Span = Span::from_millis(8);
 
+/// The longest delay between a write and its effect that needs no column, if nothing else happens.
+const BRIEF: Span = Span::from_millis(30);
+
 /// The number of columns that no screen has room for. Earlier ones are hidden from the start.
 const COLUMNS_MAX: usize = 40;
 
@@ -76,6 +79,8 @@ impl Columns {
         let mut assignment = Assignment {
             view,
             latest: vec![Latest::new(0, When::START); view.lanes.len()],
+            reach: vec![0; view.lanes.len()],
+            last_request: 0,
             columns: Self {
                 times: vec![When::START],
                 edge: 0,
@@ -174,6 +179,10 @@ struct Assignment<'a> {
     view: &'a ValuesView,
     /// The state of each lane.
     latest: Vec<Latest>,
+    /// The last column in which a line from each lane has arrived.
+    reach: Vec<usize>,
+    /// The last column in which a request began.
+    last_request: usize,
     columns: Columns,
 }
 
@@ -183,15 +192,11 @@ impl Assignment<'_> {
         match event {
             Event::RequestBegins(index) => {
                 let column = self.open(when);
+                self.last_request = column;
                 self.columns.requests[index].from =
                     self.enter(view.requests[index].lane, column, when);
             }
-            Event::RequestEnds(index) => {
-                // The bar passes every column that opened meanwhile, which shows what was concurrent.
-                let column = self.recent(when).unwrap_or_else(|| self.open(when));
-                self.columns.requests[index].to =
-                    self.enter(view.requests[index].lane, column, when);
-            }
+            Event::RequestEnds(index) => self.columns.requests[index].to = self.ending(index),
             Event::LineLeaves(index) => {
                 self.departure(index);
             }
@@ -219,6 +224,21 @@ impl Assignment<'_> {
         }
     }
 
+    fn ending(&mut self, index: usize) -> usize {
+        let request = &self.view.requests[index];
+        let (lane, when) = (request.lane, request.ended);
+        // A bar reaches its own lines, and passes the start of every request that it overlaps.
+        let column = if is_quick(self.latest[lane].when, when) {
+            self.latest[lane]
+                .column
+                .max(self.reach[lane])
+                .max(self.last_request)
+        } else {
+            self.recent(when).unwrap_or_else(|| self.open(when))
+        };
+        self.enter(lane, column, when)
+    }
+
     /// Returns the column in which a line leaves.
     fn departure(&mut self, index: usize) -> usize {
         let line = &self.view.lines[index];
@@ -237,7 +257,10 @@ impl Assignment<'_> {
     fn arrival(&mut self, index: usize) -> usize {
         let (line, left) = (&self.view.lines[index], self.departure(index));
         let latest = self.latest[line.to];
-        let is_free = latest.column < left || latest.column == left && latest.is_empty();
+        // Writes that cross each other must not look as if one came before the other.
+        let has_crossed = latest.has_change && latest.when.at >= self.columns.times[left].at;
+        let is_free =
+            latest.column < left && !has_crossed || latest.column == left && latest.is_empty();
         let column = if is_free && is_quick(line.left, line.arrived) {
             left
         } else {
@@ -245,6 +268,7 @@ impl Assignment<'_> {
         };
         self.enter(line.to, column, line.arrived);
         self.latest[line.to].landing = Some(line.landing);
+        self.reach[line.from] = self.reach[line.from].max(column);
         column
     }
 
@@ -253,9 +277,12 @@ impl Assignment<'_> {
         // A change follows the write that caused it, but never shares a column with a read.
         let can_join =
             !latest.has_change && matches!(latest.landing, None | Some(Landing::Written));
+        let is_next = latest.landing.is_some()
+            && latest.column + 1 == self.columns.times.len()
+            && when.at <= latest.when.at + BRIEF;
         let column = match self.recent(when) {
             _ if when == When::START => 0,
-            _ if can_join && is_quick(latest.when, when) => latest.column,
+            _ if can_join && (is_quick(latest.when, when) || is_next) => latest.column,
             Some(recent) if recent > latest.column => recent,
             _ => self.open(when),
         };

@@ -78,6 +78,16 @@ pub(super) struct Label {
     pub(super) offset: i32,
 }
 
+impl Label {
+    /// Returns the number of empty cells after the label. Two phrases must not read as one.
+    pub(super) fn gap(&self) -> i32 {
+        match self.owner {
+            Owner::Request(_) | Owner::Remark(_) | Owner::Period(_) => 2,
+            _ => 1,
+        }
+    }
+}
+
 struct Labels<'a> {
     view: &'a ValuesView,
     columns: &'a Columns,
@@ -141,7 +151,7 @@ impl Labels<'_> {
             let is_new = !others()
                 .any(|(other, _)| other.values == change.values && other.when < change.when);
             let has_room = columns.shows(column) && (is_new || self.detail.repeats_values);
-            let text = text::fit(&joined(&change.values), self.detail.value_width);
+            let text = shorten(&joined(&change.values), self.detail.value_width);
             let label = self.add(Owner::Change(index), column, rows.main, Anchor::At(0), text);
             label.width = if has_room { label.width + 2 } else { 1 };
         }
@@ -157,7 +167,7 @@ impl Labels<'_> {
                 continue;
             }
             let words = format!("{} {}", request.verb, request.object.text);
-            let words = text::fit(words.trim(), self.detail.label_width);
+            let words = shorten(words.trim(), self.detail.label_width);
             self.add(
                 Owner::Request(index),
                 extent.from,
@@ -273,6 +283,17 @@ impl Labels<'_> {
     }
 }
 
+/// Shortens a text to `columns`, but keeps the quote or the bracket that closes it.
+pub(super) fn shorten(text: &str, columns: usize) -> String {
+    let whole = text::fit(text, usize::MAX);
+    match whole.strip_suffix(['"', ']', ')']) {
+        Some(rest) if text::width(&whole) > columns && columns > 4 => {
+            text::fit(rest, columns - 1) + &whole[rest.len()..]
+        }
+        _ => text::fit(text, columns),
+    }
+}
+
 /// The text between siblings.
 pub(super) const SIBLING_GAP: &str = " + ";
 
@@ -296,12 +317,13 @@ pub(super) fn needs_label(view: &ValuesView, line: &Line) -> bool {
 }
 
 fn line_words(view: &ValuesView, line: &Line, is_elbow: bool, detail: Detail) -> String {
-    let carried = text::fit(&line.carries.text, detail.value_width);
+    let carried = shorten(&line.carries.text, detail.value_width);
     let is_slow = is_elbow && !is_quick(line.left, line.arrived) && line.landing != Landing::Lost;
     let delay = text::short(line.arrived.at.since(line.left.at));
     match (needs_label(view, line), is_slow) {
         (true, true) if detail.is_wordy => format!("{carried}, takes {delay}"),
         (true, _) => carried,
+        (false, true) if line.landing == Landing::Read => format!("after {delay}"),
         (false, true) if detail.is_wordy => format!("on its way for {delay}"),
         (false, true) => delay,
         (false, false) if is_elbow && detail.is_wordy => carried,

@@ -6,7 +6,7 @@ use seedbed_scenarios::view::values::{Change, Landing, Line, PeriodKind, Request
 use seedbed_sim::Instant;
 
 use super::Layout;
-use super::labels::{BAR_LENGTH, Label, Owner, SIBLING_GAP, period_words};
+use super::labels::{BAR_LENGTH, Label, Owner, SIBLING_GAP, period_words, shorten};
 use super::rows::LaneRows;
 use crate::figures::Hit;
 use crate::figures::canvas::{Canvas, point, width};
@@ -371,10 +371,16 @@ impl<'a> Painter<'a, '_> {
                 .and_then(|value| value.hue)
         };
         for y in rows.main - rows.reach..=rows.main + rows.reach {
-            // Siblings take turns, so that the band is striped with all their colours.
-            for x in segment.from..segment.to {
+            let (start, length) = (point(segment.from, y), segment.to - segment.from);
+            // Siblings split the band into an upper and a lower half.
+            if values.len() > 1 && y == rows.main {
+                for x in 0..length {
+                    self.canvas
+                        .rule(start.offset(x, 0), "▀", Ink::Halves([hue(0), hue(1)]));
+                }
+            } else {
                 self.canvas
-                    .band(point(x, y), 1, hue((x - segment.from) as usize / 2));
+                    .band(start, length, hue(usize::from(y > rows.main)));
             }
             if segment.from < segment.to {
                 let edge = Ink::Mixed {
@@ -474,7 +480,7 @@ impl<'a> Painter<'a, '_> {
         if stretch.len() < needed.min(8) {
             return;
         }
-        let words = text::fit(segment.text, stretch.len() - 1);
+        let words = shorten(segment.text, stretch.len() - 1);
         let padded = format!(" {words}{}", if stretch.len() > needed { " " } else { "" });
         let (mut at, mut rest) = (point(stretch[0], y), &*padded);
         // Each sibling is written on its own colour.

@@ -13,7 +13,8 @@ use seedbed_ordered::SortSlice;
 use seedbed_scenarios::view::marks::Sign;
 use seedbed_scenarios::view::values::{Landing, ValuesView};
 
-use super::columns::{Columns, is_quick};
+use super::columns::{Columns, Extent};
+use super::labels::needs_label;
 
 /// The largest number of tracks between two lanes, and of empty rows.
 const TRACKS_MAX: i32 = 3;
@@ -34,7 +35,7 @@ pub(super) struct LaneRows {
 pub(super) struct Route {
     /// The row of its horizontal part or of its label, if it has either.
     pub(super) track: Option<i32>,
-    /// Whether it has a horizontal part. Otherwise it is vertical, in the column of its arrival.
+    /// Whether it has a horizontal part, because it arrives in a later column.
     pub(super) is_elbow: bool,
 }
 
@@ -155,18 +156,6 @@ fn importance(view: &ValuesView, columns: &Columns, lane: usize) -> usize {
     sum + if disagrees { weight(Sign::Harm) } else { 0 }
 }
 
-/// Returns whether a line needs a horizontal part: it is slow, or its sender has moved on.
-fn is_elbow(view: &ValuesView, columns: &Columns, index: usize) -> bool {
-    let (line, extent) = (&view.lines[index], columns.lines[index]);
-    let mut changes = view.changes.iter().zip(&columns.changes);
-    let is_between = |column: usize| extent.from < column && column <= extent.to;
-    extent.from != extent.to
-        && (!columns.shows(extent.to)
-            || !is_quick(line.left, line.arrived)
-            || !view.lanes[line.from].is_band
-            || changes.any(|(change, column)| change.lane == line.from && is_between(*column)))
-}
-
 impl Plan {
     fn new(view: &ValuesView, columns: &Columns, order: Vec<usize>) -> Self {
         let mut gaps = vec![Gap::default(); order.len()];
@@ -196,32 +185,32 @@ impl Plan {
         by_departure.order_by_key(|index| columns.lines[*index].from);
         for index in by_departure {
             let (line, extent) = (&view.lines[index], columns.lines[index]);
-            let is_elbow = is_elbow(view, columns, index);
-            if columns.overlaps(extent) && (is_elbow || super::labels::needs_label(view, line)) {
-                let from = if is_elbow { extent.from } else { extent.to };
-                plan.tracks[index] = plan.take_track([line.from, line.to], from..=extent.to);
+            if columns.overlaps(extent) && (extent.from != extent.to || needs_label(view, line)) {
+                plan.tracks[index] = plan.take_track([line.from, line.to], extent);
             }
         }
         if let (Some(disagreement), Some(column)) = (&view.disagreement, columns.disagreement) {
-            plan.disagreement = plan.take_track(disagreement.lanes, column..=column);
+            plan.disagreement = plan.take_track(
+                disagreement.lanes,
+                Extent {
+                    from: column,
+                    to: column,
+                },
+            );
         }
         plan
     }
 
     /// Takes the first free track beside the receiver, on the sender's side.
-    fn take_track(
-        &mut self,
-        lanes: [usize; 2],
-        columns: std::ops::RangeInclusive<usize>,
-    ) -> Option<Track> {
+    fn take_track(&mut self, lanes: [usize; 2], extent: Extent) -> Option<Track> {
         let [from, to] = lanes.map(|lane| self.order.iter().position(|it| *it == lane));
         let (from, to) = from.zip(to).filter(|(from, to)| from != to)?;
         let gap = if from < to { to } else { to + 1 };
         let tracks = &mut self.gaps[gap].tracks;
-        let free = tracks.iter().position(|last| last < columns.start());
+        let free = tracks.iter().position(|last| *last < extent.from);
         let number = free.unwrap_or(tracks.len());
         tracks.resize(tracks.len().max(number + 1), 0);
-        tracks[number] = *columns.end();
+        tracks[number] = extent.to;
         let number = number as i32;
         Some(Track { gap, number })
     }
@@ -274,7 +263,7 @@ impl Plan {
         let (mut y, mut is_below_bands) = (spare / 2, false);
         for (place, &lane) in self.order.iter().enumerate() {
             let gap = &self.gaps[place];
-            first_tracks.push(y + (padding[place] + i32::from(!gap.has_notes)) / 2);
+            first_tracks.push(y + (padding[place] + 1) / 2);
             if gap.track_rows(tracks_max) == 0 {
                 first_tracks[place] = y + padding[place];
             }
@@ -298,7 +287,7 @@ impl Plan {
             (has_lanes && line.from != line.to && columns.overlaps(columns.lines[index])).then(
                 || Route {
                     track: self.tracks[index].map(row_of),
-                    is_elbow: is_elbow(view, columns, index),
+                    is_elbow: columns.lines[index].from != columns.lines[index].to,
                 },
             )
         };

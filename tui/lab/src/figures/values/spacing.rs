@@ -101,7 +101,6 @@ impl Spacing {
             x = x.max(free[crossing.row as usize] - crossing.offset);
         }
         for label in &*labels {
-            // A request's ending is reached by its bar, which needs the cells before it too.
             x = x.max(free[label.row as usize]);
         }
         self.x[column] = x;
@@ -116,8 +115,9 @@ impl Spacing {
                 (Anchor::Sliding, Some(line)) => line + 2,
             };
             label.offset = label.offset.max(*free - x);
-            *free = x + label.offset + label.width + 1;
-            self.width = self.width.max(*free - 1);
+            let end = x + label.offset + label.width;
+            *free = end + label.gap();
+            self.width = self.width.max(end);
         }
         for crossing in crossings {
             let free = &mut free[crossing.row as usize];
@@ -143,25 +143,26 @@ impl Spacing {
         }
         self.width = room;
 
-        let mut limit = vec![room; self.row_count];
+        // This is the first cell of each row that is taken.
+        let mut limit = vec![i32::MAX; self.row_count];
         for column in (0..self.x.len()).rev() {
             let crossings = in_column(&self.crossings, column, |crossing| crossing.column);
             let (crossings, x) = (&self.crossings[crossings], self.x[column]);
             let labels = in_column(&self.labels, column, |label| label.column);
             for label in self.labels[labels].iter_mut().rev() {
                 let limit = &mut limit[label.row as usize];
-                let rightmost = *limit - label.width - x;
+                let rightmost = (*limit - label.gap()).min(room) - label.width - x;
                 let wanted = match (label.anchor, crossed(crossings, label.row)) {
                     (Anchor::Sliding, None) => rightmost.min(0),
                     (Anchor::Sliding, Some(line)) if line + 2 <= rightmost => line + 2,
                     _ => label.offset,
                 };
                 label.offset = label.offset.max(wanted);
-                *limit = x + label.offset - 1;
+                *limit = x + label.offset;
             }
             for crossing in crossings {
                 let limit = &mut limit[crossing.row as usize];
-                *limit = (*limit).min(x + crossing.offset - 1);
+                *limit = (*limit).min(x + crossing.offset);
             }
         }
     }
