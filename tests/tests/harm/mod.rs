@@ -68,6 +68,16 @@ fn a_run_without_an_acknowledgement_gets_no_verdict() {
     }
 }
 
+/// In these runs a broker survives a lost write, and another restart would cost it no message.
+#[test]
+fn harmless_damage_to_a_broker_leaves_no_doubt() {
+    for number in [2_680, 3_130, 7_030] {
+        let run = Run::among(50, number);
+        assert_eq!(CELLS[run.cell].victim, "broker");
+        examine(&run).unwrap_or_else(|fault| panic!("run {number}: {fault}"));
+    }
+}
+
 #[test]
 #[ignore = "takes minutes"]
 fn ten_thousand_harmful_faults() {

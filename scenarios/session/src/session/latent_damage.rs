@@ -11,6 +11,7 @@ use seedbed_sim::{Fault, NodeId};
 use super::faults::FaultEntry;
 use super::healing::heal;
 use super::plan::Plan;
+use crate::checkers::dataflow::PROGRESS_PREFIX;
 use crate::cluster::Cluster;
 use crate::families::checks::{LOSS_CHECKS, Support};
 use crate::file::model::leaves_wrong_bytes;
@@ -31,10 +32,12 @@ pub(super) fn gaps(
     heal(plan, &mut *fork, &damaged);
     let replicas = plan.scenario.node_ids().take(plan.replica_count());
     let kept = SortedSet::from_iter(replicas.flat_map(|node| rows(&*fork, node)));
-    let Some((node, _)) = held
-        .iter()
-        .find(|(_, rows)| rows.iter().any(|it| !kept.contains(it)))
-    else {
+    let survives = |row: &(Bytes, Bytes)| {
+        // Every restart resets a broker's time of progress, whatever its disk holds.
+        let is_reset = row.0.starts_with(PROGRESS_PREFIX.as_bytes());
+        kept.contains(row) || is_reset && kept.iter().any(|(key, _)| *key == row.0)
+    };
+    let Some((node, _)) = held.iter().find(|(_, rows)| !rows.iter().all(survives)) else {
         return Vec::new();
     };
     let name = plan.scenario.name(*node);

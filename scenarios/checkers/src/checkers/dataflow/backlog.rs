@@ -104,7 +104,7 @@ fn backlogs(state: &FinalState) -> Vec<Backlog<'_>> {
             backlogs.insert(backlog.first.partition, backlog);
         }
     }
-    for row in rows(state, "progress/") {
+    for row in rows(state, super::PROGRESS_PREFIX) {
         if let (Some(backlog), Ok(nanos)) = (backlogs.get_mut(row.key), row.value.parse()) {
             backlog.moved_at = Instant::from_nanos(nanos);
         }
