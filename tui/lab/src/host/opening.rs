@@ -5,7 +5,7 @@
 
 use seedbed_scenarios::session::Session;
 use seedbed_scenarios::view::{ClusterView, Flow, NodeState, Window};
-use seedbed_sim::Instant;
+use seedbed_sim::{Fault, Instant};
 
 use crate::model::Opening;
 
@@ -45,6 +45,13 @@ pub(super) fn opening(session: &dyn Session) -> Opening {
     // Work that happens to be under way is no part of the situation.
     for node in &mut best.view.nodes {
         (node.lag_entries, node.queued) = (None, 0);
+    }
+    // A node that has yet to join is not running, but nothing is wrong with it.
+    for fault in best.view.faults.iter().filter(|fault| fault.active) {
+        if let Fault::Leave { node } = fault.fault {
+            let node = &mut best.view.nodes[node.index()];
+            (node.state, node.role) = (NodeState::Up, "joins later".to_owned());
+        }
     }
     best
 }

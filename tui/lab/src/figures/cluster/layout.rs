@@ -15,6 +15,9 @@ use crate::figures::symbols::full_name;
 /// The maximum number of replicas that a site can have and still be laid out to match the cluster's
 /// topology. Larger sites always use a grid.
 const SHAPED_MAX: usize = 24;
+/// The number of nodes that a lesson keeps within [`FEW_NODES_LINES`].
+const FEW_NODES: usize = 9;
+const FEW_NODES_LINES: i32 = 24;
 /// The clearance, in dots, that a link needs.
 pub(super) const LINK_ROOM: i32 = 8;
 
@@ -170,7 +173,10 @@ impl<'a> Layout<'a> {
             layout.cards.fill(None);
             layout.sites.clear();
             layout.is_grid = false;
-            layout.place(&nodes, cluster, area);
+            // Large cards grow into the margin, and a few of them look lost if they are far apart.
+            let has_margin = is_large && nodes.len() <= FEW_NODES;
+            let margin = i32::from(has_margin) * (area.height - FEW_NODES_LINES).max(0) / 2;
+            layout.place(&nodes, cluster, area.inset(0, margin));
         }
         if is_large {
             enlarge(&mut layout, area);
