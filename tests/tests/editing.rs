@@ -394,6 +394,27 @@ fn a_malformed_suggestion_is_reported_with_its_position() {
 }
 
 #[test]
+fn every_scenario_of_the_catalog_suggests_a_change_or_an_operation() {
+    for entry in CATALOG {
+        let suggestions = parse(entry.text).suggestions;
+        // In an engine's playground, the learner types operations instead.
+        let count_min = usize::from(!entry.text.contains("press o and type"));
+        assert!(
+            (count_min..=3).contains(&suggestions.len()),
+            "{}",
+            entry.name
+        );
+        for suggestion in suggestions {
+            assert!(
+                suggestion.title.chars().count() <= 40,
+                "{}",
+                suggestion.title
+            );
+        }
+    }
+}
+
+#[test]
 fn every_suggestion_of_the_catalog_changes_the_run_and_flips_the_same_verdicts() {
     let violated = |report: &Report| -> BTreeSet<String> {
         let verdicts = report.verdicts.iter().filter(|it| it.holds == Some(false));
@@ -403,7 +424,6 @@ fn every_suggestion_of_the_catalog_changes_the_run_and_flips_the_same_verdicts()
     let entries = size::chosen(CATALOG, |it| crate::catalog::is_cheap(it.name));
     for entry in &entries {
         let suggestions = parse(entry.text).suggestions;
-        assert!((1..=3).contains(&suggestions.len()), "{}", entry.name);
         assert_eq!(
             parse(&file::write(&parse(entry.text))).suggestions,
             suggestions
@@ -411,7 +431,6 @@ fn every_suggestion_of_the_catalog_changes_the_run_and_flips_the_same_verdicts()
         let before = open_text(entry.text, 1).report();
         for suggestion in suggestions {
             let context = format!("{}: {}", entry.name, suggestion.title);
-            assert!(suggestion.title.chars().count() <= 40, "{context}");
             let (text, _) = apply(entry.name, entry.text, &suggestion.set)
                 .unwrap_or_else(|error| panic!("{context}: {error}"));
             let after = open_text(&text, 1).report();
