@@ -37,10 +37,12 @@ def call(syntax: Syntax, path: str, function: Json, outer: Json) -> str:
     names = [it["name"] for it in parameters(function["generics"]) if "lifetime" not in it["kind"]]
     declared = ", ".join(f"a{index}: {it}" for index, it in enumerate(types))
     passed = ", ".join(f"a{index}" for index in range(len(types)))
+    header = function["header"]
+    prefix = "const " if header["is_const"] else "async " if header["is_async"] else ""
     return (
-        f"{'const ' if function['header']['is_const'] else ''}fn f<'this, {generics}>({declared})"
+        f"{prefix}fn f<'this, {generics}>({declared})"
         f" -> {syntax.type(function['sig']['output'])} where {predicates}"
-        f"{{ {path}::<{', '.join(names)}>({passed}) }}"
+        f"{{ {path}::<{', '.join(names)}>({passed}){'.await' if header['is_async'] else ''} }}"
     )
 
 
@@ -93,6 +95,8 @@ def implement(syntax: Syntax, path: str, trait: Json, with_defaults: bool) -> st
             )
             output = syntax.type(it["sig"]["output"])
             result = "std::iter::empty()" if "impl std::iter::" in output else "loop {}"
+            if output.startswith("(impl std::future::Future"):
+                result = "std::future::pending()"
             body += f"fn {own}<{generics}>({inputs}) -> {output} where {predicates}{{ {result} }} "
     generics, predicates = syntax.generics(trait["generics"])
     return (
