@@ -285,9 +285,9 @@ fn drawing(
         let fate = match (node.is_current, is_overtaken) {
             (true, false) if siblings > 1 => Sign::Protection.mark("kept as a sibling"),
             (true, false) => Sign::Routine.mark("stored"),
-            (true, true) if siblings > 1 => {
-                Sign::Harm.mark(format!("a false sibling: {successors} had seen it"))
-            }
+            (true, true) if siblings > 1 => Sign::Harm.mark(format!(
+                "false sibling: {successors} saw it, but did not say so"
+            )),
             _ if node.status.tone == Tone::Bad => Sign::Harm.mark("lost"),
             _ => Sign::Routine.mark(&node.status.text),
         };

@@ -133,6 +133,9 @@ pub fn draw(id: PanelId, model: &Model, lab: &Lab, frame: Rect, canvas: &mut Can
     if let Some(chart) = charts::Chart::of(id, lab) {
         return chart.draw(frame, canvas);
     }
+    if id == PanelId::Sections && sections::has_own_heading(lab) {
+        return (id.panel().draw)(model, lab, frame, canvas);
+    }
     let panel = id.panel();
     let own_title = sections::title(lab).filter(|_| id == PanelId::Sections);
     let mut name =

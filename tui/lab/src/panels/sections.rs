@@ -98,6 +98,14 @@ fn drawing(lab: &Lab) -> Option<&Drawing> {
     section.drawing.as_ref()
 }
 
+/// Returns whether a lesson's picture writes its own first line, instead of the section's summary.
+pub(super) fn has_own_heading(lab: &Lab) -> bool {
+    matches!(
+        drawing(lab),
+        Some(Drawing::Logs(_) | Drawing::Quorums(_) | Drawing::Versions(_))
+    )
+}
+
 /// Returns the sections, starting with the selected one.
 fn in_order(lab: &Lab) -> impl Iterator<Item = &ProtocolSection> {
     let mut sections = Vec::from_iter(&lab.snapshot.sections);

@@ -11,6 +11,7 @@ mod navigation;
 mod playback;
 mod properties;
 mod quorums;
+mod replica_pictures;
 mod screens;
 mod scripts;
 mod sections;

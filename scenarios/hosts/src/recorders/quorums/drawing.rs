@@ -1,57 +1,35 @@
 //! Builds a lesson's picture of a key's replicas, between the quorums of its latest requests.
 
 use bytes::Bytes;
-use seedbed_protocols::inspect::{Inspect, StoredValue};
-use seedbed_protocols::kv::{Content, Operation};
-use seedbed_protocols::replication::leaderless::{Note, QuorumSizes, Record};
-use seedbed_sim::{Fault, Instant, NodeId, Span};
+use seedbed_protocols::kv::Operation;
+use seedbed_protocols::replication::leaderless::{Config, Conflicts, QuorumSizes};
+use seedbed_sim::{NodeId, Reason, Span};
 
 use super::cells::{obstacle_text, operation_text, record_text, result_text};
-use super::request::{CatchUp, Obstacle, Request, RequestResult};
+use super::request::{Obstacle, Request, RequestResult};
+use super::table::has_cluster_per_site;
 use super::{QuorumLog, State};
 use crate::families::words::{self, VALUE_CHARS_MAX};
 use crate::report::text::plural;
-use crate::view::drawings::quorums::{Answer, Quorum, QuorumsDrawing, Replica};
+use crate::view::drawings::quorums::{Answer, Quorum, QuorumsDrawing};
 use crate::view::marks::{Mark, Sign};
 use crate::view::values::Datum;
 
 /// The most nodes that get a box, and the most that get one without having a part in a request.
 const NODES_MAX: usize = 9;
 const BYSTANDERS_MAX: usize = 5;
-const READS_MAX: usize = 2;
-
-/// The latest event at a replica that explains what it stores.
-#[derive(Clone)]
-pub(super) struct Milestone {
-    at: Instant,
-    /// The key, unless the event concerns all keys.
-    key: Option<Bytes>,
-    mark: Mark,
-}
-
-impl Milestone {
-    pub(super) fn of(note: &Note, at: Instant) -> Option<Self> {
-        let (key, mark) = match note {
-            Note::Reaped { key } => (Some(key.clone()), Sign::Routine.mark("forgot the delete")),
-            Note::Restored { .. } => (None, Sign::Trouble.mark("restored from an old backup")),
-            Note::Copies { .. } => (None, Sign::Routine.mark("still copying its new keys")),
-            Note::HasCopied { .. } => (None, Sign::Protection.mark("has copied its new keys")),
-            _ => return None,
-        };
-        Some(Self { at, key, mark })
-    }
-}
 
 /// The requests and nodes that a picture is about.
-struct Scene<'a> {
-    log: &'a QuorumLog,
-    state: &'a State<'a>,
-    key: Bytes,
-    owners: &'a [NodeId],
+pub(super) struct Scene<'a> {
+    pub(super) log: &'a QuorumLog,
+    pub(super) state: &'a State<'a>,
+    pub(super) key: Bytes,
+    pub(super) owners: &'a [NodeId],
     nodes: Vec<NodeId>,
     /// The clients' writes to the key that the log still has, in order.
-    writes: Vec<&'a Request>,
-    reads: Vec<&'a Request>,
+    pub(super) writes: Vec<&'a Request>,
+    /// The reads that are drawn.
+    pub(super) reads: Vec<&'a Request>,
 }
 
 /// Returns the picture of `key`, whose replicas are `owners`, unless it has too many nodes.
@@ -72,19 +50,13 @@ pub(super) fn drawing(
     );
     let writes = Vec::from_iter(of_key.iter().copied().filter(|request| !request.is_read));
     let since_write = of_key.iter().rev().take_while(|request| request.is_read);
-    let mut reads = Vec::from_iter(since_write.take(READS_MAX).copied());
+    // Two reads are drawn unless the second only repeats the first.
+    let mut reads = Vec::from_iter(since_write.take(2).copied());
+    reads.dedup_by_key(|read| (read.caller, value_text(read)));
     reads.reverse();
-    // The write before the latest matters if it has failed, or if it competes with the latest.
-    let mut shown = Vec::from_iter(writes.last().copied());
-    if let Some(&latest) = writes.last() {
-        let all_writes = requests.iter().rev().filter(|request| !request.is_read);
-        let mut earlier = all_writes.skip_while(|write| !std::ptr::eq(**write, latest));
-        let competes = |write: &Request| write.key == key && write.caller != latest.caller;
-        let earlier = earlier
-            .nth(1)
-            .filter(|write| write.has_failed() || competes(write));
-        shown.splice(..0, earlier.copied());
-    }
+    let latest = writes.last().copied();
+    let rival = latest.and_then(|latest| rival(&requests, latest));
+    let shown = Vec::from_iter(rival.into_iter().chain(latest));
     let takes_part = |node: &NodeId| {
         let mut answers = shown
             .iter()
@@ -115,7 +87,7 @@ pub(super) fn drawing(
         sizes: format!(
             "{}{} · writes wait for {w}{}, reads for {r}{}",
             plural(sizes.replicas.len() as u64, "replica"),
-            if super::table::has_cluster_per_site(state) {
+            if has_cluster_per_site(state) {
                 " in each site"
             } else {
                 ""
@@ -129,151 +101,87 @@ pub(super) fn drawing(
     })
 }
 
-/// Returns the value that a write stores, without the siblings that it found.
-fn written_text(write: &Request) -> String {
-    match (&write.operation, &write.record) {
+/// Returns the earlier write that matters to `latest`: its first attempt, or else the write before
+/// it if that has failed or is another client's.
+fn rival<'a>(requests: &[&'a Request], latest: &Request) -> Option<&'a Request> {
+    let position = requests
+        .iter()
+        .position(|request| std::ptr::eq(*request, latest))?;
+    let mut earlier = requests[..position]
+        .iter()
+        .copied()
+        .filter(|request| !request.is_read);
+    let attempt = earlier.clone().rfind(|write| write.is_same_call(latest));
+    let competes = |write: &Request| write.key == latest.key && write.caller != latest.caller;
+    attempt.or(earlier
+        .next_back()
+        .filter(|write| write.has_failed() || competes(write)))
+}
+
+/// Returns the value that a read returns, or that a write stores without the siblings that it found.
+fn value_text(request: &Request) -> String {
+    match (&request.operation, &request.record) {
         (Some(Operation::Put { value, .. }), _) => words::quoted(value, VALUE_CHARS_MAX),
         (_, record) => record.as_ref().map(record_text).unwrap_or_default(),
     }
 }
 
 impl Scene<'_> {
-    fn version_of(&self, value: &str) -> Option<u64> {
-        let write = self
-            .writes
-            .iter()
-            .rfind(|write| written_text(write) == value);
+    pub(super) fn version_of(&self, value: &str) -> Option<u64> {
+        let write = self.writes.iter().rfind(|write| value_text(write) == value);
         write.map(|write| write.version)
     }
 
     /// Colours a value by its version, so that it keeps its colour from one moment to the next.
-    fn datum(&self, value: &str, text: String) -> Datum {
+    pub(super) fn datum(&self, value: &str, text: String) -> Datum {
         let merged = || self.writes.last().map_or(1, |write| write.version + 1);
         let version = self.version_of(value).unwrap_or_else(merged);
         let is_value = !["", "nothing", "deleted"].contains(&value);
-        let hue = is_value.then_some(version.wrapping_sub(1) as u8);
+        let hue = version
+            .checked_sub(1)
+            .filter(|_| is_value)
+            .map(|hue| hue as u8);
         Datum { text, hue }
-    }
-
-    fn replica(&self, node: NodeId) -> Replica {
-        let stored = self
-            .state
-            .cluster
-            .read_values(node, std::slice::from_ref(&self.key));
-        let texts = match stored.as_deref() {
-            Some([StoredValue::Present(Content::Siblings(values))]) if values.len() <= 3 => {
-                Vec::from_iter(
-                    values
-                        .iter()
-                        .map(|value| words::quoted(value, VALUE_CHARS_MAX)),
-                )
-            }
-            Some([value]) => vec![words::stored(value, VALUE_CHARS_MAX)],
-            _ => vec![String::new()],
-        };
-        let mut values = Vec::from_iter(texts.iter().map(|text| self.datum(text, text.clone())));
-        let mut note = self.note(node);
-        // A hint is kept apart from the node's own data, and reads do not find it.
-        if let Some(write) = self.writes.last()
-            && let Some(hint) = write
-                .hints
-                .iter()
-                .find(|hint| hint.holder == node && hint.is_kept)
-            && self.keeps_hint(node)
-        {
-            let (value, owner) = (written_text(write), self.state.name(hint.replica));
-            values.retain(|own| own.hue.is_some());
-            values.push(self.datum(&value, format!("{value} as a hint for {owner}")));
-        }
-        let answers = self.reads.iter().flat_map(|read| &read.responses);
-        for answer in answers.filter(|answer| answer.node == node) {
-            if let (Some((CatchUp::ReadRepair, _)), Some(old)) = (answer.caught_up, &answer.record)
-            {
-                let old = record_text(old);
-                values.insert(0, self.datum(&old, format!("was {old}")));
-                note = Some(Sign::Protection.mark("repaired by the read"));
-            }
-        }
-        Replica {
-            name: self.state.name(node).to_owned(),
-            version: self.version_of(&texts[0]).filter(|_| values.len() == 1),
-            values,
-            note,
-        }
-    }
-
-    fn keeps_hint(&self, node: NodeId) -> bool {
-        let process = self.state.process(node).into_iter();
-        let mut sections = process.flat_map(|process| process.sections(&|_| String::new()));
-        let hints = sections.find(|section| section.title == "Hints");
-        hints.is_some_and(|hints| hints.facts.iter().any(|hint| hint.name == self.key))
-    }
-
-    /// Returns the latest fault or milestone of a node.
-    fn note(&self, node: NodeId) -> Option<Mark> {
-        if self.state.is_down(node) {
-            return Some(Sign::Trouble.mark("down"));
-        }
-        let mut latest = self.log.milestones.get(&node).cloned();
-        latest.take_if(|milestone| milestone.key.as_ref().is_some_and(|key| *key != self.key));
-        for timed in &self.state.scenario.faults {
-            let at = Instant::ZERO + timed.at;
-            let is_over = timed
-                .until
-                .is_some_and(|end| Instant::ZERO + end <= self.state.now);
-            let own = timed.faults.iter().find(|fault| fault.nodes() == [node]);
-            let words = match own.filter(|_| at <= self.state.now) {
-                Some(Fault::Replace { .. }) => "lost its disk".to_owned(),
-                Some(Fault::Crash { .. }) => "crashed, and is back".to_owned(),
-                Some(Fault::Pause { .. }) if !is_over => "paused".to_owned(),
-                Some(Fault::Slow { factor, .. }) if !is_over => format!("{factor} times as slow"),
-                Some(Fault::ClockOffset { nanos, .. }) if !is_over => {
-                    let offset = words::delay(Span::from_nanos(nanos.unsigned_abs()));
-                    format!(
-                        "clock {offset} {}",
-                        if *nanos < 0 { "behind" } else { "ahead" }
-                    )
-                }
-                _ => continue,
-            };
-            if latest.as_ref().is_none_or(|milestone| milestone.at < at) {
-                let mark = Sign::Trouble.mark(words);
-                latest = Some(Milestone {
-                    at,
-                    key: None,
-                    mark,
-                });
-            }
-        }
-        let bystander = || Some(Sign::Routine.mark("not this key's replica"));
-        let bystander = bystander().filter(|_| !self.owners.contains(&node));
-        latest.map(|milestone| milestone.mark).or(bystander)
     }
 
     fn quorum(&self, request: &Request) -> Quorum {
         let answers = Vec::from_iter(self.nodes.iter().map(|node| self.answer(request, *node)));
         let counted = answers.iter().filter(|answer| answer.is_counted).count();
         let needed = request.level.as_ref().map_or(0, |(needed, _)| *needed);
-        let mut caption = format!(
-            "{}: {}",
-            self.state.name(request.caller),
-            operation_text(request, request.key != self.key, self.state)
-        );
-        let mut value = written_text(request);
+        // The operation is an imperative, such as `write "new"`, and gets its client as a subject.
+        let operation = operation_text(request, request.key != self.key, self.state);
+        let (verb, object) = operation.split_at(operation.find(' ').unwrap_or(operation.len()));
+        let mut caption = format!("{} {verb}s{object}", self.state.name(request.caller));
+        let mut value = value_text(request);
         if request.is_read && request.result == RequestResult::Succeeded {
-            caption += &format!(" returns {value}");
+            caption += &format!(
+                " {}",
+                if value == "deleted" {
+                    "nothing"
+                } else {
+                    &value
+                }
+            );
         } else if request.is_read || request.key != self.key {
             value.clear();
         }
-        let verdict = self.verdict(request);
+        let verdict = if request.is_read {
+            self.read_verdict(request)
+        } else {
+            self.write_verdict(request)
+        };
         let is_harmed = verdict.as_ref().is_some_and(|mark| mark.sign == Sign::Harm);
         let count = format!("{counted} of {needed} needed");
         let outcome = match request.result {
             RequestResult::Succeeded if is_harmed => Sign::Routine.mark(count),
             RequestResult::Succeeded => Sign::Protection.mark(count),
+            RequestResult::Waiting if request.is_met => Sign::Routine.mark("repairs first"),
             RequestResult::Waiting => Sign::Routine.mark(format!("not finished: {count}")),
             RequestResult::TimedOut if !request.is_met => {
                 Sign::Trouble.mark(format!("timed out: only {count}"))
+            }
+            RequestResult::Refused(Reason::Unavailable) => {
+                Sign::Trouble.mark("refused at once: too few replicas are up")
             }
             _ => Sign::Trouble.mark(result_text(request)),
         };
@@ -305,9 +213,7 @@ impl Scene<'_> {
         let mark = match response.obstacle {
             Some(Obstacle::Down) if !is_counted => Sign::Trouble.mark("was down"),
             Some(obstacle) if !is_counted => Sign::Trouble.mark(obstacle_text(obstacle)),
-            _ if !is_counted && response.answered_at.is_some() => {
-                Sign::Routine.mark("not waited for")
-            }
+            _ if !is_counted && response.answered_at.is_some() => Sign::Routine.mark("not needed"),
             _ if !is_counted && request.has_failed() => Sign::Trouble.mark("no answer"),
             _ if !is_counted => Sign::Routine.mark("no answer yet"),
             _ if response.replica != node => Sign::Trouble.mark("stands in"),
@@ -319,45 +225,78 @@ impl Scene<'_> {
             _ if response.is_stale && is_in_both => Sign::Harm.mark("in both, but stale"),
             _ if response.is_stale => Sign::Trouble.mark(format!("stale: {value}")),
             _ if is_in_both => Sign::Protection.mark("in both quorums"),
-            _ => Sign::Routine.mark(format!("has {value}")),
+            _ => Sign::Routine.mark("answers"),
         };
         Answer { is_counted, mark }
     }
 
-    /// Explains a request whose result would surprise its client.
-    fn verdict(&self, request: &Request) -> Option<Mark> {
-        let record = request
-            .record
-            .as_ref()
-            .filter(|_| request.result == RequestResult::Succeeded)?;
-        let supersedes =
-            |newer: &Record| newer.includes(record) && newer.content() != record.content();
-        if !request.is_read {
-            // An earlier write can supersede a later one only by its timestamp.
-            let mut earlier = self.writes.iter().filter(|write| write.at < request.at);
-            let winner = earlier.rfind(|write| write.record.as_ref().is_some_and(supersedes))?;
-            return Some(Sign::Harm.mark(format!(
-                "lost: {} gave it an older timestamp than {}",
-                self.state.name(request.coordinator?),
-                written_text(winner)
-            )));
-        }
-        let write = self.writes.last()?;
-        if !request.has_stale_result() {
-            let is_failed_write = write.has_failed() && written_text(write) == record_text(record);
-            return is_failed_write
-                .then(|| Sign::Trouble.mark("the failed write was never undone"));
+    /// Explains a write that should not have taken effect after an earlier one.
+    fn write_verdict(&self, write: &Request) -> Option<Mark> {
+        let earlier = rival(&self.writes, write).filter(|earlier| !earlier.has_failed())?;
+        let (first, second) = (earlier.coordinator?, write.coordinator?);
+        let (first, second) = (self.state.name(first), self.state.name(second));
+        let words = match (earlier.operation.as_ref()?, write.operation.as_ref()?) {
+            (_, Operation::Increment { .. }) if write.is_same_call(earlier) => {
+                format!("a retry, counted twice: {second} cannot know that {first} counted it")
+            }
+            (
+                Operation::CompareAndSet { expected: one, .. },
+                Operation::CompareAndSet {
+                    expected: other, ..
+                },
+            ) if one == other
+                && write.result == RequestResult::Succeeded
+                && write.at < earlier.answered_at()? =>
+            {
+                "both compare-and-sets succeed: each compared before the other wrote".to_owned()
+            }
+            _ => return None,
+        };
+        Some(Sign::Harm.mark(words))
+    }
+
+    /// Explains a read whose result is not that of the latest successful write.
+    fn read_verdict(&self, read: &Request) -> Option<Mark> {
+        let write = self
+            .writes
+            .last()
+            .filter(|_| read.result == RequestResult::Succeeded)?;
+        let (returned, written) = (value_text(read), value_text(write));
+        let coordinator = self.state.name(write.coordinator?);
+        let is_acknowledged = write.result == RequestResult::Succeeded;
+        if !read.has_stale_result() {
+            if write.has_failed() && written == returned {
+                return Some(Sign::Trouble.mark("the failed write was never undone"));
+            }
+            // The replicas have seen the write, and have kept an earlier one.
+            let has_timestamps = matches!(self.state.config, Config::Replica(replica)
+                if replica.settings.conflicts == Conflicts::LastWriteWins);
+            let is_seen = read.record.as_ref()?.includes(write.record.as_ref()?);
+            let is_outranked =
+                has_timestamps && is_seen && self.version_of(&returned)? < write.version;
+            let words = format!("{written} is lost: {coordinator} gave it an older timestamp");
+            return (is_acknowledged && is_outranked).then(|| Sign::Harm.mark(words));
         }
         let overlaps = self
             .nodes
             .iter()
-            .any(|node| write.counts(*node) && request.counts(*node));
-        Some(Sign::Harm.mark(match write.result {
-            RequestResult::Succeeded if overlaps => {
-                "stale: the replica in both quorums lost the write"
+            .any(|node| write.counts(*node) && read.counts(*node));
+        let is_elsewhere = !read
+            .replicas
+            .iter()
+            .any(|node| write.replicas.contains(node));
+        Some(Sign::Harm.mark(match (is_acknowledged, overlaps) {
+            (false, _) => "older than an earlier result: this quorum lacks the write",
+            (true, true) if written == "deleted" => {
+                "the deleted value is back: the quorum forgot the delete"
             }
-            RequestResult::Succeeded => "stale: no replica is in both quorums",
-            _ => "older than an earlier read: the write has not reached this quorum",
+            (true, true) => "stale: the replica in both quorums has lost the write",
+            _ if is_elsewhere && has_cluster_per_site(self.state) => {
+                let words =
+                    format!("stale: {coordinator} has not forwarded the write to this site");
+                return Some(Sign::Harm.mark(words));
+            }
+            _ => "stale: no replica is in both quorums",
         }))
     }
 }

@@ -5,7 +5,7 @@ use seedbed_protocols::replication::leaderless::{Message, Node, Note, ring_posit
 use seedbed_protocols::replication::log::Call;
 use seedbed_sim::{DropReason, EventId, NodeId, Reason};
 
-use super::drawing::Milestone;
+use super::holdings::Milestone;
 use super::request::{CatchUp, Hint, Obstacle, Request, RequestResult, Response};
 use super::{InFlight, QuorumLog, RequestId, SentCall, State};
 

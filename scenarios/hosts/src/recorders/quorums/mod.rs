@@ -14,6 +14,7 @@
 mod cells;
 mod coordinators;
 mod drawing;
+mod holdings;
 mod messages;
 mod overlap;
 mod request;
@@ -78,7 +79,7 @@ pub(crate) struct QuorumLog {
     /// The number of writes that clients have made to each key.
     versions: imbl::OrdMap<Bytes, u64>,
     /// The latest milestone of each replica.
-    milestones: SortedMap<NodeId, drawing::Milestone>,
+    milestones: SortedMap<NodeId, holdings::Milestone>,
     next_id: RequestId,
     highlights: Vec<(&'static str, String)>,
 }
@@ -222,6 +223,7 @@ impl QuorumLog {
             at: sent.filter(|_| !is_retry).map_or(state.now, |it| it.at),
             began_at: state.now,
             caller: call.0,
+            call: call.1,
             coordinator: None,
             key: key.clone(),
             is_read: operation.as_ref().is_some_and(Operation::is_read),

@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use seedbed_protocols::kv::Operation;
 use seedbed_protocols::replication::leaderless::Record;
+use seedbed_protocols::replication::log::Call;
 use seedbed_sim::{DropReason, Instant, NodeId, Reason, Span};
 
 use super::State;
@@ -15,6 +16,7 @@ pub(super) struct Request {
     pub(super) began_at: Instant,
     /// The node that made the request, which is a client or a replica of another cluster.
     pub(super) caller: NodeId,
+    pub(super) call: Call,
     /// The coordinator, or `None` if no coordinator received the request.
     pub(super) coordinator: Option<NodeId>,
     pub(super) key: Bytes,
@@ -118,6 +120,17 @@ impl Request {
     /// Returns whether a client made the request, and not a replica of another cluster.
     pub(super) fn is_from_client(&self, state: &State<'_>) -> bool {
         self.operation.is_some() || state.scenario.client(self.caller).is_some()
+    }
+
+    /// Returns whether two requests are attempts at one call.
+    pub(super) fn is_same_call(&self, other: &Self) -> bool {
+        self.caller == other.caller && self.call == other.call
+    }
+
+    /// Returns the time of the last response that counted.
+    pub(super) fn answered_at(&self) -> Option<Instant> {
+        let counted = self.responses.iter().filter(|response| response.is_counted);
+        counted.filter_map(|response| response.answered_at).max()
     }
 
     /// Returns whether a node's response counted toward the quorum.

@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use seedbed_ordered::{SortSlice, SortedSet};
 use seedbed_protocols::inspect::{Role, Stretch};
-use seedbed_sim::{Fault, Instant, NodeId, NodeState};
+use seedbed_sim::{Fault, Instant, NodeId, NodeState, Span};
 use seedbed_text::words::plural;
 
 use super::logs::{ReplicaLog, compared_logs};
@@ -18,8 +18,12 @@ use crate::view::marks::{Mark, Sign};
 
 /// The length up to which each entry has its own column.
 const SINGLE_ENTRIES_MAX: u64 = 8;
-/// The number of faults that the events include.
-const FAULTS_MAX: usize = 8;
+/// The number of elections from which the rule of voting is part of the story.
+const CONTESTED_ELECTIONS: usize = 3;
+/// The length up to which a history is searched although no log has lost an entry.
+const OPERATIONS_MAX: usize = 2_000;
+/// The number of latest events that the picture lists.
+const EVENTS_MAX: usize = 12;
 /// The kinds of milestones that explain who leads, and what is acknowledged.
 #[rustfmt::skip]
 const EXPLAINING: [&str; 5] =
@@ -47,11 +51,8 @@ pub(in crate::session) fn drawing(
     let committed = super::logs::commit_point(core, &logs).map_or(0, |mark| mark.at);
     let columns = fold(&logs, committed);
     let acknowledged = run.acknowledged(&logs);
-    let waits_for = core.cluster.acknowledges(
-        plan.scenario.configuration_at(core.cluster.now()),
-        (reigns.last()).map(|reign| super::replica_named(plan, &reign.leader)),
-        &plan.names,
-    );
+    let configuration = plan.scenario.configuration_at(core.cluster.now());
+    let waits_for = core.cluster.acknowledges(configuration, None, &plan.names);
     let mut drawing = LogsDrawing {
         rules: vec![format!("To acknowledge a write, the leader {waits_for}.")],
         committed: columns.partition_point(|column| *column.end() <= committed),
@@ -59,6 +60,10 @@ pub(in crate::session) fn drawing(
         events: run.events(),
         ..LogsDrawing::default()
     };
+    if run.candidacies().count() >= CONTESTED_ELECTIONS {
+        let rule = "A replica votes only for a log whose last entry is as new as its own.";
+        drawing.rules.push(rule.to_owned());
+    }
     for column in &columns {
         drawing.columns.push(match (column.start(), column.end()) {
             (first, last) if first == last => first.to_string(),
@@ -66,17 +71,13 @@ pub(in crate::session) fn drawing(
         });
     }
     for log in &logs {
-        let mut mark = run.doomed_mark(log, &acknowledged);
         if let Some(first) = log.astray.iter().chain(&log.status.cut_off).next() {
             let column = columns.partition_point(|column| *column.end() < first.first);
             drawing.focus = drawing.focus.min(column);
-        } else if let failed @ 1.. = run.failed_candidacies(log) {
-            let elections = plural(failed as u64, "election");
-            mark = Some(Sign::Trouble.mark(format!("called {elections}, and won none")));
-            let rule = "No replica votes for a candidate whose log is behind its own.";
-            drawing.rules.truncate(1);
-            drawing.rules.push(rule.to_owned());
         }
+        let mark = run
+            .doomed_mark(log, &acknowledged)
+            .or(run.election_mark(log, &acknowledged));
         drawing.logs.push(Log {
             name: log.name.clone(),
             role: role(log, core),
@@ -119,6 +120,11 @@ fn role(log: &ReplicaLog, core: &Core) -> Mark {
     }
 }
 
+fn covers(stretches: &[Stretch], entry: &EntryId) -> bool {
+    let mut of_epoch = stretches.iter().filter(|part| part.epoch == entry.epoch);
+    of_epoch.any(|part| (part.first..=part.last).contains(&entry.index))
+}
+
 impl Run<'_> {
     fn boxes(&self, stretches: &[Stretch], columns: &[RangeInclusive<u64>]) -> Vec<LogBox> {
         let mut boxes = Vec::new();
@@ -134,7 +140,7 @@ impl Run<'_> {
             let write = self.core.seen_entries.write(first, epoch);
             let words = match (write, self.reigns.iter().find(begins)) {
                 (Some(write), _) if first == last => write.to_owned(),
-                (_, Some(reign)) if first == last => format!("{} takes over", reign.leader),
+                (_, Some(reign)) if first == last => format!("epoch {} begins", reign.epoch),
                 _ if first == last => "1 entry".to_owned(),
                 _ => format!("{} entries", last + 1 - first),
             };
@@ -147,10 +153,11 @@ impl Run<'_> {
         boxes
     }
 
-    /// Returns the entries that clients were told about, if any log has entries that are in danger.
+    /// Returns the entries that clients were told about, if a change of leader can have lost any.
     fn acknowledged(&self, logs: &[ReplicaLog]) -> Vec<EntryId> {
         let is_safe = |log: &ReplicaLog| log.astray.is_empty() && log.status.cut_off.is_empty();
-        if logs.iter().all(is_safe) {
+        let is_long = self.core.lifecycle.history.operation_count() > OPERATIONS_MAX;
+        if self.reigns.len() < 2 || (is_long && logs.iter().all(is_safe)) {
             return Vec::new();
         }
         let reigns = failovers::by_epoch(self.reigns);
@@ -167,38 +174,42 @@ impl Run<'_> {
         } else {
             &log.astray
         };
-        let is_doomed = |entry: &&EntryId| {
-            let covers = |part: &Stretch| (part.first..=part.last).contains(&entry.index);
-            doomed
-                .iter()
-                .any(|part| part.epoch == entry.epoch && covers(part))
-        };
+        let is_doomed = |entry: &&EntryId| covers(doomed, entry);
         let lost = acknowledged.iter().filter(is_doomed).count() as u64;
         let writes = plural(lost, "acknowledged write");
         let leader = self.reigns.iter().max_by_key(|reign| reign.epoch)?;
         Some(match (is_erased, lost) {
             _ if doomed.is_empty() => return None,
-            (true, 0) => Sign::Routine.mark("erased; never acknowledged"),
+            (true, 0) => Sign::Routine.mark("erased, but never acknowledged"),
             (true, _) if log.status.parked.is_empty() => {
                 Sign::Harm.mark(format!("{writes} erased"))
             }
-            (true, _) => {
-                Sign::Harm.mark(format!("{writes} erased; parked where no client can read"))
+            (true, _) => Sign::Harm.mark(format!("{writes} parked, where no client can read")),
+            (false, 0) => {
+                Sign::Routine.mark(format!("not acknowledged, and not on {}", leader.leader))
             }
-            (false, 0) => Sign::Routine.mark(format!("not on {}; not acknowledged", leader.leader)),
             (false, _) => Sign::Harm.mark(format!("{writes} that {} lacks", leader.leader)),
         })
     }
 
-    /// Counts the elections that a replica has called, if it has never led.
-    fn failed_candidacies(&self, log: &ReplicaLog) -> usize {
-        if self.reigns.iter().any(|reign| *reign.leader == log.name) {
-            return 0;
+    /// Says if a new leader has kept what clients were promised, or a candidate has failed.
+    fn election_mark(&self, log: &ReplicaLog, acknowledged: &[EntryId]) -> Option<Mark> {
+        if log.role == Some(Role::Leader) {
+            let is_held = |entry: &EntryId| covers(&log.status.holds, entry);
+            let has_all = !acknowledged.is_empty() && acknowledged.iter().all(is_held);
+            return has_all.then(|| Sign::Protection.mark("has every acknowledged write"));
         }
+        let has_led = self.reigns.iter().any(|reign| *reign.leader == log.name);
+        let called = self.candidacies().filter(|node| *node == log.node).count();
+        let words = format!("called {}, and won none", plural(called as u64, "election"));
+        (called > 0 && !has_led).then(|| Sign::Trouble.mark(words))
+    }
+
+    /// Returns the candidate of each election after the first, as far as milestones are kept.
+    fn candidacies(&self) -> impl Iterator<Item = NodeId> {
         let series = self.core.milestones.series.iter();
         let candidacies = series.filter(|series| series.kind.0 == "stands");
-        let candidacies = candidacies.flat_map(|series| series.first.iter());
-        candidacies.filter(|called| called.node == log.node).count()
+        candidacies.flat_map(|series| series.first.iter().map(|milestone| milestone.node))
     }
 
     /// Lists the faults, the changes of leader and the reasons for them, in order.
@@ -206,7 +217,7 @@ impl Run<'_> {
         let name = |node: &NodeId| &self.plan.names[node.index()];
         let mut events: Vec<(Instant, String)> = Vec::new();
         let begun = self.core.lifecycle.faults.iter().rev();
-        for entry in begun.filter(|entry| entry.id.is_some()).take(FAULTS_MAX) {
+        for entry in begun.filter(|entry| entry.id.is_some()).take(EVENTS_MAX) {
             let mut at = entry.from;
             let words = match &entry.fault {
                 Fault::Crash { node } => format!("{} crashes", name(node)),
@@ -225,9 +236,12 @@ impl Run<'_> {
                 Fault::Cut { link, .. } => {
                     format!("{} is cut off from {}", name(&link.from), name(&link.to))
                 }
-                Fault::Partition { sides, .. } if !sides.is_empty() => {
-                    let verb = if sides[0].len() == 1 { "is" } else { "are" };
-                    format!("{} {verb} cut off", words::list(sides[0].iter().map(name)))
+                Fault::Partition { sides, .. } => {
+                    let is_replica = |node: &&NodeId| node.index() < self.plan.replica_count();
+                    let list =
+                        |side: &Vec<NodeId>| words::list(side.iter().filter(is_replica).map(name));
+                    let sides = Vec::from_iter(sides.iter().map(list));
+                    format!("a partition separates {}", sides.join(" from "))
                 }
                 Fault::Delay { link, .. } => {
                     format!(
@@ -239,29 +253,42 @@ impl Run<'_> {
                 Fault::Jitter { link, .. } => format!("{}'s messages are late", name(&link.from)),
                 _ => entry.what(&self.plan.names),
             };
+            if let (Fault::Crash { node }, Some(end), false) =
+                (&entry.fault, entry.to, entry.active)
+            {
+                events.push((end, format!("{} returns", name(node))));
+            }
             events.push((at, words));
         }
         events.reverse();
         for series in &self.core.milestones.series {
             if EXPLAINING.contains(&series.kind.0) {
                 for milestone in series.first.iter() {
-                    let words = format!("{} {}", name(&milestone.node), milestone.text);
-                    events.push((milestone.at, words));
+                    let action = match series.kind.0 {
+                        "hands-over" => "lets its successor catch up, and hands over",
+                        _ => &milestone.text,
+                    };
+                    events.push((milestone.at, format!("{} {action}", name(&milestone.node))));
                 }
             }
         }
         for vacancy in self.core.leadership.vacancies.all() {
+            // Its middle comes after the events that begin it, and before those that end it.
+            let length = vacancy.to.unwrap_or(self.core.cluster.now()).since(vacancy.from);
             events.push((
-                vacancy.from,
+vacancy.from + Span::from_nanos(length.as_nanos() / 2),
                 format!("{} promotes nobody: {}", vacancy.arbiter, vacancy.waits_for),
             ));
         }
         for reign in self.reigns.iter().skip(1) {
-            events.push((reign.from, format!("{} takes over", reign.leader)));
+            events.push((
+                reign.from,
+                format!("{} leads epoch {}", reign.leader, reign.epoch),
+            ));
         }
         events.order_by_key(|(at, _)| *at);
         let mut events = Vec::from_iter(events.into_iter().map(|(_, words)| words));
         events.dedup();
-        events
+        events.split_off(events.len().saturating_sub(EVENTS_MAX))
     }
 }

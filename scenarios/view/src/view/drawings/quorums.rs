@@ -23,7 +23,7 @@ pub struct QuorumsDrawing {
 pub struct Replica {
     /// The node's name.
     pub name: String,
-    /// Its value or siblings, and any hint or repaired value.
+    /// Its value or siblings, after any value that a read has just repaired.
     pub values: Vec<Datum>,
     /// The version of its value, if that is the result of one known write.
     pub version: Option<u64>,

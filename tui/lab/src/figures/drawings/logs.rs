@@ -2,21 +2,22 @@
 //!
 //! ```text
 //!   entry        1             2             3
-//!   n1           ▇▇▇▇▇▇▇▇▇▇▇▇  ▇▇▇ x=1 ▇▇▇▇  ▇▇▇▇▇▇▇▇▇▇▇▇
-//!   follows      ✗ 1 acknowledged write erased [ y=2 ]
-//!                ╰─────────────── committed ────────────╯
+//!   n1           ══ x=1 ═════  ══ y=2 ═════  ··· z=3 ····
+//!   follows                 ✗ 1 acknowledged write erased
+//!                ╰─────── committed ──────╯
 //! ```
 
 use seedbed_ordered::SortedSet;
 use seedbed_scenarios::view::drawings::logs::{Log, LogBox, LogsDrawing};
 use seedbed_scenarios::view::marks::Sign;
 
-use super::tiles::{Tile, labels};
+use super::tiles::{Label, Tile, labels};
 use crate::figures::canvas::{Canvas, point, width};
 use crate::text;
 use crate::theme::{Ink, Tint};
 
 const NAME_MAX: i32 = 16;
+const EVENT_LINES_MAX: i32 = 4;
 const BOX_MIN: i32 = 7;
 const BOX_MAX: i32 = 28;
 
@@ -32,34 +33,29 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, drawing: &LogsDrawing) {
     let names = names.map(|log| width(&log.name).max(width(&log.role.to_string())));
     let left = names.max().unwrap_or(0).clamp(BOX_MIN + 1, NAME_MAX) + 1;
     let columns = columns(drawing, left, canvas.width);
-    let mut y = legend(canvas, drawing);
-    for rule in &drawing.rules {
-        canvas.text(point(0, y), rule, Tint::Dim);
-        y += 1;
-    }
-    let events = event_lines(&drawing.events, canvas.width);
-    // The boxes are as tall as the room allows, and the lines that remain separate the parts.
-    let room = canvas.height - y - 2 - events.len() as i32;
-    let pitch = |log: &Log, height: i32| {
-        let below = 1 + i32::from(!log.erased.is_empty() && mark_x(log, &columns, left).is_none());
-        height + below
-    };
-    let needed = |height| {
-        drawing
-            .logs
-            .iter()
-            .map(|log| pitch(log, height))
-            .sum::<i32>()
-    };
+    legend(canvas, drawing);
+    let rules = labels(&drawing.rules.join("\n"), canvas.width, Tint::Dim);
+    // The earliest events are left out if they would leave a log fewer than two lines.
+    let free = canvas.height - 3 - (rules.len() + 2 * drawing.logs.len()) as i32;
+    let from = |first: usize| labels(&drawing.events[first..].join(" → "), canvas.width, Tint::Doubtful);
+    let mut candidates = (0..drawing.events.len()).map(from);
+    let fits = |lines: &Vec<Label>| lines.len() as i32 <= free.min(EVENT_LINES_MAX);
+    let events = candidates.find(fits).unwrap_or_default();
+
+    // The boxes are as tall as the room allows. Under each log is a line for its mark, which the
+    // bracket of the committed entries can take if the last log has no mark.
+    let pitch = |log: &Log, height: i32| height + 1 + i32::from(is_overwritten(log));
+    let shares_line = i32::from(drawing.logs.last().is_some_and(|log| log.mark.is_none()));
+    let room = canvas.height - 3 + shares_line - (rules.len() + events.len()) as i32;
+    let needed = |height| -> i32 { drawing.logs.iter().map(|log| pitch(log, height)).sum() };
     let height = [5, 3, 2]
         .into_iter()
         .find(|height| needed(*height) <= room)
         .unwrap_or(1);
     let spare = room - needed(height);
-    let has_second_line = |log: &&Log| log.mark.is_some();
-    let gap = i32::from(spare >= drawing.logs.iter().filter(has_second_line).count() as i32);
-    y += i32::from(spare > drawing.logs.len() as i32);
+    let gap = i32::from(spare > drawing.logs.len() as i32 + 2);
 
+    let mut y = write_lines(canvas, 1, &rules) + i32::from(spare > 1);
     canvas.text(point(0, y), "entry", Tint::Dim);
     for (heading, column) in drawing.columns.iter().zip(&columns) {
         let lines = labels(heading, column.width, Tint::Dim);
@@ -68,31 +64,31 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, drawing: &LogsDrawing) {
     y += 1;
     for log in &drawing.logs {
         row(canvas, log, &columns, Tile::new(left, y, 0, height));
-        y += pitch(log, height) + gap * i32::from(log.mark.is_some());
+        y += pitch(log, height) + gap;
     }
-    // The bracket can use the empty line under the last log.
-    y -= i32::from(
-        drawing
-            .logs
-            .last()
-            .is_some_and(|log| log.mark.is_none() || gap == 1),
-    );
-    if let Some(last) = columns[..drawing.committed]
-        .iter()
-        .rfind(|column| column.width > 0)
-    {
-        let length = last.x + last.width - left;
-        let bracket = format!("╰{:─^1$}╯", " committed ", (length - 2).max(0) as usize);
-        canvas.text(point(left, y), &bracket, Tint::Dim);
+    y -= gap + shares_line;
+    let committed = &columns[..drawing.committed];
+    if let Some(last) = committed.iter().rfind(|column| column.width > 0) {
+        let length = (last.x + last.width - left - 2).max(0) as usize;
+        canvas.text(
+            point(left, y),
+            &format!("╰{:─^length$}╯", " committed "),
+            Tint::Dim,
+        );
     }
-    let top = (y + 2).min(canvas.height - events.len() as i32).max(y + 1);
-    for (y, line) in (top..).zip(&events) {
-        canvas.text(point(0, y), line, Tint::Doubtful);
-    }
+    write_lines(canvas, y + 1 + i32::from(spare > 0), &events);
 }
 
-/// Names the picture and the colours of the latest epochs, and returns the next free line.
-fn legend(canvas: &mut Canvas<'_>, drawing: &LogsDrawing) -> i32 {
+/// Writes lines at the left edge, and returns the next free line.
+fn write_lines(canvas: &mut Canvas<'_>, top: i32, lines: &[Label]) -> i32 {
+    for (y, line) in (top..).zip(lines) {
+        canvas.text(point(0, y), &line.text, line.ink);
+    }
+    top + lines.len() as i32
+}
+
+/// Names the picture and the colours of the latest epochs.
+fn legend(canvas: &mut Canvas<'_>, drawing: &LogsDrawing) {
     let boxes = drawing
         .logs
         .iter()
@@ -114,7 +110,6 @@ fn legend(canvas: &mut Canvas<'_>, drawing: &LogsDrawing) -> i32 {
             canvas.text(point(x + 1, 0), &words, Ink::OnBand(hue(epoch)));
         }
     }
-    1
 }
 
 fn hue(epoch: u64) -> Option<u8> {
@@ -156,47 +151,40 @@ fn columns(drawing: &LogsDrawing, left: i32, right: i32) -> Vec<Column> {
     columns
 }
 
-/// Returns where a log's mark begins if it fits on the line of the erased entries.
-fn mark_x(log: &Log, columns: &[Column], left: i32) -> Option<i32> {
-    let length = width(&log.mark.as_ref()?.to_string());
-    Some(columns[log.erased.first()?.column].x - 1 - length).filter(|x| *x >= left)
+/// Returns whether other entries have taken the places of a log's erased ones.
+fn is_overwritten(log: &Log) -> bool {
+    let ends = log.held.last().zip(log.erased.first());
+    ends.is_some_and(|(held, erased)| held.column >= erased.column)
 }
 
-/// Draws a log whose boxes begin at `place`, and below it the erased entries and the mark.
+/// Draws a log whose boxes begin at `place`, and its mark below them.
 fn row(canvas: &mut Canvas<'_>, log: &Log, columns: &[Column], place: Tile) {
-    let (left, below) = (place.at.x, place.at.y + place.height);
-    let name_y = place.at.y + (place.height - 1) / 2 - i32::from(place.height == 3);
-    canvas.text(
-        point(0, name_y),
-        &text::fit(&log.name, left as usize - 1),
-        Tint::Strong,
-    );
+    let name_y = place.at.y + (place.height - 2).max(0) / 2;
+    let name = text::fit(&log.name, place.at.x as usize - 1);
+    canvas.text(point(0, name_y), &name, Tint::Strong);
     canvas.mark(point(0, name_y + 1), &log.role);
     let tile = |entry: &LogBox, y, height| {
         let Column { x, width } = columns[entry.column];
         Tile::new(x, y, width, height)
     };
     for entry in &log.held {
-        let tile = tile(entry, place.at.y, place.height);
-        tile.fill(canvas, hue(entry.epoch));
-        tile.write(
-            canvas,
-            &labels(
-                &fitted(&entry.words, tile),
-                tile.width,
-                Ink::OnBand(hue(entry.epoch)),
-            ),
-        );
+        let (tile, hue) = (tile(entry, place.at.y, place.height), hue(entry.epoch));
+        tile.fill(canvas, hue);
+        tile.write(canvas, &fitted(&entry.words, tile, Ink::OnBand(hue)));
     }
-    let sign = log.mark.as_ref().map_or(Sign::Routine, |mark| mark.sign);
+    // An erased entry leaves a grey box in its place, or below the entry that has replaced it.
+    let mut below = place.at.y + place.height;
+    let (mut y, mut height) = (place.at.y, place.height);
+    if is_overwritten(log) {
+        (y, height, below) = (below, 1, below + 1);
+    }
+    let tint = Tint::from(log.mark.as_ref().map_or(Sign::Routine, |mark| mark.sign));
     for entry in &log.erased {
-        let tile = tile(entry, below, 1);
-        for x in 0..tile.width {
-            canvas.rule(tile.at.offset(x, 0), "░", Ink::Value(hue(entry.epoch)));
-        }
+        let tile = tile(entry, y, height);
+        tile.fill(canvas, None);
         tile.write(
             canvas,
-            &labels(&fitted(&entry.words, tile), tile.width, Tint::from(sign)),
+            &fitted(&entry.words, tile, Ink::TintOnBand(tint, None)),
         );
     }
     if let Some(mark) = &log.mark {
@@ -207,35 +195,22 @@ fn row(canvas: &mut Canvas<'_>, log: &Log, columns: &[Column], place: Tile) {
             .or(log.held.last())
             .map(|entry| columns[entry.column]);
         let end = last.map_or(0, |column| column.x + column.width);
-        let under = (end - width(&mark.to_string())).max(left);
-        let at = match mark_x(log, columns, left) {
-            Some(x) => point(x, below),
-            None => point(under, below + i32::from(!log.erased.is_empty())),
-        };
-        canvas.mark(at, mark);
+        let words = format!("{mark} ↑");
+        let x = (end - width(&words)).max(place.at.x);
+        canvas.text(point(x, below), &words, tint);
     }
 }
 
 /// Breaks a long write after its key. A key alone reads better than a key with part of its value.
-fn fitted(words: &str, tile: Tile) -> String {
-    match words.split_once('=') {
-        Some((key, _)) if width(words) > tile.width && tile.height == 1 => key.to_owned(),
-        Some((key, value)) if width(words) > tile.width => format!("{key}=\n{value}"),
+fn fitted(words: &str, tile: Tile, ink: Ink) -> Vec<Label> {
+    let words = match words
+        .split_once('=')
+        .filter(|_| width(words) > tile.width - 2)
+    {
+        Some((key, value)) if tile.height > 1 => format!("{key}=\n{value}"),
+        Some((key, _)) if width(words) > tile.width => key.to_owned(),
         _ => words.to_owned(),
-    }
-}
-
-/// Joins the events with arrows, on at most three lines. The earliest are left out if necessary.
-fn event_lines(events: &[String], columns: i32) -> Vec<String> {
-    let mut lines: Vec<String> = Vec::new();
-    for event in events {
-        match lines.last_mut() {
-            Some(line) if width(line) + width(event) + 3 <= columns => {
-                *line += &format!(" → {event}")
-            }
-            Some(_) => lines.push(format!("→ {event}")),
-            None => lines.push(event.clone()),
-        }
-    }
-    lines.split_off(lines.len().saturating_sub(3))
+    };
+    let margins = if tile.height > 1 && tile.width > BOX_MIN + 3 { 2 } else { 0 };
+    labels(&words, tile.width - margins, ink)
 }

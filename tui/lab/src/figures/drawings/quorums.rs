@@ -64,16 +64,18 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, drawing: &QuorumsDrawing) {
     // Lines are kept for a write that has not come yet, so that the boxes stay in their place.
     let above = writes.iter().map(|write| grid.lines(write)).sum::<i32>();
     let centred = (canvas.height - height) / 2 - above;
-    let mut y = centred.min(1 + room - height).max(1);
-    for write in writes {
-        y = grid.quorum(canvas, write, y, Side::Above);
+    let gap = i32::from(room - height >= (writes.len() + reads.len()) as i32);
+    let gaps = gap * (writes.len().saturating_sub(1) + reads.len().saturating_sub(1)) as i32;
+    let mut y = centred.min(1 + room - height - gaps).max(1 + gap);
+    for (index, write) in writes.iter().enumerate() {
+        y = grid.quorum(canvas, write, y + gap * index as i32, Side::Above);
     }
     for (index, replica) in drawing.replicas.iter().enumerate() {
         draw_replica(canvas, replica, grid.tile(index, y, height));
     }
     y += height;
     for read in reads {
-        y = grid.quorum(canvas, read, y, Side::Below);
+        y = grid.quorum(canvas, read, y, Side::Below) + gap;
     }
 }
 

@@ -55,7 +55,7 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, drawing: &VersionsDrawing) {
 
     canvas.text(
         point(0, 0),
-        &format!("writes of {}", drawing.key),
+        &format!("latest writes of {}", drawing.key),
         Tint::Dim,
     );
     if drawing.siblings > 1 {
@@ -89,9 +89,14 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, drawing: &VersionsDrawing) {
                 arrow(canvas, tile(cells[*seen]), tile(*cell), ink);
             }
         }
-        let legend = "──► the writer had seen this version; a write replaces only what it has seen";
-        canvas.text(point(0, 2 + rows * pitch - CHANNEL), legend, Tint::Dim);
     }
+    let legend = if height > 1 {
+        "──► its writer had seen it. A write replaces only what it says it has seen."
+    } else {
+        "Filled writes are still stored. A write replaces only what its writer has read."
+    };
+    let y = (3 + (rows - 1) * pitch + height).min(canvas.height - 1);
+    canvas.text(point(0, y), legend, Tint::Dim);
 }
 
 /// Draws a write, which is filled with its colour for as long as it is stored.
@@ -108,19 +113,19 @@ fn draw_version(canvas: &mut Canvas<'_>, version: &Version, index: usize, tile: 
     } else {
         seen.join(" and ")
     };
-    let (mut body, mut words) = (tile, format!("{}; had seen {seen}", version.value));
+    let mut body = tile;
     if tile.height > 1 {
         body = tile.frame(canvas, &format!("version {}", index + 1), Ink::Value(hue));
         let mut notes = labels(&format!("had seen {seen}"), body.width, Tint::Dim);
         notes.extend(mark_labels(&version.fate, body.width));
         let lines = (notes.len() as i32).min(body.height - 1);
-        (body.height, words) = (body.height - lines, version.value.clone());
+        body.height -= lines;
         Tile::new(body.at.x, body.at.y + body.height, body.width, lines).write(canvas, &notes);
     }
     if version.is_stored {
         body.fill(canvas, hue);
     }
-    body.write(canvas, &labels(&words, body.width, ink));
+    body.write(canvas, &labels(&version.value, body.width, ink));
 }
 
 /// Draws an arrow between two boxes. Unless they are neighbours, it runs between the rows.

@@ -1,0 +1,165 @@
+//! Describes what each replica in a lesson's picture stores, and what has happened to it.
+
+use bytes::Bytes;
+use seedbed_protocols::inspect::{Inspect, StoredValue};
+use seedbed_protocols::kv::Content;
+use seedbed_protocols::replication::leaderless::Note;
+use seedbed_sim::{Fault, Instant, NodeId, Span};
+
+use super::cells::record_text;
+use super::drawing::Scene;
+use super::request::CatchUp;
+use super::table::has_cluster_per_site;
+use crate::families::words::{self, VALUE_CHARS_MAX};
+use crate::view::drawings::quorums::Replica;
+use crate::view::marks::{Mark, Sign};
+
+/// The most siblings that each get a stripe of a box.
+const STRIPES_MAX: usize = 3;
+
+/// The latest event at a replica that explains what it stores or does.
+#[derive(Clone)]
+pub(super) struct Milestone {
+    at: Instant,
+    /// The key, unless the event concerns all keys.
+    key: Option<Bytes>,
+    /// The words, or `None` if the event only ends the one before it.
+    mark: Option<Mark>,
+}
+
+impl Milestone {
+    pub(super) fn of(note: &Note, at: Instant) -> Option<Self> {
+        let mut key = None;
+        let mark = match note {
+            Note::Reaped { key: deleted } => {
+                key = Some(deleted.clone());
+                Some(Sign::Routine.mark("forgot the delete"))
+            }
+            Note::Restored { .. } => Some(Sign::Trouble.mark("restored from an old backup")),
+            Note::Suspects(_) => Some(Sign::Routine.mark("knows who is down")),
+            Note::Copies { .. } => Some(Sign::Routine.mark("copying its new keys")),
+            Note::HasCopied { records: 1.. } => Some(Sign::Protection.mark("copied its new keys")),
+            Note::HasCopied { .. } | Note::HearsAgain(_) => None,
+            _ => return None,
+        };
+        Some(Self { at, key, mark })
+    }
+}
+
+impl Scene<'_> {
+    pub(super) fn replica(&self, node: NodeId) -> Replica {
+        let stored = self
+            .state
+            .cluster
+            .read_values(node, std::slice::from_ref(&self.key));
+        let texts = match stored.as_deref() {
+            Some([StoredValue::Present(Content::Siblings(values))])
+                if values.len() <= STRIPES_MAX =>
+            {
+                Vec::from_iter(
+                    values
+                        .iter()
+                        .map(|value| words::quoted(value, VALUE_CHARS_MAX)),
+                )
+            }
+            Some([value]) => vec![words::stored(value, VALUE_CHARS_MAX)],
+            _ => vec![String::new()],
+        };
+        // A set or a counter combines many writes, so only a plain value has a version.
+        let is_plain = matches!(
+            stored.as_deref(),
+            Some([StoredValue::Present(Content::Value(_))])
+        );
+        let mut replica = Replica {
+            name: self.state.name(node).to_owned(),
+            version: self.version_of(&texts[0]).filter(|_| is_plain),
+            values: Vec::from_iter(texts.iter().map(|text| self.datum(text, text.clone()))),
+            note: self
+                .delivery(node)
+                .or(self.incident(node))
+                .or(self.standing(node)),
+        };
+        for read in &self.reads {
+            let answer = read.responses.iter().rfind(|answer| answer.node == node);
+            if let Some(answer) = answer.filter(|_| stored.is_some() && replica.values.len() == 1)
+                && let (Some((CatchUp::ReadRepair, _)), Some(old)) =
+                    (answer.caught_up, &answer.record)
+            {
+                let (old, reader) = (record_text(old), self.state.name(read.caller));
+                replica
+                    .values
+                    .insert(0, self.datum(&old, format!("was {old}")));
+                replica.note = Some(Sign::Protection.mark(format!("repaired by {reader}")));
+                replica.version = None;
+            }
+        }
+        replica
+    }
+
+    /// Describes a node's part in bringing the latest write to a replica that missed it.
+    fn delivery(&self, node: NodeId) -> Option<Mark> {
+        let (write, process) = (self.writes.last()?, self.state.process(node)?);
+        if let Some(hint) = write.hints.iter().find(|hint| hint.holder == node) {
+            let sections = process.sections(&|_| String::new());
+            let mut kept = sections.iter().filter(|section| section.title == "Hints");
+            if kept.any(|hints| hints.facts.iter().any(|fact| fact.name == self.key)) {
+                return Some(
+                    Sign::Routine.mark(format!("a hint for {}", self.state.name(hint.replica))),
+                );
+            }
+        }
+        match write
+            .responses
+            .iter()
+            .rfind(|answer| answer.node == node)?
+            .caught_up?
+        {
+            (CatchUp::AntiEntropy, _) => Some(Sign::Routine.mark("copied it later")),
+            (CatchUp::Hint, _) => Some(Sign::Protection.mark("got it from a hint")),
+            _ => None,
+        }
+    }
+
+    /// Returns the latest fault or milestone of a node.
+    fn incident(&self, node: NodeId) -> Option<Mark> {
+        let (now, is_down) = (self.state.now, self.state.is_down(node));
+        let milestone = self.log.milestones.get(&node).filter(|_| !is_down);
+        let milestone =
+            milestone.filter(|milestone| milestone.key.iter().all(|key| *key == self.key));
+        let mut since = milestone.map_or(Instant::ZERO, |milestone| milestone.at);
+        let mut latest = milestone.and_then(|milestone| milestone.mark.clone());
+        for timed in &self.state.scenario.faults {
+            let at = Instant::ZERO + timed.at;
+            let lasts = timed.until.is_none_or(|end| Instant::ZERO + end > now);
+            let own = timed.faults.iter().find(|fault| fault.nodes() == [node]);
+            let words = match own.filter(|_| (since..=now).contains(&at)) {
+                Some(Fault::Replace { .. }) if lasts || !is_down => "lost its disk".to_owned(),
+                _ if is_down => continue,
+                Some(Fault::Crash { .. }) => "crashed, and is back".to_owned(),
+                Some(Fault::Pause { .. }) if lasts => "paused".to_owned(),
+                Some(Fault::Slow { factor, .. }) if lasts => format!("{factor} times as slow"),
+                Some(Fault::ClockOffset { nanos, .. }) if lasts => {
+                    let offset = words::delay(Span::from_nanos(nanos.unsigned_abs()));
+                    let side = if *nanos < 0 { "behind" } else { "ahead" };
+                    format!("clock {offset} {side}")
+                }
+                _ => continue,
+            };
+            (since, latest) = (at, Some(Sign::Trouble.mark(words)));
+        }
+        latest.or(is_down.then(|| Sign::Trouble.mark("down")))
+    }
+
+    /// Says if a node is not a replica of the key, or was none at the latest write.
+    fn standing(&self, node: NodeId) -> Option<Mark> {
+        if !self.owners.contains(&node) {
+            return Some(Sign::Routine.mark("not this key's replica"));
+        }
+        let write = self
+            .writes
+            .last()
+            .filter(|write| !write.replicas.is_empty())?;
+        let is_new = !write.replicas.contains(&node) && !has_cluster_per_site(self.state);
+        is_new.then(|| Sign::Trouble.mark("added after the write"))
+    }
+}
