@@ -143,6 +143,9 @@ pub fn regions(model: &Model) -> Regions {
 /// The number of lines for a lesson's sentence.
 pub(crate) const SENTENCE_LINES: u16 = 4;
 
+/// The number of lines for the keys of an engine, in a lesson that has room for a second picture.
+const KEYS_LINES: u16 = 16;
+
 /// The number of lines above the panels.
 const LAB_HEADER: u16 = 3;
 
@@ -165,7 +168,13 @@ pub fn lab(model: &Model, lab: &Lab) -> LabLayout {
     if lab.zoomed || lab.lesson.is_shown {
         let mut picture = regions(model).body;
         picture.height -= crate::draw::evidence::lines(model, lab).len() as u16;
-        let rows = vec![vec![(lab.focus, picture)]];
+        let mut rows = vec![vec![(lab.focus, picture)]];
+        // An engine's keys leave room for its files and its costs.
+        let has_keys = lab.lesson.is_shown && lab.lesson.has_keys && lab.focus == PanelId::Sections;
+        if has_keys && picture.height >= 2 * KEYS_LINES {
+            let (keys, storage) = split_top(picture, KEYS_LINES);
+            rows = vec![vec![(lab.focus, keys)], vec![(PanelId::Storage, storage)]];
+        }
         return LabLayout { rows };
     }
     let layout = arrange(model, lab, lab.guest);

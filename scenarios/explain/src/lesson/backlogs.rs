@@ -3,6 +3,8 @@
 use seedbed_ordered::SortSlice;
 use seedbed_sim::{Instant, Span};
 
+use crate::bounds::Unit;
+use crate::history::{Completed, History};
 use crate::session::Session;
 use crate::view::chronicle::{Lane, Period};
 use crate::view::marks::Sign;
@@ -14,7 +16,12 @@ const SAMPLES: u16 = 240;
 const PROMPT: Span = Span::from_millis(15);
 
 /// Returns a plot for each follower that falls behind, and the replicas' lanes among `nodes`.
-pub(super) fn of(finished: &dyn Session, view: &View, nodes: &[Lane]) -> (SeriesView, Vec<Lane>) {
+pub(super) fn of(
+    finished: &dyn Session,
+    view: &View,
+    nodes: &[Lane],
+    unit: Unit,
+) -> (SeriesView, Vec<Lane>) {
     // A run that never settles would squeeze its story into a corner.
     let length = (view.now.as_nanos()).min(view.duration.as_nanos().saturating_mul(3));
     let interval = length.div_ceil(SAMPLES.into()).max(1);
@@ -23,6 +30,7 @@ pub(super) fn of(finished: &dyn Session, view: &View, nodes: &[Lane]) -> (Series
         columns: SAMPLES,
         ..Window::plain(Instant::ZERO, time(SAMPLES.into()))
     };
+    let history = finished.history();
     let followers = finished.view(window).lag;
     // A lag that is small beside the run's worst is part of normal operation.
     let lags = followers
@@ -40,9 +48,10 @@ pub(super) fn of(finished: &dyn Session, view: &View, nodes: &[Lane]) -> (Series
     {
         let mut lane = lane.clone();
         if let Some(follower) = followers.iter().find(|follower| follower.node == node.id) {
-            let behind = periods_behind(follower, tolerated, &time);
+            let mut behind = periods_behind(follower, tolerated, &time);
+            add_shares_of_reads(&mut behind, &node.name, &history);
             if !behind.is_empty() || follower.entries.contains(&None) {
-                plots.push(plot(finished, follower, &time));
+                plots.push(plot(finished, follower, unit, &time));
             }
             lane.periods.splice(..0, behind);
             lane.usual = Some(usual_state(follower, tolerated).to_owned());
@@ -55,14 +64,27 @@ pub(super) fn of(finished: &dyn Session, view: &View, nodes: &[Lane]) -> (Series
         plots.extend(
             followers
                 .iter()
-                .map(|follower| plot(finished, follower, &time)),
+                .map(|follower| plot(finished, follower, unit, &time)),
         );
     }
     let backlogs = SeriesView::new(Span::from_nanos(interval), SAMPLES.into(), plots);
     (backlogs, lanes)
 }
 
-fn plot(finished: &dyn Session, follower: &LagSeries, time: &dyn Fn(usize) -> Instant) -> Plot {
+fn plot(
+    finished: &dyn Session,
+    follower: &LagSeries,
+    unit: Unit,
+    time: &dyn Fn(usize) -> Instant,
+) -> Plot {
+    if unit == Unit::Bytes && !follower.bytes.contains(&None) {
+        let title = format!(
+            "{}: bytes of log on their way from the leader",
+            follower.name
+        );
+        let series = Series::new("", Tone::Plain, follower.bytes.clone());
+        return Plot::new(title, SeriesUnit::Count, vec![series]);
+    }
     let mut while_down = vec![None; follower.entries.len()];
     // A restart can find more on the disk than had been applied, so it limits the backlog.
     let mut at_restart = u64::MAX;
@@ -81,6 +103,24 @@ fn plot(finished: &dyn Session, follower: &LagSeries, time: &dyn Fn(usize) -> In
     ];
     let title = format!("{}: log entries behind the leader", follower.name);
     Plot::new(title, SeriesUnit::Count, series)
+}
+
+/// Says how many of the reads a follower answered while it was behind, if it answers any at all.
+fn add_shares_of_reads(periods: &mut [Period], name: &str, history: &History) {
+    let reads = history
+        .operations()
+        .filter(|read| read.is_ok() && !read.is_update());
+    let ends = Vec::from_iter(reads.filter_map(|read| read.completed.as_ref()));
+    let is_own = |end: &&&Completed| end.replica.as_deref() == Some(name);
+    if ends.iter().any(|end| is_own(&end)) {
+        for period in periods {
+            let during = ends
+                .iter()
+                .filter(|end| (period.from..period.to).contains(&end.at));
+            let percent = 100 * during.clone().filter(is_own).count() / during.count().max(1);
+            period.mark.words += &format!(", and answers {percent}% of the reads");
+        }
+    }
 }
 
 fn usual_state(follower: &LagSeries, tolerated: Span) -> &'static str {
@@ -119,7 +159,11 @@ fn periods_behind(
                     Instant::from_nanos(time(first).as_nanos().saturating_sub(tolerated.as_nanos()))
                 },
                 to: time(first + stretch.len()),
-                mark: Sign::Routine.mark(if was_down { "catches up" } else { "behind" }),
+                mark: if was_down {
+                    Sign::Routine.mark("catches up")
+                } else {
+                    Sign::Trouble.mark("behind")
+                },
             });
         }
         first += stretch.len();

@@ -1,11 +1,13 @@
 //! Gathers the periods and events that a lesson's charts show from a finished run.
 
 use seedbed_ordered::SortSlice;
-use seedbed_sim::disk::Syncs;
-use seedbed_sim::{Fault, Instant, NodeId, Span};
+
+use seedbed_sim::{DiskFault, DiskFaultKind, Fault, Instant, NodeId, Span, Syncs};
 
 use super::{Script, Story, backlogs};
+use crate::bounds::Unit;
 use crate::file::Scenario;
+use crate::file::model::is_clock_fault;
 use crate::history::{History, Operation};
 use crate::measures::Access;
 use crate::session::Session;
@@ -46,7 +48,14 @@ pub fn chronicle(
         });
     }
     others.extend(request_lanes(&history, view.now));
-    let (backlogs, lag_lanes) = backlogs::of(finished, &view, &nodes);
+    // A backlog is drawn in the unit in which the answer gives it.
+    let mut figures = script.iter().flat_map(|script| &script.figures);
+    let unit = if figures.any(|group| group.measure == "lag-bytes") {
+        Unit::Bytes
+    } else {
+        Unit::Count
+    };
+    let (backlogs, lag_lanes) = backlogs::of(finished, &view, &nodes, unit);
     Chronicle {
         backlogs,
         lag_lanes: [lag_lanes, others.clone()].concat(),
@@ -76,11 +85,12 @@ fn with_roles(
         .view(Window::plain(Instant::ZERO, Instant::ZERO))
         .nodes;
     let mut lanes = Vec::new();
-    for ((first, last), mut lane) in healthy.iter().zip(&view.nodes).zip(nodes) {
+    for (first, mut lane) in healthy.iter().zip(nodes) {
         let is_shown = first.is_replica && !readers.is_empty() && finished.names_replicas();
         let count = readers.iter().filter(|name| ***name == first.name).count();
         let role = &first.role;
-        if is_shown && *role != last.role {
+        // A chain's roles change with each fault, so only the first ones are named.
+        if is_shown && !view.faults.is_empty() && !["leader", "follower"].contains(&&**role) {
             let mark = Sign::Routine.mark(role);
             lane.periods.insert(
                 0,
@@ -90,11 +100,12 @@ fn with_roles(
                     mark,
                 },
             );
-        } else if is_shown && count == 0 {
-            lane.usual = Some(format!("{role}, answers no reads"));
-        } else if is_shown && view.faults.is_empty() {
+        }
+        if is_shown && view.faults.is_empty() {
             let percent = (count * 100 + readers.len() / 2) / readers.len();
             lane.usual = Some(format!("{role}, answers {percent}% of the reads"));
+        } else if is_shown && count == 0 {
+            lane.usual = Some("up, but answers no reads".to_owned());
         }
         if is_shown || !lane.periods.is_empty() {
             lanes.push(lane);
@@ -180,9 +191,16 @@ fn fault_lanes(view: &View) -> Vec<Lane> {
         if alike.len() > 1 {
             words += &format!(", and {} more like it", alike.len() - 1);
         }
+        let to = match &alike[0].fault {
+            Fault::Disk(DiskFault {
+                kind: DiskFaultKind::SyncErrors(chance),
+                ..
+            }) if chance.count_max == Some(1) => alike[0].from,
+            _ => alike[0].to.unwrap_or(view.now),
+        };
         let period = Period {
             from: alike[0].from,
-            to: alike[0].to.unwrap_or(view.now),
+            to,
             mark: Sign::Trouble.mark(words),
         };
         let is_free = |lane: &&mut Lane| lane.periods.iter().all(|other| other.to < period.from);
@@ -229,6 +247,9 @@ fn fault_words(fault: &FaultView, view: &View) -> Option<String> {
                 disk.kind.name().replace('-', " "),
                 name(&disk.node)
             )
+        }
+        clock if is_clock_fault(clock) => {
+            format!("wrong clock, at {}", name(clock.nodes().first()?))
         }
         _ => fault.what.clone(),
     })

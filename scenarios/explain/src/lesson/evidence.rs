@@ -6,6 +6,8 @@ use crate::session::directions::amount_text;
 /// Quoted figures that share a scale.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FigureGroup {
+    /// The name of the first figure's measure.
+    pub measure: &'static str,
     /// What the figures measure, in plain words. It can be cut at a comma.
     pub about: &'static str,
     /// The figures, in the order of the answer.
@@ -33,7 +35,9 @@ pub(super) fn add(groups: &mut Vec<FigureGroup>, entry: &MeasureEntry, of: &Subj
             load.clone().or(function).unwrap_or_default()
         }
     };
-    let mut about = entry.about.trim_start_matches("its ");
+    // A remark in parentheses says which engines have the measure.
+    let about = entry.about.split(" (").next().unwrap_or_default();
+    let mut about = about.trim_start_matches("its ");
     if let Some(statistic) = entry.name.strip_prefix("latency-") {
         let statistic = match statistic {
             "p50" => "median",
@@ -55,6 +59,7 @@ pub(super) fn add(groups: &mut Vec<FigureGroup>, entry: &MeasureEntry, of: &Subj
         Some(group) if group.figures.contains(&figure) => {}
         Some(group) => group.figures.push(figure),
         None => groups.push(FigureGroup {
+            measure: entry.name,
             about,
             figures: vec![figure],
         }),

@@ -55,7 +55,7 @@ pub struct Scene {
     /// The latest scripted operations, as a witness to which a diagram fits its window. A moment
     /// about a note or a message has none.
     pub focus: Option<Arc<AnomalyView>>,
-    /// The note that the moment is about, or the reason for a halt, with which a chart labels that time.
+    /// The note, the statement or the reason for a halt that the moment is about, with which a chart labels that time.
     #[doc(hidden)]
     pub note: Option<String>,
 }
@@ -254,6 +254,17 @@ impl<'a> Run<'a> {
         }
         let note = match moment.event {
             Some("crash") => at.and_then(|node| self.halt_reason(node, &stop)),
+            // A statement explains the backlog that it causes.
+            None if moment.shows == Some(MainPicture::Lag) && moment.operation.is_some() => {
+                let mut operations = self
+                    .history
+                    .operations()
+                    .skip(moment.operation.unwrap_or(1) - 1);
+                let statement = operations.next().filter(|operation| operation.executes());
+                statement.and_then(|statement| {
+                    Some(without_padding(&statement.function.argument()?.to_string()).into_owned())
+                })
+            }
             _ => moment.note.is_some().then(|| self.describe(&stop)),
         };
         stop.caption = self.fill(&moment.says, stop.at, &mut Vec::new())?;

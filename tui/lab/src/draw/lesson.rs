@@ -11,9 +11,6 @@ use crate::model::{Lab, Model, Work};
 use crate::theme::Tint;
 use crate::{layout, text};
 
-/// The sections that show an engine's keys, with which a learner can experiment.
-const ENGINE_SECTIONS: [&str; 3] = ["Hash index", "LSM tree", "B-tree"];
-
 /// The label before the answer.
 const ANSWER: &str = "Answer  ";
 
@@ -137,8 +134,7 @@ fn draw_keys(model: &Model, lab: &Lab, line: Rect, canvas: &mut Canvas<'_>) {
     draw(right, &fixed.map(|it| (it.0, it.1.to_owned())), canvas);
 
     let is_over = lab.is_at_answer();
-    let has_keys =
-        (lab.snapshot.sections.first()).is_some_and(|it| ENGINE_SECTIONS.contains(&&*it.title));
+    let has_keys = lab.lesson.has_keys;
     let keys = [
         (
             !is_over,

@@ -25,6 +25,9 @@ const TRIED_EVENTS_MAX: u64 = 500_000;
 /// The number of steps after which a rerun is abandoned.
 const RERUN_STEPS_MAX: u64 = 4_000_000;
 
+/// The sections that show an engine's keys.
+const ENGINE_SECTIONS: [&str; 3] = ["Hash index", "LSM tree", "B-tree"];
+
 /// The height below which a section counts as small.
 const SMALL_LINES: usize = 12;
 
@@ -39,6 +42,7 @@ pub(super) struct Findings {
     sections: Vec<ProtocolSection>,
     chronicle: Chronicle,
     values: Option<ValuesView>,
+    has_keys: bool,
 }
 
 impl Findings {
@@ -68,6 +72,9 @@ impl Findings {
         });
         let mut sections = finished.protocol_sections(None);
         let picture_lines = picture_lines(&sections, about.picture);
+        let has_keys = sections
+            .first()
+            .is_some_and(|first| ENGINE_SECTIONS.contains(&&*first.title));
         sections.retain(|it| {
             matches!(
                 it.kind,
@@ -92,6 +99,7 @@ impl Findings {
             ),
             script,
             values: (about.keys.as_ref()).and_then(|keys| finished.values(keys, &story.incidents)),
+            has_keys,
             stops: Vec::from_iter(story.stops.into_iter().map(|mut it| {
                 (it.caption, it.cause) = (people.name(&it.caption), people.name(&it.cause));
                 it
@@ -104,6 +112,7 @@ impl Findings {
         lab.lesson.script = Some(self.script);
         lab.lesson.chronicle = Some(self.chronicle);
         lab.lesson.values = self.values.map(Arc::new);
+        lab.lesson.has_keys = self.has_keys;
         lab.choose_stops();
         lab.lesson.beats = self.beats.into();
         // The layout stays as it is in other branches, unless they need more room.

@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use seedbed_ordered::SortedMap;
 use seedbed_scenarios::lesson::{Effects, Figures, Scene, Script, Topic};
-use seedbed_scenarios::view::{ClusterView, MainPicture, ProtocolSection, StopView, View};
 use seedbed_scenarios::view::chronicle::Chronicle;
 use seedbed_scenarios::view::values::{ValuesView, When};
+use seedbed_scenarios::view::{ClusterView, MainPicture, ProtocolSection, StopView, View};
 use seedbed_sim::{EventId, Instant};
 
 use super::{Goal, Lab};
@@ -43,6 +43,8 @@ pub(crate) struct Lesson {
     pub(crate) picture_lines: Option<u16>,
     /// The sections that show quantities, as they are at the end of the run.
     pub(crate) last_sections: Vec<ProtocolSection>,
+    /// Whether the run shows the keys inside an engine, with which a learner can experiment.
+    pub(crate) has_keys: bool,
     /// The periods and events of the whole run, which its charts show.
     pub(crate) chronicle: Option<Chronicle>,
     /// The values picture of the whole run, once the outcome is known.

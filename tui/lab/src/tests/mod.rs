@@ -4,6 +4,7 @@
 mod branches;
 mod cures;
 mod driven;
+mod evidence;
 mod leaders;
 mod lesson;
 mod mouse;

@@ -149,7 +149,7 @@ pub(super) fn draw_callouts(canvas: &mut Canvas<'_>, callouts: &[Callout], axis:
             continue;
         };
         let is_harm = callout.mark.sign == Sign::Harm;
-        let tint = if is_harm { Tint::Bad } else { Tint::Strong };
+        let tint = if is_harm { Tint::Bad } else { Tint::Plain };
         let words = text::fit_clauses(&callout.mark.to_string(), canvas.width as usize);
         let (start, label) = match width(&words) + 2 {
             _ if times.len() > 1 => (x - width(&words) - 1, format!("{words} ")),

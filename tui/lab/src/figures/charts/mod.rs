@@ -94,6 +94,10 @@ impl TimeChart<'_> {
             now: self.now,
         };
         let mut charts = self.charts(axis);
+        // Response times are the first to go if the plots would be cramped.
+        if canvas.height - ((self.callouts.len() + lanes.len()) as i32) < 7 * charts.len() as i32 {
+            charts.retain(|chart| chart.unit != SeriesUnit::Nanoseconds);
+        }
 
         // The first plot and the axis always get their lines. Lanes without periods go first.
         let callouts = &self.callouts[..self.callouts.len().min(canvas.height as usize / 4)];

@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use seedbed_scenarios::view::{SeriesUnit, Tone, bars, ticks};
 use seedbed_sim::Span;
+use seedbed_text::words::grouped;
 
 use crate::figures::canvas::{Canvas, point, width};
 use crate::theme::{Ink, Tint};
@@ -52,7 +53,7 @@ pub(super) fn draw_all(canvas: &mut Canvas<'_>, charts: &[Chart], left: i32, lin
 
 impl Chart {
     fn draw(&self, canvas: &mut Canvas<'_>, left: i32, lines: Range<i32>) {
-        let mut x = canvas.text(point(0, lines.start), &self.heading, Tint::Plain);
+        let mut x = canvas.text(point(0, lines.start), &self.heading, Tint::Strong);
         for (layer, fill) in self
             .layers
             .iter()
@@ -96,12 +97,18 @@ impl Chart {
     /// Returns the glyph of the first layer that reaches a cell.
     fn cell(&self, column: usize, most: u64, row: u16, rows: u16) -> Option<(&'static str, Ink)> {
         let is_bottom = row + 1 == rows;
+        let mut values = self.layers.iter().filter_map(|layer| layer.values[column]);
+        let is_covered = values.any(|value| bars::cell(value, most, row, rows) == "█");
         let mut sliver = is_bottom.then_some(("▁", Tint::Dim.into()));
         for (number, (layer, fill)) in self.layers.iter().zip(FILLS).enumerate() {
             // Counts never overlap, so they need no fills.
             let is_solid = number == 0 || self.unit == SeriesUnit::Count;
             match bars::cell(layer.values[column].unwrap_or(0), most, row, rows) {
                 " " => {}
+                // A partial cell would leave a gap under the layer that stands on it.
+                "▄" | "▅" | "▆" | "▇" if number == 0 && is_covered => {
+                    return Some((fill, layer.ink()));
+                }
                 // The layer behind may fill more of this cell.
                 glyph @ ("▁" | "▂" | "▃") if is_solid => sliver = Some((glyph, layer.ink())),
                 "▁" | "▂" | "▃" => {}
@@ -120,7 +127,7 @@ impl Chart {
         let Some((&Some(peak @ 1..), x)) = columns.max() else {
             return;
         };
-        let label = format!("peak: {peak}");
+        let label = format!("peak: {}", grouped(peak));
         let y = lines.end - (peak * lines.len() as u64).div_ceil(most) as i32;
         let mut places = Vec::new();
         for y in [y, y - 1, y - 2] {

@@ -89,7 +89,7 @@ fn replica_count(lab: &Lab) -> usize {
 
 fn aside(lab: &Lab) -> String {
     match lab.view.storage.len() {
-        _ if lab.lesson.is_shown && has_figures_below(lab) => String::new(),
+        _ if lab.lesson.is_shown && omits_amplification(lab) => String::new(),
         _ if lab.lesson.is_shown => format!("× is {UNIT}"),
         2 => "tab selects the node, b the one beside it".to_owned(),
         _ => "tab selects the node".to_owned(),
@@ -133,6 +133,12 @@ const NARROW: usize = 70;
 /// The minimum width at which the unit is shown beside the numbers.
 const WIDE: usize = 92;
 
+/// The height of a screen on which a lesson shows more of an engine.
+const TALL: u16 = 36;
+
+/// The labels of the facts that a lesson adds on a tall screen.
+const WORK_FACTS: [&str; 6] = ["done", "holds", "pool", "redo log", "filters", "read path"];
+
 /// The unit of amplification.
 const UNIT: &str = "disk bytes per byte of user data";
 
@@ -162,7 +168,7 @@ fn draw_store(model: &Model, store: &StorageView, area: Rect, canvas: &mut Canva
         return;
     };
     let mut top = match lesson(model) {
-        Some(lab) if has_figures_below(lab) => Vec::new(),
+        Some(lab) if omits_amplification(lab) => Vec::new(),
         Some(lab) => amplification_bars(model, lab, inside, width),
         None => vec![amplification(model, inside, width)],
     };
@@ -193,12 +199,18 @@ fn lesson(model: &Model) -> Option<&Lab> {
     model.lab.as_ref().filter(|it| it.lesson.is_shown)
 }
 
-/// Returns whether the answer's own figures take the place of the amplification.
-fn has_figures_below(lab: &Lab) -> bool {
-    lab.is_at_answer()
-        && lab
-            .script()
-            .is_some_and(|script| !script.figures.is_empty())
+/// Returns whether the screen has room for a lesson to show an engine's facts too.
+fn is_tall(model: &Model) -> bool {
+    model.size.height >= TALL
+}
+
+/// Returns whether a lesson has no bars of amplification. A few typed keys are too few to measure it,
+/// and an answer's own figures take its place.
+fn omits_amplification(lab: &Lab) -> bool {
+    let has_figures = lab
+        .script()
+        .is_some_and(|script| !script.figures.is_empty());
+    lab.lesson.has_keys || lab.is_at_answer() && has_figures
 }
 
 /// Returns a bar for each kind of amplification, if all engines on the screen have it. They share a scale.
@@ -276,9 +288,10 @@ fn draw_rest(
     let (wanted, least) = match &inside.shape {
         ShapeView::Plain => (0, 0),
         ShapeView::Bars(bars) => (bars.rows.len(), bars.rows.len().min(4)),
-        ShapeView::Tree(tree) if lesson(model).is_some() => {
-            (2 * tree.levels.len(), tree.levels.len())
-        }
+        ShapeView::Tree(tree) if lesson(model).is_some() => (
+            (tree::page_lines(model) + 1) * tree.levels.len(),
+            tree.levels.len(),
+        ),
         ShapeView::Tree(tree) => tree::lines(tree),
     };
     let mut groups = groups(model, store, inside, width);
@@ -417,6 +430,17 @@ fn groups(model: &Model, store: &StorageView, inside: &InsideView, width: usize)
             rank: 0,
             lines: fact_lines(model, it, width),
         }));
+        if is_tall(model) {
+            groups.extend(events(model, store, width));
+            let work = inside
+                .facts
+                .iter()
+                .filter(|fact| WORK_FACTS.contains(&&*fact.label));
+            groups.extend(work.map(|fact| Group {
+                rank: fact.rank,
+                lines: fact_lines(model, fact, width),
+            }));
+        }
         return groups;
     }
     if width < WIDE {

@@ -1,6 +1,8 @@
 //! Draws a tree of pages and the path of the last operation. Each page is a block whose height
 //! shows how full it is.
 
+use std::ops::Range;
+
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use seedbed_scenarios::view::{PageView, TreeLevelView, TreeView};
@@ -25,6 +27,16 @@ pub(super) fn lines(tree: &TreeView) -> (usize, usize) {
     (2 * levels + 1 + pages + 1, levels + 1)
 }
 
+/// Returns the height of a page's block.
+pub(super) fn page_lines(model: &Model) -> usize {
+    let is_alone = super::lesson(model).is_some_and(|lab| !lab.lesson.has_keys);
+    if is_alone && super::is_tall(model) {
+        4
+    } else {
+        1
+    }
+}
+
 pub(super) fn legend(model: &Model, width: usize) -> Vec<Line<'static>> {
     let words = "each block is a page, as high as it is full; ▲ last visited, * not yet written, ░ not in memory";
     labelled(model, "legend", words, Tint::Dim, width)
@@ -40,10 +52,13 @@ pub(super) fn draw(model: &Model, tree: &TreeView, area: Rect, canvas: &mut Canv
     let mut lines = Vec::new();
     for level in &tree.levels {
         let columns = width.saturating_sub(LABEL + note + 1);
-        let [blocks, marks] = level_lines(model, level, columns, note);
-        lines.push(blocks);
-        if has_marks {
-            lines.push(marks);
+        let rows = page_lines(model)
+            .min((room / levels).saturating_sub(1))
+            .max(1) as u16;
+        for row in 0..rows {
+            let [blocks, marks] = level_lines(model, level, columns, note, row..rows);
+            lines.push(blocks);
+            lines.extend((has_marks && row + 1 == rows).then_some(marks));
         }
     }
     lines.push(path(model, tree, width));
@@ -67,12 +82,14 @@ fn distinct(tree: &TreeView) -> Vec<&PageView> {
     pages
 }
 
-/// Returns two lines for a tree level: its page blocks, and the markers below them.
+/// Returns two lines for a tree level: the first of the remaining `rows` of its page blocks, and the
+/// markers below them.
 fn level_lines(
     model: &Model,
     level: &TreeLevelView,
     columns: usize,
     note: usize,
+    rows: Range<u16>,
 ) -> [Line<'static>; 2] {
     let style = |tint| model.theme.style(tint);
     let wide = (columns / level.pages.len().max(1)).clamp(1, BLOCK_MAX);
@@ -87,14 +104,20 @@ fn level_lines(
     let shown = &level.pages[first..(first + fitting).min(level.pages.len())];
     let more_before = level.before + first as u64 > 0;
     let more_after = level.after > 0 || first + shown.len() < level.pages.len();
-    let end = |more: bool| if more { "…" } else { " " };
+    let end = |more: bool| if more && rows.len() == 1 { "…" } else { " " };
+    let is_last = rows.len() == 1;
+    let (name, remark) = if is_last {
+        (&*level.name, &*level.note)
+    } else {
+        ("", "")
+    };
     let mut blocks = vec![
-        Span::styled(text::left(&level.name, LABEL - 1), style(Tint::Strong)),
+        Span::styled(text::left(name, LABEL - 1), style(Tint::Strong)),
         Span::styled(end(more_before), style(Tint::Dim)),
     ];
     let mut marks = vec![Span::raw(" ".repeat(LABEL))];
     for page in shown {
-        let (block, tint) = block(page);
+        let (block, tint) = block(page, &rows);
         let gap = usize::from(wide > 1);
         blocks.push(Span::styled(block.repeat(wide - gap), style(tint)));
         blocks.push(Span::raw(" ".repeat(gap)));
@@ -109,11 +132,11 @@ fn level_lines(
     let taken = Line::from(blocks.clone()).width();
     let filler = (LABEL + columns + 1).saturating_sub(taken);
     blocks.push(Span::raw(" ".repeat(filler)));
-    blocks.push(Span::raw(fit_note(&level.note, note)));
+    blocks.push(Span::raw(fit_note(remark, note)));
     [Line::from(blocks), Line::from(marks)]
 }
 
-fn block(page: &PageView) -> (&'static str, Tint) {
+fn block(page: &PageView, rows: &Range<u16>) -> (&'static str, Tint) {
     let Some(fill) = page.fill_per_mille else {
         return ("░", Tint::Dim);
     };
@@ -122,7 +145,7 @@ fn block(page: &PageView) -> (&'static str, Tint) {
         (false, true) => Tint::Doubtful,
         (false, false) => Tint::Good,
     };
-    (bars::cell(fill.max(1), 1000, 0, 1), tint)
+    (bars::cell(fill.max(1), 1000, rows.start, rows.end), tint)
 }
 
 /// Returns a line with the numbers of the pages that the last operation visited.
@@ -153,7 +176,7 @@ fn page_line(model: &Model, page: &PageView, width: usize) -> Line<'static> {
     let percent = text::right(&format!("{} %", fill / 10), 5);
     let name = text::left(&format!("  page {}", page.page), LABEL);
     let words = format!("{percent} full: {}{dirty}", page.words);
-    let (block, tint) = block(page);
+    let (block, tint) = block(page, &(0..1));
     Line::from(vec![
         Span::raw(name),
         Span::styled(block, style(tint)),
