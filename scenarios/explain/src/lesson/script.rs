@@ -317,7 +317,12 @@ impl<'a> Run<'a> {
             .view(Window::plain(stop.at, stop.at))
             .nodes
             .swap_remove(node.index());
-        (!node.doing.is_empty()).then(|| format!("{}: {}", node.name, node.doing))
+        // The reason begins with its category, such as `disk`, which the rest makes clear.
+        let reason = node
+            .doing
+            .split_once(": ")
+            .map_or(&*node.doing, |(_, rest)| rest);
+        (!reason.is_empty()).then(|| format!("{}: {reason}", node.name))
     }
 
     fn describe(&self, stop: &StopView) -> String {

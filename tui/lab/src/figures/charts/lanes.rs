@@ -135,6 +135,8 @@ fn draw_labels(canvas: &mut Canvas<'_>, labels: &[Label], y: i32, usual_ink: Ink
                 canvas.text(point(start, y), &words, label.ink);
             }
             free = start + width(&words) + 2;
+        } else if label.ink == Tint::Bad.into() && start < label.columns.end {
+            canvas.glyph(point(start, y), "✗", label.ink);
         }
     }
 }

@@ -61,11 +61,13 @@ pub(super) fn draw(model: &Model, tree: &TreeView, area: Rect, canvas: &mut Canv
             lines.extend((has_marks && row + 1 == rows).then_some(marks));
         }
     }
-    lines.push(path(model, tree, width));
-    for page in distinct(tree) {
-        lines.push(page_line(model, page, width));
+    if super::lesson(model).is_none() {
+        lines.push(path(model, tree, width));
+        for page in distinct(tree) {
+            lines.push(page_line(model, page, width));
+        }
+        lines.push(fills(model, tree, width));
     }
-    lines.push(fills(model, tree, width));
     for (row, line) in lines.iter().enumerate() {
         canvas.put(area, row as u16, line);
     }
