@@ -50,9 +50,15 @@ pub(super) fn drawing(
     );
     let writes = Vec::from_iter(of_key.iter().copied().filter(|request| !request.is_read));
     let since_write = of_key.iter().rev().take_while(|request| request.is_read);
-    // Two reads are drawn unless the second only repeats the first.
+    // The read before the latest matters if it had another result, or has changed a replica.
     let mut reads = Vec::from_iter(since_write.take(2).copied());
-    reads.dedup_by_key(|read| (read.caller, value_text(read)));
+    if let [latest, earlier] = reads[..] {
+        if latest.result == RequestResult::Waiting {
+            reads.remove(0);
+        } else if value_text(earlier) == value_text(latest) && !earlier.has_repair() {
+            reads.pop();
+        }
+    }
     reads.reverse();
     let latest = writes.last().copied();
     let rival = latest.and_then(|latest| rival(&requests, latest));

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use seedbed_protocols::inspect::{Inspect, StoredValue};
 use seedbed_protocols::kv::Content;
-use seedbed_protocols::replication::leaderless::Note;
+use seedbed_protocols::replication::leaderless::{Config, Note};
 use seedbed_sim::{Fault, Instant, NodeId, Span};
 
 use super::cells::record_text;
@@ -37,8 +37,10 @@ impl Milestone {
             }
             Note::Restored { .. } => Some(Sign::Trouble.mark("restored from an old backup")),
             Note::Suspects(_) => Some(Sign::Routine.mark("knows who is down")),
-            Note::Copies { .. } => Some(Sign::Routine.mark("copying its new keys")),
-            Note::HasCopied { records: 1.. } => Some(Sign::Protection.mark("copied its new keys")),
+            Note::Copies { .. } => Some(Sign::Routine.mark("copying keys; serves no read yet")),
+            Note::HasCopied { records: 1.. } => {
+                Some(Sign::Protection.mark("has copied its new keys"))
+            }
             Note::HasCopied { .. } | Note::HearsAgain(_) => None,
             _ => return None,
         };
@@ -76,6 +78,7 @@ impl Scene<'_> {
             values: Vec::from_iter(texts.iter().map(|text| self.datum(text, text.clone()))),
             note: self
                 .delivery(node)
+                .or(self.removal(node))
                 .or(self.incident(node))
                 .or(self.standing(node)),
         };
@@ -118,6 +121,21 @@ impl Scene<'_> {
             (CatchUp::Hint, _) => Some(Sign::Protection.mark("got it from a hint")),
             _ => None,
         }
+    }
+
+    /// Says if a node has left the ring.
+    fn removal(&self, node: NodeId) -> Option<Mark> {
+        let Config::Replica(config) = self.state.config else {
+            return None;
+        };
+        let mut changes = config
+            .settings
+            .changes
+            .iter()
+            .filter(|change| change.node == node);
+        let latest = changes.rfind(|change| Instant::ZERO + change.at <= self.state.now)?;
+        let has_left = !latest.joins && !self.owners.contains(&node);
+        has_left.then(|| Sign::Routine.mark("removed from the ring"))
     }
 
     /// Returns the latest fault or milestone of a node.

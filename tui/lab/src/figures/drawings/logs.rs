@@ -19,7 +19,7 @@ use crate::theme::{Ink, Tint};
 const NAME_MAX: i32 = 16;
 const EVENT_LINES_MAX: i32 = 4;
 const BOX_MIN: i32 = 7;
-const BOX_MAX: i32 = 28;
+const BOX_MAX: i32 = 36;
 
 /// The cells of a column of boxes. A column that does not fit has no width.
 #[derive(Clone, Copy, Default)]
@@ -34,10 +34,18 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, drawing: &LogsDrawing) {
     let left = names.max().unwrap_or(0).clamp(BOX_MIN + 1, NAME_MAX) + 1;
     let columns = columns(drawing, left, canvas.width);
     legend(canvas, drawing);
-    let rules = labels(&drawing.rules.join("\n"), canvas.width, Tint::Dim);
-    // The earliest events are left out if they would leave a log fewer than two lines.
-    let free = canvas.height - 3 - (rules.len() + 2 * drawing.logs.len()) as i32;
-    let from = |first: usize| labels(&drawing.events[first..].join(" → "), canvas.width, Tint::Doubtful);
+    let mut rules = labels(&drawing.rules.join("\n"), canvas.width, Tint::Dim);
+    // The rules and the earliest events are left out if a log would get fewer than two lines.
+    let free = canvas.height - 3 - 2 * drawing.logs.len() as i32;
+    rules.retain(|_| free > 1);
+    let free = free - rules.len() as i32;
+    let from = |first: usize| {
+        labels(
+            &drawing.events[first..].join(" → "),
+            canvas.width,
+            Tint::Doubtful,
+        )
+    };
     let mut candidates = (0..drawing.events.len()).map(from);
     let fits = |lines: &Vec<Label>| lines.len() as i32 <= free.min(EVENT_LINES_MAX);
     let events = candidates.find(fits).unwrap_or_default();
@@ -48,7 +56,7 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, drawing: &LogsDrawing) {
     let shares_line = i32::from(drawing.logs.last().is_some_and(|log| log.mark.is_none()));
     let room = canvas.height - 3 + shares_line - (rules.len() + events.len()) as i32;
     let needed = |height| -> i32 { drawing.logs.iter().map(|log| pitch(log, height)).sum() };
-    let height = [5, 3, 2]
+    let height = [7, 5, 3, 2]
         .into_iter()
         .find(|height| needed(*height) <= room)
         .unwrap_or(1);
@@ -211,6 +219,10 @@ fn fitted(words: &str, tile: Tile, ink: Ink) -> Vec<Label> {
         Some((key, _)) if width(words) > tile.width => key.to_owned(),
         _ => words.to_owned(),
     };
-    let margins = if tile.height > 1 && tile.width > BOX_MIN + 3 { 2 } else { 0 };
+    let margins = if tile.height > 1 && tile.width > BOX_MIN + 3 {
+        2
+    } else {
+        0
+    };
     labels(&words, tile.width - margins, ink)
 }

@@ -10,6 +10,8 @@ use crate::text;
 use crate::theme::{Ink, Tint};
 
 const BOX_WIDTH_MAX: i32 = 34;
+/// The height from which answers are wrapped instead of shortened.
+const TALL_LINES: i32 = 15;
 const BOX_HEIGHT_MIN: i32 = 5;
 const BOX_HEIGHT_MAX: i32 = 13;
 
@@ -26,6 +28,8 @@ struct Grid {
     left: i32,
     pitch: i32,
     width: i32,
+    /// The most lines that a replica's answer may take.
+    answer_lines_max: i32,
 }
 
 pub(super) fn draw(canvas: &mut Canvas<'_>, drawing: &QuorumsDrawing) {
@@ -39,7 +43,12 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, drawing: &QuorumsDrawing) {
     let gap = if canvas.width / count > 20 { 3 } else { 1 };
     let pitch = ((canvas.width + gap) / count).min(BOX_WIDTH_MAX + gap);
     let (left, width) = ((canvas.width + gap - pitch * count) / 2, pitch - gap);
-    let grid = Grid { left, pitch, width };
+    let grid = Grid {
+        left,
+        pitch,
+        width,
+        answer_lines_max: 1 + i32::from(canvas.height >= TALL_LINES),
+    };
 
     // The earlier requests are left out if the boxes would become too small.
     let (mut writes, mut reads) = (&drawing.writes[..], &drawing.reads[..]);
@@ -130,7 +139,10 @@ impl Grid {
     fn answer_lines(self, quorum: &Quorum) -> i32 {
         let answers = quorum.answers.iter();
         let lines = answers.map(|answer| mark_labels(&answer.mark, self.width).len());
-        lines.max().unwrap_or(0).clamp(1, 2) as i32
+        lines
+            .max()
+            .unwrap_or(0)
+            .clamp(1, self.answer_lines_max as usize) as i32
     }
 
     fn lines(self, quorum: &Quorum) -> i32 {

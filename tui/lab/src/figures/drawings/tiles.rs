@@ -47,13 +47,8 @@ impl Tile {
             self.at.offset(self.width - 1, self.height - 1),
             ink,
         );
-        let gap = if width(title) + 4 <= self.width {
-            " "
-        } else {
-            ""
-        };
         let top = Self::new(self.at.x + 1, self.at.y, self.width - 2, 1);
-        let text = format!("{gap}{title}{gap}");
+        let text = title.to_owned();
         top.write(canvas, &[Label { text, ink }]);
         Self::new(top.at.x, top.at.y + 1, top.width, self.height - 2)
     }
@@ -71,7 +66,11 @@ impl Tile {
         for (y, line) in (0..count).zip(lines) {
             let is_cut = y + 1 == count && lines.len() > count as usize;
             let words = format!("{}{}", line.text, if is_cut { "…" } else { "" });
-            let words = text::fit(&words, self.width.max(0) as usize);
+            let mut words = text::fit(&words, self.width.max(0) as usize);
+            // Spaces keep the words apart from a frame, or from the pattern of a theme without colours.
+            if !words.is_empty() && width(&words) + 2 <= self.width {
+                words = format!(" {words} ");
+            }
             let (x, top) = ((self.width - width(&words)) / 2, (self.height - count) / 2);
             canvas.text(self.at.offset(x, top + y), &words, line.ink);
         }

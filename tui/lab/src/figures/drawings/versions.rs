@@ -59,10 +59,7 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, drawing: &VersionsDrawing) {
         Tint::Dim,
     );
     if drawing.siblings > 1 {
-        let words = format!(
-            " {} values are kept side by side, as siblings",
-            drawing.siblings
-        );
+        let words = format!(" {} values are kept, as siblings", drawing.siblings);
         canvas.text(
             point((canvas.width - width(&words)).max(0), 0),
             &words,
@@ -91,7 +88,7 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, drawing: &VersionsDrawing) {
         }
     }
     let legend = if height > 1 {
-        "──► its writer had seen it. A write replaces only what it says it has seen."
+        "An arrow leads to each writer who had seen a version. Only they can replace it."
     } else {
         "Filled writes are still stored. A write replaces only what its writer has read."
     };
