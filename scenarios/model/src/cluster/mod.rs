@@ -70,6 +70,8 @@ pub struct NoteMark {
     /// The key that the note is about, or `None` if it is about its node.
     pub key: Option<Bytes>,
     pub mark: crate::view::marks::Mark,
+    /// Whether the node refuses the message that it is handling.
+    pub is_refusal: bool,
 }
 
 /// The nodes, network and disks of one run. Methods that cause events report them in a [`StepLog`].

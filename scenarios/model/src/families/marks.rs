@@ -12,12 +12,25 @@ use crate::view::marks::Sign::{self, Protection, Routine, Trouble};
 
 fn on_node(sign: Sign, words: &str) -> Option<NoteMark> {
     let mark = sign.mark(words);
-    Some(NoteMark { key: None, mark })
+    Some(NoteMark {
+        key: None,
+        mark,
+        is_refusal: false,
+    })
+}
+
+fn refusal(words: &str) -> Option<NoteMark> {
+    Some(NoteMark {
+        is_refusal: true,
+        ..on_node(Protection, words)?
+    })
 }
 
 fn on_key(key: &Bytes, sign: Sign, words: &str) -> Option<NoteMark> {
-    let (key, mark) = (Some(key.clone()), sign.mark(words));
-    Some(NoteMark { key, mark })
+    Some(NoteMark {
+        key: Some(key.clone()),
+        ..on_node(sign, words)?
+    })
 }
 
 pub(super) fn of_single_leader(note: &single_leader::Note) -> Option<NoteMark> {
@@ -29,7 +42,7 @@ pub(super) fn of_single_leader(note: &single_leader::Note) -> Option<NoteMark> {
         Note::TookCopy { .. } => on_node(Routine, "full copy"),
         Note::LetReadWait { .. } => on_node(Protection, "read waits to catch up"),
         Note::TooFarBehind { .. } => on_node(Protection, "declines: too far behind"),
-        Note::RefusedToken { .. } => on_node(Protection, "blocked: older token"),
+        Note::RefusedToken { .. } => refusal("blocked: older token"),
         Note::TookFromPast { .. } => on_node(Trouble, "accepts the old leader"),
         Note::Shoots { .. } => on_node(Protection, "powers the old leader off"),
         _ => None,

@@ -12,7 +12,7 @@
 //! A view holds a whole story, and says only what happened and in which order. The lab chooses the
 //! rows and columns once, and reveals each item when the run reaches its event.
 
-use seedbed_sim::{EventId, Instant, NodeId};
+use seedbed_sim::{EventId, Instant, NodeId, Span};
 
 use super::marks::Mark;
 
@@ -36,6 +36,9 @@ pub struct ValuesView {
     /// The bands that end the run with different values, although they should agree.
     pub disagreement: Option<Disagreement>,
 }
+
+/// The time after a moment in which its direct effects are expected.
+const AFTERMATH: Span = Span::from_millis(8);
 
 /// The length from which a text is too long for a band, if it shares its start with the others.
 const LONG_TEXT_CHARS: usize = 24;
@@ -81,17 +84,18 @@ impl ValuesView {
         let next = starts.filter(|begun| begun.event > last.event).min();
         let lines = self.lines.iter().map(|line| (line.left, line.arrived));
         let requests = self.requests.iter().map(|it| (it.begun, it.ended));
-        let mut under_way = Vec::from_iter(lines.chain(requests));
+        let changes = self.changes.iter().map(|change| change.when);
+        let remarks = self.remarks.iter().map(|remark| remark.when);
+        let points = changes.chain(remarks).map(|when| (when, when));
+        let mut under_way = Vec::from_iter(lines.chain(requests).chain(points));
         under_way.sort_unstable();
         let mut end = last;
         for (from, to) in under_way {
-            if from.event <= end.event && next.is_none_or(|next| to < next) {
+            if from.at <= end.at + AFTERMATH && next.is_none_or(|next| to < next) {
                 end = end.max(to);
             }
         }
-        // A handler's marks follow it in the trace, at the same instant.
-        let marks = self.remarks.iter().map(|remark| remark.when);
-        marks.filter(|when| when.at == end.at).fold(end, When::max)
+        end
     }
 }
 
@@ -194,7 +198,7 @@ pub struct Request {
     pub object: Datum,
     /// Whether the object is the reply's content, and so is hidden until the reply.
     pub is_result: bool,
-    /// Why the request did not succeed, or `None` if it did.
+    /// What is wrong with the reply, or `None` for a plain success.
     pub failure: Option<Mark>,
     /// A mark that replaces the ending from a point on, which may be long after the reply.
     pub verdict: Option<(When, Mark)>,

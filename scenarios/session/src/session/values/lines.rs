@@ -5,7 +5,7 @@
 //! none of them explains, such as a repair, is traced back to the message that triggered it.
 
 use seedbed_ordered::SortedMap;
-use seedbed_sim::{EventId, NodeId};
+use seedbed_sim::{NodeId, Span};
 
 use super::bands::{Band, State};
 use super::{Builder, when};
@@ -13,10 +13,13 @@ use crate::families::ServiceKind;
 use crate::history::Operation;
 use crate::session::evidence::{shows, stored_key};
 use crate::trace::{TraceEvent, What};
-use crate::view::values::{Datum, Landing, Line, When};
+use crate::view::values::{Datum, Landing, Line, Period, PeriodKind, When};
 
 /// The number of causes that are searched for the message behind a change.
 const CAUSES_MAX: usize = 12;
+
+/// The time between a message and its effect beyond which the wait is drawn by itself.
+const LONG_WAIT: Span = Span::from_millis(150);
 
 /// The first message of an operation that reached a band's node, or the first that was lost.
 struct Arrival<'a> {
@@ -244,7 +247,21 @@ impl<'a> Builder<'a> {
             let stored = self.bands[arrival.to].at(change.event).stored.clone();
             carries.hue = self.data_of(&stored)[0].hue;
         }
-        if let Some(token) = self.token(arrival).filter(|_| !is_from_client) {
+        // A long wait between arrival and effect is drawn on the band, since it is not the network's.
+        let late = arrival
+            .change
+            .filter(|change| change.at > arrival.arrived.at + LONG_WAIT);
+        if late.is_some() {
+            let words = "received, not applied".to_owned();
+            self.view.periods.push(Period {
+                lane: arrival.to,
+                from: arrival.arrived,
+                to: late,
+                kind: PeriodKind::Held,
+                words,
+            });
+        }
+        if let Some(token) = self.token(arrival.from, arrival.to, arrival.left) {
             carries.text = format!("{}, token {token}", carries.text);
         }
         self.view.lines.push(Line {
@@ -254,18 +271,41 @@ impl<'a> Builder<'a> {
             // A client's line ends where its request arrives. A replica's ends where it is applied.
             arrived: arrival
                 .change
-                .filter(|_| !is_from_client && !is_passed_on)
+                .filter(|_| !is_from_client && !is_passed_on && late.is_none())
                 .unwrap_or(arrival.arrived),
             carries,
             landing,
         });
     }
 
-    /// Returns the fencing token of a message, if its receiver checks one.
-    fn token(&self, arrival: &Arrival<'_>) -> Option<u64> {
-        let service = self.run.scenario.service(self.bands[arrival.to].node)?;
-        let sender = self.view.lanes[arrival.from].node?;
-        let sent: EventId = arrival.left.event;
+    /// Draws the message that a note's handler refused, unless an operation's line shows it.
+    pub(super) fn add_refused(&mut self, to: usize, note: TraceEvent) {
+        let delivery = self.run.event(note.cause);
+        let What::Deliver { from, .. } = delivery.what else {
+            return;
+        };
+        let (left, arrived) = (when(self.run.event(delivery.cause)), when(delivery));
+        let is_drawn = self.view.lines.iter().any(|line| line.arrived == arrived);
+        let Some(from) = self.lanes_of(from).next().filter(|_| !is_drawn) else {
+            return;
+        };
+        let token = self.token(from, to, left);
+        let carries =
+            Datum::colourless(token.map_or(String::new(), |token| format!("token {token}")));
+        self.view.lines.push(Line {
+            from,
+            to,
+            left,
+            arrived,
+            carries,
+            landing: Landing::Refused,
+        });
+    }
+
+    /// Returns the fencing token of a message between two bands, if its receiver checks one.
+    fn token(&self, from: usize, to: usize, left: When) -> Option<u64> {
+        let service = self.run.scenario.service(self.bands.get(to)?.node)?;
+        let (sender, sent) = (self.bands.get(from)?.node, left.event);
         (service.kind == ServiceKind::OutsideStore { fencing: true })
             .then(|| self.run.epoch(sender, sent))?
     }

@@ -72,7 +72,9 @@ impl Builder<'_> {
                 }
             };
             if let Some(lane) = lane {
-                self.add_remark(lane, when(event), note.mark.clone());
+                if self.add_remark(lane, when(event), note.mark.clone()) && note.is_refusal {
+                    self.add_refused(lane, event);
+                }
             }
         }
     }
@@ -149,11 +151,13 @@ impl Builder<'_> {
         }
     }
 
-    /// Adds a remark, unless it repeats the lane's previous one.
-    fn add_remark(&mut self, lane: usize, when: When, mark: Mark) {
+    /// Adds a remark, unless it repeats the lane's previous one. Returns whether it was added.
+    fn add_remark(&mut self, lane: usize, when: When, mark: Mark) -> bool {
         let previous = self.view.remarks.iter().rfind(|remark| remark.lane == lane);
-        if previous.is_none_or(|remark| remark.mark != mark) {
+        let is_new = previous.is_none_or(|remark| remark.mark != mark);
+        if is_new {
             self.view.remarks.push(Remark { lane, when, mark });
         }
+        is_new
     }
 }

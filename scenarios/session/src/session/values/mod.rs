@@ -23,13 +23,14 @@ use seedbed_sim::NodeId;
 use self::bands::Band;
 use self::scope::Scope;
 use super::core::Core;
-use super::evidence::Recording;
+use super::evidence::{Recording, missed_update};
 use super::plan::Plan;
 use super::{Session, sections};
 use crate::cluster::recorder::StoryScope;
 use crate::families::words;
 use crate::history::{Completion, Function, Operation, Value};
 use crate::trace::TraceEvent;
+use crate::view::marks::Sign;
 use crate::view::values::{Change, Datum, Lane, Palette, Request, ValuesView, When};
 
 /// The number of characters of a value that the picture keeps.
@@ -68,10 +69,7 @@ pub(super) fn view(
         run: &run,
         core,
         view: ValuesView {
-            title: format!(
-                "What each node holds under {}",
-                words::list(scope.keys.iter().map(|key| format!("“{key}”")))
-            ),
+            title: title(plan, &scope.keys),
             ..ValuesView::default()
         },
         scope,
@@ -86,6 +84,16 @@ pub(super) fn view(
     builder.add_harm(story.incidents);
     builder.view.trim_common_words();
     Some(builder.view)
+}
+
+/// Names the keys and, since no line shows it, what a leader waits for before it acknowledges.
+fn title(plan: &Plan, keys: &[String]) -> String {
+    let keys = words::list(keys.iter().map(|key| format!("“{key}”")));
+    let (family, leader) = (plan.scenario.family(), plan.descriptor.leader);
+    match family.awaited(&plan.scenario, leader, &plan.names) {
+        Some(awaited) => format!("Each node's value of {keys} · writes wait for {awaited}"),
+        None => format!("Each node's value of {keys}"),
+    }
 }
 
 fn when(event: TraceEvent) -> When {
@@ -139,7 +147,9 @@ impl Builder<'_> {
         for operation in self.scope.operations.clone() {
             let (verb, object) = self.describe(operation);
             let failure = match operation.completion() {
-                Some(Completion::Ok(_)) => None,
+                // A design may allow a stale read, which is then no harm, but still worth seeing.
+                Some(Completion::Ok(_)) => missed_update(&self.run.history, operation, &[])
+                    .map(|_| Sign::Trouble.mark("old value")),
                 completion => Some(marks::failure(completion)),
             };
             let request = Request {

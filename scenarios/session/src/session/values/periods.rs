@@ -193,7 +193,7 @@ impl Builder<'_> {
         }
         let others = unreachable(worst);
         let words = match others.len() {
-            2.. if others.len() + 1 >= replicas.len() => "cut off from the others".to_owned(),
+            2.. if others.len() + 1 >= replicas.len() => "cut off".to_owned(),
             _ => format!(
                 "cut off from {}",
                 words::list(others.iter().map(|node| self.run.scenario.name(*node)))

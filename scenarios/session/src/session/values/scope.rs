@@ -70,6 +70,19 @@ impl<'a> Scope<'a> {
         if operations.iter().any(|operation| proves(operation)) {
             operations.retain(|it| is_scripted(it) || it.is_update() || proves(it));
         }
+        // A read that repeats its client's previous one adds nothing.
+        operations.dedup_by(|later, earlier| {
+            let outcome = |it: &Operation| {
+                it.completed
+                    .as_ref()
+                    .map(|end| (end.completion.clone(), end.replica.clone()))
+            };
+            !later.is_update()
+                && !earlier.is_update()
+                && !proves(later)
+                && (later.session, &later.key) == (earlier.session, &earlier.key)
+                && outcome(later) == outcome(earlier)
+        });
         let decisive = operations.iter().rposition(|operation| proves(operation));
         let count = match decisive {
             Some(index) if is_generated => index + 1,

@@ -26,16 +26,19 @@ pub(super) struct Detail {
     is_wordy: bool,
     /// Whether a value gets room on every band. Otherwise its colour may have to stand for it.
     repeats_values: bool,
+    /// Whether later lines keep clear of a text. Otherwise they pass behind it.
+    pub(super) lines_avoid_text: bool,
 }
 
 impl Detail {
     /// The levels of detail, from the fullest to the briefest.
     #[rustfmt::skip]
-    pub(super) const ALL: [Self; 4] = [
-        Self { value_width: 48, label_width: 56, is_wordy: true, repeats_values: true },
-        Self { value_width: 30, label_width: 38, is_wordy: false, repeats_values: true },
-        Self { value_width: 26, label_width: 34, is_wordy: false, repeats_values: false },
-        Self { value_width: 16, label_width: 24, is_wordy: false, repeats_values: false },
+    pub(super) const ALL: [Self; 5] = [
+        Self { value_width: 48, label_width: 56, is_wordy: true, repeats_values: true, lines_avoid_text: true },
+        Self { value_width: 34, label_width: 42, is_wordy: false, repeats_values: true, lines_avoid_text: true },
+        Self { value_width: 30, label_width: 38, is_wordy: false, repeats_values: false, lines_avoid_text: true },
+        Self { value_width: 30, label_width: 38, is_wordy: false, repeats_values: false, lines_avoid_text: false },
+        Self { value_width: 18, label_width: 24, is_wordy: false, repeats_values: false, lines_avoid_text: false },
     ];
 }
 
@@ -305,29 +308,31 @@ fn verdict(request: &Request) -> Option<&Mark> {
     request.verdict.as_ref().map(|(_, mark)| mark)
 }
 
-/// Returns whether a line between bands carries something that its landing does not show.
+/// Returns whether a line between bands says something that its landing does not show.
 pub(super) fn needs_label(view: &ValuesView, line: &Line) -> bool {
-    let is_shown = || {
-        let mut changes = view.changes.iter().filter(|change| change.lane == line.to);
-        line.landing == Landing::Written
-            && changes
-                .any(|change| change.when >= line.arrived && change.values.contains(&line.carries))
-    };
-    view.lanes[line.from].is_band && !line.carries.text.is_empty() && !is_shown()
+    let is_shown = line.landing == Landing::Written && is_held(view, line.to, &line.carries);
+    view.lanes[line.from].is_band && !line.carries.text.is_empty() && !is_shown
+}
+
+fn is_held(view: &ValuesView, lane: usize, datum: &Datum) -> bool {
+    let mut changes = view.changes.iter();
+    changes.any(|change| change.lane == lane && change.values.contains(datum))
 }
 
 fn line_words(view: &ValuesView, line: &Line, is_elbow: bool, detail: Detail) -> String {
     let carried = shorten(&line.carries.text, detail.value_width);
-    let is_slow = is_elbow && !is_quick(line.left, line.arrived) && line.landing != Landing::Lost;
+    let is_slow = is_elbow && !is_quick(line.left, line.arrived);
     let delay = text::short(line.arrived.at.since(line.left.at));
-    match (needs_label(view, line), is_slow) {
-        (true, true) if detail.is_wordy => format!("{carried}, takes {delay}"),
-        (true, _) => carried,
-        (false, true) if line.landing == Landing::Read => format!("after {delay}"),
-        (false, true) if detail.is_wordy => format!("on its way for {delay}"),
-        (false, true) => delay,
-        (false, false) if is_elbow && detail.is_wordy => carried,
-        (false, false) => String::new(),
+    match (line.landing, needs_label(view, line)) {
+        (Landing::Lost, true) => "never arrives".to_owned(),
+        (Landing::Lost, false) => String::new(),
+        (Landing::Read, false) if is_slow => format!("after {delay}"),
+        (_, true) if is_slow && detail.is_wordy => format!("{carried}, takes {delay}"),
+        (_, true) => carried,
+        (_, false) if is_slow && detail.is_wordy => format!("on its way for {delay}"),
+        (_, false) if is_slow => format!("takes {delay}"),
+        (_, false) if is_elbow && detail.is_wordy => carried,
+        (_, false) => String::new(),
     }
 }
 

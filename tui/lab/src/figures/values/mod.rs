@@ -106,20 +106,20 @@ pub(crate) fn draw(
 
 fn lay_out(view: &ValuesView, end: When, room: i32, height: i32) -> Layout<'_> {
     let mut columns = Columns::of(view, end);
-    let mut details = &Detail::ALL[..];
+    let [fuller @ .., briefest] = Detail::ALL;
     loop {
         let rows = Rows::of(view, &columns, height);
-        let mut tries = details.iter().map(|detail| {
-            let labels = labels::all(view, &columns, &rows, *detail);
-            Spacing::tightest(view, &columns, &rows, labels)
-        });
-        let mut spacing = tries.next().expect("there is a level of detail");
-        while spacing.width > room
-            && let Some(briefer) = tries.next()
-        {
-            spacing = briefer;
-        }
-        if spacing.width <= room || !columns.hide_first() {
+        let pack = |detail| Spacing::tightest(view, &columns, &rows, detail);
+        let tightest = pack(briefest);
+        let best = || {
+            fuller
+                .into_iter()
+                .map(pack)
+                .find(|spacing| spacing.width <= room)
+        };
+        let fuller = if tightest.width <= room { best() } else { None };
+        if tightest.width <= room || !columns.hide_first() {
+            let mut spacing = fuller.unwrap_or(tightest);
             spacing.stretch(room);
             return Layout {
                 view,
@@ -128,7 +128,5 @@ fn lay_out(view: &ValuesView, end: When, room: i32, height: i32) -> Layout<'_> {
                 spacing,
             };
         }
-        // A part of the story is better than all of it with unreadable values.
-        details = &Detail::ALL[2..3];
     }
 }

@@ -10,7 +10,7 @@ use seedbed_scenarios::view::values::ValuesView;
 use seedbed_sim::Span;
 
 use super::columns::Columns;
-use super::labels::{Anchor, Label};
+use super::labels::{self, Anchor, Detail, Label, Owner};
 use super::rows::Rows;
 
 /// The least distance between columns that are not simultaneous.
@@ -31,6 +31,7 @@ pub(super) struct Spacing {
     /// The columns before which spare width may go.
     elastic: Vec<usize>,
     crossings: Vec<Crossing>,
+    lines_avoid_text: bool,
     row_count: usize,
 }
 
@@ -49,8 +50,9 @@ impl Spacing {
         view: &ValuesView,
         columns: &Columns,
         rows: &Rows,
-        mut labels: Vec<Label>,
+        detail: Detail,
     ) -> Self {
+        let mut labels = labels::all(view, columns, rows, detail);
         labels.order_by_key(|label| label.column);
         let mut spacing = Self {
             x: vec![0; columns.times.len()],
@@ -58,6 +60,7 @@ impl Spacing {
             width: 0,
             elastic: Vec::new(),
             crossings: crossings(view, columns, rows),
+            lines_avoid_text: detail.lines_avoid_text,
             row_count: rows.axis as usize + 1,
         };
         let mut free = vec![0; spacing.row_count];
@@ -97,11 +100,14 @@ impl Spacing {
         let labels = in_column(&self.labels, column, |label| label.column);
         let labels = &mut self.labels[labels];
         let mut x = x_min;
-        for crossing in crossings {
+        for crossing in crossings.iter().filter(|_| self.lines_avoid_text) {
             x = x.max(free[crossing.row as usize] - crossing.offset);
         }
         for label in &*labels {
-            x = x.max(free[label.row as usize]);
+            // If room is short, the words of a period may start later than the period.
+            if self.lines_avoid_text || !matches!(label.owner, Owner::Period(_)) {
+                x = x.max(free[label.row as usize]);
+            }
         }
         self.x[column] = x;
         for label in labels {
@@ -119,7 +125,7 @@ impl Spacing {
             *free = end + label.gap();
             self.width = self.width.max(end);
         }
-        for crossing in crossings {
+        for crossing in crossings.iter().filter(|_| self.lines_avoid_text) {
             let free = &mut free[crossing.row as usize];
             *free = (*free).max(x + crossing.offset + 2);
         }
@@ -160,7 +166,7 @@ impl Spacing {
                 label.offset = label.offset.max(wanted);
                 *limit = x + label.offset;
             }
-            for crossing in crossings {
+            for crossing in crossings.iter().filter(|_| self.lines_avoid_text) {
                 let limit = &mut limit[crossing.row as usize];
                 *limit = (*limit).min(x + crossing.offset);
             }
