@@ -21,16 +21,19 @@ pub(super) fn beats(finished: &dyn Session) -> Vec<Instant> {
     let mut beats = Vec::new();
     // Indexed by event. IDs start at 1, and 0 is the cause of events that have none.
     let mut is_in_story = vec![false];
+    let mut has_begun = false;
     for event in finished.events() {
+        // Until the first request or fault, the nodes only set the scene.
+        has_begun |= matches!(event.what, What::Invoke { .. } | What::Fault { .. });
         let is_beat = match event.what {
-            // Timers and the first boot cause the background traffic, such as heartbeats.
-            What::Timer { .. } | What::Boot { life: 0, .. } => false,
+            // Timers cause the background traffic, such as heartbeats.
+            What::Timer { .. } => false,
             What::Send { .. }
             | What::Deliver { .. }
             | What::Synced { .. }
             | What::Drop { .. }
             | What::Hold { .. } => is_in_story.get(event.cause.0 as usize) == Some(&true),
-            _ => true,
+            _ => has_begun,
         };
         is_in_story.push(is_beat);
         if is_beat && beats.last() != Some(&event.at) {

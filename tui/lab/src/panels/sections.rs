@@ -116,6 +116,11 @@ fn in_order(lab: &Lab) -> impl Iterator<Item = &ProtocolSection> {
             SectionKind::Storage(_) | SectionKind::Components(_)
         )
     });
+    // On the way to a moment, no other section stands in for one that does not exist yet.
+    let approached = lab.scene().filter(|_| lab.lesson.playback.is_some());
+    if let Some(title) = approached.and_then(|scene| scene.section.as_ref()) {
+        sections.retain(|section| section.title == *title);
+    }
     let title = lab.section_title();
     if let Some(main) = sections.iter().position(|it| Some(&*it.title) == title) {
         // Measurements belong together, and so do the pictures of a protocol's state.
@@ -158,6 +163,7 @@ fn draw(model: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
     let Some(section) = in_order(lab).next() else {
         let words = match lab.view.step {
             0 => "The nodes are starting. Press space to play.",
+            _ if lab.lesson.playback.is_some() => "",
             _ => "This run has nothing to show here.",
         };
         return canvas.text(area, 0, words, Tint::Dim);
