@@ -35,6 +35,8 @@ pub struct ValuesView {
     pub remarks: Vec<Remark>,
     /// The bands that end the run with different values, although they should agree.
     pub disagreement: Option<Disagreement>,
+    /// Whether steps that follow each other quickly are the story, as in a two-phase commit.
+    pub is_stepwise: bool,
 }
 
 /// The time after a moment in which its direct effects are expected.

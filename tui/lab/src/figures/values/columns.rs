@@ -11,6 +11,9 @@ use seedbed_sim::Span;
 /// The longest delay that the picture treats as none.
 const QUICK: Span = Span::from_millis(8);
 
+/// The same delay in a story whose steps each need a column.
+const STEP: Span = Span::from_micros(500);
+
 /// The longest delay between a write and its effect that needs no column, if nothing else happens.
 const BRIEF: Span = Span::from_millis(30);
 
@@ -228,7 +231,7 @@ impl Assignment<'_> {
         let request = &self.view.requests[index];
         let (lane, when) = (request.lane, request.ended);
         // A bar reaches its own lines, and passes the start of every request that it overlaps.
-        let column = if is_quick(self.latest[lane].when, when) {
+        let column = if self.is_quick(self.latest[lane].when, when) {
             self.latest[lane]
                 .column
                 .max(self.reach[lane])
@@ -244,7 +247,7 @@ impl Assignment<'_> {
         let line = &self.view.lines[index];
         if self.columns.lines[index].from == BEYOND {
             let latest = self.latest[line.from];
-            self.columns.lines[index].from = if is_quick(latest.when, line.left) {
+            self.columns.lines[index].from = if self.is_quick(latest.when, line.left) {
                 latest.column
             } else {
                 let column = self.open(line.left);
@@ -261,7 +264,7 @@ impl Assignment<'_> {
         let has_crossed = latest.has_change && latest.when.at >= self.columns.times[left].at;
         let is_free =
             latest.column < left && !has_crossed || latest.column == left && latest.is_empty();
-        let column = if is_free && is_quick(line.left, line.arrived) {
+        let column = if is_free && self.is_quick(line.left, line.arrived) {
             left
         } else {
             self.open(line.arrived)
@@ -277,12 +280,13 @@ impl Assignment<'_> {
         // A change follows the write that caused it, but never shares a column with a read.
         let can_join =
             !latest.has_change && matches!(latest.landing, None | Some(Landing::Written));
-        let is_next = latest.landing.is_some()
+        let is_next = !self.view.is_stepwise
+            && latest.landing.is_some()
             && latest.column + 1 == self.columns.times.len()
             && when.at <= latest.when.at + BRIEF;
         let column = match self.recent(when) {
             _ if when == When::START => 0,
-            _ if can_join && (is_quick(latest.when, when) || is_next) => latest.column,
+            _ if can_join && (self.is_quick(latest.when, when) || is_next) => latest.column,
             Some(recent) if recent > latest.column => recent,
             _ => self.open(when),
         };
@@ -296,7 +300,9 @@ impl Assignment<'_> {
         let latest = self.latest[lane];
         let column = match self.recent(when) {
             _ if when == When::START => 0,
-            _ if is_quick(latest.when, when) && (latest.is_empty() || !needs_own) => latest.column,
+            _ if self.is_quick(latest.when, when) && (latest.is_empty() || !needs_own) => {
+                latest.column
+            }
             Some(recent) if recent > latest.column => recent,
             _ => self.open(when),
         };
@@ -307,8 +313,13 @@ impl Assignment<'_> {
     fn recent(&self, when: When) -> Option<usize> {
         let last = self.columns.times.len() - 1;
         let mut in_last = self.latest.iter().filter(|latest| latest.column == last);
-        let is_recent = in_last.any(|latest| is_quick(latest.when, when));
+        let is_recent = in_last.any(|latest| self.is_quick(latest.when, when));
         is_recent.then_some(last)
+    }
+
+    /// Returns whether two events may share a column.
+    fn is_quick(&self, earlier: When, later: When) -> bool {
+        is_quick(earlier, later) && (!self.view.is_stepwise || later.at <= earlier.at + STEP)
     }
 
     fn open(&mut self, when: When) -> usize {
