@@ -51,6 +51,9 @@ pub struct Topic {
     /// The written lesson.
     #[doc(hidden)]
     pub lesson: Presentation,
+    /// Whether the panels have a table that stands for the values picture.
+    #[doc(hidden)]
+    pub has_table: bool,
 }
 
 impl Topic {
@@ -73,7 +76,8 @@ impl Topic {
         Self {
             question: question.unwrap_or_else(|| default_question(scenario, picture)),
             picture,
-
+            has_table: scenario.main_picture() == MainPicture::Values
+                && scenario.descriptor().isolation.is_some(),
             component: scenario
                 .family()
                 .outline(scenario)

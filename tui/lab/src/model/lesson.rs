@@ -208,6 +208,9 @@ impl Lab {
     /// Returns the panel with the main picture.
     pub(crate) fn main_panel(&self) -> PanelId {
         match self.picture() {
+            MainPicture::Values if self.lesson.topic.has_table && !self.lesson.is_shown => {
+                PanelId::Sections
+            }
             MainPicture::Messages | MainPicture::Values => PanelId::Diagram,
             MainPicture::Cluster => PanelId::Cluster,
             MainPicture::Lag if self.has_followers() => PanelId::Lag,

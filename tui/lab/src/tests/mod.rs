@@ -9,6 +9,7 @@ mod leaders;
 mod lesson;
 mod mouse;
 mod navigation;
+mod partitions_and_transactions;
 mod playback;
 mod properties;
 mod quorums;

@@ -51,6 +51,8 @@ pub(super) struct Fact {
     pub(super) when: When,
     pub(super) node: NodeId,
     pub(super) note: Note,
+    /// The snapshot that a statement used.
+    pub(super) snapshot: Option<Timestamp>,
 }
 
 /// An event in the column of a client or a replica.
@@ -113,24 +115,46 @@ impl Log {
         })
     }
 
-    /// Returns the verb for a statement that reads.
-    pub(super) fn read_verb(&self, index: usize) -> &'static str {
-        match self
-            .statement(index)
-            .and_then(|(_, text)| text.split(' ').next())
-        {
-            Some("count") => "counts",
-            Some("sum") => "sums",
-            Some("scan") => "scans",
-            _ => "reads",
+    /// Returns the words before a read's result, such as `reads` or `finds doctors =`.
+    pub(super) fn read_verb(&self, index: usize) -> String {
+        let (variable, text) = self.statement(index).unwrap_or_default();
+        match (variable, text.split(' ').next()) {
+            // A name of one letter explains nothing.
+            (Some(name), Some("count" | "sum")) if name.len() > 1 => {
+                format!("finds {} =", plain(name))
+            }
+            (_, Some(verb @ ("count" | "sum"))) => format!("{verb}s"),
+            _ => "reads".to_owned(),
         }
     }
 
-    pub(super) fn add_fact(&mut self, mut fact: Fact) {
-        if matches!(fact.note, Note::Executed { .. })
-            && let Some(execution) = self.execution.take()
+    /// Returns whether several partitions have voted on the transaction.
+    pub(super) fn is_distributed(&self) -> bool {
+        let votes = self
+            .facts
+            .iter()
+            .filter(|fact| matches!(fact.note, Note::Prepared { .. }));
+        let mut voters = votes.map(|fact| fact.node);
+        voters
+            .next()
+            .is_some_and(|first| voters.any(|other| other != first))
+    }
+
+    pub(super) fn add_fact(&mut self, mut fact: Fact, state: &State<'_>) {
+        if let Note::Executed { id, .. } = &fact.note
+            && let Some((when, node)) = self.execution.take()
         {
-            (fact.when, fact.node) = execution;
+            // A commit is noted once it is durable, which is after the statements that it woke.
+            let has_waited = matches!(
+                self.facts.last().map(|last| &last.note),
+                Some(Note::Waited { .. })
+            );
+            if !has_waited {
+                fact.when = when;
+            }
+            fact.node = node;
+            fact.snapshot =
+                partition(node, state).and_then(|owner| owner.sessions().get(id)?.snapshot);
         }
         if self.facts.len() < ENTRIES_MAX {
             self.facts.push(fact);

@@ -182,7 +182,15 @@ impl TransactionLogs {
         };
         if let Some(id) = transaction.and_then(|id| operation(id, state)) {
             let (when, note) = (self.when(state), note.clone());
-            self.log(id, state).add_fact(Fact { when, node, note });
+            self.log(id, state).add_fact(
+                Fact {
+                    when,
+                    node,
+                    note,
+                    snapshot: None,
+                },
+                state,
+            );
         }
     }
 

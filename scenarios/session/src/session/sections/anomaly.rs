@@ -12,7 +12,11 @@ use crate::session::view_cache::ViewCache;
 const LIVE_OPERATIONS_MAX: usize = 200;
 
 /// Returns an anomaly with a cycle, at the weakest level that the run is known to violate.
-pub(super) fn find(plan: &Plan, core: &Core, cache: &mut ViewCache) -> Option<IsolationAnomaly> {
+pub(in crate::session) fn find(
+    plan: &Plan,
+    core: &Core,
+    cache: &mut ViewCache,
+) -> Option<IsolationAnomaly> {
     let promised = plan.descriptor.isolation?;
     let history = &core.lifecycle.history;
     let Some(verdicts) = &core.final_verdicts else {

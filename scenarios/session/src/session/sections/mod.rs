@@ -15,7 +15,7 @@
 //! its whole trace or if recording is requested. Otherwise, it replays the run when a section is
 //! first requested.
 
-mod anomaly;
+pub(super) mod anomaly;
 mod by_node;
 mod components;
 mod entries;

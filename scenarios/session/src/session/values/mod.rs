@@ -25,6 +25,7 @@ use self::scope::Scope;
 use super::core::Core;
 use super::evidence::{Recording, missed_update};
 use super::plan::Plan;
+use super::view_cache::ViewCache;
 use super::{Session, sections};
 use crate::cluster::recorder::StoryScope;
 use crate::families::words;
@@ -53,7 +54,9 @@ pub(super) fn view(
     session: &dyn Session,
     story: &StoryScope<'_>,
 ) -> Option<ValuesView> {
-    let context = sections::run_context(plan, &core.lifecycle.history);
+    let anomaly = sections::anomaly::find(plan, core, &mut ViewCache::default());
+    let mut context = sections::run_context(plan, &core.lifecycle.history);
+    context.anomaly = anomaly.as_ref();
     if let Some(own) = core.cluster.recorded_values(context, story) {
         return Some(own);
     }

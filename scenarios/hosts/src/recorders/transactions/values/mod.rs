@@ -1,18 +1,18 @@
 //! Builds the values picture of a few transactions, with an actor for each client and a band for
 //! each row. A band shows the committed value. An uncommitted write is a period along it.
 //!
-//! This file chooses the lanes and adds the faults and the harm. `story.rs` follows the notes.
+//! This file chooses the lanes and adds the faults and the harm. `story/` follows the notes.
 
 mod story;
 
 use bytes::Bytes;
 use seedbed_ordered::SortedSet;
-use seedbed_protocols::transactions::{Commit, Keys, Note};
+use seedbed_protocols::transactions::{Commit, Isolation, Keys, Note, Timestamps};
 use seedbed_sim::{NodeId, Span};
 
 use self::story::Story;
 use super::log::Log;
-use super::{State, TransactionLogs, is_group, plain, words};
+use super::{Downtime, State, TransactionLogs, is_group, plain, words};
 use crate::checkers::isolation::IsolationAnomaly;
 use crate::cluster::recorder::StoryScope;
 use crate::view::marks::Sign;
@@ -71,30 +71,62 @@ pub(super) fn view(
         story.blame(incident, Sign::Harm.mark(harm(incident, state)));
     }
     let mut view = story.finish();
-    view.title = super::schedule::design(state.config.settings());
+    view.is_stepwise = true;
+    view.title = title(&shown, state);
     for lane in 0..lanes.count() {
+        let node = lanes.node(lane, state);
         view.lanes.push(lanes.describe(lane, state));
-        view.periods
-            .extend(clock(lane, lanes.node(lane, state), state));
-        for outage in &logs.downtimes {
-            let overlaps = outage.from <= last && outage.to.is_none_or(|to| first <= to);
-            if outage.node == lanes.node(lane, state) && overlaps {
-                let words = if is_group(state) {
-                    "no leader"
-                } else {
-                    "crashed"
-                };
-                view.periods.push(Period {
-                    lane,
-                    from: outage.from,
-                    to: outage.to.filter(|to| *to <= last),
-                    kind: PeriodKind::Down,
-                    words: words.to_owned(),
-                });
+        view.periods.extend(clock(lane, node, state));
+        for down in logs.downtimes.iter().filter(|down| down.node == node) {
+            if down.from <= last && down.to.is_none_or(|to| first <= to) {
+                view.periods.push(crash(lane, down, &view, state));
             }
         }
     }
     Some(view)
+}
+
+/// Names the isolation level, with the settings that matter to these transactions.
+fn title(shown: &[&Log], state: &State<'_>) -> String {
+    let settings = state.config.settings();
+    let mut title = settings.isolation.description().to_owned();
+    if settings.commit == Commit::Independent || shown.iter().any(|log| log.is_distributed()) {
+        title = super::schedule::design(settings);
+    }
+    if settings.isolation == Isolation::Serial {
+        title += " · a partition runs one transaction at a time";
+    } else if settings.timestamp_source() == Timestamps::Clock {
+        let error = words::delay(settings.clock_uncertainty);
+        let wait = if settings.commit_wait {
+            ""
+        } else {
+            " · no commit wait"
+        };
+        title += &format!(" · assumes clocks are within {error}{wait}");
+    }
+    title
+}
+
+/// Returns the period of a crash. It begins after the effects of the node's last handler.
+fn crash(lane: usize, down: &Downtime, view: &ValuesView, state: &State<'_>) -> Period {
+    let changes = view.changes.iter().filter(|change| change.lane == lane);
+    let lines = view.lines.iter().filter(|line| line.from == lane);
+    let effects = changes
+        .map(|change| change.when)
+        .chain(lines.map(|line| line.left));
+    let late = effects.filter(|when| down.to.is_none_or(|to| *when < to));
+    Period {
+        lane,
+        from: late.fold(down.from, When::max),
+        to: down.to,
+        kind: PeriodKind::Down,
+        words: if is_group(state) {
+            "elects a leader"
+        } else {
+            "crashed"
+        }
+        .to_owned(),
+    }
 }
 
 /// Returns all transactions of a short script, or else those of the incident, or else the first.
@@ -124,7 +156,7 @@ fn harm(incident: &IncidentView, state: &State<'_>) -> String {
                 name.to_lowercase()
             }
         }
-        (IncidentKind::BrokenAtomicity, _) => "not atomic".to_owned(),
+        (IncidentKind::BrokenAtomicity, _) => "partly committed".to_owned(),
         _ => incident.title.clone(),
     }
 }
@@ -153,7 +185,10 @@ impl Lanes {
                     Keys::One(key) => read.push(key),
                     Keys::Range(..) => read.extend(rows.iter().map(|row| row.key.clone())),
                 },
-                Note::Decided { .. } if settings.commit == Commit::TwoPhase => {
+                Note::Decided { .. }
+                    if settings.commit == Commit::TwoPhase
+                        && shown.iter().any(|log| log.is_distributed()) =>
+                {
                     coordinator = settings.coordinator;
                 }
                 _ => {}
@@ -165,22 +200,29 @@ impl Lanes {
             written.retain(is_shared);
             read.clear();
         }
-        let mut keys = SortedSet::from_iter(wanted.iter().map(|key| Bytes::from(key.clone())));
+        let mut keys = Vec::from_iter(wanted.iter().map(|key| Bytes::from(key.clone())));
         for key in written
             .into_iter()
             .chain(read)
             .filter(|_| wanted.is_empty())
         {
-            if keys.len() < ROWS_MAX {
-                keys.insert(key);
+            if keys.len() < ROWS_MAX && !keys.contains(&key) {
+                keys.push(key);
             }
         }
+        // Rows are in the order of the lesson or of their keys, and those of a partition are adjacent.
+        keys.sort_by_key(|key| {
+            (
+                settings.partition_of(key),
+                wanted.is_empty().then(|| key.clone()),
+            )
+        });
         let users = shown
             .iter()
             .filter(|log| keys.iter().any(|key| log.uses(key)));
         let clients = SortedSet::from_iter(users.map(|log| log.client));
         Self {
-            keys: Vec::from_iter(keys),
+            keys,
             coordinator,
             clients: Vec::from_iter(clients),
         }
