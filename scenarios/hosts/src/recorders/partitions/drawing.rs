@@ -141,12 +141,16 @@ impl Builder<'_> {
         let mut status = Vec::new();
         for copy in 0..settings.copies {
             let replica = NodeId(id.0 + copy * settings.node_count);
+            let is_follower = cluster.acting(id) != Some(replica);
+            let has_restarted =
+                cluster.incarnation(replica).0 > 0 && !settings.joining.contains(&id);
             let (sign, words) = match cluster.node_state(replica) {
                 NodeState::Down => (Sign::Trouble, "is down"),
                 NodeState::Paused => (Sign::Trouble, "is paused"),
                 NodeState::Absent => (Sign::Routine, "is absent"),
                 _ if settings.copies == 1 => continue,
-                _ if cluster.acting(id) != Some(replica) => (Sign::Routine, "has a copy"),
+                _ if is_follower && has_restarted => (Sign::Trouble, "crashed, and now follows"),
+                _ if is_follower => (Sign::Routine, "has a copy"),
                 _ if copy == 0 => (Sign::Routine, "leads"),
                 _ => (Sign::Protection, "was elected, and leads"),
             };

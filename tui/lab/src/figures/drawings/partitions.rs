@@ -50,7 +50,7 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, view: &PartitionsDrawing) {
             .max()
             .unwrap_or(0)
     };
-    let mut growths = (0..=(canvas.height - 12).max(1)).rev();
+    let mut growths = (0..=(canvas.height - 17).max(4)).rev();
     let growth = growths
         .find(|growth| top + needed(*growth) <= bottom)
         .unwrap_or(0);
@@ -194,13 +194,19 @@ fn draw_block(block: &Block, room: Room, canvas: &mut Canvas<'_>) {
     let pointer = if block.is_asked { "►" } else { " " };
     let name = clip(format!("{pointer}{} ", block.name));
     let used = canvas.text(room.at, &name, Ink::TintOnBand(Tint::Strong, block.hue));
-    if used + width(&block.size) < room.columns {
-        let x = room.columns - width(&block.size) - 1;
-        canvas.text(room.at.offset(x, 0), &block.size, ink);
+    if !block.size.is_empty() && used + width(&block.size) < room.columns {
+        let x = room.columns - width(&block.size) - 2;
+        canvas.text(room.at.offset(x, 0), &format!(" {} ", block.size), ink);
     }
     // Marks follow the rows, so a block that is too short leaves out its first lines.
     let hidden = block.lines.len().saturating_sub(room.lines as usize - 1);
-    for (y, mark) in (1..).zip(&block.lines[hidden..]) {
+    let spacing = if room.lines > 2 * block.lines.len() as i32 + 4 {
+        2
+    } else {
+        1
+    };
+    for (line, mark) in (1..).zip(&block.lines[hidden..]) {
+        let y = line * spacing;
         let ink = match mark.sign {
             Sign::Routine => ink,
             sign => Ink::TintOnBand(sign.into(), None),
