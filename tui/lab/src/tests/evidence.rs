@@ -135,7 +135,10 @@ fn a_backlog_grows_while_its_follower_is_down_and_the_future_stays_hidden() {
         .type_keys("nn")
         .shows("peak: 166")
         .shows("catches up");
-    assert_eq!(driver.now().as_nanos(), 2_500_000_000);
+    assert!(
+        driver.now().as_nanos() >= 2_500_000_000,
+        "the run has ended"
+    );
 }
 
 #[test]

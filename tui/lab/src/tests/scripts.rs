@@ -110,10 +110,10 @@ fn the_diagram_of_a_moment_has_the_operations_that_led_to_it_and_no_idle_service
 
 #[test]
 fn a_chart_does_not_give_the_answer_away() {
-    of_catalog("quorum/slow-replica")
-        .type_keys("nnn")
-        .shows("Latency")
-        .hides("still to come");
+    of_catalog("load/open-and-closed")
+        .type_keys("n")
+        .shows("open: response times · 0 of")
+        .hides("██");
 }
 
 #[test]
