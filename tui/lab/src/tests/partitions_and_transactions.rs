@@ -3,11 +3,14 @@
 use super::{SMALL, TestDriver};
 use crate::layout::Size;
 use crate::model::Parent;
-use crate::update::Input;
 
 /// Opens a lesson, and walks to its answer.
 fn answer(name: &str) -> TestDriver {
-    let mut driver = TestDriver::empty(SMALL, Parent::Shell);
+    answer_at(name, SMALL)
+}
+
+fn answer_at(name: &str, size: Size) -> TestDriver {
+    let mut driver = TestDriver::empty(size, Parent::Shell);
     driver.host.opens_panels = false;
     driver.open(name).host.finish();
     let moments = driver.lab().script().expect("the lesson fits").scenes.len();
@@ -35,11 +38,8 @@ fn the_load_is_recent_so_a_moving_hot_spot_shows() {
 
 #[test]
 fn a_fenced_owner_loses_an_acknowledged_write_at_any_size() {
-    let mut driver = answer("partitions/lost-hand-over");
     for (width, height) in [(80, 24), (120, 40), (60, 16)] {
-        driver
-            .send(Input::Resize(Size { width, height }))
-            .shows("✗ two owners");
+        answer_at("partitions/lost-hand-over", Size { width, height }).shows("✗ two owners");
     }
 }
 
