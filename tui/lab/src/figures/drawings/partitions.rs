@@ -35,6 +35,10 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, view: &PartitionsDrawing) {
         let hidden = view.nodes.len() - count as usize;
         notes = vec![Sign::Routine.mark(format!("nodes that do not fit: {hidden}"))];
     }
+    // A low picture keeps the latest steps of a move.
+    while notes.len() > 1 && flow(&notes, canvas.width)[notes.len() - 1].0.y >= canvas.height / 4 {
+        notes.remove(0);
+    }
     let notes = flow(&notes, canvas.width);
     let note_lines = notes.last().map_or(0, |(at, _)| at.y + 1);
     let load_lines = if view.load_total > 0 { 2 } else { 0 };
