@@ -67,12 +67,12 @@ impl ValuesView {
         else {
             return;
         };
-        // The last common word stays, to show where the difference is.
+
         let spaces = first.match_indices(' ').map(|(at, _)| at + 1);
         let common = Vec::from_iter(
             spaces.filter(|end| long.iter().all(|text| text.starts_with(&first[..*end]))),
         );
-        if let [.., start, _] = common[..] {
+        if let [.., start] = common[..] {
             for text in long {
                 text.replace_range(1..start, "…");
             }

@@ -1,7 +1,5 @@
 //! The pictures of quorums, logs and versions in lessons.
 
-
-
 use super::{SMALL, TestDriver};
 use crate::layout::Size;
 
@@ -38,7 +36,10 @@ fn a_stale_answer_is_no_harm_if_the_quorums_overlap() {
 #[test]
 fn an_erased_entry_is_harm_only_if_it_was_acknowledged() {
     answer("failover/lost-writes", SMALL).shows("✗ 1 acknowledged write erased");
-    answer("raft/log-repair", SMALL).shows("y=2").shows("erased, but never acknowledged").hides("✗");
+    answer("raft/log-repair", SMALL)
+        .shows("y=2")
+        .shows("erased, but never acknowledged")
+        .hides("✗");
 }
 
 #[test]
@@ -51,6 +52,13 @@ fn the_graph_of_versions_says_what_each_writer_had_seen() {
 #[test]
 fn the_pictures_survive_the_smallest_screen() {
     for name in ["raft/figure-8", "quorum/two-sites", "ddia/5-13"] {
-        answer(name, Size { width: 60, height: 16 }).shows("Answer");
+        answer(
+            name,
+            Size {
+                width: 60,
+                height: 16,
+            },
+        )
+        .shows("Answer");
     }
 }

@@ -274,9 +274,12 @@ impl Run<'_> {
         }
         for vacancy in self.core.leadership.vacancies.all() {
             // Its middle comes after the events that begin it, and before those that end it.
-            let length = vacancy.to.unwrap_or(self.core.cluster.now()).since(vacancy.from);
+            let length = vacancy
+                .to
+                .unwrap_or(self.core.cluster.now())
+                .since(vacancy.from);
             events.push((
-vacancy.from + Span::from_nanos(length.as_nanos() / 2),
+                vacancy.from + Span::from_nanos(length.as_nanos() / 2),
                 format!("{} promotes nobody: {}", vacancy.arbiter, vacancy.waits_for),
             ));
         }

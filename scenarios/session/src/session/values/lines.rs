@@ -18,6 +18,8 @@ use crate::view::values::{Datum, Landing, Line, Period, PeriodKind, When};
 /// The number of causes that are searched for the message behind a change.
 const CAUSES_MAX: usize = 12;
 
+/// The delay from which a message is worth drawing even if it brings nothing new.
+const SLOW_MESSAGE: Span = Span::from_millis(50);
 /// The time between a message and its effect beyond which the wait is drawn by itself.
 const LONG_WAIT: Span = Span::from_millis(150);
 
@@ -190,7 +192,11 @@ impl<'a> Builder<'a> {
             arrival.change = Some(after.when);
             return;
         }
-        let Some(delivery) = self.delivery_behind(after) else {
+        // A replica forgets a delete by itself.
+        let Some(delivery) = self
+            .delivery_behind(after)
+            .filter(|_| after.value != before.value)
+        else {
             return;
         };
         let send = self.run.event(delivery.cause);
@@ -210,7 +216,10 @@ impl<'a> Builder<'a> {
             after.when,
         );
         if had_it && from != lane {
-            let carries = self.data_of(&stored).swap_remove(0);
+            let written = writer
+                .map(|writer| self.written(writer))
+                .filter(|datum| datum.hue.is_some());
+            let carries = written.unwrap_or_else(|| self.data_of(&stored).swap_remove(0));
             self.view.lines.push(Line {
                 from,
                 to: lane,
@@ -231,15 +240,22 @@ impl<'a> Builder<'a> {
     fn add_arrival(&mut self, arrival: &Arrival<'_>, is_passed_on: bool) {
         let (update, is_from_client) = (arrival.operation, arrival.from >= self.bands.len());
         let held = self.bands[arrival.to].at(arrival.arrived.event);
+        let is_slow = arrival.arrived.at > arrival.left.at + SLOW_MESSAGE;
         let landing = match arrival.change {
             _ if arrival.is_lost => Landing::Lost,
             Some(_) => Landing::Written,
             None if is_passed_on || is_from_client && update.is_update() && update.is_ok() => {
                 Landing::Written
             }
-            None if update.executes() || shows(held.value.as_ref(), update) && !is_from_client => {
-                return;
+            None if is_from_client => Landing::Refused,
+            // A late copy of a value shows a slow link. A quick one, or a failed update's, shows nothing.
+            None if shows(held.value.as_ref(), update) => {
+                if !is_slow {
+                    return;
+                }
+                Landing::Written
             }
+            None if update.executes() || !update.is_ok() => return,
             None => Landing::Refused,
         };
         let mut carries = self.written(update);
@@ -251,7 +267,9 @@ impl<'a> Builder<'a> {
         let late = arrival
             .change
             .filter(|change| change.at > arrival.arrived.at + LONG_WAIT);
-        if late.is_some() {
+        let is_waiting =
+            |period: &Period| period.lane == arrival.to && period.to > Some(arrival.arrived);
+        if late.is_some() && !is_from_client && !self.view.periods.iter().any(is_waiting) {
             let words = "received, not applied".to_owned();
             self.view.periods.push(Period {
                 lane: arrival.to,

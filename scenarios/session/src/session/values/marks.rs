@@ -35,7 +35,7 @@ fn harm(incident: &IncidentView) -> &'static str {
             "cause is missing"
         }
         IncidentKind::StaleRead => "stale",
-        IncidentKind::LostWrite => "acknowledged, then lost",
+        IncidentKind::LostWrite => "saved, then lost",
         IncidentKind::UndoneDelete => "undone later",
         IncidentKind::ConflictingWrites => "both succeed",
         IncidentKind::Outage => "not served",
@@ -87,7 +87,7 @@ impl Builder<'_> {
             let mut operations = self.scope.operations.iter();
             let request = operations.position(|operation| Some(operation.id) == incident.operation);
             match (incident.kind, request) {
-                (IncidentKind::Divergence, _) => self.add_disagreement(),
+                (IncidentKind::Divergence, _) => self.add_disagreement(when(event)),
                 (IncidentKind::SplitBrain, _) | (_, None) => {
                     let lane = self.lanes_of(event.node).next();
                     let is_about_story = request.is_some() || incident.operation.is_none();
@@ -136,7 +136,7 @@ impl Builder<'_> {
     }
 
     /// Joins the two nearest bands of one key that end with different values.
-    fn add_disagreement(&mut self) {
+    fn add_disagreement(&mut self, parting: When) {
         let last = |lane: usize| self.bands[lane].states.last().expect("a band has a value");
         for second in 1..self.bands.len() {
             let differs = |first: &usize| {
@@ -144,7 +144,10 @@ impl Builder<'_> {
                     && last(*first).value != last(second).value
             };
             if let Some(first) = (0..second).rfind(differs) {
-                let (lanes, when) = ([first, second], last(first).when.max(last(second).when));
+                let (lanes, when) = (
+                    [first, second],
+                    parting.min(last(first).when.max(last(second).when)),
+                );
                 self.view.disagreement = Some(Disagreement { lanes, when });
                 return;
             }

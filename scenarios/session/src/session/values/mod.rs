@@ -152,6 +152,7 @@ impl Builder<'_> {
             let failure = match operation.completion() {
                 // A design may allow a stale read, which is then no harm, but still worth seeing.
                 Some(Completion::Ok(_)) => missed_update(&self.run.history, operation, &[])
+                    .filter(|_| self.run.scenario.descriptor().makes_values.is_none())
                     .map(|_| Sign::Trouble.mark("old value")),
                 completion => Some(marks::failure(completion)),
             };
@@ -185,9 +186,10 @@ impl Builder<'_> {
             }
             Function::Write(_) => "writes".to_owned(),
             Function::Delete => "deletes".to_owned(),
-            Function::CompareAndSet { expected, .. } => {
-                format!("if {}:", self.datum_of(expected.as_ref()).text)
-            }
+            Function::CompareAndSet { expected, .. } => match expected {
+                Some(old) => format!("if {}, writes", self.datum_of(Some(old)).text),
+                None => "if free, writes".to_owned(),
+            },
             Function::Add(amount) => format!("adds {amount}"),
             function => format!("{}s", function.name()),
         };

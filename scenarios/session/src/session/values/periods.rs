@@ -8,6 +8,9 @@ use crate::families::{ServiceKind, words};
 use crate::view::values::{Period, PeriodKind, When};
 use crate::view::{FaultView, Window};
 
+/// The longest time from the event at which a node halts to the end of its handler.
+const HANDLER_MAX: Span = Span::from_millis(50);
+
 impl Builder<'_> {
     pub(super) fn add_periods(&mut self) {
         self.add_roles();
@@ -16,7 +19,25 @@ impl Builder<'_> {
                 self.point(downtime.from),
                 downtime.to.map(|to| self.point(to)),
             );
-            self.add_period(downtime.node, (from, to), PeriodKind::Down, "down");
+            // A node that stops by itself says why.
+            let series = self
+                .core
+                .milestones
+                .series
+                .iter()
+                .filter(|series| series.kind.0 == "halt");
+            let mut halts = series.flat_map(|series| series.first.iter());
+            let halt = halts.rfind(|halt| {
+                halt.node == downtime.node
+                    && halt.at <= downtime.from
+                    && downtime.from <= halt.at + HANDLER_MAX
+            });
+            self.add_period(
+                downtime.node,
+                (from, to),
+                PeriodKind::Down,
+                halt.map_or("down", |halt| &halt.text),
+            );
         }
         // A cut between two sites consists of one fault for each pair of nodes.
         let run = self.run;
@@ -67,7 +88,10 @@ impl Builder<'_> {
                 verb.to_owned()
             };
             let (from, to) = (self.point(reign.from), reign.to.map(|to| self.point(to)));
-            self.add_period(reign.node, (from, to), PeriodKind::Leads, &words);
+            // The name of the first leader usually says what it does.
+            if index > 0 || has_tokens || !reign.name.starts_with("leader") {
+                self.add_period(reign.node, (from, to), PeriodKind::Leads, &words);
+            }
             // A deposed leader matters from the first request that reaches it.
             let Some(deposed_at) = reign.deposed_at else {
                 continue;
@@ -182,15 +206,6 @@ impl Builder<'_> {
         else {
             return;
         };
-        // A node that is paused hears nothing anyway.
-        let is_paused = |period: &Period| {
-            period.kind == PeriodKind::Paused
-                && period.from.at == extent.0.at
-                && self.view.lanes[period.lane].node == Some(worst)
-        };
-        if self.view.periods.iter().any(is_paused) {
-            return;
-        }
         let others = unreachable(worst);
         let words = match others.len() {
             2.. if others.len() + 1 >= replicas.len() => "cut off".to_owned(),
@@ -223,6 +238,15 @@ impl Builder<'_> {
             .first()
             .map_or(When::START, |request| request.begun);
         if to.is_some_and(|to| to <= start) || from.event > self.scope.last {
+            return;
+        }
+        // The faults that come with a pause, such as a stopped clock, are part of it.
+        let is_pause = |period: &Period| {
+            period.kind == PeriodKind::Paused
+                && period.from.at == from.at
+                && self.view.lanes[period.lane].node == Some(node)
+        };
+        if kind == PeriodKind::Fault && self.view.periods.iter().any(is_pause) {
             return;
         }
         let from = if from < start { When::START } else { from };

@@ -11,6 +11,8 @@ use crate::view::IncidentKind;
 
 /// The number of bands up to which further keys are added.
 const BANDS_MAX: usize = 8;
+/// The number of incidents that choose the keys of a script. Under load, only the first does.
+const INCIDENTS_MAX: usize = 4;
 /// The number of operations of a script that a story has at most.
 const SCRIPTED_MAX: usize = 30;
 /// The number of generated operations that a story has at most.
@@ -35,10 +37,19 @@ impl<'a> Scope<'a> {
     /// Returns `None` if the run has no key to show.
     pub(super) fn choose(run: &'a Recording<'_>, story: &StoryScope<'_>) -> Option<Self> {
         // An outage says nothing about values.
-        let mut incidents = story.incidents.iter();
-        let incident = incidents.find(|incident| incident.kind != IncidentKind::Outage);
+        let mut incidents = Vec::from_iter(
+            story
+                .incidents
+                .iter()
+                .filter(|it| it.kind != IncidentKind::Outage),
+        );
+        incidents.truncate(if run.scenario.loads.is_empty() {
+            INCIDENTS_MAX
+        } else {
+            1
+        });
         let mut witness = Vec::new();
-        if let Some(incident) = incident {
+        for incident in &incidents {
             let proof = incident
                 .anomaly
                 .iter()
@@ -97,7 +108,11 @@ impl<'a> Scope<'a> {
         let end_of_story = next.unwrap_or(run.last.event);
         (!keys.is_empty()).then(|| Self {
             first,
-            last: end_of_story.max(incident.map_or(EventId(1), |incident| incident.event)),
+            last: end_of_story.max(
+                incidents
+                    .last()
+                    .map_or(EventId(1), |incident| incident.event),
+            ),
             keys,
             operations,
         })

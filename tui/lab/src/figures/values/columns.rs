@@ -1,6 +1,6 @@
 //! Assigns each event of a story to a column.
 //!
-//! Events are taken in order. An event joins the column of its cause if it follows quickly and its
+//! Events are taken in order. An event joins the column of its cause if it follows soon and its
 //! lane has had no other event since; otherwise it opens a column. The order of events on one lane
 //! is therefore always true, while a quick chain across lanes becomes one vertical line.
 
@@ -14,8 +14,8 @@ const QUICK: Span = Span::from_millis(8);
 /// The same delay in a story whose steps each need a column.
 const STEP: Span = Span::from_micros(500);
 
-/// The longest delay between a write and its effect that needs no column, if nothing else happens.
-const BRIEF: Span = Span::from_millis(30);
+/// The longest delay that needs no column if no request or period begins meanwhile.
+const BRIEF: Span = Span::from_millis(100);
 
 /// The number of columns that no screen has room for. Earlier ones are hidden from the start.
 const COLUMNS_MAX: usize = 40;
@@ -83,7 +83,7 @@ impl Columns {
             view,
             latest: vec![Latest::new(0, When::START); view.lanes.len()],
             reach: vec![0; view.lanes.len()],
-            last_request: 0,
+            last_start: When::START,
             columns: Self {
                 times: vec![When::START],
                 edge: 0,
@@ -184,8 +184,8 @@ struct Assignment<'a> {
     latest: Vec<Latest>,
     /// The last column in which a line from each lane has arrived.
     reach: Vec<usize>,
-    /// The last column in which a request began.
-    last_request: usize,
+    /// The latest start of a request or a period.
+    last_start: When,
     columns: Columns,
 }
 
@@ -195,7 +195,7 @@ impl Assignment<'_> {
         match event {
             Event::RequestBegins(index) => {
                 let column = self.open(when);
-                self.last_request = column;
+                self.last_start = when;
                 self.columns.requests[index].from =
                     self.enter(view.requests[index].lane, column, when);
             }
@@ -211,6 +211,7 @@ impl Assignment<'_> {
                 let period = &view.periods[index];
                 // A crash greys out the band, so it must not hide the value that came just before.
                 let needs_own = period.kind == PeriodKind::Down;
+                self.last_start = when;
                 self.columns.periods[index].from = self.beside(period.lane, when, needs_own);
             }
             Event::PeriodEnds(index) => {
@@ -230,12 +231,9 @@ impl Assignment<'_> {
     fn ending(&mut self, index: usize) -> usize {
         let request = &self.view.requests[index];
         let (lane, when) = (request.lane, request.ended);
-        // A bar reaches its own lines, and passes the start of every request that it overlaps.
-        let column = if self.is_quick(self.latest[lane].when, when) {
-            self.latest[lane]
-                .column
-                .max(self.reach[lane])
-                .max(self.last_request)
+        // A bar reaches its own lines. A slow one also passes whatever happened meanwhile.
+        let column = if self.is_uneventful(self.latest[lane].when, when) {
+            self.latest[lane].column.max(self.reach[lane])
         } else {
             self.recent(when).unwrap_or_else(|| self.open(when))
         };
@@ -247,7 +245,7 @@ impl Assignment<'_> {
         let line = &self.view.lines[index];
         if self.columns.lines[index].from == BEYOND {
             let latest = self.latest[line.from];
-            self.columns.lines[index].from = if self.is_quick(latest.when, line.left) {
+            self.columns.lines[index].from = if self.is_uneventful(latest.when, line.left) {
                 latest.column
             } else {
                 let column = self.open(line.left);
@@ -264,7 +262,7 @@ impl Assignment<'_> {
         let has_crossed = latest.has_change && latest.when.at >= self.columns.times[left].at;
         let is_free =
             latest.column < left && !has_crossed || latest.column == left && latest.is_empty();
-        let column = if is_free && self.is_quick(line.left, line.arrived) {
+        let column = if is_free && self.is_uneventful(line.left, line.arrived) {
             left
         } else {
             self.open(line.arrived)
@@ -280,10 +278,7 @@ impl Assignment<'_> {
         // A change follows the write that caused it, but never shares a column with a read.
         let can_join =
             !latest.has_change && matches!(latest.landing, None | Some(Landing::Written));
-        let is_next = !self.view.is_stepwise
-            && latest.landing.is_some()
-            && latest.column + 1 == self.columns.times.len()
-            && when.at <= latest.when.at + BRIEF;
+        let is_next = latest.landing.is_some() && self.is_uneventful(latest.when, when);
         let column = match self.recent(when) {
             _ if when == When::START => 0,
             _ if can_join && (self.is_quick(latest.when, when) || is_next) => latest.column,
@@ -307,6 +302,12 @@ impl Assignment<'_> {
             _ => self.open(when),
         };
         self.enter(lane, column, when)
+    }
+
+    /// Returns whether a delay can be left out, because the story does not depend on it.
+    fn is_uneventful(&self, earlier: When, later: When) -> bool {
+        let is_brief = earlier != When::START && later.at <= earlier.at + BRIEF;
+        self.is_quick(earlier, later) || !self.view.is_stepwise && is_brief && self.last_start <= earlier
     }
 
     /// Returns the last column, if any of its events was a moment ago.

@@ -1,9 +1,11 @@
 //! The texts of a story, each with the row and the column that it belongs to.
 
-use seedbed_scenarios::view::marks::Mark;
+use seedbed_scenarios::view::marks::{Mark, Sign};
 use seedbed_scenarios::view::values::{
     Datum, Landing, Line, Period, PeriodKind, Request, ValuesView,
 };
+
+use seedbed_sim::Span;
 
 use super::columns::{Columns, is_quick};
 use super::rows::Rows;
@@ -17,11 +19,14 @@ pub(super) const DISAGREEMENT: &str = "✗ never agree";
 /// The distance from the end of a request's column to the sign of its outcome.
 pub(super) const BAR_LENGTH: i32 = 2;
 
+/// The duration from which a request says how long it took.
+const SLOW_REQUEST: Span = Span::from_millis(40);
+
 /// How much room the texts get.
 #[derive(Clone, Copy)]
 pub(super) struct Detail {
-    value_width: usize,
-    label_width: usize,
+    value_width: i32,
+    label_width: i32,
     /// Whether a slow line says what it carries, and that its time is a delay.
     is_wordy: bool,
     /// Whether a value gets room on every band. Otherwise its colour may have to stand for it.
@@ -75,13 +80,17 @@ pub(super) struct Label {
     pub(super) row: i32,
     pub(super) anchor: Anchor,
     pub(super) text: String,
-    /// The number of cells that it needs.
+    /// The number of cells that it is given, which may be fewer than its text needs.
     pub(super) width: i32,
     /// The distance of its start from its column, once it is placed.
     pub(super) offset: i32,
 }
 
 impl Label {
+    fn shrink_to(&mut self, most: i32) {
+        self.width = self.width.min(most);
+    }
+
     /// Returns the number of empty cells after the label. Two phrases must not read as one.
     pub(super) fn gap(&self) -> i32 {
         match self.owner {
@@ -154,9 +163,13 @@ impl Labels<'_> {
             let is_new = !others()
                 .any(|(other, _)| other.values == change.values && other.when < change.when);
             let has_room = columns.shows(column) && (is_new || self.detail.repeats_values);
-            let text = shorten(&joined(&change.values), self.detail.value_width);
+            let (text, most) = (joined(&change.values), self.detail.value_width);
             let label = self.add(Owner::Change(index), column, rows.main, Anchor::At(0), text);
-            label.width = if has_room { label.width + 2 } else { 1 };
+            label.width = if has_room {
+                label.width.min(most) + 3
+            } else {
+                1
+            };
         }
     }
 
@@ -170,14 +183,15 @@ impl Labels<'_> {
                 continue;
             }
             let words = format!("{} {}", request.verb, request.object.text);
-            let words = shorten(words.trim(), self.detail.label_width);
+            let (words, most) = (words.trim().to_owned(), self.detail.label_width);
             self.add(
                 Owner::Request(index),
                 extent.from,
                 rows.notes,
                 Anchor::Sliding,
                 words,
-            );
+            )
+            .shrink_to(most);
             self.add(
                 Owner::Glyph,
                 extent.from,
@@ -187,7 +201,12 @@ impl Labels<'_> {
             )
             .width = 1;
             if self.columns.shows(extent.to) {
-                let marks = request.failure.iter().chain(verdict(request));
+                let success = success(request);
+                let marks = request
+                    .failure
+                    .iter()
+                    .chain(verdict(request))
+                    .chain([&success]);
                 let widest = marks.map(|mark| width(&mark.to_string())).max();
                 let anchor = Anchor::At(BAR_LENGTH);
                 self.add(
@@ -197,7 +216,7 @@ impl Labels<'_> {
                     anchor,
                     String::new(),
                 )
-                .width = widest.unwrap_or(1).max(1);
+                .width = widest.unwrap_or(1);
             }
         }
     }
@@ -225,6 +244,7 @@ impl Labels<'_> {
                 .width = 1;
             }
             let words = line_words(self.view, line, route.is_elbow, self.detail);
+            let has_room = self.detail.lines_avoid_text;
             match route.track.filter(|_| !words.is_empty()) {
                 Some(track) if route.is_elbow => {
                     self.add(
@@ -233,7 +253,8 @@ impl Labels<'_> {
                         track,
                         Anchor::At(3),
                         format!(" {words} "),
-                    );
+                    )
+                    .shrink_to(if has_room { i32::MAX } else { 0 });
                 }
                 Some(track) => {
                     self.add(Owner::Line(index), extent.to, track, Anchor::Sliding, words);
@@ -250,28 +271,30 @@ impl Labels<'_> {
                 && self.columns.overlaps(extent)
                 && !period.words.is_empty()
             {
-                let words = text::fit(&period_words(period).0, self.detail.label_width);
+                let (words, most) = (period_words(period).0, self.detail.label_width);
                 self.add(
                     Owner::Period(index),
                     extent.from,
                     rows.notes,
                     Anchor::At(0),
                     words,
-                );
+                )
+                .shrink_to(most);
             }
         }
         for (index, remark) in self.view.remarks.iter().enumerate() {
             let column = self.columns.remarks[index];
             if let Some(rows) = self.rows.lanes[remark.lane].filter(|_| self.columns.shows(column))
             {
-                let words = text::fit(&remark.mark.to_string(), Detail::ALL[0].label_width);
+                let (words, most) = (remark.mark.to_string(), Detail::ALL[0].label_width);
                 self.add(
                     Owner::Remark(index),
                     column,
-                    rows.notes,
+                    rows.remarks,
                     Anchor::Sliding,
                     words,
-                );
+                )
+                .shrink_to(most);
             }
         }
         if let (Some(column), Some(row)) = (self.columns.disagreement, self.rows.disagreement) {
@@ -304,6 +327,16 @@ fn joined(values: &[Datum]) -> String {
     Vec::from_iter(values.iter().map(|value| &*value.text)).join(SIBLING_GAP)
 }
 
+/// Returns the ending of a request that succeeds, which says how long it took if that was long.
+pub(super) fn success(request: &Request) -> Mark {
+    let took = request.ended.at.since(request.begun.at);
+    Sign::Protection.mark(if took >= SLOW_REQUEST {
+        text::short(took)
+    } else {
+        String::new()
+    })
+}
+
 fn verdict(request: &Request) -> Option<&Mark> {
     request.verdict.as_ref().map(|(_, mark)| mark)
 }
@@ -311,7 +344,13 @@ fn verdict(request: &Request) -> Option<&Mark> {
 /// Returns whether a line between bands says something that its landing does not show.
 pub(super) fn needs_label(view: &ValuesView, line: &Line) -> bool {
     let is_shown = line.landing == Landing::Written && is_held(view, line.to, &line.carries);
-    view.lanes[line.from].is_band && !line.carries.text.is_empty() && !is_shown
+    // One label is enough for the copies of a message that are all lost.
+    let is_copy = |other: &&Line| {
+        (other.from, other.left.at, other.landing) == (line.from, line.left.at, Landing::Lost)
+    };
+    let is_repeated =
+        line.landing == Landing::Lost && view.lines.iter().find(is_copy) != Some(line);
+    view.lanes[line.from].is_band && !line.carries.text.is_empty() && !is_shown && !is_repeated
 }
 
 fn is_held(view: &ValuesView, lane: usize, datum: &Datum) -> bool {
@@ -320,7 +359,7 @@ fn is_held(view: &ValuesView, lane: usize, datum: &Datum) -> bool {
 }
 
 fn line_words(view: &ValuesView, line: &Line, is_elbow: bool, detail: Detail) -> String {
-    let carried = shorten(&line.carries.text, detail.value_width);
+    let carried = shorten(&line.carries.text, detail.value_width as usize);
     let is_slow = is_elbow && !is_quick(line.left, line.arrived);
     let delay = text::short(line.arrived.at.since(line.left.at));
     match (line.landing, needs_label(view, line)) {

@@ -1,17 +1,19 @@
 //! The values picture, in which each replica is a band of the value that it holds.
 //!
 //! The whole story is laid out at once, and then revealed up to the present, so nothing moves while
-//! the run plays. The layout has four steps, none of which knows a protocol:
+//! the run plays. The layout has five steps, none of which knows a protocol:
 //!
 //! 1. [`columns`] puts the events in order. Time is ordinal, and a quick chain of events, such as a
 //!    write that passes through three replicas, shares one column.
 //! 2. [`rows`] puts each actor above or below the bands, and divides the height.
 //! 3. [`labels`] lists the texts, at one of several levels of detail.
 //! 4. [`spacing`] moves each column to the right until no text touches another, or a line.
+//! 5. [`growth`] gives shortened texts whatever room is left.
 //!
 //! The first level of detail that fits is used. If none does, the earliest columns are left out.
 
 mod columns;
+mod growth;
 mod labels;
 mod paint;
 mod rows;
@@ -121,6 +123,7 @@ fn lay_out(view: &ValuesView, end: When, room: i32, height: i32) -> Layout<'_> {
         if tightest.width <= room || !columns.hide_first() {
             let mut spacing = fuller.unwrap_or(tightest);
             spacing.stretch(room);
+            growth::grow(&mut spacing, &columns);
             return Layout {
                 view,
                 columns,

@@ -6,7 +6,7 @@ use seedbed_scenarios::view::values::{Change, Landing, Line, PeriodKind, Request
 use seedbed_sim::Instant;
 
 use super::Layout;
-use super::labels::{BAR_LENGTH, Label, Owner, SIBLING_GAP, period_words, shorten};
+use super::labels::{BAR_LENGTH, Label, Owner, SIBLING_GAP, period_words, shorten, success};
 use super::rows::LaneRows;
 use crate::figures::Hit;
 use crate::figures::canvas::{Canvas, point, width};
@@ -26,7 +26,7 @@ struct Painter<'a, 'c> {
 /// A stretch of a band with one value.
 struct Segment<'a> {
     change: &'a Change,
-    /// The value, as shortened for the picture.
+    /// The value, or its siblings.
     text: &'a str,
     from: i32,
     to: i32,
@@ -187,7 +187,7 @@ impl<'a> Painter<'a, '_> {
             rows,
             ..
         } = self.layout;
-        for (request, extent) in view.requests.iter().zip(&columns.requests) {
+        for (index, (request, extent)) in view.requests.iter().zip(&columns.requests).enumerate() {
             let Some(rows) = rows.lanes[request.lane] else {
                 continue;
             };
@@ -198,10 +198,13 @@ impl<'a> Painter<'a, '_> {
                 point(self.x(extent.from), rows.main),
                 self.request_ink(request),
             );
+            let mut labels = self.layout.spacing.labels.iter();
+            let ending = labels.find(|label| label.owner == Owner::Ending(index));
+            let end = self.x(extent.to) + ending.map_or(0, |label| label.offset);
             let end = if self.has_come(request.ended) {
-                self.x(extent.to) + BAR_LENGTH
+                end
             } else {
-                self.front.min(self.x(extent.to) + BAR_LENGTH)
+                end.min(self.front)
             };
             for x in start.x..end {
                 self.canvas.rule(point(x, rows.main), "━", ink);
@@ -469,7 +472,7 @@ impl<'a> Painter<'a, '_> {
         let stretches = cells
             .split(|x| !is_free(x))
             .filter(|stretch| stretch.len() > 3);
-        let needed = width(segment.text) as usize + 1;
+        let needed = width(segment.text) as usize + 2;
         let Some(stretch) = stretches
             .rev()
             .max_by_key(|stretch| stretch.len().min(needed))
@@ -477,11 +480,11 @@ impl<'a> Painter<'a, '_> {
             return;
         };
         // A fragment of a value would mislead, and its colour says as much.
-        if stretch.len() < needed.min(8) {
+        if stretch.len() < needed.min(10) {
             return;
         }
-        let words = shorten(segment.text, stretch.len() - 1);
-        let padded = format!(" {words}{}", if stretch.len() > needed { " " } else { "" });
+        let words = shorten(segment.text, stretch.len() - 2);
+        let padded = format!(" {words} ");
         let (mut at, mut rest) = (point(stretch[0], y), &*padded);
         // Each sibling is written on its own colour.
         for (index, value) in segment.change.values.iter().enumerate() {
@@ -537,7 +540,8 @@ impl<'a> Painter<'a, '_> {
                 (request.begun, self.request_ink(request))
             }
             Owner::Ending(index) => {
-                let (request, tick) = (&view.requests[index], Sign::Protection.mark(""));
+                let request = &view.requests[index];
+                let tick = success(request);
                 let mark = self.ending(request).unwrap_or(&tick);
                 words = mark.to_string();
                 // A plain success is routine, so its tick is not green.

@@ -16,8 +16,9 @@ use seedbed_scenarios::view::values::{Landing, ValuesView};
 use super::columns::{Columns, Extent};
 use super::labels::needs_label;
 
-/// The largest number of tracks between two lanes, and of empty rows.
-const TRACKS_MAX: i32 = 3;
+/// The numbers of rows for notes and for tracks above a lane, in the order in which they are tried.
+const ROWS_MAX: [[i32; 2]; 6] = [[2, 3], [2, 2], [2, 1], [1, 2], [1, 1], [1, 0]];
+/// The largest number of rows between two lanes that padding fills up.
 const PADDING_MAX: i32 = 6;
 
 /// The rows of a lane.
@@ -26,6 +27,8 @@ pub(super) struct LaneRows {
     pub(super) main: i32,
     /// The row of a band's notes, or of an actor's labels.
     pub(super) notes: i32,
+    /// The row of its remarks, which is above that of the notes if there is room.
+    pub(super) remarks: i32,
     /// The number of rows by which a band extends above its main row, and below it.
     pub(super) reach: i32,
 }
@@ -57,7 +60,7 @@ pub(super) struct Rows {
 struct Gap {
     /// The last column that each track is used in.
     tracks: Vec<usize>,
-    has_notes: bool,
+    note_rows: i32,
     /// Whether the lane above belongs to the same node, so that no padding separates them.
     is_within_node: bool,
 }
@@ -83,12 +86,17 @@ impl Rows {
         let mut order = order(view, columns);
         let mut omitted = Vec::new();
         loop {
-            let plan = Plan::new(view, columns, order.clone());
             let room = height - 1 - i32::from(!omitted.is_empty());
-            // Lines share their tracks, and then the rows of the notes, before a lane must go.
-            let tracks_max = (0..=TRACKS_MAX).rfind(|most| plan.height(view, *most) <= room);
-            if tracks_max.is_some() || order.len() <= 1 {
-                let mut rows = plan.place(view, columns, tracks_max.unwrap_or(0), room);
+            // Notes and lines share their rows before a lane must go.
+            let is_last_chance = order.len() <= 1;
+            for (index, [notes_max, tracks_max]) in ROWS_MAX.into_iter().enumerate() {
+                let plan = Plan::new(view, columns, order.clone(), notes_max);
+                if plan.height(view, tracks_max) > room
+                    && !(is_last_chance && index + 1 == ROWS_MAX.len())
+                {
+                    continue;
+                }
+                let mut rows = plan.place(view, columns, tracks_max, room);
                 omitted.order();
                 rows.omitted = omitted;
                 return rows;
@@ -157,7 +165,7 @@ fn importance(view: &ValuesView, columns: &Columns, lane: usize) -> usize {
 }
 
 impl Plan {
-    fn new(view: &ValuesView, columns: &Columns, order: Vec<usize>) -> Self {
+    fn new(view: &ValuesView, columns: &Columns, order: Vec<usize>, notes_max: i32) -> Self {
         let mut gaps = vec![Gap::default(); order.len()];
         for (place, &index) in order.iter().enumerate() {
             let lane = &view.lanes[index];
@@ -170,9 +178,13 @@ impl Plan {
             let has_notes = lane.key.is_some() && !is_within_node
                 || periods.any(|(period, extent)| {
                     period.lane == index && !period.words.is_empty() && columns.overlaps(*extent)
-                })
-                || remarks.any(|(remark, column)| remark.lane == index && columns.shows(*column));
-            gaps[place].has_notes = has_notes && lane.is_band;
+                });
+            let has_remarks =
+                remarks.any(|(remark, column)| remark.lane == index && columns.shows(*column));
+            if lane.is_band {
+                gaps[place].note_rows =
+                    notes_max.min(i32::from(has_notes) + i32::from(has_remarks));
+            }
             gaps[place].is_within_node = is_within_node;
         }
         let mut plan = Self {
@@ -220,7 +232,7 @@ impl Plan {
         let lanes = self.order.iter().zip(&self.gaps);
         let rows = lanes.map(|(lane, gap)| {
             let own = if view.lanes[*lane].is_band { 1 } else { 2 };
-            own + gap.track_rows(tracks_max) + i32::from(gap.has_notes)
+            own + gap.track_rows(tracks_max) + gap.note_rows
         });
         rows.sum()
     }
@@ -231,7 +243,7 @@ impl Plan {
         while *spare > 0 {
             let size = |place: &usize| {
                 let gap = &self.gaps[*place];
-                padding[*place] + gap.track_rows(tracks_max) + i32::from(gap.has_notes)
+                padding[*place] + gap.track_rows(tracks_max) + gap.note_rows
             };
             let can_grow =
                 |place: &usize| !self.gaps[*place].is_within_node && size(place) < PADDING_MAX;
@@ -267,13 +279,19 @@ impl Plan {
             if gap.track_rows(tracks_max) == 0 {
                 first_tracks[place] = y + padding[place];
             }
-            y += padding[place] + gap.track_rows(tracks_max) + i32::from(gap.has_notes);
+            y += padding[place] + gap.track_rows(tracks_max) + gap.note_rows;
             let (main, notes, reach) = match (view.lanes[lane].is_band, is_below_bands) {
                 (true, _) => (y + reach, y - 1, reach),
                 (false, false) => (y + 1, y, 0),
                 (false, true) => (y, y + 1, 0),
             };
-            lanes[lane] = Some(LaneRows { main, notes, reach });
+            let remarks = notes - (gap.note_rows - 1).max(0);
+            lanes[lane] = Some(LaneRows {
+                main,
+                notes,
+                remarks,
+                reach,
+            });
             is_below_bands |= view.lanes[lane].is_band;
             y = (main + reach).max(notes) + 1;
         }
@@ -305,7 +323,7 @@ impl Gap {
     /// Returns the number of rows for tracks. With a limit of 0, they use the row of the notes if
     /// there is one.
     fn track_rows(&self, tracks_max: i32) -> i32 {
-        let most = tracks_max.max(i32::from(!self.has_notes));
+        let most = tracks_max.max(i32::from(self.note_rows == 0));
         (self.tracks.len() as i32).min(most)
     }
 }

@@ -103,7 +103,7 @@ impl Spacing {
         for crossing in crossings.iter().filter(|_| self.lines_avoid_text) {
             x = x.max(free[crossing.row as usize] - crossing.offset);
         }
-        for label in &*labels {
+        for label in labels.iter().filter(|label| label.width > 0) {
             // If room is short, the words of a period may start later than the period.
             if self.lines_avoid_text || !matches!(label.owner, Owner::Period(_)) {
                 x = x.max(free[label.row as usize]);
@@ -120,6 +120,9 @@ impl Spacing {
                 (Anchor::At(offset), Some(line)) => offset.max(line + 2),
                 (Anchor::Sliding, Some(line)) => line + 2,
             };
+            if label.width == 0 {
+                continue;
+            }
             label.offset = label.offset.max(*free - x);
             let end = x + label.offset + label.width;
             *free = end + label.gap();
@@ -129,6 +132,15 @@ impl Spacing {
             let free = &mut free[crossing.row as usize];
             *free = (*free).max(x + crossing.offset + 2);
         }
+    }
+
+    /// Returns the positions at which lines cross a row.
+    pub(super) fn lines_in(&self, row: i32) -> impl Iterator<Item = i32> + '_ {
+        let in_row = self
+            .crossings
+            .iter()
+            .filter(move |crossing| crossing.row == row);
+        in_row.map(|crossing| self.x[crossing.column] + crossing.offset)
     }
 
     /// Widens the story to `room` cells. The narrowest gaps grow first.
@@ -155,7 +167,11 @@ impl Spacing {
             let crossings = in_column(&self.crossings, column, |crossing| crossing.column);
             let (crossings, x) = (&self.crossings[crossings], self.x[column]);
             let labels = in_column(&self.labels, column, |label| label.column);
-            for label in self.labels[labels].iter_mut().rev() {
+            for label in self.labels[labels]
+                .iter_mut()
+                .rev()
+                .filter(|label| label.width > 0)
+            {
                 let limit = &mut limit[label.row as usize];
                 let rightmost = (*limit - label.gap()).min(room) - label.width - x;
                 let wanted = match (label.anchor, crossed(crossings, label.row)) {
