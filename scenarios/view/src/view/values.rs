@@ -82,7 +82,10 @@ impl ValuesView {
     /// Returns the end of a story whose last moment is `last`. What is under way then may finish,
     /// until the next request begins.
     pub fn end_of_story(&self, last: When) -> When {
-        let starts = self.requests.iter().map(|request| request.begun);
+        // A request that a message starts continues the work of another.
+        let mut starts = Vec::from_iter(self.requests.iter().map(|request| request.begun));
+        starts.retain(|begun| self.lines.iter().all(|line| line.arrived != *begun));
+        let starts = starts.into_iter();
         let next = starts.filter(|begun| begun.event > last.event).min();
         let lines = self.lines.iter().map(|line| (line.left, line.arrived));
         let requests = self.requests.iter().map(|it| (it.begun, it.ended));

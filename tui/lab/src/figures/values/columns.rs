@@ -194,7 +194,14 @@ impl Assignment<'_> {
         let view = self.view;
         match event {
             Event::RequestBegins(index) => {
-                let column = self.open(when);
+                // A request that a message starts stands where that message arrives.
+                let lane = view.requests[index].lane;
+                let mut lines = view.lines.iter();
+                let cause = lines.position(|line| line.to == lane && line.arrived == when);
+                let column = match cause {
+                    Some(line) => self.arrive(line),
+                    None => self.open(when),
+                };
                 self.last_start = when;
                 self.columns.requests[index].from =
                     self.enter(view.requests[index].lane, column, when);
@@ -203,7 +210,9 @@ impl Assignment<'_> {
             Event::LineLeaves(index) => {
                 self.departure(index);
             }
-            Event::LineArrives(index) => self.columns.lines[index].to = self.arrival(index),
+            Event::LineArrives(index) => {
+                self.arrive(index);
+            }
             Event::Change(index) => {
                 self.columns.changes[index] = self.change(view.changes[index].lane, when);
             }
@@ -255,13 +264,22 @@ impl Assignment<'_> {
         self.columns.lines[index].from
     }
 
+    /// Returns the column in which a line arrives.
+    fn arrive(&mut self, index: usize) -> usize {
+        if self.columns.lines[index].to == BEYOND {
+            self.columns.lines[index].to = self.arrival(index);
+        }
+        self.columns.lines[index].to
+    }
+
     fn arrival(&mut self, index: usize) -> usize {
         let (line, left) = (&self.view.lines[index], self.departure(index));
         let latest = self.latest[line.to];
         // Writes that cross each other must not look as if one came before the other.
         let has_crossed = latest.has_change && latest.when.at >= self.columns.times[left].at;
-        let is_free =
-            latest.column < left && !has_crossed || latest.column == left && latest.is_empty();
+        // A response must not hide the line of its request.
+        let can_share = latest.is_empty() && self.view.lanes[line.to].is_band;
+        let is_free = latest.column < left && !has_crossed || latest.column == left && can_share;
         let column = if is_free && self.is_uneventful(line.left, line.arrived) {
             left
         } else {
@@ -269,7 +287,9 @@ impl Assignment<'_> {
         };
         self.enter(line.to, column, line.arrived);
         self.latest[line.to].landing = Some(line.landing);
-        self.reach[line.from] = self.reach[line.from].max(column);
+        if self.view.lanes[line.to].is_band {
+            self.reach[line.from] = self.reach[line.from].max(column);
+        }
         column
     }
 

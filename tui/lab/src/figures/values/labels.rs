@@ -271,6 +271,11 @@ impl Labels<'_> {
                 && self.columns.overlaps(extent)
                 && !period.words.is_empty()
             {
+                // A crash greys out the band, so it must wait for the end of the value's words.
+                if period.kind == PeriodKind::Down && self.view.lanes[period.lane].is_band {
+                    let (glyph, words) = (Owner::Glyph, String::new());
+                    self.add(glyph, extent.from, rows.main, Anchor::At(0), words);
+                }
                 let (words, most) = (period_words(period).0, self.detail.label_width);
                 self.add(
                     Owner::Period(index),
@@ -341,7 +346,7 @@ fn verdict(request: &Request) -> Option<&Mark> {
     request.verdict.as_ref().map(|(_, mark)| mark)
 }
 
-/// Returns whether a line between bands says something that its landing does not show.
+/// Returns whether a line says something that neither its start nor its landing shows.
 pub(super) fn needs_label(view: &ValuesView, line: &Line) -> bool {
     let is_shown = line.landing == Landing::Written && is_held(view, line.to, &line.carries);
     // One label is enough for the copies of a message that are all lost.
@@ -350,7 +355,11 @@ pub(super) fn needs_label(view: &ValuesView, line: &Line) -> bool {
     };
     let is_repeated =
         line.landing == Landing::Lost && view.lines.iter().find(is_copy) != Some(line);
-    view.lanes[line.from].is_band && !line.carries.text.is_empty() && !is_shown && !is_repeated
+    // An actor's request names the value that it writes or reads, but not what else it sends.
+    let is_named = !view.lanes[line.from].is_band
+        && view.lanes[line.to].is_band
+        && (line.carries.hue.is_some() || line.landing != Landing::Refused);
+    !is_named && !line.carries.text.is_empty() && !is_shown && !is_repeated
 }
 
 fn is_held(view: &ValuesView, lane: usize, datum: &Datum) -> bool {
@@ -363,6 +372,7 @@ fn line_words(view: &ValuesView, line: &Line, is_elbow: bool, detail: Detail) ->
     let is_slow = is_elbow && !is_quick(line.left, line.arrived);
     let delay = text::short(line.arrived.at.since(line.left.at));
     match (line.landing, needs_label(view, line)) {
+        (Landing::Lost, true) if !view.lanes[line.to].is_band => format!("{carried} never arrives"),
         (Landing::Lost, true) => "never arrives".to_owned(),
         (Landing::Lost, false) => String::new(),
         (Landing::Read, false) if is_slow => format!("after {delay}"),

@@ -44,8 +44,8 @@ pub(super) fn paint(canvas: &mut Canvas<'_>, layout: &Layout<'_>, left: i32, now
     painter.front = painter.find_front();
     painter.names();
     painter.axis();
-    painter.period_lines();
     painter.request_bars();
+    painter.period_lines();
     painter.lines();
     for lane in 0..layout.view.lanes.len() {
         painter.band(lane);

@@ -11,7 +11,7 @@
 
 use seedbed_ordered::SortSlice;
 use seedbed_scenarios::view::marks::Sign;
-use seedbed_scenarios::view::values::{Landing, ValuesView};
+use seedbed_scenarios::view::values::{Landing, PeriodKind, ValuesView};
 
 use super::columns::{Columns, Extent};
 use super::labels::needs_label;
@@ -115,12 +115,36 @@ fn order(view: &ValuesView, columns: &Columns) -> Vec<usize> {
     let all = 0..view.lanes.len();
     let bands = Vec::from_iter(all.clone().filter(|lane| view.lanes[*lane].is_band));
     let (mut above, mut below) = (Vec::new(), Vec::new());
+    let mut middle = bands.clone();
     for actor in all.filter(|lane| !view.lanes[*lane].is_band) {
         let mut requests = view.requests.iter().zip(&columns.requests);
         let mut lines = view.lines.iter().zip(&columns.lines);
+        let mut periods = view.periods.iter();
         if !requests.any(|(request, extent)| request.lane == actor && columns.overlaps(*extent))
             && !lines.any(|(line, extent)| line.to == actor && columns.shows(extent.to))
+            && !periods.any(|period| period.lane == actor && period.kind == PeriodKind::Down)
         {
+            continue;
+        }
+        // In a pipeline, a consumer stands under its queue, and actors that call each other above.
+        let peers = view
+            .lines
+            .iter()
+            .filter(|line| [line.from, line.to].contains(&actor));
+        let feeder = peers
+            .clone()
+            .find(|line| view.lanes[line.from].is_band && line.landing == Landing::Written);
+        if let Some(line) = feeder {
+            let later = middle
+                .iter()
+                .position(|lane| bands.contains(lane) && *lane > actor.max(line.from));
+            middle.insert(later.unwrap_or(middle.len()), actor);
+            continue;
+        } else if peers
+            .clone()
+            .any(|line| !view.lanes[line.from].is_band && !view.lanes[line.to].is_band)
+        {
+            above.push(actor);
             continue;
         }
         // The lean is -1 if the actor uses only the first band, and 1 if only the last.
@@ -136,7 +160,7 @@ fn order(view: &ValuesView, columns: &Columns) -> Vec<usize> {
         };
         if goes_above { &mut above } else { &mut below }.push(actor);
     }
-    [above, bands, below].concat()
+    [above, middle, below].concat()
 }
 
 /// Rates a lane by what the picture would lose without it.

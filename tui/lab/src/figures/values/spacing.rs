@@ -114,6 +114,7 @@ impl Spacing {
             let free = &mut free[label.row as usize];
             let crossed = crossed(crossings, label.row);
             label.offset = match (label.anchor, crossed) {
+                _ if label.owner == Owner::Glyph => 0,
                 (Anchor::At(offset), None) => offset,
                 (Anchor::Sliding, None) => 1 - label.width,
                 (Anchor::Sliding, Some(_)) if x - label.width > *free => -label.width - 1,
