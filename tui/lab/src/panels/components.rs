@@ -42,7 +42,9 @@ pub(super) fn rank(lab: &Lab, title: &String) -> u8 {
 /// Returns the part of an area that the boxes leave free.
 pub(super) fn rest(lab: &Lab, area: Rect) -> Rect {
     let fits = area.height >= LINES + PICTURE_LINES_MIN && area.width >= WIDTH_MIN;
-    let lines = if fits && !all(lab).is_empty() {
+    // A lesson gives all its room to the picture, unless the boxes are all there is.
+    let is_wanted = !lab.lesson.is_shown || super::sections::title(lab).is_none();
+    let lines = if fits && is_wanted && !all(lab).is_empty() {
         LINES
     } else {
         0
