@@ -123,6 +123,7 @@ pub enum Observed<P: Process> {
         send: EventId,
         reason: DropReason,
     },
+    /// An untraced note is not an event, so it has [`EventId::OUTSIDE`].
     Noted {
         event: EventId,
         node: NodeId,

@@ -538,6 +538,10 @@ impl<P: Hosted> Observer<P> for LogObserver<'_, P> {
 
     fn on_untraced_note(&mut self, at: Instant, node: NodeId, note: P::Note) {
         self.add_to_journal(at, node, &note);
+        if let Some(recorded) = &mut self.recorded {
+            let event = EventId::OUTSIDE;
+            recorded.push(Observed::Noted { event, node, note });
+        }
     }
 
     fn on_note(&mut self, event: EventId, at: Instant, node: NodeId, note: &P::Note) {

@@ -130,6 +130,32 @@ impl Reading<'_> {
         TableView::new(columns, rows)
     }
 
+    /// Describes the damage in a few words, which name the field.
+    pub(super) fn harm(&self, damage: &Damage) -> String {
+        let (written, reader) = (self.decode(self.record.version), damage.reader);
+        let fields = written.fields();
+        let known = self
+            .schema
+            .map(|schema| schema.definition(reader).field_names());
+        let is_unknown = |name: &str| known.as_ref().is_some_and(|known| !known.contains(&name));
+        let unknown = fields.iter().find(|(name, _)| is_unknown(name));
+        let read = self.decode(reader).fields();
+        let misnamed = unknown.and_then(|(_, bytes)| read.iter().find(|field| field.1 == *bytes));
+        match (damage.kind, unknown, misnamed, self.missing_field(&fields)) {
+            (DamageKind::LostField, ..) => format!("drops unknown {}", damage.detail),
+            (DamageKind::Misread, Some((name, _)), Some((other, _)), _) => {
+                format!("reads {name} as {other}")
+            }
+            (DamageKind::Misread, ..) => format!("misreads {}", damage.detail),
+            (.., Some(missing)) => format!("requires {missing}"),
+            (_, Some((name, _)), ..) => format!("rejects unknown {name}"),
+            _ => match record_fields(written.value.as_ref()) {
+                [(_, value)] => format!("cannot decode {value}"),
+                _ => "cannot decode it".to_owned(),
+            },
+        }
+    }
+
     /// Returns the reader's field whose absence from the `written` ones made decoding fail.
     fn missing_field(&self, written: &[(String, Range<usize>)]) -> Option<&str> {
         let damage = self

@@ -277,7 +277,7 @@ fn operation<'a>(sent: &Sent, state: &State<'a>) -> Option<&'a history::Operatio
     operation_of(state.history, sent.message.request()?)
 }
 
-fn version_of(node: NodeId, state: &State<'_>) -> Option<Version> {
+pub(super) fn version_of(node: NodeId, state: &State<'_>) -> Option<Version> {
     match state.scenario.client(node) {
         Some(client) => Some(client_version(settings(state), &client.name)),
         None => state.process(node)?.gauges().phase.and_then(Phase::version),

@@ -5,6 +5,7 @@
 //! - `versions.rs` and `queues.rs` show those gauges.
 //! - `logs.rs` shows the brokers' logs and the consumers' offsets.
 //! - `messages.rs` keeps the messages of a run with a full trace, and labels its pictures.
+//! - `values/` follows a few requests through the system, for the values picture.
 //! - `fields.rs` shows one record's fields beside its bytes.
 //! - `unused.rs` warns about the steps, call policies and topics that the run did not use.
 //!
@@ -17,6 +18,7 @@ mod logs;
 mod messages;
 mod queues;
 mod unused;
+mod values;
 mod versions;
 
 use std::sync::Arc;
@@ -30,11 +32,13 @@ use self::fields::Reading;
 use self::gauges::GaugeLog;
 use self::messages::MessageLog;
 use self::unused::UsageLog;
+use self::values::FlowLog;
 use super::clock::Clock;
 use super::load::LoadLog;
 use crate::cluster::Hosted;
-use crate::cluster::recorder::{Contents, Observed, Recorder, RunState, Step};
+use crate::cluster::recorder::{Contents, Observed, Recorder, RunState, Step, StoryScope};
 use crate::families::words;
+use crate::view::values::ValuesView;
 use crate::view::{ProtocolSection, SectionKind};
 
 /// The minimum number of requests for which rates are meaningful.
@@ -50,6 +54,7 @@ pub(crate) struct DataflowLog {
     load: LoadLog,
     gauges: GaugeLog,
     messages: MessageLog,
+    flows: FlowLog,
     usage: UsageLog,
     /// The first damage of each kind.
     damages: Vec<Damaged>,
@@ -74,6 +79,7 @@ impl Recorder<Node> for DataflowLog {
         let is_watched = state.cluster.trace().level() == TraceLevel::Full;
         if is_watched {
             self.messages.observe(step, state);
+            self.flows.observe(step, state);
         }
         let mut highlights = Vec::new();
         for event in step.events {
@@ -113,6 +119,10 @@ impl Recorder<Node> for DataflowLog {
         ];
         sections.extend(rest.into_iter().flatten());
         sections
+    }
+
+    fn values(&self, state: &State<'_>, scope: &StoryScope<'_>) -> Option<ValuesView> {
+        values::view(&self.flows, state, scope)
     }
 
     fn warnings(&self, state: &State<'_>) -> Vec<String> {

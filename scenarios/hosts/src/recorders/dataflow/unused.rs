@@ -5,6 +5,7 @@ use seedbed_protocols::services::{
     Endpoint, Message, Node, Operation, Place, Policy, Service, Settings, Step, StepUsage, Target,
     Usage, Version,
 };
+use seedbed_sim::EventId;
 use seedbed_text::words::list;
 
 use super::State;
@@ -47,6 +48,7 @@ impl UsageLog {
         }
         for event in step.events {
             if let Observed::Sent { from: node, .. } | Observed::Noted { node, .. } = event
+                && !matches!(event, Observed::Noted { event, .. } if *event == EventId::OUTSIDE)
                 && let Some(Place::Instance(service, _)) = places.get(node.index())
                 && state.process(*node).is_none()
             {
