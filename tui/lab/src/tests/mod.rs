@@ -17,6 +17,7 @@ mod replica_pictures;
 mod screens;
 mod scripts;
 mod sections;
+mod services;
 mod storage;
 mod storage_runs;
 mod tasks;

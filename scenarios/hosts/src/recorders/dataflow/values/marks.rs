@@ -55,6 +55,7 @@ impl Story<'_> {
                     _ => Sign::Trouble.mark("refused"),
                 }
             }
+            Note::Rejected { .. } => return self.end_task(node, Some("rejected")),
             Note::TimedOut { .. } => Sign::Trouble.mark("times out"),
             Note::DeadLettered { .. } => Sign::Trouble.mark("dead letter"),
             Note::Requeued {

@@ -130,6 +130,14 @@ impl<'a> Story<'a> {
             view.changes
                 .extend(self.bands.changes(node_of(lane), index, start, &absent));
         }
+        for request in view
+            .requests
+            .iter_mut()
+            .filter(|request| request.ended == When::NEVER)
+        {
+            request.ended = self.now.when.max(request.begun);
+            request.failure = Some(Sign::Trouble.mark("never ends"));
+        }
         view.remarks.retain(|remark| remark.when >= start);
         view.periods.retain_mut(|period| {
             if period.from < start {
