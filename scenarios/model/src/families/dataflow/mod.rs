@@ -80,10 +80,10 @@ impl Family for Settings {
     fn main_picture(&self, scenario: &Scenario) -> MainPicture {
         let has_rollouts = self.services.iter().any(|it| !it.rollouts.is_empty());
         let has_versions = self.schemas.iter().any(|it| it.versions.len() > 1);
-        if has_rollouts || has_versions || layers::combines(self) {
-            MainPicture::Protocol
-        } else if scenario.loads.is_empty() {
+        if scenario.loads.is_empty() {
             MainPicture::Messages
+        } else if has_rollouts || has_versions || layers::combines(self) {
+            MainPicture::Protocol
         } else if self.brokers.iter().any(|it| it.is_log) {
             MainPicture::Logs
         } else if self.consumers.is_empty() {

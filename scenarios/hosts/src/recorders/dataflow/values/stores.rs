@@ -197,10 +197,11 @@ impl<'a> Story<'a> {
 
     fn add_landing(&mut self, flight: Flight<'a>, node: NodeId, landing: Landing) {
         let (lane, request) = (self.band(node), flight.request);
+        let colour = self.colour(node);
         let carries = match (landing, self.stores.tokens.get(&request)) {
             (Landing::Refused, Some(token)) => Datum::colourless(format!("token {token}")),
             (Landing::Refused, None) => Datum::default(),
-            _ => self.colour(node),
+            _ => colour,
         };
         self.add_line(flight, lane, carries, landing);
         if landing == Landing::Written && self.store(node).is_some() {
