@@ -36,4 +36,4 @@ pub use figures::Figures;
 pub use people::People;
 pub use script::{Scene, Script, anchors};
 pub use story::{Story, explain_symptom};
-pub use topic::Topic;
+pub use topic::{Topic, explain_setting};

@@ -2,8 +2,9 @@
 
 use crate::bounds::Measured;
 use crate::checkers::{self, isolation::IsolationLevel};
+use crate::experiment::Variant;
 use crate::file::model::{Expectation, ExpectedVerdict};
-use crate::file::{Presentation, Scenario};
+use crate::file::{Presentation, Scenario, edit};
 use crate::session::directions::measure_label;
 use crate::view::MainPicture;
 
@@ -94,6 +95,41 @@ impl Topic {
             lesson,
         }
     }
+}
+
+/// Returns a setting of a scenario with its value, and what that value does.
+///
+/// # Errors
+/// Returns an error if the scenario has no such setting.
+#[doc(hidden)]
+pub fn explain_setting(variant: &Variant, path: &str) -> Result<String, String> {
+    let settings = edit::options_among(variant.protocols(), variant.text());
+    let setting = settings.iter().find(|setting| setting.path == path);
+    let setting = setting.ok_or(format!("the scenario has no setting {path:?}"))?;
+    let about = setting.description.split(". ").next().unwrap_or_default();
+    let about = about.trim_end_matches('.');
+    // A keyword has a meaning of its own. The description says what a number or a flag means.
+    let is_keyword =
+        |value: &str| value.starts_with(char::is_alphabetic) && value.parse::<bool>().is_err();
+    let own = setting
+        .values
+        .iter()
+        .find(|it| it.value == setting.current && is_keyword(&it.value));
+    let meaning = own.map_or(String::new(), |value| {
+        format!(": {}", lower_first(&value.meaning))
+    });
+    let name = path.rsplit('.').next().unwrap_or(path);
+    Ok(format!(
+        "{name} = {} · {}{meaning}",
+        setting.current,
+        lower_first(about)
+    ))
+}
+
+fn lower_first(sentence: &str) -> String {
+    let mut letters = sentence.trim_end_matches('.').chars();
+    let first = letters.next().into_iter().flat_map(char::to_lowercase);
+    first.chain(letters).collect()
 }
 
 /// Asks about an expected violation, or else a measure, or else a guarantee that should hold.

@@ -44,7 +44,7 @@ pub(super) fn of_single_leader(note: &single_leader::Note) -> Option<NoteMark> {
         Note::TooFarBehind { .. } => on_node(Protection, "declines: too far behind"),
         Note::RefusedToken { .. } => refusal("blocked: older token"),
         Note::TookFromPast { .. } => on_node(Trouble, "accepts the old leader"),
-        Note::Shoots { .. } => on_node(Protection, "powers the old leader off"),
+
         _ => None,
     }
 }

@@ -22,6 +22,8 @@ pub struct Presentation {
     pub shows: Option<MainPicture>,
     /// The keys of the values picture.
     pub keys: Vec<String>,
+    /// The setting that the lesson is about.
+    pub setting: Option<String>,
     pub situation: Option<String>,
     pub answer: Option<String>,
     pub moments: Vec<Moment>,
@@ -59,6 +61,7 @@ impl Presentation {
                 question: prose("question", question()),
                 shows: root.or("shows", None, |it| shows().read(it).map(Some)),
                 keys: root.or("keys", Vec::new(), |it| keys().read(it)),
+                setting: prose("setting", question()),
                 situation: prose("situation", question()),
                 answer: prose("answer", moments::sentence(None)),
                 moments: moments::read(&root, None),

@@ -42,11 +42,11 @@ pub struct ValuesView {
 /// The time after a moment in which its direct effects are expected.
 const AFTERMATH: Span = Span::from_millis(8);
 
-/// The length from which a text is too long for a band, if it shares its start with the others.
+/// The length from which a text is too long for a band, if it shares words with the others.
 const LONG_TEXT_CHARS: usize = 24;
 
 impl ValuesView {
-    /// Leaves out the words with which all long texts begin, since only their differences matter.
+    /// Replaces the phrases that all long texts share with `…`, since only their differences matter.
     pub fn trim_common_words(&mut self) {
         let bands = self
             .changes
@@ -61,21 +61,20 @@ impl ValuesView {
                 .map(|datum| &mut datum.text),
         );
         long.retain(|text| text.starts_with('"') && text.chars().count() > LONG_TEXT_CHARS);
-        let Some(first) = long
-            .first()
-            .filter(|first| long.iter().any(|text| text != *first))
-        else {
+        if long.iter().all(|text| *text == long[0]) {
             return;
-        };
-
-        let spaces = first.match_indices(' ').map(|(at, _)| at + 1);
-        let common = Vec::from_iter(
-            spaces.filter(|end| long.iter().all(|text| text.starts_with(&first[..*end]))),
-        );
-        if let [.., start] = common[..] {
-            for text in long {
-                text.replace_range(1..start, "…");
-            }
+        }
+        let words_of =
+            |text: &str| Vec::from_iter(text.trim_matches('"').split(' ').map(str::to_owned));
+        let all = Vec::from_iter(long.iter().map(|text| words_of(text)));
+        let is_common = |word: &String| all.iter().all(|words| words.contains(word));
+        for (text, words) in long.into_iter().zip(&all) {
+            let runs = words.chunk_by(|one, next| is_common(one) == is_common(next));
+            let shown = runs.map(|run| match run {
+                [first, _, _, ..] if is_common(first) => "…".to_owned(),
+                _ => run.join(" "),
+            });
+            *text = format!("\"{}\"", Vec::from_iter(shown).join(" "));
         }
     }
 

@@ -1,5 +1,5 @@
-//! The lines between a lesson's last picture and its answer: the figures that the answer quotes, and
-//! the harm that the picture cannot place.
+//! The lines between a lesson's picture and its sentence: the setting that the lesson is about, the
+//! figures that the answer quotes, and the harm that the picture cannot place.
 
 use ratatui::text::Line;
 use seedbed_scenarios::lesson::FigureGroup;
@@ -10,18 +10,20 @@ use crate::model::{Lab, Model};
 use crate::theme::Tint;
 use crate::{layout, panels, text};
 
-/// Returns the lines, which take at most half of the picture's space. Only an answer has any.
+/// Returns the lines, which take at most half of the picture's space.
 pub(crate) fn lines(model: &Model, lab: &Lab) -> Vec<Line<'static>> {
-    let Some(script) = lab
-        .script()
-        .filter(|_| lab.lesson.is_shown && lab.is_at_answer())
-    else {
+    if !lab.lesson.is_shown || lab.is_at_start() {
         return Vec::new();
-    };
+    }
     let body = layout::regions(model).body;
-    let mut lines = Vec::from_iter(harm(lab).map(|harm| vec![(harm, Tint::Bad)]));
-    for group in &script.figures {
-        lines.extend(group_lines(group, body.width.into()));
+    let setting = lab.lesson.setting.iter();
+    let setting = setting.flat_map(|words| text::wrap(words, body.width.into()));
+    let mut lines = Vec::from_iter(setting.map(|words| vec![(words, Tint::Dim)]));
+    if let Some(script) = lab.script().filter(|_| lab.is_at_answer()) {
+        lines.extend(harm(lab).map(|harm| vec![(harm, Tint::Bad)]));
+        for group in &script.figures {
+            lines.extend(group_lines(group, body.width.into()));
+        }
     }
     lines.truncate(usize::from(body.height / 2));
     Vec::from_iter(lines.into_iter().map(|pieces| model.theme.line(pieces)))

@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use seedbed_scenarios::experiment::Variant;
 use seedbed_scenarios::lesson::Presentation;
-use seedbed_scenarios::lesson::{Figures, People, Script, Story, Topic, chronicle};
+use seedbed_scenarios::lesson::{
+    Figures, People, Script, Story, Topic, chronicle, explain_setting,
+};
 use seedbed_scenarios::session::{Keep, Session};
 use seedbed_scenarios::view::chronicle::Chronicle;
 use seedbed_scenarios::view::values::ValuesView;
@@ -42,6 +44,7 @@ pub(super) struct Findings {
     sections: Vec<ProtocolSection>,
     chronicle: Chronicle,
     values: Option<ValuesView>,
+    setting: Option<String>,
     has_keys: bool,
 }
 
@@ -81,11 +84,14 @@ impl Findings {
                 SectionKind::Series(_) | SectionKind::Distribution(_)
             )
         });
+        let setting = (about.setting.as_ref()).map(|path| explain_setting(&about.current, path));
         let script = match &about.lesson {
             Some(lesson) => Script::follow(lesson, about.current.scenario(), finished, &story),
             None => Err("the scenario was changed".to_owned()),
         };
+        let script = setting.clone().transpose().and(script);
         Self {
+            setting: setting.and_then(Result::ok),
             figures: Figures::of(finished, about.original.scenario()),
             symptom,
             beats: super::playback::beats(finished),
@@ -112,6 +118,7 @@ impl Findings {
         lab.lesson.script = Some(self.script);
         lab.lesson.chronicle = Some(self.chronicle);
         lab.lesson.values = self.values.map(Arc::new);
+        lab.lesson.setting = self.setting;
         lab.lesson.has_keys = self.has_keys;
         lab.choose_stops();
         lab.lesson.beats = self.beats.into();
@@ -131,6 +138,8 @@ pub(super) struct About {
     picture: MainPicture,
     /// The keys that the lesson asks for, or `None` if it has no values picture.
     keys: Option<Vec<String>>,
+    /// The setting that the lesson is about.
+    setting: Option<String>,
     /// The written lesson, which is only about the original scenario.
     lesson: Option<Presentation>,
 }
@@ -142,6 +151,7 @@ impl About {
         let has_values = topic.picture == MainPicture::Values
             || pictures.any(|picture| picture == Some(MainPicture::Values));
         Self {
+            setting: topic.lesson.setting.clone(),
             keys: has_values.then(|| topic.lesson.keys.clone()),
             original: lab.branches.all[0].variant.clone(),
             current: lab.branches.current().variant.clone(),

@@ -49,6 +49,8 @@ pub(crate) struct Lesson {
     pub(crate) chronicle: Option<Chronicle>,
     /// The values picture of the whole run, once the outcome is known.
     pub(crate) values: Option<Arc<ValuesView>>,
+    /// The setting that the lesson is about, with its value and its meaning.
+    pub(crate) setting: Option<String>,
     /// Whether the user has asked for the messages instead of the values.
     pub(crate) prefers_messages: bool,
     /// The effects of the change that created the current branch.

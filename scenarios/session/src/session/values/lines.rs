@@ -244,6 +244,10 @@ impl<'a> Builder<'a> {
         let landing = match arrival.change {
             _ if arrival.is_lost => Landing::Lost,
             Some(_) => Landing::Written,
+            // A request that waited at a paused node has long been answered elsewhere.
+            None if is_from_client && is_slow && arrival.arrived > when(self.run.reply(update)) => {
+                return;
+            }
             None if is_passed_on || is_from_client && update.is_update() && update.is_ok() => {
                 Landing::Written
             }

@@ -11,6 +11,9 @@ use crate::view::marks::{Mark, Sign};
 use crate::view::values::{Disagreement, Remark, When};
 use crate::view::{IncidentKind, IncidentView};
 
+/// The number of times that one remark is made in a picture.
+const REPEATS_MAX: usize = 2;
+
 /// Returns the mark of an operation that did not succeed.
 pub(super) fn failure(completion: Option<&Completion>) -> Mark {
     let words = match completion {
@@ -154,10 +157,16 @@ impl Builder<'_> {
         }
     }
 
-    /// Adds a remark, unless it repeats the lane's previous one. Returns whether it was added.
+    /// Adds a remark, unless it has been made often enough. Returns whether it was added.
     fn add_remark(&mut self, lane: usize, when: When, mark: Mark) -> bool {
         let previous = self.view.remarks.iter().rfind(|remark| remark.lane == lane);
-        let is_new = previous.is_none_or(|remark| remark.mark != mark);
+        let repeats = self
+            .view
+            .remarks
+            .iter()
+            .filter(|remark| remark.mark == mark)
+            .count();
+        let is_new = previous.is_none_or(|remark| remark.mark != mark) && repeats < REPEATS_MAX;
         if is_new {
             self.view.remarks.push(Remark { lane, when, mark });
         }

@@ -32,12 +32,17 @@ impl Builder<'_> {
                     && halt.at <= downtime.from
                     && downtime.from <= halt.at + HANDLER_MAX
             });
-            self.add_period(
-                downtime.node,
-                (from, to),
-                PeriodKind::Down,
-                halt.map_or("down", |halt| &halt.text),
-            );
+            let mut switches = self
+                .run
+                .faults
+                .iter()
+                .filter(|fault| fault.from == downtime.from);
+            let words = match (halt, switches.find_map(|fault| fault.by)) {
+                (Some(halt), _) => halt.text.clone(),
+                (None, Some(by)) => format!("powered off by {}", self.run.scenario.name(by)),
+                (None, None) => "down".to_owned(),
+            };
+            self.add_period(downtime.node, (from, to), PeriodKind::Down, &words);
         }
         // A cut between two sites consists of one fault for each pair of nodes.
         let run = self.run;

@@ -327,7 +327,8 @@ impl Assignment<'_> {
     /// Returns whether a delay can be left out, because the story does not depend on it.
     fn is_uneventful(&self, earlier: When, later: When) -> bool {
         let is_brief = earlier != When::START && later.at <= earlier.at + BRIEF;
-        self.is_quick(earlier, later) || !self.view.is_stepwise && is_brief && self.last_start <= earlier
+        self.is_quick(earlier, later)
+            || !self.view.is_stepwise && is_brief && self.last_start <= earlier
     }
 
     /// Returns the last column, if any of its events was a moment ago.

@@ -53,7 +53,10 @@ fn free_around(spacing: &Spacing, index: usize, own: Range<i32>) -> Range<i32> {
             taken.push(cells(other));
         }
     }
-    let lines = spacing.lines_in(label.row).filter(|x| !own.contains(x));
+    // Lines pass behind a label that was given no room.
+    let lines = spacing
+        .lines_in(label.row)
+        .filter(|x| !own.contains(x) && !own.is_empty());
     taken.extend(lines.map(|x| x - 1..x + 2));
     let mut free = 0..spacing.width;
     for cells in taken {

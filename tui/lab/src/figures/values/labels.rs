@@ -87,6 +87,11 @@ pub(super) struct Label {
 }
 
 impl Label {
+    /// Returns whether the label is the words of a period above its band, which dashes lead up to.
+    pub(super) fn may_start_late(&self) -> bool {
+        matches!(self.owner, Owner::Period(_)) && self.anchor == Anchor::At(0)
+    }
+
     fn shrink_to(&mut self, most: i32) {
         self.width = self.width.min(most);
     }
@@ -94,7 +99,7 @@ impl Label {
     /// Returns the number of empty cells after the label. Two phrases must not read as one.
     pub(super) fn gap(&self) -> i32 {
         match self.owner {
-            Owner::Request(_) | Owner::Remark(_) | Owner::Period(_) => 2,
+            Owner::Request(_) | Owner::Remark(_) => 2,
             _ => 1,
         }
     }
@@ -271,20 +276,26 @@ impl Labels<'_> {
                 && self.columns.overlaps(extent)
                 && !period.words.is_empty()
             {
-                // A crash greys out the band, so it must wait for the end of the value's words.
-                if period.kind == PeriodKind::Down && self.view.lanes[period.lane].is_band {
-                    let (glyph, words) = (Owner::Glyph, String::new());
-                    self.add(glyph, extent.from, rows.main, Anchor::At(0), words);
-                }
                 let (words, most) = (period_words(period).0, self.detail.label_width);
-                self.add(
-                    Owner::Period(index),
-                    extent.from,
-                    rows.notes,
-                    Anchor::At(0),
-                    words,
-                )
-                .shrink_to(most);
+                if is_on_band(self.view, period) {
+                    self.add(
+                        Owner::Period(index),
+                        extent.from,
+                        rows.main,
+                        Anchor::At(1),
+                        words,
+                    )
+                    .shrink_to(most);
+                } else {
+                    self.add(
+                        Owner::Period(index),
+                        extent.from,
+                        rows.notes,
+                        Anchor::At(0),
+                        words,
+                    )
+                    .shrink_to(most);
+                }
             }
         }
         for (index, remark) in self.view.remarks.iter().enumerate() {
@@ -317,7 +328,7 @@ impl Labels<'_> {
 /// Shortens a text to `columns`, but keeps the quote or the bracket that closes it.
 pub(super) fn shorten(text: &str, columns: usize) -> String {
     let whole = text::fit(text, usize::MAX);
-    match whole.strip_suffix(['"', ']', ')']) {
+    match whole.strip_suffix(['"', ']']) {
         Some(rest) if text::width(&whole) > columns && columns > 4 => {
             text::fit(rest, columns - 1) + &whole[rest.len()..]
         }
@@ -379,10 +390,16 @@ fn line_words(view: &ValuesView, line: &Line, is_elbow: bool, detail: Detail) ->
         (_, true) if is_slow && detail.is_wordy => format!("{carried}, takes {delay}"),
         (_, true) => carried,
         (_, false) if is_slow && detail.is_wordy => format!("on its way for {delay}"),
-        (_, false) if is_slow => format!("takes {delay}"),
+        (_, false) if is_slow && detail.lines_avoid_text => format!("takes {delay}"),
+        (_, false) if is_slow => delay,
         (_, false) if is_elbow && detail.is_wordy => carried,
         (_, false) => String::new(),
     }
+}
+
+/// Returns whether a period shades its band, on which its words are then written.
+pub(super) fn is_on_band(view: &ValuesView, period: &Period) -> bool {
+    matches!(period.kind, PeriodKind::Down | PeriodKind::Paused) && view.lanes[period.lane].is_band
 }
 
 /// Returns the words of a period, with its glyph, and their colour.

@@ -6,7 +6,9 @@ use seedbed_scenarios::view::values::{Change, Landing, Line, PeriodKind, Request
 use seedbed_sim::Instant;
 
 use super::Layout;
-use super::labels::{BAR_LENGTH, Label, Owner, SIBLING_GAP, period_words, shorten, success};
+use super::labels::{
+    BAR_LENGTH, Label, Owner, SIBLING_GAP, is_on_band, period_words, shorten, success,
+};
 use super::rows::LaneRows;
 use crate::figures::Hit;
 use crate::figures::canvas::{Canvas, point, width};
@@ -28,6 +30,7 @@ struct Segment<'a> {
     change: &'a Change,
     /// The value, or its siblings.
     text: &'a str,
+    row: i32,
     from: i32,
     to: i32,
 }
@@ -47,12 +50,14 @@ pub(super) fn paint(canvas: &mut Canvas<'_>, layout: &Layout<'_>, left: i32, now
     painter.request_bars();
     painter.period_lines();
     painter.lines();
-    for lane in 0..layout.view.lanes.len() {
-        painter.band(lane);
-    }
+    let bands = Vec::from_iter((0..layout.view.lanes.len()).map(|lane| painter.band(lane)));
     painter.disagreement();
     for label in &layout.spacing.labels {
         painter.label(label);
+    }
+    // The values come last, and take the stretches of their bands that are left.
+    for segment in bands.iter().flatten() {
+        painter.value(segment);
     }
 }
 
@@ -119,18 +124,17 @@ impl<'a> Painter<'a, '_> {
             }
             previous = lane.key.as_ref().map(|_| &lane.name);
         }
-        if !rows.omitted.is_empty() {
-            let mut names =
-                Vec::from_iter(rows.omitted.iter().map(|lane| &*view.lanes[*lane].name));
-            names.dedup();
-            let words = format!("no room for {}", names.join(", "));
-            self.canvas.text(point(0, rows.axis + 1), &words, Tint::Dim);
-        }
     }
 
     fn axis(&mut self) {
         let (columns, y) = (&self.layout.columns, self.layout.rows.axis);
-        self.canvas.text(point(0, y), "not to scale", Tint::Dim);
+        let omitted = self.layout.rows.omitted;
+        let caption = if omitted > 0 {
+            format!("{omitted} not shown")
+        } else {
+            "not to scale".to_owned()
+        };
+        self.canvas.text(point(0, y), &caption, Tint::Dim);
         for x in self.left..self.canvas.width {
             self.canvas.rule(point(x, y), "─", Tint::Dim);
         }
@@ -333,6 +337,7 @@ impl<'a> Painter<'a, '_> {
                 segments.push(Segment {
                     change,
                     text,
+                    row: label.row,
                     from,
                     to,
                 });
@@ -345,9 +350,10 @@ impl<'a> Painter<'a, '_> {
         segments
     }
 
-    fn band(&mut self, lane: usize) {
+    /// Draws a band without its values, and returns its segments.
+    fn band(&mut self, lane: usize) -> Vec<Segment<'a>> {
         let Some(rows) = self.layout.rows.lanes[lane] else {
-            return;
+            return Vec::new();
         };
         let segments = self.segments(lane);
         for segment in &segments {
@@ -361,9 +367,7 @@ impl<'a> Painter<'a, '_> {
             self.landings(lane, rows, &segments, &hue_at);
             self.stoppages(lane, rows, &hue_at);
         }
-        for segment in &segments {
-            self.value(segment, rows.main);
-        }
+        segments
     }
 
     fn fill(&mut self, segment: &Segment<'_>, rows: LaneRows) {
@@ -439,8 +443,7 @@ impl<'a> Painter<'a, '_> {
     fn stoppages(&mut self, lane: usize, rows: LaneRows, hue_at: &dyn Fn(i32) -> Option<u8>) {
         let Layout { view, columns, .. } = self.layout;
         for (period, extent) in view.periods.iter().zip(&columns.periods) {
-            let is_stoppage = matches!(period.kind, PeriodKind::Down | PeriodKind::Paused);
-            if !is_stoppage
+            if !is_on_band(view, period)
                 || period.lane != lane
                 || !columns.overlaps(*extent)
                 || !self.has_come(period.from)
@@ -455,10 +458,8 @@ impl<'a> Painter<'a, '_> {
                     band: hue_at(x).filter(|_| !is_down),
                 };
                 for y in rows.main - rows.reach..=rows.main + rows.reach {
-                    match (self.canvas.is_free(point(x, y)), is_down) {
-                        (true, true) => self.canvas.glyph(point(x, y), "░", ink),
-                        (true, false) => self.canvas.rule(point(x, y), "░", ink),
-                        (false, _) => {}
+                    if self.canvas.is_free(point(x, y)) {
+                        self.canvas.glyph(point(x, y), "░", ink);
                     }
                 }
             }
@@ -466,7 +467,8 @@ impl<'a> Painter<'a, '_> {
     }
 
     /// Writes a segment's value in the first stretch that is long enough, or else in the longest.
-    fn value(&mut self, segment: &Segment<'_>, y: i32) {
+    fn value(&mut self, segment: &Segment<'_>) {
+        let y = segment.row;
         let cells = Vec::from_iter(segment.from + 1..segment.to);
         let is_free = |x: &i32| self.canvas.is_free(point(*x, y));
         let stretches = cells
@@ -562,8 +564,16 @@ impl<'a> Painter<'a, '_> {
             }
             Owner::Period(index) => {
                 let period = &view.periods[index];
+                let tint = period_words(period).1;
                 words.push(' ');
-                (period.from, period_words(period).1.into())
+                (
+                    period.from,
+                    if is_on_band(view, period) {
+                        Ink::TintOnBand(tint, None)
+                    } else {
+                        tint.into()
+                    },
+                )
             }
             Owner::Remark(index) => {
                 let remark = &view.remarks[index];

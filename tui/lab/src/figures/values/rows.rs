@@ -11,10 +11,10 @@
 
 use seedbed_ordered::SortSlice;
 use seedbed_scenarios::view::marks::Sign;
-use seedbed_scenarios::view::values::{Landing, PeriodKind, ValuesView};
+use seedbed_scenarios::view::values::{Landing, Line, PeriodKind, ValuesView};
 
-use super::columns::{Columns, Extent};
-use super::labels::needs_label;
+use super::columns::{BEYOND, Columns, Extent};
+use super::labels::{is_on_band, needs_label};
 
 /// The numbers of rows for notes and for tracks above a lane, in the order in which they are tried.
 const ROWS_MAX: [[i32; 2]; 6] = [[2, 3], [2, 2], [2, 1], [1, 2], [1, 1], [1, 0]];
@@ -50,8 +50,8 @@ pub(super) struct Rows {
     pub(super) routes: Vec<Option<Route>>,
     /// The row for the words about a disagreement.
     pub(super) disagreement: Option<i32>,
-    /// The lanes that take part, but have no room.
-    pub(super) omitted: Vec<usize>,
+    /// The number of lanes that are left out for lack of room.
+    pub(super) omitted: usize,
     pub(super) axis: i32,
 }
 
@@ -84,9 +84,22 @@ struct Plan {
 impl Rows {
     pub(super) fn of(view: &ValuesView, columns: &Columns, height: i32) -> Self {
         let mut order = order(view, columns);
-        let mut omitted = Vec::new();
+        let lane_count = order.len();
+        // In a crowded picture, a band that only repeats another is not worth its rows.
+        let is_crowded = |order: &[usize]| {
+            let [notes_max, tracks_max] = ROWS_MAX[0];
+            let plan = Plan::new(view, columns, order.to_vec(), notes_max);
+            plan.height(view, tracks_max) + order.len() as i32 / 2 > height
+        };
+        while let Some(twin) = order
+            .iter()
+            .rposition(|lane| is_twin(view, columns, &order, *lane))
+            && is_crowded(&order)
+        {
+            order.remove(twin);
+        }
         loop {
-            let room = height - 1 - i32::from(!omitted.is_empty());
+            let room = height - 1;
             // Notes and lines share their rows before a lane must go.
             let is_last_chance = order.len() <= 1;
             for (index, [notes_max, tracks_max]) in ROWS_MAX.into_iter().enumerate() {
@@ -97,14 +110,14 @@ impl Rows {
                     continue;
                 }
                 let mut rows = plan.place(view, columns, tracks_max, room);
-                omitted.order();
-                rows.omitted = omitted;
+
+                rows.omitted = lane_count - order.len();
                 return rows;
             }
             let least = (0..order.len())
                 .rev()
                 .min_by_key(|place| importance(view, columns, order[*place]));
-            omitted.push(order.remove(least.expect("there are lanes")));
+            order.remove(least.expect("there are lanes"));
         }
     }
 }
@@ -163,6 +176,30 @@ fn order(view: &ValuesView, columns: &Columns) -> Vec<usize> {
     [above, middle, below].concat()
 }
 
+/// Returns whether a band only receives copies, and has the same values in the same columns as an
+/// earlier band of another node.
+fn is_twin(view: &ValuesView, columns: &Columns, order: &[usize], lane: usize) -> bool {
+    let story = |lane: usize| {
+        let changes = view.changes.iter().zip(&columns.changes);
+        let own = changes.filter(move |(change, column)| change.lane == lane && **column != BEYOND);
+        own.map(|(change, column)| (&change.values, column))
+    };
+    let mut earlier = order.iter().take_while(|other| **other != lane);
+    let mut lines = view
+        .lines
+        .iter()
+        .zip(&columns.lines)
+        .filter(|(_, extent)| columns.overlaps(**extent));
+    let is_copy = |line: &Line| view.lanes[line.from].is_band && line.from != lane;
+    view.lanes[lane].is_band
+        && lines.all(|(line, _)| line.from != lane && (line.to != lane || is_copy(line)))
+        && view.periods.iter().all(|period| period.lane != lane)
+        && view.remarks.iter().all(|remark| remark.lane != lane)
+        && earlier.any(|other| {
+            view.lanes[*other].key == view.lanes[lane].key && story(*other).eq(story(lane))
+        })
+}
+
 /// Rates a lane by what the picture would lose without it.
 fn importance(view: &ValuesView, columns: &Columns, lane: usize) -> usize {
     let weight = |sign: Sign| if sign == Sign::Harm { 100 } else { 5 };
@@ -201,7 +238,10 @@ impl Plan {
             // The name of a node with several bands stands in the row of its first band's notes.
             let has_notes = lane.key.is_some() && !is_within_node
                 || periods.any(|(period, extent)| {
-                    period.lane == index && !period.words.is_empty() && columns.overlaps(*extent)
+                    period.lane == index
+                        && !period.words.is_empty()
+                        && !is_on_band(view, period)
+                        && columns.overlaps(*extent)
                 });
             let has_remarks =
                 remarks.any(|(remark, column)| remark.lane == index && columns.shows(*column));
@@ -337,7 +377,7 @@ impl Plan {
             routes: (0..view.lines.len()).map(route).collect(),
             disagreement: self.disagreement.map(row_of),
             lanes,
-            omitted: Vec::new(),
+            omitted: 0,
             axis: y + margin,
         }
     }

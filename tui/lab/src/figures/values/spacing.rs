@@ -105,7 +105,7 @@ impl Spacing {
         }
         for label in labels.iter().filter(|label| label.width > 0) {
             // If room is short, the words of a period may start later than the period.
-            if self.lines_avoid_text || !matches!(label.owner, Owner::Period(_)) {
+            if self.lines_avoid_text || !label.may_start_late() {
                 x = x.max(free[label.row as usize]);
             }
         }
