@@ -106,8 +106,6 @@ pub fn explain_setting(variant: &Variant, path: &str) -> Result<String, String> 
     let settings = edit::options_among(variant.protocols(), variant.text());
     let setting = settings.iter().find(|setting| setting.path == path);
     let setting = setting.ok_or(format!("the scenario has no setting {path:?}"))?;
-    let about = setting.description.split(". ").next().unwrap_or_default();
-    let about = about.trim_end_matches('.');
     // A keyword has a meaning of its own. The description says what a number or a flag means.
     let is_keyword =
         |value: &str| value.starts_with(char::is_alphabetic) && value.parse::<bool>().is_err();
@@ -115,21 +113,20 @@ pub fn explain_setting(variant: &Variant, path: &str) -> Result<String, String> 
         .values
         .iter()
         .find(|it| it.value == setting.current && is_keyword(&it.value));
-    let meaning = own.map_or(String::new(), |value| {
-        format!(": {}", lower_first(&value.meaning))
-    });
+    let meaning = own.map_or(&setting.description, |value| &value.meaning);
+    let mut letters = meaning
+        .split(". ")
+        .next()
+        .unwrap_or(meaning)
+        .trim_end_matches('.')
+        .chars();
+    let first = String::from_iter(letters.next().into_iter().flat_map(char::to_lowercase));
     let name = path.rsplit('.').next().unwrap_or(path);
     Ok(format!(
-        "{name} = {} · {}{meaning}",
+        "{name} = {}: {first}{}",
         setting.current,
-        lower_first(about)
+        letters.as_str()
     ))
-}
-
-fn lower_first(sentence: &str) -> String {
-    let mut letters = sentence.trim_end_matches('.').chars();
-    let first = letters.next().into_iter().flat_map(char::to_lowercase);
-    first.chain(letters).collect()
 }
 
 /// Asks about an expected violation, or else a measure, or else a guarantee that should hold.
