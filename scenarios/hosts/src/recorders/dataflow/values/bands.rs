@@ -180,37 +180,35 @@ impl<'a> Story<'a> {
 
     /// Lists the fields of a record that matter, after its version if its schema has several.
     fn describe(&self, key: &str, value: &Value, record: Option<&Encoded>) -> String {
-        let Value::Record(value) = value else {
+        let Value::Record(all) = value else {
             return value.to_string();
         };
         let schema = record.and_then(|record| Some(&self.settings.schemas[record.schema?]));
         let schema = schema.filter(|schema| schema.versions.len() > 1);
-        // Damage concerns the fields that some versions lack. Otherwise, the fields that change matter.
-        let novel = schema
-            .filter(|_| self.scope.has_damage)
-            .map_or(Vec::new(), novel_fields);
+        // The fields that some versions lack come first. Those that change matter too, unless the
+        // story is about damage.
+        let novel = schema.map_or(Vec::new(), novel_fields);
         let others = self
             .bands
             .records
             .get(key)
             .filter(|others| others.len() > 1);
         let mut fields = Vec::new();
-        for (name, value) in &value.fields {
-            let is_constant = others
-                .is_some_and(|others| others.iter().all(|other| other.get(name) == Some(value)));
-            let matters = if novel.is_empty() {
-                !is_constant
-            } else {
-                novel.contains(&&**name)
-            };
-            match value {
-                _ if !matters => {}
-                Value::String(_) if novel.is_empty() => fields.push(value.to_string()),
-                _ => fields.push(format!("{name} {value}")),
-            }
+        for name in &novel {
+            fields.extend(value.get(name).map(|value| format!("{name} {value}")));
         }
         if fields.is_empty() {
             fields.extend(novel.iter().map(|name| format!("no {name}")));
+        }
+        for (name, value) in &all.fields {
+            let is_constant = others
+                .is_some_and(|others| others.iter().all(|other| other.get(name) == Some(value)));
+            match value {
+                _ if is_constant || novel.contains(&&**name) => {}
+                _ if self.scope.has_damage && !novel.is_empty() => {}
+                Value::String(_) => fields.push(value.to_string()),
+                _ => fields.push(format!("{name} {value}")),
+            }
         }
         let version = schema
             .and(record)
