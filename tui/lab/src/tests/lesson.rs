@@ -272,7 +272,7 @@ fn the_pictures_show_indexes_load_offsets_versions_and_doubt() {
         (
             "broker/poison-record",
             2_000,
-            "",
+            "99",
             "delivered, not committed",
         ),
         ("upgrade/rollback", 3_000, "v", "v1"),
