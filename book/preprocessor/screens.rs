@@ -2,14 +2,25 @@
 
 use seedbed::layout::Size;
 use seedbed::text::explore_command;
+use seedbed::web::{Request, WebLab};
 use seedbed::{canvas, draw, picture};
 
 use crate::directive::Screen;
 use crate::expand::html;
 use crate::lab::{link, record};
 
-/// The time for which an animation shows each screen.
-const FRAME_SECONDS: usize = 5;
+/// The time for which an animation shows a screen.
+const SCREEN_MS: u64 = 5_000;
+/// The same for a moment from which the lesson plays on.
+const MOMENT_MS: u64 = 2_500;
+/// The time between the frames of a playback.
+const FRAME_MS: u64 = 150;
+
+/// One picture of an animation.
+struct Frame {
+    svg: String,
+    duration_ms: u64,
+}
 
 fn svg(screen: &Screen, title: &str) -> Result<String, String> {
     Ok(picture::svg(
@@ -61,36 +72,82 @@ pub(crate) fn text(screen: &Screen) -> Result<String, String> {
     Ok(format!("```text\n{}\n```", lines.join("\n")))
 }
 
-/// Returns an SVG that shows the screen after each sequence of keys in turn. Without animations, it shows
-/// the first.
-pub(crate) fn animation(scenario: &str, keys: &[&str]) -> Result<String, String> {
-    let mut all = String::new();
-    for (index, own) in keys.iter().enumerate() {
-        let size = Some(Size {
+/// Returns an SVG that shows the screen after each sequence of keys in turn. A sequence that adds
+/// one `n` to the previous one is played, as in the lab.
+pub(crate) fn animation(scenario: &str, sequences: &[&str]) -> Result<String, String> {
+    let mut frames: Vec<Frame> = Vec::new();
+    // A viewer without animations shows this frame: the end of the last playback, or else the first.
+    let mut still = 0;
+    for (index, keys) in sequences.iter().enumerate() {
+        let earlier = keys.strip_suffix('n');
+        if let Some(earlier) = earlier.filter(|keys| sequences[..index].last() == Some(keys)) {
+            let moment = frames.last_mut().expect("each sequence has a frame");
+            moment.duration_ms = MOMENT_MS;
+            frames.extend(playback(open(scenario, earlier)?));
+            still = frames.len();
+        }
+        frames.push(frame(&open(scenario, keys)?, SCREEN_MS));
+    }
+    frames.first().ok_or("an animation needs keys")?;
+    Ok(in_turn(&frames, still))
+}
+
+fn open(scenario: &str, keys: &str) -> Result<WebLab, String> {
+    record(&Screen {
+        scenario: scenario.to_owned(),
+        at_ms: Some(0),
+        keys: keys.to_owned(),
+        size: Some(Size {
             width: 100,
             height: 30,
-        });
-        let screen = Screen {
-            scenario: scenario.to_owned(),
-            at_ms: Some(0),
-            keys: (*own).to_owned(),
-            size,
-            ..Screen::default()
-        };
-        let frame = svg(&screen, "The lab shows an anomaly, its cause and a cure")?;
-        let (head, body) = frame.split_once("</title>").expect("a picture has a title");
-        let state = |it| if it == index { "visible" } else { "hidden" };
+        }),
+        ..Screen::default()
+    })
+}
+
+fn frame(lab: &WebLab, duration_ms: u64) -> Frame {
+    let title = "The lab shows an anomaly, its cause and a cure";
+    let svg = picture::svg(&draw::screen(&lab.host.model), title);
+    Frame { svg, duration_ms }
+}
+
+/// Presses `n`, and returns the frames on the way to the next moment.
+fn playback(mut lab: WebLab) -> Vec<Frame> {
+    let mut frames: Vec<Frame> = Vec::new();
+    let _ = lab.handle(Request::Key("n".to_owned()));
+    loop {
+        let _ = lab.handle(Request::Tick(FRAME_MS * 1_000));
+        if !lab.host.model.is_playing() {
+            return frames;
+        }
+        let next = frame(&lab, FRAME_MS);
+        match frames.last_mut() {
+            Some(last) if last.svg == next.svg => last.duration_ms += FRAME_MS,
+            _ => frames.push(next),
+        }
+    }
+}
+
+/// Combines frames of one size into an SVG in which only one is visible at a time.
+fn in_turn(frames: &[Frame], still: usize) -> String {
+    let total_ms: u64 = frames.iter().map(|frame| frame.duration_ms).sum();
+    let share = |time_ms: u64| time_ms as f64 / total_ms as f64;
+    let (mut all, mut start_ms) = (String::new(), 0);
+    for (index, Frame { svg, duration_ms }) in frames.iter().enumerate() {
+        let (head, body) = svg.split_once("</title>").expect("a picture has a title");
         if index == 0 {
             all += &format!("{head}</title>\n");
         }
         all += &format!(
-            "<g visibility=\"{}\"><animate attributeName=\"visibility\" values=\"{}\" dur=\"{}s\" \
-             calcMode=\"discrete\" repeatCount=\"indefinite\"/>{}</g>\n",
-            state(0),
-            Vec::from_iter((0..keys.len()).map(state)).join(";"),
-            keys.len() * FRAME_SECONDS,
+            "<g visibility=\"{}\"><animate attributeName=\"visibility\" values=\"hidden;visible;hidden\" \
+             keyTimes=\"0;{:.4};{:.4}\" dur=\"{total_ms}ms\" calcMode=\"discrete\" \
+             repeatCount=\"indefinite\"/>{}</g>\n",
+            if index == still { "visible" } else { "hidden" },
+            share(start_ms),
+            share(start_ms + duration_ms),
             body.trim_end().trim_end_matches("</svg>")
         );
+        start_ms += duration_ms;
     }
-    Ok(all + "</svg>\n")
+    all + "</svg>\n"
 }

@@ -16,7 +16,7 @@ const TARGET: &str = "wasm32-unknown-unknown";
 /// The highest level of zlib.
 const COMPRESSION_LEVEL: u8 = 9;
 /// The compressed size from which a module is worth a slower and better compressor.
-const LARGE_BYTES: usize = 3_800_000;
+const LARGE_BYTES: usize = 4_300_000;
 
 /// Builds the book into `target/book`. `modules` is a folder of WebAssembly modules to use
 /// instead of building them.

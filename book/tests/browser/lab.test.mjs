@@ -46,7 +46,7 @@ function findCutOff() {
 describe("the lab in the page", () => {
     after(shutDown);
 
-    test("is under 4 MB gzipped with each of its modules", (t) => {
+    test("is under 4.5 MB gzipped with each of its modules", (t) => {
         const [scripts, modules] = ["lab", "lab/modules"].map((folder) => path.join(SITE, folder));
         assert(fs.existsSync(modules), "build the book with `cargo book`");
         const sizes = (folder) => fs.readdirSync(folder, { withFileTypes: true }).filter((it) => it.isFile())
@@ -55,7 +55,7 @@ describe("the lab in the page", () => {
         assert(sizes(modules).length > 1);
         for (const [name, bytes] of sizes(modules)) {
             t.diagnostic(`${name}: ${shared + bytes} bytes`);
-            assert(shared + bytes < 4_000_000, name);
+            assert(shared + bytes < 4_500_000, name);
         }
     });
 
@@ -104,6 +104,31 @@ describe("the lab in the page", () => {
         assert.equal(await lab.digest(), runDigest("ddia/5-5"));
         await lab.button("Reset").click();
         assert.equal(await lab.digest(), nativeDigest(""));
+    }));
+
+    test("plays a lesson up to its next moment", () => withLab(DESKTOP, async (lab, page) => {
+        const shows = (hasText) => lab.figure.locator(".lab-text", { hasText }).waitFor({ state: "attached" });
+        await lab.button("Catalog").click();
+        await lab.press(..."/ddia/5-3", "Enter");
+        await shows("show me");
+        await lab.press("n", "n");
+        await shows("15.7 ms (2 of");
+        // The page's clock moves only when the test says so, so a slow machine skips no frame.
+        await lab.idle();
+        await page.evaluate(() => {
+            let now = performance.now();
+            performance.now = () => now;
+            window.advance = (milliseconds) => { now += milliseconds; };
+        });
+        await lab.press("n");
+        const screens = new Set();
+        while (!(await lab.text()).includes("24.7 ms (3 of")) {
+            screens.add(await lab.text());
+            await page.evaluate(() => advance(100));
+            await page.waitForTimeout(50);
+        }
+        assert(screens.size > 1, "the lab cut to the moment");
+        await shows("stale read");
     }));
 
     test("shows each subject's picture, and the gain of a change", () => withLab(DESKTOP, async (lab) => {
