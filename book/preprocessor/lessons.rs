@@ -23,35 +23,52 @@ fn options(arguments: &[&str]) -> Result<Screen, String> {
 }
 
 /// Returns the picture of a lesson's moment. Its title is the moment's sentence.
-pub(crate) fn moment(scenario: &str, number: &str, rest: &[&str]) -> Result<String, String> {
-    let number: usize =
-        (number.parse()).map_err(|_| format!("`{number}` is not a moment's number"))?;
-    let lab = record(&Screen {
-        at_ms: Some(0),
-        keys: "n".repeat(number),
-        size: Some(Size {
-            width: 80,
-            height: 24,
-        }),
-        ..options(&[&[scenario], rest].concat())?
-    })?;
-    if !(1..lab.host.lesson_length()?).contains(&number) {
+///
+/// `which` is the moment's number, or `answer` for the complete picture with the last moment's sentence.
+pub(crate) fn moment(scenario: &str, which: &str, rest: &[&str]) -> Result<String, String> {
+    let asked = options(&[&[scenario], rest].concat())?;
+    let after = |presses: usize| {
+        record(&Screen {
+            at_ms: Some(0),
+            keys: "n".repeat(presses),
+            size: Some(Size {
+                width: 80,
+                height: 24,
+            }),
+            shows: Vec::new(),
+            ..asked.clone()
+        })
+    };
+    let answer = after(0)?.host.lesson_length()?;
+    let number = match which {
+        "answer" => answer.saturating_sub(1),
+        _ => (which.parse()).map_err(|_| format!("`{which}` is not a moment's number"))?,
+    };
+    if !(1..answer).contains(&number) {
         return Err(format!("the lesson of {scenario} has no moment {number}"));
     }
-    let text = canvas::to_text(&draw::screen(&lab.host.model));
-    let cells = draw::focused_cells(&lab.host.model).1;
-    let lines = Vec::from_iter(text.lines().skip(1));
-    let (framed, below) = lines.split_at(cells.area.height.into());
-    let sentence = Vec::from_iter(below[..below.len() - 1].iter().map(|it| it.trim())).join(" ");
 
-    // Close the frame below the picture's last line.
-    let is_blank = |line: &&&str| line.chars().all(|it| " │".contains(it));
-    let blank = framed.iter().rev().skip(1).take_while(is_blank).count();
-    let mut cells = cells;
-    let (width, end) = (usize::from(cells.area.width), cells.content.len());
-    cells.content.drain(end - (blank + 1) * width..end - width);
-    cells.area.height -= blank as u16;
-    Ok(html(&picture::svg(&cells, sentence.trim())))
+    // The sentence is between the picture and the row of keys.
+    let lab = after(number)?;
+    let text = lab.screen().text;
+    let height = draw::picture_cells(&lab.host.model).area.height;
+    let mut below = Vec::from_iter(text.lines().skip(1 + usize::from(height)).map(str::trim));
+    below.pop();
+    let sentence = below.join(" ");
+
+    let lab = if which == "answer" {
+        after(answer)?
+    } else {
+        lab
+    };
+    require_phrases(&lab.screen().text, &asked.shows)?;
+    let cells = draw::picture_cells(&lab.host.model);
+    let mut area = cells.area;
+    area.height = canvas::to_text(&cells).trim_end().lines().count() as u16;
+    Ok(html(&picture::svg(
+        &canvas::crop(&cells, area),
+        sentence.trim(),
+    )))
 }
 
 /// Returns the output of `seedbed run --set`, for a page and for a phone.
@@ -107,16 +124,20 @@ mod tests {
 
     #[test]
     fn a_moment_is_a_picture_with_its_sentence_as_the_title() {
-        let svg = moment("ddia/7-8", "3", &[]).unwrap();
+        let svg = moment("ddia/5-3", "3", &[]).unwrap();
         assert!(
-            svg.contains("Nobody is on call.</title>") && svg.contains("on_call/bob"),
+            svg.contains("<title>The user reloads") && svg.contains("follower-2"),
             "{svg}"
         );
-        assert!(
-            moment("ddia/7-8", "4", &[])
-                .unwrap_err()
-                .contains("no moment 4")
-        );
+        let error = moment("ddia/5-3", "4", &[]).unwrap_err();
+        assert!(error.contains("no moment 4"), "{error}");
+    }
+
+    #[test]
+    fn an_answer_has_its_own_picture_and_the_sentence_of_the_last_moment() {
+        let svg = moment("ddia/5-3", "answer", &["shows=Answer"]).unwrap();
+        assert!(svg.contains("<title>The user reloads"), "{svg}");
+        assert!(moment("ddia/5-3", "3", &["shows=Answer"]).is_err());
     }
 
     #[test]

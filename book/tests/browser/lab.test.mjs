@@ -129,6 +129,13 @@ describe("the lab in the page", () => {
         }
         assert(screens.size > 1, "the lab cut to the moment");
         await shows("stale read");
+
+        // Each band has a colour for light pages.
+        await page.emulateMedia({ colorScheme: "light" });
+        await page.waitForSelector("html.light");
+        const fills = await lab.display.locator("rect").evaluateAll((all) => all.map((it) => getComputedStyle(it).fill));
+        assert(new Set(fills).size > 2 && fills.every((fill) => luminance(fill) > 0.5), String(fills));
+        await page.screenshot({ path: path.join(OUTPUT, "values-light.png") });
     }));
 
     test("shows each subject's picture, and the gain of a change", () => withLab(DESKTOP, async (lab) => {
