@@ -693,3 +693,15 @@ fn what_is_written_may_be_a_device() {
     bench.prints(&["run", "ddia/5-3", "--trace", "/dev/null"]);
     assert!(!Path::new("/dev/null").is_file());
 }
+
+#[test]
+fn a_lesson_about_an_unknown_setting_is_reported() {
+    let bench = Bench::new();
+    let command = ["lesson", "ddia/5-3", "--from", "my.lesson"];
+    let lesson = "answer = \"No.\"\nmoment = [{ step = 2, says = \"She looks.\" }]";
+    bench.put("my.lesson", &format!("{lesson}\nsetting = \"routing\""));
+    assert!(bench.prints(&command).contains("routing = any-follower: "));
+    bench.put("my.lesson", &format!("{lesson}\nsetting = \"rooting\""));
+    let told = text(&bench.ends(&command, 1).stderr);
+    assert!(told.contains("has no setting \"rooting\""), "{told}");
+}

@@ -22,6 +22,7 @@ mod storage;
 mod storage_runs;
 mod tasks;
 mod time;
+mod values;
 
 use seedbed_scenarios::{catalog, file};
 use seedbed_test_size::size;
