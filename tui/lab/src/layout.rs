@@ -170,10 +170,10 @@ pub fn lab(model: &Model, lab: &Lab) -> LabLayout {
         picture.height -= crate::draw::evidence::lines(model, lab).len() as u16;
         let mut rows = vec![vec![(lab.focus, picture)]];
         // An engine's keys leave room for its files and its costs.
-        let has_keys = lab.lesson.is_shown && lab.lesson.has_keys && lab.focus == PanelId::Sections;
+        let has_keys = lab.lesson.is_shown && lab.lesson.has_keys && lab.focus == Sections;
         if has_keys && picture.height >= 2 * KEYS_LINES {
             let (keys, storage) = split_top(picture, KEYS_LINES);
-            rows = vec![vec![(lab.focus, keys)], vec![(PanelId::Storage, storage)]];
+            rows = vec![vec![(lab.focus, keys)], vec![(Storage, storage)]];
         }
         return LabLayout { rows };
     }

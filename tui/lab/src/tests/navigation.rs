@@ -188,7 +188,7 @@ fn short_lists_and_the_diagram_are_filtered() {
 #[test]
 fn the_selected_node_always_has_a_lane() {
     let mut driven = TestDriver::at("failover/split-brain", 500, SMALL);
-    driven.type_keys("0");
+    assert_eq!(driven.lab().focus, PanelId::Diagram);
     for _ in 0..driven.lab().view.nodes.len() {
         let lab = driven.type_keys("\t").lab();
         assert!(lab.snapshot.diagram.lanes.len() < lab.view.nodes.len());

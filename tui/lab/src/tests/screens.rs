@@ -12,7 +12,7 @@ use ratatui::style::Color;
 use super::{HUGE, LARGE, SMALL, TestDriver};
 use crate::layout::Size;
 use crate::picture;
-use crate::theme::{Theme, Tint};
+use crate::theme::{Ink, Theme, Tint};
 
 fn snapshot(name: &str, mut driven: TestDriver, keys: &str) {
     driven.type_keys(keys);
@@ -32,7 +32,7 @@ fn snapshot(name: &str, mut driven: TestDriver, keys: &str) {
 
 fn styles(cells: &Buffer, theme: Theme) -> String {
     let mut styles = BTreeMap::<String, (u32, u16)>::new();
-    let allowed = colours(theme);
+    let allowed = [colours(theme), value_colours(theme)].concat();
     for (position, cell) in (0..)
         .zip(&cells.content)
         .filter(|(_, it)| it.symbol() != " ")
@@ -61,6 +61,17 @@ pub(crate) fn colours(theme: Theme) -> Vec<Color> {
         .chain(tints.map(|it| theme.style(it).fg))
         .map(Option::unwrap_or_default)
         .collect()
+}
+
+/// Returns the hue of the absence of a value, and then those of the values.
+fn hues() -> impl Iterator<Item = Option<u8>> {
+    [None].into_iter().chain((0..6).map(Some))
+}
+
+/// Returns the colours of each value's lines and of its band.
+fn value_colours(theme: Theme) -> Vec<Color> {
+    let inks = hues().flat_map(|hue| [Ink::Value(hue), Ink::Fill(hue)]);
+    Vec::from_iter(inks.map(|ink| theme.ink(ink).fg.unwrap_or_default()))
 }
 
 macro_rules! snapshots {
@@ -135,6 +146,11 @@ fn every_colour_can_be_read_on_its_background() {
         for colour in &colours[1..] {
             let ratio = luminance(*colour) / luminance(colours[0]);
             assert!(ratio.max(1.0 / ratio) >= 4.5, "{colour} in {theme}");
+        }
+        for ink in hues().flat_map(|hue| [Ink::Value(hue), Ink::OnBand(hue)]) {
+            let style = theme.background().patch(theme.ink(ink));
+            let ratio = luminance(style.fg.unwrap()) / luminance(style.bg.unwrap());
+            assert!(ratio.max(1.0 / ratio) >= 4.5, "{ink:?} in {theme}");
         }
     }
 }

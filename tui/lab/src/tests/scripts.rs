@@ -59,7 +59,8 @@ fn a_lesson_asks_first_and_answers_last() {
         .hides("down");
     lab.type_keys("nnnn")
         .shows("(4 of 5)")
-        .shows("✗[1 k696=writer-0]")
+        .shows("·· k696=writer-0 ··")
+        .shows("erased, but never acknowledged")
         .hides("Answer");
     lab.type_keys("n")
         .shows("Answer  Yes.")
@@ -95,13 +96,14 @@ fn a_slower_failure_is_a_cost() {
 fn an_erased_entry_keeps_its_write() {
     of_catalog("raft/log-repair")
         .type_keys("nnnnnn")
-        .shows("✗[1 y=2]");
+        .shows("·· y=2 ··")
+        .shows("erased, but never acknowledged");
 }
 
 #[test]
 fn the_diagram_of_a_moment_has_the_operations_that_led_to_it_and_no_idle_service() {
     of_catalog("failover/split-brain")
-        .type_keys("nnnn")
+        .type_keys("nnnnb")
         .shows("[1] write price = 12")
         .shows("[3] write price = 11")
         .shows("[4] read price → 11")
