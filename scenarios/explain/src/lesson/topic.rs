@@ -97,6 +97,9 @@ impl Topic {
     }
 }
 
+/// The width that the line about a setting should keep to, which is that of the smallest screen.
+const SETTING_COLUMNS: usize = 80;
+
 /// Returns a setting of a scenario with its value, and what that value does.
 ///
 /// # Errors
@@ -114,19 +117,34 @@ pub fn explain_setting(variant: &Variant, path: &str) -> Result<String, String> 
         .iter()
         .find(|it| it.value == setting.current && is_keyword(&it.value));
     let meaning = own.map_or(&setting.description, |value| &value.meaning);
-    let mut letters = meaning
-        .split(". ")
-        .next()
-        .unwrap_or(meaning)
-        .trim_end_matches('.')
-        .chars();
-    let first = String::from_iter(letters.next().into_iter().flat_map(char::to_lowercase));
     let name = path.rsplit('.').next().unwrap_or(path);
-    Ok(format!(
-        "{name} = {}: {first}{}",
-        setting.current,
-        letters.as_str()
-    ))
+    let assignment = format!("{name} = {}", setting.current);
+    // A table of settings explains itself.
+    if setting.current.starts_with('{') {
+        return Ok(assignment);
+    }
+    let room = SETTING_COLUMNS.saturating_sub(assignment.len() + 2);
+    Ok(format!("{assignment}: {}", main_clause(meaning, room)))
+}
+
+/// Shortens a setting's description towards `room` characters, and starts it in lower case.
+fn main_clause(description: &str, room: usize) -> String {
+    let mut clause = description.trim_end_matches('.');
+    for end in [". ", "; "] {
+        clause = clause.split(end).next().unwrap_or(clause);
+    }
+    // The lesson's scenario meets any condition, such as "For an arbiter:".
+    if let Some((condition, rest)) = clause.split_once(": ")
+        && condition.to_lowercase().contains("for ")
+    {
+        clause = rest;
+    }
+    while let Some((start, _)) = clause.rsplit_once(", ").filter(|_| clause.len() > room) {
+        clause = start;
+    }
+    let mut letters = clause.chars();
+    let first = letters.next().into_iter().flat_map(char::to_lowercase);
+    first.chain(letters).collect()
 }
 
 /// Asks about an expected violation, or else a measure, or else a guarantee that should hold.

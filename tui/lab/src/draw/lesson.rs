@@ -60,7 +60,16 @@ pub(super) fn draw_footer(
     let lines = notice
         .as_ref()
         .map_or(0, |it| text::wrap(&it.0, area.width.into()).len().min(2));
-    let (sentence, rest) = layout::split_top(area, area.height - lines as u16);
+    let (mut sentence, rest) = layout::split_top(area, area.height - lines as u16);
+    // A line that the sentence does not need separates it from the picture.
+    let room = usize::from(area.width).saturating_sub(ANSWER.len());
+    let written = match lab.script() {
+        Some(script) if lab.is_at_answer() => Some(&script.answer),
+        _ => lab.scene().map(|scene| &scene.stop.caption),
+    };
+    if written.is_some_and(|words| text::wrap(words, room).len() < sentence.height.into()) {
+        sentence = layout::split_top(sentence, 1).1;
+    }
     draw_sentence(lab, sentence, canvas);
     if let Some((text, tint)) = notice {
         canvas.paragraph(rest, &text, tint);
@@ -159,6 +168,8 @@ fn draw_keys(model: &Model, lab: &Lab, line: Rect, canvas: &mut Canvas<'_>) {
             .filter(|it| it.0)
             .map(|it| (it.1, it.2.to_owned())),
     );
+    let other_picture = if lab.lesson.prefers_messages { "values" } else { "messages" };
+    let switch = (Action::Panel(PanelAction::Beside), other_picture.to_owned());
     let line = Rect {
         width: line.width - width - 2,
         ..line
@@ -179,5 +190,6 @@ fn draw_keys(model: &Model, lab: &Lab, line: Rect, canvas: &mut Canvas<'_>) {
             },
         ));
     }
+        keys.extend(lab.has_values().then_some(switch));
     draw(line, &keys, canvas);
 }

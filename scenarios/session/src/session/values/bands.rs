@@ -12,7 +12,7 @@ use crate::session::evidence::{Evidence, Recording};
 use crate::trace::{TraceEvent, What};
 use crate::view::values::When;
 
-/// The limits of a replay, after which the bands keep their last values and the picture ends.
+/// The limits of a replay, at which the story ends early.
 const READS_MAX: usize = 20_000;
 const CHANGES_MAX: usize = 120;
 
@@ -95,7 +95,7 @@ impl Band {
 }
 
 /// Returns a band for each key on each node that holds it, or should.
-pub(super) fn replay(run: &Recording<'_>, scope: &Scope<'_>) -> Vec<Band> {
+pub(super) fn replay(run: &Recording<'_>, scope: &mut Scope<'_>) -> Vec<Band> {
     let is_store = |node: &NodeId| {
         let kind = run.scenario.service(*node).map(|service| &service.kind);
         matches!(kind, Some(ServiceKind::OutsideStore { .. }))
@@ -147,6 +147,11 @@ pub(super) fn replay(run: &Recording<'_>, scope: &Scope<'_>) -> Vec<Band> {
         if bands.iter().map(|band| band.states.len()).sum::<usize>() > CHANGES_MAX {
             break;
         }
+    }
+
+    if seen < scope.last.0 {
+        scope.last = EventId(seen);
+        scope.operations.retain(|operation| run.reply(operation).event.0 <= seen);
     }
 
     // A node takes part if it should hold the key, ever does, or stands in for a node that should.

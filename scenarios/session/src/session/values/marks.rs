@@ -74,10 +74,9 @@ impl Builder<'_> {
                         .filter(|_| is_drawn || !is_request)
                 }
             };
-            if let Some(lane) = lane {
-                if self.add_remark(lane, when(event), note.mark.clone()) && note.is_refusal {
+            if let Some(lane) = lane
+                && self.add_remark(lane, when(event), note.mark.clone()) && note.is_refusal {
                     self.add_refused(lane, event);
-                }
             }
         }
     }
@@ -138,23 +137,28 @@ impl Builder<'_> {
         }
     }
 
-    /// Joins the two nearest bands of one key that end with different values.
+    /// Joins the first two bands of one key that settle on different values. A band whose value
+    /// changes again after the story has not settled.
     fn add_disagreement(&mut self, parting: When) {
-        let last = |lane: usize| self.bands[lane].states.last().expect("a band has a value");
+        let settled = |lane: usize| {
+            let band = &self.bands[lane];
+            let at_end = self.run.evidence.stored(band.node, &band.key)?;
+            band.states.last().filter(|last| last.stored == at_end)
+        };
+        let mut candidates = Vec::new();
         for second in 1..self.bands.len() {
-            let differs = |first: &usize| {
-                self.bands[*first].key == self.bands[second].key
-                    && last(*first).value != last(second).value
-            };
-            if let Some(first) = (0..second).rfind(differs) {
-                let (lanes, when) = (
-                    [first, second],
-                    parting.min(last(first).when.max(last(second).when)),
-                );
-                self.view.disagreement = Some(Disagreement { lanes, when });
-                return;
+            for first in (0..second).rev() {
+                if let (Some(one), Some(other)) = (settled(first), settled(second))
+                    && self.bands[first].key == self.bands[second].key
+                    && one.value != other.value
+                {
+                    let when = parting.min(one.when.max(other.when));
+                    let lanes = [first, second];
+                    candidates.push(Disagreement { lanes, when });
+                }
             }
         }
+        self.view.disagreement = candidates.into_iter().min_by_key(|pair| pair.when);
     }
 
     /// Adds a remark, unless it has been made often enough. Returns whether it was added.

@@ -63,7 +63,7 @@ pub(super) fn view(
     let run =
         Recording::new(&plan.scenario, session).filter(|_| plan.descriptor.replicates_keys)?;
     let mut scope = Scope::choose(&run, story)?;
-    let bands = bands::replay(&run, &scope);
+    let bands = bands::replay(&run, &mut scope);
     if bands.is_empty() {
         return None;
     }

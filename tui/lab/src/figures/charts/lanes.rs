@@ -128,11 +128,11 @@ fn draw_labels(canvas: &mut Canvas<'_>, labels: &[Label], y: i32, usual_ink: Ink
             };
             free = start + canvas.text(point(start, y), &format!("{words}{gap}"), label.ink);
         } else if let Some(words) = fitted(limit).filter(|_| !label.is_usual) {
-            if let Ink::OnBand(_) = label.ink {
+            if let Ink::Tint(tint) = label.ink {
+                canvas.text(point(start, y), &words, Ink::TintOnBand(tint, None));
+            } else {
                 canvas.text(point(start, y), &words, usual_ink);
                 canvas.glyph(point(start, y), "►", label.ink);
-            } else {
-                canvas.text(point(start, y), &words, label.ink);
             }
             free = start + width(&words) + 2;
         } else if label.ink == Tint::Bad.into() && start < label.columns.end {

@@ -31,20 +31,38 @@ pub(super) struct Detail {
     is_wordy: bool,
     /// Whether a value gets room on every band. Otherwise its colour may have to stand for it.
     repeats_values: bool,
+    /// Whether the values that the story starts with get room before its first event.
+    names_first_values: bool,
     /// Whether later lines keep clear of a text. Otherwise they pass behind it.
     pub(super) lines_avoid_text: bool,
 }
 
 impl Detail {
-    /// The levels of detail, from the fullest to the briefest.
-    #[rustfmt::skip]
-    pub(super) const ALL: [Self; 5] = [
-        Self { value_width: 48, label_width: 56, is_wordy: true, repeats_values: true, lines_avoid_text: true },
-        Self { value_width: 34, label_width: 42, is_wordy: false, repeats_values: true, lines_avoid_text: true },
-        Self { value_width: 30, label_width: 38, is_wordy: false, repeats_values: false, lines_avoid_text: true },
-        Self { value_width: 30, label_width: 38, is_wordy: false, repeats_values: false, lines_avoid_text: false },
-        Self { value_width: 18, label_width: 24, is_wordy: false, repeats_values: false, lines_avoid_text: false },
-    ];
+    const FULLEST: Self = Self {
+        value_width: 48,
+        label_width: 56,
+        is_wordy: true,
+        repeats_values: true,
+        names_first_values: true,
+        lines_avoid_text: true,
+    };
+
+    /// Returns the levels of detail. Each gives up a little more than the one before it.
+    pub(super) fn levels() -> [Self; 6] {
+        let savings: [fn(&mut Self); 6] = [
+            |_| {},
+            |detail| detail.names_first_values = false,
+            |detail| (detail.value_width, detail.label_width, detail.is_wordy) = (34, 42, false),
+            |detail| (detail.value_width, detail.label_width, detail.repeats_values) = (30, 38, false),
+            |detail| detail.lines_avoid_text = false,
+            |detail| (detail.value_width, detail.label_width) = (18, 24),
+        ];
+        let mut detail = Self::FULLEST;
+        savings.map(|save| {
+            save(&mut detail);
+            detail
+        })
+    }
 }
 
 /// The item that a label belongs to, by its index in the view.
@@ -100,6 +118,7 @@ impl Label {
     pub(super) fn gap(&self) -> i32 {
         match self.owner {
             Owner::Request(_) | Owner::Remark(_) => 2,
+ Owner::Period(_) if self.may_start_late() => 3,
             _ => 1,
         }
     }
@@ -167,7 +186,11 @@ impl Labels<'_> {
             // A value that the story starts with can be written wherever its band has room.
             let is_new = !others()
                 .any(|(other, _)| other.values == change.values && other.when < change.when);
-            let has_room = columns.shows(column) && (is_new || self.detail.repeats_values);
+            let has_room = if columns.shows(column) {
+                is_new || self.detail.repeats_values
+            } else {
+                is_new && self.detail.names_first_values && change.values[0].hue.is_some()
+            };
             let (text, most) = (joined(&change.values), self.detail.value_width);
             let label = self.add(Owner::Change(index), column, rows.main, Anchor::At(0), text);
             label.width = if has_room {
@@ -302,7 +325,7 @@ impl Labels<'_> {
             let column = self.columns.remarks[index];
             if let Some(rows) = self.rows.lanes[remark.lane].filter(|_| self.columns.shows(column))
             {
-                let (words, most) = (remark.mark.to_string(), Detail::ALL[0].label_width);
+                let (words, most) = (remark.mark.to_string(), Detail::FULLEST.label_width);
                 self.add(
                     Owner::Remark(index),
                     column,

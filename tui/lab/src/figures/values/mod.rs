@@ -108,7 +108,7 @@ pub(crate) fn draw(
 
 fn lay_out(view: &ValuesView, end: When, room: i32, height: i32) -> Layout<'_> {
     let mut columns = Columns::of(view, end);
-    let [fuller @ .., briefest] = Detail::ALL;
+    let [fuller @ .., briefest] = Detail::levels();
     loop {
         let rows = Rows::of(view, &columns, height);
         let pack = |detail| Spacing::tightest(view, &columns, &rows, detail);

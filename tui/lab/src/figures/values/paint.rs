@@ -128,25 +128,25 @@ impl<'a> Painter<'a, '_> {
 
     fn axis(&mut self) {
         let (columns, y) = (&self.layout.columns, self.layout.rows.axis);
-        let omitted = self.layout.rows.omitted;
-        let caption = if omitted > 0 {
-            format!("{omitted} not shown")
-        } else {
-            "not to scale".to_owned()
-        };
-        self.canvas.text(point(0, y), &caption, Tint::Dim);
+        self.canvas.text(point(0, y), "not to scale", Tint::Dim);
         for x in self.left..self.canvas.width {
             self.canvas.rule(point(x, y), "─", Tint::Dim);
         }
         self.canvas
             .glyph(point(self.canvas.width - 1, y), "►", Tint::Dim);
+        let mut end = self.canvas.width;
+        if let omitted @ 1.. = self.layout.rows.omitted {
+            let words = format!("► {} hidden", text::counted(omitted, "lane", "lanes"));
+            end -= width(&words);
+            self.canvas.text(point(end, y), &words, Tint::Dim);
+        }
         let (mut free, mut previous) = (0, String::new());
         for column in columns.edge + 1..columns.disagreement.unwrap_or(columns.times.len()) {
             let (when, x) = (columns.times[column], self.x(column));
             let tick = format!("┴{}", text::short(when.at.since(Instant::ZERO)));
             if self.has_come(when)
                 && x >= free
-                && x + width(&tick) < self.canvas.width
+                && x + width(&tick) < end
                 && tick != previous
             {
                 let columns = self.canvas.text(point(x, y), &tick, Tint::Dim);
@@ -176,9 +176,11 @@ impl<'a> Painter<'a, '_> {
                 _ => continue,
             };
             if columns.overlaps(*extent) && self.has_come(period.from) {
-                let y = if is_band { rows.notes } else { rows.main };
+                let y = if glyph == "░" { rows.main } else { rows.notes };
                 for x in self.x(extent.from)..self.end(extent.to, period.to) {
-                    self.canvas.rule(point(x, y), glyph, period_words(period).1);
+                    if self.canvas.is_free(point(x, y)) {
+                        self.canvas.rule(point(x, y), glyph, period_words(period).1);
+                    }
                 }
             }
         }
@@ -485,7 +487,7 @@ impl<'a> Painter<'a, '_> {
         if stretch.len() < needed.min(10) {
             return;
         }
-        let words = shorten(segment.text, stretch.len() - 2);
+        let words = self.abbreviate(segment, stretch.len() - 2);
         let padded = format!(" {words} ");
         let (mut at, mut rest) = (point(stretch[0], y), &*padded);
         // Each sibling is written on its own colour.
@@ -499,6 +501,21 @@ impl<'a> Painter<'a, '_> {
             at.x += self.canvas.text(at, own, Ink::OnBand(value.hue));
             rest = later;
         }
+    }
+
+        /// Shortens a value. If the start that fits is also another value's, the end is kept instead.
+    fn abbreviate(&self, segment: &Segment<'_>, columns: usize) -> String {
+        let start = shorten(segment.text, columns);
+        let changes = self.layout.view.changes.iter();
+        let mut others = changes.flat_map(|change| &change.values);
+        let is_alike = |text: &str| text != segment.text && shorten(text, columns) == start;
+        if segment.change.values.len() > 1 || !others.any(|other| is_alike(&other.text)) {
+            return start;
+        }
+        let whole = text::fit(segment.text, usize::MAX);
+        let opening = if whole.starts_with(['"', '[']) { &whole[..1] } else { "" };
+        let ends = whole.char_indices().map(|(index, _)| format!("{opening}…{}", &whole[index..]));
+        { ends }.find(|end| text::width(end) <= columns).unwrap_or(start)
     }
 
     fn disagreement(&mut self) {
