@@ -168,7 +168,11 @@ fn draw_keys(model: &Model, lab: &Lab, line: Rect, canvas: &mut Canvas<'_>) {
             .filter(|it| it.0)
             .map(|it| (it.1, it.2.to_owned())),
     );
-    let other_picture = if lab.lesson.prefers_messages { "values" } else { "messages" };
+    let other_picture = if lab.lesson.prefers_messages {
+        "values"
+    } else {
+        "messages"
+    };
     let switch = (Action::Panel(PanelAction::Beside), other_picture.to_owned());
     let line = Rect {
         width: line.width - width - 2,
@@ -190,6 +194,6 @@ fn draw_keys(model: &Model, lab: &Lab, line: Rect, canvas: &mut Canvas<'_>) {
             },
         ));
     }
-        keys.extend(lab.has_values().then_some(switch));
+    keys.extend(lab.has_values().then_some(switch));
     draw(line, &keys, canvas);
 }

@@ -115,17 +115,18 @@ impl Log {
         })
     }
 
-    /// Returns the words before a read's result, such as `reads` or `finds doctors =`.
-    pub(super) fn read_verb(&self, index: usize) -> String {
-        let (variable, text) = self.statement(index).unwrap_or_default();
-        match (variable, text.split(' ').next()) {
-            // A name of one letter explains nothing.
-            (Some(name), Some("count" | "sum")) if name.len() > 1 => {
-                format!("finds {} =", plain(name))
-            }
-            (_, Some(verb @ ("count" | "sum"))) => format!("{verb}s"),
-            _ => "reads".to_owned(),
-        }
+    /// Returns the words before the result of a count or a sum, such as `finds doctors =`.
+    pub(super) fn aggregate_verb(&self, index: usize) -> Option<String> {
+        let (variable, text) = self.statement(index)?;
+        let command = text
+            .split(' ')
+            .next()
+            .filter(|word| ["count", "sum"].contains(word))?;
+        // A name of one letter explains nothing.
+        Some(match variable.filter(|name| name.len() > 1) {
+            Some(name) => format!("finds {} =", plain(name)),
+            None => format!("{command}s"),
+        })
     }
 
     /// Returns whether several partitions have voted on the transaction.

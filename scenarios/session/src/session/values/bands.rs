@@ -151,7 +151,9 @@ pub(super) fn replay(run: &Recording<'_>, scope: &mut Scope<'_>) -> Vec<Band> {
 
     if seen < scope.last.0 {
         scope.last = EventId(seen);
-        scope.operations.retain(|operation| run.reply(operation).event.0 <= seen);
+        scope
+            .operations
+            .retain(|operation| run.reply(operation).event.0 <= seen);
     }
 
     // A node takes part if it should hold the key, ever does, or stands in for a node that should.

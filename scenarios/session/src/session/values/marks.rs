@@ -75,8 +75,10 @@ impl Builder<'_> {
                 }
             };
             if let Some(lane) = lane
-                && self.add_remark(lane, when(event), note.mark.clone()) && note.is_refusal {
-                    self.add_refused(lane, event);
+                && self.add_remark(lane, when(event), note.mark.clone())
+                && note.is_refusal
+            {
+                self.add_refused(lane, event);
             }
         }
     }

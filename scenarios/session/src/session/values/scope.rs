@@ -121,7 +121,8 @@ impl<'a> Scope<'a> {
     /// Adds the statements that changed a band. A statement does not name the rows that it writes.
     pub(super) fn add_statements(&mut self, run: &'a Recording<'_>, bands: &[Band]) {
         let has_effect = |statement: &&Operation| {
-            statement.executes() && run.reply(statement).event <= self.last
+            statement.executes()
+                && run.reply(statement).event <= self.last
                 && bands
                     .iter()
                     .any(|band| band.changes_by(statement).next().is_some())

@@ -53,7 +53,13 @@ impl Detail {
             |_| {},
             |detail| detail.names_first_values = false,
             |detail| (detail.value_width, detail.label_width, detail.is_wordy) = (34, 42, false),
-            |detail| (detail.value_width, detail.label_width, detail.repeats_values) = (30, 38, false),
+            |detail| {
+                (
+                    detail.value_width,
+                    detail.label_width,
+                    detail.repeats_values,
+                ) = (30, 38, false)
+            },
             |detail| detail.lines_avoid_text = false,
             |detail| (detail.value_width, detail.label_width) = (18, 24),
         ];
@@ -118,7 +124,7 @@ impl Label {
     pub(super) fn gap(&self) -> i32 {
         match self.owner {
             Owner::Request(_) | Owner::Remark(_) => 2,
- Owner::Period(_) if self.may_start_late() => 3,
+            Owner::Period(_) if self.may_start_late() => 3,
             _ => 1,
         }
     }

@@ -50,7 +50,8 @@ impl Story<'_> {
             // Writes that commit before anything else happens are one step with their commit.
             if let Some(write) = self.last_write(own).filter(|_| own.locks.is_empty()) {
                 merged_from = Some(write.ended);
-                write.verb = write.verb.replace("writes", "commits");
+                let (_, start) = own.write.take().expect("the request is a write");
+                write.verb = start + "commits";
                 write.object.text += &timestamp;
                 if write.begun == write.ended {
                     write.begun = when;
@@ -99,7 +100,8 @@ impl Story<'_> {
 
     /// Ends the request that is waiting, or else the commit, with a failure.
     pub(super) fn fail(&mut self, own: &mut Progress, mark: Mark) {
-        own.ending = own.ending.or(own.waiting.take());
+        let waiting = own.waiting.take();
+        own.ending = own.ending.or(waiting);
         if own.ending.is_none() {
             let verb = match mark.sign {
                 Sign::Routine => "stops",
@@ -116,7 +118,7 @@ impl Story<'_> {
         let request = own.ending.map(|index| &mut self.view.requests[index]);
         if let Some(request) = request.filter(|request| request.failure.is_none()) {
             (request.ended, request.failure) = (self.now, Some(mark));
-            if request.verb.ends_with("waits") {
+            if own.ending == waiting && own.waits_for_row {
                 request.verb += " for the lock";
             }
         }

@@ -45,8 +45,12 @@ struct Progress {
     locks: Vec<Lock>,
     /// Its latest request.
     latest: Option<usize>,
+    /// The request of its latest write, and the words before its verb.
+    write: Option<(usize, String)>,
     /// The request that is waiting.
     waiting: Option<usize>,
+    /// Whether a line to a locked row shows what it waits for, so that its label does not.
+    waits_for_row: bool,
     /// The request that ends the attempt.
     ending: Option<usize>,
     has_voted: bool,
@@ -156,6 +160,15 @@ impl<'a> Story<'a> {
 
     /// Marks harm at the last request of the transaction that completes an incident.
     pub(super) fn blame(&mut self, incident: &IncidentView, mark: Mark) {
+        // A dirty read has been marked where it happened, which says more.
+        let mut verdicts = self
+            .view
+            .requests
+            .iter()
+            .flat_map(|request| &request.verdict);
+        if verdicts.any(|(_, earlier)| earlier.sign == Sign::Harm) {
+            return;
+        }
         let own = incident.operation.and_then(|id| self.progress.get(&id));
         let Some(request) = own.and_then(|own| self.view.requests.get_mut(own.latest?)) else {
             return;
@@ -257,7 +270,8 @@ impl<'a> Story<'a> {
         let last = Some(&mut requests[index]).filter(|_| own.ending.is_none())?;
         let mut crashes = self.logs.downtimes.iter().map(|down| down.from);
         let has_crash = crashes.any(|crash| last.begun < crash && crash < self.now);
-        (is_last && !has_crash && last.verb.ends_with("writes")).then_some(last)
+        let is_write = own.write.as_ref().is_some_and(|(write, _)| *write == index);
+        (is_last && is_write && !has_crash).then_some(last)
     }
 
     /// Adds a line in a value's colour. The request's label already has the value's text.

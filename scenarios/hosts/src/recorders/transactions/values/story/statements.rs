@@ -17,8 +17,10 @@ impl Story<'_> {
             if let Some(write) = self.last_write(own).filter(|_| is_new_row) {
                 write.object.text += &format!(", {}", value.text);
                 self.now = write.ended;
-            } else {
-                self.request(own, "writes", value.clone());
+            } else if let Some(index) = self.request(own, "", value.clone()) {
+                let verb = &mut self.view.requests[index].verb;
+                own.write = Some((index, verb.clone()));
+                *verb += "writes";
             }
             let line = own.actor.map(|_| self.view.lines.len());
             self.line(own.actor, lane, value.hue, Landing::Written);
@@ -38,19 +40,18 @@ impl Story<'_> {
         else {
             unreachable!("only an executed statement reads");
         };
-        let (lanes, verb) = (
-            self.lanes.of_keys(&command.keys()),
-            log.read_verb(*statement),
-        );
+        let lanes = self.lanes.of_keys(&command.keys());
+        let aggregate = log.aggregate_verb(*statement);
         if own.actor.is_none() || lanes.is_empty() {
             return;
         }
         let mut object = self.datum(match &rows[..] {
-            [] | [_] if verb == "reads" => rows.first().and_then(|row| row.value.as_ref()),
+            [] | [_] if aggregate.is_none() => rows.first().and_then(|row| row.value.as_ref()),
             _ => result.as_ref(),
         });
         object.text += &self.timestamp("snapshot", fact.snapshot);
-        let request = self.request(own, &verb, object).expect("it has an actor");
+        let verb = aggregate.as_deref().unwrap_or("reads");
+        let request = self.request(own, verb, object).expect("it has an actor");
         self.view.requests[request].is_result = true;
         for lane in lanes {
             let row = rows.iter().find(|row| row.key == self.lanes.keys[lane]);
@@ -112,6 +113,7 @@ impl Story<'_> {
                 verb += &format!(" for {}", words::list(holders));
             }
         }
+        own.waits_for_row = matches!(lock.map(|lock| &lock.keys), Some(Keys::One(_)));
         own.waiting = self.request(own, &verb, Datum::default());
     }
 }
