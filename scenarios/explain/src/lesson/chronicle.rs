@@ -287,8 +287,18 @@ fn silences(requests: &[&Operation], end: Instant) -> Vec<Period> {
     let successes = requests.iter().filter(|request| request.is_ok());
     let mut edges = Vec::from_iter(successes.map(|request| ended(request)).chain([end]));
     edges.order();
-    // A shorter period would be too narrow to see.
-    let shortest = SILENCE_MIN.max(Span::from_nanos(end.as_nanos() / 200));
+    // A shorter period would be too narrow to see, or no more than the usual wait for a reply.
+    let mut latencies = Vec::from_iter(
+        requests
+            .iter()
+            .filter(|request| request.is_ok())
+            .filter_map(|request| request.latency()),
+    );
+    latencies.order();
+    let median = latencies
+        .get(latencies.len() / 2)
+        .map_or(0, |span| span.as_nanos());
+    let shortest = SILENCE_MIN.max(Span::from_nanos((end.as_nanos() / 200).max(median * 4)));
     let mut periods = Vec::new();
     for gap in edges
         .windows(2)

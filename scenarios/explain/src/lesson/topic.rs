@@ -66,19 +66,25 @@ impl Topic {
     #[doc(hidden)]
     pub fn with_lesson(scenario: &Scenario, lesson: Presentation) -> Self {
         let question = lesson.question.clone();
+        let (usual, descriptor) = (scenario.main_picture(), scenario.descriptor());
+        // A quorum is drawn one operation at a time, which needs written moments to choose them.
+        let replaces_quorums = usual == MainPicture::Protocol
+            && descriptor.replicates_keys
+            && !descriptor.moves_keys
+            && lesson.moments.is_empty();
         // The lab falls back to the messages if a run has no values to show.
-        let picture = lesson
-            .shows
-            .unwrap_or_else(|| match scenario.main_picture() {
-                MainPicture::Messages => MainPicture::Values,
-                picture => picture,
-            });
+        let prefers_values = usual == MainPicture::Messages || replaces_quorums;
+        let default = if prefers_values {
+            MainPicture::Values
+        } else {
+            usual
+        };
+        let picture = lesson.shows.unwrap_or(default);
         let replicas = scenario.main_replicas();
         Self {
             question: question.unwrap_or_else(|| default_question(scenario, picture)),
             picture,
-            has_table: scenario.main_picture() == MainPicture::Values
-                && scenario.descriptor().isolation.is_some(),
+            has_table: usual == MainPicture::Values || replaces_quorums,
             component: scenario
                 .family()
                 .outline(scenario)

@@ -59,11 +59,14 @@ fn group_lines(group: &FigureGroup, width: usize) -> Vec<Vec<(String, Tint)>> {
             format!(" ({})", figure.label)
         };
         let room = width.saturating_sub(text::width(&figure.text) + text::width(&of) + 2);
-        let words = format!("  {}{of}", text::fit_clauses(group.about, room));
-        return vec![vec![
-            (figure.text.clone(), Tint::Accent),
-            (words, Tint::Plain),
-        ]];
+        let mut about = text::fit_clauses(group.about, room);
+        if about.ends_with('…') {
+            group.about.clone_into(&mut about);
+        }
+        let lines = text::hanging(&format!("{}  ", figure.text), &(about + &of), width);
+        let tinted =
+            |[label, words]: [String; 2]| vec![(label, Tint::Accent), (words, Tint::Plain)];
+        return lines.into_iter().map(tinted).collect();
     }
     let (mut label_width, mut text_width, mut most) = (0, 0, 1);
     for figure in &group.figures {

@@ -254,6 +254,10 @@ impl Builder<'_> {
         if kind == PeriodKind::Fault && self.view.periods.iter().any(is_pause) {
             return;
         }
+        // A service that has stopped explains what the others do without it.
+        if kind != PeriodKind::Fault && self.run.scenario.service(node).is_some() {
+            self.actor(node);
+        }
         let from = if from < start { When::START } else { from };
         // The faults that last to the end are lifted only so that the run can settle.
         let to = to

@@ -33,6 +33,8 @@ pub(super) struct Detail {
     repeats_values: bool,
     /// Whether the values that the story starts with get room before its first event.
     names_first_values: bool,
+    /// Whether an outcome such as `stale: misses own write` keeps the words after its colon.
+    explains_outcomes: bool,
     /// Whether later lines keep clear of a text. Otherwise they pass behind it.
     pub(super) lines_avoid_text: bool,
 }
@@ -44,12 +46,13 @@ impl Detail {
         is_wordy: true,
         repeats_values: true,
         names_first_values: true,
+        explains_outcomes: true,
         lines_avoid_text: true,
     };
 
     /// Returns the levels of detail. Each gives up a little more than the one before it.
-    pub(super) fn levels() -> [Self; 6] {
-        let savings: [fn(&mut Self); 6] = [
+    pub(super) fn levels() -> [Self; 7] {
+        let savings: [fn(&mut Self); 7] = [
             |_| {},
             |detail| detail.names_first_values = false,
             |detail| (detail.value_width, detail.label_width, detail.is_wordy) = (34, 42, false),
@@ -62,6 +65,7 @@ impl Detail {
             },
             |detail| detail.lines_avoid_text = false,
             |detail| (detail.value_width, detail.label_width) = (18, 24),
+            |detail| detail.explains_outcomes = false,
         ];
         let mut detail = Self::FULLEST;
         savings.map(|save| {
@@ -241,7 +245,12 @@ impl Labels<'_> {
                     .iter()
                     .chain(verdict(request))
                     .chain([&success]);
-                let widest = marks.map(|mark| width(&mark.to_string())).max();
+                let room = if self.detail.explains_outcomes {
+                    i32::MAX
+                } else {
+                    0
+                };
+                let widest = marks.map(|mark| width(&outcome_words(mark, room))).max();
                 let anchor = Anchor::At(BAR_LENGTH);
                 self.add(
                     Owner::Ending(index),
@@ -380,6 +389,15 @@ pub(super) fn success(request: &Request) -> Mark {
     } else {
         String::new()
     })
+}
+
+/// Returns the sign and the words of an outcome, without its explanation if that needs more room.
+pub(super) fn outcome_words(mark: &Mark, room: i32) -> String {
+    let mut words = mark.to_string();
+    if width(&words) > room {
+        words.truncate(words.find(':').unwrap_or(words.len()));
+    }
+    words
 }
 
 fn verdict(request: &Request) -> Option<&Mark> {

@@ -89,7 +89,7 @@ impl Rows {
         let is_crowded = |order: &[usize]| {
             let [notes_max, tracks_max] = ROWS_MAX[0];
             let plan = Plan::new(view, columns, order.to_vec(), notes_max);
-            plan.height(view, tracks_max) + order.len() as i32 / 2 > height
+            plan.height(view, tracks_max) + order.len() as i32 > height
         };
         while let Some(twin) = order
             .iter()

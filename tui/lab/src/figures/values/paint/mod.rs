@@ -8,7 +8,7 @@ use seedbed_scenarios::view::values::{PeriodKind, Request, When};
 use seedbed_sim::Instant;
 
 use super::Layout;
-use super::labels::{BAR_LENGTH, Label, Owner, is_on_band, period_words, success};
+use super::labels::{BAR_LENGTH, Label, Owner, is_on_band, outcome_words, period_words, success};
 use crate::figures::Hit;
 use crate::figures::canvas::{Canvas, point, width};
 use crate::text;
@@ -123,13 +123,18 @@ impl<'a> Painter<'a, '_> {
         }
         self.canvas
             .glyph(point(self.canvas.width - 1, y), "►", Tint::Dim);
+        // The story began before the left edge.
+        let mut free = self.left;
+        if columns.edge > 0 {
+            free += self.canvas.text(point(self.left, y), "◄ more", Tint::Dim) + 1;
+        }
         let mut end = self.canvas.width;
         if let omitted @ 1.. = self.layout.rows.omitted {
             let words = format!("► {} hidden", text::counted(omitted, "lane", "lanes"));
             end -= width(&words);
             self.canvas.text(point(end, y), &words, Tint::Dim);
         }
-        let (mut free, mut previous) = (0, String::new());
+        let mut previous = String::new();
         for column in columns.edge + 1..columns.disagreement.unwrap_or(columns.times.len()) {
             let (when, x) = (columns.times[column], self.x(column));
             let tick = format!("┴{}", text::short(when.at.since(Instant::ZERO)));
@@ -276,7 +281,7 @@ impl<'a> Painter<'a, '_> {
                 let request = &view.requests[index];
                 let tick = success(request);
                 let mark = self.ending(request).unwrap_or(&tick);
-                words = mark.to_string();
+                words = outcome_words(mark, label.width);
                 // A plain success is routine, so its tick is not green.
                 let ink = if *mark == tick {
                     self.request_ink(request)
