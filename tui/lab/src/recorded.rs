@@ -2,7 +2,6 @@
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Constraint, Layout, Rect};
-use seedbed_ordered::SortedMap;
 use seedbed_scenarios::recorded::{RecordedRun, Row};
 use seedbed_sim::NodeId;
 
@@ -134,7 +133,7 @@ impl<'a> Viewer<'a> {
         diagram::draw_labelled(
             theme,
             &nodes,
-            (&view, &SortedMap::new()),
+            (&view, diagram::Notes::default()),
             (node, false),
             figure,
             canvas.buffer,

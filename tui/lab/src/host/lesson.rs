@@ -1,8 +1,10 @@
 //! The host's work for the lesson: reading it from a finished run, and the reruns that it needs.
 
+use std::cell::LazyCell;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use seedbed_ordered::SortedMap;
 use seedbed_scenarios::experiment::Variant;
 use seedbed_scenarios::lesson::Presentation;
 use seedbed_scenarios::lesson::{
@@ -14,7 +16,7 @@ use seedbed_scenarios::view::values::ValuesView;
 use seedbed_scenarios::view::{
     IncidentKind, IncidentView, MainPicture, ProtocolSection, SectionKind, StopView,
 };
-use seedbed_sim::Instant;
+use seedbed_sim::{EventId, Instant};
 
 use super::Host;
 use super::runs::{Opener, SLICE_STEPS};
@@ -44,6 +46,7 @@ pub(super) struct Findings {
     sections: Vec<ProtocolSection>,
     chronicle: Chronicle,
     values: Option<ValuesView>,
+    harmed: SortedMap<EventId, Arc<IncidentView>>,
     setting: Option<String>,
     has_keys: bool,
 }
@@ -105,6 +108,7 @@ impl Findings {
             ),
             script,
             values: (about.keys.as_ref()).and_then(|keys| finished.values(keys, &story.incidents)),
+            harmed: harmed(finished, &story.incidents),
             has_keys,
             stops: Vec::from_iter(story.stops.into_iter().map(|mut it| {
                 (it.caption, it.cause) = (people.name(&it.caption), people.name(&it.cause));
@@ -118,7 +122,7 @@ impl Findings {
         lab.lesson.script = Some(self.script);
         lab.lesson.chronicle = Some(self.chronicle);
         lab.lesson.values = self.values.map(Arc::new);
-        lab.lesson.setting = self.setting;
+        (lab.lesson.setting, lab.lesson.harmed) = (self.setting, self.harmed);
         lab.lesson.has_keys = self.has_keys;
         lab.choose_stops();
         lab.lesson.beats = self.beats.into();
@@ -129,6 +133,21 @@ impl Findings {
         lab.branches.current_mut().symptom = self.symptom;
         lab.record_figures(Rerun::Branch(lab.branches.current), self.figures);
     }
+}
+
+/// Returns the first incident of each operation that has one, by the event that invoked it.
+fn harmed(
+    finished: &dyn Session,
+    incidents: &[Arc<IncidentView>],
+) -> SortedMap<EventId, Arc<IncidentView>> {
+    let (history, mut harmed) = (LazyCell::new(|| finished.history()), SortedMap::new());
+    for incident in incidents {
+        if let Some(operation) = incident.operation {
+            let invocation = history.operation(operation).invoked_by;
+            harmed.entry(invocation).or_insert(incident.clone());
+        }
+    }
+    harmed
 }
 
 /// The scenario whose lesson is being read.

@@ -8,7 +8,9 @@ use seedbed_ordered::SortedMap;
 use seedbed_scenarios::lesson::{Effects, Figures, Scene, Script, Topic};
 use seedbed_scenarios::view::chronicle::Chronicle;
 use seedbed_scenarios::view::values::{ValuesView, When};
-use seedbed_scenarios::view::{ClusterView, MainPicture, ProtocolSection, StopView, View};
+use seedbed_scenarios::view::{
+    ClusterView, IncidentView, MainPicture, ProtocolSection, StopView, View,
+};
 use seedbed_sim::{EventId, Instant};
 
 use super::{Goal, Lab};
@@ -59,6 +61,8 @@ pub(crate) struct Lesson {
     pub(crate) cures: SortedMap<usize, bool>,
     /// The labels of the diagram's messages, by their send events.
     pub(crate) labels: SortedMap<EventId, String>,
+    /// The incidents of operations, by the events that invoked them.
+    pub(crate) harmed: SortedMap<EventId, Arc<IncidentView>>,
 }
 
 /// A short playback from one moment to the next.

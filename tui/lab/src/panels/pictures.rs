@@ -27,10 +27,15 @@ pub(super) const DIAGRAM: Panel = Panel {
             return add_targets(hits, canvas);
         }
         let selected = lab.selected_node().id;
+        let notes = diagram::Notes {
+            labels: Some(&lab.lesson.labels),
+            harmed: Some(&lab.lesson.harmed),
+            now: lab.view.now,
+        };
         let hits = diagram::draw_labelled(
             canvas.theme,
             &lab.view.nodes,
-            (&lab.snapshot.diagram, &lab.lesson.labels),
+            (&lab.snapshot.diagram, notes),
             (selected, lab.lesson.is_shown),
             area,
             canvas.buffer,

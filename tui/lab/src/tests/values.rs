@@ -245,6 +245,46 @@ fn b_switches_to_the_messages_and_back() {
 }
 
 #[test]
+fn the_messages_mark_a_stale_read_too() {
+    let mut driver = at_answer(lesson("ddia/5-3", SMALL));
+    driver.type_keys("b").shows("✗ stale read");
+    let browser = lane(&driver, "◇ browser");
+    assert_eq!(String::from_iter(browser.matches(['✓', '✗'])), "✓✗");
+}
+
+#[test]
+fn replicas_that_differ_only_for_a_while_are_not_said_to_disagree() {
+    // Other rows diverge for good, but a later statement deletes this one everywhere.
+    let mut driver = at_answer(lesson("log/statements-diverge", LARGE));
+    assert!(!driver.lab().incidents().is_empty());
+    driver.shows("orders/2").hides("never agree");
+}
+
+#[test]
+fn a_leaderless_file_without_a_lesson_gets_the_picture() {
+    let text = r#"schema = 1
+title = "Mine"
+duration = "1s"
+cluster = { protocol = "leaderless", replicas = 3 }
+client = [{ name = "ann" }]
+step = [{ at = "10ms", client = "ann", do = "put", key = "drink", value = "tea" }]
+"#;
+    let driver = at_answer(open("my.toml", text, SMALL));
+    assert!(lane(&driver, "replica-1").contains("\"tea\""));
+}
+
+#[test]
+fn long_values_that_begin_alike_keep_their_ends() {
+    let values = ["one", "two"].map(|end| format!("{}-{end}", "x".repeat(60)));
+    let text = own_file("", "drink", [&values[0], &values[1]]);
+    let leader = lane(&at_answer(open("my.toml", &text, SMALL)), "leader");
+    assert!(
+        leader.contains("-one\"") && leader.contains("-two\""),
+        "{leader}"
+    );
+}
+
+#[test]
 fn a_file_without_a_lesson_gets_the_picture() {
     let mut driver = own_answer("");
     driver.shows(AXIS).shows("reads \"milk\"").shows("✗ stale");

@@ -142,6 +142,7 @@ pub(super) fn label_roles(canvas: &mut Canvas<'_>, plot: &Plot<'_>) {
 fn operation_tint(plot: &Plot<'_>, bar: &OperationBarView) -> Tint {
     match bar.emphasis {
         Emphasis::Dimmed => Tint::Dim,
+        _ if plot.harm(bar).is_some() => Tint::Bad,
         Emphasis::Normal => Tint::Plain,
         Emphasis::Stressed if bar.witness.is_some() && !plot.is_lesson => Tint::Bad,
         Emphasis::Stressed => Tint::Strong,
@@ -174,7 +175,10 @@ pub(super) fn draw_operations(canvas: &mut Canvas<'_>, plot: &Plot<'_>) {
                     operation_tint(plot, bar),
                 );
             }
-            let (glyph, _, tint) = operation_state(bar.state);
+            let (mut glyph, _, mut tint) = operation_state(bar.state);
+            if plot.harm(bar).is_some() {
+                (glyph, tint) = ("✗", Tint::Bad);
+            }
             canvas.glyph(
                 point(to, row),
                 glyph,
@@ -226,9 +230,11 @@ fn label_operation(canvas: &mut Canvas<'_>, plot: &Plot<'_>, bar: &OperationBarV
     let number = bar
         .witness
         .map_or_else(String::new, |it| format!("[{it}] "));
-    for label in bar
-        .labels
+    let harm = plot.harm(bar).map(|incident| incident.kind.title());
+    let marked = harm.map(|words| format!("{} ✗ {words}", bar.labels[0]));
+    for label in marked
         .iter()
+        .chain(&bar.labels)
         .map(String::as_str)
         .chain(bar.witness.map(|_| ""))
     {

@@ -8,10 +8,14 @@ mod axis;
 mod lanes;
 mod messages;
 
+use std::sync::Arc;
+
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use seedbed_ordered::SortedMap;
-use seedbed_scenarios::view::{DiagramView, NodeView, TimeAxis, View};
+use seedbed_scenarios::view::{
+    DiagramView, IncidentView, NodeView, OperationBarView, OperationState, TimeAxis, View,
+};
 use seedbed_sim::{EventId, Instant, NodeId};
 
 use super::Hit;
@@ -26,7 +30,7 @@ pub const LEGEND: &[(&str, &str)] = &[
     ("◇ user ×64", "the 64 clients of a load, on one lane"),
     (
         "┣━━✓",
-        "an operation: ✓ succeeded, ✗ failed, ? outcome unknown, … open",
+        "an operation: ✓ succeeded, ✗ failed or harmed, ? outcome unknown, … open",
     ),
     (
         "[1]",
@@ -68,8 +72,20 @@ struct Plot<'a> {
     right: i32,
     /// The row of the axis. The lanes are above it.
     axis_row: i32,
-    /// Whether this is a lesson's picture, which has fewer labels and leaves the verdict to its sentence.
+    /// Whether this is a lesson's picture, which has fewer labels.
     is_lesson: bool,
+    notes: Notes<'a>,
+}
+
+/// What the lab knows about a diagram from the rest of its run.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Notes<'a> {
+    /// The labels that replace the kinds of some messages, by their send events.
+    pub(crate) labels: Option<&'a SortedMap<EventId, String>>,
+    /// The incidents of operations, by the events that invoked them.
+    pub(crate) harmed: Option<&'a SortedMap<EventId, Arc<IncidentView>>>,
+    /// The present, after which incidents are not marked.
+    pub(crate) now: Instant,
 }
 
 struct Lane<'a> {
@@ -89,18 +105,18 @@ pub fn draw(
     draw_labelled(
         theme,
         &view.nodes,
-        (diagram, &SortedMap::new()),
+        (diagram, Notes::default()),
         (selected, false),
         area,
         buffer,
     )
 }
 
-/// Like [`draw`], but with labels that replace the kinds of some messages, by their send events.
+/// Like [`draw`], but with notes.
 pub(crate) fn draw_labelled(
     theme: Theme,
     nodes: &[NodeView],
-    (diagram, labels): (&DiagramView, &SortedMap<EventId, String>),
+    (diagram, notes): (&DiagramView, Notes<'_>),
     (selected, is_lesson): (NodeId, bool),
     area: Rect,
     buffer: &mut Buffer,
@@ -110,7 +126,7 @@ pub(crate) fn draw_labelled(
         canvas.text(point(0, 0), "Too small", Tint::Dim);
         return Vec::new();
     }
-    let plot = Plot::new(nodes, diagram, &canvas, is_lesson);
+    let plot = Plot::new(nodes, diagram, &canvas, is_lesson, notes);
     axis::draw(&mut canvas, &plot);
     lanes::draw(&mut canvas, &plot, selected);
     lanes::draw_operations(&mut canvas, &plot);
@@ -124,7 +140,11 @@ pub(crate) fn draw_labelled(
     lanes::label_operations(&mut canvas, &plot);
     lanes::label_bands(&mut canvas, &plot);
     lanes::label_roles(&mut canvas, &plot);
-    let named = messages::label(&mut canvas, &plot, labels);
+    let named = messages::label(
+        &mut canvas,
+        &plot,
+        notes.labels.unwrap_or(&SortedMap::new()),
+    );
     let kinds = diagram.messages.iter().map(|it| it.kind);
     let key = Key::new(&mut kinds.filter(|it| !named.contains(it)));
     draw_footer(&mut canvas, &plot, &key);
@@ -167,6 +187,7 @@ impl<'a> Plot<'a> {
         diagram: &'a DiagramView,
         canvas: &Canvas<'_>,
         is_lesson: bool,
+        notes: Notes<'a>,
     ) -> Self {
         let axis_row = canvas.height - 2;
         let nodes = diagram.lanes.iter().filter_map(|id| all.get(id.index()));
@@ -180,7 +201,14 @@ impl<'a> Plot<'a> {
             right: canvas.width - 1,
             axis_row,
             is_lesson,
+            notes,
         }
+    }
+
+    /// Returns the incident of an operation that claimed success, once it has happened.
+    fn harm(&self, bar: &OperationBarView) -> Option<&'a IncidentView> {
+        let incident = self.notes.harmed?.get(&bar.event)?;
+        (bar.state == OperationState::Ok && incident.at <= self.notes.now).then_some(incident)
     }
 
     fn row(&self, node: NodeId) -> Option<i32> {
