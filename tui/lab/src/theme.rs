@@ -174,6 +174,8 @@ impl Theme {
             Ink::OnBand(None) => plain.fg(line(None)).bg(band(None)),
             Ink::OnBand(hue) => self.style(Tint::Strong).not_bold().bg(band(hue)),
             Ink::Mixed { glyph, band: hue } => plain.fg(line(glyph)).bg(band(hue)),
+            // Red is hard to read on every band, so harm has the page behind it.
+            Ink::TintOnBand(Tint::Bad, _) => self.background().patch(self.style(Tint::Bad)),
             Ink::TintOnBand(tint, hue) => self.style(tint).bg(band(hue)),
             Ink::Halves([upper, lower]) => plain.fg(band(upper)).bg(band(lower)),
             Ink::Fill(hue) => plain.fg(band(hue)).bg(band(hue)),

@@ -147,7 +147,8 @@ fn every_colour_can_be_read_on_its_background() {
             let ratio = luminance(*colour) / luminance(colours[0]);
             assert!(ratio.max(1.0 / ratio) >= 4.5, "{colour} in {theme}");
         }
-        for ink in hues().flat_map(|hue| [Ink::Value(hue), Ink::OnBand(hue)]) {
+        let harm = |hue| Ink::TintOnBand(Tint::Bad, hue);
+        for ink in hues().flat_map(|hue| [Ink::Value(hue), Ink::OnBand(hue), harm(hue)]) {
             let style = theme.background().patch(theme.ink(ink));
             let ratio = luminance(style.fg.unwrap()) / luminance(style.bg.unwrap());
             assert!(ratio.max(1.0 / ratio) >= 4.5, "{ink:?} in {theme}");
