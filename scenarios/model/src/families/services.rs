@@ -45,6 +45,12 @@ impl ServiceKind {
         matches!(self, Self::Arbiter(_))
     }
 
+    /// Returns whether the service keeps copies of the replicas' values.
+    #[doc(hidden)]
+    pub const fn stores_values(&self) -> bool {
+        matches!(self, Self::OutsideStore { .. })
+    }
+
     /// Returns the kind's name in scenario files.
     pub const fn name(&self) -> &'static str {
         match self {

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use seedbed_sim::{NodeId, Span};
 
-use super::MessageKind;
+use super::{MessageKind, NodeView};
 
 /// The data needed to draw the cluster, in addition to [`View::nodes`](super::View::nodes).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -20,6 +20,27 @@ pub struct ClusterView {
     pub pools: Vec<PoolView>,
     /// The protocol's message kinds.
     pub kinds: Vec<MessageKind>,
+}
+
+impl ClusterView {
+    /// Adds a link from each client if the only other node is one replica, which gets every request.
+    #[doc(hidden)]
+    pub fn link_clients_to_lone_replica(&mut self, nodes: &[NodeView]) {
+        if let [replica, others @ ..] = nodes
+            && others.iter().all(|node| node.role == "client")
+        {
+            self.links.extend(others.iter().map(|client| LinkView {
+                from: client.id,
+                to: replica.id,
+                flow: Flow::OneWay,
+                delay: Span::ZERO,
+                loss_per_million: 0,
+                is_cut: false,
+                is_cut_back: false,
+                is_faulty: false,
+            }));
+        }
+    }
 }
 
 /// The clients of one workload, drawn as a single node.

@@ -6,7 +6,6 @@ use seedbed_sim::{EventId, NodeId};
 use super::scope::Scope;
 use super::when;
 use crate::cluster::values;
-use crate::families::ServiceKind;
 use crate::history::{Operation, Value};
 use crate::session::evidence::{Evidence, Recording};
 use crate::trace::{TraceEvent, What};
@@ -97,8 +96,8 @@ impl Band {
 /// Returns a band for each key on each node that holds it, or should.
 pub(super) fn replay(run: &Recording<'_>, scope: &mut Scope<'_>) -> Vec<Band> {
     let is_store = |node: &NodeId| {
-        let kind = run.scenario.service(*node).map(|service| &service.kind);
-        matches!(kind, Some(ServiceKind::OutsideStore { .. }))
+        let service = run.scenario.service(*node);
+        service.is_some_and(|service| service.kind.stores_values())
     };
     // An outside store goes below the first replica, because leaders write to it from both sides.
     let mut nodes = Vec::from_iter(run.scenario.node_ids().filter(|node| run.is_replica(*node)));

@@ -12,7 +12,7 @@ mod links;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use seedbed_scenarios::view::{ClusterView, Flow, LinkView, MemberView, NodeState, NodeView, View};
+use seedbed_scenarios::view::{ClusterView, Flow, MemberView, NodeState, NodeView, View};
 use seedbed_sim::{NodeId, Span};
 
 use self::layout::{Card, Detail, Layout, Region};
@@ -89,21 +89,7 @@ pub(crate) fn draw_plainly(
     (cluster.links).retain(|it| {
         it.flow != Flow::None || it.is_faulty && is_replica(it.from) && is_replica(it.to)
     });
-    // A lone replica has no links to others, and every request goes to it.
-    if let [replica, others @ ..] = &view.nodes[..]
-        && others.iter().all(|node| node.role == "client")
-    {
-        cluster.links.extend(others.iter().map(|client| LinkView {
-            from: client.id,
-            to: replica.id,
-            flow: Flow::OneWay,
-            delay: Span::ZERO,
-            loss_per_million: 0,
-            is_cut: false,
-            is_cut_back: false,
-            is_faulty: false,
-        }));
-    }
+    cluster.link_clients_to_lone_replica(&view.nodes);
     let canvas = Canvas::new(theme, area, buffer);
     draw_on(canvas, view, &cluster, values, (selected, true))
 }
