@@ -23,7 +23,7 @@ fn the_tour_shows_what_it_says_by_its_keys_or_by_enter() {
             .type_keys(&String::from_iter([keys.chars().next().unwrap(); 3]))
             .shows("Tour 1 of 6");
         let seen = [
-            "read 55555 → ∅",
+            "reads nothing",
             "Cause",
             "135 ms (",
             "violated → holds",
