@@ -109,7 +109,7 @@ impl TimeChart<'_> {
             lanes.remove(quiet.unwrap_or(lanes.len() - 1));
         }
         let lane_count = lanes.len() as i32;
-        let is_roomy = room - 2 * lane_count >= 5 * charts.len() as i32 + 1;
+        let is_roomy = room - 2 * lane_count > 5 * charts.len() as i32;
         let pitch = match charts.len() {
             0 => (room / lane_count.max(1)).max(1),
             _ => 1 + i32::from(is_roomy),

@@ -61,7 +61,7 @@ impl Detail {
                     detail.value_width,
                     detail.label_width,
                     detail.repeats_values,
-                ) = (30, 38, false)
+                ) = (30, 38, false);
             },
             |detail| detail.lines_avoid_text = false,
             |detail| (detail.value_width, detail.label_width) = (18, 24),

@@ -52,21 +52,22 @@ impl Bands {
         when: When,
     ) -> bool {
         let items = self.items.entry(node).or_default();
-        let old = match text.clone() {
+        if items.get(item) == text.as_ref() {
+            return false;
+        }
+        match text {
             Some(text) => items.insert(item.to_owned(), text),
             None => items.remove(item),
         };
-        if old != text {
-            let text = Vec::from_iter(items.values().cloned()).join(", ");
-            let holdings = self.holdings.entry(node).or_default();
-            holdings.pop_if(|last| !last.is_used);
-            holdings.push(Holding {
-                when,
-                text,
-                is_used: false,
-            });
-        }
-        old != text
+        let text = Vec::from_iter(items.values().cloned()).join(", ");
+        let holdings = self.holdings.entry(node).or_default();
+        holdings.pop_if(|last| !last.is_used);
+        holdings.push(Holding {
+            when,
+            text,
+            is_used: false,
+        });
+        true
     }
 
     /// Gives an item other words, from the node's last change on.

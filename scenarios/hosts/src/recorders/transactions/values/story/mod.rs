@@ -108,7 +108,7 @@ impl<'a> Story<'a> {
         self.now = fact.when;
         match &fact.note {
             Note::Began { id } => {
-                (own.ending, own.has_voted, own.is_retry) = (None, false, id.attempt > 0)
+                (own.ending, own.has_voted, own.is_retry) = (None, false, id.attempt > 0);
             }
             Note::Executed {
                 command, result, ..
