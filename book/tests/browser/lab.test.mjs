@@ -122,7 +122,8 @@ describe("the lab in the page", () => {
         });
         await lab.press("n");
         const screens = new Set();
-        while (!(await lab.text()).includes("24.7 ms (3 of")) {
+        for (let frames = 0; !(await lab.text()).includes("24.7 ms (3 of"); frames++) {
+            assert(frames < 100, "the playback does not end");
             screens.add(await lab.text());
             await page.evaluate(() => advance(100));
             await page.waitForTimeout(50);
@@ -144,7 +145,7 @@ describe("the lab in the page", () => {
             ["load/open-and-closed", "▲p99"],
             ["storage/b-tree-and-lsm-tree", "memtable"],
             ["partitions/ghost-entries", "(ghost)"],
-            ["broker/retention", "committed"],
+            ["broker/retention", "lost effect"],
         ]) {
             await lab.button("Catalog").click();
             await lab.press(..."/" + scenario, "Enter");
