@@ -1,5 +1,5 @@
 //! Measures the lab's response time on a 200×60 terminal, late in a run with 100 nodes and a
-//! million events.
+//! million events. It also draws the answers of some lessons.
 //!
 //! Each measurement covers the time from an input to the bytes that a terminal would receive. It
 //! uses the program's own host and threads.
@@ -18,6 +18,7 @@ use seedbed::model::{Catalog, Goal, Model, Parent, Work};
 use seedbed::panels;
 use seedbed::theme::Theme;
 use seedbed::update::Input;
+use seedbed_scenarios::catalog;
 use seedbed_scenarios::experiment::Variant;
 
 /// The program's allocator. Seeking copies and frees a checkpoint, so its time depends on this.
@@ -29,6 +30,17 @@ const SIZE: Size = Size {
     height: 60,
 };
 const FRAME: Input = Input::Tick(Duration::from_millis(33));
+
+/// One lesson for each kind of picture.
+const LESSONS: [&str; 7] = [
+    "ddia/5-3",
+    "ddia/5-9",
+    "ddia/5-10",
+    "ddia/6-6",
+    "ddia/7-8",
+    "failover/lost-writes",
+    "lag/crash-catch-up",
+];
 
 struct Bench {
     host: Host,
@@ -116,6 +128,14 @@ fn main() -> io::Result<()> {
     measure("first frame of the large run", 20, || {
         drop(Bench::with_large_run());
     })?;
+    for name in LESSONS {
+        let (mut bench, entry) = (Bench::new(), catalog::find(name).expect("it is listed"));
+        let variant = Variant::parse(name, entry.text).expect("the scenario is valid");
+        bench.host.open(variant, 1, None);
+        bench.frame();
+        bench.press("G");
+        measure(&format!("answer of {name}"), 200, || bench.frame())?;
+    }
     let mut bench = Bench::with_large_run();
     bench.measure_keys("run to the end and check", 1, "G")?;
     let lab = bench.host.model.lab.as_ref().expect("a run is open");
