@@ -13,7 +13,7 @@ is_redrawn_at() {
 
 echo "The tour, at the first start"
 start '"$SEEDBED"' 'Tour 1 of'
-press nnnn 'Tour 2 of' 'read 55555 → ∅' 'Answer'
+press nnnn 'Tour 2 of' 'reads nothing' 'Answer'
 press w 'Tour 3 of' 'Cause'
 press 1 'Tour 4 of'
 press A 'Tour 5 of' 'gain' 'cost'
