@@ -121,7 +121,7 @@ pub fn explain_setting(variant: &Variant, path: &str) -> Result<String, String> 
     let own = setting
         .values
         .iter()
-        .find(|it| it.value == setting.current && is_keyword(&it.value));
+        .find(|choice| choice.value == setting.current && is_keyword(&choice.value));
     let meaning = own.map_or(&setting.description, |value| &value.meaning);
     let name = path.rsplit('.').next().unwrap_or(path);
     let assignment = format!("{name} = {}", setting.current);

@@ -87,7 +87,10 @@ impl ValuesView {
         let starts = starts.into_iter();
         let next = starts.filter(|begun| begun.event > last.event).min();
         let lines = self.lines.iter().map(|line| (line.left, line.arrived));
-        let requests = self.requests.iter().map(|it| (it.begun, it.ended));
+        let requests = self
+            .requests
+            .iter()
+            .map(|request| (request.begun, request.ended));
         let changes = self.changes.iter().map(|change| change.when);
         let remarks = self.remarks.iter().map(|remark| remark.when);
         let points = changes.chain(remarks).map(|when| (when, when));

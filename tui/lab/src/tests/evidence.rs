@@ -3,31 +3,12 @@
 use seedbed_scenarios::catalog::CATALOG;
 use seedbed_test_size::chosen;
 
-use super::{SMALL, TestDriver};
+use super::SMALL;
+use super::lesson_steps::{answer, lesson, picture};
 use crate::layout::{SMALLEST, Size};
-use crate::model::Parent;
-use crate::{canvas, draw};
 
 /// The words that precede the number of a figure or a chapter in a book.
 const REFERENCES: [&str; 4] = ["figure", "Figure", "chapter", "section"];
-
-fn lesson(name: &str, size: Size) -> TestDriver {
-    let mut driver = TestDriver::empty(size, Parent::Shell);
-    driver.host.opens_panels = false;
-    driver.open(name).host.finish();
-    driver
-}
-
-fn answer(name: &str, size: Size) -> TestDriver {
-    let mut driver = lesson(name, size);
-    driver.host.show_moment(None).unwrap();
-    driver.host.finish();
-    driver
-}
-
-fn picture(driver: &TestDriver) -> String {
-    canvas::to_text(&draw::picture_cells(&driver.host.model))
-}
 
 /// Returns the numbers in a text. Digits in a name, such as `follower-1` or `v2`, are no number.
 fn numbers(text: &str) -> Vec<&str> {

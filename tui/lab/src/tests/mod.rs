@@ -7,6 +7,7 @@ mod driven;
 mod evidence;
 mod leaders;
 mod lesson;
+mod lesson_steps;
 mod mouse;
 mod navigation;
 mod partitions_and_transactions;

@@ -6,12 +6,12 @@ use std::time::Duration;
 use seedbed_scenarios::experiment::Variant;
 use seedbed_sim::Instant;
 
+use super::lesson_steps::picture;
 use super::{LARGE, SMALL, TestDriver};
 use crate::layout::Size;
 use crate::model::Parent;
 use crate::panels::PanelId;
 use crate::update::Input;
-use crate::{canvas, draw};
 
 const FRAME: Duration = Duration::from_millis(33);
 
@@ -106,7 +106,6 @@ fn the_picture_stays_after_a_fault_and_shows_it() {
 
 #[test]
 fn the_picture_of_a_moment_is_the_one_that_n_reaches() {
-    let picture = |driver: &TestDriver| canvas::to_text(&draw::picture_cells(&driver.host.model));
     for (number, keys) in [(Some(1), "n"), (Some(2), "nn"), (None, "nnn")] {
         let mut driver = lesson(false);
         driver.host.show_moment(number).unwrap();

@@ -1,19 +1,8 @@
 //! The pictures of quorums, logs and versions in lessons.
 
-use super::{SMALL, TestDriver};
+use super::SMALL;
+use super::lesson_steps::answer;
 use crate::layout::Size;
-
-/// Opens a lesson, and goes to its answer.
-fn answer(name: &str, size: Size) -> TestDriver {
-    let mut driver = TestDriver::new(name, size);
-    if !driver.lab().lesson.is_shown {
-        driver.type_keys("Z");
-    }
-    for _ in 0..driver.lab().lesson.stops.len() {
-        driver.type_keys("n");
-    }
-    driver
-}
 
 #[test]
 fn a_bracket_has_legs_only_for_the_replicas_in_its_quorum() {

@@ -1,30 +1,11 @@
 //! The values picture of services, stores and brokers.
 
-use super::{SMALL, TestDriver};
-
-/// Opens a lesson, and goes to its answer.
-fn answer(name: &str) -> TestDriver {
-    let mut driver = TestDriver::new(name, SMALL);
-    if !driver.lab().lesson.is_shown {
-        driver.type_keys("Z");
-    }
-    for _ in 0..driver.lab().lesson.stops.len() {
-        driver.type_keys("n");
-    }
-    driver
-}
-
-/// Returns the row of the lane with a name.
-fn lane(driver: &TestDriver, name: &str) -> String {
-    let screen = driver.screen();
-    let row = screen.lines().find(|row| row.starts_with(name));
-    row.unwrap_or_else(|| panic!("no lane {name} in\n{screen}"))
-        .to_owned()
-}
+use super::SMALL;
+use super::lesson_steps::{answer, lane};
 
 #[test]
 fn a_cache_keeps_the_price_that_a_follower_has_replaced() {
-    let mut driver = answer("layers/stale-cache");
+    let mut driver = answer("layers/stale-cache", SMALL);
     driver.shows("✗ stale").shows("✗ never agree");
     assert!(lane(&driver, "db-2").contains("price 25"));
     assert!(lane(&driver, "cache").contains("price 40"));
@@ -33,31 +14,31 @@ fn a_cache_keeps_the_price_that_a_follower_has_replaced() {
 
 #[test]
 fn an_expired_lease_does_harm_only_without_fencing() {
-    answer("ddia/8-4")
+    answer("ddia/8-4", SMALL)
         .shows("lease expires")
         .shows("✗ lost update");
-    answer("ddia/8-5")
+    answer("ddia/8-5", SMALL)
         .shows("✓ blocked: older token")
         .hides("✗");
 }
 
 #[test]
 fn a_lost_response_leads_to_a_second_charge() {
-    let mut driver = answer("rpc/charged-twice");
+    let mut driver = answer("rpc/charged-twice", SMALL);
     driver.shows("response never arrives").shows("charge again");
     assert!(lane(&driver, "ledger").contains("2 charges"));
 }
 
 #[test]
 fn damage_is_marked_on_the_version_that_does_it() {
-    let driver = answer("upgrade/lost-field");
+    let driver = answer("upgrade/lost-field", SMALL);
     assert!(lane(&driver, "profile-2 v1").contains("✗ drops unknown photoURL"));
     assert!(lane(&driver, "db").contains("v1: no photoURL"));
 }
 
 #[test]
 fn a_broker_is_blamed_only_for_the_change_that_it_missed() {
-    answer("layers/capture-after-failover")
+    answer("layers/capture-after-failover", SMALL)
         .shows("never gets sofa")
         .hides("never gets desk");
 }

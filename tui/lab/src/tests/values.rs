@@ -12,6 +12,7 @@ use seedbed_scenarios::view::values::{Datum, Landing, ValuesView};
 use seedbed_sim::{NodeId, Seed};
 use seedbed_test_size::cases;
 
+use super::lesson_steps::{answer, at_answer, lane, lesson, picture};
 use super::{LARGE, SMALL, TestDriver};
 use crate::actions::{Key, REGISTRY};
 use crate::layout::Size;
@@ -31,30 +32,8 @@ fn open(name: &str, text: &str, size: Size) -> TestDriver {
     driver
 }
 
-fn lesson(name: &str, size: Size) -> TestDriver {
-    open(name, catalog::find(name).unwrap().text, size)
-}
-
-fn at_answer(mut driver: TestDriver) -> TestDriver {
-    driver.host.show_moment(None).unwrap();
-    driver.host.finish();
-    driver
-}
-
 fn story(driver: &TestDriver) -> &ValuesView {
     driver.lab().lesson.values.as_ref().expect("a picture")
-}
-
-fn picture(driver: &TestDriver) -> String {
-    canvas::to_text(&draw::picture_cells(&driver.host.model))
-}
-
-/// Returns the row of the lane with a name.
-fn lane(driver: &TestDriver, name: &str) -> String {
-    let picture = picture(driver);
-    let row = picture.lines().find(|row| row.starts_with(name));
-    row.unwrap_or_else(|| panic!("no lane {name} in\n{picture}"))
-        .to_owned()
 }
 
 fn toml_string(text: &str) -> String {
@@ -93,7 +72,7 @@ fn own_answer(fields: &str) -> TestDriver {
 
 #[test]
 fn a_stale_read_lands_on_its_follower_and_is_harm_without_colour() {
-    let mut driver = at_answer(lesson("ddia/5-3", SMALL));
+    let mut driver = answer("ddia/5-3", SMALL);
     driver.shows("reads nothing").shows("●━✗ stale");
     let read = driver.find("●━✗");
     assert_eq!(driver.find("◉").x, read.x);
@@ -104,7 +83,7 @@ fn a_stale_read_lands_on_its_follower_and_is_harm_without_colour() {
 
 #[test]
 fn a_stale_read_never_has_a_tick() {
-    let mut driver = at_answer(lesson("ddia/5-3", SMALL));
+    let mut driver = answer("ddia/5-3", SMALL);
     let (read, last_step) = (driver.find("●━✗"), driver.step());
     let ending = (read.x + 2, read.y);
     driver.type_keys("gn");
@@ -212,7 +191,7 @@ fn a_band_holds_what_its_replica_stores_after_every_step() {
 
 #[test]
 fn a_refusal_by_fencing_is_a_protection() {
-    let mut driver = at_answer(lesson("failover/fencing-token", SMALL));
+    let mut driver = answer("failover/fencing-token", SMALL);
     driver.shows("✓ blocked: older token").hides("✗");
     assert!(lane(&driver, "cache").contains(['┴', '┬']));
     let view = story(&driver);
@@ -236,7 +215,7 @@ fn leaders_that_differ_at_the_end_never_agree() {
 
 #[test]
 fn b_switches_to_the_messages_and_back() {
-    let mut driver = at_answer(lesson("ddia/5-3", SMALL));
+    let mut driver = answer("ddia/5-3", SMALL);
     let values = picture(driver.shows(AXIS));
     driver.type_keys("b").hides(AXIS).shows("Answer");
     assert!(driver.lab().shown_values().is_none());
@@ -246,7 +225,7 @@ fn b_switches_to_the_messages_and_back() {
 
 #[test]
 fn the_messages_mark_a_stale_read_too() {
-    let mut driver = at_answer(lesson("ddia/5-3", SMALL));
+    let mut driver = answer("ddia/5-3", SMALL);
     driver.type_keys("b").shows("✗ stale read");
     let browser = lane(&driver, "◇ browser");
     assert_eq!(String::from_iter(browser.matches(['✓', '✗'])), "✓✗");
@@ -255,7 +234,7 @@ fn the_messages_mark_a_stale_read_too() {
 #[test]
 fn replicas_that_differ_only_for_a_while_are_not_said_to_disagree() {
     // Other rows diverge for good, but a later statement deletes this one everywhere.
-    let mut driver = at_answer(lesson("log/statements-diverge", LARGE));
+    let mut driver = answer("log/statements-diverge", LARGE);
     assert!(!driver.lab().incidents().is_empty());
     driver.shows("orders/2").hides("never agree");
 }

@@ -128,7 +128,7 @@ pub(super) fn replay(run: &Recording<'_>, scope: &mut Scope<'_>) -> Vec<Band> {
             // Reading is slow, so skip it if the replica reports no change.
             let applied = now
                 .positions(handler.node)
-                .map(|it| (it.applied, it.last_epoch));
+                .map(|positions| (positions.applied, positions.last_epoch));
             let fingerprint = Some((applied, now.data_hash(handler.node)));
             let before = std::mem::replace(&mut fingerprints[handler.node.index()], fingerprint);
             if before == fingerprint
@@ -160,8 +160,8 @@ pub(super) fn replay(run: &Recording<'_>, scope: &mut Scope<'_>) -> Vec<Band> {
         scope
             .operations
             .iter()
-            .flat_map(|it| run.responses(it))
-            .map(|it| it.node),
+            .flat_map(|operation| run.responses(operation))
+            .map(|response| response.node),
     );
     bands.retain(|band| {
         !band.states.is_empty()
@@ -177,5 +177,5 @@ pub(super) fn replay(run: &Recording<'_>, scope: &mut Scope<'_>) -> Vec<Band> {
 /// the installation of a copy does.
 fn is_unusual(run: &Recording<'_>, handler: TraceEvent) -> bool {
     matches!(handler.what, What::Boot { .. })
-        || run.outputs(handler).any(|it| it.what == What::Note)
+        || run.outputs(handler).any(|output| output.what == What::Note)
 }

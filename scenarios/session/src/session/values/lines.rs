@@ -69,10 +69,9 @@ impl<'a> Builder<'a> {
         let band_of = |node: NodeId| {
             let changed = |band: &Band| {
                 band.key == key
-                    || self
-                        .bands
-                        .iter()
-                        .any(|it| it.key == band.key && it.changes_by(operation).next().is_some())
+                    || self.bands.iter().any(|other| {
+                        other.key == band.key && other.changes_by(operation).next().is_some()
+                    })
             };
             self.bands
                 .iter()
@@ -209,7 +208,7 @@ impl<'a> Builder<'a> {
             shows(sent.value.as_ref(), writer)
                 || arrivals
                     .iter()
-                    .any(|it| it.to == from && it.operation.id == writer.id)
+                    .any(|arrival| arrival.to == from && arrival.operation.id == writer.id)
         });
         let (stored, arrived) = (
             if writer.is_some() { after } else { sent }.stored.clone(),

@@ -29,7 +29,7 @@ fn harm(incident: &IncidentView) -> &'static str {
         incident
             .guarantees
             .iter()
-            .any(|it| checker_name(it).starts_with(start))
+            .any(|guarantee| checker_name(guarantee).starts_with(start))
     };
     match incident.kind {
         IncidentKind::StaleRead if violates("read-your-writes") => "stale: misses own write",
@@ -68,7 +68,7 @@ impl Builder<'_> {
                         .scope
                         .operations
                         .iter()
-                        .any(|it| it.invoked_by == origin);
+                        .any(|operation| operation.invoked_by == origin);
                     self.lanes_of(event.node)
                         .next()
                         .filter(|_| is_drawn || !is_request)

@@ -41,7 +41,7 @@ impl<'a> Scope<'a> {
             story
                 .incidents
                 .iter()
-                .filter(|it| it.kind != IncidentKind::Outage),
+                .filter(|incident| incident.kind != IncidentKind::Outage),
         );
         incidents.truncate(if run.scenario.loads.is_empty() {
             INCIDENTS_MAX
@@ -79,12 +79,15 @@ impl<'a> Scope<'a> {
         // A long story ends with its incident. Generated reads that prove nothing are left out.
         let proves = |operation: &Operation| witness.iter().any(|other| other.id == operation.id);
         if operations.iter().any(|operation| proves(operation)) {
-            operations.retain(|it| is_scripted(it) || it.is_update() || proves(it));
+            operations.retain(|operation| {
+                is_scripted(operation) || operation.is_update() || proves(operation)
+            });
         }
         // A read that repeats its client's previous one adds nothing.
         operations.dedup_by(|later, earlier| {
-            let outcome = |it: &Operation| {
-                it.completed
+            let outcome = |operation: &Operation| {
+                operation
+                    .completed
                     .as_ref()
                     .map(|end| (end.completion.clone(), end.replica.clone()))
             };
@@ -142,12 +145,16 @@ fn keys_of(run: &Recording<'_>, witness: &[&Operation]) -> Vec<String> {
             .evidence
             .divergence()
             .into_iter()
-            .flat_map(|it| &it.first);
+            .flat_map(|divergence| &divergence.first);
         candidates.extend(divergent.map(|differing| differing.key.clone()));
     }
     if candidates.is_empty() {
         // The keys that the script reads are more likely to be its point than those that it only writes.
-        let mut script = Vec::from_iter(run.history.operations().filter(|it| is_scripted(it)));
+        let mut script = Vec::from_iter(
+            run.history
+                .operations()
+                .filter(|operation| is_scripted(operation)),
+        );
         script.order_by_key(|operation| operation.is_update());
         candidates.extend(script.into_iter().filter_map(key_of));
     }

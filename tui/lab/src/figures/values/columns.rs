@@ -99,7 +99,11 @@ impl Columns {
             assignment.assign(event, when);
         }
         let mut columns = assignment.columns;
-        if let Some(parting) = view.disagreement.as_ref().filter(|it| it.when <= end) {
+        if let Some(parting) = view
+            .disagreement
+            .as_ref()
+            .filter(|parting| parting.when <= end)
+        {
             columns.disagreement = Some(columns.times.len());
             columns.times.push(parting.when);
         }

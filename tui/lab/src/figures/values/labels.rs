@@ -315,25 +315,13 @@ impl Labels<'_> {
                 && !period.words.is_empty()
             {
                 let (words, most) = (period_words(period).0, self.detail.label_width);
-                if is_on_band(self.view, period) {
-                    self.add(
-                        Owner::Period(index),
-                        extent.from,
-                        rows.main,
-                        Anchor::At(1),
-                        words,
-                    )
-                    .shrink_to(most);
+                let (row, anchor) = if is_on_band(self.view, period) {
+                    (rows.main, Anchor::At(1))
                 } else {
-                    self.add(
-                        Owner::Period(index),
-                        extent.from,
-                        rows.notes,
-                        Anchor::At(0),
-                        words,
-                    )
+                    (rows.notes, Anchor::At(0))
+                };
+                self.add(Owner::Period(index), extent.from, row, anchor, words)
                     .shrink_to(most);
-                }
             }
         }
         for (index, remark) in self.view.remarks.iter().enumerate() {

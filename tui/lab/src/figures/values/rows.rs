@@ -221,7 +221,10 @@ fn importance(view: &ValuesView, columns: &Columns, lane: usize) -> usize {
             .as_ref()
             .map_or(0, |(_, mark)| weight(mark.sign));
     }
-    let disagrees = view.disagreement.iter().any(|it| it.lanes.contains(&lane));
+    let disagrees = view
+        .disagreement
+        .iter()
+        .any(|pair| pair.lanes.contains(&lane));
     sum + if disagrees { weight(Sign::Harm) } else { 0 }
 }
 
@@ -232,7 +235,7 @@ impl Plan {
             let lane = &view.lanes[index];
             let above = place.checked_sub(1).map(|above| &view.lanes[order[above]]);
             let is_within_node = lane.key.is_some()
-                && above.is_some_and(|it| it.key.is_some() && it.name == lane.name);
+                && above.is_some_and(|above| above.key.is_some() && above.name == lane.name);
             let mut periods = view.periods.iter().zip(&columns.periods);
             let mut remarks = view.remarks.iter().zip(&columns.remarks);
             // The name of a node with several bands stands in the row of its first band's notes.
@@ -279,7 +282,7 @@ impl Plan {
 
     /// Takes the first free track beside the receiver, on the sender's side.
     fn take_track(&mut self, lanes: [usize; 2], extent: Extent) -> Option<Track> {
-        let [from, to] = lanes.map(|lane| self.order.iter().position(|it| *it == lane));
+        let [from, to] = lanes.map(|lane| self.order.iter().position(|other| *other == lane));
         let (from, to) = from.zip(to).filter(|(from, to)| from != to)?;
         let gap = if from < to { to } else { to + 1 };
         let tracks = &mut self.gaps[gap].tracks;
