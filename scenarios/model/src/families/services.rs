@@ -51,6 +51,12 @@ impl ServiceKind {
         matches!(self, Self::OutsideStore { .. })
     }
 
+    /// Returns whether the service refuses messages with an older fencing token.
+    #[doc(hidden)]
+    pub const fn checks_tokens(&self) -> bool {
+        matches!(self, Self::OutsideStore { fencing: true })
+    }
+
     /// Returns the kind's name in scenario files.
     pub const fn name(&self) -> &'static str {
         match self {

@@ -64,6 +64,7 @@ pub(super) fn draw_footer(
     // A line that the sentence does not need separates it from the picture.
     let room = usize::from(area.width).saturating_sub(ANSWER.len());
     let written = match lab.script() {
+        _ if lab.is_at_start() => None,
         Some(script) if lab.is_at_answer() => Some(&script.answer),
         _ => lab.scene().map(|scene| &scene.stop.caption),
     };

@@ -9,7 +9,7 @@ use seedbed_sim::{NodeId, Span};
 
 use super::bands::{Band, State};
 use super::{Builder, when};
-use crate::families::ServiceKind;
+
 use crate::history::Operation;
 use crate::session::evidence::{shows, stored_key};
 use crate::trace::{TraceEvent, What};
@@ -327,7 +327,9 @@ impl<'a> Builder<'a> {
     fn token(&self, from: usize, to: usize, left: When) -> Option<u64> {
         let service = self.run.scenario.service(self.bands.get(to)?.node)?;
         let (sender, sent) = (self.bands.get(from)?.node, left.event);
-        (service.kind == ServiceKind::OutsideStore { fencing: true })
+        service
+            .kind
+            .checks_tokens()
             .then(|| self.run.epoch(sender, sent))?
     }
 }

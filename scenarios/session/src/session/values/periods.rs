@@ -4,7 +4,7 @@ use seedbed_protocols::inspect::Role;
 use seedbed_sim::{Fault, Instant, NodeId, Span};
 
 use super::{Builder, when};
-use crate::families::{ServiceKind, words};
+use crate::families::words;
 use crate::view::values::{Period, PeriodKind, When};
 use crate::view::{FaultView, Window};
 
@@ -70,13 +70,8 @@ impl Builder<'_> {
     }
 
     fn add_roles(&mut self) {
-        let is_fenced = ServiceKind::OutsideStore { fencing: true };
-        let has_tokens = self
-            .run
-            .scenario
-            .services
-            .iter()
-            .any(|service| service.kind == is_fenced);
+        let mut services = self.run.scenario.services.iter();
+        let has_tokens = services.any(|service| service.kind.checks_tokens());
         let end = self.run.last.at;
         for (index, reign) in self
             .run
