@@ -151,8 +151,17 @@ impl<'a> Canvas<'a> {
     /// have different patterns.
     pub(super) fn band(&mut self, at: Point, columns: i32, hue: Option<u8>) {
         let pattern = hue.map_or("·", |hue| ["═", "━", "┅"][usize::from(hue % 3)]);
-        for x in 0..columns {
-            self.rule(at.offset(x, 0), pattern, Ink::Fill(hue));
+        self.fill(at, columns, pattern, Ink::Fill(hue));
+    }
+
+    /// Repeats a glyph in `columns` cells of a row, which lines and labels may cover.
+    pub(super) fn fill(&mut self, at: Point, columns: i32, glyph: &str, ink: Ink) {
+        let style = self.theme.ink(ink);
+        for at in (0..columns).map(|x| at.offset(x, 0)) {
+            if let Some(index) = self.index(at) {
+                self.contents[index] = Content::Rule;
+                self.cell(at).set_symbol(glyph).set_style(style);
+            }
         }
     }
 

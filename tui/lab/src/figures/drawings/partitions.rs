@@ -189,11 +189,7 @@ fn draw_block(block: &Block, room: Room, canvas: &mut Canvas<'_>) {
     let clip = |text: String| fit(&text, room.columns.max(0) as usize).to_string();
     canvas.band(room.at, room.columns, block.hue);
     for y in 1..room.lines {
-        canvas.text(
-            room.at.offset(0, y),
-            &" ".repeat(room.columns.max(0) as usize),
-            ink,
-        );
+        canvas.fill(room.at.offset(0, y), room.columns, " ", ink);
     }
     let pointer = if block.is_asked { "►" } else { " " };
     let name = clip(format!("{pointer}{} ", block.name));
