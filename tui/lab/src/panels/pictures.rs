@@ -1,4 +1,4 @@
-//! The panels that show the two [`figures`](crate::figures).
+//! The panels that show the [`figures`] of a run: its values or messages, and its cluster.
 
 use ratatui::layout::Rect;
 
