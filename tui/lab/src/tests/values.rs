@@ -315,7 +315,8 @@ fn hostile_text() -> impl Strategy<Value = String> {
         prop_oneof![4 => 1..3_usize, 1 => 3..60_usize],
     );
     let piece = piece.prop_map(|(piece, count)| piece.repeat(count));
-    prop::collection::vec(piece, 1..5).prop_map(|pieces| pieces.concat())
+    let text = prop::collection::vec(piece, 1..5).prop_map(|pieces| pieces.concat());
+    text.prop_filter("a file refuses a longer key", |text| text.len() <= 1_024)
 }
 
 fn size() -> impl Strategy<Value = Size> {
