@@ -3,7 +3,7 @@
 use seedbed::layout::Size;
 use seedbed::{canvas, draw, picture};
 use seedbed_scenarios::experiment::Variant;
-use seedbed_scenarios::lesson::{Effects, Figures};
+use seedbed_scenarios::lesson::{Effects, Figures, Presentation};
 use seedbed_scenarios::report::ChangedRun;
 use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::{self, Keep};
@@ -98,7 +98,13 @@ pub(crate) fn rerun(arguments: &[&str]) -> Result<String, String> {
         &|| open(&changed, Keep::Everything),
         &lab,
     );
-    let [old, new] = [&before, &after].map(|it| Figures::of(it.as_ref(), original.scenario()));
+    let (subject, about) = (
+        Presentation::of(original.text()).subject,
+        original.scenario(),
+    );
+    let old = Figures::with_subject(&*before, &subject, about, about);
+    let new = Figures::with_subject(&*after, &subject, about, changed.scenario());
+    report.report.set_bounds_aside();
     let run = Effects::between(&old, &new).add_to(ChangedRun::narrated(
         &before.outcome(),
         report,

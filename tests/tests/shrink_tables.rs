@@ -296,7 +296,7 @@ fn every_table_of_a_scenario_is_in_a_base_or_its_additions() {
         })
         .collect();
     // `Scenario` does not include the lesson, so shrunk files have no moments.
-    tables.retain(|it| it != "moment" && !names.contains(it.as_str()));
+    tables.retain(|it| it != "moment" && it != "choice" && !names.contains(it.as_str()));
     assert!(tables.is_empty(), "add {tables:?} to a base in {}", file!());
 }
 

@@ -8,6 +8,9 @@ mod header;
 mod lesson;
 mod story;
 
+#[doc(hidden)]
+pub use lesson::sentence_fits;
+
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
@@ -19,6 +22,16 @@ use crate::{menus, panels};
 
 /// Draws the whole screen into a blank buffer of the model's size, and returns the clickable areas.
 pub fn draw(model: &Model, buffer: &mut Buffer) -> Vec<(Rect, Target)> {
+    draw_with_progress(model, &[], buffer)
+}
+
+/// Like [`draw`], with marks on the `finished` lessons of the catalog. They move no clickable area.
+#[doc(hidden)]
+pub fn draw_with_progress(
+    model: &Model,
+    finished: &[String],
+    buffer: &mut Buffer,
+) -> Vec<(Rect, Target)> {
     let screen = model.size.area();
     buffer.set_style(screen, model.theme.background());
     let mut canvas = Canvas {
@@ -36,7 +49,7 @@ pub fn draw(model: &Model, buffer: &mut Buffer) -> Vec<(Rect, Target)> {
     }
     match &model.lab {
         Some(lab) => draw_lab(model, lab, &mut canvas),
-        None => catalog::draw(model, &mut canvas),
+        None => catalog::draw(model, finished, &mut canvas),
     }
     if let Some(overlay) = &model.overlay {
         canvas
@@ -117,6 +130,7 @@ fn draw_lab(model: &Model, lab: &Lab, canvas: &mut Canvas<'_>) {
     let layout = layout::lab(model, lab);
     if lab.lesson.is_shown {
         lesson::draw_title(model, lab, canvas);
+        lesson::draw_earlier(model, lab, canvas);
     } else {
         header::draw(model, lab, &layout, canvas);
     }

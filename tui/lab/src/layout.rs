@@ -134,7 +134,7 @@ pub fn regions(model: &Model) -> Regions {
     match &model.lab {
         // A page also gets the room of the sentence.
         Some(lab) if lab.lesson.is_shown && model.page().is_some() => divide(model, 1, 2),
-        Some(lab) if lab.lesson.is_shown => divide(model, 1, SENTENCE_LINES + 1),
+        Some(lab) if lab.lesson.is_shown => divide(model, 1, sentence_lines(model, lab) + 1),
         Some(_) => divide(model, LAB_HEADER, 2),
         None => divide(model, 1, 2),
     }
@@ -142,6 +142,31 @@ pub fn regions(model: &Model) -> Regions {
 
 /// The number of lines for a lesson's sentence.
 pub(crate) const SENTENCE_LINES: u16 = 4;
+
+/// The height below which a picture is too small to share the screen with an earlier one.
+const SHARED_LINES_MIN: u16 = 13;
+
+/// Returns the height of the text below a lesson's picture.
+fn sentence_lines(model: &Model, lab: &Lab) -> u16 {
+    let more = match &lab.lesson.effects {
+        Some(effects) if lab.shows_subject() => effects.subject.len() + 1,
+        _ => model.choices().len() + usize::from(!model.choices().is_empty()),
+    };
+    SENTENCE_LINES + more as u16
+}
+
+/// Returns the area of a lesson's picture, and above it that of the earlier answer if both fit.
+/// Each of the two is below a line for its heading.
+pub(crate) fn pictures(model: &Model, lab: &Lab) -> (Rect, Option<Rect>) {
+    let mut area = regions(model).body;
+    area.height -= crate::draw::evidence::lines(model, lab).len() as u16;
+    let has_earlier = (lab.earlier_answer()).is_some_and(|earlier| earlier.size == model.size);
+    if !has_earlier || area.height < 2 * SHARED_LINES_MIN {
+        return (area, None);
+    }
+    let (top, bottom) = split_top(area, area.height / 2);
+    (split_top(bottom, 1).1, Some(split_top(top, 1).1))
+}
 
 /// The number of lines for the keys of an engine, in a lesson that has room for a second picture.
 const KEYS_LINES: u16 = 16;
@@ -166,8 +191,7 @@ fn divide(model: &Model, header_lines: u16, mut footer_lines: u16) -> Regions {
 /// Lays out the lab's panels.
 pub fn lab(model: &Model, lab: &Lab) -> LabLayout {
     if lab.zoomed || lab.lesson.is_shown {
-        let mut picture = regions(model).body;
-        picture.height -= crate::draw::evidence::lines(model, lab).len() as u16;
+        let (picture, _) = pictures(model, lab);
         let mut rows = vec![vec![(lab.focus, picture)]];
         // An engine's keys leave room for its files and its costs.
         let has_keys = lab.lesson.is_shown && lab.lesson.has_keys && lab.focus == Sections;

@@ -40,7 +40,17 @@ pub fn right(text: &str, columns: usize) -> String {
 /// Wraps a text into lines of at most `columns` columns, breaking between words where possible.
 pub fn wrap(text: &str, columns: usize) -> Vec<String> {
     let columns = columns.max(1);
-    let words = |line: &str| Vec::from_iter(split(line).into_iter().map(|it| fit(it, columns)));
+    let words = |line: &str| {
+        let mut words = Vec::new();
+        for word in split(line) {
+            // Chinese, Japanese and Thai have no spaces between their words.
+            let is_phrase = word
+                .chars()
+                .any(|letter| letter.is_alphabetic() && letter >= '\u{e00}');
+            words.push(fit(word, if is_phrase { usize::MAX } else { columns }));
+        }
+        words
+    };
     text.lines()
         .flat_map(|it| fill(&words(it), columns))
         .collect()

@@ -2,7 +2,7 @@
 //! change fixed or broke.
 
 use seedbed_scenarios::file::{self, Scenario};
-use seedbed_scenarios::lesson::{Effects, Figures};
+use seedbed_scenarios::lesson::{Effects, Figures, Presentation};
 use seedbed_scenarios::programs::Records;
 use seedbed_scenarios::report::{ChangedRun, NarratedReport};
 use seedbed_scenarios::search::why;
@@ -25,6 +25,9 @@ pub(super) struct Configured {
     /// The unchanged scenario, or `None` if no settings were given.
     original: Option<Scenario>,
     settings: Vec<String>,
+    /// The subject of the unchanged scenario's lesson.
+    subject: Vec<String>,
+    is_from_catalog: bool,
     /// Warnings about settings, in the file or on the command line, that have no effect.
     warnings: Vec<String>,
     program: &'static str,
@@ -48,6 +51,8 @@ impl Configured {
             program: env.program(),
             records: env.records(),
             warnings: file::warnings(&text, &scenario),
+            subject: Presentation::of(&unchanged).subject,
+            is_from_catalog: matches!(source, Source::Catalog(_)),
             name,
             text,
             scenario,
@@ -97,7 +102,12 @@ impl Configured {
             let mut unchanged =
                 session::open(&self.name, original.clone(), Seed(seed), Keep::Digest);
             unchanged.run_to_end();
-            let [before, after] = [&*unchanged, finished].map(|it| Figures::of(it, original));
+            let before = Figures::with_subject(&*unchanged, &self.subject, original, original);
+            let after = Figures::with_subject(finished, &self.subject, original, &self.scenario);
+            // The catalog's bounds only guard its own figures.
+            if self.is_from_catalog && self.scenario.bounds == original.bounds {
+                report.report.set_bounds_aside();
+            }
             let run = ChangedRun::narrated(&unchanged.outcome(), report, &self.settings);
             let run = Effects::between(&before, &after).add_to(run);
             let text = match format {

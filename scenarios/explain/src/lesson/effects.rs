@@ -4,6 +4,7 @@ use seedbed_ordered::SortedMap;
 use seedbed_sim::{Instant, Span};
 
 use super::figures::{Figures, Measure};
+use super::script::check_name;
 use crate::bounds::{Direction, Subject, Unit};
 use crate::checkers::dataflow::{RECOVERY, STUCK_CONSUMER};
 use crate::measures::grouped;
@@ -31,6 +32,9 @@ const PROGRESS: &[&str] = &["availability", "liveness", RECOVERY, STUCK_CONSUMER
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Effects {
+    /// The lesson's subject before and after, even if it is the same. No other row repeats it.
+    #[doc(hidden)]
+    pub subject: Vec<PairView>,
     /// What differs, most important first. If there is both a gain and a cost, the first two rows
     /// are one of each.
     pub rows: Vec<PairView>,
@@ -66,9 +70,12 @@ impl Effects {
                 ..Self::default()
             };
         }
-        let mut rows = verdicts(before, after);
-        let verdict_labels: Vec<_> = rows.iter().map(|it| it.label.clone()).collect();
-        let breaks_guarantee = rows.iter().any(|it| it.trend == Trend::Worse);
+        let mut subject = before.subject.beside(&after.subject);
+        let all_verdicts = verdicts(before, after, &[]);
+        let breaks_guarantee = all_verdicts.iter().any(|it| it.trend == Trend::Worse);
+        let mut rows = verdicts(before, after, &subject);
+        let mut verdict_labels = Vec::from_iter(rows.iter().map(|it| it.label.clone()));
+        verdict_labels.extend(before.verdicts.iter().map(|it| it.check.clone()));
         let (bounded, general): (Vec<_>, Vec<_>) = (before.measures.iter())
             .filter_map(|old| Some([old, after.measure_like(old)?]))
             .partition(|it| it[0].is_bounded);
@@ -80,7 +87,7 @@ impl Effects {
         rows.extend(changed(&bounded, BOUNDED_PERCENT));
         rows.extend(unmeasured(before, after));
         // A request that succeeds only by breaking a guarantee is no gain, and the reverse is no cost.
-        let verdict_changed = !verdict_labels.is_empty();
+        let verdict_changed = !all_verdicts.is_empty();
         rows.extend(answers(before, after).into_iter().map(|row| PairView {
             trend: if verdict_changed {
                 Trend::Different
@@ -121,11 +128,6 @@ impl Effects {
             }
         }
         before.discount_gains(after, &mut rows);
-        let position = |trend| rows.iter().position(|it| it.trend == trend);
-        if let (Some(gain), Some(cost)) = (position(Trend::Better), position(Trend::Worse)) {
-            rows[..=gain.min(cost)].rotate_right(1);
-            rows[1..=gain.max(cost)].rotate_right(1);
-        }
 
         let is_gain = |label: &String| {
             (rows.iter()).any(|it| it.label == *label && it.trend == Trend::Better)
@@ -150,9 +152,20 @@ impl Effects {
         let is_shorter = after.duration < before.duration;
         let has_later_failures = has_later_failures(before, after);
         let is_unproven = loses_check || is_shorter || has_later_failures;
-        let is_cure = is_cured && !breaks_guarantee && !is_harmful && !is_unproven;
+        let is_loss = breaks_guarantee || is_harmful || before.subject.is_lost_in(&after.subject);
+        let is_cure = is_cured && !is_loss && !is_unproven;
         missed.retain(|it| is_cure && is_gain(it));
+
+        before.discount_other_duration(after, &mut subject);
+        before.discount_gains(after, &mut subject);
+        rows.retain(|row| subject.iter().all(|it| it.label != row.label));
+        let position = |trend| rows.iter().position(|it| it.trend == trend);
+        if let (Some(gain), Some(cost)) = (position(Trend::Better), position(Trend::Worse)) {
+            rows[..=gain.min(cost)].rotate_right(1);
+            rows[1..=gain.max(cost)].rotate_right(1);
+        }
         Self {
+            subject,
             rows,
             is_cure,
             is_harmful,
@@ -174,7 +187,7 @@ impl Effects {
             ("changed", Trend::Different),
         ];
         let paragraph = |(label, trend)| {
-            let rows = self.rows.iter().filter(|it| it.trend == trend);
+            let rows = self.differences().filter(|it| it.trend == trend);
             let rows = rows.filter(|it| !self.verdict_labels.contains(&it.label));
             let rows = rows.map(|it| format!("{} {} → {}", it.label, it.left, it.right));
             let rows = Vec::from_iter(rows.take(REPORTED_MAX));
@@ -204,14 +217,23 @@ impl Effects {
 
     /// Returns a warning if the change has only gains, which one run cannot show.
     pub fn unseen_cost(&self) -> Option<&'static str> {
-        let has = |trend| self.rows.iter().any(|it| it.trend == trend);
-        (has(Trend::Better) && !has(Trend::Worse))
+        let has = |trend| self.differences().any(|it| it.trend == trend);
+        // A subject that merely differs may be worse.
+        let is_unclear = self.subject.iter().any(|it| it.trend == Trend::Different);
+        (has(Trend::Better) && !has(Trend::Worse) && !is_unclear)
             .then_some("This run shows no drawback, but another fault or load may.")
+    }
+
+    /// Iterates over the rows that differ, starting with those of the subject.
+    #[doc(hidden)]
+    pub fn differences(&self) -> impl Iterator<Item = &PairView> {
+        let subject = self.subject.iter().filter(|it| it.trend != Trend::Same);
+        subject.chain(&self.rows)
     }
 
     /// Returns a sentence that says that nothing changed, if there are no rows.
     pub fn nothing_changed(&self) -> Option<&'static str> {
-        self.rows.is_empty().then_some(if self.is_same_run {
+        (self.differences().next().is_none()).then_some(if self.is_same_run {
             "Nothing changed: the run has the same events."
         } else {
             "Nothing changed in the verdicts or the answers, and no measure moved by 5%."
@@ -310,7 +332,12 @@ impl Figures {
     }
 }
 
-fn pair(label: &str, left: &str, right: &str, trend: Trend) -> PairView {
+/// Returns a row if a measure differs by more than one seed can explain.
+pub(super) fn measure_row(old: &Measure, new: &Measure) -> Option<PairView> {
+    measure([old, new], BOUNDED_PERCENT)
+}
+
+pub(super) fn pair(label: &str, left: &str, right: &str, trend: Trend) -> PairView {
     PairView {
         label: label.to_owned(),
         left: left.to_owned(),
@@ -372,8 +399,9 @@ fn removes_violations(before: &Figures, after: &Figures) -> bool {
     relevant.all(|it| after.holds(&it.check) == Some(true))
 }
 
-/// Returns a row for each way in which verdicts changed. It names the first such guarantee.
-fn verdicts(before: &Figures, after: &Figures) -> Vec<PairView> {
+/// Returns a row for each way in which verdicts changed. It names the first such guarantee that the
+/// `subject` does not have.
+fn verdicts(before: &Figures, after: &Figures, subject: &[PairView]) -> Vec<PairView> {
     let word = |holds| match holds {
         Some(true) => "holds",
         Some(false) => "violated",
@@ -388,6 +416,7 @@ fn verdicts(before: &Figures, after: &Figures) -> Vec<PairView> {
     let row = |(old, new, trend)| {
         let side = if new == Some(false) { after } else { before };
         let checks = side.verdicts.iter().map(|it| &it.check);
+        let checks = checks.filter(|it| subject.iter().all(|row| row.label != check_name(it)));
         let mut checks = checks.filter(|it| (before.holds(it), after.holds(it)) == (old, new));
         let label = match (checks.next()?, checks.count()) {
             (first, 0) => first.clone(),

@@ -4,6 +4,7 @@ use seedbed_ordered::{SortSlice, SortedSet};
 use seedbed_sim::{Instant, Span};
 use seedbed_text::words::list;
 
+use super::SubjectReadings;
 use super::script::check_name;
 use super::stalls::longest_stall;
 use crate::bounds::{self, MeasureEntry, Subject};
@@ -41,6 +42,9 @@ const NAMED_MAX: usize = 3;
 /// The figures of a finished run.
 #[derive(Clone, Debug, Default)]
 pub struct Figures {
+    /// The subject of the lesson. It is empty unless the caller sets it.
+    #[doc(hidden)]
+    pub subject: SubjectReadings,
     pub(super) digest: u64,
     pub(super) duration: Span,
     /// The guarantees that the scenario names, and then the others.
@@ -141,6 +145,7 @@ impl Figures {
             }
         }
         Self {
+            subject: SubjectReadings::default(),
             digest: finished.digest(),
             duration: finished.duration(),
             verdicts,
@@ -159,6 +164,20 @@ impl Figures {
             not_checked: report.open_questions(),
             broke_off: numbers.err(),
             caveats: finished.caveats(),
+        }
+    }
+
+    /// Like [`of`](Self::of) for `original`, with the lesson's `subject` in a run of `changed`.
+    #[doc(hidden)]
+    pub fn with_subject(
+        finished: &dyn Session,
+        subject: &[String],
+        original: &Scenario,
+        changed: &Scenario,
+    ) -> Self {
+        Self {
+            subject: SubjectReadings::of(subject, original, changed, finished),
+            ..Self::of(finished, original)
         }
     }
 
@@ -235,6 +254,16 @@ impl Figures {
 }
 
 impl Measure {
+    pub(super) fn unbounded(entry: &'static MeasureEntry, subject: Subject, number: u64) -> Self {
+        Self {
+            entry,
+            subject,
+            number,
+            is_bounded: false,
+            misses_bound: false,
+        }
+    }
+
     pub(super) fn label(&self) -> String {
         measure_label(self.entry, &self.subject)
     }
@@ -335,22 +364,26 @@ fn scripted(history: &History) -> impl Iterator<Item = &Operation> {
     scripted.take(ANSWERS_MAX)
 }
 
+/// Describes a scripted operation, as in `ann's read of note`.
+pub(super) fn operation_label(operation: &Operation) -> String {
+    let is_number = operation.user.starts_with(|c: char| c.is_ascii_digit());
+    let user = format!("{}{}", if is_number { "user " } else { "" }, operation.user);
+    if operation.executes() {
+        format!("{user}'s request")
+    } else {
+        let function = operation.function.name();
+        format!("{user}'s {function} of {}", operation.key)
+    }
+}
+
 fn answers(history: &History) -> impl Iterator<Item = Answer> {
-    scripted(history).map(|it| {
-        let is_number = it.user.starts_with(|c: char| c.is_ascii_digit());
-        let user = format!("{}{}", if is_number { "user " } else { "" }, it.user);
-        Answer {
-            label: if it.executes() {
-                format!("{user}'s request")
-            } else {
-                format!("{user}'s {} of {}", it.function.name(), it.key)
-            },
-            text: without_padding(&result(it)).into_owned(),
-            is_ok: it.is_ok(),
-            failed_after: (it.completed.as_ref())
-                .filter(|_| !it.is_ok())
-                .map(|end| end.at.since(it.invoked_at)),
-        }
+    scripted(history).map(|it| Answer {
+        label: operation_label(it),
+        text: without_padding(&result(it)).into_owned(),
+        is_ok: it.is_ok(),
+        failed_after: (it.completed.as_ref())
+            .filter(|_| !it.is_ok())
+            .map(|end| end.at.since(it.invoked_at)),
     })
 }
 

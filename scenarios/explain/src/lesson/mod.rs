@@ -18,13 +18,15 @@ mod effects;
 mod evidence;
 mod figures;
 mod people;
+mod readings;
 mod script;
 mod stalls;
 mod story;
+mod subject;
 mod topic;
 
 #[doc(hidden)]
-pub use crate::file::Presentation;
+pub use crate::file::{Choice, Presentation};
 #[doc(hidden)]
 pub use chronicle::chronicle;
 pub use effects::Effects;
@@ -36,4 +38,6 @@ pub use figures::Figures;
 pub use people::People;
 pub use script::{Scene, Script, anchors};
 pub use story::{Story, explain_symptom};
+#[doc(hidden)]
+pub use subject::SubjectReadings;
 pub use topic::{Topic, explain_setting};

@@ -6,14 +6,14 @@ use std::sync::Arc;
 use seedbed_ordered::{SortSlice, SortedMap};
 use seedbed_sim::{EventId, Instant, NodeId};
 
+use super::readings::Reader;
 use super::{FigureGroup, Story, evidence};
 use crate::file::{Figure, MOMENT_EVENTS, Moment, Presentation, Scenario};
-use crate::history::{History, Operation, without_padding};
+use crate::history::{Operation, without_padding};
 use crate::session::comparison::result;
-use crate::session::directions::amount_text;
 use crate::session::{Session, focus_on};
 use crate::trace::{TraceEvent, What};
-use crate::view::{AnomalyView, IncidentKind, MainPicture, SectionKind, StopView, Window, ticks};
+use crate::view::{AnomalyView, IncidentKind, MainPicture, SectionKind, StopView, Window};
 
 /// The number of periods in which a run's lag is sampled.
 const LAG_SAMPLES: u16 = 1_000;
@@ -65,7 +65,9 @@ struct Run<'a> {
     scenario: &'a Scenario,
     session: &'a dyn Session,
     story: &'a Story,
-    history: History,
+    reader: Reader<'a>,
+    /// The node of each role that a moment has named so far.
+    roles: SortedMap<String, NodeId>,
 }
 
 /// An event that can be a moment. An empty caption stands for the event's line in the trace.
@@ -87,11 +89,24 @@ impl Script {
         if let Some(unmet) = report.expectations.iter().find(|it| it.met != Some(true)) {
             return Err(format!("the run does not show that {}", unmet.expect));
         }
-        let run = Run::new(scenario, finished, story);
+        let mut run = Run::new(scenario, finished, story);
+        for claim in lesson.choices.iter().flat_map(|choice| &choice.right_if) {
+            let reading = run.reader.decide(claim);
+            let reading = reading.ok_or(format!("the run cannot decide that {claim}"))?;
+            if reading.is_good != Some(true) {
+                let found = reading.text;
+                return Err(format!(
+                    "the run does not show that {claim}; it has {found}"
+                ));
+            }
+        }
         let mut scenes: Vec<Scene> = Vec::new();
         for (number, moment) in (1..).zip(&lesson.moments) {
-            let scene = run.scene(moment, scenes.last().map(|it| &it.stop));
-            scenes.push(scene.map_err(|why| format!("moment {number} {why}"))?);
+            match run.scene(moment, scenes.last().map(|it| &it.stop)) {
+                Ok(scene) => scenes.push(scene),
+                Err(_) if moment.is_optional => {}
+                Err(why) => return Err(format!("moment {number} {why}")),
+            }
         }
         let mut figures = Vec::new();
         let answer = run
@@ -212,11 +227,20 @@ impl<'a> Run<'a> {
             scenario,
             session,
             story,
-            history: session.history(),
+            reader: Reader::new(scenario, session),
+            roles: SortedMap::new(),
         }
     }
 
-    fn scene(&self, moment: &Moment, previous: Option<&StopView>) -> Result<Scene, String> {
+    /// Returns whether a node has a role, or may take it. A node has at most one role.
+    fn fits_role(&self, role: &str, node: Option<NodeId>) -> bool {
+        match self.roles.get(role) {
+            Some(holder) => node.is_none_or(|node| node == *holder),
+            None => node.is_some_and(|node| self.roles.values().all(|holder| *holder != node)),
+        }
+    }
+
+    fn scene(&mut self, moment: &Moment, previous: Option<&StopView>) -> Result<Scene, String> {
         let named = |name: &String| {
             self.scenario
                 .node_ids()
@@ -229,6 +253,7 @@ impl<'a> Run<'a> {
         let mut matches = self.candidates(moment).into_iter().filter(|(stop, at)| {
             previous.is_none_or(|it| (stop.at, stop.event) >= (it.at, it.event))
                 && (node.is_none() || at.is_none() || node == *at)
+                && (moment.role.as_ref()).is_none_or(|role| self.fits_role(role, *at))
                 && (moment.contains.as_ref()).is_none_or(|it| self.describe(stop).contains(it))
         });
         let (mut stop, at) = matches
@@ -237,6 +262,11 @@ impl<'a> Run<'a> {
                 Some(_) => "does not occur after the one before it",
                 None => "does not occur",
             })?;
+        let node = match (&moment.role, at) {
+            (Some(role), Some(at)) => Some(*self.roles.entry(role.clone()).or_insert(at)),
+            (Some(role), None) => self.roles.get(role).copied(),
+            (None, _) => node,
+        };
         if let Some(title) = &moment.section {
             let mut run = self.session.fork();
             if stop.is_after_event {
@@ -257,6 +287,7 @@ impl<'a> Run<'a> {
             // A statement explains the backlog that it causes.
             None if moment.shows == Some(MainPicture::Lag) && moment.operation.is_some() => {
                 let mut operations = self
+                    .reader
                     .history
                     .operations()
                     .skip(moment.operation.unwrap_or(1) - 1);
@@ -270,7 +301,7 @@ impl<'a> Run<'a> {
         stop.caption = self.fill(&moment.says, stop.at, &mut Vec::new())?;
         let is_about_clients = moment.note.is_none() && moment.message.is_none();
         let operations =
-            self.history.operations().rev().filter(|it| {
+            self.reader.history.operations().rev().filter(|it| {
                 is_about_clients && &*it.load == "script" && it.invoked_by <= stop.event
             });
         let mut operations = Vec::from_iter(operations.take(OPERATIONS_MAX).map(|it| it.id));
@@ -365,11 +396,11 @@ impl<'a> Run<'a> {
             ))
         };
         match moment {
-            Moment { step: Some(it), .. } => ended(self.operation_of_step(it - 1)),
+            Moment { step: Some(it), .. } => ended(self.reader.operation_of_step(it - 1)),
             Moment {
                 operation: Some(it),
                 ..
-            } => ended(self.history.operations().nth(it - 1)),
+            } => ended(self.reader.history.operations().nth(it - 1)),
             Moment {
                 fault: Some(it), ..
             } => fault(*it, false),
@@ -477,20 +508,6 @@ impl<'a> Run<'a> {
         }))
     }
 
-    /// Finds a step's operation, which is the nth that its client began with that function and key.
-    fn operation_of_step(&self, index: usize) -> Option<&Operation> {
-        let (steps, step) = (&self.scenario.steps, self.scenario.steps.get(index)?);
-        let earlier = steps[..index].iter().filter(|it| {
-            (it.client, &it.function, &it.key) == (step.client, &step.function, &step.key)
-        });
-        let client = self.scenario.client_index(step.client)?;
-        let mut same = self.history.operations().filter(|it| {
-            (it.session.0 as usize, &*it.load, &it.function) == (client, "script", &step.function)
-                && (*it.key == step.key || it.executes() || step.key.contains('{'))
-        });
-        same.nth(earlier.count())
-    }
-
     /// Fills in a sentence's figures, and adds its measures to `quoted`.
     fn fill(
         &self,
@@ -499,22 +516,16 @@ impl<'a> Run<'a> {
         quoted: &mut Vec<FigureGroup>,
     ) -> Result<String, String> {
         let quoted = RefCell::new(quoted);
-        let value = |name: &str| match Figure::parse(name, Some(self.scenario))? {
-            Figure::Time => Some(ticks::short(at.since(Instant::ZERO))),
-            Figure::Result(step) => {
-                Some(without_padding(&result(self.operation_of_step(step)?)).into_owned())
+        let value = |name: &str| {
+            let figure = Figure::parse(name, Some(self.scenario))?;
+            if let Figure::Name(role) = &figure {
+                return Some(self.scenario.name(*self.roles.get(role)?).to_owned());
             }
-            Figure::Took(step) => {
-                let operation = self.operation_of_step(step)?;
-                Some(ticks::short(
-                    operation.completed.as_ref()?.at.since(operation.invoked_at),
-                ))
+            let reading = self.reader.read(&figure, at)?;
+            if let Some(it) = &reading.measure {
+                evidence::add(&mut quoted.borrow_mut(), it.entry, &it.subject, it.number);
             }
-            Figure::Measure(entry, subject) => {
-                let number = self.session.measure(&[(entry, subject.clone())]).ok()?[0]?;
-                evidence::add(&mut quoted.borrow_mut(), entry, &subject, number);
-                Some(amount_text(entry, number))
-            }
+            Some(reading.text)
         };
         Figure::fill(sentence, &value).map_err(|name| format!("has no value for {{{name}}}"))
     }

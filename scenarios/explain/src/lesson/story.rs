@@ -36,7 +36,19 @@ impl Story {
 
     /// Gathers the story of a run that was opened with [`Keep::Everything`](crate::session::Keep).
     pub fn of(finished: &dyn Session) -> Self {
-        let (incidents, symptoms) = (finished.incidents(), finished.symptoms());
+        Self::with_symptoms(finished, finished.symptoms())
+    }
+
+    /// Like [`of`](Self::of), for a run whose bounds are not requirements.
+    #[doc(hidden)]
+    pub fn without_bounds(finished: &dyn Session) -> Self {
+        let mut symptoms = finished.symptoms();
+        symptoms.retain(|symptom| symptom.kind != IncidentKind::MissedBound);
+        Self::with_symptoms(finished, symptoms)
+    }
+
+    fn with_symptoms(finished: &dyn Session, symptoms: Vec<Arc<IncidentView>>) -> Self {
+        let incidents = finished.incidents();
         let mut stops = finished.story();
         let mut counts: SortedMap<String, usize> = SortedMap::new();
         let mut is_new = |title: &str| {

@@ -60,6 +60,7 @@ mod apply;
 pub mod bound;
 mod brackets;
 pub mod change;
+mod claims;
 pub(crate) mod cluster;
 pub mod diagnostic;
 mod disk;
@@ -108,6 +109,8 @@ pub mod write;
 mod tests;
 
 pub use crate::families::starters::{server_starter_names, starter, starter_names};
+#[doc(hidden)]
+pub use claims::{Choice, Claim, Limit, Test};
 pub use diagnostic::{DIAGNOSTICS_MAX, Diagnostic, ScenarioErrors};
 pub(crate) use distribution::distribution;
 pub use distribution::distribution_of;

@@ -4,8 +4,8 @@ use super::fields::{self, Form, Pass, fields, form};
 use super::near::quoted;
 use super::reader::{Table, Value};
 use super::{Scenario, TEXT_BYTES_MAX, presentation};
-use crate::bounds::{self, MeasureEntry, Measured, Subject};
-use crate::checkers;
+use crate::bounds::{self, MeasureEntry, Measured, Subject, Unit};
+use crate::checkers::{self, isolation::IsolationLevel};
 use crate::view::MainPicture;
 
 const MOMENTS_MAX: usize = 20;
@@ -41,6 +41,8 @@ pub struct Moment {
     pub violation: Option<String>,
     pub event: Option<&'static str>,
     pub node: Option<String>,
+    pub role: Option<String>,
+    pub is_optional: bool,
     pub contains: Option<String>,
     pub number: Option<usize>,
     pub says: String,
@@ -58,6 +60,12 @@ pub enum Figure {
     /// The time that the step with this index took.
     Took(usize),
     Measure(&'static MeasureEntry, Subject),
+    /// The verdict of the check with this name.
+    Verdict(String),
+    /// The values that the replicas hold for this key at the end of the run.
+    FinalValue(String),
+    /// The name of the node that has this role.
+    Name(String),
 }
 
 impl Figure {
@@ -77,6 +85,11 @@ impl Figure {
             "time" if of.is_none() => return Some(Self::Time),
             "time" => return of_step().map(Self::Took),
             "result" => return of_step().map(Self::Result),
+            "final value" => return Some(Self::FinalValue(of?.to_owned())),
+            "name" => return Some(Self::Name(of?.to_owned())),
+            _ if checkers::find(text).is_some() || IsolationLevel::find(text).is_some() => {
+                return Some(Self::Verdict(text.to_owned()));
+            }
             _ => bounds::find(name)?,
         };
         let operations = |function, load: Option<&str>| Subject::Operations {
@@ -101,6 +114,15 @@ impl Figure {
             _ => return None,
         };
         Some(Self::Measure(entry, subject))
+    }
+
+    /// Returns the unit of a figure that is a number.
+    pub(super) fn unit(&self) -> Option<Unit> {
+        match self {
+            Self::Took(_) => Some(Unit::Time),
+            Self::Measure(entry, _) => Some(entry.unit),
+            _ => None,
+        }
     }
 
     /// Replaces the text between each pair of braces, or returns the first for which `value` has none.
@@ -192,6 +214,10 @@ fn moment_fields(pass: &mut Pass<'_>, it: &mut Moment, scenario: Option<&Scenari
         event: form::keyword(EVENTS).optional() => it.event;
         /// The node at which the event happens. The picture selects it.
         node: one_of(|it| it.node_ids().map(|id| it.name(id)).collect()) => it.node;
+        /// A [role](../writing-lessons.md#other-seeds), such as `new-leader`, for the node at which the event happens.
+        role: form::name().optional() => it.role;
+        /// Whether the lesson goes on without this moment if it does not occur.
+        optional: form::flag().or(false) => it.is_optional;
         /// Text that the event's description must have, such as the value that a read returned.
         contains: form::text(TEXT_BYTES_MAX).optional() => it.contains;
         /// Which of the matching events since the previous moment is meant.
@@ -216,7 +242,8 @@ pub(super) fn sentence(scenario: Option<&Scenario>) -> Form<'_, String> {
                     "has the figure {}, which this run cannot supply",
                     quoted(&name)
                 ),
-                "{time}, {result of step 2}, {time of step 2}, {MEASURE} or {MEASURE of NAME}",
+                "{time}, {result of step 2}, {time of step 2}, {MEASURE}, {MEASURE of NAME}, {CHECK}, \
+                 {final value of KEY} or {name of ROLE}",
             );
         }
     })

@@ -5,6 +5,7 @@
 
 use seedbed_sim::{Fault, NodeId};
 
+use super::claims::{self, Choice};
 use super::fields::{Form, form};
 use super::moments::{self, Moment};
 use super::reader::Table;
@@ -14,6 +15,7 @@ use crate::view::MainPicture;
 
 /// The number of keys that the values picture can be asked for.
 const KEYS_MAX: usize = 4;
+const EXERCISE_MAX: usize = 9_999;
 
 /// The presentation that a file asks for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -27,6 +29,11 @@ pub struct Presentation {
     pub situation: Option<String>,
     pub answer: Option<String>,
     pub moments: Vec<Moment>,
+    /// The claims that say what the question asks about, and which outcome is wanted.
+    pub subject: Vec<String>,
+    pub choices: Vec<Choice>,
+    /// The number of the exercise that follows the lesson.
+    pub exercise: Option<usize>,
 }
 
 impl Presentation {
@@ -65,6 +72,9 @@ impl Presentation {
                 situation: prose("situation", question()),
                 answer: prose("answer", moments::sentence(None)),
                 moments: moments::read(&root, None),
+                subject: root.or("subject", Vec::new(), |it| claims::subject(None).read(it)),
+                choices: claims::read_choices(&root, None),
+                exercise: root.or("exercise", None, |it| exercise().read(it).map(Some)),
             };
             if has_nothing_else {
                 root.finish();
@@ -80,6 +90,10 @@ pub(super) fn question() -> Form<'static, String> {
 
 pub(super) fn shows() -> Form<'static, MainPicture> {
     form::word(MainPicture::NAMES)
+}
+
+pub(super) fn exercise() -> Form<'static, usize> {
+    form::count(EXERCISE_MAX)
 }
 
 pub(super) fn keys() -> Form<'static, Vec<String>> {

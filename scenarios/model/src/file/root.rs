@@ -8,8 +8,9 @@ use super::presentation::{self, Presentation};
 use super::reader::Table;
 use super::write::text;
 use super::{
-    Protocols, SCHEMA, SETTLE_DEFAULT, Scenario, TEXT_BYTES_MAX, change, cluster, expect, fault,
-    load, message, moments, nemesis, network, node, script, seed, sites, suggestions, switchover,
+    Protocols, SCHEMA, SETTLE_DEFAULT, Scenario, TEXT_BYTES_MAX, change, claims, cluster, expect,
+    fault, load, message, moments, nemesis, network, node, script, seed, sites, suggestions,
+    switchover,
 };
 use crate::families::services;
 
@@ -74,6 +75,10 @@ pub(super) fn root_fields(pass: &mut Pass<'_>, head: &mut Head) -> bool {
         situation: presentation::question().optional() => head.presentation.situation;
         /// The answer with which the lesson ends.
         answer: presentation::question().optional() => head.presentation.answer;
+        /// Up to three [claims](../writing-lessons.md#the-subject) that say what the question asks about.
+        subject: claims::subject(None).or(Vec::new()) => head.presentation.subject;
+        /// The number of the exercise to which the lesson leads.
+        exercise: presentation::exercise().optional() => head.presentation.exercise;
         /// How long the scenario runs.
         duration: form::positive_duration() => head.duration,
             required: "how long it runs, such as \"2s\"";
@@ -119,6 +124,8 @@ pub(super) fn root_fields(pass: &mut Pass<'_>, head: &mut Head) -> bool {
         suggestion: form::tables("a suggestion") => None;
         /// The events at which the lesson stops.
         moment: form::tables("a moment") => None;
+        /// The answers among which a learner chooses.
+        choice: form::tables("a choice") => None;
     });
     true
 }
@@ -200,6 +207,10 @@ pub(super) fn read(
     // After an error elsewhere, a step or a fault may be missing from the scenario.
     let valid = Some(&scenario).filter(|_| !root.has_errors());
     moments::read(root, valid);
+    claims::read_choices(root, valid);
+    if let Some(subject) = pass.given("subject").filter(|_| valid.is_some()) {
+        claims::subject(valid).read(&subject);
+    }
     if let Some(answer) = pass.given("answer").filter(|_| valid.is_some()) {
         moments::sentence(Some(&scenario)).read(&answer);
     }

@@ -20,6 +20,9 @@ use crate::measures::grouped;
 /// design is, and doing better than that is no harm.
 pub const ON_THE_BETTER_SIDE: &str = " (better than the bound)";
 
+/// What is found about a bound that guards the figures of a scenario from before a change.
+const SET_ASIDE: &str = "(a bound for the unchanged scenario)";
+
 /// The outcome of a run, or of several. A later variant is worse.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -43,6 +46,15 @@ impl fmt::Display for Conclusion {
     }
 }
 
+impl ExpectationReport {
+    /// Returns whether a measure is on the worse side of a bound that applies.
+    fn is_missed_bound(&self) -> bool {
+        self.met == Some(false)
+            && self.measured.is_some()
+            && ![ON_THE_BETTER_SIDE.trim_start(), SET_ASIDE].contains(&&*self.found)
+    }
+}
+
 impl Report {
     /// Returns the outcome of the run. It does not depend on whether the file expects a violation.
     pub fn conclusion(&self) -> Conclusion {
@@ -51,6 +63,18 @@ impl Report {
         } else {
             self.doubt()
                 .map_or(Conclusion::Ok, |_| Conclusion::Undecided)
+        }
+    }
+
+    /// Makes the conclusion ignore the missed bounds, because they are not the user's requirements.
+    #[doc(hidden)]
+    pub fn set_bounds_aside(&mut self) {
+        for bound in self
+            .expectations
+            .iter_mut()
+            .filter(|it| it.is_missed_bound())
+        {
+            SET_ASIDE.clone_into(&mut bound.found);
         }
     }
 
@@ -132,8 +156,7 @@ impl Report {
     }
 
     fn missed_bound(&self) -> Option<&ExpectationReport> {
-        let mut missed = self.expectations.iter().filter(|it| it.met == Some(false));
-        missed.find(|it| it.measured.is_some() && it.found != ON_THE_BETTER_SIDE.trim_start())
+        self.expectations.iter().find(|it| it.is_missed_bound())
     }
 
     /// Returns the reason why a run without a violation is not OK.
@@ -142,7 +165,7 @@ impl Report {
         let unserved = counts.fail + counts.info;
         let unmet = || self.expectations.iter().filter(|it| it.met != Some(true));
         let bounds_loss = || {
-            self.expectations.iter().any(|it| {
+            self.expectations.iter().filter(|it| it.found != SET_ASIDE).any(|it| {
             matches!(Expected::parse(&it.expect), Expected::Bound(name, _) if name.ends_with("writes-lost"))
         })
         };

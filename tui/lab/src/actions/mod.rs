@@ -206,6 +206,16 @@ impl TimeAction {
 }
 
 impl Action {
+    // Other crates may match this enum exhaustively, so these are values that would otherwise mean
+    // nothing.
+
+    /// Opens the lesson that follows the open one.
+    pub(crate) const NEXT_LESSON: Self = Self::Follow(10);
+    /// Starts the lesson's exercise.
+    pub(crate) const EXERCISE: Self = Self::Follow(11);
+    /// Goes to the position at which the lesson's subject is known.
+    pub(crate) const SUBJECT: Self = Self::Follow(12);
+
     /// Returns the name of the action's first key, or an empty string if it has none.
     pub fn key_name(self) -> String {
         REGISTRY

@@ -42,6 +42,8 @@ pub const REGISTRY: &[Spec] = &[
     spec(A::Time(T::NextBookmark), LAB, &[K::Char('\'')], "Next bookmark", "go to the next bookmark, wrapping to the first", None),
     spec(A::Time(T::NextSeed), LAB, &[K::Char('s')], "Next seed", "start again with the next seed", None),
     spec(A::Time(T::PreviousSeed), LAB, &[K::Char('S')], "Previous seed", "start again with the previous seed", None),
+    spec(A::NEXT_LESSON, LAB, &[], "Next lesson", "open the next lesson; Enter does so at the answer", None),
+    spec(A::EXERCISE, LAB, &[K::Char('X')], "Start the exercise", "create the lesson's exercise in this folder", None),
     // Changes.
     spec(A::Card, SCREENS, &[K::Char('i')], "About the scenario", "read what it teaches and what to try next", Some("about")),
     spec(A::Suggestion(0), SUGGESTING, &[K::Char('A')], "Try next: first", "make the first change that the scenario suggests", None),

@@ -1,5 +1,5 @@
-//! The catalog screen, which shows the tour, the scenarios by chapter, and a card for the selected
-//! scenario.
+//! The catalog screen, which shows the tour, the lessons' questions by chapter, and a card for the
+//! selected lesson.
 
 use ratatui::layout::Rect;
 use seedbed_scenarios::catalog::CATALOG;
@@ -7,7 +7,7 @@ use seedbed_scenarios::catalog::CATALOG;
 use crate::actions::Action;
 use crate::canvas::{Canvas, Target};
 use crate::layout;
-use crate::model::{Entry, Model};
+use crate::model::{Entry, Model, lesson_named};
 use crate::pages::{self, Document};
 use crate::panels::{first_shown, marker};
 use crate::text;
@@ -20,7 +20,7 @@ const TOUR_CARD: &str = "Watch a user lose sight of their own comment, ask why, 
 const SIDE_BY_SIDE: u16 = 160;
 const LIST_LINES_MIN: u16 = 6;
 
-pub(super) fn draw(model: &Model, canvas: &mut Canvas<'_>) {
+pub(super) fn draw(model: &Model, finished: &[String], canvas: &mut Canvas<'_>) {
     let layout::Regions {
         mut header, body, ..
     } = layout::regions(model);
@@ -43,11 +43,11 @@ pub(super) fn draw(model: &Model, canvas: &mut Canvas<'_>) {
                 .max(LIST_LINES_MIN),
         )
     };
-    draw_list(model, list, canvas);
-    draw_card(model, card, canvas);
+    draw_list(model, finished, list, canvas);
+    draw_card(model, finished, card, canvas);
 }
 
-fn draw_list(model: &Model, frame: Rect, canvas: &mut Canvas<'_>) {
+fn draw_list(model: &Model, finished: &[String], frame: Rect, canvas: &mut Canvas<'_>) {
     let catalog = &model.catalog;
     let shown = catalog.shown();
     let count = shown
@@ -72,8 +72,9 @@ fn draw_list(model: &Model, frame: Rect, canvas: &mut Canvas<'_>) {
     }
     let rows = rows(
         &shown,
+        finished,
         catalog.filter.trim().is_empty(),
-        usize::from(area.width) - 3,
+        usize::from(area.width) - 5,
     );
     let selected = rows
         .iter()
@@ -93,6 +94,10 @@ fn draw_list(model: &Model, frame: Rect, canvas: &mut Canvas<'_>) {
                 marker(first + usize::from(y) == selected).to_owned(),
                 Tint::Accent,
             ),
+            (
+                if row.is_finished { "✓ " } else { "  " }.to_owned(),
+                Tint::Good,
+            ),
             (row.name.clone(), tint(Tint::Dim)),
             (row.title.clone(), tint(Tint::Plain)),
         ]);
@@ -111,31 +116,45 @@ fn draw_list(model: &Model, frame: Rect, canvas: &mut Canvas<'_>) {
 struct Row {
     /// The index among the shown entries, or `None` for a chapter heading.
     entry: Option<usize>,
+    is_finished: bool,
     name: String,
     title: String,
 }
 
 /// Returns the lines of the list. Long titles are wrapped rather than truncated.
-fn rows(shown: &[Option<&Entry>], has_headings: bool, width: usize) -> Vec<Row> {
+fn rows(
+    shown: &[Option<&Entry>],
+    finished: &[String],
+    has_headings: bool,
+    width: usize,
+) -> Vec<Row> {
+    let is_finished = |name: &str| finished.iter().any(|it| it == name);
     let topic = |entry: &Option<&Entry>| entry.map_or("Start here", |it| it.topic);
     let (mut rows, mut index) = (Vec::new(), 0);
     for chapter in shown.chunk_by(|a, b| !has_headings || topic(a) == topic(b)) {
         if has_headings {
+            let mut title = topic(&chapter[0]).to_owned();
+            let done = chapter.iter().flatten().filter(|it| is_finished(&it.name));
+            if let count @ 1.. = done.count() {
+                title += &format!(" · {count} of {} done", chapter.len());
+            }
             rows.push(Row {
                 entry: None,
+                is_finished: false,
                 name: String::new(),
-                title: topic(&chapter[0]).to_owned(),
+                title,
             });
         }
         let names = chapter.iter().flatten().map(|it| it.name.len());
         let name_width = names.fold(26, usize::max) + 2;
         for entry in chapter {
-            let (mut name, title) = entry.map_or(("tour", TOUR_TITLE), |it| (&it.name, &it.title));
+            let (mut name, title) =
+                entry.map_or(("tour", TOUR_TITLE), |it| (&it.name, it.question()));
             for title in text::wrap(title, width.saturating_sub(name_width)) {
-                let name = text::left(std::mem::take(&mut name), name_width);
                 rows.push(Row {
                     entry: Some(index),
-                    name,
+                    is_finished: is_finished(name),
+                    name: text::left(std::mem::take(&mut name), name_width),
                     title,
                 });
             }
@@ -145,7 +164,7 @@ fn rows(shown: &[Option<&Entry>], has_headings: bool, width: usize) -> Vec<Row> 
     rows
 }
 
-fn draw_card(model: &Model, frame: Rect, canvas: &mut Canvas<'_>) {
+fn draw_card(model: &Model, finished: &[String], frame: Rect, canvas: &mut Canvas<'_>) {
     let card = model.card();
     let area = layout::padded(canvas.frame(frame, card.map_or("About", |it| &it.name), false));
     let Some(card) = card else {
@@ -156,9 +175,22 @@ fn draw_card(model: &Model, frame: Rect, canvas: &mut Canvas<'_>) {
     };
     canvas.targets.push((frame, Action::Card.into()));
     let mut document = Document::new(model.theme, area.width);
+    // The title and the explanation would give the answer away.
+    if let Some(lesson) = lesson_named(&card.name).filter(|_| !finished.contains(&card.name)) {
+        document.paragraph(&card.chapter, Tint::Dim);
+        document.paragraph(lesson.situation.as_deref().unwrap_or_default(), Tint::Plain);
+        document.paragraph(card.question(), Tint::Accent);
+        document.paragraph(
+            "Enter starts the lesson. i gives the answer away.",
+            Tint::Dim,
+        );
+        document.draw(0, None, area, canvas);
+        return;
+    }
     pages::write_card(model, &mut document);
     if document.lines.len() > usize::from(area.height) {
         document = Document::new(model.theme, area.width);
+        document.paragraph(&card.title, Tint::Strong);
         pages::write_short_card(card, usize::from(area.height), &mut document);
         let sign = " i shows the whole card ";
         let corner = layout::indented(area, area.width - sign.len() as u16);

@@ -6,11 +6,12 @@ use seedbed_scenarios::lesson::FigureGroup;
 use seedbed_scenarios::view::marks::Sign;
 use seedbed_scenarios::view::{IncidentKind, MainPicture};
 
+use super::story::subject_phrase;
 use crate::model::{Lab, Model};
 use crate::theme::Tint;
 use crate::{layout, panels, text};
 
-/// Returns the lines, which take at most half of the picture's space.
+/// Returns the lines, which take at most two thirds of the picture's space.
 pub(crate) fn lines(model: &Model, lab: &Lab) -> Vec<Line<'static>> {
     if !lab.lesson.is_shown || lab.is_at_start() {
         return Vec::new();
@@ -24,9 +25,39 @@ pub(crate) fn lines(model: &Model, lab: &Lab) -> Vec<Line<'static>> {
         for group in &script.figures {
             lines.extend(group_lines(group, body.width.into()));
         }
+        for (mark, words, tint) in other_seed(lab).into_iter().chain(chosen(lab)) {
+            let wrapped = text::hanging(&format!("{mark} "), &words, body.width.into());
+            lines.extend(wrapped.into_iter().map(|line| vec![(line.concat(), tint)]));
+        }
     }
-    lines.truncate(usize::from(body.height / 2));
+    // The last lines are about the learner, so they are kept.
+    lines.drain(..lines.len().saturating_sub(usize::from(body.height * 2 / 3)));
     Vec::from_iter(lines.into_iter().map(|pieces| model.theme.line(pieces)))
+}
+
+/// Compares the subject with that at the previous seed.
+fn other_seed(lab: &Lab) -> Vec<(&'static str, String, Tint)> {
+    let figures = |lab: &'_ Lab| lab.branches.current().figures.clone().unwrap_or_default();
+    let Some(earlier) = lab.earlier_answer() else {
+        return Vec::new();
+    };
+    let mut phrases = Vec::new();
+    for row in figures(&earlier.lab).subject.beside(&figures(lab).subject) {
+        let (mark, words, tint) = subject_phrase(&row);
+        let seeds = format!("seed {} → {}", earlier.lab.view.seed, lab.view.seed);
+        phrases.push((mark, format!("{seeds}, {words}"), tint));
+    }
+    phrases
+}
+
+/// Says whether the learner's choice was right, and corrects a wrong one.
+fn chosen(lab: &Lab) -> Option<(&'static str, String, Tint)> {
+    let choice = lab.lesson.topic.lesson.choices.get(lab.lesson.choice?)?;
+    let start = format!("You chose “{}”.", choice.says.trim_end_matches('.'));
+    Some(match &choice.wrong_because {
+        Some(reason) => ("✗", format!("{start} {reason}"), Tint::Doubtful),
+        None => ("✓", format!("{start} That is right."), Tint::Good),
+    })
 }
 
 /// Names the kinds of incident so far, unless the picture marks them where they happen.

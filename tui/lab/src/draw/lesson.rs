@@ -7,9 +7,9 @@ use seedbed_sim::Instant;
 use super::story::Conclusion;
 use crate::actions::{Action, PanelAction, TimeAction};
 use crate::canvas::Canvas;
-use crate::model::{Lab, Model, Work};
+use crate::model::{Lab, Model, Work, lesson_named};
 use crate::theme::Tint;
-use crate::{layout, text};
+use crate::{layout, panels, text};
 
 /// The label before the answer.
 const ANSWER: &str = "Answer  ";
@@ -47,6 +47,61 @@ pub(super) fn draw_title(model: &Model, lab: &Lab, canvas: &mut Canvas<'_>) {
     }
 }
 
+/// Draws the picture of the earlier answer above this one's, if both fit, and a heading for each.
+pub(super) fn draw_earlier(model: &Model, lab: &Lab, canvas: &mut Canvas<'_>) {
+    let ((own_area, Some(area)), Some(earlier)) =
+        (layout::pictures(model, lab), lab.earlier_answer())
+    else {
+        return;
+    };
+    // A click must not act on a run that is no longer open.
+    let target_count = canvas.targets.len();
+    panels::draw(earlier.lab.focus, model, &earlier.lab, area, canvas);
+    canvas.targets.truncate(target_count);
+    for (word, run, area) in [("Before", &earlier.lab, area), ("After", lab, own_area)] {
+        let name = match lab.branches.current {
+            0 => format!("seed {}", run.view.seed),
+            _ => run.branches.current().name.clone(),
+        };
+        let heading = format!("━━ {word}: {name} ");
+        let rule = "━".repeat(usize::from(area.width).saturating_sub(text::width(&heading)));
+        let line = Rect::new(area.x, area.y - 1, area.width, 1);
+        canvas.text(line, 0, &(heading + &rule), Tint::Accent);
+    }
+}
+
+/// Returns the written text of a moment or of the answer, and the width at which it is wrapped.
+fn written(lab: &Lab, columns: u16) -> Option<(&str, usize)> {
+    match lab.script() {
+        _ if lab.is_at_start() => None,
+        Some(script) if lab.is_at_answer() => {
+            Some((&script.answer, usize::from(columns) - ANSWER.len()))
+        }
+        _ => Some((&lab.scene()?.stop.caption, columns.into())),
+    }
+}
+
+/// Returns whether the screen has room for all of the text that the lesson's author wrote for it.
+pub fn sentence_fits(model: &Model) -> bool {
+    let Some(lab) = &model.lab else {
+        return true;
+    };
+    let columns = layout::regions(model).footer.width;
+    let height = |words: &str, columns: usize| text::wrap(words, columns).len();
+    let lines = match written(lab, columns) {
+        Some((words, columns)) => height(words, columns),
+        None if lab.is_at_start() => {
+            let situation = lab.lesson.topic.lesson.situation.as_deref();
+            height(situation.unwrap_or_default(), columns.into())
+                + height(&lab.lesson.topic.question, columns.into())
+        }
+        None => 0,
+    };
+    let mut choices = model.choices().iter();
+    lines <= layout::SENTENCE_LINES.into()
+        && choices.all(|choice| text::width(&choice.says) + 5 <= columns.into())
+}
+
 pub(super) fn draw_footer(
     model: &Model,
     lab: &Lab,
@@ -62,28 +117,39 @@ pub(super) fn draw_footer(
         .map_or(0, |it| text::wrap(&it.0, area.width.into()).len().min(2));
     let (mut sentence, rest) = layout::split_top(area, area.height - lines as u16);
     // A line that the sentence does not need separates it from the picture.
-    let room = usize::from(area.width).saturating_sub(ANSWER.len());
-    let written = match lab.script() {
-        _ if lab.is_at_start() => None,
-        Some(script) if lab.is_at_answer() => Some(&script.answer),
-        _ => lab.scene().map(|scene| &scene.stop.caption),
-    };
-    if written.is_some_and(|words| text::wrap(words, room).len() < sentence.height.into()) {
+    let height = written(lab, area.width).map(|(words, columns)| text::wrap(words, columns).len());
+    if height.is_some_and(|height| height < sentence.height.into()) {
         sentence = layout::split_top(sentence, 1).1;
     }
-    draw_sentence(lab, sentence, canvas);
+    let mut below = draw_sentence(lab, sentence, canvas);
+    if usize::from(below.height) > model.choices().len() {
+        below = layout::split_top(below, 1).1;
+    }
+    for (number, choice) in (1..).zip(model.choices()) {
+        let pieces = [
+            (&*format!("  {number}  "), Tint::Accent),
+            (&choice.says, Tint::Strong),
+        ];
+        let mut line = layout::row(below, u16::from(number) - 1);
+        canvas.button(&mut line, &pieces, Action::Follow(number));
+    }
     if let Some((text, tint)) = notice {
         canvas.paragraph(rest, &text, tint);
     }
     draw_keys(model, lab, keys, canvas);
 }
 
-pub(super) fn draw_sentence(lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
+/// Draws the text below the picture, and returns the area that a question leaves for its choices.
+pub(super) fn draw_sentence(lab: &Lab, mut area: Rect, canvas: &mut Canvas<'_>) -> Rect {
     let topic = &lab.lesson.topic;
     let stop = lab.current_stop().and_then(|it| lab.lesson.stops.get(it));
     let origin = lab.branches.current().origin.as_ref();
     let is_typed = origin.is_some_and(|it| matches!(it.change, Change::Operation { .. }));
     if lab.lesson.effects.is_some() && lab.lesson.visited.is_none() && !is_typed {
+        if lab.shows_subject() {
+            canvas.text(area, 0, &topic.question, Tint::Accent);
+            area = layout::split_top(area, 1).1;
+        }
         Conclusion::of(lab).draw_phrases(area, canvas);
     } else if lab.is_at_answer() {
         canvas.text(area, 0, ANSWER, Tint::Accent);
@@ -117,84 +183,129 @@ pub(super) fn draw_sentence(lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
         let (top, rest) = layout::split_top(area, situation.map_or(0, |it| height(it).min(room)));
         canvas.paragraph(top, situation.map_or("", |it| it), Tint::Plain);
         canvas.paragraph(rest, &topic.question, Tint::Accent);
+        return layout::split_top(rest, height(&topic.question)).1;
     }
+    Rect::ZERO
 }
 
-/// Draws the keys for the next steps on the left, and those that always apply on the right.
-fn draw_keys(model: &Model, lab: &Lab, line: Rect, canvas: &mut Canvas<'_>) {
-    let draw = |mut line: Rect, keys: &[(Action, String)], canvas: &mut Canvas<'_>| {
-        for (action, words) in keys {
-            let words = format!(" {words}");
-            if text::width(&words) < line.width.into() {
-                canvas.button(
-                    &mut line,
-                    &[(&action.key_name(), Tint::Strong), (&words, Tint::Dim)],
-                    *action,
-                );
-            }
-        }
-    };
-    let fixed = [
-        (Action::Panel(PanelAction::LESSON), "panels"),
-        (Action::Help, "help"),
-        (Action::Leave, "leave"),
-    ];
-    let width = fixed.iter().map(|it| it.1.len() as u16 + 4).sum::<u16>() - 2;
-    let right = layout::indented(line, line.width - width);
-    draw(right, &fixed.map(|it| (it.0, it.1.to_owned())), canvas);
+/// A key in the last row.
+struct Hint {
+    action: Action,
+    short: String,
+    /// The words that replace the short ones if there is room.
+    long: Option<String>,
+}
 
-    let is_over = lab.is_at_answer();
-    let has_keys = lab.lesson.has_keys;
-    let keys = [
-        (
-            !is_over,
-            Action::Time(TimeAction::NextAnomaly),
-            if lab.is_at_start() { "show me" } else { "next" },
-        ),
-        (
-            !lab.is_at_start(),
-            Action::Time(TimeAction::PreviousAnomaly),
-            "back",
-        ),
-        (lab.incidents_passed() > 0, Action::Why, "why"),
-        (lab.branches.current > 0, Action::Undo, "undo"),
-        (
-            has_keys && (is_over || lab.branches.current > 0),
-            Action::Operation,
-            "type put, get or delete",
-        ),
-    ];
-    let mut keys = Vec::from_iter(
-        keys.iter()
-            .filter(|it| it.0)
-            .map(|it| (it.1, it.2.to_owned())),
+/// Returns the keys for the next steps, most important first.
+fn hints(model: &Model, lab: &Lab) -> Vec<Hint> {
+    let mut hints = Vec::new();
+    let mut add = |is_offered: bool, action, short: &str, long| {
+        let short = short.to_owned();
+        hints.extend(is_offered.then_some(Hint {
+            action,
+            short,
+            long,
+        }));
+    };
+    let (is_finished, is_changed) = (lab.is_finished(), lab.branches.current > 0);
+    let next = match model.choices().len() {
+        0 if lab.is_at_start() => "show me".to_owned(),
+        0 => "next".to_owned(),
+        count => format!("skip, or choose with 1 to {count}"),
+    };
+    add(
+        !is_finished,
+        Action::Time(TimeAction::NextAnomaly),
+        &next,
+        None,
     );
-    let other_picture = if lab.lesson.prefers_messages {
+    if let Some(name) = model.next_lesson().filter(|_| is_finished) {
+        let question = lesson_named(name).and_then(|lesson| lesson.question.as_ref());
+        add(
+            true,
+            Action::Confirm,
+            "next lesson",
+            question.map(|it| format!("next: {it}")),
+        );
+    }
+    if let Some(number) = model.exercise().filter(|_| is_finished) {
+        add(
+            true,
+            Action::EXERCISE,
+            "exercise",
+            Some(format!("exercise {number}")),
+        );
+    }
+    add(is_changed, Action::Undo, "undo", None);
+    let has_keys = lab.lesson.has_keys;
+    add(
+        has_keys && (is_finished || is_changed),
+        Action::Operation,
+        "type commands",
+        None,
+    );
+    if let Some((number, suggestion)) = model.open_suggestions().first() {
+        let title = Some(suggestion.title.clone());
+        add(
+            is_finished && !has_keys,
+            Action::Suggestion(*number),
+            "try a change",
+            title,
+        );
+    }
+    add(lab.incidents_passed() > 0, Action::Why, "why", None);
+    add(
+        !lab.is_at_start(),
+        Action::Time(TimeAction::PreviousAnomaly),
+        "back",
+        None,
+    );
+    let other = if lab.lesson.prefers_messages {
         "values"
     } else {
         "messages"
     };
-    let switch = (Action::Panel(PanelAction::Beside), other_picture.to_owned());
-    let line = Rect {
-        width: line.width - width - 2,
-        ..line
+    add(
+        lab.has_values(),
+        Action::Panel(PanelAction::Beside),
+        other,
+        None,
+    );
+    add(true, Action::Panel(PanelAction::LESSON), "panels", None);
+    hints
+}
+
+/// Draws as many keys for the next steps as fit on the left, and those for help and leaving on the
+/// right.
+fn draw_keys(model: &Model, lab: &Lab, mut line: Rect, canvas: &mut Canvas<'_>) {
+    const FIXED_COLUMNS: u16 = 15;
+    let mut draw = |line: &mut Rect, action: Action, words: &str| {
+        let pieces = [
+            (&*action.key_name(), Tint::Strong),
+            (&format!(" {words}"), Tint::Dim),
+        ];
+        canvas.button(line, &pieces, action);
     };
-    if let Some((number, it)) = model
-        .open_suggestions()
-        .first()
-        .filter(|_| is_over && !has_keys)
-    {
-        let taken = keys.iter().map(|it| it.1.len() + 4).sum::<usize>();
-        let fits = taken + text::width(&it.title) + 2 <= line.width.into();
-        keys.push((
-            Action::Suggestion(*number),
-            if fits {
-                it.title.clone()
-            } else {
-                "try a change".to_owned()
-            },
-        ));
+    let mut right = layout::indented(line, line.width - FIXED_COLUMNS);
+    draw(&mut right, Action::Help, "help");
+    draw(&mut right, Action::Leave, "leave");
+
+    // Each key takes its short words first. Long words get what is left, the later keys' first,
+    // because the next lesson's question matters least.
+    let mut room = usize::from(line.width - FIXED_COLUMNS);
+    let mut hints = hints(model, lab);
+    hints.retain(|hint| {
+        let left = room.checked_sub(hint.action.key_name().len() + text::width(&hint.short) + 3);
+        room = left.unwrap_or(room);
+        left.is_some()
+    });
+    for hint in hints.iter_mut().rev() {
+        let available = room + text::width(&hint.short);
+        if let Some(long) = hint.long.take().filter(|it| text::width(it) <= available) {
+            (room, hint.short) = (available - text::width(&long), long);
+        }
     }
-    keys.extend(lab.has_values().then_some(switch));
-    draw(line, &keys, canvas);
+    for hint in hints {
+        draw(&mut line, hint.action, &hint.short);
+    }
 }

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use ratatui::layout::Rect;
 use seedbed_scenarios::lesson::Figures;
-use seedbed_scenarios::view::{StopView, Tone, Trend};
+use seedbed_scenarios::view::{PairView, StopView, Tone, Trend};
 use seedbed_sim::Instant;
 
 use crate::actions::{Action, TimeAction};
@@ -192,6 +192,21 @@ fn draw_events(lab: &Lab, frame: Rect, canvas: &mut Canvas<'_>) {
     }
 }
 
+/// Describes what became of one figure of the lesson's subject.
+pub(super) fn subject_phrase(row: &PairView) -> (&'static str, String, Tint) {
+    let text = format!("{}: {} → {}", row.label, row.left, row.right);
+    match row.trend {
+        Trend::Same => (
+            "=",
+            format!("{}: still {}", row.label, row.left),
+            Tint::Strong,
+        ),
+        Trend::Better => ("✓", text, Tint::Good),
+        Trend::Worse => ("✗", text, Tint::Bad),
+        Trend::Different => ("≠", text, Tint::Strong),
+    }
+}
+
 impl Conclusion {
     pub(super) fn of(lab: &Lab) -> Self {
         let branch = lab.branches.current();
@@ -216,6 +231,7 @@ impl Conclusion {
                 phrases: phrases.collect(),
             };
         };
+        let subject = effects.subject.iter().map(subject_phrase);
         let rows = effects.rows.iter().map(|it| {
             let text = format!("{}: {} → {}", it.label, it.left, it.right);
             match it.trend {
@@ -241,7 +257,7 @@ impl Conclusion {
         Self {
             title: format!("{kind}: {name}"),
             question: None,
-            phrases: rows.chain(nothing).collect(),
+            phrases: subject.chain(rows).chain(nothing).collect(),
         }
     }
 

@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use seedbed_ordered::SortedMap;
+use seedbed_scenarios::catalog;
 use seedbed_scenarios::experiment::Variant;
 use seedbed_scenarios::lesson::Presentation;
 use seedbed_scenarios::lesson::{
@@ -93,9 +94,15 @@ impl Findings {
             None => Err("the scenario was changed".to_owned()),
         };
         let script = setting.clone().transpose().and(script);
+        let (original, current) = (about.original.scenario(), about.current.scenario());
+        let figures = Figures::with_subject(finished, &about.subject, original, current);
+        // A result that the lesson wants is no harm, even if it breaks a guarantee.
+        let mut harms = story.incidents.clone();
+        harms
+            .retain(|harm| (harm.operation).is_none_or(|id| !figures.subject.wanted.contains(&id)));
         Self {
             setting: setting.and_then(Result::ok),
-            figures: Figures::of(finished, about.original.scenario()),
+            figures,
             symptom,
             beats: super::playback::beats(finished),
             picture_lines,
@@ -107,8 +114,8 @@ impl Findings {
                 script.as_ref().ok(),
             ),
             script,
-            values: (about.keys.as_ref()).and_then(|keys| finished.values(keys, &story.incidents)),
-            harmed: harmed(finished, &story.incidents),
+            values: (about.keys.as_ref()).and_then(|keys| finished.values(keys, &harms)),
+            harmed: harmed(finished, &harms),
             has_keys,
             stops: Vec::from_iter(story.stops.into_iter().map(|mut it| {
                 (it.caption, it.cause) = (people.name(&it.caption), people.name(&it.cause));
@@ -161,6 +168,7 @@ pub(super) struct About {
     setting: Option<String>,
     /// The written lesson, which is only about the original scenario.
     lesson: Option<Presentation>,
+    subject: Vec<String>,
 }
 
 impl About {
@@ -171,11 +179,25 @@ impl About {
             || pictures.any(|picture| picture == Some(MainPicture::Values));
         Self {
             setting: topic.lesson.setting.clone(),
+            subject: topic.lesson.subject.clone(),
             keys: has_values.then(|| topic.lesson.keys.clone()),
             original: lab.branches.all[0].variant.clone(),
             current: lab.branches.current().variant.clone(),
             picture: lab.lesson.topic.picture,
             lesson: (lab.branches.current == 0).then(|| lab.lesson.topic.lesson.clone()),
+        }
+    }
+
+    /// Returns the story of a finished run. The catalog's bounds only guard its own figures, so a
+    /// learner's change misses none.
+    pub(super) fn story(&self, finished: &dyn Session) -> Story {
+        let entry = catalog::find(self.original.name());
+        let has_own_bounds = !entry.is_ok_and(|entry| entry.text == self.original.text())
+            || self.original.scenario().bounds != self.current.scenario().bounds;
+        if has_own_bounds {
+            Story::of(finished)
+        } else {
+            Story::without_bounds(finished)
         }
     }
 }
@@ -269,18 +291,13 @@ impl Host {
         };
         let runs = VecDeque::from_iter(lab.missing_reruns().into_iter().filter_map(variant));
         if !runs.is_empty() {
-            let job = reruns(runs, self.opener.clone(), lab.view.seed, original.clone());
+            let job = reruns(runs, self.opener.clone(), lab.view.seed, About::of(lab));
             (self.reruns).start(&*self.platform, Work::Lookahead, vec![job]);
         }
     }
 }
 
-fn reruns(
-    mut runs: VecDeque<(Rerun, Variant)>,
-    opener: Opener,
-    seed: u64,
-    original: Variant,
-) -> Slices {
+fn reruns(mut runs: VecDeque<(Rerun, Variant)>, opener: Opener, seed: u64, about: About) -> Slices {
     let mut running: Option<Box<dyn Session>> = None;
     Box::new(move |reporter| {
         let mut budget = SLICE_STEPS;
@@ -292,7 +309,8 @@ fn reruns(
                 return session.position() < RERUN_STEPS_MAX;
             }
             budget = budget.saturating_sub(session.position() - start);
-            let figures = Figures::of(&**session, original.scenario());
+            let (original, changed) = (about.original.scenario(), variant.scenario());
+            let figures = Figures::with_subject(&**session, &about.subject, original, changed);
             reporter.send(Message::Measured(*rerun, figures));
             running = None;
             runs.pop_front();

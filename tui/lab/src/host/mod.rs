@@ -26,6 +26,7 @@ pub use platform::{Headless, Job, Platform, Stage};
 
 use std::collections::VecDeque;
 
+use seedbed_scenarios::catalog;
 use seedbed_scenarios::course::Simulation;
 use seedbed_scenarios::experiment::{Change, Variant};
 use seedbed_scenarios::families::Nodes;
@@ -79,6 +80,9 @@ pub struct Host {
     /// The entry of the catalog that the user chose, if it is a command and not a scenario.
     #[doc(hidden)]
     pub chosen_command: Option<String>,
+    /// The names of the catalog's lessons whose answers have been shown, in that order.
+    #[doc(hidden)]
+    pub finished_lessons: Vec<String>,
 }
 
 impl Host {
@@ -100,6 +104,7 @@ impl Host {
             inputs: VecDeque::new(),
             handover: None,
             chosen_command: None,
+            finished_lessons: Vec::new(),
         }
     }
 
@@ -368,6 +373,13 @@ impl Host {
         for _ in 0..4 {
             if let Some(lab) = self.model.lab.as_mut().filter(|it| it.lesson.is_shown) {
                 lab.focus = lab.main_panel();
+                let name = &lab.card.name;
+                if lab.is_at_answer()
+                    && !self.finished_lessons.contains(name)
+                    && catalog::find(name).is_ok()
+                {
+                    self.finished_lessons.push(name.clone());
+                }
                 if lab.is_at_start() && lab.lesson.opening.is_none() {
                     // A fork of an external program would start its processes.
                     let protocol = &lab.branches.current().variant.scenario().cluster.protocol;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use seedbed_scenarios::course::Simulation;
 use seedbed_scenarios::experiment::{self, Change, Variant};
-use seedbed_scenarios::lesson::{People, Story};
+use seedbed_scenarios::lesson::People;
 use seedbed_scenarios::session::{Keep, Session};
 use seedbed_scenarios::view::{IncidentView, View, Window};
 use seedbed_sim::{EventId, Instant, Seed, Span};
@@ -202,7 +202,7 @@ pub(super) fn lookahead(
         if !session.is_over() {
             return reporter.progress(progress(&*session, duration)) && session.position() < limit;
         }
-        let story = Story::of(&*session);
+        let story = about.story(&*session);
         let people = People::of(&*session);
         let named = |it: &Arc<IncidentView>| {
             Arc::new(IncidentView {

@@ -1,11 +1,14 @@
 //! The tree of changes. Each branch is a whole scenario, so it can be replayed, compared and saved.
 
+use std::sync::Arc;
+
 use seedbed_scenarios::experiment::{Change, Variant};
 use seedbed_scenarios::file::model::Suggestion;
 use seedbed_scenarios::lesson::Figures;
 use seedbed_scenarios::report::{CheckCounts, Report};
 
 use super::Moment;
+use super::lesson::EarlierAnswer;
 use crate::text;
 use crate::theme::{self, Tint};
 
@@ -46,6 +49,8 @@ pub struct Branch {
     pub(crate) not_checked: Option<String>,
     /// The figures of the branch at the current seed, once they are known.
     pub(crate) figures: Option<Figures>,
+    /// The answer's screen at the current seed, if the learner left the branch from there.
+    pub(crate) answer: Option<Arc<EarlierAnswer>>,
     /// The name of the incidents in that run, if they violate no guarantee.
     pub(crate) symptom: Option<&'static str>,
     /// The file to which the branch was saved.
@@ -93,6 +98,7 @@ impl Branch {
             bounds: CheckCounts::default(),
             not_checked: None,
             figures: None,
+            answer: None,
             symptom: None,
             is_named: false,
             saved_as: None,
@@ -203,7 +209,7 @@ impl Branches {
     /// Clears all data that is specific to the current seed.
     pub fn forget_seed(&mut self) {
         for branch in &mut self.all {
-            (branch.anomalies, branch.figures) = (None, None);
+            (branch.anomalies, branch.figures, branch.answer) = (None, None, None);
             if let Some(origin) = &mut branch.origin {
                 origin.fork = None;
             }

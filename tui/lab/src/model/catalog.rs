@@ -6,7 +6,7 @@ use seedbed_scenarios::file::Scenario;
 use seedbed_scenarios::file::model::Suggestion;
 use serde::Serialize;
 
-use super::Origin;
+use super::{Origin, lesson_named};
 use crate::text::Pattern;
 
 /// The catalog screen. Its first line is the tour, unless a search is active.
@@ -69,6 +69,12 @@ impl Entry {
         }
     }
 
+    /// Returns the question of the scenario's lesson, which unlike its title gives no answer away.
+    pub(crate) fn question(&self) -> &str {
+        let question = lesson_named(&self.name).and_then(|lesson| lesson.question.as_deref());
+        question.unwrap_or(&self.title)
+    }
+
     /// Returns the suggestion that created a branch, if any.
     pub fn suggestion_of(&self, origin: &Origin) -> Option<&Suggestion> {
         match &origin.change {
@@ -110,6 +116,7 @@ impl Catalog {
                 &it.name,
                 &[
                     &it.title,
+                    it.question(),
                     it.topic,
                     synonyms,
                     &it.chapter,
@@ -120,6 +127,17 @@ impl Catalog {
         };
         let ranked = Pattern::best_first(self.entries.iter(), rank);
         ranked.into_iter().map(Some).collect()
+    }
+
+    /// Selects the scenario with this name, if it is shown.
+    #[doc(hidden)]
+    pub fn select(&mut self, name: &str) {
+        let is_named = |line: &Option<&Entry>| line.is_some_and(|entry| entry.name == name);
+        self.selected = self
+            .shown()
+            .iter()
+            .position(is_named)
+            .unwrap_or(self.selected);
     }
 
     /// Returns the selected scenario, or `None` if the tour is selected or nothing matches.

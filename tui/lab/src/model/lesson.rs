@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use seedbed_ordered::SortedMap;
+use seedbed_scenarios::experiment::Change;
 use seedbed_scenarios::lesson::{Effects, Figures, Scene, Script, Topic};
 use seedbed_scenarios::view::chronicle::Chronicle;
 use seedbed_scenarios::view::values::{ValuesView, When};
@@ -15,6 +16,7 @@ use seedbed_sim::{EventId, Instant};
 
 use super::{Goal, Lab};
 use crate::figures::values::Reveal;
+use crate::layout::Size;
 use crate::panels::PanelId;
 
 /// The state of the lesson.
@@ -57,12 +59,24 @@ pub(crate) struct Lesson {
     pub(crate) prefers_messages: bool,
     /// The effects of the change that created the current branch.
     pub(crate) effects: Option<Effects>,
+    /// The index of the answer that the learner chose.
+    pub(crate) choice: Option<usize>,
+    /// The answer's screen at the seed before this one.
+    pub(crate) other_seed: Option<Arc<EarlierAnswer>>,
     /// Whether each suggestion is a cure, for those that have been tried at this seed.
     pub(crate) cures: SortedMap<usize, bool>,
     /// The labels of the diagram's messages, by their send events.
     pub(crate) labels: SortedMap<EventId, String>,
     /// The incidents of operations, by the events that invoked them.
     pub(crate) harmed: SortedMap<EventId, Arc<IncidentView>>,
+}
+
+/// The state in which an earlier run showed its answer, from which its picture is drawn again.
+#[derive(Clone, Debug)]
+pub(crate) struct EarlierAnswer {
+    pub(crate) lab: Lab,
+    /// The size of the screen for which its views were made.
+    pub(crate) size: Size,
 }
 
 /// A short playback from one moment to the next.
@@ -130,6 +144,47 @@ impl Lab {
         });
     }
 
+    /// Keeps the answer that is on the screen, so that the next run can be shown beside it.
+    pub(crate) fn keep_answer(&mut self, size: Size) {
+        if self.is_finished() && self.lesson.playback.is_none() {
+            let mut lab = self.clone();
+            // Otherwise, each kept answer would keep all those before it.
+            lab.lesson.other_seed = None;
+            lab.branches.all.iter_mut().for_each(|it| it.answer = None);
+            self.branches.current_mut().answer = Some(Arc::new(EarlierAnswer { lab, size }));
+        }
+    }
+
+    /// Returns the answer with which the screen compares this one: that before the latest changed
+    /// setting, or else that of the previous seed.
+    pub(crate) fn earlier_answer(&self) -> Option<&EarlierAnswer> {
+        let earlier = match &self.branches.current().origin {
+            _ if !self.is_finished() => return None,
+            Some(origin) if matches!(origin.change, Change::Set(_)) => {
+                &self.branches.all[origin.parent].answer
+            }
+            Some(_) => return None,
+            None => &self.lesson.other_seed,
+        };
+        earlier.as_deref()
+    }
+
+    /// Returns whether the screen shows what the latest change did to the lesson's subject.
+    pub(crate) fn shows_subject(&self) -> bool {
+        let effects = self.lesson.effects.as_ref();
+        effects.is_some_and(|effects| !effects.subject.is_empty())
+            && self.lesson.is_shown
+            && self.lesson.visited.is_none()
+    }
+
+    /// Returns whether the lesson has answered its question, for the first time or after a change.
+    pub(crate) fn is_finished(&self) -> bool {
+        let figures = self.branches.current().figures.as_ref();
+        let stop = figures.and_then(|figures| figures.subject.stop.as_ref());
+        let is_known = stop.is_some_and(|stop| stop.at <= self.view.now);
+        self.lesson.is_shown && self.is_at_answer() || self.shows_subject() && is_known
+    }
+
     /// Returns the picture for the current moment. A lesson opens with the nodes.
     pub(crate) fn picture(&self) -> MainPicture {
         match self.pictured_scene() {
@@ -162,9 +217,11 @@ impl Lab {
         };
         // A written lesson ends with its last moment, unless the user plays on.
         let last = self.script().and_then(|script| script.answer_stop.as_ref());
-        let end = last.map(|&StopView { event, at, .. }| view.end_of_story(When { event, at }));
+        let last = last.map(|&StopView { event, at, .. }| When { event, at });
+        let is_complete = self.is_finished() && self.lesson.playback.is_none();
+        let last = last.or((is_complete && self.view.ended.is_none()).then_some(now));
+        let end = last.map(|last| view.end_of_story(last));
         let end = end.filter(|end| now.at <= end.at).unwrap_or(When::NEVER);
-        let is_complete = self.is_at_answer() && self.lesson.playback.is_none();
         let now = if is_complete { end } else { now };
         Some((view, Reveal { now, end }))
     }

@@ -8,6 +8,7 @@ mod catalog;
 mod command;
 mod lab;
 mod lesson;
+mod path;
 mod snapshot;
 
 pub use branches::{Branch, Branches, Fork, Origin};
@@ -16,6 +17,7 @@ pub use command::{Command, Goal, Moment};
 pub(crate) use lab::speeds;
 pub use lab::{Bookmark, Explanation, Lab, LagUnit, List, Outcome, SPEEDS};
 pub(crate) use lesson::{Lesson, Opening, Playback, Rerun, goal_of_stop};
+pub(crate) use path::lesson_named;
 pub use snapshot::{Query, Rows, RowsQuery, Snapshot};
 
 use ratatui::layout::Rect;

@@ -76,7 +76,7 @@ pub(super) fn operation(model: &mut Model) -> Reaction {
 
 /// Applies one of the scenario's suggestions. Suggestions are alternatives, so if the last change
 /// was also a suggestion, the new one replaces it.
-pub(super) fn suggestion(model: &Model, number: u8) -> Reaction {
+pub(super) fn suggestion(model: &mut Model, number: u8) -> Reaction {
     let card = model.card().ok_or("Select a scenario first.")?;
     let suggestion = card
         .suggestions
@@ -106,10 +106,8 @@ pub(super) fn suggestion(model: &Model, number: u8) -> Reaction {
             removal.description
         ));
     }
-    Ok(vec![Effect::Change(
-        parent,
-        Change::Set(suggestion.set.clone()),
-    )])
+    let change = Change::Set(suggestion.set.clone());
+    super::lesson::change(model, parent, change)
 }
 
 pub(super) fn undo(lab: &Lab) -> Reaction {

@@ -5,7 +5,7 @@ use super::{Effect, NOTHING, Reaction, lab, overlays, perform, run, time};
 use crate::actions::Action;
 use crate::layout;
 use crate::menus::MenuKind;
-use crate::model::{Command, Lab, List, Model, Overlay};
+use crate::model::{Command, Lab, List, Model, Overlay, Parent};
 use crate::panels::{self, PanelId};
 
 /// Moves an index by `by`, keeping it within a list of `count` items.
@@ -82,6 +82,9 @@ pub(super) fn confirm(model: &mut Model) -> Reaction {
             NOTHING
         }
         (Some(Overlay::Page(_)), _) => overlays::follow(model, None),
+        (None, Some(lab)) if lab.is_finished() && model.parent != Parent::WebPage => {
+            perform(model, Action::NEXT_LESSON)
+        }
         (None, Some(_)) => look_closer(model),
         (None, None) => {
             model.catalog.typing = false;

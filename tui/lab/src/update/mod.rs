@@ -4,6 +4,7 @@
 //! menu items, links and clicks are all mapped to [`Command`]s.
 
 mod changes;
+mod lesson;
 mod lists;
 mod mouse;
 mod overlays;
@@ -143,6 +144,10 @@ fn press(model: &mut Model, key: Key) -> Reaction {
         (action, _) if !model.size.holds(SMALLEST) => Ok(Vec::from_iter(
             (action == Some(Action::Leave)).then_some(Effect::Quit),
         )),
+        // Below a question, the keys of the first panels choose an answer.
+        (_, Key::Char(digit @ '1'..='4')) if !model.choices().is_empty() => {
+            act(model, Action::Follow(digit as u8 - b'0'))
+        }
         (Some(action), _) => act(model, action),
         (None, Key::Char(typed)) if context.takes_text() => {
             overlays::edit_text(model, &|text| text.push(typed))
@@ -224,6 +229,10 @@ fn perform(model: &mut Model, action: Action) -> Reaction {
         Action::Branches => overlays::branches(model),
         Action::Baseline => overlays::choose_baseline(model),
         Action::Sweep | Action::MoreSeeds | Action::StopSweep => overlays::sweep(model, action),
+        Action::NEXT_LESSON => lesson::open_next(model),
+        Action::EXERCISE => lesson::start_exercise(model),
+        Action::SUBJECT => lesson::show_subject(model),
+        Action::Follow(digit) if !model.choices().is_empty() => lesson::choose(model, digit),
         Action::Follow(digit) => overlays::follow(model, Some(digit)),
         Action::Move(by) => lists::shift(model, by as isize),
         Action::Vary(by) => overlays::vary(model, by),
@@ -280,10 +289,10 @@ fn run(model: &mut Model, command: Command) -> Reaction {
             // A lesson goes on to the effect of a typed operation.
             let is_typed = lab.lesson.is_shown && matches!(change, Change::Operation { .. });
             let later = is_typed.then(|| Effect::Travel(Goal::Time(lab.view.now + OPERATION_TIME)));
-            return Ok([Effect::Change(lab.branches.current, change)]
-                .into_iter()
-                .chain(later)
-                .collect());
+            let parent = lab.branches.current;
+            let mut effects = lesson::change(model, parent, change)?;
+            effects.extend(later);
+            return Ok(effects);
         }
         Command::Travel(goal) => return time::travel(lab(model)?, goal),
         Command::ShowEvent(event, caption) => return time::show_event(model, event, caption),

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use seedbed_scenarios::experiment::{Change, Variant};
 use seedbed_scenarios::nemesis::Kind;
-use seedbed_scenarios::view::{CausalityView, ComparisonView, SettingView, SweepView, View};
+use seedbed_scenarios::view::{CausalityView, ComparisonView, SettingView, SweepView, Trend, View};
 use seedbed_sim::Fault;
 
 use super::{lists, overlays, time};
@@ -62,6 +62,7 @@ pub fn receive(model: &mut Model, reply: Reply) {
         }
         (_, None) => {}
         (Reply::Loaded(branch, view), Some(lab)) => {
+            lab.keep_answer(model.size);
             let text = loaded(lab, branch, *view);
             model.notify(Tint::Strong, text);
         }
@@ -74,6 +75,7 @@ pub fn receive(model: &mut Model, reply: Reply) {
                 branch.name.clone_from(&suggestion.title);
             }
             let text = format!("{}. u undoes it.", branch.name);
+            lab.keep_answer(model.size);
             lab.branches.add(*branch);
             (lab.settings, lab.sweep) = (None, None);
             lab.replace_run(*view);
@@ -85,9 +87,13 @@ pub fn receive(model: &mut Model, reply: Reply) {
             viewed(model, *view);
         }
         (Reply::LookedAhead(outcome), Some(lab)) => {
+            let is_sound = outcome.warnings.is_empty() && outcome.broke_off.is_none();
+            let verdict = looked_ahead(lab, outcome);
             // The verdict replaces the notice about the change, unless the user has already moved
-            // on.
-            if let Some((text, tint)) = looked_ahead(lab, outcome)
+            // on. A lesson's subject says it better.
+            if lab.shows_subject() && is_sound {
+                model.notice = None;
+            } else if let Some((text, tint)) = verdict
                 && model.notice.is_some()
                 && model.overlay.is_none()
             {
@@ -151,6 +157,7 @@ fn loaded(lab: &mut Lab, branch: usize, view: View) -> String {
         format!("Branch: {}.", branches.all[branch].name)
     };
     if view.seed != lab.view.seed {
+        lab.lesson.other_seed = branches.current().answer.clone().filter(|_| branch == 0);
         branches.forget_seed();
         lab.lesson.cures.clear();
     }
@@ -208,7 +215,7 @@ fn looked_ahead(lab: &mut Lab, outcome: Outcome) -> Option<(String, Tint)> {
     let parent = &lab.branches.all[branch.parent()?];
     let before = parent.anomalies.filter(|_| is_new)?;
     if let Some(effects) = lab.lesson.effects.as_ref().filter(|_| count + before == 0) {
-        let rows = effects.rows.iter().take(2);
+        let rows = effects.differences().take(2);
         let rows = rows.map(|it| format!("{} {} → {}", it.label, it.left, it.right));
         let text = (effects.nothing_changed().map(str::to_owned))
             .unwrap_or_else(|| Vec::from_iter(rows).join("; ") + ".");
@@ -221,8 +228,10 @@ fn looked_ahead(lab: &mut Lab, outcome: Outcome) -> Option<(String, Tint)> {
     let (mark, after) = verdict
         .split_once(' ')
         .expect("a verdict begins with a mark");
-    let is_doubtful = (lab.lesson.effects.as_ref())
-        .is_some_and(|it| it.is_harmful || it.is_shorter || it.has_later_failures);
+    let is_doubtful = lab.lesson.effects.as_ref().is_some_and(|it| {
+        let loses_subject = it.subject.iter().any(|row| row.trend == Trend::Worse);
+        loses_subject || it.is_harmful || it.is_shorter || it.has_later_failures
+    });
     let (mark, tint) = if is_doubtful && count == 0 {
         ("?", Tint::Doubtful)
     } else {

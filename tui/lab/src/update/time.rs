@@ -10,7 +10,7 @@ use super::{Effect, NOTHING, Reaction, lab};
 use crate::actions::{Action, TimeAction};
 use crate::layout;
 use crate::menus::MenuKind;
-use crate::model::{Bookmark, Goal, Lab, Model, goal_of_stop, speeds};
+use crate::model::{Bookmark, Goal, Lab, Model, goal_of_stop, lesson_named, speeds};
 use crate::text::with_short_times;
 use crate::theme::Tint;
 
@@ -183,7 +183,13 @@ fn walk_story(model: &mut Model, is_forward: bool) -> Reaction {
         |index: usize| (lab.lesson.stops.get(index)).is_none_or(|it| it.at == lab.view.now);
     let index = match current {
         _ if lab.lesson.is_shown && is_forward && lab.is_at_answer() => {
-            return Err("This is the end: g starts again, and q leaves.".to_owned());
+            let next = model.next_lesson().and_then(lesson_named);
+            let text = match next.and_then(|lesson| lesson.question.as_ref()) {
+                Some(question) => format!("Enter opens the next lesson: {question}"),
+                None => "That was the answer. g starts again.".to_owned(),
+            };
+            model.notify(Tint::Accent, text);
+            return NOTHING;
         }
         None | Some(0) if lab.lesson.is_shown && !is_forward => return travel(lab, Goal::Step(0)),
         // The pictures are still empty at the stops that only set the scene.

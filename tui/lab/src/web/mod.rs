@@ -36,7 +36,9 @@ pub use link::Link;
 
 /// The actions that are unavailable in a web page. They include switching themes, because the page
 /// follows the book's colours.
-const NEED_A_TERMINAL: [Action; 6] = [
+const NEED_A_TERMINAL: [Action; 8] = [
+    Action::NEXT_LESSON,
+    Action::EXERCISE,
     Action::Quit,
     Action::Save,
     Action::Picture,

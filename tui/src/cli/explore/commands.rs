@@ -1,5 +1,5 @@
 //! The entries of the start screen that run another command: the samples of `seedbed query`, and the
-//! encodings of DDIA's example record.
+//! encodings of DDIA's example record. A lesson starts its exercise in the same way.
 
 use std::io;
 use std::process::Command;
@@ -63,6 +63,7 @@ fn arguments(name: &str) -> Vec<&str> {
         Some(("query", sample)) => vec!["query", "--sample", sample],
         Some(("encode", "sizes")) => vec!["encode", "ddia"],
         Some(("encode", format)) => vec!["encode", "ddia", "--as", format],
+        Some(("course", number)) => vec!["course", "start", number],
         _ => unreachable!("{name} is not a command"),
     }
 }
@@ -75,7 +76,7 @@ pub(super) fn run(name: &str) -> anyhow::Result<()> {
     let status = status.with_context(|| format!("can't run {name}"))?;
     // The query screen has waited for the user already.
     if arguments[0] != "query" || !status.success() {
-        tell("\nPress Enter to return to the catalog.");
+        tell("\nPress Enter to return to the lab.");
         io::stdin().read_line(&mut String::new())?;
     }
     Ok(())

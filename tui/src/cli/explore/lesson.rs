@@ -33,6 +33,9 @@ struct Options {
     /// List the events at which a lesson can stop, instead of the screens
     #[arg(long, conflicts_with = "from")]
     events: bool,
+    /// Also print the answer after each suggested change
+    #[arg(long, conflicts_with = "events")]
+    changes: bool,
     /// The screen size in columns and lines
     #[arg(long, value_name = "WIDTHxHEIGHT", default_value = "80x24", value_parser = parse_size)]
     size: Size,
@@ -86,11 +89,28 @@ pub(in crate::cli) fn print_lesson(
     } else {
         "n".repeat(length)
     };
-    for key in ['g'].into_iter().chain(steps.chars()) {
+    let suggestions = variant.scenario().suggestions.len();
+    let changes = "ABC"
+        .chars()
+        .take(if options.changes { suggestions } else { 0 });
+    let mut exit = Exit::Done;
+    for (number, key) in ['g']
+        .into_iter()
+        .chain(steps.chars())
+        .chain(changes)
+        .enumerate()
+    {
         host.press(&key.to_string()).map_err(Error::msg)?;
         host.finish();
+        if !draw::sentence_fits(&host.model) {
+            tell(&format!(
+                "The text of screen {} does not fit at this size.",
+                number + 1
+            ));
+            exit = Exit::NotAsExpected;
+        }
         let screen = canvas::to_text(&draw::screen(&host.model));
         print(&(String::from_iter(screen.lines().flat_map(|it| [it.trim_end(), "\n"])) + "\n"))?;
     }
-    Ok(Exit::Done)
+    Ok(exit)
 }

@@ -7,6 +7,7 @@ pub(super) mod lesson;
 pub(super) mod lesson_picture;
 mod plain;
 mod preferences_file;
+mod progress_file;
 pub(super) mod recorded;
 mod terminal;
 

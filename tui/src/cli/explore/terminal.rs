@@ -17,11 +17,12 @@ use ratatui::Terminal;
 use ratatui::backend::CrosstermBackend;
 use ratatui::layout::Position;
 
-use super::preferences_file::PreferencesFile;
+use super::preferences_file::{self, PreferencesFile};
+use super::progress_file::ProgressFile;
 use crate::cli::output::tell;
 use crate::crash;
 use seedbed_lab::actions::Key;
-use seedbed_lab::draw::draw;
+use seedbed_lab::draw::draw_with_progress;
 use seedbed_lab::host::{Flow, Host};
 use seedbed_lab::layout::Size;
 use seedbed_lab::model::Work;
@@ -68,8 +69,13 @@ impl Drop for Screen {
 
 /// Shows the lab in the terminal until the user quits.
 pub(super) fn run(mut host: Host, mut file: PreferencesFile) -> anyhow::Result<()> {
+    let mut progress;
+    (progress, host.finished_lessons) = ProgressFile::read(preferences_file::default_path());
+    if let Some(latest) = host.finished_lessons.last() {
+        host.model.catalog.select(latest);
+    }
     let result = loop {
-        let result = event_loop(&mut Screen::open()?, &mut host, &mut file);
+        let result = event_loop(&mut Screen::open()?, &mut host, &mut file, &mut progress);
         match host.chosen_command.take() {
             Some(name) if result.is_ok() => super::commands::run(&name)?,
             _ => break result,
@@ -92,6 +98,7 @@ fn event_loop(
     screen: &mut Screen,
     host: &mut Host,
     file: &mut PreferencesFile,
+    progress: &mut ProgressFile,
 ) -> anyhow::Result<()> {
     execute!(io::stdout(), event::EnableMouseCapture).context("can't take over the terminal")?;
     let mut frame_start = Instant::now();
@@ -108,11 +115,15 @@ fn event_loop(
             return Ok(());
         }
         crash::watch_lab(host.model.lab.as_ref());
+        if let Err(error) = progress.store(&host.finished_lessons) {
+            let text = format!("× Your progress was not saved: {error:#}");
+            host.model.notify(Tint::Doubtful, text);
+        }
         screen.terminal.draw(|frame| {
             // The terminal may have been resized before the resize event arrives.
             let (width, height) = (frame.area().width, frame.area().height);
             host.resize(Size { width, height });
-            draw(&host.model, frame.buffer_mut());
+            draw_with_progress(&host.model, &host.finished_lessons, frame.buffer_mut());
         })?;
         shows_progress = host.is_busy();
         let wait = if shows_progress {

@@ -47,7 +47,7 @@ pub fn base_text(text: &str) -> String {
         return text.to_owned();
     };
     document.remove("change");
-    for field in ["suggestion", "answer", "moment"] {
+    for field in ["suggestion", "answer", "subject", "moment", "choice"] {
         document.remove(field);
     }
     document.to_string()

@@ -120,7 +120,7 @@ pub fn apply_parsed(
             .map_err(|reason| refusal(&assignment.path, reason))?;
     }
     // The written lesson describes the original run, and may be false for the edited scenario.
-    for field in ["situation", "answer", "moment"] {
+    for field in ["situation", "answer", "subject", "moment", "choice"] {
         editor.document.remove(field);
     }
     let text = editor.document.to_string();

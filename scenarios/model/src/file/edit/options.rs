@@ -167,6 +167,7 @@ fn expanded(stated: &DocumentMut, scenario: &Scenario) -> DocumentMut {
     document.remove("expect");
     document.remove("suggestion");
     document.remove("moment");
+    document.remove("choice");
     document.entry("network").or_insert(toml_edit::table());
     let mut expand = |table: &[String], fields: &[&str]| {
         for field in fields {

@@ -1,0 +1,56 @@
+//! The path through the catalog's lessons: their questions, their choices and what follows them.
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use seedbed_scenarios::catalog::{self, CATALOG};
+use seedbed_scenarios::lesson::{Choice, Presentation};
+
+use super::{Model, Parent};
+
+/// Returns the lesson of a scenario in the catalog.
+pub(crate) fn lesson_named(name: &str) -> Option<&'static Presentation> {
+    static LESSONS: LazyLock<BTreeMap<&str, Presentation>> = LazyLock::new(|| {
+        let lessons = CATALOG.iter();
+        BTreeMap::from_iter(lessons.map(|entry| (entry.name, Presentation::of(entry.text))))
+    });
+    LESSONS.get(name)
+}
+
+impl Model {
+    /// Returns the answers that the screen offers. A lesson that is false of its run offers none.
+    pub(crate) fn choices(&self) -> &[Choice] {
+        match &self.lab {
+            Some(lab)
+                if lab.lesson.is_shown
+                    && lab.is_at_start()
+                    && lab.branches.current == 0
+                    && !matches!(lab.lesson.script, Some(Err(_)))
+                    && self.overlay.is_none()
+                    && self.tour.is_none() =>
+            {
+                &lab.lesson.topic.lesson.choices
+            }
+            _ => &[],
+        }
+    }
+
+    /// Returns the name of the lesson after the open one. A page of the book leads on by itself.
+    pub(crate) fn next_lesson(&self) -> Option<&'static str> {
+        let lab = self
+            .lab
+            .as_ref()
+            .filter(|_| self.parent != Parent::WebPage)?;
+        let names = catalog::by_topic().map(|(_, entry)| entry.name);
+        names.skip_while(|name| *name != lab.card.name).nth(1)
+    }
+
+    /// Returns the number of the open lesson's exercise, if this lab can start it.
+    pub(crate) fn exercise(&self) -> Option<usize> {
+        let lab = self
+            .lab
+            .as_ref()
+            .filter(|_| self.parent != Parent::WebPage)?;
+        lab.lesson.topic.lesson.exercise
+    }
+}

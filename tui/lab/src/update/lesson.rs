@@ -1,0 +1,65 @@
+//! Handles what a learner does at the two ends of a lesson: choosing an answer, and going on.
+
+use seedbed_scenarios::experiment::Change;
+
+use super::{Effect, NOTHING, Reaction, lab, time};
+use crate::actions::{Action, TimeAction};
+use crate::model::{Goal, Model, goal_of_stop};
+
+/// Records the choice with this number, and starts the lesson.
+pub(super) fn choose(model: &mut Model, number: u8) -> Reaction {
+    let count = model.choices().len();
+    if !(1..=count).contains(&number.into()) {
+        return Err(format!("Choose from 1 to {count}, or press n to skip."));
+    }
+    lab(model)?.lesson.choice = Some(usize::from(number) - 1);
+    time::act(model, TimeAction::NextAnomaly)
+}
+
+/// Returns the effects that make a change. If the lesson has been answered, a changed setting goes
+/// on to answer it again.
+pub(super) fn change(model: &mut Model, parent: usize, change: Change) -> Reaction {
+    let asks_again = matches!(change, Change::Set(_)) && model.tour.is_none();
+    let lab = lab(model)?;
+    let asks_again = asks_again && lab.is_finished() && !lab.lesson.topic.lesson.subject.is_empty();
+    let again = asks_again.then_some(Effect::AfterLookahead(Action::SUBJECT));
+    Ok([Effect::Change(parent, change)]
+        .into_iter()
+        .chain(again)
+        .collect())
+}
+
+/// Goes forward to the position at which the lesson's subject is known.
+pub(super) fn show_subject(model: &mut Model) -> Reaction {
+    let lab = lab(model)?;
+    let figures = lab.branches.current().figures.as_ref();
+    match figures.and_then(|figures| figures.subject.stop.clone()) {
+        Some(stop) if stop.at < lab.view.now => NOTHING,
+        Some(stop) => time::travel(lab, goal_of_stop(&stop)),
+        None => time::travel(lab, Goal::End),
+    }
+}
+
+pub(super) fn open_next(model: &mut Model) -> Reaction {
+    let next = model.next_lesson().ok_or("No lesson follows this one.")?;
+    // One key repeats a suggestion, so only other changes are worth keeping.
+    let lab = lab(model)?;
+    let mut unsaved = lab.branches.unsaved().into_iter();
+    let is_own = |branch| {
+        let mut changes = lab.branches.changes(branch).into_iter();
+        changes.any(|origin| lab.card.suggestion_of(origin).is_none())
+    };
+    if unsaved.any(is_own) {
+        return Err(
+            "The next lesson would discard your changes. q leaves, and offers to save them."
+                .to_owned(),
+        );
+    }
+    model.catalog.select(next);
+    Ok(vec![Effect::Open(next.to_owned())])
+}
+
+pub(super) fn start_exercise(model: &Model) -> Reaction {
+    let number = model.exercise().ok_or("This lesson has no exercise.")?;
+    Ok(vec![Effect::Open(format!("course/{number}"))])
+}

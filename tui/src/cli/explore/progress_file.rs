@@ -1,0 +1,103 @@
+//! Stores the names of the finished lessons in `lessons.json`, beside `lab.toml`.
+//!
+//! Progress is a convenience, so no problem with the file stops the lab.
+
+use std::fs;
+use std::path::PathBuf;
+
+use anyhow::ensure;
+use seedbed_scenarios::encoding;
+use serde::{Deserialize, Serialize};
+
+use crate::cli::output::OutputFile;
+
+const VERSION: u32 = 1;
+
+#[derive(Default, Serialize, Deserialize)]
+struct Contents {
+    version: u32,
+    /// The lessons in the order in which they were finished.
+    #[serde(default)]
+    done: Vec<String>,
+}
+
+pub(super) struct ProgressFile {
+    path: Option<PathBuf>,
+    /// The number of finished lessons when the file was last read or written.
+    stored_count: usize,
+}
+
+impl ProgressFile {
+    /// Returns the file beside `preferences`, and its lessons. A missing or damaged file has none.
+    pub(super) fn read(preferences: Option<PathBuf>) -> (Self, Vec<String>) {
+        let path = preferences.map(|path| path.with_file_name("lessons.json"));
+        let mut file = Self {
+            path,
+            stored_count: 0,
+        };
+        let done = file.load().unwrap_or_default().done;
+        file.stored_count = done.len();
+        (file, done)
+    }
+
+    fn load(&self) -> Option<Contents> {
+        let bytes = fs::read(self.path.as_ref()?).ok()?;
+        serde_json::from_str(&encoding::decode("", &bytes).ok()?).ok()
+    }
+
+    /// Adds the newly finished lessons, and keeps those of another lab. A failed write is not retried.
+    pub(super) fn store(&mut self, done: &[String]) -> anyhow::Result<()> {
+        let is_new = std::mem::replace(&mut self.stored_count, done.len()) < done.len();
+        let Some(path) = self.path.as_ref().filter(|_| is_new) else {
+            return Ok(());
+        };
+        let mut contents = self.load().unwrap_or_default();
+        ensure!(
+            contents.version <= VERSION,
+            "{} is from a later version",
+            path.display()
+        );
+        contents.version = VERSION;
+        contents.done.retain(|name| !done.contains(name));
+        contents.done.extend_from_slice(done);
+        fs::create_dir_all(path.parent().expect("the file is in a folder"))?;
+        let json = serde_json::to_string(&contents)?;
+        OutputFile::new(path, true)?.write(|out| writeln!(out, "{json}"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn progress_survives_damage_and_another_lab_but_spares_a_later_version() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("new/lessons.json");
+        let read = || ProgressFile::read(Some(folder.path().join("new/lab.toml")));
+        let names = |names: &[&str]| Vec::from_iter(names.iter().map(ToString::to_string));
+
+        let ((mut first, done), (mut second, _)) = (read(), read());
+        assert!(done.is_empty());
+        first.store(&names(&["a"])).unwrap();
+        second.store(&names(&["b"])).unwrap();
+        assert_eq!(read().1, ["a", "b"]);
+
+        fs::write(&path, b"{\"version\": 1, \"do\xff").unwrap();
+        let (mut file, done) = read();
+        assert!(done.is_empty());
+        file.store(&names(&["c"])).unwrap();
+        assert_eq!(read().1, ["c"]);
+
+        let later = r#"{"version": 2, "done": ["d"], "more": 1}"#;
+        fs::write(&path, later).unwrap();
+        assert!(read().0.store(&names(&["d", "e"])).is_err());
+        assert_eq!(fs::read_to_string(&path).unwrap(), later);
+
+        fs::remove_file(&path).unwrap();
+        fs::create_dir(&path).unwrap();
+        let (mut file, _) = read();
+        assert!(file.store(&names(&["f"])).is_err());
+        file.store(&names(&["f"])).unwrap();
+    }
+}
