@@ -8,6 +8,8 @@ pub use seedbed_import as import;
 pub use seedbed_model::{catalog, nemesis, promises, trace};
 pub use seedbed_profiles as profiles;
 pub use seedbed_programs as programs;
+#[doc(hidden)]
+pub use seedbed_store::playground;
 pub use seedbed_store::{b_tree, store, workload};
 pub use seedbed_text::{encoding, visible};
 pub use seedbed_tools::{check, compare, disks, draw, export, prediction, recorded, rehearsal};

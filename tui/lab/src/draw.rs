@@ -6,6 +6,7 @@ pub(crate) mod evidence;
 mod footer;
 mod header;
 mod lesson;
+mod prompt;
 mod story;
 
 #[doc(hidden)]

@@ -149,6 +149,7 @@ const SHARED_LINES_MIN: u16 = 13;
 /// Returns the height of the text below a lesson's picture.
 fn sentence_lines(model: &Model, lab: &Lab) -> u16 {
     let more = match &lab.lesson.effects {
+        _ if lab.prompt().is_some() => 0,
         Some(effects) if lab.shows_subject() => effects.subject.len() + 1,
         _ => model.choices().len() + usize::from(!model.choices().is_empty()),
     };
@@ -161,7 +162,7 @@ pub(crate) fn pictures(model: &Model, lab: &Lab) -> (Rect, Option<Rect>) {
     let mut area = regions(model).body;
     area.height -= crate::draw::evidence::lines(model, lab).len() as u16;
     let has_earlier = (lab.earlier_answer()).is_some_and(|earlier| earlier.size == model.size);
-    if !has_earlier || area.height < 2 * SHARED_LINES_MIN {
+    if !has_earlier || lab.prompt().is_some() || area.height < 2 * SHARED_LINES_MIN {
         return (area, None);
     }
     let (top, bottom) = split_top(area, area.height / 2);
@@ -195,7 +196,7 @@ pub fn lab(model: &Model, lab: &Lab) -> LabLayout {
         let mut rows = vec![vec![(lab.focus, picture)]];
         // An engine's keys leave room for its files and its costs.
         let has_keys = lab.lesson.is_shown && lab.lesson.has_keys && lab.focus == Sections;
-        if has_keys && picture.height >= 2 * KEYS_LINES {
+        if has_keys && lab.shown_playground().is_none() && picture.height >= 2 * KEYS_LINES {
             let (keys, storage) = split_top(picture, KEYS_LINES);
             rows = vec![vec![(lab.focus, keys)], vec![(Storage, storage)]];
         }

@@ -203,6 +203,9 @@ fn write_command(table: &mut Table, scenario: &Scenario, command: &str) -> Resul
         (argument, rest) = match field {
             "by" if rest.is_empty() => break,
             _ if rest.is_empty() => return Err(usage()),
+            "value" if !rest.starts_with('"') && has_second_command(rest) => {
+                return Err("expected one operation; put a value with `;` in quotes".to_owned());
+            }
             "value" | "statement" if !rest.starts_with('"') => (rest, ""),
             _ => split_argument(rest)?,
         };
@@ -220,6 +223,19 @@ fn write_command(table: &mut Table, scenario: &Scenario, command: &str) -> Resul
     } else {
         Err(usage())
     }
+}
+
+/// Returns whether a semicolon in a text is followed by the name of an operation.
+fn has_second_command(text: &str) -> bool {
+    let mut first_words = text
+        .split(';')
+        .skip(1)
+        .filter_map(|it| it.split_whitespace().next());
+    first_words.any(|word| {
+        VERBS
+            .iter()
+            .any(|verb| verb.name.eq_ignore_ascii_case(word))
+    })
 }
 
 /// Returns whether a command is a statement without the word `execute` before it. `verb` is the kind

@@ -156,8 +156,13 @@ impl Effects {
         let is_cure = is_cured && !is_loss && !is_unproven;
         missed.retain(|it| is_cure && is_gain(it));
 
-        before.discount_other_duration(after, &mut subject);
-        before.discount_gains(after, &mut subject);
+        for row in subject
+            .iter_mut()
+            .filter(|row| before.subject.is_measure(&row.label))
+        {
+            before.discount_other_duration(after, std::slice::from_mut(row));
+            before.discount_gains(after, std::slice::from_mut(row));
+        }
         rows.retain(|row| subject.iter().all(|it| it.label != row.label));
         let position = |trend| rows.iter().position(|it| it.trend == trend);
         if let (Some(gain), Some(cost)) = (position(Trend::Better), position(Trend::Worse)) {

@@ -18,6 +18,7 @@ mod effects;
 mod evidence;
 mod figures;
 mod people;
+mod playground;
 mod readings;
 mod script;
 mod stalls;
@@ -36,6 +37,8 @@ pub use figures::Figures;
 
 #[doc(hidden)]
 pub use people::People;
+#[doc(hidden)]
+pub use playground::playground_of;
 pub use script::{Scene, Script, anchors};
 pub use story::{Story, explain_symptom};
 #[doc(hidden)]

@@ -5,16 +5,20 @@ use seedbed_sim::Instant;
 
 use super::figures::{Measure, operation_label};
 use super::script::check_name;
+use crate::file::model::Step;
 use crate::file::{Claim, Figure, Limit, Scenario, Test};
 use crate::history::{History, Operation, without_padding};
 use crate::session::Session;
 use crate::session::comparison::result;
 use crate::view::ticks;
 
-/// A finished run, with the scenario whose steps the figures count.
+/// A finished run, from which figures are read.
 pub(super) struct Reader<'a> {
-    pub(super) scenario: &'a Scenario,
-    pub(super) session: &'a dyn Session,
+    /// The scenario whose steps the figures count.
+    original: &'a Scenario,
+    /// The scenario that has run.
+    scenario: &'a Scenario,
+    session: &'a dyn Session,
     pub(super) history: History,
 }
 
@@ -43,9 +47,14 @@ impl Reading {
 }
 
 impl<'a> Reader<'a> {
-    pub(super) fn new(scenario: &'a Scenario, session: &'a dyn Session) -> Self {
+    pub(super) fn new(
+        original: &'a Scenario,
+        scenario: &'a Scenario,
+        session: &'a dyn Session,
+    ) -> Self {
         let history = session.history();
         Self {
+            original,
             scenario,
             session,
             history,
@@ -65,7 +74,7 @@ impl<'a> Reader<'a> {
         };
         reading.is_good = match test {
             None => reading.is_good,
-            Some(Test::Is(text)) => Some(reading.text == text),
+            Some(Test::Is(text)) => Some(reading.text.trim_matches('"') == text.trim_matches('"')),
             Some(Test::Has(text)) => Some(reading.text.contains(&text)),
             Some(Test::Lacks(text)) => Some(!reading.text.contains(&text)),
             Some(Test::Below(other)) => Some(reading.number? < limit(other)?),
@@ -132,9 +141,27 @@ impl<'a> Reader<'a> {
         }
     }
 
+    /// Finds a step of the original scenario in the one that has run.
+    fn position_of_step(&self, index: usize) -> Option<usize> {
+        let (old, new) = (&self.original.steps, &self.scenario.steps);
+        if old.len() == new.len() {
+            return Some(index);
+        }
+        // The change added or removed steps. It may also have edited this one in its place.
+        let step = old.get(index)?;
+        let twins_before = old[..index].iter().filter(|other| *other == step).count();
+        let mut twins = (0..new.len()).filter(|position| new[*position] == *step);
+        let is_edited = |other: &Step| (other.client, &other.key) == (step.client, &step.key);
+        let edited = new.get(index).is_some_and(is_edited).then_some(index);
+        twins
+            .nth(twins_before)
+            .or(edited.filter(|_| new.len() > old.len()))
+    }
+
     /// Finds a step's operation, which is the nth that its client began with that function and key.
     pub(super) fn operation_of_step(&self, index: usize) -> Option<&Operation> {
-        let (steps, step) = (&self.scenario.steps, self.scenario.steps.get(index)?);
+        let (steps, index) = (&self.scenario.steps, self.position_of_step(index)?);
+        let step = steps.get(index)?;
         let earlier = steps[..index].iter().filter(|it| {
             (it.client, &it.function, &it.key) == (step.client, &step.function, &step.key)
         });

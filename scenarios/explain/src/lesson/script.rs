@@ -227,7 +227,7 @@ impl<'a> Run<'a> {
             scenario,
             session,
             story,
-            reader: Reader::new(scenario, session),
+            reader: Reader::new(scenario, scenario, session),
             roles: SortedMap::new(),
         }
     }

@@ -29,9 +29,7 @@ impl SubjectReadings {
         changed: &Scenario,
         finished: &dyn Session,
     ) -> Self {
-        // A change can edit a step in its place. If it removes one, only the original has the positions.
-        let has_all_steps = changed.steps.len() >= original.steps.len();
-        let reader = Reader::new(if has_all_steps { changed } else { original }, finished);
+        let reader = Reader::new(original, changed, finished);
         let (mut subject, mut ends) = (Self::default(), Vec::new());
         for claim in claims {
             let reading = reader.decide(claim);
@@ -64,9 +62,18 @@ impl SubjectReadings {
                 Some((old, new)) => trend(old, new),
                 None => Trend::Different,
             };
-            rows.push(pair(label, left, right, trend));
+            // Two steps of one client can have the same description.
+            let is_repeated = rows.iter().any(|row: &PairView| row.label == *label);
+            let again = if is_repeated { ", again" } else { "" };
+            rows.push(pair(&format!("{label}{again}"), left, right, trend));
         }
         rows
+    }
+
+    /// Returns whether the figure with this label is a measure of the whole run.
+    pub(super) fn is_measure(&self, label: &str) -> bool {
+        let mut readings = self.readings.iter().flatten();
+        readings.any(|reading| reading.label == label && reading.measure.is_some())
     }
 
     /// Returns whether another run lacks something that the lesson wants, and that this run has.

@@ -133,7 +133,9 @@ pub(super) fn read_choices(root: &Table<'_>, scenario: Option<&Scenario>) -> Vec
 }
 
 fn choice_fields(pass: &mut Pass<'_>, choice: &mut Choice, scenario: Option<&Scenario>) {
-    let tested = claims(scenario, |claim| claim.test.is_some());
+    let tested = claims(scenario, |claim| {
+        claim.test.is_some() || matches!(claim.figure, Figure::Verdict(_))
+    });
     fields!(pass, "choice" {
         /// The choice, in one line.
         says: form::sentence(TEXT_BYTES_MAX) => choice.says, required: "a few words";

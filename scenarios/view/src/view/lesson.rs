@@ -25,6 +25,8 @@ pub enum MainPicture {
     Cluster,
     /// The value that each replica holds over time, with the writes and reads.
     Values,
+    /// The keys inside a small engine that has run the script alone, and that takes typed commands.
+    Playground,
 }
 
 /// A moment at which a walk through a run's story stops.
@@ -57,6 +59,7 @@ impl MainPicture {
         ("protocol", Self::Protocol),
         ("cluster", Self::Cluster),
         ("values", Self::Values),
+        ("playground", Self::Playground),
     ];
 
     /// Returns the title of the section that is this picture, if every family uses the same one.

@@ -13,7 +13,7 @@ use crate::{layout, panels, text};
 
 /// Returns the lines, which take at most two thirds of the picture's space.
 pub(crate) fn lines(model: &Model, lab: &Lab) -> Vec<Line<'static>> {
-    if !lab.lesson.is_shown || lab.is_at_start() {
+    if !lab.lesson.is_shown || lab.is_at_start() || lab.prompt().is_some() {
         return Vec::new();
     }
     let body = layout::regions(model).body;

@@ -15,6 +15,9 @@ pub(super) fn draw(model: &Model, canvas: &mut Canvas<'_>) {
     let footer = layout::regions(model).footer;
     let (message, hints) = layout::split_top(footer, footer.height - 1);
     let lesson = model.lab.as_ref().filter(|it| it.lesson.is_shown);
+    if let Some(prompt) = model.prompt() {
+        return super::prompt::draw(model, prompt, message, hints, canvas);
+    }
     if let Some(step) = model.tour {
         let (sentence, message) = layout::split_top(message, message.height - 2);
         if let Some(lab) = lesson {

@@ -7,7 +7,7 @@ use seedbed_sim::Instant;
 use super::story::Conclusion;
 use crate::actions::{Action, PanelAction, TimeAction};
 use crate::canvas::Canvas;
-use crate::model::{Lab, Model, Work, lesson_named};
+use crate::model::{Lab, Model, Prompt, Work, lesson_named};
 use crate::theme::Tint;
 use crate::{layout, panels, text};
 
@@ -28,6 +28,13 @@ pub(super) fn draw_title(model: &Model, lab: &Lab, canvas: &mut Canvas<'_>) {
             stop.map_or(0, |it| count.min(it + 1))
         ),
     };
+    let place = lab.prompt().map_or(place, |Prompt { playground, .. }| {
+        format!(
+            "command {} of {}",
+            playground.shown(),
+            playground.command_count()
+        )
+    });
     let left = line.width.saturating_sub(text::width(&place) as u16);
     canvas.button(
         &mut layout::indented(line, left),

@@ -13,6 +13,7 @@ pub(crate) mod charts;
 pub mod cluster;
 pub mod diagram;
 pub(crate) mod drawings;
+pub(crate) mod engine;
 mod symbols;
 #[cfg(test)]
 mod tests;

@@ -238,6 +238,7 @@ impl Host {
     pub fn set_lesson(&mut self, lesson: Presentation) {
         if let Some(lab) = &mut self.model.lab {
             lab.lesson.topic = Topic::with_lesson(lab.branches.all[0].variant.scenario(), lesson);
+            self.answered = None;
             self.look_ahead(u64::MAX);
         }
     }

@@ -30,7 +30,9 @@ use seedbed_scenarios::catalog;
 use seedbed_scenarios::course::Simulation;
 use seedbed_scenarios::experiment::{Change, Variant};
 use seedbed_scenarios::families::Nodes;
+use seedbed_scenarios::lesson::playground_of;
 use seedbed_scenarios::session::{Keep, Session};
+use seedbed_scenarios::view::MainPicture;
 
 use self::runs::Opener;
 use self::tasks::{Message, Tasks};
@@ -402,6 +404,16 @@ impl Host {
                 let sends = lab.snapshot.diagram.messages.iter().map(|it| it.event);
                 let labels = sends.filter_map(|it| Some((it, session.message_label(it)?)));
                 lab.lesson.labels = labels.collect();
+                // A playground has its own sizes, so it would hide the effect of a changed setting.
+                let has_playground = lab.lesson.topic.picture == MainPicture::Playground
+                    && lab
+                        .branches
+                        .changes(lab.branches.current)
+                        .iter()
+                        .all(|it| !matches!(it.change, Change::Set(_) | Change::SetFromNow(_)));
+                let scenario = lab.branches.current().variant.scenario();
+                let playground = has_playground.then(|| playground_of(scenario, &**session));
+                lab.lesson.playground = playground.flatten();
             }
             self.answered = Some(query);
         }

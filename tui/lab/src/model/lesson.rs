@@ -7,6 +7,7 @@ use std::time::Duration;
 use seedbed_ordered::SortedMap;
 use seedbed_scenarios::experiment::Change;
 use seedbed_scenarios::lesson::{Effects, Figures, Scene, Script, Topic};
+use seedbed_scenarios::playground::Playground;
 use seedbed_scenarios::view::chronicle::Chronicle;
 use seedbed_scenarios::view::values::{ValuesView, When};
 use seedbed_scenarios::view::{
@@ -14,7 +15,7 @@ use seedbed_scenarios::view::{
 };
 use seedbed_sim::{EventId, Instant};
 
-use super::{Goal, Lab};
+use super::{Goal, Lab, Moment};
 use crate::figures::values::Reveal;
 use crate::layout::Size;
 use crate::panels::PanelId;
@@ -49,6 +50,9 @@ pub(crate) struct Lesson {
     pub(crate) last_sections: Vec<ProtocolSection>,
     /// Whether the run shows the keys inside an engine, with which a learner can experiment.
     pub(crate) has_keys: bool,
+    /// The run's script so far, on an engine of its own, if that is the lesson's picture.
+    pub(crate) playground: Option<Playground>,
+    pub(crate) prompt: Option<Prompt>,
     /// The periods and events of the whole run, which its charts show.
     pub(crate) chronicle: Option<Chronicle>,
     /// The values picture of the whole run, once the outcome is known.
@@ -77,6 +81,17 @@ pub(crate) struct EarlierAnswer {
     pub(crate) lab: Lab,
     /// The size of the screen for which its views were made.
     pub(crate) size: Size,
+}
+
+/// The prompt at which a learner goes on from the lesson's playground.
+#[derive(Clone, Debug)]
+pub(crate) struct Prompt {
+    pub(crate) playground: Playground,
+    pub(crate) text: String,
+    /// The key to which the learner has scrolled.
+    pub(crate) cursor: Option<String>,
+    pub(crate) opened_at: Moment,
+    pub(crate) is_open: bool,
 }
 
 /// A short playback from one moment to the next.
@@ -198,6 +213,17 @@ impl Lab {
             }) => *picture,
             _ => self.lesson.topic.picture,
         }
+    }
+
+    pub(crate) fn prompt(&self) -> Option<&Prompt> {
+        self.lesson.prompt.as_ref().filter(|prompt| prompt.is_open)
+    }
+
+    /// Returns the playground that is on the screen.
+    pub(crate) fn shown_playground(&self) -> Option<&Playground> {
+        let is_picture = self.lesson.is_shown && self.picture() == MainPicture::Playground;
+        let own = self.lesson.playground.as_ref().filter(|_| is_picture);
+        self.prompt().map(|prompt| &prompt.playground).or(own)
     }
 
     /// Returns whether the screen can switch between the values and the messages.

@@ -16,7 +16,7 @@ pub use catalog::{Catalog, Entry};
 pub use command::{Command, Goal, Moment};
 pub(crate) use lab::speeds;
 pub use lab::{Bookmark, Explanation, Lab, LagUnit, List, Outcome, SPEEDS};
-pub(crate) use lesson::{Lesson, Opening, Playback, Rerun, goal_of_stop};
+pub(crate) use lesson::{Lesson, Opening, Playback, Prompt, Rerun, goal_of_stop};
 pub(crate) use path::lesson_named;
 pub use snapshot::{Query, Rows, RowsQuery, Snapshot};
 
@@ -143,6 +143,8 @@ impl Model {
                 _ => Context::Page,
             },
             None if self.lab.is_none() && self.catalog.typing => Context::Filter,
+            // A playground's prompt has the keys of a menu.
+            None if self.prompt().is_some() => Context::Menu,
             None => self.screen(),
         }
     }
@@ -153,6 +155,14 @@ impl Model {
             Some(_) => Context::Lab,
             None => Context::Catalog,
         }
+    }
+
+    /// Returns the prompt of a playground, if it receives the keys.
+    pub(crate) fn prompt(&self) -> Option<&Prompt> {
+        self.lab
+            .as_ref()
+            .filter(|_| self.overlay.is_none())?
+            .prompt()
     }
 
     /// Returns the open page, if any.

@@ -7,6 +7,7 @@ use seedbed_scenarios::catalog::{self, CATALOG};
 use seedbed_scenarios::lesson::{Choice, Presentation};
 
 use super::{Model, Parent};
+use crate::actions::Context;
 
 /// Returns the lesson of a scenario in the catalog.
 pub(crate) fn lesson_named(name: &str) -> Option<&'static Presentation> {
@@ -26,7 +27,7 @@ impl Model {
                     && lab.is_at_start()
                     && lab.branches.current == 0
                     && !matches!(lab.lesson.script, Some(Err(_)))
-                    && self.overlay.is_none()
+                    && self.context() == Context::Lab
                     && self.tour.is_none() =>
             {
                 &lab.lesson.topic.lesson.choices

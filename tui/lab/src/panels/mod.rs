@@ -33,6 +33,7 @@ use ratatui::layout::Rect;
 
 use crate::actions::{Action, PanelAction};
 use crate::canvas::Canvas;
+use crate::figures::engine;
 use crate::layout;
 use crate::model::{Lab, Model};
 use crate::text::{self, Pattern};
@@ -129,6 +130,16 @@ pub fn line_count(model: &Model, lab: &Lab, inside: Rect) -> usize {
 
 /// Draws a panel with its frame.
 pub fn draw(id: PanelId, model: &Model, lab: &Lab, frame: Rect, canvas: &mut Canvas<'_>) {
+    if let Some(playground) = lab.shown_playground() {
+        let cursor = lab.prompt().and_then(|prompt| prompt.cursor.as_deref());
+        return engine::draw(
+            canvas.theme,
+            playground.drawings(),
+            cursor,
+            frame,
+            canvas.buffer,
+        );
+    }
     // A lesson's chart has its own headings.
     if let Some(chart) = charts::Chart::of(id, lab) {
         return chart.draw(frame, canvas);

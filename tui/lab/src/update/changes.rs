@@ -63,6 +63,9 @@ fn is_crash_of(fault: &Fault, wanted: NodeId) -> bool {
 /// Opens the menu of operations, first asking for a client if the choice is ambiguous.
 pub(super) fn operation(model: &mut Model) -> Reaction {
     let lab = lab(model)?;
+    if lab.lesson.is_shown && lab.lesson.playground.is_some() {
+        return super::playground::open(lab);
+    }
     let scenario = lab.branches.current().variant.scenario();
     let selected = lab.selected_node().id;
     let menu = match scenario.clients.len() {

@@ -9,6 +9,7 @@ mod lists;
 mod mouse;
 mod overlays;
 mod panels;
+mod playground;
 mod replies;
 mod time;
 
@@ -201,6 +202,7 @@ fn end_tour(model: &mut Model) -> Reaction {
 
 fn perform(model: &mut Model, action: Action) -> Reaction {
     match action {
+        _ if model.prompt().is_some() => playground::act(model, action),
         Action::Time(action) => time::act(model, action),
         Action::Fault(action) => changes::fault(model, action),
         Action::Panel(action) => panels::act(model, action),

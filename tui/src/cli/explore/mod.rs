@@ -80,7 +80,7 @@ pub(super) fn explore(
     let seed = watched_seed(given_seed, &changed);
     let is_irregular = super::finding::is_irregular(changed.scenario(), seed);
     if options.plain {
-        return plain::print_story(&changed, &options.settings, seed);
+        return plain::print_story(&variant, &changed, &options.settings, seed);
     }
     let (mut host, file) = start(env, options.theme, Parent::Shell)?;
     host.open(variant, seed, None);

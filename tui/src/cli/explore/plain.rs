@@ -1,15 +1,16 @@
-//! The `explore --plain` option, which prints the run's narrative as one sentence per line, without
-//! frames, columns or colours.
+//! The `explore --plain` option, which prints the lesson and the run's narrative as one sentence per
+//! line, without frames, columns or colours.
 
 use std::sync::Arc;
 
 use seedbed_ordered::SortSlice;
 use seedbed_scenarios::experiment::Variant;
+use seedbed_scenarios::lesson::{Script, Story, SubjectReadings, Topic};
 use seedbed_scenarios::measures::{Access, availability_of};
 use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::{Keep, Session};
 use seedbed_scenarios::view::{
-    ExplanationView, IncidentView, OperationState, OperationView, View, Window,
+    ExplanationView, IncidentView, OperationState, OperationView, Trend, View, Window,
 };
 use seedbed_scenarios::visible;
 use seedbed_sim::{Instant, Seed, Span};
@@ -24,9 +25,32 @@ use seedbed_lab::text;
 const OPERATIONS_MAX: usize = 50;
 const ANOMALIES_MAX: usize = 20;
 
-pub(super) fn print_story(variant: &Variant, settings: &[String], seed: u64) -> anyhow::Result<()> {
+/// Prints the run of `variant`, which is `original` with the `settings`.
+pub(super) fn print_story(
+    original: &Variant,
+    variant: &Variant,
+    settings: &[String],
+    seed: u64,
+) -> anyhow::Result<()> {
     let program = variant.protocols().program();
     let (name, scenario) = (variant.name(), variant.scenario());
+    let mut run = variant.open(Seed(seed), Keep::Everything);
+    run.run_to_end();
+    // The title may give the answer away, so it follows the lesson.
+    let topic = Topic::of(original.scenario(), original.text());
+    if settings.is_empty() {
+        print_lesson(&topic, variant, &*run)?;
+    } else if !topic.lesson.subject.is_empty() {
+        let mut unchanged = original.open(Seed(seed), Keep::Digest);
+        unchanged.run_to_end();
+        let (claims, about) = (&topic.lesson.subject, original.scenario());
+        let before = SubjectReadings::of(claims, about, about, &*unchanged);
+        print_subject(
+            &topic,
+            &before,
+            &SubjectReadings::of(claims, about, scenario, &*run),
+        )?;
+    }
     say(&format!("{name}, seed {seed}: {}", scenario.title))?;
     say(&scenario.teaches.replace('\n', " "))?;
     for caveat in scenario.caveats() {
@@ -38,8 +62,6 @@ pub(super) fn print_story(variant: &Variant, settings: &[String], seed: u64) -> 
     let names: Vec<&str> = scenario.node_ids().map(|id| scenario.name(id)).collect();
     say(&format!("Nodes: {}.", names.join(", ")))?;
 
-    let mut run = variant.open(Seed(seed), Keep::Everything);
-    run.run_to_end();
     let incidents = run.incidents();
     print_timeline(program, &*run, &incidents)?;
     for (index, incident) in incidents.iter().enumerate() {
@@ -71,7 +93,59 @@ pub(super) fn print_story(variant: &Variant, settings: &[String], seed: u64) -> 
         let command = text::explore_command_for(program, name, &suggestion.set, seed, None);
         say(&format!("{}: {command} --plain", suggestion.title))?;
     }
+    if let Some(number) = topic.lesson.exercise {
+        say(&format!(
+            "Exercise {number}: {program} course start {number}"
+        ))?;
+    }
     Ok(())
+}
+
+/// Prints the written lesson, if it is true of the run.
+fn print_lesson(topic: &Topic, variant: &Variant, run: &dyn Session) -> anyhow::Result<()> {
+    let lesson = &topic.lesson;
+    let Ok(script) = Script::follow(lesson, variant.scenario(), run, &Story::of(run)) else {
+        return Ok(());
+    };
+    say(lesson.situation.as_deref().unwrap_or_default())?;
+    say(&format!("Question: {}", topic.question))?;
+    for (number, choice) in (1..).zip(&lesson.choices) {
+        say(&format!(
+            "Choice {number}: {}.",
+            choice.says.trim_end_matches('.')
+        ))?;
+    }
+    print("\n")?;
+    for scene in &script.scenes {
+        let at = text::short(scene.stop.at.since(Instant::ZERO));
+        say(&format!("At {at}: {}", scene.stop.caption))?;
+    }
+    print("\n")?;
+    say(&format!("Answer: {}", script.answer))?;
+    for (number, choice) in (1..).zip(&lesson.choices) {
+        say(&match &choice.wrong_because {
+            Some(reason) => format!("Choice {number} is wrong. {reason}"),
+            None => format!("Choice {number} is right."),
+        })?;
+    }
+    print("\n")
+}
+
+/// Asks the lesson's question again, and says what the settings did to its subject.
+fn print_subject(
+    topic: &Topic,
+    before: &SubjectReadings,
+    after: &SubjectReadings,
+) -> anyhow::Result<()> {
+    say(&format!("Question: {}", topic.question))?;
+    for row in before.beside(after) {
+        let (label, old, new) = (row.label, row.left, row.right);
+        say(&match row.trend {
+            Trend::Same => format!("Unchanged: {label} is still {old}."),
+            _ => format!("Changed: {label} was {old}, and is now {new}."),
+        })?;
+    }
+    print("\n")
 }
 
 fn print_timeline(

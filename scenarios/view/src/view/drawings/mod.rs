@@ -1,6 +1,7 @@
 //! The typed contents of the pictures that stand for sections in a lesson. Reports and panels keep
 //! the section's table, which has more rows.
 
+pub mod engine;
 pub mod logs;
 pub mod partitions;
 pub mod quorums;

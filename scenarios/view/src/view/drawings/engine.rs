@@ -1,0 +1,101 @@
+//! A storage engine's keys after one command, and what that command changed.
+
+use crate::view::marks::Mark;
+
+/// The picture of an engine in a playground.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct EngineDrawing {
+    /// The engine's name, such as `LSM tree`.
+    pub title: &'static str,
+    /// What the command did.
+    pub sentence: String,
+    /// The bytes that the command moved, and the totals so far.
+    pub costs: String,
+    /// The key that the command was about.
+    pub focus: String,
+    /// The name of the change of shape, such as `merge`. Empty if there was none.
+    pub change: &'static str,
+    /// The parts before that change, if there was one.
+    pub before: Vec<Part>,
+    /// The parts now: from the newest to the oldest, or each page followed by its subtrees.
+    pub after: Vec<Part>,
+    /// The writes that a restart would replay, or those that a crash has just replayed and lost.
+    pub log: Option<Part>,
+}
+
+/// A structure that holds keys.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Part {
+    /// The kind of structure.
+    pub kind: PartKind,
+    /// The name, such as `table 3`.
+    pub name: String,
+    /// The records, in the order in which they are stored.
+    pub records: Vec<Record>,
+    /// Whether the other side of the change lacks this part, as it is here.
+    pub is_changed: bool,
+    /// Whether a page differs from its copy in the file.
+    pub is_dirty: bool,
+    /// What the command found here, or did to it.
+    pub remark: Option<Mark>,
+}
+
+/// The kind of a [`Part`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PartKind {
+    /// Sorted records in memory.
+    Memtable,
+    /// Sorted records in a file.
+    Table,
+    /// The hash index in memory. The value of each record is the number of a segment.
+    Index,
+    /// Records in the order of their writes, in a file.
+    Segment,
+    /// The write-ahead log.
+    Log,
+    /// A page of separators, which has one more child than it has records.
+    Inner,
+    /// A page of rows.
+    Leaf,
+}
+
+/// A key in a [`Part`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Record {
+    /// The key.
+    pub key: String,
+    /// The value, or `None` for a tombstone or a separator.
+    pub value: Option<String>,
+    /// The number of the table's block that holds it, from 0.
+    pub block: usize,
+    /// Whether a newer record has the same key.
+    pub is_outdated: bool,
+    /// Whether the command wrote or returned it.
+    pub is_used: bool,
+    /// What has become of it, such as `replaced`.
+    pub note: Option<Mark>,
+}
+
+impl Part {
+    /// Creates a part that the command has not touched.
+    pub fn new(kind: PartKind, name: String, records: Vec<Record>) -> Self {
+        Self {
+            kind,
+            name,
+            records,
+            is_changed: false,
+            is_dirty: false,
+            remark: None,
+        }
+    }
+
+    /// Returns whether a crash erases the whole part.
+    pub fn is_in_memory(&self) -> bool {
+        matches!(self.kind, PartKind::Memtable | PartKind::Index)
+    }
+
+    /// Returns whether the part is a page of a B-tree.
+    pub fn is_page(&self) -> bool {
+        matches!(self.kind, PartKind::Inner | PartKind::Leaf)
+    }
+}
