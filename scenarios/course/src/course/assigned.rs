@@ -2,7 +2,7 @@
 
 use super::diagnose::{self, Case};
 use super::predict::{self, Truth};
-use super::{Answer, DiagnosisExercise, Exercise, Grade, Kind, Status, vary};
+use super::{Answer, DiagnosisExercise, Exercise, Grade, Kind, vary};
 
 /// An exercise with the numbers and hidden causes that a secret key selects.
 pub struct Assigned {
@@ -69,14 +69,12 @@ impl Assigned {
         }
     }
 
-    /// Returns the grade of an answer, and its score out of 100.
+    /// Returns the grade of an answer, and its score out of 100. The grade is for the teacher,
+    /// because its reason can contain the right answer.
     pub fn grade(&self, answer: Answer<'_>) -> (Grade, usize) {
         let graded = match &self.answers {
             Answers::Predictions(_) => predict::grade(&self.exercise, answer, &|_| {}),
-            Answers::Diagnoses(cases) => diagnose::grade(&self.exercise, cases, answer).map(|it| {
-                let score = 100 * usize::from(it.status == Status::Passed);
-                (it, score)
-            }),
+            Answers::Diagnoses(cases) => diagnose::grade_with_key(&self.exercise, cases, answer),
         };
         graded.unwrap_or_else(|it| (it, 0))
     }

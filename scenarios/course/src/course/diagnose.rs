@@ -2,7 +2,8 @@
 //! setting, and names each run's cause and a line that proves it.
 //!
 //! A check does not say which part of a wrong answer is wrong. Trying everything therefore takes the
-//! square of the number of causes times lines. `rules.toml` has these fields:
+//! square of the number of causes times lines. Only the teacher of an assignment is told what is right
+//! in each run. `rules.toml` has these fields:
 //!
 //! | field | meaning |
 //! |---|---|
@@ -16,6 +17,7 @@
 
 use seedbed_ordered::SortSlice;
 use seedbed_sim::{Instant, Span};
+use seedbed_text::near::either;
 
 use super::exercise::{reject, strings};
 use super::log::{self, Line};
@@ -61,8 +63,12 @@ pub(super) struct Case {
     proofs: Vec<usize>,
 }
 
-/// A cause and the number of a line. It is `None` while either is blank.
-type Claim = Option<(String, usize)>;
+/// A learner's answer for one run.
+pub(super) struct Claim {
+    cause: String,
+    /// The number of the line that is said to prove the cause, from 1.
+    line: usize,
+}
 
 /// The instructions, and the path and contents of each file.
 type Handout = (String, Vec<(&'static str, String)>);
@@ -88,6 +94,15 @@ impl DiagnosisExercise {
     pub fn grade(&self, answer: Answer<'_>) -> Grade {
         let (Ok(grade) | Err(grade)) = cases(&self.0).and_then(|it| grade(&self.0, &it, answer));
         grade
+    }
+
+    /// Returns the grade of an answer, and its score out of 100. Each right run earns an equal share.
+    pub fn grade_with_score(&self, answer: Answer<'_>) -> (Grade, usize) {
+        let graded = cases(&self.0).and_then(|cases| {
+            let (Ok(grade) | Err(grade)) = grade(&self.0, &cases, answer);
+            Ok((grade, score(&cases, &read_claims(&self.0, answer)?)))
+        });
+        graded.unwrap_or_else(|invalid| (invalid, 0))
     }
 
     /// Returns a correct answer file, and the reasons for it.
@@ -160,6 +175,10 @@ impl Cause {
 }
 
 impl Case {
+    fn accepts(&self, claim: &Claim) -> bool {
+        self.cause.name == claim.cause && self.proofs.contains(&claim.line)
+    }
+
     /// Returns whether a right answer for another run can be right for this one.
     pub(super) fn shares_an_answer_with(&self, other: &Self) -> bool {
         self.cause.name == other.cause.name
@@ -210,13 +229,9 @@ pub(super) fn sheet(cases: Option<&[Case]>) -> String {
     Vec::from_iter(RUNS.iter().enumerate().map(table)).join("\n")
 }
 
-pub(super) fn grade(
-    exercise: &Exercise,
-    cases: &[Case],
-    answer: Answer<'_>,
-) -> Result<Grade, Grade> {
+fn grade(exercise: &Exercise, cases: &[Case], answer: Answer<'_>) -> Result<Grade, Grade> {
     let claims = read_complete(exercise, answer)?;
-    for (((_, file), case), (_, line)) in RUNS.iter().zip(cases).zip(&claims) {
+    for (((_, file), case), Claim { line, .. }) in RUNS.iter().zip(cases).zip(&claims) {
         if *line > case.log.len() {
             let reason = format!(
                 "`{file}` has no line {line}. It ends at {}.",
@@ -225,9 +240,7 @@ pub(super) fn grade(
             return Ok(Grade::new(Status::Failed, reason));
         }
     }
-    let is_right = |(case, (cause, line)): (&Case, &(String, usize))| {
-        case.cause.name == *cause && case.proofs.contains(line)
-    };
+    let is_right = |(case, claim): (&Case, &Claim)| case.accepts(claim);
     Ok(if cases.iter().zip(&claims).all(is_right) {
         Grade::new(
             Status::Passed,
@@ -240,15 +253,62 @@ pub(super) fn grade(
     })
 }
 
-/// Reads an answer, which must have no blank.
-pub(super) fn read_complete(
+/// Grades an answer for the teacher. The reason gives each run's cause and the lines that prove it.
+pub(super) fn grade_with_key(
     exercise: &Exercise,
+    cases: &[Case],
     answer: Answer<'_>,
-) -> Result<Vec<(String, usize)>, Grade> {
+) -> Result<(Grade, usize), Grade> {
+    let claims = read_claims(exercise, answer)?;
+    let mut sentences = Vec::new();
+    for (((run, _), case), claim) in RUNS.iter().zip(cases).zip(&claims) {
+        let verdict = match claim {
+            None => "is not answered".to_owned(),
+            Some(claim) if case.accepts(claim) => "is right".to_owned(),
+            Some(Claim { cause, line }) if *cause == case.cause.name => {
+                format!("has the right cause but the wrong line {line}")
+            }
+            Some(Claim { cause, .. }) => format!("has the wrong cause `{cause}`"),
+        };
+        let lines = Vec::from_iter(case.proofs.iter().map(usize::to_string));
+        let key = format!("`{}` with line {}", case.cause.name, either(&lines));
+        sentences.push(format!("The {run} run {verdict}; the key is {key}."));
+    }
+    let score = score(cases, &claims);
+    let status = if score == 100 {
+        Status::Passed
+    } else {
+        Status::Failed
+    };
+    Ok((Grade::new(status, sentences.join(" ")), score))
+}
+
+/// Returns the percentage of runs whose cause and line are both right.
+fn score(cases: &[Case], claims: &[Option<Claim>]) -> usize {
+    assert_eq!(cases.len(), claims.len(), "each run has one answer");
+    let mut right_count = 0;
+    for (case, claim) in cases.iter().zip(claims) {
+        right_count += usize::from(claim.as_ref().is_some_and(|claim| case.accepts(claim)));
+    }
+    100 * right_count / cases.len()
+}
+
+/// Reads an answer, which must have no blank.
+pub(super) fn read_complete(exercise: &Exercise, answer: Answer<'_>) -> Result<Vec<Claim>, Grade> {
+    let mut claims = Vec::new();
+    for ((run, _), claim) in RUNS.iter().zip(read_claims(exercise, answer)?) {
+        let reason = format!("The {run} run is not answered. Write its cause and a line's number.");
+        claims.push(claim.ok_or_else(|| Grade::new(Status::Failed, reason))?);
+    }
+    Ok(claims)
+}
+
+/// Reads the claim for each run, which is `None` while its cause or its line is blank.
+fn read_claims(exercise: &Exercise, answer: Answer<'_>) -> Result<Vec<Option<Claim>>, Grade> {
     let causes = exercise.read_rules(|it| read_rules(it, &|_, _| {})).causes;
     let names = Vec::from_iter(causes.iter().map(|it| &*it.name));
     let expected = format!("one of \"{}\"", names.join("\", \""));
-    let read = |table: Table<'_>| -> Option<Claim> {
+    let read = |table: Table<'_>| -> Option<Option<Claim>> {
         let cause = table.required("cause", &expected);
         let line = table.required("line", "the number of a line");
         table.finish();
@@ -257,18 +317,14 @@ pub(super) fn read_complete(
         if name != "?" && !names.contains(&&*name) {
             cause.wrong("is not a possible cause", |it| it.expected(&expected));
         }
-        Some((name != "?" && line > 0).then_some((name, line)))
+        Some((name != "?" && line > 0).then_some(Claim { cause: name, line }))
     };
-    let claims: Vec<Claim> = file::parse_with(answer.file, answer.text, "the answer", |root| {
+    let claims = file::parse_with(answer.file, answer.text, "the answer", |root| {
         let claims = RUNS.map(|(run, _)| read(root.required(run, "a table")?.table("a run")?));
         root.finish();
         claims.into_iter().collect()
     })?;
-    let complete = |((run, _), claim): ((&str, &str), Claim)| {
-        let reason = format!("The {run} run is not answered. Write its cause and a line's number.");
-        claim.ok_or_else(|| Grade::new(Status::Failed, reason))
-    };
-    RUNS.into_iter().zip(claims).map(complete).collect()
+    Ok(claims)
 }
 
 pub(super) fn validate(exercise: &Exercise) -> Result<(), ScenarioErrors> {
