@@ -112,7 +112,12 @@ fn mistakes_in_an_assignment_are_refused_before_anything_is_written() {
     let bench = Bench::of(&["course"]);
     for (names, expected) in [
         ("ann ../bob", "can't name a folder"),
+        ("ann bob/", "can't name a folder"),
+        ("ann .bob", "can't name a folder"),
+        ("ann b\u{1b}[2Job", "can't name a folder"),
+        ("ann KEYS.json", "can't name a folder"),
         ("ann Ann", "two learners"),
+        ("Zoë Zoe\u{308}", "two learners"),
     ] {
         assert!(
             bench
@@ -133,6 +138,121 @@ fn mistakes_in_an_assignment_are_refused_before_anything_is_written() {
             .refuses("grade eve --assignment week")
             .contains("no learner")
     );
+}
+
+/// Returns the first row of the first learner.
+fn first_row(bench: &Bench, arguments: &str) -> Value {
+    let grades = bench.prints(&format!("grade {arguments} --format json"));
+    serde_json::from_str::<Value>(&grades).unwrap()["learners"][0]["exercises"][0].take()
+}
+
+#[test]
+fn the_teacher_gets_a_key_and_a_score_for_each_run_of_a_diagnosis() {
+    let bench = Bench::of(&["course"]);
+    bench.prints("assign ann --exercises 18,109 --into week");
+    solve(&bench, "ann", "ann");
+    let path = format!("week/ann/{DIAGNOSIS}/answer.toml");
+    let right = bench.get(&path);
+    let values = |field| Vec::from_iter(right.lines().filter_map(|line| line.strip_prefix(field)));
+    let (causes, lines) = (values("cause = "), values("line = "));
+    let wrong_cause = right.replace(causes[1], causes[0]);
+    let with_first_line = |line| right.replacen("line = ", &format!("line = {line} # "), 1);
+    let blank = right.replace("line = ", "line = 0 # ");
+    for (answer, score, verdict) in [
+        (right.clone(), 100, "second run is right"),
+        (wrong_cause, 50, "second run has the wrong cause"),
+        (with_first_line(9999), 50, "right cause but the wrong line"),
+        (with_first_line(0), 50, "first run is not answered"),
+        (blank, 0, "second run is not answered"),
+    ] {
+        bench.put(&path, &answer);
+        let row = first_row(&bench, "week/ann --assignment week --exercises 109");
+        let reason = row["reason"].as_str().unwrap();
+        assert!(row["score"] == score && reason.contains(verdict), "{row}");
+        assert_eq!(row["status"] == "passed", score == 100, "{row}");
+        for (cause, line) in causes.iter().zip(&lines) {
+            let key = format!("`{}` with line {line}", cause.trim_matches('"'));
+            assert!(reason.contains(&key), "{key}: {row}");
+        }
+    }
+    // A learner can run `grade` too, but has no keys.
+    bench.put(&path, &with_first_line(1));
+    let row = first_row(&bench, "week/ann --exercises 109");
+    assert!(row["status"] == "invalid" && row["score"] == 0, "{row}");
+}
+
+#[test]
+fn a_diagnosis_for_practice_earns_partial_credit_and_shows_no_key() {
+    let bench = Bench::of(&["course"]);
+    let right = DIAGNOSIS_EXERCISES[0].solution().unwrap().0;
+    bench.prints("start 109 --dir ann");
+    let half = right.replacen("line = ", "line = 1 # ", 1);
+    bench.put(&format!("ann/{DIAGNOSIS}/answer.toml"), &half);
+    let row = first_row(&bench, "ann --exercises 109");
+    assert_eq!(row["score"], 50);
+    assert!(!row["reason"].as_str().unwrap().contains('`'), "{row}");
+}
+
+#[test]
+fn a_stray_folder_is_skipped_and_a_respelled_one_is_graded() {
+    let bench = Bench::of(&["course"]);
+    bench.prints("assign ann Zoë Strauß Weiß Weiss --exercises 2 --into week");
+    let graded = ["Ann", "Zoe\u{308}", "STRAUSS", "weiß"];
+    // The last name fits both Weiß and Weiss.
+    let skipped = ["__MACOSX", "Zoe", "Weiſs"];
+    for name in graded.iter().chain(&skipped) {
+        std::fs::create_dir_all(bench.path(&format!("class/{name}"))).unwrap();
+    }
+    let output = bench.ends("grade class/* --assignment week --format totals", 0);
+    let (rows, warnings) = (text(&output.stdout), text(&output.stderr));
+    assert_eq!(rows.lines().count(), 1 + graded.len(), "{rows}");
+    for name in graded {
+        assert!(rows.contains(&format!("{name},0,")), "{rows}");
+    }
+    for name in skipped {
+        let warning = format!("{name} is not graded");
+        assert!(warnings.contains(&warning), "{warnings}");
+    }
+}
+
+#[test]
+fn names_in_any_script_are_read_from_a_file_and_stay_text() {
+    let bench = Bench::of(&["course"]);
+    let list = "\u{feff}लक्ष्मी\r\nகார்த்திக்\r\n\r\n ก้อง \r\nO’Neil\r\n\"Lee, Ann\"\r\n=1+1\r\na\u{202e}b\r\n\r\n";
+    bench.put("class.txt", list);
+    bench.prints("assign ann+cs@example.org --names class.txt --exercises 2 --into week");
+    for name in ["लक्ष्मी", "கார்த்திக்", "ก้อง", "O’Neil", "Lee, Ann"]
+    {
+        assert!(bench.path(&format!("week/{name}")).is_dir(), "{name}");
+    }
+    // Without a leading folder, a name is the start of its cell.
+    let mut grade = bench.command("grade * --assignment . --format totals");
+    let rows = text(
+        &grade
+            .current_dir(bench.path("week"))
+            .output()
+            .unwrap()
+            .stdout,
+    );
+    assert_eq!(rows.lines().count(), 9, "{rows}");
+    for cell in ["'=1+1", "\"Lee, Ann\",", "a\\u{202e}b,"] {
+        assert!(rows.contains(cell), "{cell}: {rows}");
+    }
+    bench.put("empty.txt", "\r\n");
+    let error = bench.refuses("assign --names empty.txt --exercises 2 --into none");
+    assert!(error.contains("no names"), "{error}");
+}
+
+#[test]
+fn the_sloppy_quorum_says_when_the_wait_for_a_handoff_begins() {
+    let exercise = lookup("44").unwrap();
+    // The hint is stored at about 0.7 s, so a read at 2.4 s is still stale.
+    let versions = (0..).map(|key| exercise.assign(key).unwrap().unwrap());
+    let mut versions = versions.take(40);
+    let late = versions.find(|version| file(version, "README.md").contains("2400ms"));
+    let late = late.expect("some version reads at 2.4 s");
+    assert!(late.solution().contains("q2 = \"old\""));
+    assert!(file(&late, "README.md").contains("two seconds after it\nstores the hint"));
 }
 
 #[test]

@@ -22,8 +22,8 @@ use serde::{Deserialize, Serialize};
 use super::catalog::Catalog;
 use super::exercise::Exercise;
 use super::folder::{ASSIGNMENT_FILE, Folder, read_text};
-use super::learn;
-use crate::cli::output::{OutputFile, print};
+use super::{learn, names};
+use crate::cli::output::{OutputFile, print, tell};
 use crate::cli::progress;
 
 const KEYS_FILE: &str = "keys.json";
@@ -35,8 +35,11 @@ const TRIES_MAX: usize = 24;
 #[group(id = "assigning")]
 pub(super) struct Options {
     /// The learners' names, which become the names of their folders
-    #[arg(required = true, value_name = "NAME")]
+    #[arg(required_unless_present = "names", value_name = "NAME")]
     learners: Vec<String>,
+    /// Read the learners' names from a file, one on each line
+    #[arg(long, value_name = "FILE")]
+    names: Option<PathBuf>,
     /// The exercises, such as 4,18,109
     #[arg(long, required = true, value_name = "LIST", value_delimiter = ',')]
     exercises: Vec<String>,
@@ -70,40 +73,35 @@ impl Keys {
         Ok(keys)
     }
 
-    /// Returns the keys of the learner after whom a folder is named.
-    pub(super) fn of(&self, folder: &Path) -> anyhow::Result<&BTreeMap<usize, u64>> {
-        let path = std::path::absolute(folder)?;
-        let name = path.file_name().unwrap_or_default().to_string_lossy();
-        self.learners.get(&*name).with_context(|| {
-            format!(
-                "the assignment has no learner {}; expected each folder to have its learner's name",
+    /// Returns the keys of the learner after whom a folder is named, or warns that there is none.
+    pub(super) fn of(&self, folder: &Path) -> Option<&BTreeMap<usize, u64>> {
+        let name = names::of_folder(folder);
+        let learners = Vec::from_iter(self.learners.keys().cloned());
+        let path = folder.display();
+        let Some(learner) = names::find(&name, &learners) else {
+            tell(&format!(
+                "warning: {path} is not graded: the assignment has no learner {}; expected each \
+                 folder to have its learner's name",
                 quoted(&name)
-            )
-        })
+            ));
+            return None;
+        };
+        if *learner != name {
+            tell(&format!("note: {path} is graded as {}", quoted(learner)));
+        }
+        self.learners.get(learner)
     }
 }
 
 pub(super) fn assign(catalog: &Catalog, options: &Options) -> anyhow::Result<()> {
-    let Options { learners, into, .. } = options;
+    let into = &options.into;
     ensure!(
         into.symlink_metadata().is_err(),
         "{} exists; name a new folder with --into",
         into.display()
     );
-    for (index, name) in learners.iter().enumerate() {
-        let is_plain = |it: char| it.is_alphanumeric() || " -_.@'".contains(it);
-        ensure!(
-            name.starts_with(char::is_alphanumeric)
-                && name.chars().all(is_plain)
-                && name != KEYS_FILE,
-            "{} can't name a folder; expected letters, digits, spaces and any of -_.@'",
-            quoted(name)
-        );
-        let is_repeated = learners[..index]
-            .iter()
-            .any(|it| it.to_lowercase() == name.to_lowercase());
-        ensure!(!is_repeated, "two learners are called {}", quoted(name));
-    }
+    let learners = names::read(&options.learners, options.names.as_deref())?;
+    names::validate(&learners, KEYS_FILE)?;
     let exercises = catalog.select(&options.exercises)?;
     let bar = progress::bar(exercises.len() as u64, 0);
     let versions = exercises
@@ -119,11 +117,13 @@ pub(super) fn assign(catalog: &Catalog, options: &Options) -> anyhow::Result<()>
         exercises: exercises.iter().map(|it| it.number).collect(),
         learners: BTreeMap::new(),
     };
+    fs::create_dir_all(into).with_context(|| format!("can't create {}", into.display()))?;
     for (index, name) in learners.iter().enumerate() {
-        let (folder, own) = (
-            Folder::at(catalog, &into.join(name)),
-            keys.learners.entry(name.clone()).or_default(),
-        );
+        // This fails if the file system treats two names as one, so learners never share a folder.
+        let path = into.join(name);
+        fs::create_dir(&path).with_context(|| format!("can't create {}", path.display()))?;
+        let folder = Folder::at(catalog, &path);
+        let own = keys.learners.entry(name.clone()).or_default();
         for (exercise, versions) in exercises.iter().zip(&versions) {
             own.extend(versions.get(index).map(|it| (exercise.number, it.0)));
             let files = match versions.get(index) {

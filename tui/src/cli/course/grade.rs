@@ -14,10 +14,10 @@ use serde::{Deserialize, Serialize};
 
 use super::assign::Keys;
 use super::catalog::Catalog;
-use super::compile;
 use super::exercise::Exercise;
 use super::folder::{DEFAULT_NAME, Folder};
 use super::limits::{Ending, Limits};
+use super::{compile, names};
 use crate::cli::arguments::wildcards;
 use crate::cli::output::{print_exactly, tell};
 use crate::cli::{progress, workers};
@@ -105,30 +105,35 @@ impl From<Grade> for Scored {
 }
 
 pub(super) fn grade(catalog: &Catalog, options: &Options) -> anyhow::Result<()> {
-    let mut paths = wildcards::expand(&options.folders);
-    paths.retain(|path| {
-        let is_stray = path.is_file();
-        if is_stray {
+    let assignment = options.assignment.as_deref().map(Keys::load).transpose()?;
+    let (mut paths, mut folders, mut keys) = (Vec::new(), Vec::new(), Vec::new());
+    for path in wildcards::expand(&options.folders) {
+        let shown = path.display();
+        ensure!(
+            path.symlink_metadata().is_ok(),
+            "there is no folder {shown}"
+        );
+        if path.is_file() {
             tell(&format!(
-                "note: {} is a file, and not a learner's folder",
-                path.display()
+                "note: {shown} is a file, and not a learner's folder"
             ));
+            continue;
         }
-        !is_stray
-    });
+        if let Some(assignment) = &assignment {
+            // A stray folder, such as the `__MACOSX` of a zip file, must not stop the others.
+            let Some(own) = assignment.of(&path) else {
+                continue;
+            };
+            keys.push(own);
+        }
+        folders.push(submission(catalog, &path));
+        paths.push(path);
+    }
     ensure!(
         !paths.is_empty(),
         "there is nothing to grade; expected one folder for each learner"
     );
-    let folders = paths
-        .iter()
-        .map(|path| submission(catalog, path))
-        .collect::<anyhow::Result<Vec<_>>>()?;
-    let assignment = options.assignment.as_deref().map(Keys::load).transpose()?;
-    let keys = paths
-        .iter()
-        .filter_map(|path| Some(assignment.as_ref()?.of(path)));
-    let keys = keys.collect::<anyhow::Result<Vec<_>>>()?;
+    let class = Vec::from_iter(paths.iter().map(|path| names::of_folder(path)));
     let exercises = match assignment.as_ref().filter(|_| options.exercises.is_empty()) {
         Some(it) => catalog.select(&Vec::from_iter(it.exercises.iter().map(usize::to_string)))?,
         None => catalog.select(&options.exercises)?,
@@ -138,8 +143,8 @@ pub(super) fn grade(catalog: &Catalog, options: &Options) -> anyhow::Result<()> 
     let rows = workers::all(count, workers::count(options.jobs), |index| {
         let exercise = exercises[index % exercises.len()];
         let learner = index / exercises.len();
-        let refusal =
-            (options.personal).then(|| not_personal(&paths[learner], &folders[learner], exercise));
+        let refusal = (options.personal)
+            .then(|| not_personal(&class[learner], &class, &folders[learner], exercise));
         let key = keys
             .get(learner)
             .and_then(|it| it.get(&exercise.number))
@@ -198,10 +203,9 @@ pub(super) fn grade_one(
         exercise.grader.as_build().is_none(),
         "a build exercise is not graded by simulation"
     );
-    let scenario = exercise.grader.as_scenario();
     let graded = match key.and_then(|it| exercise.grader.assign(it)) {
         Some(version) => Some(version.map_or_else(|it| (it, 0), |it| it.grade(file.answer()))),
-        None => scenario.and_then(|it| it.grade_with_score(file.answer())),
+        None => exercise.grader.grade_with_score(file.answer()),
     };
     let scored = match graded {
         Some((grade, score)) => Scored { grade, score },
@@ -212,35 +216,34 @@ pub(super) fn grade_one(
 
 /// Finds the course folder of a submission. A learner may hand in either the course folder itself
 /// or the folder that contains it.
-fn submission<'a>(catalog: &'a Catalog, path: &Path) -> anyhow::Result<Folder<'a>> {
-    ensure!(
-        path.symlink_metadata().is_ok(),
-        "there is no folder {}",
-        path.display()
-    );
+fn submission<'a>(catalog: &'a Catalog, path: &Path) -> Folder<'a> {
     let candidates = [
         Folder::at(catalog, path),
         Folder::at(catalog, &path.join(DEFAULT_NAME)),
     ];
-    Ok(candidates
+    candidates
         .into_iter()
         .find(Folder::exists)
         .unwrap_or_else(|| {
             tell(&format!("warning: {} contains no answers", path.display()));
             Folder::at(catalog, path)
-        }))
+        })
 }
 
-/// Refuses a prediction that does not answer the questions of the learner after whom `path` is named.
-fn not_personal(path: &Path, folder: &Folder<'_>, exercise: &Exercise) -> Option<Grade> {
+/// Refuses a prediction that does not answer the questions of `expected`, who is one of `class`.
+fn not_personal(
+    expected: &str,
+    class: &[String],
+    folder: &Folder<'_>,
+    exercise: &Exercise,
+) -> Option<Grade> {
     let scenario = exercise
         .grader
         .as_scenario()
         .filter(|it| it.kind == Kind::Predict)?;
     let named = scenario.learner_of(folder.read_answer(exercise).ok()?.answer());
-    let path = std::path::absolute(path).ok()?;
-    let expected = path.file_name()?.to_string_lossy();
-    (named.as_deref() != Some(&expected)).then(|| {
+    let learner = named.and_then(|name| names::find(&name, class));
+    learner.is_none_or(|name| name != expected).then(|| {
         Grade::invalid(&format!(
             "The answer is not for the personal questions of {expected}; expected `learner = \"{expected}\"`."
         ))

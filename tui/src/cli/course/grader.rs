@@ -24,6 +24,11 @@ pub(super) trait Grader: Sync {
     /// Panics if the answer [needs a compiler](Self::as_build).
     fn grade(&self, answer: Answer<'_>, progress: &dyn Fn(RunCount)) -> Grade;
 
+    /// Returns a grade and its score out of 100, if the exercise gives partial credit.
+    fn grade_with_score(&self, answer: Answer<'_>) -> Option<(Grade, usize)> {
+        self.as_scenario()?.grade_with_score(answer)
+    }
+
     /// Returns a learner's version for assessed work, if the exercise has versions.
     fn assign(&self, _key: u64) -> Option<Result<Assigned, Grade>> {
         None
@@ -107,6 +112,10 @@ impl Grader for DiagnosisExercise {
 
     fn grade(&self, answer: Answer<'_>, _: &dyn Fn(RunCount)) -> Grade {
         self.grade(answer)
+    }
+
+    fn grade_with_score(&self, answer: Answer<'_>) -> Option<(Grade, usize)> {
+        Some(self.grade_with_score(answer))
     }
 
     fn assign(&self, key: u64) -> Option<Result<Assigned, Grade>> {

@@ -22,6 +22,7 @@ mod grade;
 mod grader;
 mod learn;
 mod limits;
+mod names;
 mod program;
 mod progress_file;
 mod replay;
