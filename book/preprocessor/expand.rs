@@ -23,7 +23,7 @@ pub trait Lab {
     }
     /// Returns the text of a scenario's file.
     fn show(&self, scenario: &str) -> Result<String, String>;
-    /// Returns a PNG of the lab, as HTML.
+    /// Returns a screenshot of the lab, as HTML.
     fn screen(&self, screen: &Screen) -> Result<String, String>;
     /// Returns the live lab, as HTML.
     fn figure(&self, screen: &Screen) -> Result<String, String>;

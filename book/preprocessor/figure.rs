@@ -1,8 +1,8 @@
-//! The HTML for a lab embedded in a page. It consists of a recorded picture and the link from which
-//! `lab.js` starts the live lab.
+//! The HTML for the lab in a page. A live lab consists of a recorded picture and the link from which
+//! `lab.js` starts it. A screenshot is only a picture.
 
-use base64::prelude::*;
 use seedbed::text::explore_command;
+use seedbed::theme::Theme;
 use seedbed::web::{Link, Screen};
 use seedbed_book_lab::Module;
 use seedbed_scenarios::visible::markup;
@@ -29,15 +29,17 @@ pub(crate) fn html(link: &Link, module: Module, screen: &Screen) -> String {
     )
 }
 
-/// Returns an image element with an embedded PNG. Its alternative text is the text on the screen.
-pub(crate) fn image(png: &[u8], text: &str) -> String {
-    let words: Vec<&str> = text
-        .split(|c: char| !c.is_ascii_graphic())
-        .filter(|it| !it.is_empty())
-        .collect();
+/// Returns a picture of the lab as HTML that `lab.css` keeps legible on a phone. A picture in the
+/// dark theme also takes the colours of a light page.
+pub(crate) fn screenshot(svg: &str, theme: Theme) -> String {
+    let (_, rest) = svg
+        .split_once("viewBox=\"0 0 ")
+        .expect("a picture has a size");
+    let (width, _) = rest.split_once(' ').expect("a size has two numbers");
+    let themed = if theme == Theme::Dark { " themed" } else { "" };
+    // The keyboard can scroll only an element that takes the focus.
     format!(
-        "<img class=\"screen\" alt=\"{}\" src=\"data:image/png;base64,{}\">\n",
-        markup(&words.join(" ")),
-        BASE64_STANDARD.encode(png)
+        "<div class=\"screenshot{themed}\" style=\"--width: {width}px\" tabindex=\"0\">\n{}\n</div>\n",
+        svg.trim_end()
     )
 }

@@ -164,9 +164,13 @@ impl Lab for Catalog {
         } else {
             seedbed::draw::screen(&model)
         };
-        Ok(figure::image(
-            &picture::png(&cells),
-            &canvas::to_text(&cells),
+        // The title is the alternative text, so it has the words on the screen without its lines.
+        let text = canvas::to_text(&cells);
+        let words = text.split(|symbol: char| !symbol.is_ascii_graphic());
+        let title = Vec::from_iter(words.filter(|word| !word.is_empty())).join(" ");
+        Ok(figure::screenshot(
+            &picture::svg(&cells, &title),
+            screen.theme,
         ))
     }
 
@@ -410,7 +414,7 @@ mod tests {
             })
         };
         let image = screen("ddia/5-4", "Z").expect("a scenario of the catalog");
-        for part in ["seed 7", "70.000 ms of", "data:image/png;base64,iVBOR"] {
+        for part in ["seed 7", "70.000 ms of", "class=\"screenshot themed\""] {
             assert!(image.contains(part), "{}", &image[..500]);
         }
         assert!(screen("ddia/5-44", "").is_err());

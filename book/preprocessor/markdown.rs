@@ -5,13 +5,14 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
+use seedbed::theme::Theme;
 use seedbed_sim::stable_hash;
 
 use crate::blocks::{self, Block, END, Piece};
 use crate::directive::{self, Directive};
 use crate::expand::{Lab, Problem, expand, html};
 use crate::lab::Catalog;
-use crate::{lessons, screens};
+use crate::{figure, lessons, screens};
 
 /// The folder of generated pictures, within the book's source.
 const IMAGES: &str = "images/generated";
@@ -273,6 +274,9 @@ fn with_html(block: &Block<'_>) -> anyhow::Result<String> {
             line.strip_suffix(')')
                 .and_then(|it| it.get(it.find(IMAGES)?..)),
         ) {
+            (_, Some(name)) if matches!(block.name(), "moment" | "animation") => html(
+                &figure::screenshot(&read(&source().join(name))?, Theme::Dark),
+            ),
             (_, Some(name)) => html(&read(&source().join(name))?),
             ("```console", _) => {
                 is_in_report = true;
@@ -309,6 +313,15 @@ mod tests {
             "{fresh}"
         );
         assert_eq!(generate(&fresh).unwrap(), fresh);
+    }
+
+    #[test]
+    fn a_moment_on_the_site_follows_the_theme_and_states_its_width() {
+        let page = read(&source().join("storage/b-tree.md")).unwrap();
+        let (start, end) = (page.find("<!-- moment").unwrap(), page.find(END).unwrap());
+        let site = for_site(&page[start..end + END.len()], &Catalog).unwrap();
+        let wrapper = "<div class=\"screenshot themed\" style=\"--width: 696.0px\"";
+        assert!(site.contains(wrapper), "{site}");
     }
 
     #[test]
