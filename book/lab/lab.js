@@ -18,23 +18,34 @@
     const WHEEL_PIXELS_PER_LINE = 40;
     const LAB_KEYS = /^(.|Enter|Escape|Tab|Backspace|Arrow\w+|Home|End|PageUp|PageDown)$/u;
     const INSTRUCTIONS = "Click the lab to use its keys; Esc returns them to the page.";
+    // These labels come from `tui/lab/src/web/mod.rs`. A run's other buttons are behind "More".
+    const LESSON_BUTTONS = ["back", "next", "why", "suggestion"];
 
     const CONTROLS = `
         <pre class="lab-text" aria-label="The screen as text"></pre>
-        <div class="lab-buttons"></div>
-        <div class="lab-tools">
-            <select aria-label="All actions"></select>
-            <button name="settings" aria-expanded="false">Settings</button>
-            <button name="link">Copy link</button>
-            <button name="catalog">Catalog</button>
-            <button name="reset">Reset</button>
-        </div>
-        <form hidden>
-            <label>Seed <input name="seed" inputmode="numeric" required></label>
-            <label>Settings, one <code>PATH=VALUE</code> per line
-                <textarea name="set" rows="3" spellcheck="false" autocapitalize="off"></textarea></label>
-            <button>Apply</button>
+        <form class="lab-prompt" hidden>
+            <input name="text" aria-label="Text for the lab's prompt" placeholder="Type here"
+                autocomplete="off" autocapitalize="off" autocorrect="off" spellcheck="false">
+            <button>Enter</button>
         </form>
+        <div class="lab-buttons lab-main"></div>
+        <details>
+            <summary>More</summary>
+            <div class="lab-buttons lab-rest"></div>
+            <div class="lab-tools">
+                <select aria-label="All actions"></select>
+                <button name="settings" aria-expanded="false">Settings</button>
+                <button name="link">Copy link</button>
+                <button name="catalog">Catalog</button>
+                <button name="reset">Reset</button>
+            </div>
+            <form class="lab-settings" hidden>
+                <label>Seed <input name="seed" inputmode="numeric" required></label>
+                <label>Settings, one <code>PATH=VALUE</code> per line
+                    <textarea name="set" rows="3" spellcheck="false" autocapitalize="off"></textarea></label>
+                <button>Apply</button>
+            </form>
+        </details>
         <pre class="lab-error" role="alert"></pre>`;
 
     // A page that was opened from the disk can't start a worker from a file, so workers are made from functions.
@@ -191,6 +202,8 @@
             this.worker = this.screen = null;
             this.display.innerHTML = this.recordedPicture;
             this.figure.dataset.state = "picture";
+            // Reset is the only control that still works, so it must be in view.
+            if (this.form) this.find("details").open = true;
             this.figure.ariaBusy = false;
             this.setStatus(`A recorded picture. The live lab is not running: ${reason}.`);
         }
@@ -245,9 +258,14 @@
                 };
                 return button;
             });
-            const row = this.find(".lab-buttons");
-            if (row.contains(document.activeElement)) this.focus();
-            row.replaceChildren(...buttons);
+            const labelled = (label) => buttons.find((button) => button.textContent === label);
+            // A page or a menu has no "next". Its few buttons all stay in view, so that it can be closed.
+            const main = labelled("next") ? LESSON_BUTTONS.map(labelled).filter(Boolean) : buttons;
+            if (this.find(".lab-buttons :focus, .lab-prompt :focus")) this.focus();
+            this.find(".lab-main").replaceChildren(...main);
+            this.find(".lab-rest").replaceChildren(...buttons.filter((button) => !main.includes(button)));
+            // A phone shows its keyboard only for a text field, so an open prompt gets one.
+            this.find(".lab-prompt").hidden = !labelled("erase");
             const options = controls.map((control) => new Option(`${control.title} (${control.key})`, control.id));
             this.find("select").replaceChildren(new Option("Actions…", ""), ...options);
         }
@@ -299,7 +317,12 @@
             this.figure.onkeydown = (event) => event.stopPropagation();
             new ResizeObserver(() => this.onResize()).observe(display);
 
-            this.form = this.find("form");
+            this.find(".lab-prompt").onsubmit = (event) => {
+                event.preventDefault();
+                for (const key of [...event.target.elements.text.value, "Enter"]) this.request({ key });
+                event.target.reset();
+            };
+            this.form = this.find(".lab-settings");
             this.form.onsubmit = (event) => {
                 event.preventDefault();
                 this.applySettings();

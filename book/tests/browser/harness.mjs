@@ -110,6 +110,11 @@ export class Lab {
         return this.figure.locator(`button:text-is("${label}")`);
     }
 
+    /** Shows the controls that are behind "More". */
+    async expand() {
+        if (!await this.button("Reset").isVisible()) await this.figure.locator("summary").click();
+    }
+
     /** The position in the window where a word is first drawn. */
     async locate(word) {
         await this.idle();
@@ -119,6 +124,7 @@ export class Lab {
 
     /** Presses "Copy link" and returns the link. */
     async link() {
+        await this.expand();
         await this.button("Copy link").click();
         await this.figure.getByText("The link is in").waitFor();
         await this.idle();

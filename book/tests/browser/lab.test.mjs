@@ -23,10 +23,13 @@ function runDigest(scenario) {
     return JSON.parse(seedbed("run", scenario, "--format", "json")).digest;
 }
 
+/** Calls `body` with the lab of `PAGE`, with all its controls in view. */
 function withLab(options, body) {
     return withPage(options, async (page) => {
         await page.goto(PAGE);
-        await body(await Lab.on(page), page);
+        const lab = await Lab.on(page);
+        await lab.expand();
+        await body(lab, page);
     });
 }
 
@@ -90,7 +93,7 @@ describe("the lab in the page", () => {
         await lab.press("Escape", "Escape");
         await lab.idle();
         await lab.press("Tab");
-        assert.equal(await page.evaluate(() => document.activeElement.textContent), "play");
+        assert.equal(await page.evaluate(() => document.activeElement.textContent), "back");
         assert(page.url().endsWith(PAGE), "an arrow key turned the page");
     }));
 
@@ -189,6 +192,49 @@ describe("the lab in the page", () => {
         await page.waitForFunction(() => document.querySelector(".lab-text").textContent.indexOf("\n") > 70);
     }));
 
+    test("shows only the buttons of a lesson, and goes back by one moment", () => withPage(DESKTOP, async (page) => {
+        await page.goto("replication-lag/reading-your-own-writes.html");
+        const lab = await Lab.on(page);
+        const visible = () => lab.figure.locator(":is(button, select, input):visible").allTextContents();
+        const shows = (hasText) => lab.figure.locator(".lab-text", { hasText }).waitFor({ state: "attached" });
+        assert.deepEqual(await visible(), ["back", "next", "why", "suggestion"]);
+        for (const [label, moment] of [["next", 1], ["next", 2], ["next", 3], ["back", 2], ["next", 3]]) {
+            await lab.button(label).click();
+            await shows(`(${moment} of`);
+        }
+        await lab.button("why").click();
+        await lab.button("close").click();
+        await lab.button("suggestion").click();
+        await shows("gain");
+    }));
+
+    test("takes typed text on a phone", () => withPage(PHONE, async (page) => {
+        await page.goto("storage/b-tree.html");
+        const lab = await Lab.on(page);
+        await lab.button("next").tap();
+        await lab.expand();
+        await lab.button("command").tap();
+        await lab.figure.locator(".lab-prompt input").fill("put yuzu 1");
+        await page.screenshot({ path: path.join(OUTPUT, "phone-prompt.png") });
+        await lab.button("Enter").tap();
+        assert.match(await lab.text(), /yuzu/);
+    }));
+
+    test("has screenshots that follow the theme and are legible on a phone", () => withPage(PHONE, async (page) => {
+        for (const name of ["storage/b-tree.html", "lab.html"]) {
+            await page.goto(name);
+            const picture = page.locator(".screenshot svg").first();
+            assert(await picture.evaluate((svg) => 14 * svg.getScreenCTM().a) >= 11, "the size of its text");
+            assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), PHONE.viewport.width);
+            for (const [colorScheme, theme] of [["dark", "navy"], ["light", "light"]]) {
+                await page.emulateMedia({ colorScheme });
+                await page.waitForSelector(`html.${theme}`);
+                const background = await picture.locator("rect").first().evaluate((rect) => getComputedStyle(rect).fill);
+                assert.equal(luminance(background) > 0.5, colorScheme === "light");
+            }
+        }
+    }));
+
     test("makes links with the scenario, settings, seed and moment", () => withLab(DESKTOP, async (lab, page) => {
         const [seed, setting] = ["18446744073709551615", 'heartbeat = "7ms"'];
         const scenario = path.join(OUTPUT, "changed.toml");
@@ -208,6 +254,7 @@ describe("the lab in the page", () => {
         await page.goto(link);
         assert.equal(await lab.text(), screen);
         assert.equal(await lab.digest(), nativeDigest("hhh", { scenario, seed }));
+        await lab.expand();
         await lab.button("crash").click();
         await lab.link();
         assert.match(await lab.text(".lab-status"), /does not include the faults/);

@@ -251,6 +251,8 @@ impl WebLab {
 
     fn controls(&self) -> Vec<Control> {
         let context = self.host.model.context();
+        let card = self.host.model.card();
+        let has_suggestion = card.is_some_and(|card| !card.suggestions.is_empty());
         REGISTRY
             .iter()
             .enumerate()
@@ -260,11 +262,17 @@ impl WebLab {
                 id,
                 title: spec.title,
                 key: spec.keys.first().map_or(":".to_owned(), Key::to_string),
+                // `lab.js` finds the buttons of a lesson, and an open prompt, by these labels.
                 button: match spec.action {
                     Action::Move(-1) => Some("↑"),
                     Action::Move(1) => Some("↓"),
                     Action::Time(TimeAction::ToStart) => Some("rewind"),
                     Action::Time(TimeAction::NextAnomaly) => Some("next"),
+                    Action::Time(TimeAction::PreviousAnomaly) => Some("back"),
+                    Action::Time(TimeAction::StepBack) => Some("step back"),
+                    Action::Suggestion(0) if has_suggestion => Some("suggestion"),
+                    Action::Operation => Some("command"),
+                    Action::Erase => Some("erase"),
                     _ => spec.hint,
                 },
             })

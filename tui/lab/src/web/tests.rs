@@ -47,6 +47,24 @@ fn a_link_is_not_exact_after_a_fault_was_injected_by_hand() {
 }
 
 #[test]
+fn the_buttons_of_a_lesson_and_of_a_prompt_have_the_labels_that_the_page_expects() {
+    let keys_of = |lab: &WebLab, label| {
+        let mut controls = lab.controls();
+        controls.retain(|control| control.button == Some(label));
+        Vec::from_iter(controls.into_iter().map(|control| control.key))
+    };
+    let mut lab = open("scenario=storage/page-split&at_ms=0").unwrap();
+    for (label, key) in [("next", "n"), ("back", "N"), ("why", "w"), ("command", "o")] {
+        assert_eq!(keys_of(&lab, label), [key]);
+    }
+    assert!(keys_of(&lab, "erase").is_empty());
+    press(&mut lab, "o");
+    assert_eq!(keys_of(&lab, "erase").len(), 1);
+    let lab = open("scenario=ddia/5-3&at_ms=0").unwrap();
+    assert_eq!(keys_of(&lab, "suggestion"), ["A"]);
+}
+
+#[test]
 fn settings_apply_to_other_seeds_but_not_to_the_catalog() {
     let digest = |query| open(query).unwrap().screen().digest;
     let mut lab = open("scenario=ddia/5-3&set=heartbeat=7ms&keys=sG").unwrap();
