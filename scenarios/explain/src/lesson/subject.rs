@@ -5,8 +5,8 @@ use seedbed_sim::EventId;
 
 use super::effects::{measure_row, pair};
 use super::readings::{Reader, Reading};
-use crate::file::{Claim, Figure, Scenario};
-use crate::history::OperationId;
+use crate::file::{Claim, Figure, Scenario, Test};
+use crate::history::{Function, OperationId};
 use crate::session::Session;
 use crate::view::{PairView, StopView, Trend};
 
@@ -17,7 +17,7 @@ pub struct SubjectReadings {
     readings: Vec<Option<Reading>>,
     /// The position at which all of the subject is known, if that is before the end of the run.
     pub stop: Option<StopView>,
-    /// The operations whose results are the ones that the lesson wants.
+    /// The reads that returned the very value that the lesson wants.
     pub wanted: Vec<OperationId>,
 }
 
@@ -33,12 +33,14 @@ impl SubjectReadings {
         let (mut subject, mut ends) = (Self::default(), Vec::new());
         for claim in claims {
             let reading = reader.decide(claim);
-            if let Some(Figure::Result(step) | Figure::Took(step)) =
-                Claim::parse(claim, None).map(|claim| claim.figure)
+            if let Some(Claim { figure, test }) = Claim::parse(claim, None)
+                && let Figure::Result(step) | Figure::Took(step) = figure
                 && let Some(operation) = reader.operation_of_step(step)
             {
                 ends.extend(operation.completed.as_ref().map(|end| (end.at, end.by)));
-                let is_wanted = reading.as_ref().and_then(|it| it.is_good) == Some(true);
+                let is_wanted = operation.function == Function::Read
+                    && matches!(test, Some(Test::Is(_) | Test::Has(_)))
+                    && reading.as_ref().and_then(|it| it.is_good) == Some(true);
                 subject.wanted.extend(is_wanted.then_some(operation.id));
             }
             subject.readings.push(reading);

@@ -276,12 +276,12 @@ fn tree_change(
     let (name, sentence) = match command {
         _ if changed_count == 0 => return None,
         Command::Flush | Command::Compact => {
-            let what = if new_pages > 0 {
-                "the tree was rewritten in"
-            } else {
-                "the file received"
+            let (name, what) = match kind {
+                _ if new_pages > 0 => ("rewrite", "the tree was rewritten in"),
+                EngineKind::BTree => ("checkpoint", "a checkpoint emptied the log, and wrote"),
+                _ => ("commit", "a commit wrote"),
             };
-            return Change::some("write", format!("{what} {}", plural(changed_count, "page")));
+            return Change::some(name, format!("{what} {}", plural(changed_count, "page")));
         }
         _ if new_count > old_count => ("split", format!("{old} was full, so it split into {new}")),
         _ if new_count < old_count => (
@@ -396,9 +396,10 @@ fn costs(start: DiskCounters, store: &Store) -> String {
         now.read_bytes - start.read_bytes,
     ) {
         (0, read) => format!("read {}", bytes(read)),
-        (written, 0) => format!("wrote {}", bytes(written)),
+        // Starting a file reads back a few bytes, which are not worth the room.
+        (written, ..1_024) => format!("wrote {}", bytes(written)),
         (written, read) => format!("wrote {}, read {}", bytes(written), bytes(read)),
     };
     let (total, rows) = (bytes(now.written_bytes), bytes(store.user_bytes));
-    format!("{moved} · in all, wrote {total} for {rows} of rows")
+    format!("{moved} · total {total} for {rows} of rows")
 }

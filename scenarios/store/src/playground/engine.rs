@@ -55,7 +55,7 @@ impl fmt::Debug for Store {
 fn options() -> EngineOptions {
     let mut options = EngineOptions::default();
     options.hash.segment_bytes = 3_500;
-    options.btree.checkpoint_log_bytes = 64 << 10;
+    options.btree.checkpoint_log_bytes = 96 << 10;
     options.btree.log_kept_bytes = 0;
     options.lsm = LsmOptions {
         memtable_bytes: 4_500,
@@ -161,7 +161,7 @@ impl Store {
         Vec::from_iter(rows.iter().map(|row| record(&row.key, Some(&row.value))))
     }
 
-    /// Does the background work that follows a write, and syncs at the end of a line.
+    /// Does the background work that follows a write, and any sync.
     pub(super) fn finish(&mut self, step: &Step) {
         if matches!(step.command, Command::Put { .. } | Command::Delete { .. }) {
             // An LSM tree stops after one job, so that a flush and a merge are seen separately.
@@ -176,7 +176,7 @@ impl Store {
                     .is_idle
             {}
         }
-        if step.ends_line {
+        if step.is_synced {
             self.engine.sync(&mut self.disk).expect(NEVER_FAILS);
         }
     }

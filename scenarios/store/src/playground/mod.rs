@@ -8,7 +8,7 @@
 //! tiny, so that a few commands cause a flush or a split.
 //!
 //! A line is a group commit: its writes are synced when it ends. A crash in the same line therefore
-//! shows what an unsynced write risks.
+//! shows what an unsynced write risks. `fill` stands for many lines, so it syncs each of its puts.
 
 mod change;
 mod command;
@@ -27,11 +27,11 @@ use self::engine::Store;
 /// The number of commands that a playground takes.
 const STEPS_MAX: usize = 5_000;
 
-/// A command in its line.
+/// A command, and whether a sync follows it.
 #[derive(Clone, Debug)]
 struct Step {
     command: Command,
-    ends_line: bool,
+    is_synced: bool,
 }
 
 /// The commands so far, and the engines that have run them.
@@ -51,7 +51,7 @@ impl Playground {
         let is_valid = script.len() <= STEPS_MAX && script.iter().all(|it| it.check().is_ok());
         let step = |command| Step {
             command,
-            ends_line: true,
+            is_synced: true,
         };
         let steps = script.into_iter().map(step).collect();
         (is_valid && engine::KINDS.contains(&kind)).then(|| Self::replay(&[kind], steps))
@@ -92,22 +92,17 @@ impl Playground {
     pub fn enter(&mut self, line: &str) -> Result<(), String> {
         let (mut kinds, mut steps, mut is_cleared) = (self.kinds(), self.steps.clone(), false);
         for request in command::parse(line)? {
-            let commands = match request {
-                Request::Command(command) => vec![command],
-                Request::Fill(count) => Vec::from_iter((steps.len()..).take(count).map(filler)),
+            match request {
+                Request::Command(command) => steps.push(Step {
+                    command,
+                    is_synced: false,
+                }),
+                Request::Fill(count) => steps.extend((steps.len()..).take(count).map(filler)),
                 Request::Beside(other) => {
                     kinds.truncate(1);
                     kinds.extend(other);
-                    continue;
                 }
-                Request::Clear => {
-                    (steps, is_cleared) = (Vec::new(), true);
-                    continue;
-                }
-            };
-            for command in commands {
-                let ends_line = false;
-                steps.push(Step { command, ends_line });
+                Request::Clear => (steps, is_cleared) = (Vec::new(), true),
             }
             if steps.len() > STEPS_MAX {
                 return Err(format!(
@@ -116,7 +111,7 @@ impl Playground {
             }
         }
         if let Some(last) = steps.last_mut() {
-            last.ends_line = true;
+            last.is_synced = true;
         }
         if is_cleared || kinds != self.kinds() {
             *self = Self::replay(&kinds, steps);
@@ -157,12 +152,16 @@ impl Playground {
 
 /// Returns the put that `fill` makes as the step with this index. The keys look random, and no two
 /// steps have the same one.
-fn filler(index: usize) -> Command {
+fn filler(index: usize) -> Step {
     // The factor shares no divisor with the modulus, so this is a permutation.
     let scrambled = (index + 1) * 1_973 % 5_200;
     let letter = char::from(b'a' + (scrambled % 26) as u8);
-    Command::Put {
-        key: format!("{letter}{}", scrambled / 26),
-        value: (index + 1).to_string(),
+    let (key, value) = (
+        format!("{letter}{}", scrambled / 26),
+        (index + 1).to_string(),
+    );
+    Step {
+        command: Command::Put { key, value },
+        is_synced: true,
     }
 }

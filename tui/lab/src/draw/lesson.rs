@@ -22,7 +22,7 @@ pub(super) fn draw_title(model: &Model, lab: &Lab, canvas: &mut Canvas<'_>) {
     let now = text::short(lab.view.now.since(Instant::ZERO));
     let place = match lab.current_stop() {
         _ if lab.is_at_start() => format!("seed {}", lab.view.seed),
-        _ if lab.outcome.is_none() => now,
+        _ if lab.outcome.is_none() || lab.shows_subject() => now,
         stop => format!(
             "{now} ({} of {count})",
             stop.map_or(0, |it| count.min(it + 1))

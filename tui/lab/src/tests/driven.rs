@@ -167,7 +167,9 @@ impl TestDriver {
         if let Some(lab) = &mut model.lab {
             lab.snapshot.digest = 0;
         }
-        draw::screen(&model)
+        let mut cells = Buffer::empty(model.size.area());
+        draw::draw_with_progress(&model, &self.host.finished_lessons, &mut cells);
+        cells
     }
 
     pub(super) fn screen(&self) -> String {

@@ -59,14 +59,16 @@ fn the_tour_follows_a_user_who_skips_ahead_and_ends_for_one_who_goes_elsewhere()
 }
 
 #[test]
-fn a_small_catalog_shows_every_title_and_suggestion_whole() {
+fn a_small_catalog_shows_every_question_whole_and_then_every_title_and_suggestion() {
     let mut driven = TestDriver::catalog(SMALL);
     let entries = driven.host.model.catalog.entries.clone();
     for entry in entries.into_iter().take(size(30, usize::MAX)) {
-        let screen = driven.type_keys("j").screen().replace('┃', " ");
+        driven.type_keys("j").hides(&entry.title);
+        driven.host.finished_lessons.push(entry.name.clone());
+        let screen = driven.screen().replace(['┃', '│'], " ");
         let words = screen.split_whitespace().collect::<Vec<_>>().join(" ");
         let suggested = entry.suggestions.iter().map(|it| &*it.title);
-        for part in suggested.chain([&*entry.title, "Try next"]) {
+        for part in suggested.chain([entry.question(), &entry.title, "Try next"]) {
             assert!(words.contains(part), "no {part} in\n{screen}");
         }
     }

@@ -1,15 +1,12 @@
 //! Tests of a lesson's choices and subject, and of the path from one lesson to the next.
 
-use ratatui::buffer::Buffer;
 use seedbed_scenarios::catalog::{self, CATALOG};
-use seedbed_scenarios::course::EXERCISES;
 use seedbed_scenarios::lesson::Presentation;
 use seedbed_test_size::chosen;
 
 use super::lesson_steps::{answer, at_answer, lesson};
 use super::{LARGE, SMALL, TestDriver};
 use crate::model::{Catalog, Parent, lesson_named};
-use crate::{canvas, draw};
 
 #[test]
 fn a_wrong_choice_gets_its_own_sentence_at_the_answer() {
@@ -50,17 +47,11 @@ fn a_right_choice_that_the_run_contradicts_removes_the_lesson() {
 }
 
 #[test]
-fn every_lesson_has_a_subject_and_an_exercise_and_those_of_chapters_3_and_5_have_choices() {
+fn every_lesson_has_a_subject_and_those_of_chapters_3_and_5_have_choices() {
     for (topic, entry) in catalog::by_topic() {
         let (name, lesson) = (entry.name, lesson_named(entry.name).unwrap());
         assert!(
             lesson.question.is_some() && !lesson.subject.is_empty(),
-            "{name}"
-        );
-        assert!(
-            EXERCISES
-                .iter()
-                .any(|it| Some(it.number()) == lesson.exercise),
             "{name}"
         );
         let needs_choices = topic.starts_with("Chapter 3") || topic.starts_with("Chapter 5");
@@ -166,20 +157,11 @@ fn few_lessons_are_lost_at_other_seeds() {
 fn the_answer_leads_to_the_next_lesson_and_the_catalog_marks_what_is_done() {
     let mut driver = TestDriver::empty(LARGE, Parent::Catalog);
     (driver.host.opens_panels, driver.host.model.catalog) = (false, Catalog::load());
-    let catalog = |driver: &TestDriver| {
-        let mut cells = Buffer::empty(LARGE.area());
-        draw::draw_with_progress(
-            &driver.host.model,
-            &driver.host.finished_lessons,
-            &mut cells,
-        );
-        canvas::to_text(&cells)
-    };
     let title = "A user makes a write, then reads from a stale replica";
     driver
         .type_keys("/makes a write, then")
         .shows("Does the user see their own comment?");
-    assert!(!catalog(&driver).contains(title));
+    driver.hides(title);
 
     driver
         .type_keys("⏎nnnn")
@@ -190,12 +172,7 @@ fn the_answer_leads_to_the_next_lesson_and_the_catalog_marks_what_is_done() {
     driver.type_keys("A⏎");
     assert_eq!(driver.lab().card.name, "ddia/5-4");
 
-    driver.type_keys("q");
-    let screen = catalog(&driver);
-    assert!(
-        screen.contains("✓ ddia/5-3") && screen.contains(title),
-        "{screen}"
-    );
+    driver.type_keys("q").shows("✓ ddia/5-3").shows(title);
     assert_eq!(driver.host.finished_lessons, ["ddia/5-3"]);
 }
 

@@ -129,7 +129,7 @@ fn check_random_commands(index: usize, count: u64) {
 
 #[test]
 fn after_random_commands_each_picture_has_its_engines_keys() {
-    (0..PLAYGROUNDS.len()).for_each(|index| check_random_commands(index, size(20, 500)));
+    (0..PLAYGROUNDS.len()).for_each(|index| check_random_commands(index, size(40, 500)));
 }
 
 #[test]

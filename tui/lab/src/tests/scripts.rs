@@ -64,7 +64,7 @@ fn a_lesson_asks_first_and_answers_last() {
         .hides("Answer");
     lab.type_keys("n")
         .shows("Answer  Yes.")
-        .shows("A Acknowledge without a majority")
+        .shows("A try a change")
         .shows("? help");
     lab.type_keys("NNNNN")
         .shows("Can that write still be lost?");
@@ -121,11 +121,11 @@ fn a_chart_does_not_give_the_answer_away() {
 #[test]
 fn a_typed_operation_changes_the_picture_of_an_engine() {
     let mut lab = of_catalog("storage/page-split");
-    lab.type_keys("nn").shows("│date").hides("banana");
-    lab.type_keys("oput banana 1⏎").shows("│banana   ◄│");
-    lab.type_keys("oput berry 2⏎oput avocado 3⏎oput cherry 4⏎")
-        .shows("≤ key <");
-    lab.type_keys("odelete berry⏎").hides("│berry");
+    lab.type_keys("nn").shows("▏date").hides("banana");
+    lab.type_keys("oput banana 1⏎").shows("▏banana=1");
+    lab.type_keys("oput berry 2⏎oput avocado 3⏎")
+        .shows("before the split");
+    lab.type_keys("odelete berry⏎").hides("▏berry");
 }
 
 #[test]

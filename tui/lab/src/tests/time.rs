@@ -100,7 +100,7 @@ fn a_run_that_breaks_off_is_no_success() {
     driven
         .type_keys("n")
         .shows("× The run aborts: time stands still")
-        .hides("✓");
+        .hides("no anomalies");
 }
 
 #[test]

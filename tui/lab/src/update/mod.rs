@@ -150,6 +150,8 @@ fn press(model: &mut Model, key: Key) -> Reaction {
             act(model, Action::Follow(digit as u8 - b'0'))
         }
         (Some(action), _) => act(model, action),
+        // The key that opens a playground's prompt may precede every line. No command begins with it.
+        (None, Key::Char('o')) if model.prompt().is_some_and(|it| it.text.is_empty()) => NOTHING,
         (None, Key::Char(typed)) if context.takes_text() => {
             overlays::edit_text(model, &|text| text.push(typed))
         }

@@ -79,6 +79,16 @@ mod tests {
     }
 
     #[test]
+    fn every_lesson_leads_to_an_exercise() {
+        let all = built_in();
+        for entry in seedbed_scenarios::catalog::CATALOG {
+            let wanted = seedbed_scenarios::lesson::Presentation::of(entry.text).exercise;
+            let exists = all.iter().any(|exercise| Some(exercise.number) == wanted);
+            assert!(exists, "{}", entry.name);
+        }
+    }
+
+    #[test]
     fn the_next_exercise_follows_the_chapters_and_not_the_numbers() {
         let all = built_in();
         let next = |number: usize| {

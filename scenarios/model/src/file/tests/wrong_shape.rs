@@ -9,7 +9,7 @@ fn an_unknown_field() {
     small.toml:2:1: error: the scenario has no field `titel`
       |
     2 | titel = "Small"
-      | ^^^^^ expected `schema`, `title`, `chapter`, `teaches`, `try`, `question`, `shows`, `keys`, `setting`, `situation`, `answer`, `duration`, `settle`, `seed`, `cluster`, `node`, `partition`, `service`, `switchover`, `network`, `link`, `message`, `client`, `step`, `load`, `fault`, `change`, `nemesis`, `expect`, `suggestion` or `moment`
+      | ^^^^^ expected `schema`, `title`, `chapter`, `teaches`, `try`, `question`, `shows`, `keys`, `setting`, `situation`, `answer`, `subject`, `exercise`, `duration`, `settle`, `seed`, `cluster`, `node`, `partition`, `service`, `switchover`, `network`, `link`, `message`, `client`, `step`, `load`, `fault`, `change`, `nemesis`, `expect`, `suggestion`, `moment` or `choice`
       |
       = help: did you mean `title`?
     "#);

@@ -63,25 +63,26 @@ pub(super) fn draw(
     let needed: i32 = rows.iter().map(|row| row.height()).sum();
     let gap = ((lines.len() as i32 - needed) / rows.len() as i32).clamp(0, 2);
 
-    // One set of columns serves the sorted parts. A memtable leaves the room to a change that it is
-    // no part of.
-    let is_sorted = |part: &Part| match part.kind {
-        PartKind::Memtable => part.is_changed || drawing.before.is_empty(),
-        kind => kind == PartKind::Table,
+    // The sorted parts share their columns if all keys fit. Otherwise, only those of the change do.
+    let shares = |part: &Part, are_all_shared: bool| {
+        matches!(part.kind, PartKind::Memtable | PartKind::Table)
+            && (are_all_shared || part.is_changed)
     };
-    let mut widths = BTreeMap::new();
-    for part in rows
-        .iter()
-        .filter_map(|row| row.part())
-        .filter(|part| is_sorted(part))
-    {
-        for record in &part.records {
-            let widest = widths.entry(&*record.key).or_default();
-            *widest = cell_width(part, record).max(*widest);
+    let shared_columns = |are_all_shared: bool| {
+        let mut widths = BTreeMap::new();
+        for part in rows.iter().filter_map(|row| row.part()) {
+            for record in part.records.iter().filter(|_| shares(part, are_all_shared)) {
+                let widest = widths.entry(&*record.key).or_default();
+                *widest = cell_width(part, record).max(*widest);
+            }
         }
-    }
-    let position = widths.range(..focus.key).count();
-    let (_, shared) = columns(canvas, &Vec::from_iter(widths), position);
+        let (count, position) = (widths.len(), widths.range(..focus.key).count());
+        let (shown, columns) = columns(canvas, &Vec::from_iter(widths), position);
+        (shown.len() == count, columns)
+    };
+    let (are_all_shared, _) = shared_columns(true);
+    let (_, shared) = shared_columns(are_all_shared);
+    let is_aligned = |part: &Part| shares(part, are_all_shared);
 
     let (mut y, mut sources) = (lines.start, BTreeMap::new());
     for row in rows {
@@ -89,10 +90,10 @@ pub(super) fn draw(
             _ if y + row.height() > lines.end => break,
             Row::Rule(label) => rule(canvas, y, "├", label),
             Row::Before(part) | Row::Now(part) => {
-                let placed = draw_part(canvas, part, is_sorted(part).then_some(&shared), focus, y);
+                let placed = draw_part(canvas, part, is_aligned(part).then_some(&shared), focus, y);
                 for (x, record) in placed
                     .into_iter()
-                    .filter(|_| part.is_changed && is_sorted(part))
+                    .filter(|_| part.is_changed && is_aligned(part))
                 {
                     // An arrow leads from a record's newest copy to the part that took it over.
                     match (row, sources.get(&x)) {
@@ -256,10 +257,11 @@ pub(super) fn draw_part<'a>(
         (first..first + places.len(), places)
     } else {
         let widths = Vec::from_iter(records.iter().map(|it| (&*it.key, cell_width(part, it))));
-        let is_latest = part.kind == PartKind::Log && !focus.is_cursor;
-        let wanted = records
-            .iter()
-            .rposition(|it| it.key == focus.key && !is_latest);
+        let wanted = match part.kind {
+            PartKind::Log if !focus.is_cursor => None,
+            PartKind::Log | PartKind::Segment => records.iter().rposition(|it| it.key == focus.key),
+            _ => Some(records.partition_point(|it| &*it.key < focus.key)),
+        };
         let (shown, columns) = columns(canvas, &widths, wanted.unwrap_or(usize::MAX));
         (shown, columns.iter().map(|column| column.x).collect())
     };

@@ -30,8 +30,18 @@ struct Node<'a> {
 struct Style {
     inner_lines: i32,
     leaf_lines: i32,
-    /// Whether a changed inner page is drawn even if none of its leaves is.
-    opens_changes: bool,
+    detail: Detail,
+}
+
+/// How much is drawn above the leaves, from the widest to the narrowest.
+#[derive(Clone, Copy, PartialEq)]
+enum Detail {
+    /// Every changed inner page, even if none of its leaves is open.
+    Changes,
+    /// The pages above the open leaves.
+    Paths,
+    /// Those pages without their separators.
+    Names,
 }
 
 /// An open page or a folded run of subtrees, with its size.
@@ -41,8 +51,10 @@ struct Tile<'a> {
     lines: Vec<Vec<(String, Option<&'a Record>)>>,
     width: i32,
     children: Vec<Tile<'a>>,
-    /// The width of the tile together with everything below it.
-    span: i32,
+    /// Its first column, counted from that of its parent.
+    x: i32,
+    /// The columns that it and its descendants take on each level, counted from its first.
+    outline: Vec<Range<i32>>,
 }
 
 impl<'a> Node<'a> {
@@ -81,20 +93,21 @@ pub(super) fn draw(
     focus: Focus<'_>,
     lines: Range<i32>,
 ) -> (i32, String) {
-    let before = format!("before the {}", drawing.change);
-    let trees = match &drawing.before[..] {
-        [] => vec![("pages", &drawing.after)],
-        _ => vec![(&*before, &drawing.before), ("after", &drawing.after)],
-    };
     let log_lines = drawing.log.as_ref().map_or(0, |log| part_height(log) + 1);
-    let mut y = lines.start;
-    for (index, (label, pages)) in trees.iter().enumerate() {
-        // The tree before a change gets the smaller half.
-        let share = (lines.end - log_lines - y) / (trees.len() - index) as i32;
-        if share > 1 {
-            y = draw_tree(canvas, pages, label, focus, y..y + share);
-        }
+    let (mut y, end) = (lines.start, lines.end - log_lines);
+    if !drawing.before.is_empty() {
+        // The tree as it is now gets two lines for each level, even if that is more than half.
+        let levels = Node::read(&mut drawing.after.iter(), 0).path("").len() as i32;
+        let share = ((end - y) / 2).min(end - y - 2 * levels);
+        let label = format!("before the {}", drawing.change);
+        y = draw_tree(canvas, &drawing.before, &label, focus, y..y + share);
     }
+    let label = if drawing.before.is_empty() {
+        "pages"
+    } else {
+        "after"
+    };
+    y = draw_tree(canvas, &drawing.after, label, focus, y..end);
     if let Some(log) = &drawing.log {
         rule(canvas, y, "├", "on disk");
         draw_part(canvas, log, None, focus, y + 1);
@@ -120,6 +133,9 @@ fn draw_tree(
     focus: Focus<'_>,
     lines: Range<i32>,
 ) -> i32 {
+    if lines.len() < 2 {
+        return lines.start;
+    }
     let root = Node::read(&mut pages.iter(), 0);
     let (path, room) = (root.path(focus.key), lines.len() as i32 - 1);
     // A level needs a line for its pages and one for their links. The top levels give way first.
@@ -136,26 +152,30 @@ fn draw_tree(
     let mut style = Style {
         inner_lines,
         leaf_lines: (room - above).min(LEAF_LINES_MAX),
-        opens_changes: true,
+        detail: Detail::Changes,
     };
     let columns = canvas.width - LEFT;
-    style.opens_changes = tile(top, &leaf.leaves, style).span <= columns;
+    let is_narrow = |tile: Tile<'_>| tile.extent().len() as i32 <= columns;
+    for narrower in [Detail::Paths, Detail::Names] {
+        if !is_narrow(tile(top, &leaf.leaves, style)) {
+            style.detail = narrower;
+        }
+    }
     let leaves = Vec::from_iter(pages.iter().filter(|page| page.kind == PartKind::Leaf));
     let is_wanted = |index: usize| {
         leaves[index].is_changed || leaves[index].records.iter().any(|it| it.is_used)
     };
     let fits = |open: Range<usize>| {
         let is_below_top = top.leaves.start <= open.start && open.end <= top.leaves.end;
-        is_below_top && tile(top, &open, style).span <= columns
+        is_below_top && is_narrow(tile(top, &open, style))
     };
     let open = window(leaves.len(), leaf.leaves.start, &is_wanted, &fits);
 
     let tile = tile(top, &open, style);
     let margin = i32::from(room >= above + style.leaf_lines + 2);
-    let corner = point(
-        LEFT + (columns - tile.span).max(0) / 2,
-        lines.start + 1 + margin,
-    );
+    let extent = tile.extent();
+    let left = LEFT + (columns - extent.len() as i32).max(0) / 2 - extent.start;
+    let corner = point(left, lines.start + 1 + margin);
     let path = Vec::from_iter(path.iter().map(|node| node.page));
     paint(canvas, &tile, corner, &path, focus);
     corner.y + above + style.leaf_lines + margin
@@ -165,7 +185,9 @@ fn draw_tree(
 fn tile<'a>(node: &Node<'a>, open: &Range<usize>, style: Style) -> Tile<'a> {
     let is_open = |child: &Node<'_>| {
         child.leaves.start < open.end && open.start < child.leaves.end
-            || style.opens_changes && child.page.is_changed && !child.children.is_empty()
+            || style.detail == Detail::Changes
+                && child.page.is_changed
+                && !child.children.is_empty()
     };
     let mut children = Vec::new();
     for run in node
@@ -176,7 +198,10 @@ fn tile<'a>(node: &Node<'a>, open: &Range<usize>, style: Style) -> Tile<'a> {
             tile(&run[0], open, style)
         } else {
             let count = run.iter().map(|child| child.key_count).sum();
-            let words = format!("[{}]", text::counted(count, "key", "keys"));
+            let words = match style.detail {
+                Detail::Names => format!("[{count}]"),
+                _ => format!("[{}]", text::counted(count, "key", "keys")),
+            };
             Tile::new(None, vec![vec![(words, None)]], Vec::new())
         });
     }
@@ -185,11 +210,13 @@ fn tile<'a>(node: &Node<'a>, open: &Range<usize>, style: Style) -> Tile<'a> {
     } else {
         style.inner_lines
     };
-    Tile::new(
-        Some(node.page),
-        page_lines(node.page, height as usize),
-        children,
-    )
+    let mut lines = page_lines(node.page, height as usize);
+    if style.detail == Detail::Names && !children.is_empty() {
+        lines
+            .iter_mut()
+            .for_each(|line| line.retain(|(_, record)| record.is_none()));
+    }
+    Tile::new(Some(node.page), lines, children)
 }
 
 /// Spreads a page's name and keys over exactly `height` lines.
@@ -220,28 +247,55 @@ impl<'a> Tile<'a> {
     fn new(
         page: Option<&'a Part>,
         lines: Vec<Vec<(String, Option<&'a Record>)>>,
-        children: Vec<Self>,
+        mut children: Vec<Self>,
     ) -> Self {
         let line_width =
             |line: &Vec<(String, _)>| line.iter().map(|(words, _)| width(words) + 1).sum();
         let width =
             lines.iter().map(line_width).max().unwrap_or(0) + if page.is_some() { 1 } else { -1 };
-        let span = children_span(&children).max(width);
+        // Each child moves up to its left siblings until one of its levels would touch theirs.
+        let mut below: Vec<Range<i32>> = Vec::new();
+        for child in &mut children {
+            let overlaps = below.iter().zip(&child.outline);
+            child.x = overlaps
+                .map(|(placed, own)| placed.end + 1 - own.start)
+                .max()
+                .unwrap_or(0);
+            for (level, own) in child.outline.iter().enumerate() {
+                match below.get_mut(level) {
+                    Some(placed) => placed.end = child.x + own.end,
+                    None => below.push(child.x + own.start..child.x + own.end),
+                }
+            }
+        }
+        // Then the row of children is centred below the tile.
+        let shift = below
+            .first()
+            .map_or(0, |row| (width - row.start - row.end) / 2);
+        children.iter_mut().for_each(|child| child.x += shift);
+        let below = below
+            .into_iter()
+            .map(|row| row.start + shift..row.end + shift);
+        let outline = Vec::from_iter(std::iter::once(0..width).chain(below));
         Self {
             page,
             lines,
             width,
             children,
-            span,
+            x: 0,
+            outline,
         }
+    }
+
+    /// Returns the columns that the tile takes together with everything below it.
+    fn extent(&self) -> Range<i32> {
+        let join =
+            |all: Range<i32>, row: &Range<i32>| all.start.min(row.start)..all.end.max(row.end);
+        self.outline.iter().fold(0..0, join)
     }
 }
 
-fn children_span(children: &[Tile<'_>]) -> i32 {
-    children.iter().map(|child| child.span + 1).sum::<i32>() - 1
-}
-
-/// Paints a tile in the middle of its span, then the links to its children, and then the children.
+/// Paints a tile, its children, and the links to them.
 fn paint(
     canvas: &mut Canvas<'_>,
     tile: &Tile<'_>,
@@ -249,7 +303,7 @@ fn paint(
     path: &[&Part],
     focus: Focus<'_>,
 ) {
-    let left = corner.x + (tile.span - tile.width) / 2;
+    let left = corner.x;
     let Some(page) = tile.page else {
         canvas.text(point(left, corner.y), &tile.lines[0][0].0, Tint::Dim);
         return;
@@ -303,18 +357,16 @@ fn paint(
     }
 
     let y = corner.y + tile.lines.len() as i32;
-    let mut x = corner.x + (tile.span - children_span(&tile.children)) / 2;
     let mut ends = Vec::new();
     for child in &tile.children {
-        paint(canvas, child, point(x, y + 1), path, focus);
-        ends.push(x + child.span / 2);
-        x += child.span + 1;
+        paint(canvas, child, point(left + child.x, y + 1), path, focus);
+        ends.push(left + child.x + child.width / 2);
     }
     let (Some(&first), Some(&last)) = (ends.first(), ends.last()) else {
         return;
     };
     // The link leaves the page at its middle, or as near to that as the children reach.
-    let middle = (corner.x + tile.span / 2).clamp(first, last);
+    let middle = (left + tile.width / 2).clamp(first, last);
     for x in first..=last {
         let glyphs = match x {
             _ if first == last => ["│", "│"],
