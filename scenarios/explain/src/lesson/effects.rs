@@ -162,6 +162,10 @@ impl Effects {
         {
             before.discount_other_duration(after, std::slice::from_mut(row));
             before.discount_gains(after, std::slice::from_mut(row));
+            let is_doubted = |it: &PairView| it.label == row.label && it.trend == Trend::Different;
+            if row.trend == Trend::Better && rows.iter().any(is_doubted) {
+                row.trend = Trend::Different;
+            }
         }
         rows.retain(|row| subject.iter().all(|it| it.label != row.label));
         let position = |trend| rows.iter().position(|it| it.trend == trend);

@@ -9,8 +9,8 @@
 //! ```
 //!
 //! A written lesson that is true of a run becomes its [`Script`]. Everything else is derived, so a
-//! file without one still has a story. Effects compare two
-//! runs at one seed; `compare` is for conclusions that hold across seeds.
+//! file without one still has a story. Effects compare two runs at one seed, and begin with the
+//! lesson's subject; `compare` is for conclusions that hold across seeds.
 
 mod backlogs;
 mod chronicle;

@@ -121,10 +121,10 @@ fn setting_field(
 
 pub(super) fn maintenance_fields(pass: &mut Pass<'_>, it: &mut Maintenance) {
     fields!(pass, "maintenance" {
-        /// How many entries are applied between two slices.
+        /// How many entries pass between two slices of background work.
         every_entries: form::integer(1..=ENTRIES_MAX).optional() => it.every_entries,
             default: "depends on the protocol";
-        /// Roughly how many bytes a slice reads and writes.
+        /// Roughly how many bytes a slice of background work moves.
         slice_bytes: form::integer(1..=SLICE_BYTES_MAX) => it.slice_bytes;
     });
 }

@@ -217,7 +217,7 @@ pub(crate) fn show_stop(model: &mut Model, index: usize) -> Reaction {
     lab.lesson.visited = Some(index);
     if lab.lesson.is_shown {
         let scenes = lab.script().map_or(&[][..], |it| &it.scenes);
-        let node = scenes.get(index).and_then(|it| it.node);
+        let node = scenes.get(index).or(scenes.last()).and_then(|it| it.node);
         lab.node = node.map_or(lab.node, seedbed_sim::NodeId::index);
         (lab.section, lab.lesson.has_walked) = (0, true);
     } else if (model.lab.as_ref()).is_some_and(|lab| layout::story(model, lab).is_none()) {

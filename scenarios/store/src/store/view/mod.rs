@@ -8,6 +8,7 @@ mod tree;
 mod tests;
 
 use seedbed_storage::lsm::LsmShape;
+use seedbed_storage::pages::PAGE_BYTES;
 use seedbed_storage::{
     Durability, EngineStats, Inspection, LogFile, SegmentView, Structure, TreeShape,
 };
@@ -61,7 +62,7 @@ pub fn inside(inspection: &Inspection, key_words: KeyWords) -> InsideView {
             ShapeView::Bars(bars::of_lsm(shape, key_words))
         }
         Structure::Tree(shape) => {
-            tree_facts(&mut facts, shape);
+            tree_facts(&mut facts, stats, shape);
             ShapeView::Tree(tree::of(shape))
         }
     };
@@ -296,7 +297,7 @@ fn policy(shape: &LsmShape) -> String {
     }
 }
 
-fn tree_facts(facts: &mut Facts, shape: &TreeShape) {
+fn tree_facts(facts: &mut Facts, stats: &EngineStats, shape: &TreeShape) {
     let log = shape.log.as_ref();
     let checkpoint = log
         .and_then(|log| log.checkpoint_pages_left)
@@ -304,6 +305,18 @@ fn tree_facts(facts: &mut Facts, shape: &TreeShape) {
     if log.is_some() {
         facts.tell_work(checkpoint.as_slice());
     }
+    if let Some(row) =
+        (stats.live_bytes.zip(stats.keys)).and_then(|(all, keys)| all.checked_div(keys))
+    {
+        let (row, page) = (bytes(row), bytes(PAGE_BYTES as u64));
+        facts.tell(
+            "writes",
+            4,
+            format!("a change to a row of {row} rewrites its page of {page}"),
+        );
+    }
+    let splits = "a full leaf splits in half, but stays full if the new key is the highest";
+    facts.tell("splits", 4, splits.to_owned());
     let pool = &shape.pool;
     let found = share(pool.hits, pool.hits + pool.misses)
         .map_or(String::new(), |hits| format!("; hit in {hits} lookups"));

@@ -298,7 +298,7 @@ pub(super) fn draw_part<'a>(
             _ if focus.highlights(record) => Ink::Tint(Tint::Selected),
             Record {
                 is_outdated: true, ..
-            } => Ink::TintOnBand(Tint::Dim, hue),
+            } => Ink::OnBand(None),
             _ => Ink::OnBand(hue),
         };
         if index > 0 && records[index - 1].block != record.block {

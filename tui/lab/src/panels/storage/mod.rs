@@ -133,11 +133,11 @@ const NARROW: usize = 70;
 /// The minimum width at which the unit is shown beside the numbers.
 const WIDE: usize = 92;
 
-/// The height of a screen on which a lesson shows more of an engine.
+/// The height of a screen on which a lesson lists an engine's latest events.
 const TALL: u16 = 36;
 
-/// The labels of the facts that a lesson adds on a tall screen.
-const WORK_FACTS: [&str; 6] = ["done", "holds", "pool", "redo log", "filters", "read path"];
+/// The labels of the facts that say why an engine has its costs, most important first.
+const WORK_FACTS: [&str; 6] = ["filters", "done", "policy", "writes", "splits", "redo log"];
 
 /// The unit of amplification.
 const UNIT: &str = "disk bytes per byte of user data";
@@ -197,11 +197,6 @@ fn node<'a>(model: &'a Model, store: &StorageView) -> Option<&'a NodeView> {
 /// Returns the lab if it shows a lesson, whose picture has only the amplification and the structure.
 fn lesson(model: &Model) -> Option<&Lab> {
     model.lab.as_ref().filter(|it| it.lesson.is_shown)
-}
-
-/// Returns whether the screen has room for a lesson to show an engine's facts too.
-fn is_tall(model: &Model) -> bool {
-    model.size.height >= TALL
 }
 
 /// Returns whether a lesson has no bars of amplification. A few typed keys are too few to measure it,
@@ -289,7 +284,7 @@ fn draw_rest(
         ShapeView::Plain => (0, 0),
         ShapeView::Bars(bars) => (bars.rows.len(), bars.rows.len().min(4)),
         ShapeView::Tree(tree) if lesson(model).is_some() => (
-            (tree::page_lines(model) + 1) * tree.levels.len(),
+            2 * tree.levels.len() + tree::leaf_lines(model) - 1,
             tree.levels.len(),
         ),
         ShapeView::Tree(tree) => tree::lines(tree),
@@ -430,16 +425,15 @@ fn groups(model: &Model, store: &StorageView, inside: &InsideView, width: usize)
             rank: 0,
             lines: fact_lines(model, it, width),
         }));
-        if is_tall(model) {
-            groups.extend(events(model, store, width));
-            let work = inside
-                .facts
-                .iter()
-                .filter(|fact| WORK_FACTS.contains(&&*fact.label));
+        for label in WORK_FACTS {
+            let work = inside.facts.iter().filter(|fact| fact.label == label);
             groups.extend(work.map(|fact| Group {
-                rank: fact.rank,
+                rank: SHAPE_RANK,
                 lines: fact_lines(model, fact, width),
             }));
+        }
+        if model.size.height >= TALL {
+            groups.extend(events(model, store, width));
         }
         return groups;
     }

@@ -27,19 +27,21 @@ pub(super) fn lines(tree: &TreeView) -> (usize, usize) {
     (2 * levels + 1 + pages + 1, levels + 1)
 }
 
-/// Returns the height of a page's block.
-pub(super) fn page_lines(model: &Model) -> usize {
+/// Returns the height of a leaf's block.
+pub(super) fn leaf_lines(model: &Model) -> usize {
     let is_alone = super::lesson(model).is_some_and(|lab| !lab.lesson.has_keys);
-    if is_alone && super::is_tall(model) {
-        4
-    } else {
-        1
-    }
+    if is_alone { 4 } else { 1 }
 }
 
 pub(super) fn legend(model: &Model, width: usize) -> Vec<Line<'static>> {
-    let words = "each block is a page, as high as it is full; ▲ last visited, * not yet written, ░ not in memory";
-    labelled(model, "legend", words, Tint::Dim, width)
+    let mut words =
+        "each block is a page, as high as it is full; ▲ last visited, * not yet written".to_owned();
+    words.extend(
+        super::lesson(model)
+            .is_none()
+            .then_some(", ░ not in memory"),
+    );
+    labelled(model, "legend", &words, Tint::Dim, width)
 }
 
 pub(super) fn draw(model: &Model, tree: &TreeView, area: Rect, canvas: &mut Canvas<'_>) {
@@ -50,13 +52,21 @@ pub(super) fn draw(model: &Model, tree: &TreeView, area: Rect, canvas: &mut Canv
     let notes = tree.levels.iter().map(|level| text::width(&level.note));
     let note = notes.max().unwrap_or(0).min(width / 3);
     let mut lines = Vec::new();
-    for level in &tree.levels {
+    for (depth, level) in (1..).zip(&tree.levels) {
+        // A lesson is about how full the pages are, which is known only for those in memory.
+        let mut level = level.clone();
+        if super::lesson(model).is_some() {
+            level.pages.retain(|page| page.fill_per_mille.is_some());
+        }
         let columns = width.saturating_sub(LABEL + note + 1);
-        let rows = page_lines(model)
-            .min((room / levels).saturating_sub(1))
-            .max(1) as u16;
+        let most = if depth == levels {
+            leaf_lines(model)
+        } else {
+            1
+        };
+        let rows = most.min((room + 1).saturating_sub(2 * levels)).max(1) as u16;
         for row in 0..rows {
-            let [blocks, marks] = level_lines(model, level, columns, note, row..rows);
+            let [blocks, marks] = level_lines(model, &level, columns, note, row..rows);
             lines.push(blocks);
             lines.extend((has_marks && row + 1 == rows).then_some(marks));
         }
@@ -97,7 +107,8 @@ fn level_lines(
     let wide = (columns / level.pages.len().max(1)).clamp(1, BLOCK_MAX);
     // Reserve a column at each end for a mark that indicates more pages.
     let fitting = columns.saturating_sub(2) / wide;
-    let middle = level.pages.iter().position(|page| page.is_on_path);
+    // A replica's own keys sort first, so the last path is that of the user's key.
+    let middle = level.pages.iter().rposition(|page| page.is_on_path);
     let last_first = level.pages.len().saturating_sub(fitting);
     let first = middle
         .unwrap_or(0)
