@@ -120,7 +120,8 @@ impl Effects {
             rows = changed(&general, BOUNDED_PERCENT);
         }
         // A measure can improve merely because fewer requests are served.
-        if after.failure_count > before.failure_count && !verdict_changed {
+        let fails_more = after.failure_count > before.failure_count && !verdict_changed;
+        if fails_more {
             let gains = rows.iter_mut().filter(|it| it.trend == Trend::Better);
             let is_bounded = |label: &str| bounded.iter().any(|it| it[0].label() == label);
             for row in gains.filter(|it| !is_bounded(&it.label)) {
@@ -163,7 +164,7 @@ impl Effects {
             before.discount_other_duration(after, std::slice::from_mut(row));
             before.discount_gains(after, std::slice::from_mut(row));
             let is_doubted = |it: &PairView| it.label == row.label && it.trend == Trend::Different;
-            if row.trend == Trend::Better && rows.iter().any(is_doubted) {
+            if row.trend == Trend::Better && fails_more && rows.iter().any(is_doubted) {
                 row.trend = Trend::Different;
             }
         }

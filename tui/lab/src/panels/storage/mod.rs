@@ -427,8 +427,10 @@ fn groups(model: &Model, store: &StorageView, inside: &InsideView, width: usize)
         }));
         for label in WORK_FACTS {
             let work = inside.facts.iter().filter(|fact| fact.label == label);
+            // A restart's time depends on the log.
+            let is_urgent = has_restarted && label == "redo log";
             groups.extend(work.map(|fact| Group {
-                rank: SHAPE_RANK,
+                rank: if is_urgent { 1 } else { SHAPE_RANK },
                 lines: fact_lines(model, fact, width),
             }));
         }
