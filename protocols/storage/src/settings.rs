@@ -215,7 +215,7 @@ pub(super) const BTREE: &[Setting] = settings! {
     checkpoint_log_bytes: number(1..=1024 * GIB, btree.checkpoint_log_bytes);
     /// how much log is kept for log shipping once recovery no longer needs it
     log_kept_bytes: number(0..=1024 * GIB, btree.log_kept_bytes);
-    /// whether the first change to a page after a checkpoint logs the whole page
+    /// whether the log has whole pages to repair torn ones; a page is logged at its first change after a checkpoint
     full_page_images: custom(FULL_PAGE_IMAGES);
 };
 

@@ -106,7 +106,7 @@ pub fn alternatives<'a>(names: impl IntoIterator<Item = &'a str>) -> String {
 pub fn either(items: &[String]) -> String {
     const SHOWN_MAX: usize = 24;
     // Omitting only a few items would save little room.
-    const OMITTED_MIN: usize = 8;
+    const OMITTED_MIN: usize = 12;
     match items {
         [] => "nothing".to_owned(),
         [only] => only.clone(),

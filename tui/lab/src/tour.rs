@@ -30,7 +30,7 @@ pub const STEPS: [Step; 6] = [
         action: Some(Action::Follow(1)),
     },
     Step {
-        text: "The write arrives, too late. ← and → step through time. Now change one thing: press A to read from the leader.",
+        text: "The write is about to arrive, too late. ← and → step through time. Now change one thing: press A to read from the leader.",
         action: Some(Action::Suggestion(0)),
     },
     Step {

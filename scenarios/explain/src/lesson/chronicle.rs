@@ -1,20 +1,24 @@
 //! Gathers the periods and events that a lesson's charts show from a finished run.
 
-use seedbed_ordered::SortSlice;
+use std::collections::BTreeSet;
 
-use seedbed_sim::{DiskFault, DiskFaultKind, Fault, Instant, NodeId, Span, Syncs};
+use seedbed_ordered::SortSlice;
+use seedbed_protocols::storage::EngineKind;
+use seedbed_sim::{
+    CrashPolicy, DiskConfig, DiskFault, DiskFaultKind, Fault, Instant, NodeId, Span, Syncs,
+};
 
 use super::{Script, Story, backlogs};
 use crate::bounds::Unit;
 use crate::file::Scenario;
-use crate::file::model::is_clock_fault;
+use crate::file::model::{Replica, is_clock_fault};
 use crate::history::{History, Operation};
 use crate::measures::Access;
 use crate::session::Session;
 use crate::trace::What;
 use crate::view::chronicle::{Callout, Chronicle, Lane, Period};
 use crate::view::marks::{Mark, Sign};
-use crate::view::{FaultView, IncidentKind, NodeView, View, Window};
+use crate::view::{FaultView, IncidentKind, MainPicture, NodeView, View, Window};
 
 /// The shortest time without an answer that a lane shows.
 const SILENCE_MIN: Span = Span::from_millis(100);
@@ -30,22 +34,10 @@ pub fn chronicle(
     let history = finished.history();
     let nodes = node_lanes(finished, &view, &history);
     let mut others = fault_lanes(&view);
-    if scenario
-        .replicas
-        .iter()
-        .any(|replica| replica.disk.syncs == Syncs::Lying)
-    {
-        let mark =
-            Sign::Trouble.mark("lies: it confirms each sync, but keeps the data in its cache");
-        others.push(Lane {
-            name: "disk".to_owned(),
-            usual: None,
-            periods: vec![Period {
-                from: Instant::ZERO,
-                to: view.now,
-                mark,
-            }],
-        });
+    others.extend(disk_lane(scenario, view.now));
+    let mut scenes = script.iter().flat_map(|script| &script.scenes);
+    if scenes.any(|scene| scene.picture == Some(MainPicture::Latency)) {
+        others.extend(longest_compaction(scenario, finished, &view));
     }
     others.extend(request_lanes(&history, view.now));
     // A backlog is drawn in the unit in which the answer gives it.
@@ -61,6 +53,53 @@ pub fn chronicle(
         lag_lanes: [lag_lanes, others.clone()].concat(),
         lanes: [with_roles(finished, &view, &history, nodes), others].concat(),
         callouts: callouts(story, script),
+    }
+}
+
+/// Returns a lane for a disk that misbehaves throughout the run.
+fn disk_lane(scenario: &Scenario, end: Instant) -> Option<Lane> {
+    let flaw = |disk: &DiskConfig| match (disk.syncs, disk.crash) {
+        (Syncs::Lying, _) => Some("lies: it confirms each sync, but keeps the data in its cache"),
+        (_, CrashPolicy::TornSectors) => {
+            Some("tears pages: a power cut leaves a mix of old and new sectors")
+        }
+        _ => None,
+    };
+    let mut replicas = scenario.replicas.iter();
+    let words = replicas.find_map(|replica| flaw(&replica.disk))?;
+    Some(trouble_lane("disk", Instant::ZERO, end, words))
+}
+
+/// Returns a lane for the longest time for which flushes and merges occupied an LSM replica.
+fn longest_compaction(scenario: &Scenario, finished: &dyn Session, view: &View) -> Option<Lane> {
+    let is_lsm = |replica: &Replica| replica.storage.engine == EngineKind::Lsm;
+    let mut replicas = view.nodes.iter().zip(&scenario.replicas);
+    let (node, _) = replicas.find(|(_, replica)| is_lsm(replica))?;
+    let events = finished.engine_events(node.id);
+    let starts = BTreeSet::from_iter(events.iter().map(|event| event.at));
+    // The engine compacts inside a handler, and a node runs one handler at a time.
+    let periods = finished
+        .events()
+        .into_iter()
+        .filter_map(|event| match event.what {
+            What::Deliver { took, .. } | What::Timer { took, .. } | What::Synced { took, .. }
+                if event.node == node.id && starts.contains(&event.at) =>
+            {
+                Some(event.at..event.at + took)
+            }
+            _ => None,
+        });
+    let longest = periods.max_by_key(|period| period.end.since(period.start))?;
+    let words = "serves no requests during its longest compaction";
+    Some(trouble_lane(&node.name, longest.start, longest.end, words))
+}
+
+fn trouble_lane(name: &str, from: Instant, to: Instant, words: &str) -> Lane {
+    let mark = Sign::Trouble.mark(words);
+    Lane {
+        name: name.to_owned(),
+        usual: None,
+        periods: vec![Period { from, to, mark }],
     }
 }
 

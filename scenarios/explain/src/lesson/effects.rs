@@ -3,8 +3,7 @@
 use seedbed_ordered::SortedMap;
 use seedbed_sim::{Instant, Span};
 
-use super::figures::{Figures, Measure};
-use super::script::check_name;
+use super::figures::{Figures, Measure, plain_name};
 use crate::bounds::{Direction, Subject, Unit};
 use crate::checkers::dataflow::{RECOVERY, STUCK_CONSUMER};
 use crate::measures::grouped;
@@ -426,7 +425,11 @@ fn verdicts(before: &Figures, after: &Figures, subject: &[PairView]) -> Vec<Pair
     let row = |(old, new, trend)| {
         let side = if new == Some(false) { after } else { before };
         let checks = side.verdicts.iter().map(|it| &it.check);
-        let checks = checks.filter(|it| subject.iter().all(|row| row.label != check_name(it)));
+        let checks = checks.filter(|it| {
+            subject
+                .iter()
+                .all(|row| plain_name(&row.label) != plain_name(it))
+        });
         let mut checks = checks.filter(|it| (before.holds(it), after.holds(it)) == (old, new));
         let label = match (checks.next()?, checks.count()) {
             (first, 0) => first.clone(),
@@ -499,5 +502,8 @@ fn answers(before: &Figures, after: &Figures) -> Vec<PairView> {
         };
         (old.text != new.text).then(|| pair(&old.label, &old.text, &new.text, trend))
     });
-    rows.take(ANSWERS_MAX).collect()
+    let mut rows = Vec::from_iter(rows);
+    rows.dedup();
+    rows.truncate(ANSWERS_MAX);
+    rows
 }

@@ -274,7 +274,7 @@ impl Measure {
 }
 
 /// Returns a guarantee's name without its terms and variants.
-fn plain_name(check: &str) -> String {
+pub(super) fn plain_name(check: &str) -> String {
     match check_name(check).trim_end_matches("-in-real-time") {
         "cc" | "ccv" | "cm" => "causal consistency",
         other => other,

@@ -32,7 +32,7 @@ pub(super) fn empty(store: &Store) -> EngineDrawing {
     EngineDrawing {
         title: title(store.kind),
         sentence: "The store is empty.".to_owned(),
-        costs: "each row is padded to 1,000 bytes".to_owned(),
+        costs: "no rows written".to_owned(),
         focus: String::new(),
         change: "",
         before: Vec::new(),
@@ -168,7 +168,14 @@ fn usual(kind: EngineKind, command: &Command, rows: &[Record], parts: &[Part]) -
     let found = match (command, rows) {
         (Command::Get { .. }, [row]) => format!("found {}", row.value.as_deref().unwrap_or("")),
         (Command::Get { .. }, _) => "not found".to_owned(),
-        _ => plural(rows.len() as u64, "row"),
+        (_, []) => "no rows".to_owned(),
+        (_, [first, .., last]) if rows.len() > LISTED_MAX => {
+            format!("{} rows ({} to {})", rows.len(), first.key, last.key)
+        }
+        _ => {
+            let keys = Vec::from_iter(rows.iter().map(|row| row.key.clone()));
+            format!("{} ({})", plural(rows.len() as u64, "row"), keys.join(", "))
+        }
     };
     let record = if matches!(command, Command::Put { .. }) {
         "the row"

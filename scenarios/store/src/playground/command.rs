@@ -111,7 +111,7 @@ fn mistake(verb: &str) -> String {
     let verbs = HELP.map(|form| form.split(' ').next().unwrap_or(form));
     if let Some(index) = verbs.iter().position(|known| *known == verb) {
         return format!(
-            "Expected `{}`. A semicolon separates commands.",
+            "Expected `{}`. Spaces separate words, and semicolons commands.",
             HELP[index]
         );
     }

@@ -176,7 +176,8 @@ impl Store {
                     .is_idle
             {}
         }
-        if step.is_synced {
+        let stats = self.engine.stats();
+        if step.is_synced && stats.durable < stats.written {
             self.engine.sync(&mut self.disk).expect(NEVER_FAILS);
         }
     }

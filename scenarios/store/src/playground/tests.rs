@@ -102,7 +102,7 @@ fn a_mistake_is_explained_and_no_command_of_its_line_runs() {
     let mut playground = after(EngineKind::Hash, &["put a 1"]);
     for (mistake, told) in [
         ("put b", "Expected `put KEY VALUE`"),
-        ("put b 2 put c 3", "A semicolon separates"),
+        ("put b 2 put c 3", "and semicolons commands"),
         ("delte a", "Did you mean `delete`?"),
         ("fill 0", "from 1 to 5000"),
         ("fill 4999", "takes 5000 commands"),

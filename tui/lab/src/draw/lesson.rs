@@ -267,6 +267,12 @@ fn hints(model: &Model, lab: &Lab) -> Vec<Hint> {
         "back",
         None,
     );
+    add(
+        is_finished,
+        Action::Time(TimeAction::NextSeed),
+        "another seed",
+        None,
+    );
     let other = if lab.lesson.prefers_messages {
         "values"
     } else {

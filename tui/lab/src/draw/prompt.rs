@@ -32,14 +32,16 @@ pub(super) fn draw(
         None => {
             // A command is not split across two lines.
             let forms = HELP.map(|form| form.replace(' ', "\u{a0}")).join("; ");
+            let forms = forms + ". Each row is padded to 1,000 bytes.";
             let lines = text::wrap(&forms, below.width.into()).join("\n");
             canvas.paragraph(below, &lines.replace('\u{a0}', " "), Tint::Dim);
         }
     }
     for (key, words, action) in [
         ("enter", " run", Action::Confirm),
-        ("↑", " earlier", Action::Move(-1)),
-        ("↓", " later", Action::Move(1)),
+        ("ctrl-u", " erase", Action::EraseAll),
+        ("↑", " rewind", Action::Move(-1)),
+        ("↓", " forward", Action::Move(1)),
         ("←", "", Action::Vary(-1)),
         ("→", " scroll", Action::Vary(1)),
         ("esc", " the lesson", Action::Back),

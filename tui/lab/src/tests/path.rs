@@ -4,7 +4,7 @@ use seedbed_scenarios::catalog::{self, CATALOG};
 use seedbed_scenarios::lesson::Presentation;
 use seedbed_test_size::chosen;
 
-use super::lesson_steps::{answer, at_answer, lesson};
+use super::lesson_steps::{answer, lesson};
 use super::{LARGE, SMALL, TestDriver};
 use crate::model::{Catalog, Parent, lesson_named};
 
@@ -122,11 +122,13 @@ fn a_change_goes_on_until_its_subject_is_known() {
 fn another_seed_names_its_own_leader_and_is_compared_with_the_last() {
     let mut driver = answer("failover/lost-writes", LARGE);
     driver
-        .type_keys("snn")
-        .shows("follower-2 wins the election");
-    let mut driver = at_answer(driver);
-    driver.shows("Before: seed 1").shows("After: seed 2");
+        .type_keys("s")
+        .shows("Before: seed 1")
+        .shows("After: seed 2");
     driver.shows("seed 1 → 2, durability: still violated");
+    driver
+        .type_keys("NNN")
+        .shows("follower-2 wins the election");
 }
 
 /// Returns the runs at other seeds that lose their lesson.
@@ -181,4 +183,10 @@ fn the_next_lesson_does_not_discard_a_learners_own_change() {
     let mut driver = answer("ddia/5-3", SMALL);
     driver.type_keys("cG⏎").shows("would discard your changes");
     assert_eq!(driver.lab().card.name, "ddia/5-3");
+}
+
+#[test]
+fn a_chart_names_the_disk_or_the_compaction_behind_its_answer() {
+    answer("storage/torn-page-without-images", LARGE).shows("tears pages");
+    answer("storage/compaction-in-one-go", LARGE).shows("its longest compaction, for 24.5 ms");
 }

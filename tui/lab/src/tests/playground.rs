@@ -60,7 +60,7 @@ fn check_random_commands(index: usize, count: u64) {
     driver.type_keys("o");
     let mut changes = BTreeSet::new();
     for number in 0..count {
-        let key = format!("k{}", random.below(60));
+        let key = format!("k{}", random.below(10 + count / 10));
         // The store grows for three fifths of the commands, and then shrinks.
         let puts = if number * 5 < count * 3 { 14 } else { 2 };
         let line = match random.below(20) {

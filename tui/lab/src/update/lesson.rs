@@ -4,7 +4,7 @@ use seedbed_scenarios::experiment::Change;
 
 use super::{Effect, NOTHING, Reaction, lab, time};
 use crate::actions::{Action, TimeAction};
-use crate::model::{Goal, Model, goal_of_stop};
+use crate::model::{Goal, Lab, Model, goal_of_stop};
 
 /// Records the choice with this number, and starts the lesson.
 pub(super) fn choose(model: &mut Model, number: u8) -> Reaction {
@@ -16,22 +16,33 @@ pub(super) fn choose(model: &mut Model, number: u8) -> Reaction {
     time::act(model, TimeAction::NextAnomaly)
 }
 
-/// Returns the effects that make a change. If the lesson has been answered, a changed setting goes
-/// on to answer it again.
+/// Returns the effects that make a change. A changed setting answers the question again, unless the
+/// tour leads the way.
 pub(super) fn change(model: &mut Model, parent: usize, change: Change) -> Reaction {
     let asks_again = matches!(change, Change::Set(_)) && model.tour.is_none();
-    let lab = lab(model)?;
-    let asks_again = asks_again && lab.is_finished() && !lab.lesson.topic.lesson.subject.is_empty();
-    let again = asks_again.then_some(Effect::AfterLookahead(Action::SUBJECT));
-    Ok([Effect::Change(parent, change)]
-        .into_iter()
-        .chain(again)
-        .collect())
+    let (lab, effect) = (lab(model)?, Effect::Change(parent, change));
+    Ok(if asks_again {
+        and_ask_again(lab, effect)
+    } else {
+        vec![effect]
+    })
 }
 
-/// Goes forward to the position at which the lesson's subject is known.
+/// Returns an effect that replaces the run. If the lesson has been answered, the new run then goes
+/// to its own answer.
+pub(super) fn and_ask_again(lab: &Lab, effect: Effect) -> Vec<Effect> {
+    let has_answer = lab.is_finished() && !lab.lesson.topic.lesson.subject.is_empty();
+    let again = has_answer.then_some(Effect::AfterLookahead(Action::SUBJECT));
+    [effect].into_iter().chain(again).collect()
+}
+
+/// Goes to the written answer, or else forward to the position at which the subject is known.
 pub(super) fn show_subject(model: &mut Model) -> Reaction {
     let lab = lab(model)?;
+    if lab.script().is_some() {
+        let answer = lab.moment_count() - 1;
+        return time::show_stop(model, answer);
+    }
     let figures = lab.branches.current().figures.as_ref();
     match figures.and_then(|figures| figures.subject.stop.clone()) {
         Some(stop) if stop.at < lab.view.now => NOTHING,

@@ -11,7 +11,7 @@ use crate::actions::{Action, TimeAction};
 use crate::layout;
 use crate::menus::MenuKind;
 use crate::model::{Bookmark, Goal, Lab, Model, goal_of_stop, lesson_named, speeds};
-use crate::text::with_short_times;
+use crate::text::{fit, with_short_times};
 use crate::theme::Tint;
 
 /// The time before which a story's events only set the scene.
@@ -185,7 +185,10 @@ fn walk_story(model: &mut Model, is_forward: bool) -> Reaction {
         _ if lab.lesson.is_shown && is_forward && lab.is_at_answer() => {
             let next = model.next_lesson().and_then(lesson_named);
             let text = match next.and_then(|lesson| lesson.question.as_ref()) {
-                Some(question) => format!("Enter opens the next lesson: {question}"),
+                Some(question) => fit(
+                    &format!("Enter opens the next lesson: {question}"),
+                    model.size.width.into(),
+                ),
                 None => "That was the answer. g starts again.".to_owned(),
             };
             model.notify(Tint::Accent, text);
@@ -268,7 +271,10 @@ fn step_back(lab: &mut Lab) -> Reaction {
 
 pub(super) fn reseed(lab: &Lab, seed: u64) -> Reaction {
     let (branch, goal) = (lab.branches.current, Goal::Step(0));
-    Ok(vec![Effect::Load { branch, seed, goal }])
+    Ok(super::lesson::and_ask_again(
+        lab,
+        Effect::Load { branch, seed, goal },
+    ))
 }
 
 fn set_speed(lab: &mut Lab, speed: Option<Span>) -> Reaction {

@@ -311,12 +311,12 @@ fn tree_facts(facts: &mut Facts, stats: &EngineStats, shape: &TreeShape) {
         let (row, page) = (bytes(row), bytes(PAGE_BYTES as u64));
         facts.tell(
             "writes",
-            4,
+            6,
             format!("a change to a row of {row} rewrites its page of {page}"),
         );
     }
     let splits = "a full leaf splits in half, but stays full if the new key is the highest";
-    facts.tell("splits", 4, splits.to_owned());
+    facts.tell("splits", 6, splits.to_owned());
     let pool = &shape.pool;
     let found = share(pool.hits, pool.hits + pool.misses)
         .map_or(String::new(), |hits| format!("; hit in {hits} lookups"));

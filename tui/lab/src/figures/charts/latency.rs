@@ -41,6 +41,10 @@ impl LatencyChart<'_> {
         }
         let slowest = self.whole.groups.iter().map(|group| group.percentile(100));
         let highest = slowest.max().unwrap_or_default().as_nanos();
+        // A request counts as slow well above the usual time.
+        let medians = self.whole.groups.iter().map(|group| group.percentile(50));
+        let usual = medians.max().unwrap_or_default().as_nanos();
+        let limit = Span::from_nanos(ticks::step(usual.max(highest / 10)));
         let columns = (canvas.width - GUTTER_MIN).max(1);
         let bottom = canvas.height - 1;
         let groups = self
@@ -48,7 +52,8 @@ impl LatencyChart<'_> {
             .groups
             .iter()
             .take(((bottom - top) / PLOT_LINES_MIN).max(0) as usize);
-        let charts = Vec::from_iter(groups.map(|group| chart(group, highest, columns as u64)));
+        let charts =
+            Vec::from_iter(groups.map(|group| chart(group, highest, limit, columns as u64)));
         plot::draw_all(canvas, &charts, GUTTER_MIN, top..bottom);
 
         for x in GUTTER_MIN..canvas.width {
@@ -68,14 +73,13 @@ impl LatencyChart<'_> {
     }
 }
 
-fn chart(group: &Distribution, highest: u64, columns: u64) -> Chart {
+fn chart(group: &Distribution, highest: u64, limit: Span, columns: u64) -> Chart {
     // Each column shows the slowest of its requests.
     let (total, mut values, mut seen) = (group.total(), Vec::new(), 0);
     for (latency, count) in &group.counts {
         seen += count;
         values.resize((seen * columns / total) as usize, Some(latency.as_nanos()));
     }
-    let limit = Span::from_nanos(ticks::step(highest / 10));
     let slow = group.counts.iter().filter(|(latency, _)| *latency > limit);
     let slow: u64 = slow.map(|(_, count)| count).sum();
     Chart {

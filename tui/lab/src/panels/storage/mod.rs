@@ -384,7 +384,10 @@ fn amplification(model: &Model, inside: &InsideView, width: usize) -> Line<'stat
 /// Formats a ratio as `3.42 ×`, as `≈ 1.30 ×` if it is estimated, or as `–` if it is unknown.
 fn times(ratio: Ratio) -> String {
     let about = if ratio.is_estimate { "≈ " } else { "" };
-    match ratio.hundredths() {
+    // The figure is rounded, as it is in the sentence beside it.
+    let half = ratio.per_bytes.unwrap_or(0) / 200;
+    let bytes = ratio.bytes.saturating_add(half);
+    match (Ratio { bytes, ..ratio }).hundredths() {
         None => "–".to_owned(),
         Some(hundredths @ 0..10_000) => {
             format!("{about}{}.{:02} ×", hundredths / 100, hundredths % 100)
