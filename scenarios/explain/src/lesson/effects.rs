@@ -152,7 +152,10 @@ impl Effects {
         let is_shorter = after.duration < before.duration;
         let has_later_failures = has_later_failures(before, after);
         let is_unproven = loses_check || is_shorter || has_later_failures;
-        let is_loss = breaks_guarantee || is_harmful || before.subject.is_lost_in(&after.subject);
+        // Consistency is worth a slower or a failed request, but not a read that the lesson wants.
+        let may_trade = before.has_violation() && before.subject.wanted.is_empty();
+        let loses_subject = !may_trade && before.subject.is_lost_in(&after.subject);
+        let is_loss = breaks_guarantee || is_harmful || loses_subject;
         let is_cure = is_cured && !is_loss && !is_unproven;
         missed.retain(|it| is_cure && is_gain(it));
 

@@ -353,8 +353,12 @@ fn recovery(start: &Store, restarted: &Store, before: &mut [Part], after: &mut [
     }
     let kept = restarted.writes.len();
     let (label, rebuilt) = match (start.log_start(), start.kind) {
+        (Some(first), _) if kept <= first => (
+            "restarted",
+            "found no writes to replay in the log".to_owned(),
+        ),
         (Some(first), _) => {
-            let count = plural(kept.saturating_sub(first) as u64, "write");
+            let count = plural((kept - first) as u64, "write");
             ("redone", format!("replayed {count} from the log"))
         }
         (_, EngineKind::Hash) => ("rebuilt", "rebuilt the index from the files".to_owned()),

@@ -48,6 +48,7 @@ fn light(name: &str, open: impl FnOnce(&str) -> TestDriver) -> TestDriver {
 /// Checks every second scenario, so that two tests share the work.
 fn check_catalog(first: usize) {
     let half = CATALOG.iter().skip(first).step_by(2);
+    let mut uncured = Vec::new();
     for entry in chosen(half, |it| CHEAP.contains(&it.name)) {
         let (name, mut driver) = (entry.name, TestDriver::new(entry.name, LARGE));
         let lab = driver.lab();
@@ -55,7 +56,10 @@ fn check_catalog(first: usize) {
         assert_eq!(lab.lesson.cures.len(), lab.card.suggestions.len(), "{name}");
         let figures = lab.branches.current().figures.as_ref().unwrap();
         let needs_cure = figures.has_violation();
-        assert!(!needs_cure || lab.lesson.cures[&0], "{name}: A is no cure");
+        // This lesson's stale read is its rescue, which A destroys.
+        if needs_cure && !lab.lesson.cures[&0] && name != "lag/late-on-purpose" {
+            uncured.push(name);
+        }
 
         driver.shows("Question").type_keys("n").hides("Question");
         assert!(driver.step() > 0, "{name}: n stays at the start");
@@ -67,7 +71,7 @@ fn check_catalog(first: usize) {
             } else {
                 "Experiment: "
             });
-            match effects.rows.first() {
+            match effects.subject.iter().chain(&effects.rows).next() {
                 Some(row) => driver
                     .shows(row.label.split(' ').next().unwrap())
                     .shows("→"),
@@ -75,6 +79,7 @@ fn check_catalog(first: usize) {
             };
         }
     }
+    assert!(uncured.is_empty(), "A is no cure in {uncured:?}");
 }
 
 #[test]
@@ -246,7 +251,7 @@ fn a_change_shows_its_gain_and_its_cost_and_cures_are_marked() {
         let mut driver = light("load/timelines", |it| TestDriver::new(it, size));
         driver.shows("A Merge celebrities at read time (cure)");
         driver.type_keys("nA").shows("Cure: Merge celebrities");
-        driver.shows(&format!("gain max delivery delay: 6 s → {delay}"));
+        driver.shows(&format!("✓ max delivery delay: 6 s → {delay}"));
         driver.shows(&format!("cost latency p99 of reader: 5 ms → {latency}"));
         driver.type_keys("B").shows("Experiment: Fan out on read");
         driver.type_keys("L").shows("max delivery delay");

@@ -49,15 +49,15 @@ pub(crate) const HUGE: Size = Size {
 };
 
 impl TestDriver {
-    /// Calls `open` with the catalog's scenario `name`, or in a small run with a file in which
-    /// `settings` reduce the work.
+    /// Calls `open` with a copy of the catalog's scenario `name`. In a small run, `settings`
+    /// reduce its work.
     fn lighter(name: &str, settings: &[&str], open: impl FnOnce(&str) -> Self) -> Self {
         let text = catalog::find(name).unwrap().text;
-        let settings = Vec::from_iter(settings.iter().map(ToString::to_string));
+        let settings = Vec::from_iter(size(settings, &[]).iter().map(ToString::to_string));
         let (text, _) = file::edit::apply(name, text, &settings).unwrap();
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("light.toml");
         std::fs::write(&path, text).unwrap();
-        open(size(path.to_str().unwrap(), name))
+        open(path.to_str().unwrap())
     }
 }

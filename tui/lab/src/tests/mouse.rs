@@ -18,8 +18,8 @@ fn the_whole_story_works_without_a_key() {
     assert!(is_in_sight);
     driven
         .click("ddia/5-3")
-        .shows("Try next")
-        .click("► ddia/5-3");
+        .shows("Enter starts the lesson")
+        .click("►   ddia/5-3");
     driven.click("! 1 anomaly").shows("24.749 ms");
     driven
         .click("4 Anomalies")

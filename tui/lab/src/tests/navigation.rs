@@ -35,7 +35,7 @@ fn the_tour_shows_what_it_says_by_its_keys_or_by_enter() {
         driven
             .shows("Tour 6 of 6")
             .type_keys("⏎")
-            .shows("► ddia/5-4");
+            .shows("►   ddia/5-4");
         assert!(driven.host.model.preferences.tour_seen);
     }
     for step in tour::STEPS {
@@ -244,7 +244,8 @@ fn every_action_of_the_lab_changes_the_screen() {
         });
         let before = driven.type_keys("j[}").cells();
         let flow = driven.host.send(Input::Do(spec.action));
-        assert!(flow == Flow::Leave || driven.cells() != before, "{spec:?}");
+        let leaves = flow == Flow::Leave || driven.host.chosen_command.is_some();
+        assert!(leaves || driven.cells() != before, "{spec:?}");
     }
 }
 
