@@ -78,17 +78,14 @@ fn longest_compaction(scenario: &Scenario, finished: &dyn Session, view: &View) 
     let events = finished.engine_events(node.id);
     let starts = BTreeSet::from_iter(events.iter().map(|event| event.at));
     // The engine compacts inside a handler, and a node runs one handler at a time.
-    let periods = finished
-        .events()
-        .into_iter()
-        .filter_map(|event| match event.what {
-            What::Deliver { took, .. } | What::Timer { took, .. } | What::Synced { took, .. }
-                if event.node == node.id && starts.contains(&event.at) =>
-            {
-                Some(event.at..event.at + took)
-            }
-            _ => None,
-        });
+    let periods = finished.events().filter_map(|event| match event.what {
+        What::Deliver { took, .. } | What::Timer { took, .. } | What::Synced { took, .. }
+            if event.node == node.id && starts.contains(&event.at) =>
+        {
+            Some(event.at..event.at + took)
+        }
+        _ => None,
+    });
     let longest = periods.max_by_key(|period| period.end.since(period.start))?;
     let words = "serves no requests during its longest compaction";
     Some(trouble_lane(&node.name, longest.start, longest.end, words))

@@ -8,6 +8,7 @@ use super::script::check_name;
 use crate::file::model::Step;
 use crate::file::{Claim, Figure, Limit, Scenario, Test};
 use crate::history::{History, Operation, without_padding};
+use crate::report::VerdictReport;
 use crate::session::Session;
 use crate::session::comparison::result;
 use crate::view::ticks;
@@ -127,7 +128,7 @@ impl<'a> Reader<'a> {
         let report = self.session.outcome();
         let verdicts = report.verdicts.iter();
         let verdicts = verdicts.filter(|verdict| check_name(&verdict.check) == check);
-        let outcomes = Vec::from_iter(verdicts.map(|verdict| verdict.outcome()));
+        let outcomes = Vec::from_iter(verdicts.map(VerdictReport::outcome));
         let (text, is_good) = if outcomes.contains(&Some(false)) {
             ("violated", Some(false))
         } else if outcomes.is_empty() || outcomes.contains(&None) {

@@ -312,7 +312,7 @@ fn reruns(mut runs: VecDeque<(Rerun, Variant)>, opener: Opener, seed: u64, about
             budget = budget.saturating_sub(session.position() - start);
             let (original, changed) = (about.original.scenario(), variant.scenario());
             let figures = Figures::with_subject(&**session, &about.subject, original, changed);
-            reporter.send(Message::Measured(*rerun, figures));
+            reporter.send(Message::Measured(*rerun, Box::new(figures)));
             running = None;
             runs.pop_front();
         }

@@ -334,7 +334,7 @@ impl Host {
             }
             Message::Measured(rerun, figures) => {
                 if let Some(lab) = &mut self.model.lab {
-                    lab.record_figures(rerun, figures);
+                    lab.record_figures(rerun, *figures);
                 }
             }
             Message::Finished(session, results) => {

@@ -24,7 +24,7 @@ pub(super) enum Message {
     /// The run at its end.
     Finished(Box<dyn Session>, Box<(Outcome, Findings)>),
     /// The figures of another run that the lesson needs.
-    Measured(Rerun, Figures),
+    Measured(Rerun, Box<Figures>),
     /// A scenario file to write, and the digest that replaying it produces.
     Save {
         branch: usize,

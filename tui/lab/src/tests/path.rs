@@ -152,11 +152,6 @@ fn few_lessons_are_lost_at_other_seeds() {
     let entries = chosen(CATALOG.iter(), |entry| sample.contains(&entry.name));
     let names = Vec::from_iter(entries.into_iter().map(|entry| entry.name));
     let lost = lost_lessons(&names);
-    println!(
-        "{} of {} runs lose their lesson",
-        lost.len(),
-        names.len() * 3
-    );
     assert!(lost.len() <= names.len() * 5 / CATALOG.len(), "{lost:#?}");
 }
 

@@ -99,7 +99,7 @@ pub(super) fn draw(
                     match (row, sources.get(&x)) {
                         (Row::Now(_), Some(&(top, hue))) => arrow(canvas, x, top..y, hue),
                         (Row::Before(_), None) if !record.is_outdated => {
-                            _ = sources.insert(x, (y + 1, hue(part)))
+                            _ = sources.insert(x, (y + 1, hue(part)));
                         }
                         _ => {}
                     }
