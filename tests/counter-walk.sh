@@ -31,7 +31,7 @@ press 'c' '2 changes'
 press $'\003' 'exit status 0' 'To return to this branch: cargo run -q -- explore'
 
 echo "So does leaving a scenario of the catalog"
-start '"$SEEDBED" explore ddia/5-4' 'n show me' "$last_hint"
+start '"$SEEDBED" explore ddia/5-4' 'n skip' "$last_hint"
 press 'Zc' '1 change'
 press $'\003' 'exit status 0' 'To return to this branch: cargo run -q -- explore'
 

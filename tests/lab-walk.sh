@@ -20,12 +20,12 @@ press A 'Tour 5 of' 'gain' 'cost'
 press L 'Tour 6 of' 'First difference'
 
 echo "The catalog"
-press ⏎ '► ddia/5-4'
-press '/split brain' '► failover/split-brain'
-press $'\025''5-3' '► ddia/5-3' 'Try next' 'Read from the leader'
+press ⏎ '►   ddia/5-4'
+press '/split brain' '►   failover/split-brain'
+press $'\025''5-3' '► ✓ ddia/5-3' 'Try next' 'Read from the leader'
 
 echo "A run, its anomaly, why, and back"
-press ⏎ 'n show me'
+press ⏎ 'n skip'
 press Z '■ paused' '! 1 anomaly'
 press '+++++ ' '■ ended'
 press gn '24.749 ms of' '! stale read'
@@ -97,7 +97,7 @@ printf 'tour_seen = true\nscreen = "panels"\n' >"$preferences"
 echo "Each subject's picture, its story, and the gain of a cure"
 start '"$SEEDBED" explore load/timelines' 'Question' '(cure)' "$last_hint"
 press J 'What happened · 1 of' '~Question'
-press A 'Cure: ' 'gain max delivery delay' '6 s → 79.2 ms'
+press A 'Cure: ' '✓ max delivery delay' '6 s → 79.2 ms'
 press $'\003' 'exit status 0'
 for picture in 'load/open-and-closed ▲p99' 'storage/b-tree-and-lsm-tree memtable' 'broker/retention committed' \
     'partitions/ghost-entries (ghost)' 'load/shared-store goodput' 'ddia/7-8 on_call/*'; do
@@ -107,13 +107,13 @@ for picture in 'load/open-and-closed ▲p99' 'storage/b-tree-and-lsm-tree memtab
 done
 
 echo "The catalog opens the query screen and an encoding, and returns"
-start '"$SEEDBED"' 'Start here' 'Chapter 1'
-press '/encode/avro' '► encode/avro'
+start '"$SEEDBED"' '► ✓ ddia/5-3'
+press '/encode/avro' '►   encode/avro'
 press ⏎ 'Martin' 'Press Enter to return'
-press ⏎ '► encode/avro' '~Press Enter to return'
-press $'/\025''query/' '► query/'
-press ⏎ 'Tables' '~► query/'
-press $'\021' '► query/'
+press ⏎ '►   encode/avro' '~Press Enter to return'
+press $'/\025''query/' '►   query/'
+press ⏎ 'Tables' '~►   query/'
+press $'\021' '►   query/'
 press $'\003' 'exit status 0'
 
 echo "Escape sequences in a store's values do not reach the terminal"
