@@ -113,7 +113,7 @@ describe("the lab in the page", () => {
         const shows = (hasText) => lab.figure.locator(".lab-text", { hasText }).waitFor({ state: "attached" });
         await lab.button("Catalog").click();
         await lab.press(..."/ddia/5-3", "Enter");
-        await shows("show me");
+        await shows(/n (show me|skip)/);
         await lab.press("n", "n");
         await shows("15.7 ms (2 of");
         // The page's clock moves only when the test says so, so a slow machine skips no frame.
@@ -152,7 +152,7 @@ describe("the lab in the page", () => {
         ]) {
             await lab.button("Catalog").click();
             await lab.press(..."/" + scenario, "Enter");
-            await shows("show me");
+            await shows(/n (show me|skip)/);
             await lab.press("Z");
             await shows("Question");
             await lab.idle();
@@ -160,7 +160,7 @@ describe("the lab in the page", () => {
             await shows(picture);
         }
         await lab.press("A");
-        await shows(/Cure: [^]*gain/);
+        await shows(/Cure: [^]*(gain|✓) /);
     }));
 
     test("takes clicks and the wheel, and reads in both themes", () => withLab(DESKTOP, async (lab, page) => {
