@@ -2,7 +2,7 @@
 
 use seedbed_scenarios::catalog;
 use seedbed_scenarios::file::{self, Scenario, edit};
-use seedbed_scenarios::report::Report;
+use seedbed_scenarios::report::{NarratedReport, Report};
 use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::{self, Keep, Session};
 use seedbed_sim::Seed;
@@ -341,4 +341,75 @@ fn a_two_phase_set_is_named_as_the_cause_of_an_ignored_insertion() {
         cause.contains("never takes a removed element back"),
         "{cause}"
     );
+}
+
+#[test]
+fn a_later_deposit_does_not_hide_half_of_a_transfer() {
+    let atomicity = |commit| {
+        let assignments = [
+            commit,
+            "duration=3s",
+            "replicas=2",
+            "splits=['m']",
+            "initial={alice=500,zoe=500}",
+            "fault+={kind='crash-after-send',node='replica-2',message='result',at='0ms',until='500ms'}",
+            &step("a", 10, "add alice -100; add zoe 100"),
+            &step("a", 2000, "add alice 5"),
+        ];
+        holds(&outcome(TRANSACTIONS, &assignments), "atomicity")
+    };
+    assert_eq!(atomicity("commit=independent"), Some(false));
+    assert_eq!(atomicity("commit=two-phase"), Some(true));
+}
+
+#[test]
+fn a_restarted_leader_does_not_acknowledge_a_retry_that_only_its_checkpoint_has() {
+    let text = r#"
+        schema = 1
+        title = "A cut-off leader restarts, and gets a retry"
+        duration = "4s"
+        client = [{ name = "a" }]
+        service = [{ name = "arbiter", kind = "arbiter", timeout = "500ms" }]
+        step = [{ at = "200ms", client = "a", do = "put", key = "x", value = "1" }]
+        fault = [
+            { kind = "partition", sides = [["leader"], ["follower-1", "follower-2"]], at = "100ms", until = "3s" },
+            { kind = "crash", node = "leader", at = "250ms", until = "260ms" },
+            { kind = "crash", node = "leader", at = "2500ms" },
+        ]
+
+        [cluster]
+        protocol = "single-leader"
+        replicas = 3
+        client_timeout = "2s"
+        checkpoint_entries = 1
+        acknowledgement = { wait = "majority", commit = "at-once" }
+    "#;
+    let counts = outcome(text, &[]).operations;
+    assert_eq!((counts.ok, counts.info), (0, 1));
+}
+
+#[test]
+fn two_deletes_of_an_absent_key_get_a_warning() {
+    let warnings = |other| {
+        let steps = [step("a", 10, "delete token"), step("b", 15, other)];
+        let assignments = ["isolation=snapshot", &steps[0], &steps[1]];
+        let (text, scenario) = edited(TRANSACTIONS, &assignments);
+        file::warnings(&text, &scenario).concat()
+    };
+    assert!(warnings("delete token").contains("a delete of token counts as a write"));
+    assert_eq!(warnings("delete other"), "");
+}
+
+#[test]
+fn a_value_that_looks_like_notation_does_not_change_the_cause() {
+    let cause = |value: &str| {
+        let text = catalog::find("ddia/5-3").unwrap().text;
+        let text = text.replace("Sounds good!", value);
+        let mut report = NarratedReport::from(outcome(&text, &[]));
+        let open = || run(&text, &[], Keep::Everything);
+        why::explain(&mut report, &edited(&text, &[]).1, &open, "");
+        report.diagnoses[0].cause.replace(value, "VALUE")
+    };
+    assert!(cause("a ─ b: c").contains("VALUE"));
+    assert_eq!(cause("a ─ b: c"), cause("Sounds good!"));
 }

@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 use seedbed_sim::{LocalInstant, Span, TimerHandle};
 
 use super::Cx;
-use super::acknowledgement::{Acknowledgement, Wait};
+use super::acknowledgement::{Acknowledgement, CommitPoint, Wait};
 use super::config::ReplicaConfig;
 use super::message::Timer;
 use super::note::Note;
@@ -61,9 +61,12 @@ impl Commits {
     /// term.
     pub(super) fn elected(core: &Core, reign: LogIndex, cx: &mut Cx<'_>) -> Self {
         let (config, committed, durable) = (&core.config, core.committed, core.log.durable());
+        // A checkpoint or a copy counts as committed. If leaders apply entries at once, it can
+        // include entries that no follower has, so nothing is answered until `reign` is confirmed.
+        let is_unproven = config.acknowledgement.commit == CommitPoint::AtOnce;
         let mut commits = Self {
             committed,
-            answerable: if core.applies_after_commit() {
+            answerable: if is_unproven || core.applies_after_commit() {
                 LogIndex::ZERO
             } else {
                 committed

@@ -247,11 +247,13 @@ fn outages_wrong_results_and_missed_bounds_are_listed_and_explained() {
 #[test]
 fn a_change_shows_its_gain_and_its_cost_and_cures_are_marked() {
     let (delay, latency) = size(("104 ms", "13 ms"), ("79.2 ms", "8.46 ms"));
+    // Only the unchanged scenario has a lesson, whose subject is this delay.
+    let mark = size("gain", "✓");
     for size in [SMALL, LARGE] {
         let mut driver = light("load/timelines", |it| TestDriver::new(it, size));
         driver.shows("A Merge celebrities at read time (cure)");
         driver.type_keys("nA").shows("Cure: Merge celebrities");
-        driver.shows(&format!("✓ max delivery delay: 6 s → {delay}"));
+        driver.shows(&format!("{mark} max delivery delay: 6 s → {delay}"));
         driver.shows(&format!("cost latency p99 of reader: 5 ms → {latency}"));
         driver.type_keys("B").shows("Experiment: Fan out on read");
         driver.type_keys("L").shows("max delivery delay");

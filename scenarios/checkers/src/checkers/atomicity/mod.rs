@@ -7,8 +7,8 @@
 //! write of a failed transaction may be there.
 //!
 //! The order of two writes follows from real time, or from their positions if they overlap.
-//! The contents alone do not show that a write was lost if a later transaction has overwritten
-//! its key. [`audit`] detects that too, from the replicas' records of their commits.
+//! Once a later transaction has overwritten a key, the contents alone do not show whether a write
+//! of it took effect. [`audit`] also uses the replicas' records of their commits, which do.
 
 use seedbed_ordered::{SortedMap, SortedSet};
 
@@ -53,7 +53,7 @@ fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
 }
 
 /// Checks atomicity, and counts the acknowledged transactions that lost a write. A write that was
-/// overwritten is lost if the replica of its key has no record of the commit.
+/// overwritten took effect only if the replica of its key has a record of the commit.
 ///
 /// # Errors
 /// Returns the reason, as a clause, if the history or the final contents cannot be checked.
@@ -83,6 +83,16 @@ pub fn audit(
         .iter()
         .filter_map(|it| Some((it.source?.transaction, it)))
         .collect();
+    let is_recorded =
+        |value: &FinalValue<'_>, id| records(&value.replica.name, history.operation(id));
+    let took_effect = |value: &FinalValue<'_>, id| {
+        value.source.is_some_and(|it| it.transaction == id) || is_recorded(value, id) == Some(true)
+    };
+    let mut effective = SortedSet::new();
+    for value in &finals {
+        let writers = value.writes.iter().map(|write| write.transaction);
+        effective.extend(writers.filter(|id| took_effect(value, *id)));
+    }
     let mut broken = SortedSet::new();
     let mut witnesses = Vec::new();
     let mut is_lost: SortedMap<OperationId, bool> = SortedMap::new();
@@ -91,10 +101,10 @@ pub fn audit(
             let id = write.transaction;
             let operation = history.operation(id);
             let is_violation = if operation.is_fail() {
-                value.source.is_some_and(|it| it.transaction == id)
+                took_effect(value, id)
             } else {
-                (operation.is_ok() || present.contains_key(&id))
-                    && value.lacks(write, history, records(&value.replica.name, operation))
+                (operation.is_ok() || effective.contains(&id))
+                    && value.lacks(write, history, is_recorded(value, id))
             };
             if operation.is_ok() && value.is_first {
                 *is_lost.entry(id).or_default() |= is_violation;
@@ -194,7 +204,7 @@ fn witness(
     story.extend(values.map(|it| format!("{}  {}", clock(at), it.describe(history))));
     if let Some(later) = wrong
         .source
-        .filter(|it| history.surely_before(id, it.transaction))
+        .filter(|it| !is_fail && history.surely_before(id, it.transaction))
     {
         let later = transaction_name(history, later.transaction);
         story.push(format!(

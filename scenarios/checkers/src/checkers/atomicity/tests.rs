@@ -19,7 +19,11 @@ fn begin(sketch: &mut Sketch, tag: i64, position: Option<i64>) -> OperationId {
 }
 
 /// Checks a history against the final tags of `x` and `y`.
-fn holds(sketch: &Sketch, [x, y]: [i64; 2]) -> bool {
+fn holds(sketch: &Sketch, tags: [i64; 2]) -> bool {
+    holds_with(sketch, tags, &|_, _| None)
+}
+
+fn holds_with(sketch: &Sketch, [x, y]: [i64; 2], records: CommitRecords<'_>) -> bool {
     let row = |(key, tag)| (Arc::from(key), tagged(Value::Int(1), tag));
     let replica = ReplicaContents {
         contents: Arc::new([("x", x), ("y", y)].map(row).into()),
@@ -34,7 +38,8 @@ fn holds(sketch: &Sketch, [x, y]: [i64; 2]) -> bool {
         }),
         at: sketch.now(),
     };
-    match check(&question).expect("it is supported").finding {
+    let (ruling, _) = audit(&question, records).expect("it is supported");
+    match ruling.finding {
         Finding::Undecided(reason) => panic!("{reason}"),
         finding => finding == Finding::Holds,
     }
@@ -51,6 +56,17 @@ fn the_outcome_determines_whether_all_or_none_of_the_writes_may_be_there() {
     assert_eq!(verdicts(Sketch::ok), [true, false, false]);
     assert_eq!(verdicts(Sketch::fail), [false, false, true]);
     assert_eq!(verdicts(Sketch::info), [true, false, true]);
+}
+
+#[test]
+fn a_failed_transaction_must_not_commit_even_if_it_is_overwritten() {
+    let mut sketch = Sketch::new();
+    let failed = begin(&mut sketch, 1, None);
+    sketch.fail(failed);
+    let later = begin(&mut sketch, 2, None);
+    sketch.ok(later);
+    assert!(holds_with(&sketch, [2, 2], &|_, it| Some(it.id == later)));
+    assert!(!holds_with(&sketch, [2, 2], &|_, _| Some(true)));
 }
 
 #[test]

@@ -30,6 +30,8 @@ pub(super) struct Candidate {
     pub(super) set: Vec<String>,
     /// The title of the suggestion, if it is one.
     pub(super) title: Option<String>,
+    /// The name of the event that the change removes, if it removes one.
+    pub(super) removed: Option<String>,
 }
 
 /// A version of the scenario without one of its faults.
@@ -62,7 +64,14 @@ impl Candidate {
             scenario,
             set: Vec::new(),
             title: None,
+            removed: None,
         }
+    }
+
+    fn without(event: String, scenario: Scenario) -> Self {
+        let mut candidate = Self::new(format!("Without {event}"), scenario);
+        candidate.removed = Some(event);
+        candidate
     }
 }
 
@@ -141,11 +150,11 @@ pub(super) fn without_faults<'a>(
         } else {
             ""
         };
-        let condition = format!("Without \"{}\"{others} at {}", fault.what, time(fault.from));
+        let event = format!("\"{}\"{others} at {}", fault.what, time(fault.from));
         let suspect = narrative.suspects.iter().find(|it| it.fault == fault);
         removals.push(FaultRemoval {
             fault,
-            candidate: Candidate::new(condition, scenario),
+            candidate: Candidate::without(event, scenario),
             statement: suspect.map(|it| it.statement),
         });
     }
@@ -161,7 +170,7 @@ fn without_planned_events(narrative: &Narrative<'_>) -> Vec<Candidate> {
     let candidate = |(name, protocol)| {
         let mut scenario = original.clone();
         scenario.cluster.protocol = protocol;
-        Candidate::new(format!("Without {name}"), scenario)
+        Candidate::without(name, scenario)
     };
     events.into_iter().take(EVENTS_MAX).map(candidate).collect()
 }
@@ -323,8 +332,8 @@ fn without_changes(narrative: &Narrative<'_>) -> Vec<Candidate> {
         if at <= narrative.incident.at && candidates.len() < EVENTS_MAX {
             let mut scenario = original.clone();
             scenario.changes.remove(index);
-            candidates.push(Candidate::new(
-                format!("Without \"{what}\" at {}", time(at)),
+            candidates.push(Candidate::without(
+                format!("\"{what}\" at {}", time(at)),
                 scenario,
             ));
         }
@@ -348,8 +357,8 @@ fn without_timed_settings(narrative: &Narrative<'_>) -> Vec<Candidate> {
         .into_iter()
         .chain(later)
         .filter_map(|(index, setting)| {
-            Some(Candidate::new(
-                format!("Without {setting}"),
+            Some(Candidate::without(
+                setting.to_string(),
                 timed::without(original, index)?,
             ))
         })

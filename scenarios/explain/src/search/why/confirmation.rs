@@ -171,12 +171,8 @@ impl Confirmation<'_, '_> {
     fn test_events(&mut self) {
         for candidate in candidates::without_events(self.narrative) {
             if let Some(result) = self.reruns.prevention(self.narrative, &candidate.scenario) {
-                self.triggers.extend(
-                    candidate
-                        .condition
-                        .strip_prefix("Without ")
-                        .map(|it| (Instant::ZERO, it.to_owned())),
-                );
+                let trigger = candidate.removed.map(|event| (Instant::ZERO, event));
+                self.triggers.extend(trigger);
                 return self.add(&candidate.condition, &result);
             }
         }

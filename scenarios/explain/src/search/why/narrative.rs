@@ -32,6 +32,8 @@ pub(super) struct Narrative<'a> {
     pub(super) suspects: Vec<Suspect<'a>>,
     /// The index of the statement which says that the settings permit the incident.
     pub(super) permission: Option<usize>,
+    /// The index of the statement that shows a dependency cycle, whose notation needs a legend.
+    cycle: Option<usize>,
     cause: Vec<StatementView>,
     /// The statements that name the mechanism, if they are not the first and the last.
     mechanism: Option<Range<usize>>,
@@ -55,6 +57,7 @@ impl<'a> Narrative<'a> {
             late_message: None,
             suspects: Vec::new(),
             permission: None,
+            cycle: None,
             cause: Vec::new(),
             mechanism: None,
             story: Vec::new(),
@@ -117,6 +120,12 @@ impl<'a> Narrative<'a> {
     /// Adds a sentence to the cause.
     pub(super) fn because(&mut self, event: Option<TraceEvent>, text: impl Into<Text>) {
         self.add_cause(event, &text.into());
+    }
+
+    /// Adds a dependency cycle to the cause. A short report leaves it out.
+    pub(super) fn because_of_cycle(&mut self, cycle: &str) {
+        let text = format!("The dependencies form a cycle: {cycle}.");
+        self.cycle = Some(self.add_cause(None, &text.into()));
     }
 
     /// Adds a sentence to the cause unless it is already there, and returns its index.
@@ -346,8 +355,7 @@ impl<'a> Narrative<'a> {
                     .then_some(&*statement.text)
                     .or(explained_step);
             } else if self.suspects.iter().all(|it| it.statement != index)
-                // The notation of a dependency cycle needs a legend.
-                && !statement.text.contains('─')
+                && self.cycle != Some(index)
                 && self.mechanism.as_ref().is_none_or(|it| it.contains(&index))
             {
                 reasons.push(&*statement.text);

@@ -42,7 +42,7 @@ impl Narrative<'_> {
                 .map(|edge| format!("─{}→ T{}", edge.label(), edge.to.0))
                 .collect();
             let cycle = format!("T{} {}", first.from.0, path.join(" "));
-            self.because(None, format!("The dependencies form a cycle: {cycle}."));
+            self.because_of_cycle(&cycle);
         }
         let mut reasons = anomaly.explain(&name);
         // The last line defines the anomaly, and says nothing about this run.

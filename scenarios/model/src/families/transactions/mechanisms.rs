@@ -55,8 +55,8 @@ pub(super) fn find(
     Some(Mechanism::Staleness(text.to_owned()))
 }
 
-/// Warns if a delete of a key that may not exist yet can abort the transaction that inserts it. That
-/// hides anomalies which real snapshot isolation allows.
+/// Warns if a delete of a key that may not exist yet can abort another transaction that writes it.
+/// That hides anomalies which real snapshot isolation allows.
 pub(super) fn delete_of_absent_key(settings: &Settings, scenario: &Scenario) -> Option<String> {
     if !matches!(
         settings.isolation,
@@ -67,15 +67,17 @@ pub(super) fn delete_of_absent_key(settings: &Settings, scenario: &Scenario) -> 
     let texts = (scenario.steps.iter())
         .filter_map(|it| it.function.argument()?.as_text().map(str::to_owned));
     let programs = Vec::from_iter(texts.filter_map(|it| Program::parse(&it).ok()));
-    let writes = || programs.iter().flat_map(Program::written_keys);
-    let (key, _) = writes().find(|&(key, is_delete)| {
-        is_delete
-            && settings.initial.iter().all(|it| it.0 != key)
-            && writes().any(|it| it == (key, false))
+    let writer_count = |key| {
+        let writes = |program: &&Program| program.written_keys().any(|it| it.0 == key);
+        programs.iter().filter(writes).count()
+    };
+    let mut writes = programs.iter().flat_map(Program::written_keys);
+    let (key, _) = writes.find(|&(key, is_delete)| {
+        is_delete && settings.initial.iter().all(|it| it.0 != key) && writer_count(key) > 1
     })?;
     Some(format!(
         "a delete of {} counts as a write even before the key exists, so it conflicts with a \
-         concurrent insert; in PostgreSQL, both would commit",
+         concurrent insert or delete; in PostgreSQL, both would commit",
         String::from_utf8_lossy(key)
     ))
 }
