@@ -2,7 +2,7 @@
 
 use seedbed_scenarios::catalog;
 use seedbed_scenarios::file::{self, Scenario, edit};
-use seedbed_scenarios::report::{NarratedReport, Report};
+use seedbed_scenarios::report::{Conclusion, NarratedReport, Report};
 use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::{self, Keep, Session};
 use seedbed_sim::Seed;
@@ -412,4 +412,13 @@ fn a_value_that_looks_like_notation_does_not_change_the_cause() {
     };
     assert!(cause("a ─ b: c").contains("VALUE"));
     assert_eq!(cause("a ─ b: c"), cause("Sounds good!"));
+}
+
+#[test]
+fn a_node_that_stops_without_a_fault_is_undecided_until_a_bound_accepts_it() {
+    let name = "retention/slot-fills-disk";
+    assert_eq!(outcome(name, &[]).conclusion(), Conclusion::Ok);
+    let report = outcome(name, &["expect=[]"]);
+    assert_eq!(report.conclusion(), Conclusion::Undecided);
+    assert!(report.headline().contains("leader stopped itself"));
 }

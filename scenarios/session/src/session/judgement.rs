@@ -264,7 +264,7 @@ pub(super) fn judge(
     }
     support.splice(..0, judged.support);
     mark_undecided(state, &support, &mut verdicts);
-    doubt_undeclared_harm(&plan.scenario, &lifecycle.history, samples, &mut verdicts);
+    doubt_undeclared_harm(&plan.scenario, lifecycle, samples, &mut verdicts);
     withhold(&plan.scenario, &mut verdicts);
     if explains {
         checkers::explain(&mut verdicts, &question);
@@ -337,10 +337,11 @@ fn mark_undecided(state: &FinalState, support: &[(&str, Support)], verdicts: &mu
 /// measures declares that the harm is intended.
 fn doubt_undeclared_harm(
     scenario: &Scenario,
-    history: &History,
+    lifecycle: &Lifecycle,
     samples: &Samples,
     verdicts: &mut Vec<Verdict>,
 ) {
+    let history = &lifecycle.history;
     let mut doubt = |check, reported_by: &[&str], measures: &[&str], harm: String| {
         if (verdicts.iter()).any(|it| it.holds() == Some(false) && reported_by.contains(&it.check))
         {
@@ -369,6 +370,20 @@ fn doubt_undeclared_harm(
             &[],
             &["missing-entries", "ghost-entries", "partial-results"],
             format!("{queries} missed a matching key or listed a wrong one"),
+        );
+    }
+    // An outside program that exits has a check of its own.
+    if !scenario.cluster.protocol.needs_program()
+        && let Some(node) = lifecycle.halted_without_fault()
+    {
+        doubt(
+            "no-self-stop",
+            &["liveness", "availability"],
+            &["longest-outage", "unserved-operations", "unavailable-time"],
+            format!(
+                "{} stopped itself, although it had no fault",
+                scenario.name(node)
+            ),
         );
     }
     // The history shows discarded writes only if they overlap in time, or if their clients read first.

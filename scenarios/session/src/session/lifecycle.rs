@@ -113,6 +113,8 @@ pub(super) struct Lifecycle {
     /// The verdicts of invariants, if the host checks them.
     pub(super) invariants: Vec<Verdict>,
     pub(super) faults: Vec<FaultEntry>,
+    /// The nodes that had halted themselves when settling began.
+    halted: Vec<NodeId>,
     pub(super) open: Operations,
     /// The [write tags](seedbed_protocols::inspect::Inspect::write_tags) of each replica, which the
     /// host supplies when the run has ended.
@@ -153,6 +155,7 @@ impl Lifecycle {
             },
             invariants: Vec::new(),
             faults: FaultEntry::all(scenario),
+            halted: Vec::new(),
             open: Operations::default(),
             write_tags: Vec::new(),
             commits: Vec::new(),
@@ -268,12 +271,24 @@ impl Lifecycle {
             self.driver.plan(now, Planned::Heal(id));
         }
         let nodes = plan.scenario.node_ids();
-        for id in nodes.filter(|id| host.has_halted(*id)) {
+        self.halted = nodes.filter(|id| host.has_halted(*id)).collect();
+        for &id in &self.halted {
             self.driver.plan(now, Planned::Revive(id));
         }
         let rested_at = self.driver.plan_final_requests(&plan.scenario, now);
         self.driver
             .plan(rested_at + plan.scenario.settle, Planned::GiveUp);
+    }
+
+    /// Returns a node that halted itself although it had no fault of its own. A fault of the
+    /// network is no reason to halt.
+    pub(super) fn halted_without_fault(&self) -> Option<NodeId> {
+        let has_fault = |node| {
+            let begun = self.faults.iter().filter(|entry| entry.id.is_some());
+            let mut faults = begun.map(|entry| &entry.fault);
+            faults.any(|fault| !fault.touches_links() && fault.nodes().contains(&node))
+        };
+        self.halted.iter().copied().find(|node| !has_fault(*node))
     }
 
     /// Returns the time that the run may take to settle.
