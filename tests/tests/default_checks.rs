@@ -2,7 +2,7 @@
 
 use seedbed_scenarios::catalog;
 use seedbed_scenarios::file::{self, Scenario, edit};
-use seedbed_scenarios::report::{Conclusion, NarratedReport, Report};
+use seedbed_scenarios::report::{Conclusion, NarratedReport, Report, VerdictReport};
 use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::{self, Keep, Session};
 use seedbed_sim::Seed;
@@ -421,4 +421,19 @@ fn a_node_that_stops_without_a_fault_is_undecided_until_a_bound_accepts_it() {
     let report = outcome(name, &["expect=[]"]);
     assert_eq!(report.conclusion(), Conclusion::Undecided);
     assert!(report.headline().contains("leader stopped itself"));
+}
+
+#[test]
+fn a_reused_number_and_a_miss_on_another_device_are_not_ok_without_expectations() {
+    for (name, check) in [
+        ("leaders/same-number", "no-reused-number"),
+        ("routing/two-devices", "read-your-writes-across-devices"),
+    ] {
+        let report = outcome(name, &["expect=[]"]);
+        assert_eq!(report.conclusion(), Conclusion::Undecided, "{name}");
+        let is_doubted = |it: &VerdictReport| it.check == check && it.undecided;
+        assert!(report.verdicts.iter().any(is_doubted), "{name}");
+    }
+    let report = outcome("routing/two-devices", &["expect=[]", "routing=leader"]);
+    assert_eq!(report.conclusion(), Conclusion::Ok);
 }

@@ -10,7 +10,7 @@ use super::core::{Core, anomaly_view};
 use super::faults::FaultEntry;
 use super::lifecycle::{Ending, Lifecycle};
 use super::plan::Plan;
-use super::promised::judge_promises;
+use super::promised::{doubt_unpromised, judge_promises};
 use crate::bounds::{self, BoundFact, Direction, RunSeen, Samples};
 use crate::checkers::interim::Losses;
 use crate::checkers::{
@@ -265,6 +265,7 @@ pub(super) fn judge(
     support.splice(..0, judged.support);
     mark_undecided(state, &support, &mut verdicts);
     doubt_undeclared_harm(&plan.scenario, lifecycle, samples, &mut verdicts);
+    doubt_unpromised(&plan.scenario, &of_keys, &mut verdicts);
     withhold(&plan.scenario, &mut verdicts);
     if explains {
         checkers::explain(&mut verdicts, &question);
