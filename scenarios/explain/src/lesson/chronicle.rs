@@ -1,8 +1,6 @@
 //! Gathers the periods and events that a lesson's charts show from a finished run.
 
-use std::collections::BTreeSet;
-
-use seedbed_ordered::SortSlice;
+use seedbed_ordered::{SortSlice, SortedSet};
 use seedbed_protocols::storage::EngineKind;
 use seedbed_sim::{
     CrashPolicy, DiskConfig, DiskFault, DiskFaultKind, Fault, Instant, NodeId, Span, Syncs,
@@ -76,7 +74,7 @@ fn longest_compaction(scenario: &Scenario, finished: &dyn Session, view: &View) 
     let mut replicas = view.nodes.iter().zip(&scenario.replicas);
     let (node, _) = replicas.find(|(_, replica)| is_lsm(replica))?;
     let events = finished.engine_events(node.id);
-    let starts = BTreeSet::from_iter(events.iter().map(|event| event.at));
+    let starts = SortedSet::from_iter(events.iter().map(|event| event.at));
     // The engine compacts inside a handler, and a node runs one handler at a time.
     let periods = finished.events().filter_map(|event| match event.what {
         What::Deliver { took, .. } | What::Timer { took, .. } | What::Synced { took, .. }

@@ -9,7 +9,7 @@ use crate::history::{Function, without_padding};
 use crate::session::Session;
 use crate::view::Window;
 
-/// The number of operations up to which a run is replayed, which happens at every frame.
+/// The maximum number of operations, which is small because each frame replays them.
 const OPERATIONS_MAX: usize = 200;
 
 /// Returns the run's engine after the operations and crashes so far, or `None` if a playground

@@ -17,7 +17,7 @@ pub struct SubjectReadings {
     readings: Vec<Option<Reading>>,
     /// The position at which all of the subject is known, if that is before the end of the run.
     pub stop: Option<StopView>,
-    /// The reads that returned the very value that the lesson wants.
+    /// The reads that returned the value that the lesson wants.
     pub wanted: Vec<OperationId>,
 }
 

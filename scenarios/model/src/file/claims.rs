@@ -8,7 +8,7 @@ use super::reader::Table;
 use super::{Scenario, TEXT_BYTES_MAX, duration};
 use crate::bounds::Unit;
 
-/// The number of claims in a subject or in a choice.
+/// The maximum number of claims in a subject or in a choice.
 const CLAIMS_MAX: usize = 3;
 const CHOICES_MAX: usize = 4;
 

@@ -20,7 +20,7 @@ use crate::measures::grouped;
 /// design is, and doing better than that is no harm.
 pub const ON_THE_BETTER_SIDE: &str = " (better than the bound)";
 
-/// What is found about a bound that guards the figures of a scenario from before a change.
+/// The finding for a missed bound that applies only to the unchanged scenario.
 const SET_ASIDE: &str = "(a bound for the unchanged scenario)";
 
 /// The outcome of a run, or of several. A later variant is worse.

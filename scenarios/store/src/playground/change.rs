@@ -57,13 +57,13 @@ pub(super) fn run(store: &mut Store, step: &Step) -> EngineDrawing {
     mark_changes(&mut before, &after, command);
     mark_changes(&mut after, &before, command);
 
-    let mut log = log(store, usize::MAX, false);
+    let log = match command {
+        Command::Crash => log(&start, store.writes.len(), true),
+        _ => log(store, usize::MAX, false),
+    };
     let change = match command {
         Command::Get { .. } | Command::Scan { .. } => None,
-        Command::Crash => {
-            log = self::log(&start, store.writes.len(), true);
-            Change::some("crash", recovery(&start, store, &mut before, &mut after))
-        }
+        Command::Crash => Change::some("crash", recovery(&start, store, &mut before, &mut after)),
         _ if is_tree => tree_change(store.kind, command, &mut before, &mut after),
         _ => rewrite(&mut before, &after),
     };
@@ -117,7 +117,7 @@ fn title(kind: EngineKind) -> &'static str {
     }
 }
 
-/// Marks the parts that the other side lacks.
+/// Marks the parts that are missing from `others`, or that differ there.
 fn mark_changes(parts: &mut [Part], others: &[Part], command: &Command) {
     let others = BTreeMap::from_iter(others.iter().map(|other| (&other.name, other)));
     for part in parts {
@@ -125,7 +125,7 @@ fn mark_changes(parts: &mut [Part], others: &[Part], command: &Command) {
         let is_same = other.is_some_and(|other| contents(other).eq(contents(part)));
         part.is_changed = match (part.kind, command) {
             (PartKind::Memtable | PartKind::Index, Command::Crash) => true,
-            // The index is updated in place, and an empty memtable is only the place of the next one.
+            // The index is updated in place, and an empty memtable is only a placeholder.
             (PartKind::Index, _) => false,
             (PartKind::Memtable | PartKind::Segment, _) if part.records.is_empty() => false,
             (_, Command::Flush | Command::Compact | Command::Crash) => {

@@ -24,7 +24,7 @@ use self::command::Request;
 pub use self::command::{Command, HELP};
 use self::engine::Store;
 
-/// The number of commands that a playground takes.
+/// The maximum number of commands in a playground.
 const STEPS_MAX: usize = 5_000;
 
 /// A command, and whether a sync follows it.
@@ -45,7 +45,7 @@ pub struct Playground {
 }
 
 impl Playground {
-    /// Runs a script, with one command to a line. Returns `None` if the engine has no picture, or the
+    /// Runs a script, with a sync after each command. Returns `None` if the engine has no picture, or the
     /// script exceeds a limit.
     pub fn new(kind: EngineKind, script: Vec<Command>) -> Option<Self> {
         let is_valid = script.len() <= STEPS_MAX && script.iter().all(|it| it.check().is_ok());
@@ -88,7 +88,7 @@ impl Playground {
     /// Runs a typed line.
     ///
     /// # Errors
-    /// Returns a message about the first mistake. No command of the line has run then.
+    /// Returns a message about the first mistake, in which case no command runs.
     pub fn enter(&mut self, line: &str) -> Result<(), String> {
         let (mut kinds, mut steps, mut is_cleared) = (self.kinds(), self.steps.clone(), false);
         for request in command::parse(line)? {

@@ -35,7 +35,7 @@ pub(crate) fn lines(model: &Model, lab: &Lab) -> Vec<Line<'static>> {
     Vec::from_iter(lines.into_iter().map(|pieces| model.theme.line(pieces)))
 }
 
-/// Compares the subject with that at the previous seed.
+/// Compares the subject at this seed and at the previous one.
 fn other_seed(lab: &Lab) -> Vec<(&'static str, String, Tint)> {
     let figures = |lab: &'_ Lab| lab.branches.current().figures.clone().unwrap_or_default();
     let Some(earlier) = lab.earlier_answer() else {

@@ -199,7 +199,7 @@ pub(super) fn draw_sentence(lab: &Lab, mut area: Rect, canvas: &mut Canvas<'_>) 
 struct Hint {
     action: Action,
     short: String,
-    /// The words that replace the short ones if there is room.
+    /// The label that replaces the short one if there is room.
     long: Option<String>,
 }
 
@@ -303,7 +303,7 @@ fn draw_keys(model: &Model, lab: &Lab, mut line: Rect, canvas: &mut Canvas<'_>) 
     draw(&mut right, Action::Help, "help");
     draw(&mut right, Action::Leave, "leave");
 
-    // Each key takes its short words first. Long words get what is left, the later keys' first,
+    // Each key gets its short label first. Long labels use the remaining room from right to left,
     // because the next lesson's question matters least.
     let mut room = usize::from(line.width - FIXED_COLUMNS);
     let mut hints = hints(model, lab);

@@ -83,7 +83,7 @@ pub(crate) struct EarlierAnswer {
     pub(crate) size: Size,
 }
 
-/// The prompt at which a learner goes on from the lesson's playground.
+/// The prompt at which a learner types commands for the lesson's playground.
 #[derive(Clone, Debug)]
 pub(crate) struct Prompt {
     pub(crate) playground: Playground,

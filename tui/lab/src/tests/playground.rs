@@ -18,7 +18,7 @@ const PLAYGROUNDS: [(&str, &str); 4] = [
     ("storage/copied-path", "Copy-on-write B-tree"),
 ];
 
-/// A screen on which nothing of the random test needs to fold.
+/// A screen large enough to show every key of the random test.
 const VAST: Size = Size {
     width: 700,
     height: 70,

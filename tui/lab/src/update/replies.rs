@@ -90,7 +90,7 @@ pub fn receive(model: &mut Model, reply: Reply) {
             let is_sound = outcome.warnings.is_empty() && outcome.broke_off.is_none();
             let verdict = looked_ahead(lab, outcome);
             // The verdict replaces the notice about the change, unless the user has already moved
-            // on. A lesson's subject says it better.
+            // on. A lesson shows its subject instead.
             if lab.shows_subject() && is_sound {
                 model.notice = None;
             } else if let Some((text, tint)) = verdict

@@ -73,7 +73,7 @@ impl Keys {
         Ok(keys)
     }
 
-    /// Returns the keys of the learner after whom a folder is named, or warns that there is none.
+    /// Returns the keys of the learner whose name matches a folder, or warns if no name does.
     pub(super) fn of(&self, folder: &Path) -> Option<&BTreeMap<usize, u64>> {
         let name = names::of_folder(folder);
         let learners = Vec::from_iter(self.learners.keys().cloned());

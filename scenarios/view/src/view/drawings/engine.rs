@@ -32,7 +32,7 @@ pub struct Part {
     pub name: String,
     /// The records, in the order in which they are stored.
     pub records: Vec<Record>,
-    /// Whether the other side of the change lacks this part, as it is here.
+    /// Whether the command created, removed or altered this part.
     pub is_changed: bool,
     /// Whether a page differs from its copy in the file.
     pub is_dirty: bool,

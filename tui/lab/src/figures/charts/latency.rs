@@ -41,7 +41,7 @@ impl LatencyChart<'_> {
         }
         let slowest = self.whole.groups.iter().map(|group| group.percentile(100));
         let highest = slowest.max().unwrap_or_default().as_nanos();
-        // A request counts as slow well above the usual time.
+        // The threshold for slow requests is at least the highest median.
         let medians = self.whole.groups.iter().map(|group| group.percentile(50));
         let usual = medians.max().unwrap_or_default().as_nanos();
         let limit = Span::from_nanos(ticks::step(usual.max(highest / 10)));

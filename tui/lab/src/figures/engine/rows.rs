@@ -63,7 +63,7 @@ pub(super) fn draw(
     let needed: i32 = rows.iter().map(|row| row.height()).sum();
     let gap = ((lines.len() as i32 - needed) / rows.len() as i32).clamp(0, 2);
 
-    // The sorted parts share their columns if all keys fit. Otherwise, only those of the change do.
+    // The sorted parts share their columns if all keys fit. Otherwise, only changed parts do.
     let shares = |part: &Part, are_all_shared: bool| {
         matches!(part.kind, PartKind::Memtable | PartKind::Table)
             && (are_all_shared || part.is_changed)
@@ -80,8 +80,10 @@ pub(super) fn draw(
         let (shown, columns) = columns(canvas, &Vec::from_iter(widths), position);
         (shown.len() == count, columns)
     };
-    let (are_all_shared, _) = shared_columns(true);
-    let (_, shared) = shared_columns(are_all_shared);
+    let (are_all_shared, mut shared) = shared_columns(true);
+    if !are_all_shared {
+        (_, shared) = shared_columns(false);
+    }
     let is_aligned = |part: &Part| shares(part, are_all_shared);
 
     let (mut y, mut sources) = (lines.start, BTreeMap::new());
@@ -95,7 +97,7 @@ pub(super) fn draw(
                     .into_iter()
                     .filter(|_| part.is_changed && is_aligned(part))
                 {
-                    // An arrow leads from a record's newest copy to the part that took it over.
+                    // An arrow leads from a record's newest copy to the part that now holds it.
                     match (row, sources.get(&x)) {
                         (Row::Now(_), Some(&(top, hue))) => arrow(canvas, x, top..y, hue),
                         (Row::Before(_), None) if !record.is_outdated => {

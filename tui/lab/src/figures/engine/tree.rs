@@ -11,7 +11,7 @@ use crate::figures::canvas::{Canvas, Point, point, width};
 use crate::text;
 use crate::theme::{Ink, Tint};
 
-/// The column at which a tree may begin, inside the frame.
+/// The first column inside the frame that a tree may use.
 const LEFT: i32 = 2;
 /// The lines of a leaf with its name and one key to a line.
 const LEAF_LINES_MAX: i32 = 5;
@@ -51,9 +51,9 @@ struct Tile<'a> {
     lines: Vec<Vec<(String, Option<&'a Record>)>>,
     width: i32,
     children: Vec<Tile<'a>>,
-    /// Its first column, counted from that of its parent.
+    /// Its left edge, relative to its parent's.
     x: i32,
-    /// The columns that it and its descendants take on each level, counted from its first.
+    /// The columns that it and its descendants occupy on each level, relative to its left edge.
     outline: Vec<Range<i32>>,
 }
 
@@ -138,7 +138,7 @@ fn draw_tree(
     }
     let root = Node::read(&mut pages.iter(), 0);
     let (path, room) = (root.path(focus.key), lines.len() as i32 - 1);
-    // A level needs a line for its pages and one for their links. The top levels give way first.
+    // A level needs a line for its pages and one for their links. The top levels are omitted first.
     let levels = (path.len() as i32).min((room + 1) / 2);
     let (top, leaf) = (path[path.len() - levels as usize], path[path.len() - 1]);
     let mut label = format!("{label}: {}", text::counted(path.len(), "level", "levels"));
@@ -314,6 +314,10 @@ fn paint(
     } else {
         is_on_path.then_some(0)
     };
+    let frame_ink = Ink::Mixed {
+        glyph: hue,
+        band: hue,
+    };
     let divider = if page.kind == PartKind::Inner {
         "│"
     } else {
@@ -321,15 +325,8 @@ fn paint(
     };
     for (y, line) in (corner.y..).zip(&tile.lines) {
         canvas.fill(point(left, y), tile.width, " ", Ink::Fill(hue));
-        // The edge shows the page without colours too.
-        canvas.rule(
-            point(left, y),
-            "▏",
-            Ink::Mixed {
-                glyph: hue,
-                band: hue,
-            },
-        );
+        // The edge keeps the page visible without colour.
+        canvas.rule(point(left, y), "▏", frame_ink);
         let mut x = left + 1;
         for (words, record) in line {
             let ink = match record {
@@ -337,20 +334,10 @@ fn paint(
                     Tint::Selected.into()
                 }
                 Some(_) => Ink::OnBand(hue),
-                None => Ink::Mixed {
-                    glyph: hue,
-                    band: hue,
-                },
+                None => frame_ink,
             };
             if record.is_some() && x > left + 1 {
-                canvas.rule(
-                    point(x - 1, y),
-                    divider,
-                    Ink::Mixed {
-                        glyph: hue,
-                        band: hue,
-                    },
-                );
+                canvas.rule(point(x - 1, y), divider, frame_ink);
             }
             x += canvas.text(point(x, y), words, ink) + 1;
         }
