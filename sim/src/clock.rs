@@ -92,6 +92,12 @@ impl NodeClock {
         }
     }
 
+    /// Returns whether the clocks run at the speed of world time.
+    #[inline]
+    pub(crate) fn is_steady(&self) -> bool {
+        self.drift_ppm == 0
+    }
+
     /// Adjusts the reading of a wall clock that is jumping back and forth or is frozen.
     #[cold]
     fn misread(&self, now: Instant, wall: WallTime) -> WallTime {
@@ -153,7 +159,7 @@ impl NodeClock {
     }
 
     #[inline]
-    fn local_at(&self, now: Instant) -> LocalInstant {
+    pub(crate) fn local_at(&self, now: Instant) -> LocalInstant {
         debug_assert!(now >= self.anchor_world, "{now} is before {self:?}");
         let passed = now.since(self.anchor_world);
         if self.drift_ppm == 0 {

@@ -10,12 +10,13 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use crate::clock::NodeClock;
 use crate::disk::{Disk, DiskError};
 use crate::fault::nodes::Trap;
 use crate::power::{Power, SWITCHING};
 use crate::{
-    FileHandle, LocalInstant, NodeId, Outcome, Process, RequestId, Span, Stream, SyncTicket,
-    WallTime,
+    FileHandle, Instant, LocalInstant, NodeId, Outcome, Process, RequestId, Span, Stream,
+    SyncTicket, WallTime,
 };
 
 /// The point during a handler call at which an `Order` was issued.
@@ -111,9 +112,51 @@ pub struct Loan<'a, P: Process> {
     pub service_time: Span,
 }
 
+/// A [`Loan`] whose clocks may not have been read yet.
+pub(crate) struct Lent<'a, P: Process> {
+    pub(crate) node: NodeId,
+    pub(crate) clocks: ClockSource<'a>,
+    pub(crate) random: &'a mut Stream,
+    pub(crate) disk: &'a mut dyn Disk,
+    pub(crate) timer_count: &'a mut u64,
+    pub(crate) orders: &'a mut Vec<Order<P>>,
+}
+
+/// The source of the clock readings at the start of a handler. Many handlers need none.
+#[derive(Clone, Copy)]
+pub(crate) enum ClockSource<'a> {
+    Read(Clocks),
+    Unread(&'a NodeClock, Instant),
+}
+
+impl ClockSource<'_> {
+    #[inline]
+    fn read(&self) -> Clocks {
+        match *self {
+            Self::Read(clocks) => clocks,
+            Self::Unread(clock, at) => clock.at(at),
+        }
+    }
+
+    /// Returns the reading of the monotonic clock once the handler has taken `span`.
+    #[inline]
+    fn local_after(&self, span: Span) -> LocalInstant {
+        match *self {
+            Self::Unread(clock, at) if clock.is_steady() => clock.local_at(at) + span,
+            _ => self.drifted_after(span),
+        }
+    }
+
+    #[inline(never)]
+    fn drifted_after(&self, span: Span) -> LocalInstant {
+        let clocks = self.read();
+        clocks.local + clocks.local_span(span)
+    }
+}
+
 /// A process's interface to its host for the duration of one handler.
 pub struct Context<'a, P: Process> {
-    loan: Loan<'a, P>,
+    loan: Lent<'a, P>,
     spent: Span,
     outlet: Outlet<'a, P>,
     /// These flags are atomic only because reading a clock borrows the context immutably.
@@ -135,19 +178,27 @@ enum Outlet<'a, P: Process> {
 impl<'a, P: Process> Context<'a, P> {
     /// Creates a context for one handler from the resources in `loan`. This is intended for hosts.
     pub fn new(loan: Loan<'a, P>) -> Self {
-        Self::with_faults(loan, None, 1)
+        let lent = Lent {
+            node: loan.node,
+            clocks: ClockSource::Read(loan.clocks),
+            random: loan.random,
+            disk: loan.disk,
+            timer_count: loan.timer_count,
+            orders: loan.orders,
+        };
+        Self::with_faults(lent, loan.service_time, None, 1)
     }
 
     /// Creates a context for a node that may be slow, or may crash when it issues an `Order`.
     pub(crate) fn with_faults(
-        loan: Loan<'a, P>,
+        loan: Lent<'a, P>,
+        service_time: Span,
         trap: Option<&'a mut Trap>,
         slowdown: u64,
     ) -> Self {
-        let spent = loan.service_time;
         Self {
             loan,
-            spent,
+            spent: service_time,
             outlet: trap.map_or(Outlet::Host, Outlet::Trap),
             has_read_wall_clock: AtomicBool::new(false),
             has_read_local_clock: AtomicBool::new(false),
@@ -173,16 +224,17 @@ impl<'a, P: Process> Context<'a, P> {
     }
 
     fn local_time(&self) -> LocalInstant {
-        self.loan.clocks.local + self.loan.clocks.local_span(self.time_taken())
+        self.loan.clocks.local_after(self.time_taken())
     }
 
     /// Returns the current reading of the node's wall clock, which may be wrong and may jump.
     pub fn wall_clock(&self) -> WallTime {
         self.has_read_wall_clock.store(true, Ordering::Relaxed);
-        if self.loan.clocks.wall_stands {
-            return self.loan.clocks.wall;
+        let clocks = self.loan.clocks.read();
+        if clocks.wall_stands {
+            return clocks.wall;
         }
-        self.loan.clocks.wall + self.loan.clocks.local_span(self.time_taken())
+        clocks.wall + clocks.local_span(self.time_taken())
     }
 
     pub(crate) fn has_slowed(&self) -> bool {
@@ -232,7 +284,7 @@ impl<'a, P: Process> Context<'a, P> {
     /// Sends `message` to `to`. The network determines whether and when it arrives.
     #[inline]
     pub fn send(&mut self, to: NodeId, message: P::Message) {
-        self.order(Action::Send(to, message));
+        self.order(self.stamp(), Action::Send(to, message));
     }
 
     /// Sets a timer that calls [`Process::on_timer`] once `after` has elapsed on the node's
@@ -243,19 +295,19 @@ impl<'a, P: Process> Context<'a, P> {
             due: self.local_time() + after,
             number: *self.loan.timer_count,
         };
-        self.order(Action::SetTimer(handle, timer));
+        self.order(self.stamp(), Action::SetTimer(handle, timer));
         handle
     }
 
     /// Cancels a timer. Cancelling a timer that has already fired has no effect.
     pub fn cancel_timer(&mut self, handle: TimerHandle) {
-        self.order(Action::CancelTimer(handle));
+        self.order(self.stamp(), Action::CancelTimer(handle));
     }
 
     /// Replies to the request `id`. Replying twice to the same request is a bug and makes the host
     /// panic.
     pub fn reply(&mut self, id: RequestId, outcome: Outcome<P::Reply>) {
-        self.order(Action::Reply(id, outcome));
+        self.order(self.stamp(), Action::Reply(id, outcome));
     }
 
     /// Starts a sync of `file` without waiting for it. [`Process::on_synced`] receives the ticket
@@ -266,7 +318,7 @@ impl<'a, P: Process> Context<'a, P> {
 
     /// Records a note for observers. Traces, views and explanations are built on notes.
     pub fn note(&mut self, note: P::Note) {
-        self.order(Action::Note(note));
+        self.order(self.stamp(), Action::Note(note));
     }
 
     /// Operates a node's power switch, regardless of what that node's program is doing, and waits
@@ -274,7 +326,7 @@ impl<'a, P: Process> Context<'a, P> {
     /// [`power`](crate::power).
     pub fn switch_power(&mut self, node: NodeId, power: Power) {
         self.spend(SWITCHING);
-        self.order(Action::Power(node, power));
+        self.order(self.stamp(), Action::Power(node, power));
         self.spend(SWITCHING);
     }
 
@@ -308,7 +360,7 @@ impl<'a, P: Process> Context<'a, P> {
             crashes
         };
         let (is_apart, unused) = (own_disk.is_some(), &mut Vec::new());
-        let lent = Loan {
+        let lent = Lent {
             node,
             clocks: loan.clocks,
             random: loan.random,
@@ -318,9 +370,9 @@ impl<'a, P: Process> Context<'a, P> {
             },
             timer_count: loan.timer_count,
             orders: unused,
-            service_time: self.spent + skipped.elapsed,
         };
-        let mut child = Context::with_faults(lent, None, self.slowdown);
+        let service_time = self.spent + skipped.elapsed;
+        let mut child = Context::with_faults(lent, service_time, None, self.slowdown);
         child.outlet = Outlet::Parent(&mut issue);
         let result = handler(&mut child);
         self.spent = child.spent.saturating_sub(skipped.elapsed);
@@ -333,19 +385,24 @@ impl<'a, P: Process> Context<'a, P> {
         result
     }
 
+    /// A handler runs at once but spans virtual time. A stamp places an order within that span, so
+    /// that a crash in the middle of the handler cancels only the later orders.
     #[inline]
-    fn order(&mut self, action: Action<P>) {
+    fn stamp(&self) -> Stamp {
         let disk = self.loan.disk.spent();
-        // A handler runs at once but spans virtual time. The stamp places the order within that
-        // span, so that a crash in the middle of the handler cancels only the later orders.
-        let stamp = Stamp {
+        Stamp {
             elapsed: self.spent + disk.time,
             disk_operations: disk.operations,
-        };
-        let order = Order { stamp, action };
-        if let Outlet::Host = self.outlet {
-            self.loan.orders.push(order);
-        } else if self.outlet.issue(order, self.loan.orders) {
+        }
+    }
+
+    #[cfg_attr(not(any(debug_assertions, target_family = "wasm")), inline(always))]
+    fn order(&mut self, stamp: Stamp, action: Action<P>) {
+        let orders = &mut *self.loan.orders;
+        // If the buffer need not grow, the compiler builds the order in it, and copies nothing.
+        if matches!(self.outlet, Outlet::Host) && orders.len() < orders.capacity() {
+            orders.push(Order { stamp, action });
+        } else if self.outlet.issue(Order { stamp, action }, orders) {
             self.loan.disk.die();
         }
     }

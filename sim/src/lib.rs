@@ -41,6 +41,8 @@ pub mod power;
 mod process;
 mod random;
 mod schedule;
+#[doc(hidden)]
+pub mod shared;
 mod time;
 mod trace;
 mod world;

@@ -6,6 +6,8 @@
 
 use triomphe::Arc;
 
+use crate::shared::make_mut;
+
 /// The size of a full chunk, in bytes.
 pub(crate) const CHUNK_BYTES: usize = 4096;
 
@@ -50,13 +52,13 @@ impl Chunks {
     #[inline]
     pub(crate) fn append(&mut self, mut bytes: &[u8]) {
         self.len += bytes.len() as u64;
-        let chunks = Arc::make_mut(&mut self.chunks);
+        let chunks = make_mut(&mut self.chunks);
         while !bytes.is_empty() {
             if chunks.last().is_none_or(|c| c.len() == CHUNK_BYTES) {
                 chunks.push(Arc::default());
             }
             let index = chunks.len() - 1;
-            let chunk = Arc::make_mut(&mut chunks[index]);
+            let chunk = make_mut(&mut chunks[index]);
             let taken = bytes.len().min(CHUNK_BYTES - chunk.len());
             let (now, later) = bytes.split_at(taken);
             reserve(chunk, taken, index > 0);
@@ -71,9 +73,9 @@ impl Chunks {
         assert!(end <= self.len, "overwriting to {end} of {}", self.len);
         self.revision += 1;
         let (mut index, mut within) = locate(offset);
-        let chunks = Arc::make_mut(&mut self.chunks);
+        let chunks = make_mut(&mut self.chunks);
         while !bytes.is_empty() {
-            let chunk = Arc::make_mut(&mut chunks[index]);
+            let chunk = make_mut(&mut chunks[index]);
             let taken = bytes.len().min(chunk.len() - within);
             let (now, later) = bytes.split_at(taken);
             chunk[within..within + taken].copy_from_slice(now);
@@ -114,7 +116,7 @@ impl Chunks {
             self.append(&zeros[..missing as usize]);
         }
         while len - self.len >= CHUNK_BYTES as u64 {
-            Arc::make_mut(&mut self.chunks).push(Arc::clone(&zeros));
+            make_mut(&mut self.chunks).push(Arc::clone(&zeros));
             self.len += CHUNK_BYTES as u64;
         }
         self.append(&zeros[..(len - self.len) as usize]);
@@ -127,7 +129,7 @@ impl Chunks {
         let (index, within) = locate(len);
         let tail_len = self.len - len;
         self.len = len;
-        let chunks = Arc::make_mut(&mut self.chunks);
+        let chunks = make_mut(&mut self.chunks);
         if within == 0 {
             return Tail {
                 edge: Vec::new(),
@@ -136,7 +138,7 @@ impl Chunks {
             };
         }
         Tail {
-            edge: Arc::make_mut(&mut chunks[index]).split_off(within),
+            edge: make_mut(&mut chunks[index]).split_off(within),
             chunks: chunks.split_off(index + 1),
             len: tail_len,
         }
@@ -148,10 +150,10 @@ impl Chunks {
         self.revision += 1;
         let (index, within) = locate(len);
         self.len = len;
-        let chunks = Arc::make_mut(&mut self.chunks);
+        let chunks = make_mut(&mut self.chunks);
         if within > 0 {
             chunks.truncate(index + 1);
-            Arc::make_mut(&mut chunks[index]).truncate(within);
+            make_mut(&mut chunks[index]).truncate(within);
         } else {
             chunks.truncate(index);
         }
@@ -160,10 +162,10 @@ impl Chunks {
     /// Restores a previously removed tail. The contents must currently end where the tail was cut
     /// off.
     pub(crate) fn restore(&mut self, tail: &Tail) {
-        let chunks = Arc::make_mut(&mut self.chunks);
+        let chunks = make_mut(&mut self.chunks);
         if !tail.edge.is_empty() {
             let (index, _) = locate(self.len);
-            Arc::make_mut(&mut chunks[index]).extend_from_slice(&tail.edge);
+            make_mut(&mut chunks[index]).extend_from_slice(&tail.edge);
         }
         chunks.extend(tail.chunks.iter().cloned());
         self.len += tail.len;

@@ -129,7 +129,7 @@ impl Fates {
     }
 
     /// See [`fate`].
-    #[inline]
+    #[inline(always)]
     pub(crate) fn draw(
         &self,
         cause: PathKey,

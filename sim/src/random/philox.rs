@@ -21,7 +21,7 @@ pub(super) fn round_keys(key: [u64; 2]) -> RoundKeys {
 }
 
 /// Returns four 64-bit draws for `counter` and `keys`.
-#[inline]
+#[inline(always)]
 pub(super) fn philox4x64(mut counter: [u64; 4], keys: &RoundKeys) -> [u64; 4] {
     for key in keys {
         let (high_0, low_0) = multiply(MULTIPLIERS[0], counter[0]);

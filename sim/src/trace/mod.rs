@@ -64,20 +64,20 @@ impl Trace {
     /// Returns whether data must be hashed for the digest.
     #[inline]
     pub(crate) fn wants_hashes(&self) -> bool {
-        self.level != TraceLevel::Off
+        !matches!(self.level, TraceLevel::Off)
     }
 
     /// Adds a record. `hash` and `kind` describe the `Datum` that the record refers to.
     #[inline]
     pub(crate) fn push(&mut self, record: Record, kind: Kind, hash: u64) -> EventId {
         self.count += 1;
-        if self.level != TraceLevel::Off {
+        if self.wants_hashes() {
             let place = u64::from(record.node.0) | u64::from(record.peer.0) << 32;
             self.digest
                 .absorb(record.at.as_nanos() ^ (record.kind as u64) << 56, place);
             self.digest
                 .absorb(record.cause.0 ^ record.detail.rotate_left(32), hash);
-            if self.level != TraceLevel::Digest {
+            if !matches!(self.level, TraceLevel::Digest) {
                 let label = self.intern(kind);
                 self.store(Record { label, ..record });
             }

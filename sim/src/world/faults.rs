@@ -383,6 +383,7 @@ impl<P: Process> World<P> {
     }
 
     /// Crashes a node at the instant when its handler issued the triggering `Order`.
+    #[cold]
     pub(super) fn crash_by_trap(
         &mut self,
         handler: Handler,
@@ -465,6 +466,7 @@ impl<P: Process> World<P> {
     }
 
     /// Crashes a node that was killed by one of its handler's disk operations.
+    #[cold]
     pub(super) fn crash_in_handler(
         &mut self,
         handler: Handler,
@@ -505,6 +507,7 @@ impl<P: Process> World<P> {
 
     /// Handles a process that has halted itself. Its node stays down until a crash is injected and
     /// then lifted.
+    #[cold]
     pub(super) fn halt(
         &mut self,
         handler: Handler,

@@ -3,7 +3,8 @@
 use std::collections::VecDeque;
 
 use super::{Pending, World};
-use crate::context::{Action, Context, Loan, TimerHandle};
+use crate::context::{Action, ClockSource, Context, Lent, Order, TimerHandle};
+use crate::power::Power;
 use crate::random::{PathKey, Purpose};
 use crate::trace::{DropReason, Record, RecordKind, ReplyKind};
 use crate::world::effects::Use;
@@ -23,6 +24,12 @@ pub(super) struct Handler {
     pub(super) event: EventId,
     /// The `PathKey` used to sample the handler's random effects.
     pub(super) path: PathKey,
+}
+
+/// How a handler ended. The rare reason to halt is boxed, so that this fits in two registers.
+struct Ended {
+    elapsed: Span,
+    halt: Option<Box<Halt>>,
 }
 
 /// Counts the running handler's `Order`s by kind, so that each one gets its own random samples.
@@ -141,6 +148,7 @@ impl<P: Process> World<P> {
     }
 
     /// Handles the first item in the inbox, if the node is able to run a handler.
+    #[inline(never)]
     pub(super) fn take_from_inbox(&mut self, id: NodeId, observer: &mut impl Observer<P>) {
         let node = &mut self.nodes[id.index()];
         node.ready_at = None;
@@ -162,6 +170,7 @@ impl<P: Process> World<P> {
     }
 
     /// Fires a node's timers that are due.
+    #[inline(never)]
     pub(super) fn wake(&mut self, id: NodeId, at: Instant, observer: &mut impl Observer<P>) {
         let node = &mut self.nodes[id.index()];
         // An earlier wake-up has replaced this one, or the node has crashed since this one was
@@ -229,7 +238,7 @@ impl<P: Process> World<P> {
         let Work { item, cause, path } = work;
         let at = self.now;
         let record = |kind| Record::new(kind, at, id, cause);
-        let (event, (result, elapsed)) = match item {
+        let (event, ended) = match item {
             Item::Message { from, message } => {
                 return self.deliver((from, id), message, (path, cause), observer);
             }
@@ -266,7 +275,7 @@ impl<P: Process> World<P> {
             event,
             path,
         };
-        self.finish(handler, result, elapsed, observer);
+        self.finish(handler, ended, observer);
     }
 
     /// Calls the handler for a message. The receiver must be free.
@@ -285,16 +294,17 @@ impl<P: Process> World<P> {
         observer.on_message(event, from, to, &message);
         // The handler only collects orders. `finish` carries them out, so no handler runs inside
         // another.
-        let (result, elapsed) = self.call(to, |process, cx| process.on_message(from, message, cx));
+        let ended = self.call(to, |process, cx| process.on_message(from, message, cx));
         let handler = Handler {
             node: to,
             event,
             path,
         };
-        self.finish(handler, result, elapsed, observer);
+        self.finish(handler, ended, observer);
     }
 
     /// Starts a node, initially or after a crash.
+    #[cold]
     pub(super) fn boot(&mut self, id: NodeId, observer: &mut impl Observer<P>) {
         let node = &mut self.nodes[id.index()];
         node.boots = false;
@@ -302,7 +312,7 @@ impl<P: Process> World<P> {
         let path = PathKey::of_name(&node.spec.name, life);
         let record = Record::new(RecordKind::Boot, self.now, id, EventId::OUTSIDE).detail(life);
         let event = self.record_as(record, Kind("boot"), 0, observer);
-        let (result, elapsed) = self.lend(id, |spec, process, cx| {
+        let ended = self.lend(id, |spec, process, cx| {
             *process = Some(P::boot(&spec.config, cx)?);
             Ok(())
         });
@@ -311,16 +321,16 @@ impl<P: Process> World<P> {
             event,
             path,
         };
-        self.finish(handler, result, elapsed, observer);
+        self.finish(handler, ended, observer);
     }
 
-    /// Runs one handler of a running node, and returns its result and duration.
+    /// Runs one handler of a running node.
     #[inline]
     fn call(
         &mut self,
         id: NodeId,
         handler: impl FnOnce(&mut P, &mut Context<'_, P>) -> Result<(), Halt>,
-    ) -> (Result<(), Halt>, Span) {
+    ) -> Ended {
         self.lend(id, |_, process, cx| {
             let process = process
                 .as_mut()
@@ -329,27 +339,29 @@ impl<P: Process> World<P> {
         })
     }
 
-    /// Calls `call` with a context that borrows the node's resources, and returns its result and
-    /// duration.
+    /// Calls `call` with a context that borrows the node's resources.
     #[inline]
     fn lend(
         &mut self,
         id: NodeId,
         call: impl FnOnce(&super::NodeSpec<P>, &mut Option<P>, &mut Context<'_, P>) -> Result<(), Halt>,
-    ) -> (Result<(), Halt>, Span) {
+    ) -> Ended {
         let node = &mut self.nodes[id.index()];
         node.disk.begin_handler(self.now + node.service_time);
-        let loan = Loan {
+        let loan = Lent {
             node: id,
-            clocks: node.clock.at(self.now),
+            clocks: ClockSource::Unread(&node.clock, self.now),
             random: &mut node.random,
             disk: &mut node.disk,
             timer_count: &mut node.timer_count,
             orders: &mut self.orders,
-            service_time: node.service_time,
         };
-        let mut cx = Context::with_faults(loan, node.trap.as_deref_mut(), node.slowdown);
-        let result = call(&node.spec, &mut node.process, &mut cx);
+        let trap = node.trap.as_deref_mut();
+        let mut cx = Context::with_faults(loan, node.service_time, trap, node.slowdown);
+        let halt = match call(&node.spec, &mut node.process, &mut cx) {
+            Ok(()) => None,
+            Err(halt) => Some(Box::new(halt)),
+        };
         let (spent, has_read_wall_clock) = (cx.spent_outside_disk(), cx.has_read_wall_clock());
         let has_slowed = cx.has_slowed();
         let elapsed = spent + node.disk.spent().time;
@@ -361,18 +373,13 @@ impl<P: Process> World<P> {
                 Use::WallClock => has_read_wall_clock,
             });
         }
-        (result, elapsed)
+        Ended { elapsed, halt }
     }
 
     /// Carries out a handler's `Order`s, and stops the node if it was killed or has halted.
     #[inline]
-    fn finish(
-        &mut self,
-        handler: Handler,
-        result: Result<(), Halt>,
-        elapsed: Span,
-        observer: &mut impl Observer<P>,
-    ) {
+    fn finish(&mut self, handler: Handler, ended: Ended, observer: &mut impl Observer<P>) {
+        let Ended { elapsed, halt } = ended;
         let node = &mut self.nodes[handler.node.index()];
         // If an `Order` triggers a crash, the handler ends at that point and issues no more.
         let sprung = node.trap.as_ref().and_then(|trap| trap.sprung());
@@ -393,12 +400,13 @@ impl<P: Process> World<P> {
             self.crash_by_trap(handler, (fault, ended_at), observer);
         } else if killed_at.is_some() {
             self.crash_in_handler(handler, ended_at, observer);
-        } else if let Err(halt) = result {
+        } else if let Some(halt) = halt {
             self.halt(handler, &halt, ended_at, observer);
         }
     }
 
     /// Schedules the completion of the syncs that the handler started.
+    #[inline(never)]
     fn plan_syncs(&mut self, handler: Handler) {
         self.nodes[handler.node.index()]
             .disk
@@ -409,13 +417,12 @@ impl<P: Process> World<P> {
                 .fates
                 .draw(handler.path, node, ordinal, Purpose::Sync)
                 .path();
-            let pending = Pending::Synced {
+            self.queue.reserve(completes_at).fill(Pending::Synced {
                 node: handler.node,
                 ticket,
                 path,
                 cause: handler.event,
-            };
-            self.queue.push(completes_at, pending);
+            });
         }
     }
 
@@ -429,16 +436,19 @@ impl<P: Process> World<P> {
         observer: &mut impl Observer<P>,
     ) {
         self.counts.timers = 0;
+        if let Some(operation) = killed_at {
+            self.orders
+                .retain(|order| order.stamp.disk_operations < operation);
+        }
         // Popping is cheaper than draining, and does not borrow the world.
         self.orders.reverse();
-        while let Some(order) = self.orders.pop() {
-            if killed_at.is_none_or(|operation| order.stamp.disk_operations < operation) {
-                self.execute_order(handler, order.action, order.stamp.elapsed, observer);
-            }
+        while let Some(Order { stamp, action }) = self.orders.pop() {
+            self.execute_order(handler, action, stamp.elapsed, observer);
         }
     }
 
     /// Carries out one order, which was issued at the offset `after` from the start of the handler.
+    /// The cases are not inlined, or every handler would pay for preparing all of them.
     #[inline]
     fn execute_order(
         &mut self,
@@ -447,63 +457,98 @@ impl<P: Process> World<P> {
         after: Span,
         observer: &mut impl Observer<P>,
     ) {
-        let (node, cause) = (handler.node, handler.event);
         match action {
             Action::Send(to, message) => self.transmit(handler, to, message, after, observer),
             Action::SetTimer(handle, timer) => {
-                let set_by = (handler.path, self.counts.timers);
-                self.counts.timers += 1;
-                let state = &mut self.nodes[node.index()];
-                let at = state.clock.world_time_of(handle.due);
-                observer.on_set_timer(node, at.since(self.now + after), &timer);
-                let pending = PendingTimer {
-                    timer,
-                    cause,
-                    set_by,
-                    queued: false,
-                };
-                state.timers.insert(handle, pending);
-                // A wake-up that is already planned is early enough for all the other timers.
-                if state.wake_at.is_none_or(|planned| at < planned) {
-                    self.schedule_wake(node);
-                }
+                self.set_timer(handler, handle, timer, after, observer);
             }
-            Action::CancelTimer(handle) => {
-                self.nodes[node.index()].timers.remove(handle);
-            }
-            Action::Reply(id, outcome) if after == Span::ZERO => {
-                self.emit_reply(node, id, outcome, cause, observer);
-            }
-            Action::Reply(id, outcome) => {
-                self.queue.push(
-                    self.now + after,
-                    Pending::Reply {
-                        node,
-                        id,
-                        outcome,
-                        cause,
-                    },
-                );
-            }
-            Action::Note(note) if note.kind() == Kind::UNTRACED => {
-                observer.on_untraced_note(self.now + after, node, note);
-            }
-            Action::Note(note) if after == Span::ZERO => {
-                self.emit_note(node, &note, cause, observer);
-            }
-            Action::Note(note) => self
-                .queue
-                .push(self.now + after, Pending::Note { node, note, cause }),
-            Action::Power(target, power) => {
-                let order = PowerOrder {
-                    by: node,
-                    node: target,
-                    power,
-                    cause,
-                };
-                self.queue.push(self.now + after, Pending::Power(order));
-            }
+            Action::CancelTimer(handle) => self.cancel_timer(handler.node, handle),
+            Action::Reply(id, outcome) => self.reply(handler, id, outcome, after, observer),
+            Action::Note(note) => self.note(handler, note, after, observer),
+            Action::Power(target, power) => self.order_power(handler, target, power, after),
         }
+    }
+
+    #[inline(never)]
+    fn set_timer(
+        &mut self,
+        handler: &Handler,
+        handle: TimerHandle,
+        timer: P::Timer,
+        after: Span,
+        observer: &mut impl Observer<P>,
+    ) {
+        let set_by = (handler.path, self.counts.timers);
+        self.counts.timers += 1;
+        let node = &mut self.nodes[handler.node.index()];
+        let at = node.clock.world_time_of(handle.due);
+        observer.on_set_timer(handler.node, at.since(self.now + after), &timer);
+        let pending = PendingTimer {
+            timer,
+            cause: handler.event,
+            set_by,
+            queued: false,
+        };
+        node.timers.insert(handle, pending);
+        // A wake-up that is already planned is early enough for all the other timers.
+        if node.wake_at.is_none_or(|planned| at < planned) {
+            self.schedule_wake(handler.node);
+        }
+    }
+
+    #[inline(never)]
+    fn cancel_timer(&mut self, node: NodeId, handle: TimerHandle) {
+        self.nodes[node.index()].timers.remove(handle);
+    }
+
+    #[inline(never)]
+    fn reply(
+        &mut self,
+        handler: &Handler,
+        id: RequestId,
+        outcome: Outcome<P::Reply>,
+        after: Span,
+        observer: &mut impl Observer<P>,
+    ) {
+        let (node, cause) = (handler.node, handler.event);
+        if after == Span::ZERO {
+            return self.emit_reply(node, id, outcome, cause, observer);
+        }
+        self.queue.reserve(self.now + after).fill(Pending::Reply {
+            node,
+            id,
+            outcome,
+            cause,
+        });
+    }
+
+    #[inline(never)]
+    fn note(
+        &mut self,
+        handler: &Handler,
+        note: P::Note,
+        after: Span,
+        observer: &mut impl Observer<P>,
+    ) {
+        let (node, cause, at) = (handler.node, handler.event, self.now + after);
+        if note.kind() == Kind::UNTRACED {
+            observer.on_untraced_note(at, node, note);
+        } else if after == Span::ZERO {
+            self.emit_note(node, &note, cause, observer);
+        } else {
+            self.queue.push(at, Pending::Note { node, note, cause });
+        }
+    }
+
+    #[cold]
+    fn order_power(&mut self, handler: &Handler, target: NodeId, power: Power, after: Span) {
+        let order = PowerOrder {
+            by: handler.node,
+            node: target,
+            power,
+            cause: handler.event,
+        };
+        self.queue.push(self.now + after, Pending::Power(order));
     }
 
     pub(super) fn emit_note(

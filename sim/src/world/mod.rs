@@ -493,7 +493,7 @@ impl<P: Process> World<P> {
         observer: &mut impl Observer<P>,
     ) -> EventId {
         let event = self.trace.push(record, kind, hash);
-        if self.trace.level() != TraceLevel::Off {
+        if self.trace.wants_hashes() {
             observer.on_record(event, &record, kind);
             observer.on_hash(event, hash);
         }

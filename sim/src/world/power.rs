@@ -19,6 +19,7 @@ impl<P: Process> World<P> {
     ///
     /// # Panics
     /// Panics if the target node does not exist.
+    #[cold]
     pub(super) fn switch_power(&mut self, order: PowerOrder, observer: &mut impl Observer<P>) {
         let PowerOrder {
             by,
@@ -49,6 +50,7 @@ impl<P: Process> World<P> {
 
     /// Restores power at the end of a power cycle, unless a later request has superseded the cycle
     /// or the node has already been switched on.
+    #[cold]
     pub(super) fn power_returns(
         &mut self,
         node: NodeId,

@@ -18,6 +18,9 @@ const SLOT_BITS: u32 = 24;
 /// The maximum number of keys in the sorted list.
 const SOON_MAX: usize = 128;
 
+/// The maximum number of keys that an insertion moves one by one.
+const SHIFTED_MAX: usize = 10;
+
 /// A queue key that packs the instant, a 40-bit sequence number (about 10¹² values) and the slot,
 /// from most to least significant. A single 128-bit comparison orders keys by instant and then by
 /// sequence. The slot never affects the order, because sequence numbers are unique.
@@ -58,8 +61,20 @@ impl Keys {
         if self.soon.len() == SOON_MAX && !self.make_room(key) {
             return;
         }
-        let index = self.soon.partition_point(|it| it.at() > key.at());
-        self.soon.insert(index, key);
+        let is_later = |it: &Key| it.at() > key.at();
+        let len = self.soon.len();
+        if len > SHIFTED_MAX && !is_later(&self.soon[len - SHIFTED_MAX]) {
+            return self.soon.insert(self.soon.partition_point(is_later), key);
+        }
+        // Most keys belong near the end, where one step of an insertion sort is fastest.
+        self.soon.push(key);
+        let soon = &mut self.soon[..];
+        let mut index = len;
+        while index > 0 && !is_later(&soon[index - 1]) {
+            soon[index] = soon[index - 1];
+            index -= 1;
+        }
+        soon[index] = key;
     }
 
     /// Moves the latest key of the full list to the heap and returns `true`. If `key` is even later,
@@ -114,6 +129,18 @@ pub(super) struct Queue<T> {
     sequence: u64,
 }
 
+/// The empty place of an item in the queue.
+#[must_use]
+pub(super) struct Slot<'a, T>(&'a mut Option<T>);
+
+impl<T> Slot<'_, T> {
+    #[inline]
+    pub(super) fn fill(self, item: T) {
+        // The slot holds `None`, so there is nothing to drop.
+        std::mem::forget(self.0.replace(item));
+    }
+}
+
 impl<T> Queue<T> {
     pub(super) fn new() -> Self {
         Self {
@@ -125,19 +152,19 @@ impl<T> Queue<T> {
     }
 
     pub(super) fn push(&mut self, at: Instant, item: T) {
-        self.push_with(at, || item);
+        self.reserve(at).fill(item);
     }
 
-    /// Adds the item that `make` returns. Building the item in its slot saves a copy.
+    /// Makes room for an item. An item that is built after this call is built in its slot, which
+    /// saves copying it.
     #[inline]
-    pub(super) fn push_with(&mut self, at: Instant, make: impl FnOnce() -> T) {
+    pub(super) fn reserve(&mut self, at: Instant) -> Slot<'_, T> {
         // The sequence number breaks ties, so the order of events never depends on the data
         // structure.
         self.sequence += 1;
         let slot = self.free.pop().unwrap_or_else(|| self.add_slot());
         self.keys.push(Key::new(at, self.sequence, slot));
-        // A free slot holds `None`, so there is nothing to drop.
-        std::mem::forget(self.items[slot].replace(make()));
+        Slot(&mut self.items[slot])
     }
 
     #[cold]

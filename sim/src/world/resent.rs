@@ -17,10 +17,13 @@ impl<M: Payload> Resent<M> {
     /// Returns the stable hash of a message that is being sent to `to`.
     #[inline]
     pub(super) fn hash(&mut self, to: NodeId, message: &M) -> u64 {
-        let address = message.shared_address();
-        if address.is_none() {
-            return stable_hash(message);
+        match message.shared_address() {
+            None => stable_hash(message),
+            address => self.hash_shared(to, message, address),
         }
+    }
+
+    fn hash_shared(&mut self, to: NodeId, message: &M, address: Option<usize>) -> u64 {
         if let Some((.., hash)) = self.0.iter().find(|it| it.1.shared_address() == address) {
             return *hash;
         }

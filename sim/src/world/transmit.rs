@@ -69,7 +69,7 @@ impl<P: Process> World<P> {
 
     /// Hands a message to the network at the offset `after` from the start of the handler that
     /// sends it.
-    #[inline]
+    #[inline(never)]
     pub(super) fn transmit(
         &mut self,
         handler: &Handler,
@@ -124,19 +124,18 @@ impl<P: Process> World<P> {
         let cause = self.record_as(record(), message.kind(), hash, observer);
         observer.on_send(cause, from, to, &message);
         let arrives_at = self.reserve_arrival((from, to), connection, left_at + travels);
-        self.queue.push_with(arrives_at, || {
-            Pending::Message(Envelope {
-                from,
-                to,
-                message,
-                path: fate.path(),
-                cause,
-                connection,
-                given_up: None,
-                left_at,
-                travels,
-            })
-        });
+        let slot = self.queue.reserve(arrives_at);
+        slot.fill(Pending::Message(Envelope {
+            from,
+            to,
+            message,
+            path: fate.path(),
+            cause,
+            connection,
+            given_up: None,
+            left_at,
+            travels,
+        }));
     }
 
     /// Transmits a message that may be affected by more than its link's delay. `record` describes
@@ -386,6 +385,7 @@ impl<P: Process> World<P> {
         }
     }
 
+    #[cold]
     pub(super) fn drop_message(
         &mut self,
         (from, to): (NodeId, NodeId),

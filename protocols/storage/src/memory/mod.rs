@@ -30,6 +30,7 @@
 //! Unlike real systems, this engine does not limit its memory use (Redis evicts keys) or keep a log
 //! or snapshots on disk.
 
+mod heads;
 pub(crate) mod tree;
 
 use bytes::Bytes;

@@ -5,13 +5,15 @@
 //! when they are empty, but never merged.
 
 use bytes::Bytes;
+use seedbed_sim::shared::make_mut;
 use triomphe::Arc;
 
+use super::heads::{self, Heads};
 use crate::keyed::head_of;
 use crate::{Bounds, ScanDirection};
 
-/// The maximum number of entries in a node.
-const ENTRIES_MAX: usize = 64;
+/// The maximum number of entries in a node. It has one more just before it is split.
+const ENTRIES_MAX: usize = heads::CAPACITY - 1;
 
 /// A callback that receives a key and its value, and returns whether to continue.
 pub(crate) type Visit<'a, V> = &'a mut dyn FnMut(&Bytes, &V) -> bool;
@@ -26,8 +28,8 @@ pub(crate) struct Tree<V = Bytes> {
 #[derive(Clone, Debug, Default)]
 struct Node<V> {
     is_branch: bool,
-    /// The head of each entry's key.
-    heads: Vec<u64>,
+    /// The head of each entry's key. In a branch, the first is 0.
+    heads: Heads,
     /// The entries, sorted by key. In a branch, a key is a lower bound for its child, except that
     /// the first key is ignored.
     entries: Vec<(Bytes, Target<V>)>,
@@ -57,7 +59,7 @@ impl<V: Clone + Default> Tree<V> {
     pub(crate) fn get_mut(&mut self, key: &[u8]) -> Option<&mut V> {
         let (mut shared, head) = (&mut self.root, head_of(key));
         loop {
-            let node = Arc::make_mut(shared);
+            let node = make_mut(shared);
             let index = node.search(head, key).ok()?;
             match &mut node.entries[index].1 {
                 Target::Value(value) => return Some(value),
@@ -67,7 +69,7 @@ impl<V: Clone + Default> Tree<V> {
     }
 
     pub(crate) fn insert(&mut self, key: Bytes, value: V) {
-        let root = Arc::make_mut(&mut self.root);
+        let root = make_mut(&mut self.root);
         self.len += usize::from(root.insert(head_of(&key), key, value));
         if root.entries.len() > ENTRIES_MAX {
             let old = Target::Child(Arc::new(std::mem::take(root)));
@@ -81,7 +83,7 @@ impl<V: Clone + Default> Tree<V> {
         if self.get(key).is_none() {
             return;
         }
-        let root = Arc::make_mut(&mut self.root);
+        let root = make_mut(&mut self.root);
         root.remove(key);
         root.is_branch &= !root.entries.is_empty();
         self.len -= 1;
@@ -110,16 +112,17 @@ impl<V: Clone> Node<V> {
     /// the index at which to insert it.
     #[inline]
     fn search(&self, head: u64, key: &[u8]) -> Result<usize, usize> {
-        let first = usize::from(self.is_branch);
-        let start = first + self.heads[first..].partition_point(|it| *it < head);
-        let found = match self.heads.get(start) {
-            // A short key is determined by its head and its length.
-            Some(it)
-                if *it == head && key.len() <= 8 && self.entries[start].0.len() == key.len() =>
-            {
-                Ok(start)
+        let start = self.heads.count_below(head);
+        let start = start.max(usize::from(self.is_branch));
+        let found = match self.entries.get(start) {
+            Some((first, _)) if self.heads.get(start) == head => {
+                // A short key is determined by its head and its length.
+                if key.len() <= 8 && first.len() == key.len() {
+                    Ok(start)
+                } else {
+                    self.search_equal_heads(start, key)
+                }
             }
-            Some(it) if *it == head => self.search_equal_heads(start, key),
             _ => Err(start),
         };
         found.or_else(|index| {
@@ -134,8 +137,8 @@ impl<V: Clone> Node<V> {
     /// Searches the keys that have the same head as the key at `start`.
     #[inline(never)]
     fn search_equal_heads(&self, start: usize, key: &[u8]) -> Result<usize, usize> {
-        let heads = &self.heads[start..];
-        let count = heads.iter().take_while(|it| **it == heads[0]).count();
+        let is_equal = |index: &usize| self.heads.get(*index) == self.heads.get(start);
+        let count = (start..self.entries.len()).take_while(is_equal).count();
         let found = self.entries[start..][..count].binary_search_by(|(it, _)| it[..].cmp(key));
         found.map(|it| start + it).map_err(|it| start + it)
     }
@@ -155,7 +158,7 @@ impl<V: Clone> Node<V> {
                 false
             }
             Target::Child(child) => {
-                let is_new = Arc::make_mut(child).insert(head, key, value);
+                let is_new = make_mut(child).insert(head, key, value);
                 if child.entries.len() > ENTRIES_MAX {
                     self.split_child(index);
                 }
@@ -173,12 +176,13 @@ impl<V: Clone> Node<V> {
         let Target::Child(left) = &mut self.entries[index].1 else {
             unreachable!("only a branch has children");
         };
-        let left = Arc::make_mut(left);
-        let right = Self {
+        let left = make_mut(left);
+        let mut right = Self {
             is_branch: left.is_branch,
             heads: left.heads.split_off(ENTRIES_MAX / 2),
             entries: left.entries.split_off(ENTRIES_MAX / 2),
         };
+        right.ignore_first_key();
         left.entries.shrink_to_fit();
         let key = right.entries[0].0.clone();
         self.insert_at(index + 1, key, Target::Child(Arc::new(right)));
@@ -187,13 +191,21 @@ impl<V: Clone> Node<V> {
     fn remove(&mut self, key: &[u8]) {
         let index = self.search(head_of(key), key).expect("the key is present");
         if let Target::Child(child) = &mut self.entries[index].1 {
-            Arc::make_mut(child).remove(key);
+            make_mut(child).remove(key);
             if !child.entries.is_empty() {
                 return;
             }
         }
         self.heads.remove(index);
         self.entries.remove(index);
+        self.ignore_first_key();
+    }
+
+    /// Lets the first child of a branch take keys of any head, without unsorting the heads.
+    fn ignore_first_key(&mut self) {
+        if self.is_branch && !self.entries.is_empty() {
+            self.heads.set(0, 0);
+        }
     }
 
     /// Returns `false` if the callback has asked to stop.
@@ -226,10 +238,13 @@ mod tests {
 
     type Model = BTreeMap<Bytes, Bytes>;
 
-    /// Returns a short key, or a long key that shares its head with many others.
+    /// Returns a short key, or a long key that shares its head with many others. The least and the
+    /// greatest head also mark places in a node.
     fn key(random: &mut Stream) -> Bytes {
-        let prefix = ["", "k", "the same head"][random.below(3) as usize];
-        format!("{prefix}{}", random.below(4_000)).into()
+        let prefixes: [&[u8]; 5] = [b"", b"k", b"the same head", &[0; 8], &[u8::MAX; 8]];
+        let prefix = prefixes[random.below(5) as usize];
+        let number = random.below(2_400).to_string();
+        [prefix, number.as_bytes()].concat().into()
     }
 
     fn assert_same(tree: &Tree, model: &Model, random: &mut Stream) {
