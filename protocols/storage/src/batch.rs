@@ -147,6 +147,7 @@ fn take<'a>(rest: &mut &'a [u8], bytes: usize) -> Result<&'a [u8], String> {
     Ok(taken)
 }
 
+#[inline(always)]
 fn take_len(rest: &mut &[u8], max: usize, what: &str) -> Result<usize, String> {
     let bytes = take(rest, 4)?.try_into().expect("four bytes");
     let len = u32::from_le_bytes(bytes) as usize;

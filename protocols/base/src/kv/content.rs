@@ -4,7 +4,7 @@
 //! other kind of content starts with a byte that cannot occur at the start of a text string.
 //! Scenarios write only text, so display code can distinguish single values from composite content.
 
-use bytes::{BufMut, Bytes, BytesMut};
+use bytes::Bytes;
 
 /// A byte that never occurs in UTF-8 text.
 const MARK: u8 = 0xFF;
@@ -44,12 +44,14 @@ impl Content {
             Self::Number(number) => (1, vec![Bytes::copy_from_slice(&number.to_le_bytes())]),
             Self::Elements(parts) => (2, parts),
         };
-        let mut bytes = BytesMut::from(&[MARK, kind][..]);
+        let len = 2 + parts.iter().map(|part| 4 + part.len()).sum::<usize>();
+        let mut bytes = Vec::with_capacity(len);
+        bytes.extend_from_slice(&[MARK, kind]);
         for part in parts {
-            bytes.put_u32_le(part.len() as u32);
-            bytes.put_slice(&part);
+            bytes.extend_from_slice(&(part.len() as u32).to_le_bytes());
+            bytes.extend_from_slice(&part);
         }
-        bytes.freeze()
+        bytes.into()
     }
 
     /// Decodes content from bytes. Bytes that are not a composite encoding are treated as a single

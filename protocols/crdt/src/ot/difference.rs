@@ -111,6 +111,10 @@ fn push_changes(
     push_changed: fn(&str, &str, &mut TextOperation),
     operation: &mut TextOperation,
 ) {
+    // Most edits change a single line, or only add words.
+    if old.is_empty() != new.is_empty() || matches!((old, new), ([old], [new]) if old != new) {
+        return push_changed(&old.concat(), &new.concat(), operation);
+    }
     let mut position = 0;
     for hunk in hunks(old, new, Algorithm::Histogram) {
         let start = hunk.before.start as usize;
@@ -145,6 +149,7 @@ fn push_changed_letters(old: &str, new: &str, operation: &mut TextOperation) {
 
 fn hunks<T: Copy + Default + Eq + Hash>(old: &[T], new: &[T], algorithm: Algorithm) -> Vec<Hunk> {
     let mut input = InternedInput::default();
+    input.reserve(old.len() as u32, new.len() as u32);
     input.update_before(old.iter().copied());
     input.update_after(new.iter().copied());
     Diff::compute(algorithm, &input).hunks().collect()

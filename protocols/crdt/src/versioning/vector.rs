@@ -75,9 +75,17 @@ impl VersionVector {
 
     /// Adds all events of `other`. The result is the least vector that dominates both.
     pub fn join(&mut self, other: &Self) {
+        let mut at = 0;
         for (actor, counter) in other.iter() {
-            if counter > self.get(actor) {
-                self.set(actor, counter);
+            // Both vectors are sorted, so each search continues where the last one ended.
+            while self.entries.get(at).is_some_and(|own| own.0 < actor) {
+                at += 1;
+            }
+            match self.entries.get_mut(at) {
+                Some((own, own_counter)) if *own == actor => {
+                    *own_counter = counter.max(*own_counter)
+                }
+                _ => self.entries.insert(at, (actor, counter)),
             }
         }
     }
@@ -90,7 +98,11 @@ impl VersionVector {
 
     /// Returns whether this vector contains all events of `other`. A vector dominates itself.
     pub fn dominates(&self, other: &Self) -> bool {
-        matches!(self.compare(other), Causality::Equal | Causality::After)
+        let mut own = self.iter();
+        other.iter().all(|(actor, counter)| {
+            let found = own.find(|(it, _)| *it >= actor);
+            found.is_some_and(|(it, own)| it == actor && own >= counter)
+        })
     }
 
     /// Returns whether this vector contains the event `dot`.
@@ -123,8 +135,10 @@ impl VersionVector {
     pub fn encode(&self, out: &mut Vec<u8>) {
         push_count(self.entries.len(), out);
         for (actor, counter) in self.iter() {
-            out.extend_from_slice(&actor.0.to_le_bytes());
-            out.extend_from_slice(&counter.to_le_bytes());
+            let mut entry = [0; ENTRY_BYTES];
+            entry[..4].copy_from_slice(&actor.0.to_le_bytes());
+            entry[4..].copy_from_slice(&counter.to_le_bytes());
+            out.extend_from_slice(&entry);
         }
     }
 

@@ -45,6 +45,7 @@ proptest! {
         let expected = inclusion(&left, &right);
         prop_assert_eq!(a.compare(&b), expected);
         prop_assert_eq!(a == b, expected == Causality::Equal);
+        prop_assert_eq!(a.dominates(&b), left.is_superset(&right));
         prop_assert_eq!(events(&joined(&a, &b)), left.union(&right).copied().collect());
         for dot in left.union(&right) {
             prop_assert_eq!(a.contains(*dot), left.contains(dot));

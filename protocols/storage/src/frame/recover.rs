@@ -64,7 +64,7 @@ pub(crate) fn claimed_durable(
 
 /// Returns the temporary name that a file has before it is renamed to `name`.
 pub(super) fn temporary_name(name: &str) -> String {
-    format!("{name}.new")
+    [name, ".new"].concat()
 }
 
 impl Finder {

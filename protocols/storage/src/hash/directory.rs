@@ -24,8 +24,8 @@
 //! The order of the entries has no observable effect except on the amount of work in a scan, and is
 //! the same on every platform.
 
-use std::sync::Arc;
-
+use seedbed_sim::shared::make_mut;
+use triomphe::Arc;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::shard::Shard;
@@ -36,6 +36,9 @@ const KEYS_PER_SHARD: usize = 512;
 /// The number of keys to prefetch at once. It is chosen so that the memory prefetched for them fits
 /// easily in the smallest CPU cache.
 pub(super) const WARM_KEYS: usize = 64;
+
+/// The number of keys below which the table stays in the processor's caches without prefetching.
+const CACHED_KEYS: usize = 16 * 1024;
 
 /// The length of a typical key. Prefetching uses it because a key may extend into the next cache
 /// line.
@@ -103,6 +106,9 @@ impl Directory {
     /// arrives from memory. In contrast, loads whose results are not needed can all be in flight at
     /// once.
     pub(super) fn warm<'a>(&self, keys: impl Iterator<Item = &'a [u8]>) {
+        if self.keys < CACHED_KEYS {
+            return;
+        }
         let mut hashes = [0; WARM_KEYS];
         let mut count = 0;
         for (hash, key) in hashes.iter_mut().zip(keys) {
@@ -210,7 +216,7 @@ impl Directory {
     /// Modifies the shard for `hash`, copying it first if it is shared.
     fn change_shard<T>(&mut self, hash: u32, change: impl FnOnce(&mut Shard) -> T) -> T {
         let index = self.shard_of(hash);
-        let shard = Arc::make_mut(&mut Arc::make_mut(&mut self.shards)[index]);
+        let shard = make_mut(&mut make_mut(&mut self.shards)[index]);
         self.bytes -= shard.bytes();
         let result = change(shard);
         self.bytes += shard.bytes();
@@ -225,7 +231,7 @@ impl Directory {
         let old = &self.shards[count - round];
         let (stays, moved) = (old.filtered(|hash| !moves(hash)), old.filtered(moves));
         self.bytes = self.bytes - old.bytes() + stays.bytes() + moved.bytes();
-        let shards = Arc::make_mut(&mut self.shards);
+        let shards = make_mut(&mut self.shards);
         shards[count - round] = Arc::new(stays);
         shards.push(Arc::new(moved));
     }

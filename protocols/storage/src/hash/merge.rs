@@ -522,10 +522,14 @@ impl Segment {
             };
             if let Frame::Batch(records) = frame {
                 let at = offset + FRAME_HEADER_BYTES as u64 + 1;
-                let found = record::records(records, planted).map(|view| {
-                    let view = view?;
+                let mut found = Vec::new();
+                for view in record::records(records, planted) {
+                    let view = match view {
+                        Ok(view) => view,
+                        Err(what) => return ControlFlow::Break(Err((offset, what))),
+                    };
                     let begin = view.at as usize;
-                    Ok(LocatedRecord {
+                    found.push(LocatedRecord {
                         place: Location {
                             segment: number,
                             offset: at + view.at,
@@ -534,12 +538,9 @@ impl Segment {
                         is_put: view.value.is_some(),
                         key: view.key,
                         record: &records[begin..begin + view.bytes as usize],
-                    })
-                });
-                match found.collect::<Result<Vec<_>, String>>() {
-                    Ok(found) => on_records(&found),
-                    Err(what) => return ControlFlow::Break(Err((offset, what))),
+                    });
                 }
+                on_records(&found);
             }
             let next = offset + (payload.len() + FRAME_OVERHEAD_BYTES) as u64;
             if next - from >= STEP_BYTES {

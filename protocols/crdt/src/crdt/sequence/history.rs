@@ -167,7 +167,7 @@ impl History {
 
     /// Returns the stored changes that `version` lacks, sorted by actor.
     pub(super) fn changes_by_actor(&self, version: &VersionVector) -> Vec<Change<'_>> {
-        let mut changes = Vec::new();
+        let mut changes = Vec::with_capacity(32);
         for chain in &self.chains {
             // Internal iteration is faster than `extend` over the chain's nested iterators.
             let of_chain = chain.changes_since(version.get(chain.actor));
