@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use seedbed_scenarios::catalog::CATALOG;
 use seedbed_scenarios::session::{Injection, Keep, Session};
+use seedbed_scenarios::sweep::{self, EffectTally, FileLine, Repeat};
 use seedbed_sim::{Direction, Fault, FaultId, InFlight, Instant, LinkTarget, NodeId, Span};
 use seedbed_test_size as size;
 use seedbed_tests::compare::{assert_same, assert_same_report, replay};
@@ -29,6 +30,16 @@ fn the_same_seed_twice_is_the_same_run() {
         again.run_to_end();
         assert_same(replay, straight.as_ref(), again.as_ref());
         assert_same_report(replay, straight.as_ref(), again.as_ref());
+    });
+}
+
+#[test]
+fn a_sweep_omits_nothing_that_its_line_shows() {
+    each_run(|name, seed, straight, replay| {
+        let open = |seed| open(name, seed, Keep::Digest);
+        let swept = sweep::run_for_file(seed, &open, Repeat::Once, &[], &EffectTally::default());
+        let whole = FileLine::new(&straight.outcome(), &straight.history());
+        assert_eq!(swept.line.to_json(), whole.to_json(), "{replay}");
     });
 }
 

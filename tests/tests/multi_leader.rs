@@ -90,3 +90,20 @@ fn ten_thousand_audited_storms() {
         passes(policy, seed).answers
     });
 }
+
+#[test]
+fn damage_to_the_log_of_changes_leaves_convergence_undecided() {
+    // The offset lies in the log's entry for the write, and not in the key's record.
+    let text = r#"
+        schema = 1
+        title = "Rot"
+        duration = "300ms"
+        cluster = { protocol = "multi-leader", replicas = 3, engine = "hash" }
+        client = [{ name = "a" }]
+        step = [{ at = "10ms", client = "a", do = "put", key = "k", value = "v" }]
+        fault = [{ at = "200ms", node = "leader-1", kind = "bit-rot", offset = 250 }]
+    "#;
+    let verdicts = seedbed_tests::runs::open_text(text, 1).outcome().verdicts;
+    let convergence = verdicts.iter().find(|it| it.check == "convergence");
+    assert_eq!(convergence.expect("a default check").holds, None);
+}

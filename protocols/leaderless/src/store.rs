@@ -171,7 +171,20 @@ impl Store {
             return Ok(record.clone());
         }
         write_engine_key(key, &mut self.probe);
-        match self.engine.get(disk, &self.probe, None)? {
+        let value = self.engine.get(disk, &self.probe, None)?;
+        self.record_in(value)
+    }
+
+    /// Behaves like [`get`](Self::get), but reads from a copy of the engine.
+    pub(super) fn peek(&self, disk: &mut dyn Disk, key: &Bytes) -> Result<Record, Halt> {
+        match self.journals.get(key) {
+            Some(record) => Ok(record.clone()),
+            None => self.record_in(self.engine.clone().get(disk, &engine_key(key), None)?),
+        }
+    }
+
+    fn record_in(&self, value: Option<Bytes>) -> Result<Record, Halt> {
+        match value {
             Some(value) if self.has_disk => Record::decode(value).map_err(Halt::Corrupt),
             value => Ok(Record::checked(value.unwrap_or_default())),
         }

@@ -13,6 +13,18 @@ use seedbed_base::kv::Content;
 use seedbed_base::replication::vocabulary::amount;
 use seedbed_storage::Milestones;
 
+impl Replica {
+    /// Behaves like [`Inspect::value`], but leaves the replica as it is. Pass a copy of its disk.
+    #[doc(hidden)]
+    pub fn peek(&self, disk: &mut dyn Disk, key: &Bytes) -> Option<StoredValue> {
+        Some(stored_value(&self.store.peek(disk, key).ok()?))
+    }
+}
+
+fn stored_value(record: &Record) -> StoredValue {
+    StoredValue::new(record.content(), record.is_deleted())
+}
+
 impl Inspect for Replica {
     fn status(&self) -> Status {
         let hints = self.store.hints.len() as u64;
@@ -110,8 +122,7 @@ impl Inspect for Replica {
     }
 
     fn value(&mut self, disk: &mut dyn Disk, key: &Bytes) -> Option<StoredValue> {
-        let record = self.store.get(disk, key).ok()?;
-        Some(StoredValue::new(record.content(), record.is_deleted()))
+        Some(stored_value(&self.store.get(disk, key).ok()?))
     }
 
     fn contents(&mut self, disk: &mut dyn Disk) -> Option<Vec<(Bytes, Bytes)>> {

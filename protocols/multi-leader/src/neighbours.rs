@@ -49,7 +49,7 @@ impl Replica {
             return Ok(());
         }
         let now = now(cx);
-        for receiver in self.config.topology.receivers(self.id, now) {
+        for receiver in self.config.topology.receiver_list(self.id, now) {
             let mut needed = Vec::new();
             for sent in changes {
                 if self.should_forward(sent, receiver, now) {

@@ -1,7 +1,7 @@
 //! The storage encoding of changes and records, as a sequence of length-prefixed parts.
 
-use seedbed_codec::Reader;
 pub(super) use seedbed_codec::push_bytes as push_part;
+use seedbed_codec::{Reader, push_count};
 use seedbed_sim::NodeId;
 
 use seedbed_crdt::versioning::{ActorId, Dot, VersionVector};
@@ -13,9 +13,8 @@ pub(super) fn push_number(number: u64, out: &mut Vec<u8>) {
 
 /// Appends a version vector as one part.
 pub(super) fn push_vector(vector: &VersionVector, out: &mut Vec<u8>) {
-    let mut part = Vec::with_capacity(vector.size_bytes());
-    vector.encode(&mut part);
-    push_part(&part, out);
+    push_count(vector.size_bytes(), out);
+    vector.encode(out);
 }
 
 /// A reader of parts and numbers from the front of a slice. Its errors describe what is missing.

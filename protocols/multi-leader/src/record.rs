@@ -121,15 +121,15 @@ impl Record {
         here: Surroundings,
     ) -> Option<Conflict> {
         let version = Version::of(change)?;
+        if settings.conflicts == Conflicts::LastWriteWins {
+            self.replaced.join(&change.after);
+            return self.keep_latest(version, change, settings);
+        }
         // The change overwrites the versions that its leader had seen, and conflicts with the rest.
         let is_known = |old: &Version| has_seen(change, old, settings);
         let (known, concurrent): (Vec<Version>, Vec<Version>) =
             self.versions.drain(..).partition(is_known);
         match settings.conflicts {
-            Conflicts::LastWriteWins => {
-                self.replaced.join(&change.after);
-                return self.keep_latest(version, known, concurrent, settings);
-            }
             // The order of arrival differs between replicas, so this rule does not converge.
             Conflicts::LastReceived => self.versions = vec![version],
             // A change that overwrites this one has already arrived. This one still overwrites what
@@ -178,13 +178,14 @@ impl Record {
     fn keep_latest(
         &mut self,
         version: Version,
-        known: Vec<Version>,
-        concurrent: Vec<Version>,
+        change: &Change,
         settings: &Settings,
     ) -> Option<Conflict> {
-        let is_conflict = !concurrent.is_empty();
-        // This rule keeps at most one version, so there is at most one to compare with.
-        let Some(old) = known.into_iter().chain(concurrent).next() else {
+        let is_known = |old: &Version| has_seen(change, old, settings);
+        let is_conflict = !self.versions.iter().all(is_known);
+        // This rule keeps at most one version, unless the record was written under another rule.
+        let compared = self.versions.iter().position(is_known).unwrap_or(0);
+        let Some(old) = self.versions.drain(..).nth(compared) else {
             self.versions.push(version);
             return None;
         };
@@ -200,16 +201,16 @@ impl Record {
         };
         // If wall clocks disagree, a write can lose to the very version that it meant to overwrite.
         let loses_later_write = !is_conflict && !is_newer;
-        let value = kept.value.clone();
-        // A delete stays as a version, so that an older write that arrives late loses to it.
-        if value.is_some() || settings.planted != Planted::ForgetDeletes {
-            self.versions.push(kept);
-        }
-        (is_conflict || loses_later_write).then(|| Conflict {
-            kept: value,
+        let conflict = (is_conflict || loses_later_write).then(|| Conflict {
+            kept: kept.value.clone(),
             discarded: vec![lost],
             loses_later_write,
-        })
+        });
+        // A delete stays as a version, so that an older write that arrives late loses to it.
+        if kept.value.is_some() || settings.planted != Planted::ForgetDeletes {
+            self.versions.push(kept);
+        }
+        conflict
     }
 
     /// Applies encoded edits to the text, or returns a description of what is wrong with them.
@@ -369,9 +370,21 @@ impl Record {
         Some(self.values()).filter(|it| is_handled && it.len() > 1)
     }
 
+    /// Returns the value if the record holds nothing else, as most do. Clients read it under every
+    /// rule.
+    pub(super) fn only_value(&self) -> Option<&Bytes> {
+        match (&self.versions[..], &self.resolved, &self.data, &self.text) {
+            ([only], None, None, None) => only.value.as_ref(),
+            _ => None,
+        }
+    }
+
     /// Returns the content that clients read, or `None` if the key was never written or has been
     /// deleted.
     pub fn content(&self, settings: &Settings) -> Option<Content> {
+        if let Some(value) = self.only_value() {
+            return Some(Content::Value(value.clone()));
+        }
         if let Some(content) = self.data.as_ref().and_then(Data::content) {
             return Some(content);
         }
@@ -440,7 +453,9 @@ impl Record {
     /// Encodes the record for storage in an engine.
     pub(super) fn encode(&self) -> Bytes {
         let text = self.text.as_ref().map(Text::encode);
-        let mut out = Vec::with_capacity(64 + text.as_ref().map_or(0, Bytes::len));
+        let values = self.versions.iter().flat_map(|it| &it.value).chain(&text);
+        let room = values.map(|it| 64 + it.len()).sum::<usize>() + self.replaced.size_bytes();
+        let mut out = Vec::with_capacity(64 + room);
         push_number(self.versions.len() as u64, &mut out);
         for version in &self.versions {
             push_dot(version.dot, &mut out);
@@ -458,7 +473,7 @@ impl Record {
     /// Decodes a stored record, or returns a description of the problem.
     pub(super) fn decode(bytes: &[u8]) -> Result<Self, String> {
         let mut parts = PartReader::new(bytes);
-        let mut versions = Vec::new();
+        let mut versions = Vec::with_capacity(1);
         for _ in 0..parts.number()? {
             versions.push(Version {
                 dot: parts.dot()?,

@@ -62,7 +62,8 @@ impl Requests {
         }
         self.latest
             .insert(client, (call, Admission::Applied(number)));
-        let (mut key, mut value) = (vec![ROW_PREFIX], Vec::new());
+        let (mut key, mut value) = (Vec::with_capacity(1 + 8), Vec::with_capacity(3 * 8));
+        key.push(ROW_PREFIX);
         push_number(client.0.into(), &mut key);
         for number in [call.session.into(), call.number, number] {
             push_number(number, &mut value);

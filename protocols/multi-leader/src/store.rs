@@ -21,10 +21,9 @@ use super::record::{Conflict, Record};
 use super::requests::{self, Requests};
 use super::transform::Shared;
 use seedbed_base::inspect::{StartStatus, StorageStatus};
-use seedbed_base::kv::Content;
 use seedbed_base::replication::journal::{self, Journals};
 use seedbed_base::replication::receipts::Receipts;
-use seedbed_base::replication::state::{engine_key, user_key};
+use seedbed_base::replication::state::{engine_key, user_key, write_engine_key};
 use seedbed_crdt::ot::{ClientMessage, Revision};
 use seedbed_crdt::versioning::VersionVector;
 use seedbed_storage::{
@@ -75,6 +74,8 @@ pub(super) struct Store {
     pub(super) latest: VecDeque<Latest>,
     /// The journals of large texts, sets and lists.
     journals: Journals<Hashed>,
+    /// The engine key of the last read. It is kept to reuse the allocation.
+    probe: Vec<u8>,
 }
 
 /// A record, with the hash of its client-visible content.
@@ -127,6 +128,7 @@ impl Store {
             written: Lsn::default(),
             synced: None,
             unsynced: SortedMap::new(),
+            probe: Vec::new(),
             requests: Requests::default(),
             log: Vector::new(),
             first: 0,
@@ -148,7 +150,7 @@ impl Store {
             if let Some(key) = user_key(&row.key) {
                 store.index(&row.key.slice_ref(key));
                 store.key_count += 1;
-                let record = store.current(key, &row)?;
+                let record = store.current(key, &row.value)?;
                 store.held ^= store.hash_of(key, &record);
                 let stamps = record.versions().iter().map(|it| it.stamp);
                 store.latest_stamp = stamps.fold(store.latest_stamp, Ord::max);
@@ -190,12 +192,12 @@ impl Store {
         Ok(rows)
     }
 
-    /// Returns the record in a row, with any later patches applied.
-    fn current(&self, key: &[u8], row: &Row) -> Result<Arc<Record>, Halt> {
+    /// Returns the record that is stored as `encoded`, with any later patches applied.
+    fn current(&self, key: &[u8], encoded: &Bytes) -> Result<Arc<Record>, Halt> {
         let journaled = self.journals.get(key).map(|it| &it.record);
-        match journaled.or_else(|| Some(&self.latest_with(key, &row.value)?.record)) {
+        match journaled.or_else(|| Some(&self.latest_with(key, encoded)?.record)) {
             Some(record) => Ok(Arc::clone(record)),
-            None => Ok(Record::decode(&row.value).map_err(Halt::Corrupt)?.into()),
+            None => Ok(Record::decode(encoded).map_err(Halt::Corrupt)?.into()),
         }
     }
 
@@ -226,24 +228,30 @@ impl Store {
         disk: &mut dyn Disk,
         key: &Bytes,
     ) -> Result<Option<Arc<Record>>, Halt> {
-        let found = self.find(disk, key)?;
-        Ok(found.map(|it| it.record))
+        if let Some(current) = self.journals.get(key) {
+            return Ok(Some(Arc::clone(&current.record)));
+        }
+        let encoded = self.read(disk, key)?;
+        encoded.map(|it| self.current(key, &it)).transpose()
     }
 
-    /// Returns the record of a key and the hash of its client-visible content.
-    fn find(&mut self, disk: &mut dyn Disk, key: &Bytes) -> Result<Option<Hashed>, Halt> {
+    /// Behaves like [`get`](Self::get), but reads from a copy of the engine.
+    pub(super) fn peek(
+        &self,
+        disk: &mut dyn Disk,
+        key: &Bytes,
+    ) -> Result<Option<Arc<Record>>, Halt> {
         if let Some(current) = self.journals.get(key) {
-            return Ok(Some(current.clone()));
+            return Ok(Some(Arc::clone(&current.record)));
         }
-        let Some(encoded) = self.engine.get(disk, &engine_key(key), None)? else {
-            return Ok(None);
-        };
-        if let Some(latest) = self.latest_with(key, &encoded) {
-            let (record, hash) = (Arc::clone(&latest.record), latest.hash);
-            return Ok(Some(Hashed { record, hash }));
-        }
-        let record = Record::decode(&encoded).map_err(Halt::Corrupt)?;
-        Ok(Some(self.hashed(key, record)))
+        let encoded = self.engine.clone().get(disk, &engine_key(key), None)?;
+        encoded.map(|it| self.current(key, &it)).transpose()
+    }
+
+    /// Reads the encoding of a key's record from the engine.
+    fn read(&mut self, disk: &mut dyn Disk, key: &[u8]) -> Result<Option<Bytes>, EngineError> {
+        write_engine_key(key, &mut self.probe);
+        self.engine.get(disk, &self.probe, None)
     }
 
     /// Applies a change, and returns the resulting conflict, if any.
@@ -329,8 +337,12 @@ impl Store {
     }
 
     fn hash_of(&self, key: &[u8], record: &Record) -> u64 {
-        let content = record.content(&self.settings).map(Content::into_bytes);
-        content.map_or(0, |it| xxh3_64_with_seed(&it, xxh3_64(key)))
+        let hash = |content: &Bytes| xxh3_64_with_seed(content, xxh3_64(key));
+        if let Some(value) = record.only_value() {
+            return hash(value);
+        }
+        let content = record.content(&self.settings);
+        content.map_or(0, |it| hash(&it.into_bytes()))
     }
 
     /// Returns the record of a key, creating it if necessary, and the hash of its client-visible
@@ -342,12 +354,17 @@ impl Store {
             let record = std::mem::take(Arc::make_mut(&mut current.record));
             return Ok((record, current.hash));
         }
-        if let Some(Hashed { record, hash }) = self.find(disk, key)? {
-            return Ok((Record::clone(&record), hash));
+        let Some(encoded) = self.read(disk, key)? else {
+            self.index(key);
+            self.key_count += 1;
+            return Ok((Record::default(), 0));
+        };
+        if let Some(latest) = self.latest_with(key, &encoded) {
+            return Ok((Record::clone(&latest.record), latest.hash));
         }
-        self.index(key);
-        self.key_count += 1;
-        Ok((Record::default(), 0))
+        let record = Record::decode(&encoded).map_err(Halt::Corrupt)?;
+        let hash = self.hash_of(key, &record);
+        Ok((record, hash))
     }
 
     /// Replaces a key's record, and returns the rows to write. `before` is the hash of the old
@@ -372,14 +389,15 @@ impl Store {
                 (rows, Some(encoded))
             }
         };
-        self.latest.retain(|it| it.key != *key);
+        // The record takes the place of its older version, or of the oldest record.
+        let older = self.latest.iter().position(|it| it.key == *key);
+        self.latest.remove(older.unwrap_or(LATEST_MAX - 1));
         self.latest.push_front(Latest {
             key: key.clone(),
             record: current.record,
             encoded,
             hash: current.hash,
         });
-        self.latest.truncate(LATEST_MAX);
         rows
     }
 
@@ -450,7 +468,7 @@ impl Store {
         let mut records = Vec::new();
         for row in self.rows(disk)? {
             if let Some(key) = user_key(&row.key) {
-                records.push((row.key.slice_ref(key), self.current(key, &row)?));
+                records.push((row.key.slice_ref(key), self.current(key, &row.value)?));
             }
         }
         Ok(records)
@@ -468,8 +486,10 @@ impl Store {
     /// Returns the changes in the log from position `place` onwards.
     pub(super) fn changes_from(&self, place: u64) -> impl Iterator<Item = &Sent> {
         let skipped = place.saturating_sub(self.first) as usize;
-        // Index directly, because skipping with an iterator would visit every earlier change.
-        (skipped..self.log.len()).map(|index| &self.log[index])
+        // Narrow the focus, because skipping with an iterator would visit every earlier change.
+        let len = self.log.len();
+        let rest = (skipped < len).then(|| self.log.focus().narrow(skipped..));
+        rest.into_iter().flatten()
     }
 
     /// Returns the logged changes, newest first.
@@ -521,7 +541,8 @@ impl Store {
         self.engine.milestones()
     }
 
-    /// Returns the client-visible content of each key.
+    /// Returns the client-visible content of each key. The log is read too, so that damage to it
+    /// leaves the final checks undecided.
     pub(super) fn contents(&mut self, disk: &mut dyn Disk) -> Option<Vec<(Bytes, Bytes)>> {
         let records = self.records(disk).ok()?;
         let content = |(key, record): (Bytes, Arc<Record>)| {
@@ -532,5 +553,7 @@ impl Store {
 }
 
 fn log_key(place: u64) -> Bytes {
-    [&[LOG][..], &place.to_be_bytes()].concat().into()
+    let mut key = [LOG; 9];
+    key[1..].copy_from_slice(&place.to_be_bytes());
+    Bytes::copy_from_slice(&key)
 }

@@ -238,12 +238,27 @@ pub(super) fn intended(current: &str, seen: &CausalContext, written: &str) -> St
 
 /// Applies the edit that changed `seen` into `written` to the current text.
 fn transformed(current: &str, seen: &str, written: &str) -> String {
-    let mut text = Rope::from_str(current);
     let meanwhile = TextOperation::text_difference(seen, current);
     let edit = TextOperation::text_difference(seen, written);
     let edit = edit.transform(&meanwhile, Side::Left);
-    edit.apply(&mut text).expect("both begin with one text");
-    text.to_string()
+    applied(&edit, current)
+}
+
+/// Applies an edit to a text that is too short to be worth a rope.
+fn applied(edit: &TextOperation, text: &str) -> String {
+    let (mut result, mut rest) = (String::with_capacity(text.len()), text.chars());
+    for component in edit.components() {
+        let before = rest.as_str();
+        if let Component::Retain(count) | Component::Delete(count) = component {
+            rest.nth(count - 1).expect("the edit fits the text");
+        }
+        match component {
+            Component::Retain(_) => result += &before[..before.len() - rest.as_str().len()],
+            Component::Insert(inserted) => result += inserted,
+            Component::Delete(_) => {}
+        }
+    }
+    result + rest.as_str()
 }
 
 /// Converts an operation to a list of edits, each with a position, the number of characters to

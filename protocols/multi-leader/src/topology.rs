@@ -170,6 +170,14 @@ impl Topology {
         neighbours.map(node).collect()
     }
 
+    /// Returns the same replicas as [`receivers`](Self::receivers), which are cheaper to list than to
+    /// put in a set.
+    pub(super) fn receiver_list(&self, sender: NodeId, time: Span) -> Vec<NodeId> {
+        let mut receivers = Vec::from_iter(self.at(time).neighbors(index(sender)).map(node));
+        receivers.order();
+        receivers
+    }
+
     /// Returns the replicas to which `sender` sends changes at `time`.
     pub fn receivers(&self, sender: NodeId, time: Span) -> BTreeSet<NodeId> {
         self.neighbours(sender, time, Direction::Outgoing)

@@ -1,6 +1,8 @@
 //! The information that views show for a multi-leader replica: its status, latest records and
 //! latest conflicts.
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 use seedbed_sim::{Disk, NodeId};
 use xxhash_rust::xxh3::xxh3_128;
@@ -19,6 +21,19 @@ fn text(bytes: &Bytes) -> String {
 }
 
 impl Replica {
+    /// Behaves like [`Inspect::value`], but leaves the replica as it is. Pass a copy of its disk.
+    #[doc(hidden)]
+    pub fn peek(&self, disk: &mut dyn Disk, key: &Bytes) -> Option<StoredValue> {
+        let record = self.store.peek(disk, key).ok()?;
+        Some(self.stored_value(record))
+    }
+
+    fn stored_value(&self, record: Option<Arc<Record>>) -> StoredValue {
+        let record = record.unwrap_or_default();
+        let content = record.content(&self.config.settings);
+        StoredValue::new(content, !record.versions().is_empty())
+    }
+
     fn conflicts_section(&self, name: &dyn Fn(NodeId) -> String) -> Section {
         let rule = self.config.settings.conflicts;
         let facts = self.conflicts.iter().map(|(key, conflict)| Fact {
@@ -108,9 +123,8 @@ impl Inspect for Replica {
     }
 
     fn value(&mut self, disk: &mut dyn Disk, key: &Bytes) -> Option<StoredValue> {
-        let record = self.store.get(disk, key).ok()?.unwrap_or_default();
-        let content = record.content(&self.config.settings);
-        Some(StoredValue::new(content, !record.versions().is_empty()))
+        let record = self.store.get(disk, key).ok()?;
+        Some(self.stored_value(record))
     }
 
     fn contents(&mut self, disk: &mut dyn Disk) -> Option<Vec<(Bytes, Bytes)>> {

@@ -312,6 +312,51 @@ impl Core {
     /// `log`.
     fn absorb(&mut self, plan: &Plan, log: &mut StepLog) {
         let now = self.cluster.now();
+        if log.has_switched || log.suspected.is_some() {
+            self.record_power_and_suspicion(log, now);
+        }
+        for &node in &log.touched {
+            if node.index() < plan.replica_count() {
+                self.observe_replica(plan, node, now);
+            } else if !plan.scenario.services.is_empty() {
+                self.observe_service(plan, node, now);
+            }
+        }
+        if self.cluster.is_recording() {
+            sections::record(plan, self, &log.touched);
+        }
+        log.touched.clear();
+        // Most steps have none of the following, so each is a call that they skip.
+        if !log.journal.is_empty() {
+            self.record_journal(plan, log);
+        }
+        if !log.samples.is_empty() || !log.damage.is_empty() {
+            self.record_samples(plan, log);
+        }
+        if !log.milestones.is_empty() || !log.halted.is_empty() {
+            self.record_milestones(plan, log);
+        }
+        if let Some(details) = &mut log.details {
+            self.keep_details(plan, details);
+        }
+        if !log.answers.is_empty() {
+            self.record_answers(plan, log);
+        }
+        if self.lifecycle.ladder.next() < self.lifecycle.history.end() {
+            self.check_history(plan, now);
+        }
+        if !log.violations.is_empty() {
+            self.record_violations(plan, log);
+        }
+        if log.abort.is_some()
+            && let Some(abort) = log.abort.take().filter(|_| !self.is_over())
+        {
+            self.end(plan, Ending::Aborted(abort));
+        }
+    }
+
+    #[cold]
+    fn record_power_and_suspicion(&mut self, log: &mut StepLog, now: Instant) {
         if std::mem::take(&mut log.has_switched) {
             let off = follow_switches(&mut self.lifecycle.faults, self.cluster.faults(), now);
             // While a run is settling, simulated operators switch on any node that is switched off.
@@ -325,63 +370,52 @@ impl Core {
         if let Some((replica, at)) = log.suspected.take() {
             self.leadership.suspect(replica, at);
         }
-        for &node in &log.touched {
-            if node.index() < plan.replica_count() {
-                self.observe_replica(plan, node, now);
-            } else if plan.scenario.service(node).is_some()
-                && let Some(process) = self.cluster.process(node)
-            {
-                self.leadership.observe_service(plan, node, process, now);
-            }
-        }
-        if self.cluster.is_recording() {
-            sections::record(plan, self, &log.touched);
-        }
-        log.touched.clear();
-        if !log.journal.is_empty() {
-            for entry in log.journal.drain(..) {
-                self.audit
-                    .record(plan, &*self.cluster, entry, &mut self.lifecycle.journal);
-            }
-        }
-        if !log.samples.is_empty() || !log.damage.is_empty() {
-            self.record_samples(plan, log);
-        }
-        if !log.milestones.is_empty() || !log.halted.is_empty() {
-            self.record_milestones(plan, log);
-        }
-        if let Some(details) = &mut log.details {
-            self.keep_details(plan, details);
-        }
-        if !log.answers.is_empty() {
-            for answer in log.answers.drain(..) {
-                self.lifecycle.answered(plan, answer);
-            }
-        }
-        let Lifecycle {
-            ladder, history, ..
-        } = &mut self.lifecycle;
-        if ladder.next() < history.end() {
-            if let Some(stale_reads) = &mut self.stale_reads {
-                stale_reads.observe(history);
-            }
-            if plan.trace == TraceLevel::Full {
-                self.requests.observe(&plan.scenario, history);
-            }
-            let mut news = Vec::new();
-            ladder.observe(history, &mut news);
-            for it in news {
-                self.take_news(plan, it, now);
-            }
-        }
-        if !log.violations.is_empty() {
-            self.record_violations(plan, log);
-        }
-        if let Some(abort) = log.abort.take().filter(|_| !self.is_over()) {
-            self.end(plan, Ending::Aborted(abort));
+    }
+
+    #[inline(never)]
+    fn observe_service(&mut self, plan: &Plan, node: NodeId, at: Instant) {
+        if plan.scenario.service(node).is_some()
+            && let Some(process) = self.cluster.process(node)
+        {
+            self.leadership.observe_service(plan, node, process, at);
         }
     }
 
+    #[inline(never)]
+    fn record_journal(&mut self, plan: &Plan, log: &mut StepLog) {
+        for entry in log.journal.drain(..) {
+            self.audit
+                .record(plan, &*self.cluster, entry, &mut self.lifecycle.journal);
+        }
+    }
+
+    #[inline(never)]
+    fn record_answers(&mut self, plan: &Plan, log: &mut StepLog) {
+        for answer in log.answers.drain(..) {
+            self.lifecycle.answered(plan, answer);
+        }
+    }
+
+    /// Passes the history's new events to the online checkers.
+    #[inline(never)]
+    fn check_history(&mut self, plan: &Plan, now: Instant) {
+        let Lifecycle {
+            ladder, history, ..
+        } = &mut self.lifecycle;
+        if let Some(stale_reads) = &mut self.stale_reads {
+            stale_reads.observe(history);
+        }
+        if plan.trace == TraceLevel::Full {
+            self.requests.observe(&plan.scenario, history);
+        }
+        let mut news = Vec::new();
+        ladder.observe(history, &mut news);
+        for it in news {
+            self.take_news(plan, it, now);
+        }
+    }
+
+    #[inline(never)]
     fn record_samples(&mut self, plan: &Plan, log: &mut StepLog) {
         for (name, node, amount) in log.samples.drain(..) {
             self.samples.add(name, node.0, amount);
@@ -479,6 +513,7 @@ impl Core {
     }
 
     /// Stores the details that accompany the step's trace records.
+    #[inline(never)]
     fn keep_details(&mut self, plan: &Plan, details: &mut Details) {
         self.causal_index
             .extend(self.cluster.trace(), &plan.scenario);

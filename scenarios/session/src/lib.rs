@@ -245,6 +245,13 @@ pub trait Session: Send {
     /// its measures stay the same. Call this at the start of a run.
     fn omit_details(&mut self) {}
 
+    /// Omits what [`omit_details`](Self::omit_details) does, and also what a line of a sweep file
+    /// has no place for: the engines' measures, and the operations in the stories of violations.
+    #[doc(hidden)]
+    fn keep_only_line(&mut self) {
+        self.omit_details();
+    }
+
     /// Returns the noteworthy moments so far that are not anomalies. The list is empty unless the
     /// session was opened with [`Keep::Everything`].
     fn highlights(&self) -> Vec<Arc<HighlightView>> {

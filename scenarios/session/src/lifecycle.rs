@@ -132,6 +132,8 @@ pub(super) struct Lifecycle {
     awaits_start: bool,
     /// See [`Session::omit_details`](super::Session::omit_details).
     pub(super) omits_details: bool,
+    /// See [`Session::keep_only_line`](super::Session::keep_only_line).
+    pub(super) omits_storage: bool,
 }
 
 impl Lifecycle {
@@ -164,6 +166,7 @@ impl Lifecycle {
             extra_settle: Span::ZERO,
             awaits_start: family.harness().is_some_and(|it| !it.is_first_edition()),
             omits_details: false,
+            omits_storage: false,
         }
     }
 

@@ -136,8 +136,12 @@ pub(super) fn report(plan: &Plan, core: &Core, telling: ProofDetail) -> Report {
         events: trace.count(),
         at: core.cluster.now(),
     };
+    let lag = lag.collect();
+    if core.lifecycle.omits_storage {
+        storage.clear();
+    }
     let facts = RunFacts {
-        lag: lag.collect(),
+        lag,
         storage,
         ..facts(plan, &core.lifecycle, judged, &core.bounds, &end)
     };

@@ -406,6 +406,13 @@ impl Session for Run {
         core.leadership.omit_commit_waits();
     }
 
+    fn keep_only_line(&mut self) {
+        self.omit_details();
+        let lifecycle = &mut Arc::make_mut(&mut self.core).lifecycle;
+        lifecycle.omits_storage = true;
+        lifecycle.history.omit_stories();
+    }
+
     fn highlights(&self) -> Vec<Arc<HighlightView>> {
         self.core.highlights.iter().cloned().collect()
     }

@@ -45,9 +45,9 @@ pub fn list<T: Borrow<str>>(items: &[T]) -> String {
 /// Returns a text with its first letter in upper case.
 pub fn capital(text: &str) -> String {
     let mut chars = text.chars();
-    chars
-        .next()
-        .map_or_else(String::new, |c| c.to_uppercase().chain(chars).collect())
+    let mut capitalised = String::with_capacity(text.len());
+    capitalised.extend(chars.next().into_iter().flat_map(char::to_uppercase));
+    capitalised + chars.as_str()
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@
 //! For each key, this module keeps just enough state to decide whether some delete can follow a
 //! given update in a legal order.
 
+use seedbed_sim::shared::make_mut;
 use triomphe::Arc;
 
 use crate::history::pages::Pages;
@@ -89,7 +90,7 @@ impl Deletes {
         if index >= self.keys.len() {
             self.keys.grow_to(index + 1, &Arc::default());
         }
-        Arc::make_mut(self.keys.get_mut(index).expect("just grown to it"))
+        make_mut(self.keys.get_mut(index).expect("just grown to it"))
     }
 }
 

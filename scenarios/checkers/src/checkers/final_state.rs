@@ -1,6 +1,6 @@
 //! The final contents of the replicas, for the checkers that declare that they need them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -67,6 +67,16 @@ pub struct ReplicaContents {
 }
 
 impl ReplicaContents {
+    /// Returns the value of a key, given its entry in `contents`. The outer `Option` is `None` if
+    /// the key does not belong to this replica.
+    fn interpret<'a>(&self, key: &str, entry: Option<&'a Value>) -> Option<Option<&'a Value>> {
+        if self.keys.is_empty() {
+            entry.map(|value| (*value != Value::Null).then_some(value))
+        } else {
+            self.keys.holds(key).then_some(entry)
+        }
+    }
+
     /// Returns whether the replica is responsible for `key`.
     pub fn is_there_for(&self, key: &str) -> bool {
         self.keys.holds(key) || (self.keys.is_empty() && self.contents.contains_key(key))
@@ -119,7 +129,10 @@ impl FinalState {
         replicas_of: impl Fn(&str) -> Vec<&'a str>,
     ) {
         let held = self.replicas.iter().flat_map(|it| it.contents.keys());
-        let keys: BTreeSet<Arc<str>> = held.cloned().chain(used).collect();
+        let mut keys = Vec::from_iter(held.cloned().chain(used));
+        // This sort merges the replicas' sorted runs.
+        keys.sort();
+        keys.dedup();
         let placed = keys.into_iter().map(|key| (replicas_of(&key), key));
         let placed: Vec<_> = placed.collect();
         for replica in &mut self.replicas {
@@ -146,14 +159,25 @@ impl FinalState {
         if self.is_alike() {
             return Vec::new();
         }
-        let keys = self.replicas.iter().flat_map(|it| it.contents.keys());
-        let mut keys: BTreeSet<&Arc<str>> = keys.collect();
-        keys.retain(|key| {
-            let mut values = self.values_of(key);
-            let first = values.next();
-            values.any(|value| Some(value) != first)
-        });
-        keys.into_iter().collect()
+        // All contents are in key order, so one pass over each finds the values of every key.
+        let contents = self.replicas.iter().map(|it| it.contents.iter().peekable());
+        let mut contents = Vec::from_iter(contents);
+        let (mut differing, mut values) = (Vec::new(), Vec::new());
+        while let Some(key) = contents
+            .iter_mut()
+            .filter_map(|it| Some(it.peek()?.0))
+            .min()
+        {
+            values.clear();
+            for (replica, rows) in self.replicas.iter().zip(&mut contents) {
+                let stored = rows.next_if(|(it, _)| *it == key).map(|(_, value)| value);
+                values.extend(replica.interpret(key, stored));
+            }
+            if values.windows(2).any(|pair| pair[0] != pair[1]) {
+                differing.push(key);
+            }
+        }
+        differing
     }
 
     /// Returns the replicas that are responsible for `key`.
@@ -164,14 +188,11 @@ impl FinalState {
 
     /// Returns the value of `key` at each of its [replicas](Self::replicas_of).
     pub fn values_of<'a>(&'a self, key: &'a str) -> impl Iterator<Item = Option<&'a Value>> {
-        self.replicas.iter().filter_map(move |replica| {
-            if replica.keys.is_empty() {
-                let value = replica.contents.get(key)?;
-                Some((*value != Value::Null).then_some(value))
-            } else {
-                replica.keys.holds(key).then(|| replica.contents.get(key))
-            }
-        })
+        let value = move |replica: &'a ReplicaContents| {
+            let may_have_it = replica.keys.is_empty() || replica.keys.holds(key);
+            may_have_it.then(|| replica.interpret(key, replica.contents.get(key)))?
+        };
+        self.replicas.iter().filter_map(value)
     }
 
     /// Returns the reason why these contents cannot be checked, if there is one.

@@ -45,6 +45,11 @@ pub(super) struct Fingerprints {
 }
 
 impl Fingerprints {
+    /// Returns `false` if a line surely has no fingerprint, as most have none.
+    pub(super) fn may_be_in(line: &str) -> bool {
+        line.contains('#')
+    }
+
     pub(super) fn of(history: &History, operations: &[OperationId], lines: &[String]) -> Self {
         let mut this = Self::default();
         let mut seen: Vec<String> = lines

@@ -1,6 +1,7 @@
 //! A map with a value for each session and key, stored in pages that forks share.
 
 use seedbed_ordered::SortedMap;
+use seedbed_sim::shared::make_mut;
 use triomphe::Arc;
 
 use crate::history::pages::Pages;
@@ -31,6 +32,6 @@ impl<T: Clone + Default> PerSession<T> {
             self.sessions.grow_to(index + 1, &Arc::default());
         }
         let keys = self.sessions.get_mut(index).expect("just grown to it");
-        Arc::make_mut(keys).entry(key).or_default()
+        make_mut(keys).entry(key).or_default()
     }
 }

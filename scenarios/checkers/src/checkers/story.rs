@@ -159,6 +159,9 @@ pub(super) fn describe_in_story(
     id: OperationId,
     format: &StoryFormat<'_>,
 ) -> String {
+    if history.omits_stories() {
+        return String::new();
+    }
     let operation = history.operation(id);
     let began = format.name(operation.invoked_at, history.invoked(id));
     let ended = operation.completed.as_ref().map(|completed| {

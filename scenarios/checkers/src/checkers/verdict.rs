@@ -118,9 +118,11 @@ impl Witness {
         events.sort_unstable();
         events.dedup();
         story.push(summary);
-        let fingerprints = Fingerprints::of(history, &operations, &story);
-        for line in &mut story {
-            *line = fingerprints.remove_unneeded(line);
+        if story.iter().any(|line| Fingerprints::may_be_in(line)) {
+            let fingerprints = Fingerprints::of(history, &operations, &story);
+            for line in &mut story {
+                *line = fingerprints.remove_unneeded(line);
+            }
         }
         let summary = story.pop().expect("it was just added");
         Self {

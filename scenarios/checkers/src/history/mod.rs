@@ -143,6 +143,8 @@ pub struct History {
     keys: Index,
     /// An index that maps a key and a value to the operation that wrote that value.
     values: Index,
+    /// Whether `values` has ever held a list.
+    may_have_written_list: bool,
     /// The writes that repeated the value of an earlier write to the same key, in order.
     repeated: Vec<OperationId>,
     /// The reads of values that had never been written, in order of completion.
@@ -155,6 +157,7 @@ pub struct History {
     /// Whether the store's statements are queries, which change nothing.
     statements_only_read: bool,
     labels: Labels,
+    omits_stories: bool,
     /// The planned and the actual accesses of each operation that is a transaction.
     accesses: Pages<[Option<Value>; 2]>,
 }
@@ -196,6 +199,16 @@ impl History {
     #[doc(hidden)]
     pub fn set_labels(&mut self, labels: &Labels) {
         self.labels.clone_from(labels);
+    }
+
+    /// Makes checkers leave the lines about operations empty, in stories that nobody will read.
+    #[doc(hidden)]
+    pub fn omit_stories(&mut self) {
+        self.omits_stories = true;
+    }
+
+    pub(crate) fn omits_stories(&self) -> bool {
+        self.omits_stories
     }
 
     pub(crate) fn labels(&self) -> &Labels {
@@ -520,6 +533,10 @@ impl History {
 
     /// Returns the write of `value` to `key`, regardless of its outcome.
     pub fn find_write(&self, key: KeyId, value: &Value) -> Option<OperationId> {
+        // Siblings are read as a list, whose hash is costly.
+        if value.as_list().is_some() && !self.may_have_written_list {
+            return None;
+        }
         let is_it = |n| {
             let id = OperationId(n);
             self.key_id(id) == key && self.operation(id).written() == Some(value)
@@ -576,10 +593,11 @@ impl History {
             return Source::Write(write);
         }
         // A list of siblings reflects several writes. The newest of them is used as the source.
-        let siblings = value.as_list().unwrap_or_default().iter();
-        let siblings: Option<Vec<_>> = siblings.map(|it| self.find_write(key, it)).collect();
-        let newest = siblings.and_then(|all| all.into_iter().max());
-        newest.map_or(Source::Nobody, Source::Write)
+        let mut siblings = value.as_list().unwrap_or_default().iter();
+        let newest = siblings.try_fold(None, |newest, sibling| {
+            Some(newest.max(Some(self.find_write(key, sibling)?)))
+        });
+        newest.flatten().map_or(Source::Nobody, Source::Write)
     }
 
     fn intern(&mut self, name: &Arc<str>, first_use: OperationId) -> KeyId {
@@ -604,6 +622,7 @@ impl History {
             self.repeated.push(id);
             return;
         }
+        self.may_have_written_list |= value.as_list().is_some();
         let (operations, standings) = (&self.operations, &self.standings);
         self.values.insert(value.fixed_hash(key.0), id.0, |n| {
             let operation = operations.get(n as usize).expect("a known operation");

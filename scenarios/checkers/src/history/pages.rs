@@ -1,6 +1,7 @@
 //! A vector stored in shared pages. Cloning costs one pointer per page, and a page is copied only
 //! when it is modified.
 
+use seedbed_sim::shared::make_mut;
 use triomphe::Arc;
 
 const PAGE_LEN: usize = 256;
@@ -32,7 +33,7 @@ impl<T: Clone> Pages<T> {
 
     pub(crate) fn get_mut(&mut self, index: usize) -> Option<&mut T> {
         let page = self.pages.get_mut(index / PAGE_LEN)?;
-        Arc::make_mut(page).get_mut(index % PAGE_LEN)
+        make_mut(page).get_mut(index % PAGE_LEN)
     }
 
     pub(crate) fn push(&mut self, value: T) {
@@ -40,7 +41,7 @@ impl<T: Clone> Pages<T> {
             self.pages.push(Arc::new(Vec::with_capacity(PAGE_LEN)));
         }
         let last = self.pages.last_mut().expect("a page was just made sure of");
-        Arc::make_mut(last).push(value);
+        make_mut(last).push(value);
         self.len += 1;
     }
 
@@ -50,7 +51,7 @@ impl<T: Clone> Pages<T> {
             self.push(value.clone());
             // Fill the rest of the page at once.
             let more = len.min(self.len.next_multiple_of(PAGE_LEN)) - self.len;
-            let last = Arc::make_mut(self.pages.last_mut().expect("an item was just added"));
+            let last = make_mut(self.pages.last_mut().expect("an item was just added"));
             last.resize(last.len() + more, value.clone());
             self.len += more;
         }
@@ -58,7 +59,7 @@ impl<T: Clone> Pages<T> {
 
     pub(crate) fn pop(&mut self) -> Option<T> {
         let last = self.pages.last_mut()?;
-        let value = Arc::make_mut(last).pop();
+        let value = make_mut(last).pop();
         self.len -= 1;
         if self.len.is_multiple_of(PAGE_LEN) {
             self.pages.pop();

@@ -207,6 +207,13 @@ fn overlapping(stretches: &[Interval], other: Interval) -> &[Interval] {
 }
 
 fn outages_among(history: &History, access: Option<Access>) -> Vec<Outage> {
+    let is_prompt = |it: &Operation| {
+        let end = it.completed.as_ref();
+        end.is_none_or(|end| it.is_ok() && end.at.since(it.invoked_at) <= SILENCE)
+    };
+    if history.operations().all(is_prompt) {
+        return Vec::new();
+    }
     // Most runs have no operation that is slow enough to need the medians.
     let mut by_function = None;
     let mut is_slow = |operation: &Operation, took: Span| {

@@ -95,7 +95,7 @@ fn run_unguarded(
             if compared.is_some() {
                 session = open(seed);
             }
-            session.omit_details();
+            session.keep_only_line();
             session.run_to_end();
             (session.outcome(), compared.and_then(Result::err))
         }

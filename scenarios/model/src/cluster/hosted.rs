@@ -7,7 +7,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use seedbed_checkers::checkers::dataflow::Damage;
 use seedbed_checkers::history::Value;
-use seedbed_protocols::inspect::{Inspect, LogStatus};
+use seedbed_protocols::inspect::{Inspect, LogStatus, StoredValue};
 use seedbed_protocols::kv;
 use seedbed_protocols::services::{self, Codecs};
 use seedbed_sim::{
@@ -110,6 +110,12 @@ pub trait Hosted: Process<Request = kv::Request, Reply = kv::Reply> + Inspect {
     /// replica in that leader's partition. Such a note marks the start of a failover.
     fn suspects(_by: NodeId, _: &Self::Note) -> Option<NodeId> {
         None
+    }
+
+    /// Reads a key without changing the node. `disk` is a copy of its disk. A protocol whose
+    /// updates are audited at every write should copy less than the whole node.
+    fn peek(&self, disk: &mut SimDisk, key: &Bytes) -> Option<StoredValue> {
+        self.clone().value(disk, key)
     }
 
     /// Reads the log status from the disk of a replica that is down. Returns `None` if it cannot be

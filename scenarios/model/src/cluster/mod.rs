@@ -153,6 +153,8 @@ pub trait Cluster: Send + Sync {
     fn replica_state(&self, node: NodeId) -> ReplicaState;
     /// Copies a running node and its disk, so that reading them does not affect the run.
     fn copy_node(&self, node: NodeId) -> Option<(Box<dyn Inspect>, SimDisk)>;
+    /// Reads a key of a running node without affecting the run. See [`Hosted::peek`].
+    fn peek(&self, node: NodeId, key: &Bytes) -> Option<StoredValue>;
     /// Describes a replica's log. The log of a replica that is down is read from its disk.
     fn log_status(&self, node: NodeId) -> Option<LogStatus>;
     /// See [`Hosted::places_keys`].

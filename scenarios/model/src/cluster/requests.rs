@@ -86,7 +86,7 @@ struct OpenRequest {
     result: ResultSource,
     failure_reason: Option<&'static str>,
     /// The operation, which is kept only if the protocol lists accesses.
-    transaction: Option<kv::Operation>,
+    transaction: Option<Box<kv::Operation>>,
 }
 
 /// The part of a reply that becomes the operation's result.
@@ -124,9 +124,9 @@ impl Requests {
     /// Registers a call under the request ID that the host assigned. Returns its planned accesses,
     /// if the protocol lists them.
     pub fn register(&mut self, id: RequestId, call: &Call<'_>) -> Option<Value> {
-        let encode = |_| operation(call.key, call.function, call.takes);
+        let encode = |_| Box::new(operation(call.key, call.function, call.takes));
         let transaction = self.list_accesses.map(encode);
-        let planned = self.accesses(transaction.as_ref(), id, None);
+        let planned = self.accesses(transaction.as_deref(), id, None);
         self.open.push(OpenRequest {
             transaction,
             failure_reason: None,
@@ -167,7 +167,7 @@ impl Requests {
                 position: reply.position,
                 accesses: open
                     .as_ref()
-                    .and_then(|it| self.accesses(it.transaction.as_ref(), request, Some(&reply))),
+                    .and_then(|it| self.accesses(it.transaction.as_deref(), request, Some(&reply))),
                 value: open.and_then(|open| self.result(open, reply)),
             }),
             Outcome::Fail(reason) => Outcome::Fail(reason),

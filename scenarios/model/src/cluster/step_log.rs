@@ -83,7 +83,7 @@ impl StepLog {
         }
     }
 
-    #[inline]
+    #[inline(always)]
     pub(super) fn add_record(&mut self, event: EventId, record: &Record, kind: Kind) {
         if self.touched.last() != Some(&record.node) {
             self.touched.push(record.node);
@@ -95,6 +95,13 @@ impl StepLog {
         // The session already knows about the faults that it injected.
         self.has_switched |= matches!(record.kind, RecordKind::Fault | RecordKind::Lift)
             && record.cause != EventId::OUTSIDE;
+        if self.details.is_some() || self.events.is_some() {
+            self.add_in_full(event, *record, kind);
+        }
+    }
+
+    #[inline(never)]
+    fn add_in_full(&mut self, event: EventId, record: Record, kind: Kind) {
         if let Some(details) = &mut self.details
             && matches!(record.kind, RecordKind::Deliver | RecordKind::Drop)
         {
@@ -103,7 +110,7 @@ impl StepLog {
         if let Some(events) = &mut self.events {
             events.push(Heard {
                 event,
-                record: *record,
+                record,
                 kind,
                 hash: 0,
             });

@@ -26,8 +26,10 @@ pub(super) struct ReadValues {
 impl ReadValues {
     /// Decodes the result of a read of `key` in the same way as [`value`].
     pub(super) fn decode(&mut self, key: &Arc<str>, bytes: &Bytes) -> Value {
-        let Some(Content::Elements(elements)) = Content::composite(bytes) else {
-            return value(bytes);
+        let elements = match Content::composite(bytes) {
+            Some(Content::Elements(elements)) => elements,
+            Some(content) => return content_value(&content),
+            None => return text(bytes),
         };
         let mut previous = self.lists.get(key).map_or(&[][..], |it| it);
         let shared = |element: &Bytes| {
@@ -55,10 +57,14 @@ fn text(bytes: &Bytes) -> Value {
 
 /// Decodes the bytes that a replica stores. Siblings and the elements of a set become a list.
 pub fn value(bytes: &Bytes) -> Value {
-    match Content::composite(bytes) {
-        None | Some(Content::Value(_)) => text(bytes),
-        Some(Content::Number(number)) => Value::Int(number),
-        Some(Content::Siblings(all) | Content::Elements(all)) => {
+    Content::composite(bytes).map_or_else(|| text(bytes), |it| content_value(&it))
+}
+
+fn content_value(content: &Content) -> Value {
+    match content {
+        Content::Value(bytes) => value(bytes),
+        Content::Number(number) => Value::Int(*number),
+        Content::Siblings(all) | Content::Elements(all) => {
             Value::List(all.iter().map(text).collect())
         }
     }
@@ -66,10 +72,9 @@ pub fn value(bytes: &Bytes) -> Value {
 
 /// Reads a key from a copy of a replica. The outer `Option` is `None` if it cannot be read.
 pub fn read(cluster: &dyn Cluster, node: NodeId, key: &str) -> Option<Option<Value>> {
-    let (mut process, mut disk) = cluster.copy_node(node)?;
     let key = Bytes::copy_from_slice(key.as_bytes());
-    Some(match process.value(&mut disk, &key)? {
-        StoredValue::Present(content) => Some(value(&content.into_bytes())),
+    Some(match cluster.peek(node, &key)? {
+        StoredValue::Present(content) => Some(content_value(&content)),
         _ => None,
     })
 }

@@ -4,7 +4,8 @@ use std::any::Any;
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use seedbed_protocols::inspect::{Inspect, LogStatus};
+use bytes::Bytes;
+use seedbed_protocols::inspect::{Inspect, LogStatus, StoredValue};
 use seedbed_protocols::kv;
 use seedbed_search::strategy::MessageRules;
 use seedbed_sim::invariant::Observation;
@@ -108,6 +109,12 @@ impl<P: Hosted> WorldCluster<P> {
             recorded: self.recording.as_mut().map(|it| &mut it.events),
         };
         (&mut self.world, observer)
+    }
+
+    fn copy_disk(&self, node: NodeId) -> SimDisk {
+        let mut disk = self.world.disk(node).clone();
+        disk.disarm_crash();
+        disk
     }
 
     fn first_config(&self) -> &P::Config {
@@ -340,9 +347,12 @@ impl<P: Hosted> Cluster for WorldCluster<P> {
 
     fn copy_node(&self, node: NodeId) -> Option<(Box<dyn Inspect>, SimDisk)> {
         let process = self.world.process(node)?.clone();
-        let mut disk = self.world.disk(node).clone();
-        disk.disarm_crash();
-        Some((Box::new(process), disk))
+        Some((Box::new(process), self.copy_disk(node)))
+    }
+
+    fn peek(&self, node: NodeId, key: &Bytes) -> Option<StoredValue> {
+        let process = self.world.process(node)?;
+        process.peek(&mut self.copy_disk(node), key)
     }
 
     fn log_status(&self, node: NodeId) -> Option<LogStatus> {
@@ -482,6 +492,8 @@ impl<P: Hosted> LogObserver<'_, P> {
 }
 
 impl<P: Hosted> Observer<P> for LogObserver<'_, P> {
+    // Each caller has one kind of record, so most of this disappears when it is inlined.
+    #[inline(always)]
     fn on_record(&mut self, event: EventId, record: &Record, kind: Kind) {
         self.log.add_record(event, record, kind);
         if let Some(recorded) = &mut self.recorded

@@ -4,15 +4,16 @@ mod extended;
 mod fields;
 mod unused;
 
+use bytes::Bytes;
 use seedbed_checkers::checkers::{self, Question, Setting, Terms};
 use seedbed_checkers::history::{History, SetMerge};
-use seedbed_protocols::inspect::Role;
+use seedbed_protocols::inspect::{Role, StoredValue};
 use seedbed_protocols::kv::Level;
 use seedbed_protocols::replication::leaderless::{
     Config, Conflicts, Coordination, Extensions, Hints, Message, Note, Planted, ReadRepair,
     SETTINGS,
 };
-use seedbed_sim::{Instant, NodeId, Span};
+use seedbed_sim::{Instant, NodeId, SimDisk, Span};
 use seedbed_view::view::MainPicture;
 
 use self::extended::Extended;
@@ -246,6 +247,13 @@ impl Configuration for Settings {
 
 impl Hosted for Node {
     type Planted = Planted;
+
+    fn peek(&self, disk: &mut SimDisk, key: &Bytes) -> Option<StoredValue> {
+        match self {
+            Self::Replica(replica) => replica.peek(disk, key),
+            Self::Client(_) => None,
+        }
+    }
 
     fn configs(scenario: &Scenario, planted: Planted) -> Vec<Config> {
         let (settings, extensions) = configured(scenario);

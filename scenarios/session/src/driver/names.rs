@@ -1,6 +1,5 @@
 //! Spells the keys and values of a generated load.
 
-use std::fmt::Write;
 use std::sync::Arc;
 
 use seedbed_model::file::model::{Load, Spelling};
@@ -42,6 +41,6 @@ impl Speller {
     }
 
     fn push_number(&mut self, number: u64) {
-        write!(self.0, "{number}").expect("a string accepts any text");
+        self.0 += itoa::Buffer::new().format(number);
     }
 }

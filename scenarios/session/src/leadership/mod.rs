@@ -84,34 +84,53 @@ impl Leadership {
         at: Instant,
         activity: impl FnOnce() -> (bool, Instant),
     ) {
-        let index = node.index();
-        let ReplicaState {
-            positions,
-            progress,
-            ..
-        } = state;
+        let (positions, progress) = (&state.positions, &state.progress);
         let is_same = |before: &(_, _)| before.0 == *positions && before.1 == *progress;
-        let epoch = progress.leads.and_then(|it| it.epoch);
-        if !self.observed[index].as_ref().is_some_and(is_same) {
-            self.observed[index] = Some((*positions, *progress));
-            if let Some(epoch) = epoch {
-                self.lag.observe_leader(index, epoch);
-            }
-            // No client sees the older state from which a restarted replica recovers.
-            let visible = positions.map(|it| Positions {
-                applied: process.and_then(Inspect::recovers_to).unwrap_or(it.applied),
-                ..it
-            });
-            self.lag
-                .observe(index, at, visible, progress.appended_bytes);
-            if let Some(waits) = &mut self.commit_waits {
-                let acknowledged = progress.leads.map(|it| it.acknowledged);
-                waits.observe(index, at, positions.unwrap_or_default(), acknowledged);
-            }
-        } else if epoch.is_none() {
+        if !self.observed[node.index()].as_ref().is_some_and(is_same) {
+            self.observe_log(node.index(), process, state, at);
+        } else if progress.leads.is_none_or(|it| it.epoch.is_none()) {
             // Most events change nothing. Only a reign also depends on the time and on pauses.
             return;
         }
+        self.observe_reign(plan, (node, process), state, at, activity);
+    }
+
+    #[inline(never)]
+    fn observe_log(
+        &mut self,
+        index: usize,
+        process: Option<&dyn Inspect>,
+        state: &ReplicaState,
+        at: Instant,
+    ) {
+        let (positions, progress) = (state.positions, state.progress);
+        self.observed[index] = Some((positions, progress));
+        if let Some(epoch) = progress.leads.and_then(|it| it.epoch) {
+            self.lag.observe_leader(index, epoch);
+        }
+        // No client sees the older state from which a restarted replica recovers.
+        let visible = positions.map(|it| Positions {
+            applied: process.and_then(Inspect::recovers_to).unwrap_or(it.applied),
+            ..it
+        });
+        self.lag
+            .observe(index, at, visible, progress.appended_bytes);
+        if let Some(waits) = &mut self.commit_waits {
+            let acknowledged = progress.leads.map(|it| it.acknowledged);
+            waits.observe(index, at, positions.unwrap_or_default(), acknowledged);
+        }
+    }
+
+    #[inline(never)]
+    fn observe_reign(
+        &mut self,
+        plan: &Plan,
+        (node, process): (NodeId, Option<&dyn Inspect>),
+        state: &ReplicaState,
+        at: Instant,
+        activity: impl FnOnce() -> (bool, Instant),
+    ) {
+        let (index, positions, progress) = (node.index(), state.positions, state.progress);
         let (is_paused, busy_until) = progress.leads.map_or((false, at), |_| activity());
         let seen = ReplicaObservation {
             at,

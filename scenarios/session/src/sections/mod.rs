@@ -171,6 +171,7 @@ fn recorded(
 }
 
 /// Passes a step to the run's recorder.
+#[inline(never)]
 pub(super) fn record(plan: &Plan, core: &mut Core, nodes: &[NodeId]) {
     let run = run_context(plan, &core.lifecycle.history);
     let highlights = core.cluster.record(run, nodes);

@@ -6,15 +6,16 @@
 mod extended;
 mod unused;
 
+use bytes::Bytes;
 use seedbed_checkers::history::SetMerge;
 use seedbed_protocols::crdt::DataType;
-use seedbed_protocols::inspect::Role;
+use seedbed_protocols::inspect::{Role, StoredValue};
 use seedbed_protocols::replication::multi_leader::handler::Handler;
 use seedbed_protocols::replication::multi_leader::topology::{Rewiring, Shape, Topology};
 use seedbed_protocols::replication::multi_leader::{
     Config, Conflicts, Extensions, Home, Message, Note, Planted, SETTINGS, WritesAt,
 };
-use seedbed_sim::{NodeId, Span};
+use seedbed_sim::{NodeId, SimDisk, Span};
 use seedbed_view::view::ClusterShape;
 
 use self::extended::Extended;
@@ -357,6 +358,13 @@ fn read_handler(value: &Value<'_>) -> Option<Handler> {
 
 impl Hosted for Node {
     type Planted = Planted;
+
+    fn peek(&self, disk: &mut SimDisk, key: &Bytes) -> Option<StoredValue> {
+        match self {
+            Self::Replica(replica) => replica.peek(disk, key),
+            Self::Client(_) => None,
+        }
+    }
 
     fn configs(scenario: &Scenario, planted: Planted) -> Vec<Config> {
         let parts = Extended::parts(&scenario.cluster.protocol);
