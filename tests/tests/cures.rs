@@ -86,6 +86,7 @@ fn a_cure_changes_the_place_that_overrides_a_setting() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn quorums_hints_repair_and_clocks_are_tried() {
     for (name, cure) in [
         ("quorum/new-site", "read=quorum"),
@@ -118,6 +119,7 @@ cluster = { protocol = "leaderless", replicas = 3, read = "one", write = "one", 
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn an_order_of_steps_that_only_dodges_the_crash_is_no_cure() {
     let original = variant(DUAL_WRITE, &[]);
     let reordered = r#"services.shop.handlers.order=["compute 50ms", "publish q", "write db"]"#;
@@ -153,6 +155,7 @@ fn most_violations_of_the_catalog_have_a_cure_without_their_suggestions() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn awkward_values_change_no_outcome_cause_or_cure() {
     let mut compared = 0;
     let is_small = |name| ["ddia/5-3", "race/lost-update", "quorum/clock-skew"].contains(&name);

@@ -24,6 +24,7 @@ fn passes(policy: &Policy, seed: u64) -> Counts {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn every_policy_passes_the_audit_under_storms() {
     for policy in POLICIES {
         let answers: u64 = (0..size::cases(6))

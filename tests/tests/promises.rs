@@ -32,6 +32,7 @@ fn keeps_its_promises(mode: &Mode, seeds: impl IntoIterator<Item = u64>) -> u64 
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn every_mode_keeps_its_promises_inside_its_budget() {
     for mode in CATALOG {
         let acknowledged = keeps_its_promises(mode, 0..size::cases(6));

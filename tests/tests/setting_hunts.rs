@@ -158,6 +158,7 @@ fn kept(open: Open<'_>, checks: &[&str]) -> Result<Report, String> {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_leader_acknowledges_only_what_enough_followers_have() {
     let mut clusters = Vec::new();
     let mut needed = Vec::new();

@@ -18,6 +18,7 @@ use seedbed_tests::engines::workload::tiny_options;
 use seedbed_tests::engines::{Subject, caught, damage, durable, flips};
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn every_engine_recovers_a_prefix_from_ten_thousand_crash_images() {
     for entry in durable() {
         let mut plan = Plan::of(entry.kind);
@@ -69,6 +70,7 @@ fn a_damaged_store_gives_the_right_rows_or_is_refused_and_a_salvage_keeps_what_c
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn an_error_or_a_full_disk_at_any_operation_harms_nothing() {
     for entry in durable() {
         let mut runs = 0;
@@ -130,6 +132,7 @@ fn all_engines_agree_with_a_map_over_ten_million_operations() {
 /// Mirrors the operations on a real directory to a simulated disk, crashes that disk, and opens the
 /// crash images in a real directory.
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn crash_images_of_a_real_directory_open_in_a_real_directory() {
     for entry in durable() {
         let mut random = Stream::named(Seed(5), "tee");

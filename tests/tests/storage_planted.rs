@@ -134,6 +134,7 @@ impl Catcher {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn each_planted_bug_is_caught_by_the_test_that_is_named_for_it() {
     let mut missed = Vec::new();
     for (planted, engines) in Planted::CATALOG {

@@ -338,6 +338,7 @@ fn the_summary_of_a_loss_does_not_depend_on_the_words_in_its_key() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn an_unnecessary_fault_is_marked_once_whatever_the_wording_of_its_statement() {
     let case = Case::new("failover/split-brain", &[]);
     let incident = case.incident("split brain");

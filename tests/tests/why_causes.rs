@@ -348,6 +348,7 @@ fn cause_of(name: &str, settings: &[&str]) -> String {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_report_omits_a_fault_that_the_incident_does_not_need() {
     let slow = r#"fault+={ kind = "slow-disk", node = "leader", percent = 101, at = "101ms", until = "140ms" }"#;
     let case = Case::new("disk/undone-delete", &[slow]);
@@ -429,6 +430,7 @@ fn a_second_cause_keeps_the_steps_that_it_shares_with_the_first() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_lost_question_to_the_master_is_not_called_the_request() {
     let crash = "fault+={kind='crash',node='master',at='400ms'}";
     let (paragraphs, _) = report_causes(&Case::new("chain/middle-fails", &[crash]));

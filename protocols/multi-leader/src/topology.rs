@@ -170,8 +170,7 @@ impl Topology {
         neighbours.map(node).collect()
     }
 
-    /// Returns the same replicas as [`receivers`](Self::receivers), which are cheaper to list than to
-    /// put in a set.
+    /// Returns the [receivers](Self::receivers) as a sorted list, which is cheaper to build.
     pub(super) fn receiver_list(&self, sender: NodeId, time: Span) -> Vec<NodeId> {
         let mut receivers = Vec::from_iter(self.at(time).neighbors(index(sender)).map(node));
         receivers.order();

@@ -8,8 +8,8 @@
 //!    the cluster is healed and left to settle without clients. If no replica of the fork ends up
 //!    with the update, it is lost.
 //!
-//! The audit reads copies of the nodes, so it does not change the run. Updates that a leader's log
-//! lacks after a failover or a restart are found by their log positions instead.
+//! The audit reads copies of the engines and disks, so it does not change the run. Updates that a
+//! leader's log lacks after a failover or a restart are found by their log positions instead.
 
 use std::sync::Arc;
 

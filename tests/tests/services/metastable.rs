@@ -98,6 +98,7 @@ fn at_140_requests_a_second_the_backlog_drains() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_comparison_ranks_the_cures() {
     let text = storm(scale(), 280, 2, size::size(70, 35));
     let designs = ["", "retries=0", "drop_expired=true"].map(|it| with(&text, it));

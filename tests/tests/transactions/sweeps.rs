@@ -77,6 +77,7 @@ fn sweep(design: &Design, seeds: RangeInclusive<u64>) -> (BTreeSet<String>, u64)
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn each_design_keeps_its_guarantee_under_faults() {
     for design in DESIGNS {
         sweep(design, 1..=size::cases(40));

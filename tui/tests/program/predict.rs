@@ -12,6 +12,7 @@ use crate::bench::Bench;
 const EXPONENTIAL: &str = "{distribution=\"exponential\",mean=\"5ms\"}";
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn the_same_bytes_come_out_whatever_the_threads() {
     let bench = Bench::new();
     // Both sizes have more than one batch of samples and of simulated writes.

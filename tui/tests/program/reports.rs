@@ -158,6 +158,7 @@ expect = [{expectations}]
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn reads_that_succeed_do_not_hide_an_outage_of_writes() {
     let expectations = r#"
   { check = "availability", outage = "1s", verdict = "violated" },
@@ -241,6 +242,7 @@ fn writes_that_are_only_late_count_when_the_check_is_about_writes() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn words_that_clients_overwrite_are_lost_updates() {
     let typing = |cluster: &str, clients: u32, kept: &str| {
         format!(

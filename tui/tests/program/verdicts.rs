@@ -172,6 +172,7 @@ fn a_lock_with_two_holders_is_undecided() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn the_twin_blames_a_rollout_but_not_a_shop_that_sells_out() {
     let parts = "services.api = { instances = 2, boot_time = '100ms', health_interval = '100ms', \
         rollouts = [{ at = '300ms', batch = 2 }], handlers.put = ['if v2: fail', 'write db'] }\nstores.db = {}";

@@ -141,6 +141,7 @@ fn a_longer_run_is_not_charged_for_its_length() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn another_duration_alone_drops_no_work() {
     let bench = Bench::new();
     let scenario = r#"schema = 1
@@ -159,7 +160,8 @@ consumers.c = { topic = "q", handler = "bill.b", max_deliveries = 1 }
     let pause = r#"fault = [{ at = "500ms", kind = "pause", node = "shop-1" }]"#;
     for fault in ["", pause] {
         bench.put("shop.toml", &scenario.replace("FAULT", fault));
-        for duration in ["duration=700ms", "duration=4s"] {
+        let longer = seedbed_test_size::size("duration=1500ms", "duration=4s");
+        for duration in ["duration=700ms", longer] {
             let answer = bench.answer(&["run", "shop.toml", "--set", duration]).0;
             assert_eq!(answer["settings"][0], duration);
             assert_eq!(answer.get("drops_work"), None, "{fault} {duration}");

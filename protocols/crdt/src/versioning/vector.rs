@@ -83,7 +83,7 @@ impl VersionVector {
             }
             match self.entries.get_mut(at) {
                 Some((own, own_counter)) if *own == actor => {
-                    *own_counter = counter.max(*own_counter)
+                    *own_counter = counter.max(*own_counter);
                 }
                 _ => self.entries.insert(at, (actor, counter)),
             }

@@ -70,7 +70,7 @@ fn content_value(content: &Content) -> Value {
     }
 }
 
-/// Reads a key from a copy of a replica. The outer `Option` is `None` if it cannot be read.
+/// Reads a key without affecting the run. The outer `Option` is `None` if it cannot be read.
 pub fn read(cluster: &dyn Cluster, node: NodeId, key: &str) -> Option<Option<Value>> {
     let key = Bytes::copy_from_slice(key.as_bytes());
     Some(match cluster.peek(node, &key)? {

@@ -128,6 +128,7 @@ fn check_random_commands(index: usize, count: u64) {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn after_random_commands_each_picture_has_its_engines_keys() {
     (0..PLAYGROUNDS.len()).for_each(|index| check_random_commands(index, size(40, 500)));
 }
