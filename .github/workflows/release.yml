@@ -41,7 +41,9 @@ jobs:
         with: { python-version: "3.12" }
       - uses: actions/download-artifact@v4
         with: { name: book, path: target/book }
-      - run: cargo build --locked --profile archive --package seedbed
+      - run: |
+          rustup component add llvm-tools
+          bash .ci/program
       - name: Pack and test the archive and the wheel
         env: { SUFFIX: "${{ runner.os == 'Windows' && '.exe' || '' }}" }
         run: bash .ci/archive "target/archive/seedbed$SUFFIX" target/book
