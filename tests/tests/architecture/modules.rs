@@ -91,8 +91,9 @@ fn protocols_know_the_contracts_and_not_the_world() {
         "RequestId",
         "FileHandle",
         "SyncTicket",
-        // A vector that forks share.
+        // Containers that forks share.
         "ChunkedVec",
+        "shared",
     ];
     name_only(&sources_under("protocols"), "seedbed_sim", &contracts);
 }
@@ -116,15 +117,16 @@ fn checkers_see_the_history_alone() {
     name_only(
         &checkers,
         "seedbed_sim",
-        // `ddmin` is a generic search that has no access to run data.
-        &["EventId", "Instant", "RequestId", "Span", "ddmin"],
+        // `ddmin` and `shared` are generic helpers that have no access to run data.
+        &["EventId", "Instant", "RequestId", "Span", "ddmin", "shared"],
     );
     // Measures have access to no more data than checkers do, as `measures_see_what_checkers_see`
     // verifies.
     name_only(&checkers, "crate", &["checkers", "history", "measures"]);
     let history = production("scenarios/checkers/src/history");
     have_no_word(&history, &["seedbed_protocols"]);
-    name_only(&history, "seedbed_sim", &["EventId", "Instant", "Span"]);
+    let allowed = ["EventId", "Instant", "Span", "shared"];
+    name_only(&history, "seedbed_sim", &allowed);
     name_only(&history, "crate", &["history"]);
 }
 
