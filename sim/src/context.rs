@@ -178,13 +178,20 @@ enum Outlet<'a, P: Process> {
 impl<'a, P: Process> Context<'a, P> {
     /// Creates a context for one handler from the resources in `loan`. This is intended for hosts.
     pub fn new(loan: Loan<'a, P>) -> Self {
+        let Loan {
+            random,
+            disk,
+            timer_count,
+            orders,
+            ..
+        } = loan;
         let lent = Lent {
             node: loan.node,
             clocks: ClockSource::Read(loan.clocks),
-            random: loan.random,
-            disk: loan.disk,
-            timer_count: loan.timer_count,
-            orders: loan.orders,
+            random,
+            disk,
+            timer_count,
+            orders,
         };
         Self::with_faults(lent, loan.service_time, None, 1)
     }
