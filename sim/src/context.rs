@@ -138,7 +138,7 @@ impl ClockSource<'_> {
         }
     }
 
-    /// Returns the reading of the monotonic clock once the handler has taken `span`.
+    /// Returns the monotonic clock's reading at the offset `span` from the start of the handler.
     #[inline]
     fn local_after(&self, span: Span) -> LocalInstant {
         match *self {
@@ -406,7 +406,7 @@ impl<'a, P: Process> Context<'a, P> {
     #[cfg_attr(not(any(debug_assertions, target_family = "wasm")), inline(always))]
     fn order(&mut self, stamp: Stamp, action: Action<P>) {
         let orders = &mut *self.loan.orders;
-        // If the buffer need not grow, the compiler builds the order in it, and copies nothing.
+        // With spare capacity, the compiler can construct the order in the buffer without a copy.
         if matches!(self.outlet, Outlet::Host) && orders.len() < orders.capacity() {
             orders.push(Order { stamp, action });
         } else if self.outlet.issue(Order { stamp, action }, orders) {

@@ -244,7 +244,7 @@ fn transformed(current: &str, seen: &str, written: &str) -> String {
     applied(&edit, current)
 }
 
-/// Applies an edit to a text. One edit is not worth converting the text to a rope and back.
+/// Applies an edit to a string directly, which is cheaper than converting it to a rope and back.
 fn applied(edit: &TextOperation, text: &str) -> String {
     let (mut result, mut rest) = (String::with_capacity(text.len()), text.chars());
     for component in edit.components() {

@@ -326,7 +326,7 @@ impl Core {
             sections::record(plan, self, &log.touched);
         }
         log.touched.clear();
-        // Most steps have none of the following, so each is a call that they skip.
+        // Most steps need none of the following, so these functions are not inlined.
         if !log.journal.is_empty() {
             self.record_journal(plan, log);
         }

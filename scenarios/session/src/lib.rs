@@ -246,7 +246,7 @@ pub trait Session: Send {
     fn omit_details(&mut self) {}
 
     /// Omits what [`omit_details`](Self::omit_details) does, and also what a line of a sweep file
-    /// has no place for: the engines' measures, and the operations in the stories of violations.
+    /// does not contain: the engines' measures, and the operations in the stories of violations.
     #[doc(hidden)]
     fn keep_only_line(&mut self) {
         self.omit_details();

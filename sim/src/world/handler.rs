@@ -26,7 +26,7 @@ pub(super) struct Handler {
     pub(super) path: PathKey,
 }
 
-/// How a handler ended. The rare reason to halt is boxed, so that this fits in two registers.
+/// The result of a handler. Halts are rare, and boxing them lets the result fit in two registers.
 struct Ended {
     elapsed: Span,
     halt: Option<Box<Halt>>,
@@ -448,7 +448,7 @@ impl<P: Process> World<P> {
     }
 
     /// Carries out one order, which was issued at the offset `after` from the start of the handler.
-    /// The cases are not inlined, or every handler would pay for preparing all of them.
+    /// The cases are not inlined, because every handler would then pay for their set-up code.
     #[inline]
     fn execute_order(
         &mut self,

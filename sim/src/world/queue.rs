@@ -129,7 +129,7 @@ pub(super) struct Queue<T> {
     sequence: u64,
 }
 
-/// The empty place of an item in the queue.
+/// A reserved slot in the queue that has not been filled yet.
 #[must_use]
 pub(super) struct Slot<'a, T>(&'a mut Option<T>);
 

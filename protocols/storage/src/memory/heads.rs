@@ -7,7 +7,7 @@ const LINE: usize = 8;
 /// The maximum number of heads.
 pub(super) const CAPACITY: usize = LINE * LINE;
 
-/// Heads in ascending order. Unused places hold the greatest number, so a search needs no length.
+/// Heads in ascending order. Unused slots hold `u64::MAX`, so a search needs no length.
 #[derive(Clone, Debug)]
 pub(super) struct Heads([u64; CAPACITY]);
 
@@ -38,7 +38,7 @@ impl Heads {
         self.0[index] = head;
     }
 
-    /// Inserts a head. The last place must be unused.
+    /// Inserts a head. The last slot must be unused.
     pub(super) fn insert(&mut self, index: usize, head: u64) {
         self.0.copy_within(index..CAPACITY - 1, index + 1);
         self.0[index] = head;
@@ -49,7 +49,7 @@ impl Heads {
         self.0[CAPACITY - 1] = u64::MAX;
     }
 
-    /// Removes and returns the heads from `index` on.
+    /// Removes and returns the heads at and after `index`.
     pub(super) fn split_off(&mut self, index: usize) -> Self {
         let mut right = Self::default();
         right.0[..CAPACITY - index].swap_with_slice(&mut self.0[index..]);

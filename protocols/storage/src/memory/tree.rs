@@ -201,7 +201,7 @@ impl<V: Clone> Node<V> {
         self.ignore_first_key();
     }
 
-    /// Lets the first child of a branch take keys of any head, without unsorting the heads.
+    /// Sets a branch's first head to 0, so that the heads stay sorted whatever its first child holds.
     fn ignore_first_key(&mut self) {
         if self.is_branch && !self.entries.is_empty() {
             self.heads.set(0, 0);

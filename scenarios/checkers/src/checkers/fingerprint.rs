@@ -45,7 +45,7 @@ pub(super) struct Fingerprints {
 }
 
 impl Fingerprints {
-    /// Returns `false` if a line surely has no fingerprint, as most have none.
+    /// Returns whether a line may contain a fingerprint. This cheap test rules out most lines.
     pub(super) fn may_be_in(line: &str) -> bool {
         line.contains('#')
     }

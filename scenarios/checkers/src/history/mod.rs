@@ -201,7 +201,7 @@ impl History {
         self.labels.clone_from(labels);
     }
 
-    /// Makes checkers leave the lines about operations empty, in stories that nobody will read.
+    /// Makes checkers skip formatting the operations in stories. Use it if no story will be shown.
     #[doc(hidden)]
     pub fn omit_stories(&mut self) {
         self.omits_stories = true;

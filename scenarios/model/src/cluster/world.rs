@@ -492,7 +492,7 @@ impl<P: Hosted> LogObserver<'_, P> {
 }
 
 impl<P: Hosted> Observer<P> for LogObserver<'_, P> {
-    // Each caller has one kind of record, so most of this disappears when it is inlined.
+    // Each call site passes a fixed kind of record, so inlining removes most of the branches.
     #[inline(always)]
     fn on_record(&mut self, event: EventId, record: &Record, kind: Kind) {
         self.log.add_record(event, record, kind);
