@@ -194,9 +194,16 @@ impl Store {
 
     /// Returns the record that is stored as `encoded`, with any later patches applied.
     fn current(&self, key: &[u8], encoded: &Bytes) -> Result<Arc<Record>, Halt> {
-        let journaled = self.journals.get(key).map(|it| &it.record);
-        match journaled.or_else(|| Some(&self.latest_with(key, encoded)?.record)) {
-            Some(record) => Ok(Arc::clone(record)),
+        match self.journals.get(key) {
+            Some(current) => Ok(Arc::clone(&current.record)),
+            None => self.decoded(key, encoded),
+        }
+    }
+
+    /// Decodes the record of a key, unless it is one of the latest.
+    fn decoded(&self, key: &[u8], encoded: &Bytes) -> Result<Arc<Record>, Halt> {
+        match self.latest_with(key, encoded) {
+            Some(latest) => Ok(Arc::clone(&latest.record)),
             None => Ok(Record::decode(encoded).map_err(Halt::Corrupt)?.into()),
         }
     }
@@ -232,7 +239,7 @@ impl Store {
             return Ok(Some(Arc::clone(&current.record)));
         }
         let encoded = self.read(disk, key)?;
-        encoded.map(|it| self.current(key, &it)).transpose()
+        encoded.map(|it| self.decoded(key, &it)).transpose()
     }
 
     /// Behaves like [`get`](Self::get), but reads from a copy of the engine.
@@ -245,7 +252,7 @@ impl Store {
             return Ok(Some(Arc::clone(&current.record)));
         }
         let encoded = self.engine.clone().get(disk, &engine_key(key), None)?;
-        encoded.map(|it| self.current(key, &it)).transpose()
+        encoded.map(|it| self.decoded(key, &it)).transpose()
     }
 
     /// Reads the encoding of a key's record from the engine.

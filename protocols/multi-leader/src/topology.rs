@@ -165,11 +165,6 @@ impl Topology {
         changes.find(|since| *since > time)
     }
 
-    fn neighbours(&self, replica: NodeId, time: Span, direction: Direction) -> BTreeSet<NodeId> {
-        let neighbours = self.at(time).neighbors_directed(index(replica), direction);
-        neighbours.map(node).collect()
-    }
-
     /// Returns the [receivers](Self::receivers) as a sorted list, which is cheaper to build.
     pub(super) fn receiver_list(&self, sender: NodeId, time: Span) -> Vec<NodeId> {
         let mut receivers = Vec::from_iter(self.at(time).neighbors(index(sender)).map(node));
@@ -179,12 +174,14 @@ impl Topology {
 
     /// Returns the replicas to which `sender` sends changes at `time`.
     pub fn receivers(&self, sender: NodeId, time: Span) -> BTreeSet<NodeId> {
-        self.neighbours(sender, time, Direction::Outgoing)
+        BTreeSet::from_iter(self.receiver_list(sender, time))
     }
 
     /// Returns the replicas that send changes to `receiver` at `time`.
     pub fn senders(&self, receiver: NodeId, time: Span) -> BTreeSet<NodeId> {
-        self.neighbours(receiver, time, Direction::Incoming)
+        let links = self.at(time);
+        let senders = links.neighbors_directed(index(receiver), Direction::Incoming);
+        senders.map(node).collect()
     }
 
     /// Returns whether `sender` sends changes to `receiver` at `time`.

@@ -242,7 +242,7 @@ impl Replica {
             return Ok(());
         }
         if self.id == self.first_leader() && self.store.seen.is_empty() {
-            let neighbours = self.config.topology.receivers(self.id, now(cx));
+            let neighbours = self.config.topology.receiver_list(self.id, now(cx));
             self.editing.unheard = neighbours.into_iter().collect();
         }
         for (key, record) in self.store.records(cx.disk())? {
@@ -341,7 +341,7 @@ impl Replica {
         cx: &mut Cx<'_>,
     ) -> Handled {
         let (now, topology) = (now(cx), &self.config.topology);
-        let neighbours = topology.receivers(self.id, now);
+        let neighbours = topology.receiver_list(self.id, now);
         self.editing.unheard.retain(|it| neighbours.contains(it));
         if !self.editing.unheard.is_empty() {
             return Ok(());
