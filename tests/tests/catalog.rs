@@ -31,6 +31,7 @@ pub(crate) fn is_cheap(name: &str) -> bool {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn every_scenario_of_the_catalog_comes_out_as_before() {
     let mut told = String::new();
     for entry in CATALOG {

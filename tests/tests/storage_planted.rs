@@ -78,13 +78,23 @@ const CASES: &[(Planted, Catcher, u64)] = &[
 /// Seeds known to expose bugs that are otherwise slow to find. The search starts with these, and
 /// continues with the other seeds if a code change has altered the run.
 const FIRST: &[(Planted, &str, u64)] = &[
+    (Planted::AcknowledgesTooMuch, "log", 3),
     (Planted::AcknowledgesTooMuch, "hash", 6),
     (Planted::HashMergesWithoutSync, "hash", 4),
+    (Planted::HashDropsTombstonesEarly, "hash", 8),
     (Planted::HashKeepsCovered, "hash", 3),
     (Planted::HashTrustsStaleHints, "hash", 11),
     (Planted::LsmInputsRemovedEarly, "lsm", 1),
+    (Planted::LsmDropsTombstonesEarly, "lsm", 5),
     (Planted::TreeWritesPagesBeforeLog, "btree", 32),
+    (Planted::TreeOmitsImages, "btree", 2),
     (Planted::TreeRefusesOldSegments, "btree", 11),
+    (Planted::TreeLeaksPages, "btree", 6),
+    (Planted::TreeSeparatorTooLow, "btree", 6),
+    (Planted::TreeSeparatorTooLow, "cow", 6),
+    (Planted::TreeScanSkipsRows, "btree", 6),
+    (Planted::TreeScanSkipsRows, "cow", 6),
+    (Planted::CowForgetsFailedMeta, "cow", 2),
     (Planted::TreeTakesNewerPages, "btree", 1),
     (Planted::TreeTakesNewerPages, "cow", 10),
     (Planted::HashSalvagesByName, "hash", 4),
@@ -147,10 +157,11 @@ fn each_planted_bug_is_caught_by_the_test_that_is_named_for_it() {
             let first = FIRST.iter().find(|it| (it.0, it.1) == (*planted, *engine));
             let first = first.map_or(0, |it| it.2);
             let mut seeds = (first..*seeds).chain(0..first);
-            let found = seeds.find_map(|seed| catcher.check(kind, *planted, seed).err());
+            let found =
+                seeds.find_map(|seed| Some((seed, catcher.check(kind, *planted, seed).err()?.0)));
             match found {
-                Some(violation) => {
-                    println!("{planted:?} in {engine}, by {catcher:?}: {}", violation.0);
+                Some((seed, what)) => {
+                    println!("{planted:?} in {engine}, by {catcher:?} at seed {seed}: {what}");
                 }
                 None => missed.push(format!("{planted:?} in {engine}")),
             }

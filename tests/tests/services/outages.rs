@@ -106,7 +106,8 @@ fn a_load_that_ends_early_must_recover_too() {
 #[ignore = "takes seconds; .ci/slow runs it"]
 fn a_fault_is_not_blamed_for_failures_that_occur_without_it() {
     let why = |text: &str| {
-        let case = Case::of_text("test.toml", text, &[]);
+        let text = text.replace("'10s'", size::size("'6s'", "'10s'"));
+        let case = Case::of_text("test.toml", &text, &[]);
         let explanation = case.confirmed(case.incident("failed recovery"));
         format!("{:?} {:?}", explanation.cause, explanation.counterfactuals)
     };

@@ -143,6 +143,7 @@ const STOPPABLE: &str =
     "process = [{ command = 'sh -c \"until test -e stop; do sleep 1; done\"' }]";
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_step_runs_at_its_time_and_a_failed_one_is_reported() {
     let steps = "step = [{ at = '1.5s', on = 'n0', command = 'sh -c false' }, \
                  { at = '2.5s', on = 'n0', command = 'sh -c \"touch stop\"' }]";

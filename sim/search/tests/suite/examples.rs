@@ -52,6 +52,7 @@ fn each_mistake_of_the_followers_is_found() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn each_mistake_of_raft_is_found() {
     let source = include_str!("../../examples/raft/protocol.rs");
     assert_finds_each(source, &raft::MISTAKES, raft::hunt);
@@ -64,6 +65,7 @@ fn each_mistake_of_the_two_leaders_is_found() {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn each_mistake_of_the_quorum_register_is_found() {
     let source = include_str!("../../examples/quorum_register/protocol.rs");
     assert_finds_each(source, &register::MISTAKES, register::hunt);

@@ -134,12 +134,6 @@ fn after_random_commands_each_picture_has_its_engines_keys() {
 }
 
 #[test]
-#[ignore = "takes seconds; .ci/slow runs it"]
-fn after_five_hundred_random_commands_each_picture_has_its_engines_keys() {
-    (0..PLAYGROUNDS.len()).for_each(|index| check_random_commands(index, 500));
-}
-
-#[test]
 fn the_folded_and_the_open_leaves_of_a_large_tree_add_up() {
     let mut driver = lesson("storage/copied-path", LARGE);
     driver

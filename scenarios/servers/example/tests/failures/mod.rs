@@ -135,6 +135,7 @@ fn hunt_without_restarts(project: &Project, then: &str) -> ServerHunt {
 }
 
 #[test]
+#[ignore = "takes seconds; .ci/slow runs it"]
 fn a_store_that_never_serves_after_a_restart_does_not_pass() {
     let project = Project::new();
     let hunt = hunt_without_restarts(&project, "exec sleep 99").seeds(1..7);
