@@ -270,6 +270,26 @@ def instance(it: dict[str, Any]) -> str:
     return f'<{it["name"]} xmlns="urn:t">{inside}</{it["name"]}>'
 
 
+def schema_text(top: dict[str, Any]) -> str:
+    return (
+        '<xs:schema xmlns:xs="http://www.w3.org/2001/XMLSchema" targetNamespace="urn:t" '
+        f'elementFormDefault="qualified">{declaration(top)}</xs:schema>'
+    )
+
+
+def invalid_sequences(it: dict[str, Any]) -> list[Any]:
+    """Returns the innermost sequences that libxml2 refuses."""
+    if not isinstance(it["contents"], list):
+        return []
+    if inner := [found for item in it["contents"] for found in invalid_sequences(item)]:
+        return inner
+    try:
+        etree.XMLSchema(etree.fromstring(schema_text({**it, "name": "top"})))
+    except etree.XMLSchemaParseError:
+        return [it["contents"]]
+    return []
+
+
 def xml_schemas() -> Iterator[None]:
     """Each document of a finding is valid only for its writer, and after `ok` all are valid."""
     verdicts: collections.Counter[str] = collections.Counter()
@@ -278,16 +298,15 @@ def xml_schemas() -> Iterator[None]:
         trees.append(copy.deepcopy(trees[0]))
         mutate(trees[1])
         for name, tree in zip(["old.xsd", "new.xsd"], trees, strict=True):
-            Path(name).write_text(
-                '<xs:schema xmlns:xs="http://www.w3.org/2001/XMLSchema" targetNamespace="urn:t" '
-                f'elementFormDefault="qualified">{declaration(tree)}</xs:schema>'
-            )
+            Path(name).write_text(schema_text(tree))
         output = run("evolve", "old.xsd", "new.xsd", "--format", "json", statuses=(0, 1, 3))
         report = json.loads(output)
         try:
             schemas = [etree.XMLSchema(file=it) for it in ["old.xsd", "new.xsd"]]
         except etree.XMLSchemaParseError:
-            assert report["holds"] is not True, trees
+            # A declaration that has not changed is compatible whatever it contains.
+            is_unchanged = invalid_sequences(trees[0]) == invalid_sequences(trees[1])
+            assert is_unchanged or report["holds"] is not True, trees
             continue
         for direction, writer in [("backward", 0), ("forward", 1)]:
             verdict = report[direction]

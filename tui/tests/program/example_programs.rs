@@ -59,8 +59,10 @@ fn check_cases(seed_count: u64) {
         let Case {
             workload, flags, ..
         } = case;
-        // Raft's faults can leave it without a leader for three seconds.
-        let seconds = if *workload == "lin-kv" { 6 } else { 3 };
+        // In three seconds of these faults, Raft may elect no leader, and two nodes may never
+        // exchange a value. Such a run is undecided.
+        let is_slow = matches!(*workload, "lin-kv" | "txn-rw-register");
+        let seconds = if is_slow { 6 } else { 3 };
         let test = |count| {
             format!("test -w {workload} --time-limit {seconds} {flags} --test-count {count}")
         };
