@@ -12,13 +12,14 @@ use crate::runs::run;
 #[test]
 fn an_exported_history_is_judged_as_the_run_was() {
     use seedbed_scenarios::check::{Asked, Case, Verdict, judge, model_of};
-    use seedbed_scenarios::checkers::{self, Setting};
+    use seedbed_scenarios::checkers::{self, Setting, object_sessions};
+    use seedbed_scenarios::history::Function::{Add, Append, Insert};
     use seedbed_scenarios::import::{Hints, read};
     #[rustfmt::skip]
     let short = [
         "ddia/5-3", "ddia/5-4", "ddia/5-9", "ddia/9-1", "ddia/9-6", "disk/undone-delete",
         "failover/lost-writes", "chain/relaxed-reads", "quorum/failed-write", "routing/users",
-        "partitions/lost-hand-over",
+        "partitions/lost-hand-over", "leaders/calendar", "quorum/unavailable",
     ];
     for entry in size::chosen(catalog::CATALOG, |it| short.contains(&it.name)) {
         let scenario = file::parse("catalog.toml", entry.text).expect("it is sound");
@@ -44,6 +45,8 @@ fn an_exported_history_is_judged_as_the_run_was() {
             setting: &setting,
             finals: None,
         };
+        let has_objects = (history.operations())
+            .any(|operation| matches!(operation.function, Add(_) | Append(_) | Insert(_)));
         let mut compared = 0;
         for verdict in &report.verdicts {
             // A history includes neither the checks' parameters nor the replicas' final contents.
@@ -58,7 +61,12 @@ fn an_exported_history_is_judged_as_the_run_was() {
                 Verdict::Violated => Some(false),
                 Verdict::Undecided => None,
             };
-            assert_eq!(holds, verdict.holds, "{}: {}", entry.name, verdict.check);
+            // Only a run checks the sessions of sets, lists and counters, which it starts empty.
+            let is_only_for_runs = has_objects && object_sessions::CHECKS.contains(&judge_of.name);
+            let is_untested = verdict.reason.is_some();
+            if holds.is_some() || !(is_only_for_runs || is_untested) {
+                assert_eq!(holds, verdict.holds, "{}: {}", entry.name, verdict.check);
+            }
             compared += 1;
         }
         assert!(compared >= 2, "{}", entry.name);

@@ -77,7 +77,7 @@ fn mistakes_in_commands_and_requests_have_their_place() {
             "file = '../x'",
             "14:8: error: `file` is not the name of a file",
         ),
-        ("GET /{key}", "GET /", "does not use `{key}`"),
+        ("GET /{key}", "GET /", "nor `body` uses `{key}`"),
         ("GET /{key}", "GET /{from}", "has no field `{from}`"),
         ("absent = 404", "mismatch = 404", "`mismatch`"),
         ("edition = 3", "edition = 2", "needs the third edition"),

@@ -293,7 +293,7 @@ fn request_fields(pass: &mut Pass<'_>, it: &mut HttpRequest, verb: &str, fields:
         .find(|it| !used.contains(it) && pass.is_complete())
     {
         pass.fail_table(
-            &format!("this request does not use `{{{name}}}`"),
+            &format!("neither `request` nor `body` uses `{{{name}}}`"),
             &braced(fields),
         );
     }
