@@ -3,7 +3,7 @@
 use seedbed_checkers::bounds::Samples;
 use seedbed_checkers::checkers::workloads::PROGRAM_ERROR;
 use seedbed_checkers::checkers::{self, Judgement, Terms, Verdict, Witness};
-use seedbed_checkers::history::{History, Value};
+use seedbed_checkers::history::{History, Operation, Value};
 
 use super::settings::{Settings, Workload};
 use crate::cluster::Abort;
@@ -41,13 +41,14 @@ impl Checks for Settings {
 /// Says so if writes succeed, but reads only for keys without a value, as with a wrong template.
 fn unusable_reads(history: &History) -> Option<String> {
     const COUNT_MIN: usize = 5;
-    let written = history
-        .operations()
-        .filter(|it| it.is_update() && it.is_ok())
+    let is_written = |it: &&Operation| it.is_update() && it.is_ok();
+    let written = history.operations().filter(is_written).count();
+    // A read before the first write had no value to return, so it says nothing about a template.
+    let unknown = (history.operations().skip_while(|it| !is_written(it)))
+        .filter(|it| !it.is_update() && !it.is_ok() && !it.is_fail())
         .count();
-    let reads = || history.operations().filter(|it| !it.is_update());
-    let unknown = reads().filter(|it| !it.is_ok() && !it.is_fail()).count();
-    let has_value = reads().any(|it| matches!(it.returned(), Some(Value::Int(_))));
+    let mut reads = history.operations().filter(|it| !it.is_update());
+    let has_value = reads.any(|it| matches!(it.returned(), Some(Value::Int(_))));
     (unknown.min(written) >= COUNT_MIN && !has_value).then(|| {
         format!("no read returned a value, and {unknown} got no answer that could be used")
     })
@@ -87,4 +88,30 @@ fn reads_unwritten_zero(history: &History) -> bool {
         && !history
             .operations()
             .any(|it| has_zero(it.function.argument().as_ref()))
+}
+
+#[cfg(test)]
+mod tests {
+    use seedbed_checkers::history::Function;
+    use seedbed_checkers::history::sketch::{Sketch, write};
+
+    use super::*;
+
+    #[test]
+    fn only_unanswered_reads_after_a_write_put_a_template_in_doubt() {
+        let time_out_reads = |sketch: &mut Sketch| {
+            for session in 0..5 {
+                let read = sketch.begin(session, Function::Read);
+                sketch.info(read);
+            }
+        };
+        let mut sketch = Sketch::new();
+        time_out_reads(&mut sketch);
+        for value in ["a", "b", "c", "d", "e"] {
+            sketch.does(0, write(value));
+        }
+        assert_eq!(unusable_reads(&sketch.history), None);
+        time_out_reads(&mut sketch);
+        assert!(unusable_reads(&sketch.history).is_some());
+    }
 }
