@@ -3,6 +3,7 @@
 
 mod anomalies;
 mod code;
+mod listings;
 mod own_protocol;
 mod pages;
 

@@ -1,8 +1,8 @@
 //! The regression suite, which tests properties of the whole system, and the helpers that its tests
 //! share.
 //!
-//! Each test below, except `released_program`, is a module of the single binary `suite`. To run
-//! one, use a command such as `cargo test -p seedbed-tests shrink::`.
+//! Each test below is a module of the single binary `suite`. To run one, use a command such as
+//! `cargo test -p seedbed-tests shrink::`.
 //!
 //! | test | what it checks |
 //! |---|---|
@@ -28,7 +28,7 @@
 //! | `services` | queues match queueing theory, retry storms have their thresholds, and brokers lose nothing under faults |
 //! | `storage` | every storage engine survives every crash, error and flipped bit, and all engines agree |
 //! | `storage_planted` | each bug that was planted in a storage engine is caught by one of these tests |
-//! | `released`, `released_program` | scenarios, stores and programs made with a released version keep working |
+//! | `released` | scenarios and stores that the first released version wrote still open |
 //! | `outside_crate` | the example protocol builds and runs in a crate outside the checkout, using a git URL |
 //! | `demands` | each `REQUIREMENTS.md` names tests that exist |
 //! | `published` | our results match the cases that other projects have published; ignored by default |

@@ -1,6 +1,6 @@
 //! Checks that files created with released versions still work. Scenario files must meet their
-//! expectations, and stores must open with all their data. The program in
-//! `tests/data/released/program.rs` is a separate test, `released_program`.
+//! expectations, and stores must open with all their data. `.ci/released` checks the files of later
+//! versions.
 
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};

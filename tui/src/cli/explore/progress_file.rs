@@ -69,6 +69,16 @@ impl ProgressFile {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::cli::explore::preferences_file::PreferencesFile;
+
+    #[test]
+    fn the_preferences_and_progress_of_a_released_version_are_read() {
+        let path = PathBuf::from(env!("CARGO_MANIFEST_DIR"))
+            .join("../tests/data/released/5349910c/config/lab.toml");
+        let file = PreferencesFile::read(Some(path.clone())).unwrap();
+        assert!(file.preferences().tour_seen);
+        assert_eq!(ProgressFile::read(Some(path)).1, ["ddia/5-4"]);
+    }
 
     #[test]
     fn progress_survives_damage_and_another_lab_but_spares_a_later_version() {
