@@ -304,7 +304,7 @@ fn what_does_not_go_together_is_refused_by_file_and_reason() {
         ),
         (
             vec![shard("1/2"), old],
-            "1.jsonl:1: program version 0.0, where 0.jsonl has program version",
+            "1.jsonl:1: program version 0.0.9, where 0.jsonl has program version",
         ),
         (
             vec![shard("1/2"), header("1..12", Until::All, "2/2")],

@@ -1,8 +1,13 @@
 //! One learner's version of an exercise, for assessed work.
 
-use super::diagnose::{self, Case};
+use serde::{Deserialize, Serialize};
+
+use super::diagnose::{self, Case, Proof};
 use super::predict::{self, Truth};
 use super::{Answer, DiagnosisExercise, Exercise, Grade, Kind, vary};
+
+/// The reason for the grade of an answer whose [`AnswerKey`] is for other questions.
+pub(super) const KEY_MISFIT: &str = "The assignment's stored answers do not fit this exercise.";
 
 /// An exercise with the numbers and hidden causes that a secret key selects.
 pub struct Assigned {
@@ -13,6 +18,34 @@ pub struct Assigned {
 enum Answers {
     Predictions(Vec<Truth>),
     Diagnoses(Vec<Case>),
+}
+
+/// The right answers to one version. They are stored, so that a change to the runs changes no grade.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct AnswerKey(Stored);
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Stored {
+    /// The exact answer to each question, as a learner could write it.
+    Predictions(Vec<String>),
+    Diagnoses(Vec<Proof>),
+}
+
+impl AnswerKey {
+    /// Grades an answer to the version of `exercise` that `key` selects. See [`Assigned::grade`].
+    pub fn grade(&self, exercise: &Exercise, key: u64, answer: Answer<'_>) -> (Grade, usize) {
+        self.grade_version(&vary::with_key(exercise, key), answer)
+    }
+
+    fn grade_version(&self, version: &Exercise, answer: Answer<'_>) -> (Grade, usize) {
+        let graded = match &self.0 {
+            Stored::Predictions(right) => predict::grade_with_key(version, right, answer),
+            Stored::Diagnoses(proofs) => diagnose::grade_with_key(version, proofs, answer),
+        };
+        graded.unwrap_or_else(|invalid| (invalid, 0))
+    }
 }
 
 impl Exercise {
@@ -72,11 +105,17 @@ impl Assigned {
     /// Returns the grade of an answer, and its score out of 100. The grade is for the teacher,
     /// because its reason can contain the right answer.
     pub fn grade(&self, answer: Answer<'_>) -> (Grade, usize) {
-        let graded = match &self.answers {
-            Answers::Predictions(_) => predict::grade(&self.exercise, answer, &|_| {}),
-            Answers::Diagnoses(cases) => diagnose::grade_with_key(&self.exercise, cases, answer),
-        };
-        graded.unwrap_or_else(|it| (it, 0))
+        self.answer_key().grade_version(&self.exercise, answer)
+    }
+
+    /// Returns the right answers.
+    pub fn answer_key(&self) -> AnswerKey {
+        AnswerKey(match &self.answers {
+            Answers::Predictions(truths) => {
+                Stored::Predictions(truths.iter().map(Truth::exact_text).collect())
+            }
+            Answers::Diagnoses(cases) => Stored::Diagnoses(cases.iter().map(Case::proof).collect()),
+        })
     }
 
     /// Returns whether one answer can pass both this version and another.

@@ -21,7 +21,9 @@ use seedbed_ordered::SortSlice;
 use seedbed_report::text::paragraph;
 use seedbed_sim::{Instant, Span};
 use seedbed_text::near::either;
+use serde::{Deserialize, Serialize};
 
+use super::assigned::KEY_MISFIT;
 use super::exercise::{reject, strings};
 use super::log::{self, Line};
 use super::{Answer, Exercise, Grade, Simulation, Status, Variant, vary};
@@ -63,6 +65,14 @@ pub(super) struct Case {
     proofs: Vec<usize>,
 }
 
+/// The right answers for one run.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Proof {
+    cause: String,
+    /// The numbers of the lines that prove the cause.
+    lines: Vec<usize>,
+}
+
 /// A learner's answer for one run.
 pub(super) struct Claim {
     cause: String,
@@ -100,7 +110,8 @@ impl DiagnosisExercise {
     pub fn grade_with_score(&self, answer: Answer<'_>) -> (Grade, usize) {
         let graded = cases(&self.0).and_then(|cases| {
             let (Ok(grade) | Err(grade)) = grade(&self.0, &cases, answer);
-            Ok((grade, score(&cases, &read_claims(&self.0, answer)?)))
+            let proofs = Vec::from_iter(cases.iter().map(Case::proof));
+            Ok((grade, score(&proofs, &read_claims(&self.0, answer)?)))
         });
         graded.unwrap_or_else(|invalid| (invalid, 0))
     }
@@ -174,9 +185,18 @@ impl Cause {
     }
 }
 
-impl Case {
+impl Proof {
     fn accepts(&self, claim: &Claim) -> bool {
-        self.cause.name == claim.cause && self.proofs.contains(&claim.line)
+        self.cause == claim.cause && self.lines.contains(&claim.line)
+    }
+}
+
+impl Case {
+    pub(super) fn proof(&self) -> Proof {
+        Proof {
+            cause: self.cause.name.clone(),
+            lines: self.proofs.clone(),
+        }
     }
 
     /// Returns whether a right answer for another run can be right for this one.
@@ -240,7 +260,7 @@ fn grade(exercise: &Exercise, cases: &[Case], answer: Answer<'_>) -> Result<Grad
             return Ok(Grade::new(Status::Failed, reason));
         }
     }
-    let is_right = |(case, claim): (&Case, &Claim)| case.accepts(claim);
+    let is_right = |(case, claim): (&Case, &Claim)| case.proof().accepts(claim);
     Ok(if cases.iter().zip(&claims).all(is_right) {
         Grade::new(
             Status::Passed,
@@ -256,25 +276,28 @@ fn grade(exercise: &Exercise, cases: &[Case], answer: Answer<'_>) -> Result<Grad
 /// Grades an answer for the teacher. The reason gives each run's cause and the lines that prove it.
 pub(super) fn grade_with_key(
     exercise: &Exercise,
-    cases: &[Case],
+    proofs: &[Proof],
     answer: Answer<'_>,
 ) -> Result<(Grade, usize), Grade> {
+    if proofs.len() != RUNS.len() {
+        return Err(Grade::invalid(KEY_MISFIT));
+    }
     let claims = read_claims(exercise, answer)?;
     let mut sentences = Vec::new();
-    for (((run, _), case), claim) in RUNS.iter().zip(cases).zip(&claims) {
+    for (((run, _), proof), claim) in RUNS.iter().zip(proofs).zip(&claims) {
         let verdict = match claim {
             None => "is not answered".to_owned(),
-            Some(claim) if case.accepts(claim) => "is right".to_owned(),
-            Some(Claim { cause, line }) if *cause == case.cause.name => {
+            Some(claim) if proof.accepts(claim) => "is right".to_owned(),
+            Some(Claim { cause, line }) if *cause == proof.cause => {
                 format!("has the right cause but the wrong line {line}")
             }
             Some(Claim { cause, .. }) => format!("has the wrong cause `{cause}`"),
         };
-        let lines = Vec::from_iter(case.proofs.iter().map(usize::to_string));
-        let key = format!("`{}` with line {}", case.cause.name, either(&lines));
+        let lines = Vec::from_iter(proof.lines.iter().map(usize::to_string));
+        let key = format!("`{}` with line {}", proof.cause, either(&lines));
         sentences.push(format!("The {run} run {verdict}; the key is {key}."));
     }
-    let score = score(cases, &claims);
+    let score = score(proofs, &claims);
     let status = if score == 100 {
         Status::Passed
     } else {
@@ -284,13 +307,13 @@ pub(super) fn grade_with_key(
 }
 
 /// Returns the percentage of runs whose cause and line are both right.
-fn score(cases: &[Case], claims: &[Option<Claim>]) -> usize {
-    assert_eq!(cases.len(), claims.len(), "each run has one answer");
+fn score(proofs: &[Proof], claims: &[Option<Claim>]) -> usize {
+    assert_eq!(proofs.len(), claims.len(), "each run has one answer");
     let mut right_count = 0;
-    for (case, claim) in cases.iter().zip(claims) {
-        right_count += usize::from(claim.as_ref().is_some_and(|claim| case.accepts(claim)));
+    for (proof, claim) in proofs.iter().zip(claims) {
+        right_count += usize::from(claim.as_ref().is_some_and(|claim| proof.accepts(claim)));
     }
-    100 * right_count / cases.len()
+    100 * right_count / proofs.len()
 }
 
 /// Reads an answer, which must have no blank.

@@ -53,7 +53,7 @@ mod simulation;
 mod story;
 mod vary;
 
-pub use assigned::Assigned;
+pub use assigned::{AnswerKey, Assigned};
 pub use catalog::{
     DIAGNOSIS_EXERCISES, EXERCISES, PROGRAM_EXERCISES, UnknownExercise, lookup, markdown,
 };

@@ -76,6 +76,24 @@ fn a_copied_answer_to_an_assignment_fails() {
 }
 
 #[test]
+fn an_assignment_is_graded_by_its_stored_answers_and_not_by_new_runs() {
+    let bench = Bench::of(&["course"]);
+    bench.prints("assign ann --exercises 18,109 --into week");
+    solve(&bench, "ann", "ann");
+    // Other keys select other runs, as a correction of the simulator could.
+    let mut keys: Value = serde_json::from_str(&bench.get("week/keys.json")).unwrap();
+    keys["learners"]["ann"] = serde_json::json!({ "18": 1, "109": 1 });
+    bench.put("week/keys.json", &keys.to_string());
+    let grade = "grade week/ann --assignment week --format totals";
+    assert!(bench.prints(grade).contains("week/ann,100,100,"));
+
+    keys["answers"]["ann"]["18"] = serde_json::json!({ "predictions": [] });
+    bench.put("week/keys.json", &keys.to_string());
+    let grades = bench.prints("grade week/ann --assignment week");
+    assert!(grades.contains("stored answers do not fit"), "{grades}");
+}
+
+#[test]
 fn no_command_reveals_an_answer_to_an_assignment() {
     let bench = Bench::of(&["course"]);
     bench.prints("assign ann bob --exercises 18,84,109 --into week");

@@ -297,11 +297,6 @@ fn a_file_of_another_sweep_or_one_that_is_wrong_is_not_gone_on_with() {
     );
     refuses(
         resume,
-        &good.replace(env!("CARGO_PKG_VERSION"), "0.0.1"),
-        "program version 0.0, not",
-    );
-    refuses(
-        resume,
         "not a sweep\n",
         "s.jsonl:1: this is not the header of a sweep file",
     );
@@ -450,6 +445,46 @@ fn resuming_replaces_measures_that_have_been_corrected() {
     assert_eq!(bench.get("s.jsonl"), whole);
 }
 
+/// Converts a file to that of an earlier version, in which every run had another digest.
+fn of_earlier_version(file: &str) -> String {
+    file.replace(env!("CARGO_PKG_VERSION"), "0.0.1")
+        .replace("\"digest\":\"", "\"digest\":\"0")
+}
+
+#[test]
+fn a_pass_of_another_version_is_rerun_before_it_joins_a_result() {
+    let bench = Bench::with_coin();
+    for options in ["", " --counts"] {
+        let sweep = format!("sweep coin.toml --seeds 1..13{options}");
+        bench.says(&format!("{sweep} --out whole.jsonl --force"), 1);
+        bench.says(&format!("{sweep} --shard 1/2 --out 1.jsonl --force"), 1);
+        bench.seedbed(&format!("{sweep} --shard 2/2 --out 2.jsonl --force"));
+        let missed = |name: &str| {
+            of_earlier_version(&bench.get(name)).replace("\"failing\":true", "\"failing\":false")
+        };
+        bench.put("old.jsonl", &missed("1.jsonl"));
+        bench.says("merge old.jsonl 2.jsonl --out merged.jsonl --force", 1);
+        assert_eq!(bench.get("merged.jsonl"), bench.get("whole.jsonl"));
+
+        bench.put("old.jsonl", &missed("whole.jsonl"));
+        bench.says(&format!("{sweep} --out old.jsonl --resume"), 1);
+        assert_eq!(bench.get("old.jsonl"), bench.get("whole.jsonl"));
+    }
+}
+
+#[test]
+fn a_failure_of_another_version_is_not_replaced_by_another_run() {
+    let bench = Bench::with_coin();
+    let resume = "sweep coin.toml --seeds 1..13 --out s.jsonl --resume";
+    bench.says(resume, 1);
+    let old =
+        of_earlier_version(&bench.get("s.jsonl")).replace("\"failing\":false", "\"failing\":true");
+    bench.put("s.jsonl", &old);
+    assert!(bench.refuses(resume).contains("failed in version 0.0.1"));
+    assert_eq!(bench.get("s.jsonl"), old);
+    bench.says("merge s.jsonl", 1);
+}
+
 #[test]
 fn shards_with_either_kind_of_hash_merge_if_their_runs_are_the_same() {
     let bench = Bench::with_coin();
@@ -525,10 +560,6 @@ fn shards_that_do_not_go_together_are_refused_by_file_and_line_and_nothing_is_wr
     shard("coin.toml", "1..13", "2/3", "", "edited.jsonl");
     let two = bench.get("2.jsonl");
     let change = |name: &str, text: String| bench.put(name, &text);
-    change(
-        "version.jsonl",
-        two.replace("\"program\":\"", "\"program\":\"9."),
-    );
     change("torn.jsonl", two[..two.len() - 5].to_owned());
     change(
         "short.jsonl",
@@ -574,10 +605,6 @@ fn shards_that_do_not_go_together_are_refused_by_file_and_line_and_nothing_is_wr
         (
             "1.jsonl edited.jsonl 3.jsonl",
             "edited.jsonl:1: this sweep used a different version of coin.toml than 1.jsonl",
-        ),
-        (
-            "1.jsonl version.jsonl 3.jsonl",
-            "version.jsonl:1: program version 9.0, where 1.jsonl has program version 0.1",
         ),
         (
             "1.jsonl torn.jsonl 3.jsonl",

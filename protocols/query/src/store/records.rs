@@ -2,8 +2,8 @@
 //! format, and a list is its length followed by its items. The version also covers everything else
 //! that the store writes.
 //!
-//! Each version of a table's record continues after the end of the one before. It is written only
-//! for a table that needs it, so that older programs can read all others.
+//! Each version of a table's record adds to the end of the one before. All are read, and
+//! only the newest is written.
 
 use super::{index, row};
 use crate::catalog::{
@@ -13,7 +13,7 @@ use crate::catalog::{
 use crate::value::Precision;
 use crate::{Error, Layout, Result, TableEngine, Type, Value};
 
-const FORMAT_VERSION: usize = 3;
+const FORMAT_VERSION: usize = 4;
 
 const ACTIONS: [Action; 4] = [
     Action::Refuse,
@@ -27,8 +27,7 @@ struct Writer(Vec<u8>);
 struct Reader<'a>(&'a [u8]);
 
 pub(super) fn encode_table(table: &Table) -> Vec<u8> {
-    let is_extended = table.lacking.is_some() || needs_extension(table);
-    let mut out = Writer::new(1 + usize::from(is_extended) + usize::from(table.lacking.is_some()));
+    let mut out = Writer::new();
     out.text(&table.name);
     out.text(table.layout.name());
     out.list(&table.columns, |out, column| {
@@ -50,28 +49,12 @@ pub(super) fn encode_table(table: &Table) -> Vec<u8> {
         out.definition(&view.definition);
         out.flag(view.is_kept_on_write);
     });
-    if is_extended {
-        out.extension(table);
-    }
-    if let Some(lacking) = &table.lacking {
-        out.text(lacking);
+    out.extension(table);
+    out.list(table.lacking.as_slice(), |out, lacking| out.text(lacking));
+    if let Some(view) = &table.materialised {
+        out.flag(view.has_old_totals);
     }
     out.0
-}
-
-fn needs_extension(table: &Table) -> bool {
-    let is_plain = |it: &Column| {
-        Type::ALL[..6].contains(&it.kind) && it.width.is_none() && it.generator.is_none()
-    };
-    let has_action = |it: &ForeignKey| [it.on_delete, it.on_update] != [Action::Refuse; 2];
-    !table.columns.iter().all(is_plain)
-        || table.foreign_keys.iter().any(has_action)
-        || !table.checks.is_empty()
-        || table.schema.is_some()
-        || table
-            .materialised
-            .iter()
-            .any(|it| it.is_kept_on_write && !it.has_old_totals)
 }
 
 pub(super) fn decode_table(engine: TableEngine, id: u32, bytes: &[u8]) -> Result<Table> {
@@ -125,7 +108,14 @@ pub(super) fn decode_table(engine: TableEngine, id: u32, bytes: &[u8]) -> Result
     if version > 1 {
         from.extension(&mut table)?;
     }
-    table.lacking = (version > 2).then(|| from.text()).transpose()?;
+    table.lacking = match version {
+        ..=2 => None,
+        3 => Some(from.text()?),
+        _ => from.list(Reader::text)?.pop(),
+    };
+    if let Some(view) = table.materialised.as_mut().filter(|_| version > 3) {
+        view.has_old_totals = from.flag()?;
+    }
     let is_paired =
         |key: &ForeignKey| !key.columns.is_empty() && key.columns.len() == key.parent_columns.len();
     let is_valid = |it: &Index| it.id != 0 && index::validate(&table, it).is_ok();
@@ -137,7 +127,7 @@ pub(super) fn decode_table(engine: TableEngine, id: u32, bytes: &[u8]) -> Result
 }
 
 pub(super) fn encode_view(view: &View) -> Vec<u8> {
-    let mut out = Writer::new(1);
+    let mut out = Writer::new();
     out.text(&view.name);
     out.definition(&view.definition);
     out.0
@@ -152,9 +142,9 @@ pub(super) fn decode_view(bytes: &[u8]) -> Result<View> {
 }
 
 impl Writer {
-    fn new(version: usize) -> Self {
+    fn new() -> Self {
         let mut writer = Self(Vec::new());
-        writer.number(version);
+        writer.number(FORMAT_VERSION);
         writer
     }
 

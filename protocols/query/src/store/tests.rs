@@ -197,7 +197,7 @@ fn tables() -> [Table; 2] {
     view.columns[1].is_hidden = true;
     view.sort_key = vec![0];
     view.materialised = Some(Materialised {
-        has_old_totals: false,
+        has_old_totals: true,
         definition: Definition {
             query: "SELECT up, count(*) AS n FROM t GROUP BY up".to_owned(),
             columns: vec!["up".to_owned(), "n".to_owned()],
@@ -226,8 +226,8 @@ fn a_damaged_catalog_record_is_rejected_or_gives_another_table() {
                 }
             }
         }
-        let newer = [&row::encode(&[4.into()]), &record[1..]].concat();
-        let message = "the tables are stored in format 4; expected at most format 3";
+        let newer = [&row::encode(&[5.into()]), &record[1..]].concat();
+        let message = "the tables are stored in format 5; expected at most format 4";
         assert_eq!(decode(&newer).unwrap_err().to_string(), message);
     }
 }

@@ -1,5 +1,5 @@
 //! Exercises of the *predict* kind, in which the learner predicts what a scenario will do. Each
-//! answer is compared with a run, never with a stored answer.
+//! answer is compared with a run, which for an assignment is made when it is handed out.
 //!
 //! The grader runs the exercise's own scenario, so a learner is free to experiment with the copy in
 //! their folder.
@@ -17,6 +17,7 @@ use seedbed_report::text::paragraph;
 
 pub(super) use self::question::validate;
 use self::question::{FIELDS, Measurement, Question, Target, questions};
+use super::assigned::KEY_MISFIT;
 use super::simulation::FinishedRun;
 use super::story::Story;
 use super::{Answer, Exercise, Grade, RunCount, Simulation, Status, Variant};
@@ -77,6 +78,19 @@ impl Observation {
 pub(super) struct Truth(Target, Response);
 
 impl Truth {
+    /// Returns the response as a learner could write it, without rounding.
+    pub(super) fn exact_text(&self) -> String {
+        match &self.1 {
+            Response::Number(amount) => match amount.unit {
+                Unit::Time => format!("{}ns", amount.number),
+                Unit::Count | Unit::Bytes => amount.number.to_string(),
+                Unit::Ratio => amount.to_string(),
+            },
+            Response::Choice(choice) => choice.clone(),
+            Response::Blank => unreachable!("a run answers every question"),
+        }
+    }
+
     /// Returns whether one response can be correct for both.
     pub(super) fn overlaps(&self, other: &Self) -> bool {
         match (self, other) {
@@ -159,9 +173,7 @@ pub(super) fn grade(
     answer: Answer<'_>,
     progress: &dyn Fn(RunCount),
 ) -> Result<(Grade, usize), Grade> {
-    // An assignment's questions depend only on its key.
-    let learner = learner(answer).filter(|_| exercise.key.is_none());
-    let assigned = assign(exercise, learner.as_deref());
+    let assigned = assign(exercise, learner(answer).as_deref());
     let predictions = read_predictions(&assigned, answer)?;
     // A blank is reported before any wrong prediction, because the feedback on one question may
     // give away the answer to another.
@@ -183,9 +195,7 @@ pub(super) fn grade(
             correct += 1;
         } else if mistake.is_none() {
             let number = done + 1;
-            let mut reason = format!(
-                "Question {number}: you predicted {predicted}, but the run shows {response}."
-            );
+            let mut reason = wrong_prediction(number, predicted, &response);
             if it.number != number {
                 reason += &format!(
                     " It is number {} in the pool of personal questions, which `--question` counts.",
@@ -195,9 +205,43 @@ pub(super) fn grade(
             mistake = Some(Grade { reason, ..failure });
         }
     }
+    Ok(scored(mistake, correct, total))
+}
+
+/// Like [`grade`], for an assigned version whose `right` answers are known.
+pub(super) fn grade_with_key(
+    exercise: &Exercise,
+    right: &[String],
+    answer: Answer<'_>,
+) -> Result<(Grade, usize), Grade> {
+    let assigned = assign(exercise, None);
+    if right.len() != assigned.len() {
+        return Err(Grade::invalid(KEY_MISFIT));
+    }
+    let predictions = read_predictions(&assigned, answer)?;
+    let (mut mistake, mut correct) = (first_blank(&assigned, &predictions), 0);
+    for (index, predicted) in predictions.iter().enumerate() {
+        let target = &assigned[index].question.target;
+        let response =
+            parse_response(target, &right[index]).ok_or_else(|| Grade::invalid(KEY_MISFIT))?;
+        if agrees(target, predicted, &response) {
+            correct += 1;
+        } else if mistake.is_none() {
+            let reason = wrong_prediction(index + 1, predicted, &response);
+            mistake = Some(Grade::new(Status::Failed, reason));
+        }
+    }
+    Ok(scored(mistake, correct, assigned.len()))
+}
+
+fn wrong_prediction(number: usize, predicted: &Response, right: &Response) -> String {
+    format!("Question {number}: you predicted {predicted}, but the run shows {right}.")
+}
+
+fn scored(mistake: Option<Grade>, correct: usize, total: usize) -> (Grade, usize) {
     let reason = format!("The runs agree with all {total} predictions.");
     let grade = mistake.unwrap_or_else(|| Grade::new(Status::Passed, reason));
-    Ok((grade, 100 * correct / total))
+    (grade, 100 * correct / total)
 }
 
 /// Returns a learner's personal questions, or else the standard ones.
@@ -333,21 +377,23 @@ fn read_prediction(target: &Target, value: &Value<'_>) -> Option<Response> {
             return None;
         }
     };
-    let response = match target {
-        _ if text == "?" => Some(Response::Blank),
-        Target::Measure(measurement) => {
-            parse_amount(&text, measurement.unit()).map(Response::Number)
-        }
-        _ => target
-            .choices()
-            .into_iter()
-            .find(|it| it.eq_ignore_ascii_case(&text))
-            .map(|it| Response::Choice(it.to_owned())),
-    };
+    if text == "?" {
+        return Some(Response::Blank);
+    }
+    let response = parse_response(target, &text);
     if response.is_none() {
         value.wrong("is not a possible answer", |it| it.expected(target.form()));
     }
     response
+}
+
+fn parse_response(target: &Target, text: &str) -> Option<Response> {
+    if let Target::Measure(measurement) = target {
+        return parse_amount(text, measurement.unit()).map(Response::Number);
+    }
+    let mut choices = target.choices().into_iter();
+    let choice = choices.find(|choice| choice.eq_ignore_ascii_case(text))?;
+    Some(Response::Choice(choice.to_owned()))
 }
 
 fn parse_amount(text: &str, unit: Unit) -> Option<Amount> {

@@ -31,10 +31,6 @@ pub struct Hunt {
 impl Hunt {
     /// Prepares a hunt. The scenario's own faults stay. So do its nemeses, except that those of an
     /// outside program only say which faults it tolerates.
-    ///
-    /// The strategy is [`Strategy::Independent`], so that callers' seeds keep their runs. For the
-    /// default of `seedbed sweep --hunt` and of the test runner, which finds most bugs sooner, write
-    /// `Hunt::new(scenario).strategy(Strategy::default())`.
     pub fn new(scenario: &Scenario) -> Self {
         let mut claims = Claims::of(scenario, Seed(1));
         if scenario.cluster.protocol.needs_program() {
@@ -42,7 +38,7 @@ impl Hunt {
         }
         Self {
             target: hunting::target(scenario),
-            strategy: Strategy::Independent,
+            strategy: Strategy::default(),
             variants: variants::of(&claims.scenario),
             claims,
         }

@@ -28,7 +28,7 @@ pub struct Header {
     pub kind: String,
     /// The version of the file format, which is 1.
     pub schema: u32,
-    /// The version of the program. Another [series](Self::series) may produce different runs.
+    /// The version of the program. Another version may run and check a seed differently.
     pub program: String,
     /// The scenario's catalog name or file name.
     pub scenario: String,
@@ -71,14 +71,6 @@ impl Header {
         [text, &unix, &windows]
             .into_iter()
             .any(|text| hash(text) == self.scenario_hash)
-    }
-
-    /// Returns the release series of the program that wrote the file, such as `0.1`. The versions of
-    /// one series continue and merge each other's files.
-    #[doc(hidden)]
-    pub fn series(&self) -> &str {
-        let second_dot = self.program.match_indices('.').nth(1);
-        &self.program[..second_dot.map_or(self.program.len(), |(index, _)| index)]
     }
 
     /// Returns the seeds that belong in this file.

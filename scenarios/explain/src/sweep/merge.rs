@@ -122,8 +122,8 @@ fn foreign(header: &Header, first: &Header, first_name: &str) -> Option<String> 
     let differences = [
         (
             "program version",
-            header.series().to_owned(),
-            first.series().to_owned(),
+            header.program.clone(),
+            first.program.clone(),
         ),
         ("seeds", header.seeds.to_string(), first.seeds.to_string()),
         ("until", header.until.to_string(), first.until.to_string()),

@@ -24,7 +24,7 @@
 //!
 //! **Shards** are contiguous parts of the range. Shard i of n covers the seeds from (i-1)/n to i/n
 //! of the way through the range. [`merge`] recombines shards, and rejects any that come from a
-//! different scenario, program under test, range or release series.
+//! different scenario, program under test, range or version.
 //!
 //! **A scenario is identified by its meaning.** The header's hash ignores comments, layout, line
 //! endings and descriptions.

@@ -13,7 +13,7 @@ use super::causes::Causes;
 use super::log::without_idle_polls;
 use super::report::shortened;
 use super::run::{Run, Setup};
-use super::saved::{self, Saved};
+use super::saved::{self, Saved, WholeRun};
 use super::search::Seeds;
 use super::{Failure, Hunt, Summary, trace_file};
 use crate::Problem;
@@ -96,7 +96,8 @@ impl<P: Process> Hunt<P> {
             announce: &|seed, problem| test.announce(seed, problem),
         };
         self.search(saved, &seeds).map_err(|failure| {
-            let (place, seed) = (test.save(&failure, saved), failure.seed);
+            let whole = WholeRun::of(self, failure.setup);
+            let (place, seed) = (test.save(&failure, whole, saved), failure.seed);
             let trace = test.write_trace(seed, &failure.trace_file);
             format!("{failure}\n{place}\n{trace}To print every event, run this test with SEEDBED_SEED={seed}.")
         })
@@ -106,11 +107,13 @@ impl<P: Process> Hunt<P> {
     fn show_seed(&self, seed: Seed, saved: &[Saved], test: &Test) -> Result<Summary, String> {
         let mut chosen = Vec::from_iter(saved.iter().filter(|it| it.seed() == seed).cloned());
         let whole = chosen.iter().find_map(|it| match it {
-            Saved::Seed(_, strategy) => Some(*strategy),
+            Saved::Seed(run) => Some(run.setup(self)),
             Saved::Script { .. } => None,
         });
-        let strategy = whole.unwrap_or(self.strategy);
-        chosen.extend(whole.is_none().then_some(Saved::Seed(seed, strategy)));
+        let setup = whole.unwrap_or_else(|| Setup::new(seed, self.strategy));
+        if whole.is_none() {
+            chosen.push(Saved::Seed(WholeRun::of(self, setup)));
+        }
         let none = Seeds {
             first: 0,
             step: 1,
@@ -121,9 +124,7 @@ impl<P: Process> Hunt<P> {
             let trace = test.write_trace(seed, &failure.trace_file);
             format!("{}\n\n{failure}\n{trace}", failure.trace.join("\n"))
         })?;
-        let run = Run::hunting(self, Setup::new(seed, strategy))
-            .logging()
-            .finish();
+        let run = Run::hunting(self, setup).logging().finish();
         let names = run.names();
         without_idle_polls(run.log())
             .iter()
@@ -174,15 +175,16 @@ impl Test {
         _ = writeln!(io::stderr(), "{name}: shrinking seed {seed}: {line}");
     }
 
-    /// Saves a failure unless it is among `known`, and says where it is.
-    fn save(&self, failure: &Failure, known: &[Saved]) -> String {
+    /// Saves a failure unless it is among `known`, and says where it is. A failure without a script is
+    /// saved as its `whole` run.
+    fn save(&self, failure: &Failure, whole: WholeRun, known: &[Saved]) -> String {
         let entry = match failure.script.clone() {
             Some(script) => Saved::Script {
                 test: self.name.clone(),
                 line: 0,
                 script,
             },
-            None => Saved::Seed(failure.seed, failure.strategy),
+            None => Saved::Seed(whole),
         };
         let file = self.file.display();
         if let Some(line) = failure.saved_at {

@@ -48,6 +48,8 @@ pub struct Hunt<P: Process> {
     tuning: Option<Box<Tuning<P>>>,
     invariants: Vec<Invariant<P>>,
     hazards: Vec<Hazard>,
+    /// The hazards that the test asks for by name.
+    named_hazards: Vec<Hazard>,
     strategy: Strategy,
     link: LinkSpec,
     duration: Span,
@@ -78,6 +80,7 @@ impl<P: Process> Hunt<P> {
                     .copied()
                     .filter(|it| !Hazard::OPTIONAL.contains(it)),
             ),
+            named_hazards: Vec::new(),
             strategy: Strategy::default(),
             link: LinkSpec::datagram(delay.expect("it is a valid range")),
             duration: Span::from_secs(10),
@@ -91,8 +94,6 @@ impl<P: Process> Hunt<P> {
             can_clone: true,
             poll: None,
         }
-        .without(Hazard::TornWrites)
-        .without(Hazard::DiskErrors)
     }
 
     /// Submits requests to random nodes, between 20 and 500 in a run, and bursts of them after notes. `generate` gets the request's
@@ -129,10 +130,10 @@ impl<P: Process> Hunt<P> {
         self
     }
 
-    /// Adds a class of faults. All are on by default, except torn writes, disk errors and the
-    /// [optional](Hazard::OPTIONAL) ones.
+    /// Adds a class of faults. All are on by default, except the [optional](Hazard::OPTIONAL) ones.
     pub fn with(mut self, hazard: Hazard) -> Self {
         self.hazards.push(hazard);
+        self.named_hazards.push(hazard);
         self
     }
 

@@ -10,7 +10,7 @@ use super::run::{EVENTS_MAX, Run, Setup};
 use super::script::Script;
 use super::timers::Coverage;
 use super::{Hunt, causes, trace_file};
-use crate::{Hazard, Problem, Strategy, problem};
+use crate::{Hazard, Problem, problem};
 
 /// The number of faults and requests, and of characters in a line, that a report shows.
 pub(super) const INPUTS_MAX: usize = 16;
@@ -73,7 +73,7 @@ pub struct Failure {
     pub trace: Vec<String>,
     /// The same events as a file that `seedbed draw` and `seedbed explore` open.
     pub trace_file: String,
-    pub(super) strategy: Strategy,
+    pub(super) setup: Setup,
     pub(super) script: Option<Script>,
     /// The line of the saved failure that this one repeats.
     pub(super) saved_at: Option<usize>,
@@ -243,7 +243,7 @@ impl Failure {
             inputs: Vec::new(),
             trace: Vec::new(),
             trace_file: String::new(),
-            strategy: setup.strategy,
+            setup,
             script: None,
             saved_at: None,
             inputs_before: None,

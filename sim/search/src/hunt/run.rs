@@ -15,7 +15,7 @@ use super::requests::{Load, RETRY_AFTER};
 use super::timers::{DURATION_MAX, is_worth_a_run};
 use super::watcher::Watcher;
 use super::{Hunt, Summary};
-use crate::strategy::{Adversary, Move, Strike, Target};
+use crate::strategy::{Adversary, Hazards, Move, Strike, Target};
 use crate::{Hazard, Problem, Strategy, panics, problem};
 
 /// The number of events after which a run is cut short.
@@ -29,6 +29,8 @@ pub(super) struct Setup {
     /// The seed of the nodes' random numbers and of the messages' delays.
     pub(super) world: Seed,
     pub(super) strategy: Strategy,
+    /// The hazards that may be drawn, if the hunt has them. A saved seed has those of its failure.
+    pub(super) hazards: Hazards,
     /// The share of the hunt's duration that has faults.
     pub(super) duration_percent: u64,
     /// The factor by which the run is lengthened to fit the program's [timers](super::timers).
@@ -99,6 +101,7 @@ impl Setup {
             seed,
             world: seed,
             strategy,
+            hazards: Hazards::ALL,
             duration_percent: 100,
             stretch: 1,
             may_end_early: false,
@@ -127,7 +130,7 @@ impl<'a, P: Process> Run<'a, P> {
             disks: servers.clone(),
             clients: hunt.clients.clone(),
             duration: setup.duration(hunt.duration),
-            hazards: hunt.hazards.clone(),
+            hazards: hunt.hazards_in(setup.hazards),
             message_kinds: None,
         };
         let adversary =
@@ -564,6 +567,12 @@ impl<P: Process> Hunt<P> {
             tune(&mut Stream::named(seed, "hunt/tuning"), &mut configs);
         }
         configs
+    }
+
+    /// Returns those of the hunt's hazards that are in a set.
+    pub(super) fn hazards_in(&self, set: Hazards) -> Vec<Hazard> {
+        let hazards = self.hazards.iter().copied();
+        hazards.filter(|hazard| set.contains(*hazard)).collect()
     }
 
     fn watches(&self, observation: &Observation<'_, P>) -> bool {

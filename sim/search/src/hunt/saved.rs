@@ -2,8 +2,9 @@
 //!
 //! ```text
 //!   # A comment.
-//!   239                                        a seed of the independent strategy
-//!   240 coordinated                            a seed of this strategy
+//!   238 aimed with crashes pauses              a seed, with its strategy and its hazards
+//!   239 coordinated                            a seed of version 0.1, which has that version's hazards
+//!   240                                        the same, under the independent strategy
 //!   failure 241 241 odds 20 31 95 tests::vote  a script: its two seeds, its odds and its test
 //!       312.5 wait-for n1 note Elected n1 1    a step, with its time in milliseconds
 //!     312.501 begin 1 crash n0
@@ -14,21 +15,49 @@ use std::fmt;
 
 use seedbed_sim::{
     Chance, CrashPolicy, Direction, DiskFault, DiskFaultKind, Distribution, Fault, FilePattern,
-    InFlight, Instant, Kind, LinkTarget, MessageFate, MessageName, NodeId, RecordKind,
+    InFlight, Instant, Kind, LinkTarget, MessageFate, MessageName, NodeId, Process, RecordKind,
     ScheduledMessage, Seed, Shape, SlowOperations, Span,
 };
 
+use super::Hunt;
+use super::run::Setup;
 use super::script::{Landmark, Odds, Script, Step};
-use crate::Strategy;
 use crate::node::intern;
+use crate::strategy::Hazards;
+use crate::{Hazard, Strategy};
 
 /// The largest position in the stream of requests. A replay draws that many numbers.
 const DRAW_MAX: u32 = 100_000_000;
 
+/// The words for hazards.
+const HAZARDS: [(&str, Hazard); Hazard::ALL.len()] = [
+    ("crashes", Hazard::Crashes),
+    ("pauses", Hazard::Pauses),
+    ("losses", Hazard::Losses),
+    ("duplicates", Hazard::Duplicates),
+    ("slow-disks", Hazard::SlowDisks),
+    ("wrong-clocks", Hazard::WrongClocks),
+    ("torn-writes", Hazard::TornWrites),
+    ("disk-errors", Hazard::DiskErrors),
+    ("drifting-clocks", Hazard::DriftingClocks),
+    ("lost-disks", Hazard::LostDisks),
+    ("minority-down", Hazard::MinorityDown),
+];
+
+/// The hazards that were on by default when lines listed none.
+const UNLISTED_HAZARDS: [Hazard; 6] = [
+    Hazard::Crashes,
+    Hazard::Pauses,
+    Hazard::Losses,
+    Hazard::Duplicates,
+    Hazard::SlowDisks,
+    Hazard::WrongClocks,
+];
+
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Saved {
     /// A whole run, which becomes another run when the program changes.
-    Seed(Seed, Strategy),
+    Seed(WholeRun),
     Script {
         /// The name of the test that failed.
         test: String,
@@ -38,10 +67,36 @@ pub(super) enum Saved {
     },
 }
 
+/// A seed, with everything else that a test's defaults could change about its run.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) struct WholeRun {
+    seed: Seed,
+    strategy: Strategy,
+    hazards: Option<Hazards>,
+}
+
+impl WholeRun {
+    pub(super) fn of<P: Process>(hunt: &Hunt<P>, setup: Setup) -> Self {
+        Self {
+            seed: setup.seed,
+            strategy: setup.strategy,
+            hazards: Some(Hazards::from_iter(hunt.hazards_in(setup.hazards))),
+        }
+    }
+
+    pub(super) fn setup<P: Process>(self, hunt: &Hunt<P>) -> Setup {
+        let unlisted = UNLISTED_HAZARDS.iter().chain(&hunt.named_hazards);
+        Setup {
+            hazards: self.hazards.unwrap_or_else(|| unlisted.copied().collect()),
+            ..Setup::new(self.seed, self.strategy)
+        }
+    }
+}
+
 impl Saved {
     pub(super) fn seed(&self) -> Seed {
         match self {
-            Self::Seed(seed, _) => *seed,
+            Self::Seed(run) => run.seed,
             Self::Script { script, .. } => script.seed,
         }
     }
@@ -50,7 +105,19 @@ impl Saved {
 impl fmt::Display for Saved {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Seed(seed, strategy) => writeln!(f, "{seed} {}", strategy.name()),
+            Self::Seed(run) => {
+                write!(f, "{} {}", run.seed, run.strategy.name())?;
+                if let Some(hazards) = run.hazards {
+                    write!(f, " with")?;
+                    for (word, _) in HAZARDS
+                        .iter()
+                        .filter(|(_, hazard)| hazards.contains(*hazard))
+                    {
+                        write!(f, " {word}")?;
+                    }
+                }
+                writeln!(f)
+            }
             Self::Script { test, script, .. } => {
                 let Odds {
                     failed,
@@ -302,7 +369,14 @@ fn read_line(words: &mut Words<'_>, line: usize, all: &mut Vec<Saved>) -> Read<(
             Some(_) => words.one_of(&strategies, "a strategy, such as `coordinated`, or a step")?,
             None => Strategy::Independent,
         };
-        all.push(Saved::Seed(seed, strategy));
+        let hazards = (words.peek() == Some("with"))
+            .then(|| words.hazards())
+            .transpose()?;
+        all.push(Saved::Seed(WholeRun {
+            seed,
+            strategy,
+            hazards,
+        }));
     }
     match words.next() {
         "" => Ok(()),
@@ -416,6 +490,16 @@ impl<'a> Words<'a> {
             to: self.node()?,
             direction,
         })
+    }
+
+    /// Reads `with` and the hazards that follow it.
+    fn hazards(&mut self) -> Read<Hazards> {
+        self.next();
+        let mut hazards = Vec::new();
+        while self.peek().is_some() {
+            hazards.push(self.one_of(&HAZARDS, "a hazard, such as `crashes`")?);
+        }
+        Ok(Hazards::from_iter(hazards))
     }
 
     fn in_flight(&mut self) -> Read<InFlight> {
@@ -587,7 +671,6 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
-    use crate::Hazard;
     use crate::strategy::{Adversary, Target};
 
     #[test]

@@ -49,8 +49,8 @@ impl<P: Process> Hunt<P> {
         // Scripts come first, because they are shrunk already.
         let has_replay_checked = search.replay_scripts(saved)?;
         for saved in saved {
-            if let Saved::Seed(seed, strategy) = saved {
-                search.try_seed(Setup::new(*seed, *strategy), true)?;
+            if let Saved::Seed(run) = saved {
+                search.try_seed(run.setup(self), true)?;
             }
         }
         let (mut seed, events_before) = (seeds.first, search.summary.events);

@@ -169,6 +169,25 @@ impl Hazard {
     }
 }
 
+/// A set of hazards.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Hazards(u16);
+
+impl Hazards {
+    pub(crate) const ALL: Self = Self(u16::MAX);
+
+    pub(crate) fn contains(self, hazard: Hazard) -> bool {
+        self.0 & (1 << hazard as u16) != 0
+    }
+}
+
+impl FromIterator<Hazard> for Hazards {
+    fn from_iter<T: IntoIterator<Item = Hazard>>(hazards: T) -> Self {
+        let bits = hazards.into_iter().map(|hazard| 1 << hazard as u16);
+        Self(bits.fold(0, |set, bit| set | bit))
+    }
+}
+
 /// The system under test, as far as the strategy knows it.
 #[derive(Clone, Debug)]
 pub struct Target {

@@ -27,7 +27,80 @@ fn replay(bug: Option<Bug>, edit: Option<Edit>, file: &Path) -> String {
     result.map_or_else(|panic| panic.message, |summary| summary.to_string())
 }
 
+/// The node of the book's first test, whose replies can fall.
+struct Max(u64);
+
+impl Node for Max {
+    type Config = ();
+    type Message = u64;
+    type Timer = ();
+    type Request = u64;
+    type Reply = u64;
+    type Note = ();
+
+    fn boot(_: &(), _: &mut Cx<Self>) -> Result<Self, Halt> {
+        Ok(Max(0))
+    }
+
+    fn on_request(&mut self, id: RequestId, number: u64, cx: &mut Cx<Self>) -> Handled {
+        (0..3).for_each(|to| cx.send(NodeId(to), number));
+        cx.reply(id, Outcome::Ok(self.0.max(number)));
+        Ok(())
+    }
+
+    fn on_message(&mut self, _: NodeId, number: u64, _: &mut Cx<Self>) -> Handled {
+        self.0 = self.0.max(number);
+        Ok(())
+    }
+}
+
 const FAILS_AGAIN: &str = "This is the failure that is saved at";
+
+#[test]
+fn the_failure_that_a_released_version_saved_fails_again() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("maximum.seeds");
+    let released = include_str!("../../../../tests/data/released/9385f784/saved/maximum.seeds");
+    fs::write(&file, released).unwrap();
+    let rule = Invariant::on_reply("never-falls", 0, |max, before, _: &u64, reply: &u64| {
+        *max = *reply.max(max);
+        assert!(reply >= before, "got {reply} after {before}");
+        Ok(())
+    });
+    let hunt = Max::hunt([(); 3]).requests(|random, _| random.below(100));
+    let text = report(&hunt.invariant(rule).events(0), &file);
+    assert!(text.contains(FAILS_AGAIN), "{text}");
+}
+
+#[test]
+fn a_saved_seed_keeps_its_hazards_whatever_the_defaults_are() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("seeds");
+    let work = |hunt: Hunt<_>, rest: &str| {
+        let lines = (1..=12).map(|seed| format!("{seed} {rest}\n"));
+        fs::write(&file, String::from_iter(lines)).unwrap();
+        let summary = hunt.events(0).run_saving_to(&file);
+        (summary.events, summary.faults)
+    };
+    let hunt = || Max::hunt([(); 3]).requests(|random, _| random.below(100));
+    let mild = || {
+        hunt()
+            .without(Hazard::TornWrites)
+            .without(Hazard::DiskErrors)
+    };
+    let harsh = || hunt().with(Hazard::TornWrites).with(Hazard::DiskErrors);
+    let six = "independent with crashes pauses losses duplicates slow-disks wrong-clocks";
+    let eight = format!("{six} torn-writes disk-errors");
+
+    let (of_mild, of_harsh) = (work(mild(), ""), work(harsh(), ""));
+    assert_ne!(of_mild, of_harsh);
+    // A line without hazards has the six that were the default, and those that the test names.
+    assert_eq!(work(hunt(), ""), of_mild);
+    assert_eq!(work(harsh(), six), of_mild);
+    assert_eq!(work(hunt(), &eight), of_harsh);
+    // A hazard that the test has ruled out would give false alarms.
+    assert_eq!(work(mild(), &eight), of_mild);
+}
 
 #[test]
 fn saved_failures_outlast_edits_and_pass_after_the_fix() {

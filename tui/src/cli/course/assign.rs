@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! week-3/
-//!   keys.json                    each learner's secret keys, which the teacher keeps
+//!   keys.json                    each learner's secret keys and right answers, which the teacher keeps
 //!   alice/                       a course folder, for Alice alone
 //!     seedbed-assignment.json    the numbers of the assessed exercises
 //! ```
@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow, ensure};
 use clap::Args;
-use seedbed_scenarios::course::Assigned;
+use seedbed_scenarios::course::{AnswerKey, Assigned};
 use seedbed_scenarios::report::shell_word;
 use seedbed_workbench::near::quoted;
 use serde::{Deserialize, Serialize};
@@ -52,11 +52,22 @@ pub(super) struct Options {
 #[derive(Serialize, Deserialize)]
 pub(super) struct Keys {
     schema: u32,
-    /// The version of the program. Another may have other runs for the same keys.
+    /// The version of the program.
     version: String,
     pub(super) exercises: Vec<usize>,
     /// Each learner's key for each exercise that has personal versions.
     learners: BTreeMap<String, BTreeMap<usize, u64>>,
+    /// The right answers for each of those keys. Files of version 0.1 have none.
+    #[serde(default)]
+    answers: BTreeMap<String, BTreeMap<usize, AnswerKey>>,
+}
+
+/// One learner's version of an exercise.
+#[derive(Clone, Copy)]
+pub(super) struct Version<'a> {
+    pub(super) key: u64,
+    /// The right answers. Without them, grading repeats the version's runs.
+    pub(super) answers: Option<&'a AnswerKey>,
 }
 
 impl Keys {
@@ -73,8 +84,8 @@ impl Keys {
         Ok(keys)
     }
 
-    /// Returns the keys of the learner whose name matches a folder, or warns if no name does.
-    pub(super) fn of(&self, folder: &Path) -> Option<&BTreeMap<usize, u64>> {
+    /// Returns the versions of the learner whose name matches a folder, or warns if no name does.
+    pub(super) fn of(&self, folder: &Path) -> Option<BTreeMap<usize, Version<'_>>> {
         let name = names::of_folder(folder);
         let learners = Vec::from_iter(self.learners.keys().cloned());
         let path = folder.display();
@@ -89,7 +100,12 @@ impl Keys {
         if *learner != name {
             tell(&format!("note: {path} is graded as {}", quoted(learner)));
         }
-        self.learners.get(learner)
+        let stored = self.answers.get(learner);
+        let version = |(&number, &key): (&usize, &u64)| {
+            let answers = stored.and_then(|answers| answers.get(&number));
+            (number, Version { key, answers })
+        };
+        Some(self.learners[learner].iter().map(version).collect())
     }
 }
 
@@ -116,6 +132,7 @@ pub(super) fn assign(catalog: &Catalog, options: &Options) -> anyhow::Result<()>
         version: env!("CARGO_PKG_VERSION").to_owned(),
         exercises: exercises.iter().map(|it| it.number).collect(),
         learners: BTreeMap::new(),
+        answers: BTreeMap::new(),
     };
     fs::create_dir_all(into).with_context(|| format!("can't create {}", into.display()))?;
     for (index, name) in learners.iter().enumerate() {
@@ -124,10 +141,14 @@ pub(super) fn assign(catalog: &Catalog, options: &Options) -> anyhow::Result<()>
         fs::create_dir(&path).with_context(|| format!("can't create {}", path.display()))?;
         let folder = Folder::at(catalog, &path);
         let own = keys.learners.entry(name.clone()).or_default();
+        let answers = keys.answers.entry(name.clone()).or_default();
         for (exercise, versions) in exercises.iter().zip(&versions) {
-            own.extend(versions.get(index).map(|it| (exercise.number, it.0)));
             let files = match versions.get(index) {
-                Some((_, version)) => version.files(),
+                Some((key, version)) => {
+                    own.insert(exercise.number, *key);
+                    answers.insert(exercise.number, version.answer_key());
+                    version.files()
+                }
                 None => exercise.grader.task()?.1,
             };
             learn::create(&folder, exercise, files)?;

@@ -1,5 +1,5 @@
-//! The `seedbed course grade` command, which grades many learners at once. Each answer runs in its
-//! own process, and nothing is written to the learners' folders.
+//! The `seedbed course grade` command, which grades many learners at once. Each simulation runs in
+//! its own process, and nothing is written to the learners' folders.
 
 use std::env;
 use std::num::NonZeroUsize;
@@ -12,7 +12,7 @@ use seedbed_scenarios::visible;
 use seedbed_text::csv::{is_formula, push_field};
 use serde::{Deserialize, Serialize};
 
-use super::assign::Keys;
+use super::assign::{Keys, Version};
 use super::catalog::Catalog;
 use super::exercise::Exercise;
 use super::folder::{DEFAULT_NAME, Folder};
@@ -145,17 +145,17 @@ pub(super) fn grade(catalog: &Catalog, options: &Options) -> anyhow::Result<()> 
         let learner = index / exercises.len();
         let refusal = (options.personal)
             .then(|| not_personal(&class[learner], &class, &folders[learner], exercise));
-        let key = keys
+        let version = keys
             .get(learner)
             .and_then(|it| it.get(&exercise.number))
             .copied();
         let Scored { grade, score } = match refusal.flatten() {
-            _ if key.is_none() && folders[learner].is_sealed(exercise) => Grade::invalid(
+            _ if version.is_none() && folders[learner].is_sealed(exercise) => Grade::invalid(
                 "The answer is for an assignment; name its folder with --assignment.",
             )
             .into(),
             Some(grade) => grade.into(),
-            None => grade_isolated(&folders[learner], exercise, key, options.limits)?,
+            None => grade_isolated(&folders[learner], exercise, version, options.limits)?,
         };
         bar.inc(1);
         Ok(Row {
@@ -253,7 +253,7 @@ fn not_personal(
 fn grade_isolated(
     folder: &Folder<'_>,
     exercise: &Exercise,
-    key: Option<u64>,
+    version: Option<Version<'_>>,
     limits: Limits,
 ) -> anyhow::Result<Scored> {
     if !folder.has_started(exercise) {
@@ -266,12 +266,22 @@ fn grade_isolated(
     if let Some(build) = exercise.grader.as_build() {
         return compile::grade(build, &file.text, limits, &|_| {}).map(Into::into);
     }
+    // Stored answers need no run, and so no process of their own.
+    if let Some(Version {
+        key,
+        answers: Some(answers),
+    }) = version
+        && let Some(assignable) = exercise.grader.as_assignable()
+    {
+        let (grade, score) = answers.grade(assignable, key, file.answer());
+        return Ok(Scored { grade, score });
+    }
     let limits = exercise.grader.limits(limits);
     let mut command = limits.command(env::current_exe().context("can't find the seedbed program")?);
     command
         .current_dir(folder.root())
         .args(["course", "grade-one", exercise.slug]);
-    command.args(key.map(|it| format!("--key={it}")));
+    command.args(version.map(|version| format!("--key={}", version.key)));
     if let Some(from) = &folder.catalog.from {
         command.arg("--from").arg(std::path::absolute(from)?);
     }

@@ -34,6 +34,12 @@ pub(super) trait Grader: Sync {
         None
     }
 
+    /// Returns the exercise from which such versions are made.
+    fn as_assignable(&self) -> Option<&course::Exercise> {
+        self.as_scenario()
+            .filter(|exercise| exercise.kind == Kind::Predict)
+    }
+
     /// Returns the grade for an answer to such a version, if it is invalid or has a blank.
     fn incomplete(&self, _: Answer<'_>) -> Option<Grade> {
         None
@@ -120,6 +126,10 @@ impl Grader for DiagnosisExercise {
 
     fn assign(&self, key: u64) -> Option<Result<Assigned, Grade>> {
         Some(self.assign(key))
+    }
+
+    fn as_assignable(&self) -> Option<&course::Exercise> {
+        Some(self.texts())
     }
 
     fn incomplete(&self, answer: Answer<'_>) -> Option<Grade> {

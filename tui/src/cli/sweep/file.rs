@@ -179,11 +179,6 @@ fn same_sweep(found: &FileHeader, wanted: &FileHeader) -> Result<(), String> {
         }
     }
     let pairs = [
-        (
-            "program version",
-            found.series().to_owned(),
-            wanted.series().to_owned(),
-        ),
         ("seeds", found.seeds.to_string(), wanted.seeds.to_string()),
         ("until", found.until.to_string(), wanted.until.to_string()),
         ("shard", found.shard.to_string(), wanted.shard.to_string()),

@@ -7,9 +7,9 @@ use anyhow::{Context, bail, ensure};
 use seedbed_scenarios::file::Scenario;
 use seedbed_scenarios::sweep::{Counter, FileHeader, Header, Reader, Repeat, Tally, Until, merge};
 
-use super::HuntOptions;
 use super::file::{self, Entry, Lines};
 use super::runner::Runner;
+use super::{HuntOptions, upgrade};
 use crate::cli::output::{OutputFile, tell};
 use crate::cli::source::Source;
 use crate::cli::{Environment, workers};
@@ -117,18 +117,18 @@ fn plan(parts: &[Shard]) -> Result<merge::Plan, merge::Refused> {
     merge::plan(&headers)
 }
 
-/// Returns whether the files have different hashes but the same scenario name and expectations.
+/// Returns whether the files come from several versions of one scenario, or of Seedbed.
 fn has_several_versions(parts: &[Shard]) -> bool {
     let first = &parts[0].header;
-    let mut headers = parts.iter().map(|it| &it.header);
-    headers
-        .clone()
-        .any(|it| it.scenario_hash != first.scenario_hash)
-        && headers.all(|it| it.scenario == first.scenario && it.expectations == first.expectations)
+    let headers = || parts.iter().map(|part| &part.header);
+    let is_edited = headers().any(|header| header.scenario_hash != first.scenario_hash)
+        && headers().all(|header| header.expectations == first.expectations);
+    (is_edited || headers().any(|header| header.program != first.program))
+        && headers().all(|header| header.scenario == first.scenario)
 }
 
-/// Reruns the seeds of each file whose hash differs from the current scenario's, and replaces that
-/// file's lines with the new results.
+/// Reruns the seeds of each file that this version did not write for the current scenario, and
+/// replaces that file's lines with the new results.
 fn update(env: &Environment, parts: &mut [Shard]) -> anyhow::Result<()> {
     let first = &parts[0].header;
     let (text, scenario) = find_scenario(env, parts).with_context(|| {
@@ -152,20 +152,28 @@ fn update(env: &Environment, parts: &mut [Shard]) -> anyhow::Result<()> {
         })
     };
     let current = runner(&parts[0])?.header(current, first.settings.clone());
-    ensure!(
-        current.expectations == first.expectations,
-        "its expectations have changed since"
-    );
-    for part in parts
-        .iter_mut()
-        .filter(|it| it.header.scenario_hash != current.scenario_hash)
-    {
-        part.header
-            .header
-            .scenario_hash
-            .clone_from(&current.scenario_hash);
-        let contents =
-            runner(part)?.rerun(&part.header, part.header.own_seeds(), &mut part.lines)?;
+    for part in parts {
+        let found = part.header.clone();
+        if found.program == current.program && found.scenario_hash == current.scenario_hash {
+            continue;
+        }
+        let mut header = current.clone();
+        header.header.seeds = found.seeds;
+        header.header.until = found.until;
+        header.header.shard = found.shard;
+        header.counts = found.counts;
+        header.under_test.clone_from(&found.under_test);
+        let (runner, seeds) = (runner(part)?, found.own_seeds());
+        let contents = if upgrade::is_due(&found, &current, &text) {
+            upgrade::rerun(&runner, &header, &found, &mut part.lines, seeds.to)?
+        } else {
+            ensure!(
+                current.expectations == found.expectations,
+                "its expectations have changed since"
+            );
+            runner.rerun(&header, seeds, &mut part.lines)?
+        };
+        part.header = header;
         part.lines = Lines::new(part.lines.path(), contents);
         part.lines.header()?;
     }

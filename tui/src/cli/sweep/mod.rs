@@ -8,6 +8,7 @@ mod file;
 mod merge;
 mod runner;
 mod search;
+mod upgrade;
 mod wanted;
 
 use std::num::NonZeroUsize;
@@ -341,6 +342,9 @@ fn begin(
         return Ok(from_the_beginning(Some(file)));
     }
     let mut resumed = file::resume(path, header, tally)?;
+    if upgrade::is_due(&resumed.header, header, scenario_text) {
+        resumed = upgrade::resumed(resumed, runner, header, tally)?;
+    }
     let found = &resumed.header;
     let is_same_scenario =
         found.scenario_hash == header.scenario_hash || found.hashes_text(scenario_text);

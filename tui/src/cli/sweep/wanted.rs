@@ -116,7 +116,7 @@ fn difference(found: &FileHeader, wanted: &FileHeader) -> Option<String> {
             format!("the seeds {}, but of {}", wanted.seeds, found.seeds)
         } else if found.until != wanted.until {
             format!("`--until {}`", wanted.until)
-        } else if found.under_test != wanted.under_test || found.series() != wanted.series() {
+        } else if found.under_test != wanted.under_test || found.program != wanted.program {
             "this program".to_owned()
         } else {
             return None;
