@@ -189,3 +189,61 @@ fn a_slow_fault_gets_a_warning_only_if_the_node_does_no_timed_work() {
         assert_eq!(warnings.count(), count, "{text}");
     }
 }
+
+#[test]
+fn an_engine_that_never_syncs_loses_writes_or_is_refused() {
+    let never = "engine = { kind = 'btree', durability = 'never' }";
+    let master = "service = [{ name = 'master', kind = 'master', timeout = '200ms' }]";
+    let parse = |cluster: &str, rest: &str| {
+        let text =
+            format!("schema = 1\ntitle = 't'\nduration = '2s'\ncluster = {{ {cluster} }}\n{rest}");
+        file::parse("t.toml", &text)
+    };
+    let store = "stores.db = { protocol = 'leaderless', replicas = 3 }, services.web.handlers.page = ['read db']";
+    let own = format!("node = [{{ name = 'a' }}, {{ name = 'b', {never} }}]");
+    for (cluster, rest) in [
+        (
+            format!("protocol = 'single-leader', replicas = 1, {never}"),
+            "",
+        ),
+        ("protocol = 'single-leader'".to_owned(), own.as_str()),
+        (format!("protocol = 'chain', replicas = 3, {never}"), master),
+        (
+            format!("protocol = 'partitioned', replicas = 3, copies = 3, {never}"),
+            master,
+        ),
+        (
+            format!("protocol = 'transactions', replicas = 3, copies = 3, {never}"),
+            "",
+        ),
+        (format!("protocol = 'services', {store}, {never}"), ""),
+        (
+            format!(
+                "protocol = 'services', {}",
+                store.replace("'leaderless'", &format!("'single-leader', {never}"))
+            ),
+            "",
+        ),
+    ] {
+        let errors = parse(&cluster, rest).unwrap_err().to_string();
+        assert!(
+            errors.contains("is \"never\", which has no effect"),
+            "{cluster}: {errors}"
+        );
+    }
+
+    let power_cut = "client = [{ name = 'app' }]
+        step = [{ at = '100ms', client = 'app', do = 'put', key = 'k', value = 'v' }]
+        node = [{ name = 'a', site = 'here' }, { name = 'b', site = 'here' }, { name = 'c', site = 'here' }]
+        fault = [{ kind = 'site-down', site = 'here', at = '500ms', until = '700ms' }]";
+    for protocol in ["leaderless", "multi-leader"] {
+        let cluster = format!("protocol = '{protocol}', sites = ['here'], {never}");
+        let scenario = parse(&cluster, power_cut).unwrap();
+        let outcome = session::open("t.toml", scenario, Seed(1), Keep::Digest).outcome();
+        let durability = outcome
+            .verdicts
+            .iter()
+            .find(|verdict| verdict.check == "durability");
+        assert_eq!(durability.unwrap().holds, Some(false), "{protocol}");
+    }
+}

@@ -215,7 +215,7 @@ fn in_sync_sets_and_voters_without_data_lose_nothing_under_random_faults() {
 expect = [{ check = "durability", verdict = "holds" }, { check = "convergence", verdict = "holds" }, { check = "liveness", verdict = "holds" }]"#;
     for settings in [
         IN_SYNC,
-        &format!("{IN_SYNC}, min_in_sync = 1, promote_after_backlog = true"),
+        &format!("{IN_SYNC}, min_in_sync = 1"),
         &IN_SYNC.replace("first", "any"),
         &IN_SYNC.replace(r#""first", count = 1"#, r#""all""#),
         WITNESS,
@@ -264,7 +264,7 @@ fn a_backlog_and_a_full_copy_lengthen_the_outage() {
     };
     let slow = r#"apply = { takes = "50ms" }"#;
     assert!(
-        outage(&format!("{slow}, promote_after_backlog = true"), "3s") > outage(slow, "3s") + 500
+        outage(slow, "3s") > outage(&format!("{slow}, promote_after_backlog = false"), "3s") + 500
     );
     let waits = r#"acknowledgement = { wait = "any", count = 1 }"#;
     assert!(

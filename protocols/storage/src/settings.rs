@@ -104,7 +104,7 @@ const DURABILITIES: [Durability; 3] = [Durability::EachWrite, Durability::Group,
 
 const DURABILITY: Setting = Setting {
     name: "durability",
-    about: "when writes become durable. `group`: when the replica syncs its engine. `each-write`: before each write returns. `never`: the engine does not sync them",
+    about: "when writes become durable. `group`: when the replica syncs its engine. `each-write`: before each write returns. `never`: the engine does not sync them, which is refused for a replica that recovers from a replication log",
     goes_with: None,
     form: SettingForm::Word {
         words: &["each-write", "group", "never"],

@@ -5,9 +5,8 @@ use seedbed_sim::{NodeId, Span};
 
 use seedbed_base::settings::{Setting, settings};
 
-/// Additional settings of a group. The default value has no effect. [`EXTENSIONS`] describes each
-/// setting in full.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+/// Additional settings of a group. [`EXTENSIONS`] describes each setting in full.
+#[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Extensions {
     /// Whether the leader announces each commit immediately.
@@ -79,6 +78,47 @@ pub struct Extensions {
     /// Whether the network may duplicate a request. If so, a refusal does not prove that a write
     /// had no effect.
     pub may_duplicate: bool,
+}
+
+impl Default for Extensions {
+    fn default() -> Self {
+        Self {
+            prompt_commit_notice: false,
+            apply_on_receipt: false,
+            forwarding: false,
+            election_spread_percent: None,
+            follower_timeout: None,
+            min_followers: None,
+            min_followers_lag: None,
+            volatile_log: false,
+            save_every: None,
+            random_phases: false,
+            crash_closes_connections: false,
+            single_attempt: false,
+            report_every: None,
+            renewal_timeout: None,
+            candidate_timeout: None,
+            promote_any: false,
+            arbiter_quorum: None,
+            failover_retry: None,
+            demote_after: None,
+            arbiters_beside_replicas: false,
+            in_sync: false,
+            min_in_sync: None,
+            disconnected_max: None,
+            vote_timeout: None,
+            restart_keeps_role: false,
+            promote_after_backlog: true,
+            arbiters_vote: false,
+            resync_takes: None,
+            heartbeats_need_disk: false,
+            kills_keep_log: false,
+            save_entries: None,
+            membership: Vec::new(),
+            arbiters: Vec::new(),
+            may_duplicate: false,
+        }
+    }
 }
 
 /// The planned addition or removal of one voter. A replica whose first change is an addition starts

@@ -82,6 +82,10 @@ impl Family for Settings {
         Wiring::chain(scenario)
     }
 
+    fn why_engine_need_not_sync(&self, _: NodeId) -> Option<&'static str> {
+        Some("a replica recovers from its replication log, which is always synced")
+    }
+
     fn unused_settings(&self, scenario: &Scenario, unused: &mut UnusedSettings) {
         // A relaxed read can show a version that even the tail has not acknowledged yet.
         if scenario.replicas.len() == 1 && !matches!(self.reads, Reads::Relaxed { .. }) {

@@ -45,7 +45,7 @@ pub trait ExternalProtocol: Hosted {
     const NOTE_KINDS: &'static [&'static str] = &[];
 
     /// The classes of faults that the protocol does not claim to tolerate, and that a hunt omits.
-    const UNTOLERATED: &'static [Hazard] = &[Hazard::TornWrites, Hazard::DiskErrors];
+    const UNTOLERATED: &'static [Hazard] = &[];
 
     /// Returns the protocol's settings in `scenario`, for use in [`Hosted::configs`].
     ///

@@ -387,6 +387,17 @@ pub trait Family {
     /// specifies them.
     fn unused_settings(&self, _scenario: &Scenario, _unused: &mut UnusedSettings) {}
 
+    /// Returns the reason why a replica keeps its data even if its engine never syncs, if it does.
+    fn why_engine_need_not_sync(&self, _replica: NodeId) -> Option<&'static str> {
+        if self.harness().is_some() {
+            Some("an outside program has its own storage")
+        } else {
+            self.descriptor()
+                .is_layered
+                .then_some("a group recovers from its replication log, which is always synced")
+        }
+    }
+
     /// Reads the settings from which [replicas are derived](Self::derived_replicas), before all
     /// others. Returns `false` if a replica may be missing because of an error.
     fn read_parts(&mut self, _: &mut Pass<'_>, _: Protocols) -> bool {

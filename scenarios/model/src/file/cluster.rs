@@ -1,6 +1,7 @@
 //! Reads `[cluster]`, and creates the replicas that it counts, lists or derives.
 
 use seedbed_ordered::SortedMap;
+use seedbed_protocols::storage::Durability;
 use seedbed_sim::{NodeId, Span};
 
 use super::fields::{Form, Pass, Scope, fields, form};
@@ -139,6 +140,9 @@ pub(super) fn read(
             partitions,
         }
     });
+    if let Some(cluster) = &cluster {
+        refuse_unused_durability(&table, &places, &replicas, cluster.protocol.family());
+    }
     profile::profile_fields(pass);
     if pass.has("like") {
         // The profile's errors leave the protocol unknown, but not the fields that correct them.
@@ -182,6 +186,32 @@ impl Members<'_> {
     }
 }
 
+/// Refuses `durability = "never"` where it would lose nothing, because such a run's pass would say
+/// nothing about the design in the file.
+fn refuse_unused_durability(
+    cluster: &Table<'_>,
+    places: &PlaceFields<'_>,
+    replicas: &[Replica],
+    family: &dyn Family,
+) {
+    for (node, replica) in (0..).map(NodeId).zip(replicas) {
+        if replica.storage.options.durability == Durability::Never
+            && let Some(why) = family.why_engine_need_not_sync(node)
+        {
+            let own = places.engines.iter().find(|(owner, _)| *owner == node);
+            let engine = own
+                .map(|(_, engine)| engine.clone())
+                .or_else(|| cluster.optional("engine"));
+            if let Some(engine) = engine {
+                return engine.inner("durability").fail(
+                    &format!("is \"never\", which has no effect on {}: {why}", quoted(&replica.name)),
+                    "\"group\" or \"each-write\"; a disk whose syncs do nothing is the fault `lying-sync`",
+                );
+            }
+        }
+    }
+}
+
 /// The node fields that describe a node's role relative to other nodes. They are read after all
 /// nodes have been named.
 #[derive(Default)]
@@ -190,6 +220,8 @@ pub(crate) struct PlaceFields<'a> {
     pub(crate) upstreams: Vec<(NodeId, Value<'a>)>,
     /// The fields that forbid a node to lead.
     pub(crate) never_lead: Vec<(NodeId, Value<'a>)>,
+    /// The `engine` fields, whose durability only some roles can use.
+    engines: Vec<(NodeId, Value<'a>)>,
 }
 
 impl PlaceFields<'_> {
@@ -264,6 +296,7 @@ fn read_node<'t, 'a>(
     node_fields(&mut pass, &mut replica, template, None, scope);
     let field = |name| table.optional(name).map(|value| (id, value));
     places.upstreams.extend(field("upstream"));
+    places.engines.extend(field("engine"));
     places
         .never_lead
         .extend(field("may_lead").filter(|_| !replica.may_lead));

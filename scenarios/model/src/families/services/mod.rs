@@ -198,6 +198,13 @@ impl Family for Settings {
         nodes::wiring(self)
     }
 
+    fn why_engine_need_not_sync(&self, replica: NodeId) -> Option<&'static str> {
+        let (_, place) = self.nodes().into_iter().nth(replica.index())?;
+        self.is_replicated(place.part()).then_some(
+            "its part is replicated, and the replication protocol decides what is durable",
+        )
+    }
+
     fn unused_settings(&self, scenario: &Scenario, unused: &mut UnusedSettings) {
         unused::add(self, scenario, unused);
     }

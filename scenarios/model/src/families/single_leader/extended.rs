@@ -171,7 +171,6 @@ pub(in crate::families) fn check_requirements(
             "prompt_commit_notice",
             "apply_on_receipt",
             "volatile_log",
-            "promote_after_backlog",
             "resync_takes",
             "heartbeats_need_disk",
         ],

@@ -137,6 +137,10 @@ impl Family for Settings {
         &self.upstreams
     }
 
+    fn why_engine_need_not_sync(&self, _: NodeId) -> Option<&'static str> {
+        Some("a replica recovers from its replication log, which is always synced")
+    }
+
     fn unused_settings(&self, scenario: &Scenario, unused: &mut UnusedSettings) {
         unused::add(self, scenario, unused);
     }

@@ -67,24 +67,8 @@ pub(super) fn caveats(settings: &Settings, scenario: &Scenario) -> Vec<String> {
                 .to_owned(),
         );
     }
-    caveats.extend(instant_backlog(settings, scenario));
     caveats.extend(arbiter_on_both_sides(scenario));
     caveats
-}
-
-/// Warns that a slow follower catches up in no time when it is promoted.
-fn instant_backlog(settings: &Settings, scenario: &Scenario) -> Option<String> {
-    let slow = scenario
-        .replicas
-        .iter()
-        .find(|it| it.may_lead && it.apply.takes > Span::ZERO)?;
-    (has_failover(settings, scenario) && !has(scenario, |it| it.promote_after_backlog)).then(|| {
-        format!(
-            "if {} is promoted, it applies its backlog in no time; `promote_after_backlog = true` \
-             adds that time to the outage",
-            slow.name
-        )
-    })
 }
 
 /// Warns of a partition that divides the replicas, but forgets an arbiter that a profile has added.

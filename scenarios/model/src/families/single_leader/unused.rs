@@ -37,6 +37,7 @@ pub(super) fn add(settings: &Settings, scenario: &Scenario, unused: &mut UnusedS
 /// Adds the settings that matter only if the leader can change.
 fn add_failover_settings(scenario: &Scenario, unused: &mut UnusedSettings) {
     unused.add("rewound", FIXED_LEADER);
+    unused.add("promote_after_backlog", FIXED_LEADER);
     unused.add_at_replicas(scenario, "may_lead", FIXED_LEADER);
     for node in scenario.node_ids() {
         let kind = scenario.service(node).map(|it| &it.kind);

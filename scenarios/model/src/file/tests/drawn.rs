@@ -144,6 +144,8 @@ impl Draw {
                 }
             }
         }
+        // The drawn protocols refuse an engine that never syncs.
+        options.durability = options.durability.min(storage::Durability::Group);
         let maintenance = Maintenance {
             every_entries: self.one_of(&[None, Some(1), Some(1_000_000_000)]),
             slice_bytes: self.one_of(&[256 * 1024, 1, 1 << 40]),
