@@ -19,12 +19,12 @@ pub use seedbed_view::view;
 /// has the details.
 pub mod report {
     pub use seedbed_report::{
-        ApartReport, ChangedRun, CheckCounts, CommitFacts, CommitReport, Conclusion, Execution,
-        ExpectationFact, ExpectationReport, FailoverReport, FaultFact, FaultReport, LagFact,
-        LagReport, Latency, NarratedReport, NemesisFact, NemesisReport, Number, OperationCounts,
-        PROGRAM, ParkedReport, Report, RunFacts, SCHEMA, StorageReport, StoryLine, VacancyReport,
-        VerdictReport, WIDTH_DEFAULT, WIDTH_MIN, WaitReport, WitnessOperation, WriteWait,
-        replay_command, run_command, shell_word,
+        ApartReport, ChangedRun, CheckCounts, CommitFacts, CommitReport, Conclusion, Excuse,
+        Execution, ExpectationFact, ExpectationReport, FailoverReport, FaultFact, FaultReport,
+        LagFact, LagReport, Latency, NarratedReport, NemesisFact, NemesisReport, Number,
+        OperationCounts, PROGRAM, ParkedReport, Report, RunFacts, SCHEMA, Status, StorageReport,
+        StoryLine, VacancyReport, VerdictReport, WIDTH_DEFAULT, WIDTH_MIN, WaitReport,
+        WitnessOperation, WriteWait, replay_command, run_command, shell_word,
     };
 }
 

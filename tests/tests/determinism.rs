@@ -37,7 +37,13 @@ fn the_same_seed_twice_is_the_same_run() {
 fn a_sweep_omits_nothing_that_its_line_shows() {
     each_run(|name, seed, straight, replay| {
         let open = |seed| open(name, seed, Keep::Digest);
-        let swept = sweep::run_for_file(seed, &open, Repeat::Once, &[], &EffectTally::default());
+        let swept = sweep::run_for_file(
+            seed,
+            &open,
+            Repeat::Once,
+            sweep::Settings::AsWritten,
+            &EffectTally::default(),
+        );
         let whole = FileLine::new(&straight.outcome(), &straight.history());
         assert_eq!(swept.line.to_json(), whole.to_json(), "{replay}");
     });

@@ -1,6 +1,6 @@
 //! Checks that faults, links and message rules get a warning exactly if they have no effect.
 
-use seedbed_scenarios::sweep::{EffectTally, Repeat, run_for_file};
+use seedbed_scenarios::sweep::{EffectTally, Repeat, Settings, run_for_file};
 use seedbed_tests::runs;
 
 /// A leader with two followers, which do not talk to each other.
@@ -122,7 +122,7 @@ fn a_nemesis_counts_its_effects_and_a_sweep_names_the_kinds_without_any() {
             seed,
             &|seed| runs::open_text(&text, seed),
             Repeat::Once,
-            &[],
+            Settings::AsWritten,
             &effects,
         );
     }

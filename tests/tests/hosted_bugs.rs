@@ -213,7 +213,14 @@ fn a_panic_has_its_node_event_and_place_and_is_counted_by_its_message() {
     for seed in 1..4 {
         let open = |seed| open(scenario.clone(), Seed(seed), Keep::Digest);
         tally.add_file_line(
-            &sweep::run_for_file(seed, &open, Repeat::Once, &[], &EffectTally::default()).line,
+            &sweep::run_for_file(
+                seed,
+                &open,
+                Repeat::Once,
+                sweep::Settings::AsWritten,
+                &EffectTally::default(),
+            )
+            .line,
         );
     }
     let text = tally.to_text_for("seedbed");

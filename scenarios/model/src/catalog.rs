@@ -142,6 +142,12 @@ pub fn load(name: &str) -> Result<Scenario, Unknown> {
     find(name).map(Entry::load)
 }
 
+/// Returns whether `name` is in the catalog, and `scenario` still has that entry's bounds. Such bounds
+/// only guard the entry's own figures, so they are no requirement of a changed design.
+pub fn has_bounds_of(name: &str, scenario: &Scenario) -> bool {
+    load(name).is_ok_and(|entry| entry.bounds == scenario.bounds)
+}
+
 fn suggest(name: &str) -> Option<&'static str> {
     let last_part = |entry: &&Entry| entry.name.rsplit('/').next() == Some(name);
     let names = CATALOG.iter().map(|entry| entry.name);

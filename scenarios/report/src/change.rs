@@ -5,8 +5,8 @@ use serde::Serialize;
 
 use super::page::Page;
 use super::{
-    Conclusion, ExpectationReport, NarratedReport, PROGRAM, Report, VerdictReport, run_command,
-    short, text, with_settings,
+    Conclusion, NarratedReport, PROGRAM, Report, Status, VerdictReport, run_command, short, text,
+    with_settings,
 };
 
 /// The report of a run with changed settings. Its JSON is that of [`Report`] plus the fields
@@ -55,7 +55,8 @@ pub struct ChangedRun {
 impl ChangedRun {
     /// Compares `report`, from a run with the changed `settings`, to the report of the `original`
     /// run.
-    pub fn new(original: &Report, report: Report, settings: &[String]) -> Self {
+    pub fn new(original: &Report, mut report: Report, settings: &[String]) -> Self {
+        report.is_changed = true;
         let outcome = |report: &Report, check: &str| {
             let verdict = report.verdicts.iter().find(|it| it.check == check);
             verdict.and_then(VerdictReport::outcome)
@@ -129,14 +130,6 @@ impl ChangedRun {
             has_later_failures,
             ..self
         }
-    }
-
-    /// Returns whether the run finished and every guarantee that the file expects to hold did hold.
-    /// Expected violations and bounds on measures are ignored, because they describe the original
-    /// settings.
-    pub fn succeeded(&self) -> bool {
-        let mut expectations = self.report.expectations.iter();
-        expectations.all(ExpectationReport::permits_change)
     }
 
     /// Like [`Report::to_json`].
@@ -249,18 +242,19 @@ impl ChangedRun {
         }
     }
 
-    pub(super) fn conclusion(&self) -> &'static str {
-        if self.succeeded() && self.report.check_counts().is_nothing_checked() {
-            "With this change, no guarantee was checked (exit status 0)."
-        } else if self.succeeded() && self.report.bound_counts().not_checked > 0 {
-            "With this change, no guarantee is violated unexpectedly, but a bound was not checked (exit status 0)."
-        } else if self.succeeded() && self.report.check_counts().violated > 0 {
-            "With this change, a guarantee is violated, but none that is expected to hold (exit status 0)."
-        } else if self.succeeded() {
-            "With this change, every expected guarantee holds (exit status 0)."
-        } else {
-            "With this change, a guarantee is violated unexpectedly or can't be checked (exit status 1)."
-        }
+    pub(super) fn conclusion(&self) -> String {
+        let counts = self.report.check_counts();
+        let text = match self.report.status() {
+            Status::Failed => "a guarantee is violated unexpectedly, or a bound is missed",
+            Status::Undecided => "the run is undecided",
+            Status::Passed if counts.is_nothing_checked() => "no guarantee was checked",
+            Status::Passed if counts.violated > 0 => {
+                "a guarantee is violated, but the file expects or allows that"
+            }
+            Status::Passed => "every expected guarantee holds",
+        };
+        let status = self.report.exit_status();
+        format!("With this change, {text} (exit status {status}).")
     }
 }
 

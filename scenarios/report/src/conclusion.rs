@@ -25,7 +25,7 @@ use super::{ExpectationReport, OperationCounts, Report, VerdictReport};
 /// design is, and doing better than that is no harm.
 pub const BETTER_THAN_THE_BOUND: &str = "(better than the bound)";
 /// The finding for a missed bound that applies only to the unchanged scenario.
-const SET_ASIDE: &str = "(a bound for the unchanged scenario)";
+pub(super) const SET_ASIDE: &str = "(a bound for the unchanged scenario)";
 /// The expectation that an aborted run fails.
 pub const RUNS_TO_ITS_END: &str = "the run comes to its end";
 
@@ -182,14 +182,15 @@ impl Report {
     }
 
     /// Returns the reason why a run without a violation is not OK.
-    fn doubt(&self) -> Option<String> {
+    pub(super) fn doubt(&self) -> Option<String> {
         let counts = self.operations;
         let unserved = counts.fail + counts.info;
         let unmet = || self.expectations.iter().filter(|it| it.met != Some(true));
-        let bounds_loss = || {
-            self.expectations.iter().filter(|it| it.found != SET_ASIDE).any(|it| {
-            matches!(Expected::parse(&it.expect), Expected::Bound(name, _) if name.ends_with("writes-lost"))
-        })
+        let bounds = |is_it: fn(&str) -> bool| {
+            let mut applying = self.expectations.iter().filter(|it| it.found != SET_ASIDE);
+            applying.any(
+                |it| matches!(Expected::parse(&it.expect), Expected::Bound(name, _) if is_it(name)),
+            )
         };
         let lost = self.failovers.iter().map(|it| it.lost).sum::<u64>();
         let lost = lost.max(self.loss.map_or(0, |it| it.lost));
@@ -204,15 +205,15 @@ impl Report {
                 it.reason.as_deref().unwrap_or_default(),
                 it.check
             ))
-        } else if lost > 0 && !bounds_loss() {
+        } else if lost > 0 && !bounds(|name| name.ends_with("writes-lost")) {
             Some(format!(
                 "The run lost {}; expect no-lost-update to hold, or set a bound on \
                  acknowledged-writes-lost if that is intended",
                 plural(lost, "acknowledged write")
             ))
-        } else if counts.ok == 0 && unserved > 0 {
+        } else if counts.ok == 0 && unserved > 0 && !bounds(|name| name == "unserved-operations") {
             Some(format!(
-                "No operation succeeded, of {} tried",
+                "No operation succeeded, of {} tried; if that is intended, set a bound on unserved-operations",
                 grouped(unserved)
             ))
         } else if let Some(it) = unmet().find(|it| it.met.is_none()) {

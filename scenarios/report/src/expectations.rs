@@ -9,7 +9,7 @@ use seedbed_text::layout::pad;
 
 use super::conclusion::RUNS_TO_ITS_END;
 use super::page::Page;
-use super::{ChangedRun, CheckCounts, ExpectationReport, Report, VerdictReport};
+use super::{ChangedRun, CheckCounts, ExpectationReport, Report, Status, VerdictReport};
 
 /// The outcome of an expectation.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -51,6 +51,12 @@ impl<'a> Expected<'a> {
 }
 
 impl Report {
+    /// Returns whether an expectation names the check of `verdict`.
+    pub fn mentions(&self, verdict: &VerdictReport) -> bool {
+        let mut named = self.expectations.iter().filter_map(|one| one.verdict(self));
+        named.any(|named| named.check == verdict.check)
+    }
+
     /// Counts the bounds on measures with each outcome.
     pub fn bound_counts(&self) -> CheckCounts {
         let count = |met| {
@@ -68,17 +74,6 @@ impl Report {
 }
 
 impl ExpectationReport {
-    /// Returns whether the expectation permits a run with changed settings. Expected violations and
-    /// bounds on measures always do, because they describe the original settings.
-    #[doc(hidden)]
-    pub fn permits_change(&self) -> bool {
-        match self.outcome() {
-            Outcome::Failed => false,
-            Outcome::NotJudged => matches!(Expected::parse(&self.expect), Expected::Bound(..)),
-            _ => true,
-        }
-    }
-
     /// Returns the verdict that the expectation names.
     pub(super) fn verdict<'a>(&self, report: &'a Report) -> Option<&'a VerdictReport> {
         let (Expected::Holds(check) | Expected::Violated(check)) = Expected::parse(&self.expect)
@@ -156,15 +151,30 @@ pub(super) fn render(out: &mut Page, report: &Report, change: Option<&ChangedRun
                 format!("{guarantee}: the expected violation did not occur"),
             ),
             Outcome::Met => ("met", expectation.with_finding()),
-            Outcome::OutOfBounds if change.is_some() => ("differs", expectation.with_finding()),
+            Outcome::OutOfBounds if !report.unmet().any(|unmet| unmet == expectation) => {
+                ("differs", expectation.with_finding())
+            }
             Outcome::OutOfBounds | Outcome::Failed => ("NOT MET", expectation.with_finding()),
             Outcome::NotJudged => ("NOT CHECKED", expectation.with_finding()),
         };
         out.paragraph(&pad(mark, 12), &text);
     }
+    for verdict in report
+        .unexcused()
+        .filter(|verdict| !report.mentions(verdict))
+    {
+        let text = format!(
+            "{} is violated, which the file does not expect",
+            verdict.check
+        );
+        out.paragraph(&pad("NOT MET", 12), &text);
+    }
+    if let Some(allowance) = report.allowance() {
+        out.paragraph(&pad("allowed", 12), &allowance);
+    }
     out.line("");
     match change {
-        Some(change) => out.paragraph("", change.conclusion()),
+        Some(change) => out.paragraph("", &change.conclusion()),
         None => conclusion(out, report),
     }
 }
@@ -179,27 +189,15 @@ fn conclusion(out: &mut Page, report: &Report) {
             _ => None,
         })
         .collect();
-    let did = if report.expectations_hold() {
-        "did"
-    } else {
-        "did not do"
+    let text = match report.status() {
+        Status::Passed => "The run did what the scenario expects",
+        Status::Failed => "The run did not do what the scenario expects",
+        Status::Undecided => "It is undecided whether the run did what the scenario expects",
     };
-    // For a run of a program that was not checked in full, the status depends on the command.
-    let is_program = report
-        .verdicts
-        .iter()
-        .any(|it| it.check == checkers::workloads::PROGRAM_ERROR);
-    let is_open = report.expectations.iter().any(|it| it.met.is_none())
-        && report.verdicts.iter().all(|it| it.holds != Some(false));
-    let text = if is_program && is_open {
-        "Not everything that the scenario expects could be checked.".to_owned()
-    } else {
-        format!(
-            "The run {did} what the scenario expects (exit status {}).",
-            report.exit_status()
-        )
-    };
-    out.paragraph("", &text);
+    out.paragraph(
+        "",
+        &format!("{text} (exit status {}).", report.exit_status()),
+    );
     if !cured.is_empty() {
         let (hold, tables) = if cured.len() == 1 {
             ("holds", "its [[expect]] table")

@@ -7,7 +7,7 @@ use seedbed_checkers::history::History;
 use seedbed_checkers::measures::{Divergence, Loss};
 use seedbed_sim::{Instant, Span};
 
-use super::{LagReport, NemesisReport};
+use super::{Excuse, LagReport, NemesisReport};
 
 /// All the data from which a report is built.
 #[derive(Clone, Debug)]
@@ -34,6 +34,8 @@ pub struct RunFacts {
     pub history: History,
     /// The checkers' verdicts, in catalog order.
     pub verdicts: Vec<Verdict>,
+    /// The excuse of each verdict that is a violation. Empty until the run is over.
+    pub excuses: Vec<Option<Excuse>>,
     /// The scenario's expectations and their results.
     pub expectations: Vec<ExpectationFact>,
     /// The faults that each nemesis (fault generator) injected.

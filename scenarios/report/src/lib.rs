@@ -41,6 +41,7 @@ pub mod roles;
 mod sections;
 mod shell;
 mod short;
+pub mod status;
 mod storage;
 mod story;
 mod summary;
@@ -59,6 +60,7 @@ pub use narrated::{Diagnosis, Execution, NarratedReport, OtherCure};
 pub use outcomes::CheckCounts;
 pub use shell::with_settings;
 pub use shell::{PROGRAM, replay_command, run_command, shell_word};
+pub use status::{Excuse, Status};
 pub use storage::{Number, StorageReport};
 pub use story::StoryLine;
 
@@ -158,6 +160,9 @@ pub struct Report {
         serialize_with = "sections::serialize"
     )]
     pub sections: Vec<SectionView>,
+    /// Whether the run has other settings than its file. It may then do better than the file expects.
+    #[serde(skip)]
+    pub is_changed: bool,
 }
 
 /// Statistics on the periods in which the replicas had different contents.
@@ -199,7 +204,8 @@ pub struct VerdictReport {
     /// The checker's name and the parameters with which it was requested, such as
     /// `bounded-staleness (versions 2)`.
     pub check: String,
-    /// Whether the checker found no violation, or null if it reached no verdict. See [`outcome`](Self::outcome) for whether that was tested.
+    /// Whether the checker found no violation, or `None` if it reached no verdict. JSON has the
+    /// [`outcome`](Self::outcome) instead, which is also `None` for an untested check.
     pub holds: Option<bool>,
     /// The reason why the guarantee was not checked, or null if it was.
     pub reason: Option<String>,
@@ -207,6 +213,9 @@ pub struct VerdictReport {
     /// Omitted if false.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub undecided: bool,
+    /// The reason why a violation need not fail the run.
+    #[serde(skip)]
+    pub excuse: Option<Excuse>,
     /// The number of violations found.
     pub violations: u64,
     /// The time at which the first violation became visible.
@@ -323,7 +332,11 @@ impl Report {
             verdicts: facts
                 .verdicts
                 .iter()
-                .map(|verdict| VerdictReport::new(history, verdict, &coverage))
+                .enumerate()
+                .map(|(index, verdict)| VerdictReport {
+                    excuse: facts.excuses.get(index).copied().flatten(),
+                    ..VerdictReport::new(history, verdict, &coverage)
+                })
                 .collect(),
             latencies: latency::measure(history),
             commits: CommitReport::new(&facts.commits),
@@ -351,18 +364,8 @@ impl Report {
             ended: facts.ended,
             warnings: facts.warnings,
             sections: Vec::new(),
+            is_changed: false,
         }
-    }
-
-    /// Returns whether all expectations are met. An expectation that cannot be checked counts as
-    /// not met.
-    pub fn expectations_hold(&self) -> bool {
-        self.expectations.iter().all(|e| e.met == Some(true))
-    }
-
-    /// Returns the exit status, which is 0 if all expectations are met and 1 otherwise.
-    pub fn exit_status(&self) -> u8 {
-        u8::from(!self.expectations_hold())
     }
 
     /// Returns the report as a single line of JSON, without a trailing newline.
@@ -402,6 +405,7 @@ impl VerdictReport {
             holds: verdict.holds(),
             reason: None,
             undecided: matches!(verdict.judgement, Judgement::Undecided(_)),
+            excuse: None,
             violations: 0,
             at_ms: None,
             summary: String::new(),

@@ -14,8 +14,8 @@ use serde::Serialize;
 use super::page::Page;
 use super::story::{Excerpt, Limits};
 use super::{
-    CheckCounts, Conclusion, GeneratedValues, Report, StoryLine, WIDTH_DEFAULT, sections, short,
-    summary, text,
+    CheckCounts, Conclusion, GeneratedValues, Report, StoryLine, VerdictReport, WIDTH_DEFAULT,
+    sections, short, summary, text,
 };
 
 /// A [`Report`] with an account of what happened, as printed by `seedbed run`. A session creates
@@ -134,6 +134,7 @@ impl Execution {
 #[derive(Serialize)]
 struct Additions<'a> {
     outcome: Conclusion,
+    status: u8,
     headline: String,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     diagnoses: &'a [Diagnosis],
@@ -191,6 +192,11 @@ impl NarratedReport {
         }
     }
 
+    /// Returns the violation that the headline describes.
+    pub fn headline_verdict(&self) -> Option<&VerdictReport> {
+        short::headline_verdict(self)
+    }
+
     /// Returns the main lines of the story, each with its text in a report.
     #[doc(hidden)]
     pub fn short_story(&self) -> Vec<(&StoryLine, String)> {
@@ -205,7 +211,7 @@ impl NarratedReport {
         (lines.map(|it| (it, self.generated_values.rename(&it.text)))).collect()
     }
 
-    /// Like [`Report::to_json`], but adds `outcome`, `headline`, `summary`, `story`, `checks`,
+    /// Like [`Report::to_json`], but adds `outcome`, `status`, `headline`, `summary`, `story`, `checks`,
     /// `evidence` and, if present, `cause`, `diagnoses`, `tables` and `measures`. It also adds `reads` and `writes` to
     /// `availability`.
     pub fn to_json(&self) -> String {
@@ -256,6 +262,7 @@ impl NarratedReport {
         };
         let additions = Additions {
             outcome: self.conclusion(),
+            status: self.exit_status(),
             headline: short::headline(self),
             diagnoses: &self.diagnoses,
             failovers: (self.failovers.is_empty() && !self.vacancies.is_empty()).then_some([]),

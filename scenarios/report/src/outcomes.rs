@@ -127,16 +127,19 @@ pub fn were_not_checked(checks: &[String]) -> String {
     }
 }
 
-/// Serializes verdicts, adding the `outcome` of each.
+/// Serializes verdicts, adding the `outcome` of each. An untested check is never said to hold.
 pub(super) fn serialize<S: Serializer>(all: &[VerdictReport], out: S) -> Result<S::Ok, S::Error> {
     #[derive(Serialize)]
-    struct WithOutcome<'a> {
+    struct WithOutcome {
         #[serde(flatten)]
-        verdict: &'a VerdictReport,
+        verdict: VerdictReport,
         outcome: &'static str,
     }
     out.collect_seq(all.iter().map(|verdict| WithOutcome {
-        verdict,
+        verdict: VerdictReport {
+            holds: verdict.outcome(),
+            ..verdict.clone()
+        },
         outcome: match verdict.outcome() {
             Some(true) => "holds",
             Some(false) => "violated",

@@ -58,10 +58,15 @@ pub(super) fn render(report: &NarratedReport, columns: usize, change: Option<&Ch
 
 /// Returns the reason for the outcome, with the name of the anomaly if a diagnosis gives it.
 pub(super) fn headline(report: &NarratedReport) -> String {
-    match anomalies(report).first() {
-        Some(group) => harm(report, group[0]),
+    match headline_verdict(report) {
+        Some(verdict) => harm(report, verdict),
         None => report.headline_with(report.right_refusals),
     }
+}
+
+/// Returns the violation that the headline describes.
+pub(super) fn headline_verdict(report: &NarratedReport) -> Option<&VerdictReport> {
+    anomalies(report).first().map(|group| group[0])
 }
 
 /// Writes the headline, the cause, a cure and one example.
@@ -80,7 +85,7 @@ pub(super) fn answer(
         }
         None => out.paragraph(&label(word), &format!("{headline}.")),
     }
-    let verdict = anomalies(report).first().map(|it| it[0]);
+    let verdict = headline_verdict(report);
     // An incident that violates no check, such as a split brain, leads to those that follow it.
     let is_its_cause = |it: &&Diagnosis| {
         it.checks.is_empty() || verdict.is_none_or(|verdict| it.checks.contains(&verdict.check))
@@ -202,7 +207,9 @@ fn expectations(out: &mut Page, report: &NarratedReport, change: Option<&Changed
             }
             Outcome::Met | Outcome::Reproduced(_) => continue,
             Outcome::Cured(_) if change.is_some() => continue,
-            Outcome::OutOfBounds if change.is_some() => ("Differs", it.with_finding()),
+            Outcome::OutOfBounds if !report.unmet().any(|unmet| unmet == it) => {
+                ("Differs", it.with_finding())
+            }
             Outcome::Cured(check) if it.untested(report).is_none() => (
                 "NOT MET",
                 format!(
@@ -213,22 +220,17 @@ fn expectations(out: &mut Page, report: &NarratedReport, change: Option<&Changed
         };
         out.paragraph(&label(name), &text);
     }
-    let shows_anomaly =
-        (report.expectations.iter()).any(|it| matches!(it.outcome(), Outcome::Reproduced(_)));
-    let text = match change {
-        _ if report.expectations.is_empty() && report.conclusion() != Conclusion::Ok => {
-            "The file has no [[expect]] table, so this run fails only with --strict."
+    for (name, text) in [
+        ("Allowed", report.allowance()),
+        ("Expected", report.status_sentence()),
+    ] {
+        if let Some(text) = text {
+            out.paragraph(&label(name), &text);
         }
-        _ if report.expectations.is_empty() => return,
-        Some(change) if change.succeeded() => "Every guarantee that the file expects to hold did.",
-        _ if !report.expectations_hold() => return,
-        _ if shows_anomaly => "The file expects this anomaly, and all its expectations are met.",
-        _ => "All the file's expectations are met.",
-    };
-    out.paragraph(&label("Expected"), text);
+    }
 }
 
-/// Returns the violated verdicts, grouped by anomaly. Those that the file forbids come first, and then
+/// Returns the violated verdicts, grouped by anomaly. Those that fail the run come first, and then
 /// those whose incidents were earliest.
 fn anomalies(report: &NarratedReport) -> Vec<Vec<&VerdictReport>> {
     let mut violations = Vec::from_iter(report.violations());
@@ -244,6 +246,7 @@ fn anomalies(report: &NarratedReport) -> Vec<Vec<&VerdictReport>> {
             .position(|it| it.checks.contains(&verdict.check));
         (
             expectation.is_none_or(|it| it.met != Some(false)),
+            report.excuse_of(verdict).is_some(),
             // Half of a transaction explains any anomaly of isolation that follows from it.
             verdict.check != "atomicity",
             incident.unwrap_or(usize::MAX),

@@ -170,6 +170,7 @@ fn facts() -> RunFacts {
         ended_at,
         ended: "the duration was over and the replicas settled".to_owned(),
         history,
+        excuses: vec![Some(Excuse::Expected)],
         verdicts,
         expectations: vec![
             ExpectationFact {

@@ -149,11 +149,11 @@ impl<'a> Hunter<'a> {
         };
         let lab = Lab::new(&open, &OneByOne)
             .watched_by(&deadline)
-            .without_budget();
+            .without_budget()
+            .for_regression_test(&[]);
         let shrunk = shrink::shrink(name, &finding.scenario, seed, Some(&finding.check), &lab);
         let (text, remark) = match shrunk {
             Ok(shrunk) => {
-                let shrunk = shrunk.into_regression_test();
                 finding.scenario = shrunk.scenario.clone();
                 (shrunk.to_toml_of_search(), String::new())
             }

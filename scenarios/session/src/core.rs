@@ -63,6 +63,8 @@ pub(super) struct Core {
     pub(super) final_verdicts: Option<Arc<Vec<Verdict>>>,
     /// Whether each expected verdict was reached, once the run has finished.
     pub(super) met: Vec<Option<bool>>,
+    /// The excuse of each final verdict.
+    pub(super) excuses: Vec<Option<seedbed_report::Excuse>>,
     /// The anomalies that only the final checks found. Stored only if the whole trace is kept.
     pub(super) final_findings: Option<Vec<Arc<AnomalyView>>>,
     /// The latest stale reads. They are tracked only if the run is being viewed interactively and
@@ -143,6 +145,7 @@ impl Core {
             violation_events: Vec::new(),
             final_verdicts: None,
             met: Vec::new(),
+            excuses: Vec::new(),
             final_findings: None,
             stale_reads: (is_watched && cluster.places_keys()).then(StaleReads::default),
             cluster,
@@ -666,6 +669,7 @@ impl Core {
         self.clues = judged.clues;
         self.support = judged.support;
         self.met = judged.met;
+        self.excuses = judged.excuses;
         self.loss = judged.loss;
         self.typing = judged.typing;
         self.divergence = judged.divergence.map(Arc::new);

@@ -18,6 +18,7 @@ use seedbed_model::file::model::{Scenario, Step};
 use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_sim::{Fault, Instant, Syncs};
 
+use super::excuses::is_tolerated_staleness;
 use super::lifecycle::Lifecycle;
 
 /// The check that fails if a node stops itself. Only an explanation can expect it.
@@ -38,6 +39,16 @@ const OF_UNAVAILABILITY: &[&str] = &[
     "goodput",
     "slo-attainment",
 ];
+
+/// Returns the measure of a whole run whose bound accepts the harm that leaves `check` undecided.
+pub fn accepting_measure(check: &str) -> Option<&'static str> {
+    match check {
+        "availability" | NO_SELF_STOP => Some("unserved-operations"),
+        "no-discarded-conflict" => Some("discarded-writes"),
+        "query-results" => Some("missing-entries"),
+        _ => None,
+    }
+}
 
 /// The verdicts of a finished run, while doubts are added to them.
 pub(super) struct Doubts<'a> {
@@ -386,8 +397,11 @@ impl Doubts<'_> {
         affected.all(|operation| self.scenario.intends(harm, &operation.key))
     }
 
+    /// Returns whether the run has a violation, other than a stale read with which it may pass.
     fn has_violation(&self) -> bool {
-        (self.verdicts.iter()).any(|verdict| verdict.holds() == Some(false))
+        self.verdicts.iter().any(|verdict| {
+            verdict.holds() == Some(false) && !is_tolerated_staleness(self.scenario, verdict)
+        })
     }
 
     fn is_expected(&self, check: &str) -> bool {

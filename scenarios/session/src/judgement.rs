@@ -14,11 +14,13 @@ use seedbed_checkers::history::History;
 use seedbed_checkers::measures::{self, Divergence, Loss, Typing};
 use seedbed_model::families::checks::{FinishedRun, Judged, Support};
 use seedbed_model::file::model::{Expectation, ExpectedVerdict, Scenario, Writes};
+use seedbed_report::Excuse;
 use seedbed_sim::{Instant, Span, TraceLevel};
 use seedbed_view::view::{AnomalyView, ExpectationView};
 
 use super::core::{Core, anomaly_view};
 use super::doubts::Doubts;
+use super::excuses::excuses;
 use super::faults::FaultEntry;
 use super::lifecycle::{Ending, Lifecycle};
 use super::plan::Plan;
@@ -143,6 +145,8 @@ fn disturbances(plan: &Plan, faults: &[FaultEntry]) -> Vec<Disturbance> {
 pub(super) struct FinalJudgement {
     /// The verdicts of all checks.
     pub(super) verdicts: Vec<Verdict>,
+    /// The reason why each violation need not fail the run.
+    pub(super) excuses: Vec<Option<Excuse>>,
     /// Whether each expected verdict was reached, or `None` if its check had nothing to decide.
     pub(super) met: Vec<Option<bool>>,
     /// The acknowledged updates that the run lost.
@@ -277,9 +281,6 @@ pub(super) fn judge(
     };
     doubts.add_all(samples, is_durability_unreadable);
     withhold(&plan.scenario, &mut verdicts);
-    if explains {
-        checkers::explain(&mut verdicts, &question);
-    }
     let loads = plan.scenario.loads.iter();
     let typing = loads.filter(|it| it.writes == Writes::Type);
     let loads: Vec<&str> = typing.map(|it| &*it.name).collect();
@@ -298,7 +299,12 @@ pub(super) fn judge(
         lost: loss.lost.max(lost_words).min(loss.acknowledged),
         ..loss
     });
+    let excuses = excuses(&plan.scenario, &question, &verdicts, loss);
+    if explains {
+        checkers::explain(&mut verdicts, &question);
+    }
     FinalJudgement {
+        excuses,
         met: met(&plan.scenario, &lifecycle.history, &verdicts, &support),
         verdicts,
         loss,

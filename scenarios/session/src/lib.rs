@@ -35,6 +35,7 @@ mod engine_events;
 mod event_text;
 mod events;
 pub mod evidence;
+mod excuses;
 mod faults;
 mod healing;
 pub mod host;
@@ -90,8 +91,9 @@ use seedbed_view::view::{
 
 #[doc(hidden)]
 pub use self::diagram::focus_on;
-pub use self::doubts::NO_SELF_STOP;
+pub use self::doubts::{NO_SELF_STOP, accepting_measure};
 pub use self::driver::first_key;
+pub use self::excuses::is_unpromised;
 pub use self::incidents::checker_name;
 pub use self::incidents::outages_for;
 pub use self::labels::NodeLabels;

@@ -38,6 +38,8 @@ pub(super) fn judge_promises(
         match promise {
             Promise::OneOwner => verdicts.push(ownership::verdict(question, samples.damage())),
             Promise::NoStaleIndex => verdicts.push(global_index::verdict(question, index)),
+            // Every run has the checks of these.
+            Promise::ReadYourWrites | Promise::MonotonicReads => {}
             Promise::LinearizableWithOneWriter if !has_one_writer_per_key(history) => {}
             Promise::Linearizable | Promise::LinearizableWithOneWriter => {
                 if !is_expected && reads_registers(history) {
@@ -69,7 +71,8 @@ pub(super) fn read_index(scenario: &Scenario, cluster: &dyn Cluster) -> Option<E
     Some(all)
 }
 
-fn promises(scenario: &Scenario) -> Vec<Promise> {
+/// Returns the promises that hold under all of a scenario's configurations.
+pub(super) fn promises(scenario: &Scenario) -> Vec<Promise> {
     let of = |it: &Scenario| it.family().promises(it);
     let mut promises = of(scenario).to_vec();
     for change in &scenario.changes {

@@ -89,6 +89,7 @@ pub(super) fn facts(
         history: lifecycle.history.clone(),
         expectations: expectation_facts(plan, lifecycle, &judged, bounds),
         verdicts: judged.verdicts,
+        excuses: judged.excuses,
         nemeses: plan.nemeses.iter().map(nemesis).collect(),
         faults,
         lag: Vec::new(),
@@ -105,6 +106,7 @@ pub(super) fn facts(
 pub(super) fn report(plan: &Plan, core: &Core, telling: ProofDetail) -> Report {
     let judged = FinalJudgement {
         met: core.met.clone(),
+        excuses: core.excuses.clone(),
         support: Vec::new(),
         clues: None,
         verdicts: match telling {

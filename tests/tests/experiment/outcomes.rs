@@ -1,5 +1,6 @@
 //! Saving, comparing and hosting branches.
 
+use seedbed_scenarios::experiment::SavedAs;
 use seedbed_scenarios::experiment::{Change, Variant, compare};
 use seedbed_scenarios::search::shrink::{Lab, OneByOne, shrink};
 use seedbed_scenarios::search::why;
@@ -22,7 +23,11 @@ fn save(branch: Branch) -> Branch {
         run,
         description,
     } = branch.finished();
-    let saved = Branch::of_text(&variant.to_file("my run.toml", &*run, &[description]));
+    let saved = Branch::of_text(
+        &variant
+            .to_file("my run.toml", &*run, &[description], SavedAs::Pinned)
+            .unwrap(),
+    );
     let report = saved.run.outcome();
     assert_eq!(report.exit_status(), 0, "{}", saved.variant.text());
     assert_eq!(report.digest, run.outcome().digest);

@@ -1,5 +1,6 @@
 //! Random sequences of the changes that the lab offers.
 
+use seedbed_scenarios::experiment::SavedAs;
 use std::ops::Range;
 
 use seedbed_scenarios::catalog::CATALOG;
@@ -83,7 +84,13 @@ fn check_case(case: u64) -> bool {
     let differs = compare(&*original.run, run).first_difference.is_some();
     assert_eq!(differs, original.run.digest() != run.digest(), "{context}");
 
-    let saved = Branch::of_text(&branch.variant.to_file("saved.toml", run, &changes)).finished();
+    let saved = Branch::of_text(
+        &branch
+            .variant
+            .to_file("saved.toml", run, &changes, SavedAs::Pinned)
+            .unwrap(),
+    )
+    .finished();
     assert_eq!(saved.run.digest(), run.digest(), "{context}");
     let expectations = saved.run.outcome().expectations;
     assert!(

@@ -40,6 +40,7 @@ const RUN_EXAMPLES: &str = "Examples:
   seedbed run ddia/5-3 --set routing=leader
   seedbed run ddia/5-3 --details --width 72
   seedbed run ddia/5-3 --seed 7 --format json
+  seedbed run my.toml --pin
   seedbed run my.toml --trace run.jsonl
   seedbed run my.toml --trace run.json --trace-format chrome
   seedbed run my.toml --history run.jsonl && seedbed check run.jsonl";
@@ -163,6 +164,9 @@ pub enum Command {
         /// Run twice, compare the runs event by event, and show the first difference
         #[arg(long)]
         check_determinism: bool,
+        /// Write what happened into the file's expectations, so that it passes until that changes
+        #[arg(long, conflicts_with_all = ["settings", "format", "trace", "history", "check_determinism"])]
+        pin: bool,
     },
     /// Run a scenario with many seeds and count the outcomes
     #[command(after_help = SWEEP_EXAMPLES)]

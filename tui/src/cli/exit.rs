@@ -3,21 +3,19 @@
 use std::process::ExitCode;
 
 use clap::{Arg, ArgAction, Command};
-use seedbed_scenarios::report::Conclusion;
+use seedbed_scenarios::report::{Conclusion, Status};
 
 /// | status | meaning |
 /// |--:|---|
-/// | 0 | Success. If a scenario was run, its expectations hold (at every seed of a sweep). If a history was checked, the requested guarantee holds. |
-/// | 1 | A negative result. A scenario's expectations do not hold, one seed gave two different runs, or a compared run was aborted. For `shrink`, no check is violated or nothing smaller was found in time. For `check`, the history violates the requested guarantee. For a store, the key does not exist, `verify` found damage, or the engine failed `crash`. For `query --compare`, the designs gave different rows. For `evolve`, the requirement does not hold. |
-/// | 2 | Bad input. The arguments or a file with a scenario, history or rows are invalid, a directory is not a store or is damaged, or an output file already exists or cannot be written. |
-/// | 3 | Undecided. A history could not be decided within the budget or from the information that it contains, or the effect of a schema change is unknown. |
+/// | 0 | Success. A scenario passes (at every seed of a sweep), or a history satisfies its guarantee. |
+/// | 1 | A negative result, such as a violation that the file does not expect, an expectation that is not met, or a key that does not exist. |
+/// | 2 | Bad input. An argument or a file is invalid, or an output file exists or cannot be written. |
+/// | 3 | Undecided. A run, a history or a schema change could not be shown to be right or wrong. |
 /// | 101 | A bug in Seedbed. The message explains how to replay it. |
 ///
-/// With `--strict`, a run or a sweep that would have status 0 has 1 if it is violated, and 3 if it
-/// is undecided.
+/// With `--strict`, a violation has status 1 even if the file expects or allows it.
 ///
-/// If the reader closes the output pipe, the program exits silently with status 0. Only `evolve`
-/// keeps its status.
+/// A reader that closes the output pipe does not change the status of a verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exit {
     /// The command succeeded, and any expectations hold.
@@ -46,22 +44,22 @@ fn meanings(command: &str) -> &'static [&'static str] {
     const BAD_STORE: &str = "the input is invalid, or the store is missing or damaged";
     match command {
         "run" => &[
-            "the scenario's expectations are met; with --set, those that expect a guarantee to hold",
-            "one of them is not met or can't be checked, --strict found a violation, or --check-determinism two different runs",
+            "the run passes: it is OK, or the file expects or allows its violations",
+            "another violation occurs, an expectation is not met, or --check-determinism found two different runs",
             BAD_SCENARIO,
-            "with --strict, the outcome is undecided",
+            "the run is undecided; --pin then leaves the file as it is",
         ],
         "sweep" => &[
-            "the scenario's expectations are met at every seed",
-            "an expectation is not met at some seed, --strict found a violation, or --check-determinism two different runs",
+            "the run passes at every seed",
+            "the run fails at some seed, or --check-determinism found two different runs",
             "the arguments or the scenario are invalid, or the file can't be written or resumed",
-            "undecided: --hunt or --every-fault could not check a guarantee, or --strict found an undecided run",
+            "a run is undecided, or a search tested too little",
         ],
         "merge" => &[
-            "the scenario's expectations are met at every seed",
-            "at least one seed failed",
+            "the run passes at every seed",
+            "the run fails at some seed",
             "a shard is invalid, unfinished, missing or from another sweep, or the output can't be written",
-            "undecided: a hunt could not check a guarantee, or --strict found an undecided run",
+            "a run is undecided, or a hunt tested too little",
         ],
         "compare" => &[
             "the comparison is complete, whichever design is better",
@@ -76,7 +74,7 @@ fn meanings(command: &str) -> &'static [&'static str] {
         ],
         "shrink" => &[
             "the run was shrunk",
-            "the check is not violated, or nothing smaller was found in time",
+            "the check is not violated, nothing smaller was found in time, or no regression file works",
             BAD_SCENARIO,
         ],
         "check" => &[
@@ -148,9 +146,10 @@ fn meanings(command: &str) -> &'static [&'static str] {
             "an answer cannot be read or compiled, or changes something that the exercise fixes",
         ],
         "course replay" => &[
-            "the scenario's expectations are met",
-            "an expectation is not met",
+            "the run passes",
+            "an expectation is not met, or another violation occurs",
             "bad input",
+            "the run is undecided",
         ],
         "course grade" => &[
             "the answers were graded, whatever the grades",
@@ -172,7 +171,7 @@ pub(super) fn add_options(mut command: Command) -> Command {
     if matches!(command.get_name(), "run" | "sweep" | "merge" | "check") {
         command = command.arg(flag(
             "strict",
-            "Also fail on any violation (status 1) or undecided result (status 3)",
+            "Also fail on a violation that the file expects or allows",
         ));
     }
     if matches!(command.get_name(), "sweep" | "merge" | "check") {
@@ -221,6 +220,16 @@ impl Exit {
             Self::NotAsExpected => 1,
             Self::BadInput => 2,
             Self::Undecided => 3,
+        }
+    }
+}
+
+impl From<Status> for Exit {
+    fn from(status: Status) -> Self {
+        match status {
+            Status::Passed => Self::Done,
+            Status::Failed => Self::NotAsExpected,
+            Status::Undecided => Self::Undecided,
         }
     }
 }

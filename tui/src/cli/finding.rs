@@ -58,13 +58,20 @@ impl Saved {
         let mut shrunk = None;
         let is_repeatable = !is_irregular(&finding.scenario, finding.seed.0);
         if is_repeatable && seconds > 0 {
-            shrunk = shrink::search(env, name, &finding.scenario, finding.seed.0, &options)?
-                .inspect_err(|why| {
-                    tell(&format!(
-                        "note: the run is saved as it was found, because {why}"
-                    ));
-                })
-                .ok();
+            shrunk = shrink::search(
+                env,
+                name,
+                &finding.scenario,
+                finding.seed.0,
+                &options,
+                &shrink::Advice::default(),
+            )?
+            .inspect_err(|why| {
+                tell(&format!(
+                    "note: the run is saved as it was found, because {why}"
+                ));
+            })
+            .ok();
         }
         if let Some(shrunk) = &shrunk {
             finding.scenario = shrunk.scenario.clone();

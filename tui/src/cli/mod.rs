@@ -19,6 +19,7 @@ mod input;
 mod list;
 mod new;
 pub mod output;
+mod pin;
 pub mod predict;
 mod program;
 mod progress;
@@ -41,7 +42,6 @@ use clap::parser::ValueSource;
 use clap::{ArgMatches, CommandFactory, FromArgMatches};
 use seedbed_scenarios::families::ExternalProtocol;
 use seedbed_scenarios::file::{self, Diagnostic, Protocols, ScenarioErrors};
-use seedbed_scenarios::report::Conclusion;
 use seedbed_scenarios::session::{self, Keep, determinism};
 use seedbed_scenarios::visible;
 use seedbed_sim::Seed;
@@ -203,6 +203,13 @@ fn perform(mut env: Environment, matches: &ArgMatches) -> anyhow::Result<Exit> {
         Some(Command::Run {
             which,
             seed,
+            pin: true,
+            ..
+        }) => pin::pin(env, &env.find(&which.scenario)?, given(seed)),
+        Some(Command::Run {
+            which,
+            seed,
+            pin: false,
             settings,
             format,
             layout,
@@ -227,15 +234,15 @@ fn perform(mut env: Environment, matches: &ArgMatches) -> anyhow::Result<Exit> {
             if check_determinism && !is_the_same_twice(&source, seed)? {
                 return Ok(Exit::NotAsExpected);
             }
-            let (exit, outcome) = report(
+            report(
+                env,
                 &source,
                 seed,
                 format,
                 layout,
                 trace.as_ref(),
                 history.as_ref(),
-            )?;
-            Ok(exit.strictly(env, outcome))
+            )
         }
         Some(Command::Sweep { .. }) => sweep::sweep(env, &sweep::Request::of(matches)?),
         Some(Command::Merge {
@@ -319,13 +326,14 @@ fn is_the_same_twice(source: &Configured, seed: u64) -> anyhow::Result<bool> {
 }
 
 fn report(
+    env: &Environment,
     source: &Configured,
     seed: u64,
     format: Format,
     layout: ReportLayout,
     trace: Option<&(OutputFile, TraceFormat)>,
     history: Option<&OutputFile>,
-) -> anyhow::Result<(Exit, Conclusion)> {
+) -> anyhow::Result<Exit> {
     let keep = match trace {
         Some(_) => Keep::Everything,
         None => Keep::Digest,
@@ -346,6 +354,5 @@ fn report(
                 .try_for_each(|line| writeln!(out, "{line}"))
         })?;
     }
-    let outcome = report.conclusion();
-    Ok((source.print(&*session, report, format, layout)?, outcome))
+    source.print(env, &*session, report, format, layout)
 }

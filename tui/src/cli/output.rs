@@ -1,5 +1,8 @@
 //! Output to standard output, which may close at any time, and to files, which are written
 //! atomically.
+//!
+//! Results are discarded once the reader has closed the pipe, so that a command still reaches its
+//! verdict. Only a stream of data, through [`DataOutput`], stops there.
 
 use std::fs::{self, File};
 use std::io::{self, BufWriter, IsTerminal, Write};
@@ -14,7 +17,7 @@ use super::arguments::Format;
 /// scenarios and histories cannot affect the terminal.
 ///
 /// # Errors
-/// Returns an error if the write fails. Use [`is_closed_pipe`] to recognise a closed pipe.
+/// Returns an error if the write fails for another reason than a closed pipe.
 pub fn print(text: &str) -> anyhow::Result<()> {
     print_exactly(&visible::text(text))
 }
@@ -35,7 +38,9 @@ pub fn print_as(format: Format, answer: &str) -> anyhow::Result<()> {
 /// # Errors
 /// Returns the same errors as [`print()`].
 pub fn print_file(text: &str) -> anyhow::Result<()> {
-    Ok(DataOutput::stdout().write_lines(text.as_bytes())?)
+    Ok(unless_closed(
+        DataOutput::stdout().write_lines(text.as_bytes()),
+    )?)
 }
 
 /// A writer for user data on standard output. It writes exact bytes to a pipe or file, and escapes
@@ -77,9 +82,16 @@ pub fn tell(text: &str) {
 /// Returns the same errors as [`print()`].
 pub fn print_exactly(text: &str) -> anyhow::Result<()> {
     let mut stdout = io::stdout().lock();
-    stdout.write_all(text.as_bytes())?;
-    stdout.flush()?;
-    Ok(())
+    let written = stdout.write_all(text.as_bytes());
+    Ok(unless_closed(written.and_then(|()| stdout.flush()))?)
+}
+
+/// Treats a write to a closed pipe as done.
+pub(super) fn unless_closed(written: io::Result<()>) -> io::Result<()> {
+    match written {
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+        other => other,
+    }
 }
 
 /// Returns the width at which to wrap standard output. This is the terminal's width or, for pipes
@@ -160,9 +172,7 @@ impl OutputFile {
                     .open(&self.path)
                     .with_context(told)?,
             );
-            return write(&mut out)
-                .and_then(|()| out.flush())
-                .with_context(told);
+            return unless_closed(write(&mut out).and_then(|()| out.flush())).with_context(told);
         }
         let mut builder = tempfile::Builder::new();
         builder.prefix(".seedbed-");

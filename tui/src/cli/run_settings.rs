@@ -7,6 +7,7 @@ use seedbed_scenarios::programs::Records;
 use seedbed_scenarios::report::{ChangedRun, NarratedReport};
 use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::{self, Keep, Session};
+use seedbed_scenarios::sweep::Settings;
 use seedbed_sim::Seed;
 
 use super::Environment;
@@ -27,7 +28,6 @@ pub(super) struct Configured {
     settings: Vec<String>,
     /// The subject of the unchanged scenario's lesson.
     subject: Vec<String>,
-    is_from_catalog: bool,
     /// Warnings about settings, in the file or on the command line, that have no effect.
     warnings: Vec<String>,
     program: &'static str,
@@ -52,7 +52,6 @@ impl Configured {
             records: env.records(),
             warnings: file::warnings(&text, &scenario),
             subject: Presentation::of(&unchanged).subject,
-            is_from_catalog: matches!(source, Source::Catalog(_)),
             name,
             text,
             scenario,
@@ -65,6 +64,7 @@ impl Configured {
     /// runs the original scenario for comparison.
     pub(super) fn print(
         &self,
+        env: &Environment,
         finished: &dyn Session,
         mut report: NarratedReport,
         format: Format,
@@ -98,37 +98,29 @@ impl Configured {
         let warnings = &mut report.report.warnings;
         warnings.splice(..0, self.warnings.iter().cloned());
         let width = layout.width.unwrap_or_else(output::width);
-        let (text, succeeded) = if let Some(original) = &self.original {
+        Settings::of(&self.name, &self.scenario, &self.settings).apply_to(&mut report.report);
+        let exit = Exit::from(report.status()).strictly(env, report.conclusion());
+        let text = if let Some(original) = &self.original {
             let mut unchanged =
                 session::open(&self.name, original.clone(), Seed(seed), Keep::Digest);
             unchanged.run_to_end();
             let before = Figures::with_subject(&*unchanged, &self.subject, original, original);
             let after = Figures::with_subject(finished, &self.subject, original, &self.scenario);
-            // The catalog's bounds only guard its own figures.
-            if self.is_from_catalog && self.scenario.bounds == original.bounds {
-                report.report.set_bounds_aside();
-            }
             let run = ChangedRun::narrated(&unchanged.outcome(), report, &self.settings);
             let run = Effects::between(&before, &after).add_to(run);
-            let text = match format {
+            match format {
                 Format::Text if layout.details => run.to_detailed_text(width),
                 Format::Text => run.to_short_text(width),
                 Format::Json => run.to_json() + "\n",
-            };
-            (text, run.succeeded())
+            }
         } else {
-            let text = match format {
+            match format {
                 Format::Text if layout.details => report.to_detailed_text(width),
                 Format::Text => report.to_short_text(width),
                 Format::Json => report.to_json() + "\n",
-            };
-            (text, report.expectations_hold())
+            }
         };
         print_as(format, &text)?;
-        Ok(if succeeded {
-            Exit::Done
-        } else {
-            Exit::NotAsExpected
-        })
+        Ok(exit)
     }
 }

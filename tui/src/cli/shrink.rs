@@ -32,7 +32,7 @@ use crate::crash;
 #[derive(Args, Debug)]
 pub struct Options {
     /// The check that must stay violated [default: that of the first unmet expectation, or else the
-    /// first violated check]
+    /// first violated check; with --regression, that of the report's headline]
     #[arg(long, value_name = "VERDICT")]
     pub keep: Option<String>,
     /// Also change settings that affect the cluster's guarantees: when it acknowledges, where
@@ -43,8 +43,7 @@ pub struct Options {
     /// after a fixed amount of work, which gives the same result on every machine]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     pub seconds: Option<u64>,
-    /// Expect the check to hold, so that the file fails while the bug exists and passes once it is
-    /// fixed
+    /// Write a test for CI, which fails while the bug exists and passes with each advised cure
     #[arg(long)]
     pub regression: bool,
     /// The number of parallel runs
@@ -78,12 +77,19 @@ pub(super) fn shrink(
     if finding::is_irregular(&scenario, seed) {
         bail!("a run that does not repeat cannot be shrunk");
     }
-    let shrunk = match search(env, &name, &scenario, seed, options)? {
+    // The fix of an outside program is no setting, and each of its runs is slow.
+    let advice = if options.regression && !scenario.cluster.protocol.needs_program() {
+        Advice::of_report(&name, &text, &scenario, Seed(seed))
+    } else {
+        Advice::default()
+    };
+    let shrunk = match search(env, &name, &scenario, seed, options, &advice)? {
         Ok(shrunk) => shrunk,
-        Err(error @ (ShrinkError::Holds(_) | ShrinkError::Ended)) => {
+        Err(error @ (ShrinkError::Holds(_) | ShrinkError::Ended | ShrinkError::Uncured { .. })) => {
             let why = match error {
                 ShrinkError::Ended => "ended",
-                _ => "held",
+                ShrinkError::Holds(_) => "held",
+                _ => "uncured",
             };
             let answer = match options.format {
                 Format::Text => format!("{error}\n"),
@@ -110,6 +116,37 @@ pub(super) fn shrink(
     Ok(Exit::Done)
 }
 
+/// The violation that a run's report names first, and the cures that it advises.
+#[derive(Default)]
+pub(super) struct Advice {
+    check: Option<String>,
+    cures: Vec<Vec<String>>,
+}
+
+impl Advice {
+    fn of_report(name: &str, text: &str, scenario: &Scenario, seed: Seed) -> Self {
+        let open = |keep| session::open(name, scenario.clone(), seed, keep);
+        let mut report = open(Keep::Digest).narrated_report();
+        why::explain_file(
+            &mut report,
+            scenario,
+            Some(text),
+            &|| open(Keep::Everything),
+            "",
+        );
+        // All diagnoses share the run's cures.
+        let cured = report.diagnoses.iter().find(|one| !one.cure.is_empty());
+        let cures = cured.into_iter().flat_map(|diagnosis| {
+            let others = diagnosis.other_cures.iter().map(|other| &other.cure);
+            [&diagnosis.cure].into_iter().chain(others).cloned()
+        });
+        Self {
+            check: (report.headline_verdict()).map(|verdict| verdict.name().to_owned()),
+            cures: cures.collect(),
+        }
+    }
+}
+
 /// Shrinks a run, with a progress bar. The outer error means that the search could not start.
 pub(super) fn search(
     env: &Environment,
@@ -117,6 +154,7 @@ pub(super) fn search(
     scenario: &Scenario,
     seed: u64,
     options: &Options,
+    advice: &Advice,
 ) -> anyhow::Result<Result<shrink::Shrunk, ShrinkError>> {
     let cache = RecordCache::default();
     let open = |scenario, run_seed, keep| {
@@ -132,15 +170,15 @@ pub(super) fn search(
     if options.any_design {
         lab = lab.with_any_design();
     }
-    let shrunk = shrink::shrink(name, scenario, Seed(seed), options.keep.as_deref(), &lab);
+    if options.regression {
+        lab = lab.for_regression_test(&advice.cures);
+    }
+    let keep = options.keep.as_ref().or(advice.check.as_ref());
+    let shrunk = shrink::shrink(name, scenario, Seed(seed), keep.map(String::as_str), &lab);
     onlooker.bar.finish_and_clear();
-    Ok(shrunk.map(|mut it| {
-        it.program = env.program();
-        if options.regression {
-            it.into_regression_test()
-        } else {
-            it
-        }
+    Ok(shrunk.map(|mut shrunk| {
+        shrunk.program = env.program();
+        shrunk
     }))
 }
 

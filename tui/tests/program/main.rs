@@ -37,6 +37,7 @@ mod predict;
 mod query;
 mod query_languages;
 mod query_pictures;
+mod regression;
 mod rehearse;
 mod reports;
 mod server_profiles;

@@ -190,7 +190,14 @@ fn a_saved_branch_stands_alone_and_still_withholds() {
     let variant = Variant::parse_among(protocols, "my.toml", &scenario(FROM_FILE)).unwrap();
     let mut run = variant.open(Seed(1), Keep::Digest);
     run.run_to_end();
-    let saved = variant.to_file("saved.toml", &*run, &[]);
+    let saved = variant
+        .to_file(
+            "saved.toml",
+            &*run,
+            &[],
+            seedbed_scenarios::experiment::SavedAs::Pinned,
+        )
+        .unwrap();
     assert!(!saved.contains("hunter2"), "{saved}");
     assert_eq!(file::parse("", &saved).as_ref(), Ok(variant.scenario()));
 }

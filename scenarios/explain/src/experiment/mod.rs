@@ -24,6 +24,7 @@
 mod faults;
 mod message;
 mod operation;
+mod pin;
 mod save;
 mod settings;
 
@@ -45,6 +46,7 @@ use seedbed_view::view::{View, Window};
 use toml_edit::{DocumentMut, Item};
 
 pub use operation::operation_examples;
+pub use save::SavedAs;
 pub use seedbed_session::comparison::compare;
 pub use seedbed_sim::MessageAction;
 

@@ -1,13 +1,9 @@
-//! Saves a variant as a scenario file whose expectations are met at the run's seed.
+//! Saves a variant as a scenario file that tests its run.
 
-use seedbed_checkers::bounds::{Bound, Subject};
-use seedbed_model::file::bound::limit;
-use seedbed_model::file::model::ExpectedVerdict;
 use seedbed_model::file::write::text::comment;
 use seedbed_report::{Report, run_command};
 use seedbed_session::Session;
 use seedbed_text::visible;
-use toml_edit::DocumentMut;
 
 use super::Variant;
 
@@ -17,24 +13,44 @@ const HEADER_END: &str = "# Replay: ";
 /// The prefix of each change listed in a header.
 const BULLET: &str = "#   - ";
 
+/// The kind of test that a saved file is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SavedAs {
+    /// The file expects what the run did, and passes.
+    Pinned,
+    /// The file expects the violated checks to hold, and fails until they do.
+    Failing,
+}
+
 impl Variant {
     /// Returns the text to save as `path`. `finished` is a finished run of this variant, and
     /// `changes` describes the changes that led to it.
     ///
-    /// A header lists the changes, the seed, the digest and the replay command. Each expectation
-    /// that the run does not meet is updated to match the actual outcome, or is removed if there is
-    /// no outcome. Suggestions that fail or change nothing are removed.
-    pub fn to_file(&self, path: &str, finished: &dyn Session, changes: &[String]) -> String {
+    /// A header lists the changes, the seed, the digest and the replay command. Suggestions that fail
+    /// or change nothing are removed.
+    ///
+    /// # Errors
+    /// Returns the reason if the file cannot be made to fail.
+    pub fn to_file(
+        &self,
+        path: &str,
+        finished: &dyn Session,
+        changes: &[String],
+        form: SavedAs,
+    ) -> Result<String, String> {
         let report = finished.outcome();
-        let mut saved = self.clone();
-        for edits in [
-            self.suggestion_edits(),
-            self.expectation_edits(finished, &report),
-        ] {
-            // The run must be saved even if its file cannot be tidied, for example because it would
-            // exceed a limit.
-            saved = saved.edit(&edits).unwrap_or(saved);
-        }
+        let (saved, remark) = match form {
+            SavedAs::Failing => (
+                self.failing(finished)?,
+                "The file fails until the run is fixed.",
+            ),
+            SavedAs::Pinned => match self.pinned(finished) {
+                Ok(pinned) => (pinned, "The file expects what this run did."),
+                // The user's work must be saved, whatever its status.
+                Err(_) => (self.clone(), "No expectation makes this run pass."),
+            },
+        };
+        let mut saved = saved.edit(&saved.suggestion_edits()).unwrap_or(saved);
         // Added lines end in LF, so a CRLF file would otherwise have mixed line endings.
         if let Ok(uniform) = saved.with_text(&saved.text.replace("\r\n", "\n"))
             && uniform.scenario == saved.scenario
@@ -67,12 +83,13 @@ impl Variant {
         let Report { seed, digest, .. } = report;
         comment(
             &mut header,
-            &format!(
-                "Seed {seed}, digest {digest}. The expectations are those that this seed meets."
-            ),
+            &format!("Seed {seed}, digest {digest}. {remark}"),
         );
         let command = run_command(self.protocols.program(), "run", path, seed);
-        format!("{header}{HEADER_END}{}\n\n{body}", visible::line(&command))
+        Ok(format!(
+            "{header}{HEADER_END}{}\n\n{body}",
+            visible::line(&command)
+        ))
     }
 
     /// Returns the edits that remove stale suggestions. The last table is edited first, so that a
@@ -93,72 +110,6 @@ impl Variant {
             .chain(is_try_stale.then(|| "try=".to_owned()))
             .collect()
     }
-
-    /// Returns the edits that update unmet expectations. The last table is edited first, so that a
-    /// removal does not renumber the others.
-    fn expectation_edits(&self, finished: &dyn Session, report: &Report) -> Vec<String> {
-        let document: DocumentMut = self.text.parse().unwrap_or_default();
-        // The file mixes checks and bounds. The report lists the checks first.
-        let (of_checks, of_bounds) = report
-            .expectations
-            .split_at(self.scenario.expectations.len());
-        let mut checks = self.scenario.expectations.iter().zip(of_checks);
-        let mut bounds = self.scenario.bounds.iter().zip(of_bounds);
-        let has_held = |label: String| {
-            (report.verdicts.iter()).any(|it| it.check == label && it.outcome() == Some(true))
-        };
-        let mut edits = Vec::new();
-        for (index, table) in (0..)
-            .map_while(|index: usize| document.get("expect")?.get(index))
-            .enumerate()
-        {
-            let update = if table.get("measure").is_some() {
-                match bounds.next() {
-                    Some((_, outcome)) if outcome.met == Some(true) => continue,
-                    next => next.and_then(|(bound, _)| widen(bound, finished)),
-                }
-            } else {
-                match checks.next().map(|(check, outcome)| {
-                    (
-                        check.verdict,
-                        outcome.met,
-                        has_held(check.terms.label(check.check)),
-                    )
-                }) {
-                    Some((_, Some(true), _)) => continue,
-                    Some((ExpectedVerdict::Holds, Some(false), _)) => {
-                        Some(".verdict=violated".to_owned())
-                    }
-                    Some((ExpectedVerdict::Violated, Some(false), true)) => {
-                        Some(".verdict=holds".to_owned())
-                    }
-                    _ => None,
-                }
-            };
-            edits.push(format!(
-                "expect.{}{}",
-                index + 1,
-                update.as_deref().unwrap_or("=")
-            ));
-        }
-        edits.reverse();
-        edits
-    }
-}
-
-/// Returns the suffix of an assignment that changes a bound's violated limit to the measured value,
-/// or `None` if there is no measured value.
-fn widen(bound: &Bound, finished: &dyn Session) -> Option<String> {
-    let measure = |subject| finished.measure(&[(bound.entry(), subject)]).ok()?[0];
-    let mut value = measure(bound.subject.clone())?;
-    if let Some(other) = &bound.times_that_of {
-        let divisor = measure(Subject::Replica(other.clone()))?;
-        let thousandths = (u128::from(value) * 1_000).checked_div(divisor.into())?;
-        value = thousandths.try_into().ok()?;
-    }
-    let is_below = bound.at_least.is_some_and(|least| value < least);
-    let field = if is_below { "at_least" } else { "at_most" };
-    Some(format!(".{field}={}", limit(bound.unit()).write(&value)?))
 }
 
 /// Splits a text into the header from an earlier save, whose digest is no longer valid, and the

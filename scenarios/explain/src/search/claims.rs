@@ -1,15 +1,12 @@
 //! The checks that must hold under faults that a scenario's author has not planned.
 
-use seedbed_checkers::checkers::isolation::IsolationLevel;
-use seedbed_checkers::checkers::workloads::PROGRAM_ERROR;
-use seedbed_checkers::checkers::{
-    self, Terms, dataflow, global_index, invariants, linearizable, ownership,
-};
+use seedbed_checkers::checkers::{self, Terms, dataflow};
 use seedbed_hosts::Nodes;
 use seedbed_model::file::model::{Expectation, ExpectedVerdict};
 use seedbed_model::file::{Comments, Scenario, write_with_seed};
-use seedbed_report::{Report, VerdictReport};
-use seedbed_session::Keep;
+use seedbed_report::status::is_about_staleness;
+use seedbed_report::{Excuse, Report, VerdictReport};
+use seedbed_session::{Keep, is_unpromised};
 use seedbed_sim::{Seed, Span};
 
 /// The check that some request of each type succeeds. Faults can prevent that in one run, so it need
@@ -45,16 +42,15 @@ impl Finding {
     }
 }
 
-/// The checks whose violation is a failure:
+/// The checks whose violation is a failure. As in any run, all count except:
 ///
-/// - those that the scenario expects to hold, or all if it expects none to;
-/// - the protocol's invariants, and the guarantees that its settings promise.
+/// - those that the scenario violates on purpose, even without the search;
+/// - stale reads that neither the file nor its design promises to prevent.
 ///
-/// An expected violation does not count if it occurs without the search. Nor do bounds and checks of
-/// time, because any fault takes time.
+/// Bounds and checks of time do not count either, because any fault takes time.
 #[derive(Clone, Debug)]
 pub(super) struct Claims {
-    /// The scenario, with only these expectations.
+    /// The scenario, with only these expectations. It keeps its bounds, which accept some harm.
     pub(super) scenario: Scenario,
     /// The expectations of the original scenario that do not count.
     pub(super) ignored: Vec<String>,
@@ -78,7 +74,7 @@ impl Claims {
         let ignored = excused
             .iter()
             .map(ToString::to_string)
-            .chain(scenario.bounds.drain(..).map(|it| it.to_string()))
+            .chain(scenario.bounds.iter().map(ToString::to_string))
             .collect();
         let expected = scenario
             .expectations
@@ -102,41 +98,49 @@ impl Claims {
         }
     }
 
-    /// Returns whether the check with this label counts.
+    /// Returns whether the check with this label counts, whatever a run does.
     pub(super) fn includes(&self, label: &str) -> bool {
         let check = seedbed_session::checker_name(label);
-        if check == PROGRESS {
-            return false;
-        }
-        let is_promised = match IsolationLevel::find(check) {
-            Some(level) => self.scenario.descriptor().isolation == Some(level),
-            None => {
-                self.expected.is_empty()
-                    || invariants::includes(check)
-                    || [
-                        "liveness",
-                        "atomicity",
-                        PROGRAM_ERROR,
-                        linearizable::NAME,
-                        ownership::NAME,
-                        global_index::NAME,
-                    ]
-                    .contains(&check)
+        let is_allowed = self.knows_promises() && is_unpromised(&self.scenario, check);
+        self.concerns(label) && (self.is_expected(label) || !is_allowed)
+    }
+
+    /// Returns whether a verdict is a violation that counts.
+    pub(super) fn is_broken_by(&self, verdict: &VerdictReport) -> bool {
+        verdict.holds == Some(false)
+            && self.concerns(&verdict.check)
+            && if is_about_staleness(verdict.name()) {
+                self.includes(&verdict.check) && verdict.excuse != Some(Excuse::SameOperations)
+            } else {
+                verdict.excuse.is_none()
             }
-        };
-        self.expected.iter().any(|it| it == label)
-            || is_promised
-                && !is_about_time(check)
-                && !self.already_violated.iter().any(|it| it == label)
+    }
+
+    /// Returns whether the search is about the check with this label.
+    fn concerns(&self, label: &str) -> bool {
+        let check = seedbed_session::checker_name(label);
+        let is_shown_on_purpose = self.already_violated.iter().any(|known| known == label);
+        check != PROGRESS
+            && (self.is_expected(label) || !is_about_time(check) && !is_shown_on_purpose)
+    }
+
+    fn is_expected(&self, label: &str) -> bool {
+        self.expected.iter().any(|expected| expected == label)
+    }
+
+    /// Returns whether anything says what the design promises. Only its file can say that of a
+    /// protocol that is not built in.
+    fn knows_promises(&self) -> bool {
+        let protocol = &self.scenario.cluster.protocol;
+        !self.expected.is_empty() || !protocol.has_foreign_nodes() && !protocol.needs_program()
     }
 
     /// Returns whether a check that counts may have been violated unnoticed. Other checks without a
     /// verdict had nothing to look at.
     pub(super) fn is_undecided(&self, verdict: &VerdictReport) -> bool {
-        verdict.holds.is_none()
-            && self.includes(&verdict.check)
-            && !is_about_time(verdict.name())
-            && (verdict.undecided || self.scenario.cluster.protocol.needs_program())
+        let is_needed = self.scenario.cluster.protocol.needs_program()
+            && (self.expected.is_empty() || self.is_expected(&verdict.check));
+        verdict.holds.is_none() && self.concerns(&verdict.check) && (verdict.undecided || is_needed)
     }
 
     /// Returns the violation in the report of a run of `scenario`, if it has one that counts.
@@ -144,7 +148,8 @@ impl Claims {
         let verdict = report
             .verdicts
             .iter()
-            .find(|it| it.holds == Some(false) && self.includes(&it.check))?;
+            .find(|verdict| self.is_broken_by(verdict))?;
+        scenario.bounds.clear();
         let check = verdict.name();
         if let Some(entry) = checkers::find(check)
             && scenario.expectations.iter().all(|it| it.check != check)
@@ -166,7 +171,7 @@ impl Claims {
 /// If an expected violation does not occur, a changed setting has probably cured it. Whether that
 /// cure is complete is then the main question.
 ///
-/// If one does occur, returns all checks that the run violates, because one anomaly violates many.
+/// If one does occur, returns all checks that its operations violate.
 fn expect_cures_to_hold(scenario: &mut Scenario, seed: Seed) -> Vec<String> {
     let expects_violation = |scenario: &Scenario| {
         scenario
@@ -183,7 +188,7 @@ fn expect_cures_to_hold(scenario: &mut Scenario, seed: Seed) -> Vec<String> {
     let mut violated = Vec::from_iter(
         verdicts
             .into_iter()
-            .filter(|it| it.holds == Some(false))
+            .filter(|it| matches!(it.excuse, Some(Excuse::Expected | Excuse::SameOperations)))
             .map(|it| it.check),
     );
     for it in scenario

@@ -209,14 +209,12 @@ impl<'a> EveryFault<'a> {
         }
     }
 
-    /// Describes the harm of a run that does not stop the search. Any fault takes time, so that is none.
+    /// Describes a violation that the file expects or allows. Any fault takes time, so that is none.
     fn concern(&self, report: &Report) -> Option<(Conclusion, String)> {
-        let mut verdicts = report
-            .verdicts
-            .iter()
-            .filter(|it| !is_about_time(it.name()) && it.check != PROGRESS);
-        let is_harmed = verdicts.any(|it| it.undecided || it.holds == Some(false));
-        is_harmed.then(|| (report.conclusion(), report.headline()))
+        let mut violations = report.verdicts.iter().filter(|it| it.holds == Some(false));
+        let violation = violations.find(|it| !is_about_time(it.name()) && it.check != PROGRESS)?;
+        let harm = format!("{} ({})", violation.summary, violation.check);
+        Some((Conclusion::Violated, harm))
     }
 
     fn with(&self, choices: &[Choice]) -> Scenario {
@@ -254,10 +252,8 @@ impl<'a> EveryFault<'a> {
 
     /// Returns whether a run violates a claim, or leaves one undecided.
     fn stops(&self, report: &Report) -> bool {
-        report.verdicts.iter().any(|it| {
-            it.holds == Some(false) && self.claims.includes(&it.check)
-                || self.claims.is_undecided(it)
-        })
+        (report.verdicts.iter())
+            .any(|verdict| self.claims.is_broken_by(verdict) || self.claims.is_undecided(verdict))
     }
 
     fn conclude(&self, choices: &[Choice], result: Searched) -> Searched {
@@ -456,7 +452,7 @@ impl Searched {
             (None, Some(why)) => why.clone(),
             (None, None) => match &self.concern {
                 Some((_, harm)) => format!(
-                    "{harm}, but the file does not forbid that; {}",
+                    "{harm}, but the file expects or allows that; {}",
                     up_to(self.runs.len() - 1)
                 ),
                 None => up_to(self.runs.len() - 1),

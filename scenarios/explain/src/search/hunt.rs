@@ -9,7 +9,7 @@ use seedbed_checkers::checkers::dataflow::RECOVERY;
 use seedbed_checkers::checkers::linearizable;
 use seedbed_model::families::{Harness, hunting};
 use seedbed_model::file::{self, Protocols, Scenario};
-use seedbed_report::VerdictReport;
+use seedbed_report::{Conclusion, VerdictReport};
 use seedbed_search::strategy::{Adversary, Strike, Target};
 pub use seedbed_search::{Hazard, Strategy};
 use seedbed_session::steered::{self, Bursts, Hunted};
@@ -97,7 +97,8 @@ impl Hunt {
         untried.retain(|it| !Hazard::OPTIONAL.contains(it));
         let names = |hazards: Vec<Hazard>| hazards.iter().map(|it| it.name().to_owned()).collect();
         header.header.until = Until::First;
-        header.header.expectations = self.claims.scenario.expected();
+        let expectations = self.claims.scenario.expectations.iter();
+        header.header.expectations = expectations.map(ToString::to_string).collect();
         header.hunt = Some(HuntScope {
             tried: names(tried),
             untried: names(untried),
@@ -140,22 +141,20 @@ impl Hunt {
             .finding(&report, hunted.scenario)
             .filter(|_| !hunted.is_cut_short);
         let mut line = FileLine::new(&report, &history);
-        let claimed = || {
-            report
-                .verdicts
-                .iter()
-                .filter(|it| self.claims.includes(&it.check))
-        };
-        // Faults can keep one run from testing anything. The tally sees whether all runs were like that.
-        line.concern.take_if(|_| report.main_doubt().is_none());
         let is_only_untested = |verdict: &VerdictReport| {
             verdict.name() == linearizable::NAME && !verdict.undecided && signs.lacks_values()
         };
         let is_undecided =
             |verdict| self.claims.is_undecided(verdict) && !is_only_untested(verdict);
+        // Faults can keep one run from testing anything. The tally sees whether all runs were like that.
+        let doubt = (report.verdicts.iter()).find(|it| it.undecided && is_undecided(it));
+        line.concern = doubt.filter(|_| finding.is_none()).map(|doubt| {
+            let reason = doubt.reason.as_deref().unwrap_or_default();
+            (Conclusion::Undecided, format!("{reason} ({})", doubt.check))
+        });
         line.line.failing = finding.is_some();
-        line.line.unmet = claimed()
-            .filter(|it| finding.is_some() && it.holds == Some(false))
+        line.line.unmet = (report.verdicts.iter())
+            .filter(|it| finding.is_some() && self.claims.is_broken_by(it))
             .map(|it| format!("{} holds", it.check))
             .collect();
         line.hunt = Some(HuntCoverage {
@@ -164,7 +163,7 @@ impl Hunt {
             faults: hunted.faults,
             incomplete: skips_steps(&self.claims.scenario, &report),
             kinds: hunted.kinds.into_iter().map(str::to_owned).collect(),
-            undecided: hunted.is_cut_short || claimed().any(is_undecided),
+            undecided: hunted.is_cut_short || report.verdicts.iter().any(is_undecided),
             signs,
         });
         (

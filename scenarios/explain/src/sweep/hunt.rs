@@ -89,7 +89,7 @@ fn options(tried: &[String]) -> impl Iterator<Item = Hazard> {
 pub(super) struct HuntTally {
     tried: Vec<String>,
     untried: Vec<String>,
-    ignored: Vec<String>,
+    pub(super) ignored: Vec<String>,
     pub(super) already_violated: Vec<String>,
     faults: u64,
     unseen_messages: Vec<String>,
@@ -243,6 +243,7 @@ impl HuntTally {
             rows.push(("never sent", self.unseen_messages.join(", ")));
             rows.push(("never noted", self.unseen_notes.join(", ")));
         }
+        rows.extend(short::allowance(summary, remarks).map(|text| ("Allowed", text)));
         rows.extend(remarks.caveats.iter().map(|it| ("Warning", it.clone())));
         for (label, text) in rows.iter().filter(|it| !it.1.is_empty()) {
             paragraph(&mut out, &format!("{label:<14}"), text);

@@ -7,7 +7,7 @@ use std::fmt;
 use seedbed_checkers::measures::{Availability, Loss, Staleness};
 use seedbed_model::file::model::ChangeAction;
 use seedbed_model::file::{self, Scenario};
-use seedbed_report::{FailoverReport, Report};
+use seedbed_report::{FailoverReport, Report, Status};
 use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use xxhash_rust::xxh3::xxh3_128;
@@ -158,7 +158,7 @@ fn meaning(scenario: &Scenario) -> String {
 pub struct Line {
     /// The seed of the run.
     pub seed: u64,
-    /// Whether the run failed to meet the scenario's expectations.
+    /// Whether the run missed an expectation, or had a violation without an excuse.
     pub failing: bool,
     /// The expectations that were not met or could not be checked.
     pub unmet: Vec<String>,
@@ -255,7 +255,12 @@ pub struct LagMeasure {
 impl Line {
     /// Creates the line for a run from its report.
     pub fn new(report: &Report) -> Self {
-        let unmet = report.expectations.iter().filter(|e| e.met != Some(true));
+        let unmet = report.unmet().map(|expectation| expectation.expect.clone());
+        // A file expects every check to hold unless it says otherwise.
+        let unexpected = (report
+            .unexcused()
+            .filter(|verdict| !report.mentions(verdict)))
+        .map(|verdict| format!("{} holds", verdict.check));
         let outcome = |holds| match holds {
             Some(true) => Outcome::Holds,
             Some(false) => Outcome::Violated,
@@ -264,8 +269,8 @@ impl Line {
         let verdicts = report.verdicts.iter();
         Self {
             seed: report.seed,
-            failing: !report.expectations_hold(),
-            unmet: unmet.map(|e| e.expect.clone()).collect(),
+            failing: report.status() == Status::Failed,
+            unmet: unmet.chain(unexpected).collect(),
             verdicts: verdicts
                 .map(|v| (v.check.clone(), outcome(v.outcome())))
                 .collect(),

@@ -35,7 +35,7 @@
 //! A seed **fails** if an expectation of the scenario is not met or cannot be checked, or if a
 //! simulated program panics. If determinism is being checked, a seed also fails if a second run
 //! differs from the first. With changed settings, a seed fails only as a
-//! [changed run](seedbed_report::ChangedRun::succeeded) does.
+//! [changed run](seedbed_report::ChangedRun) does.
 //!
 //! Among real systems, FoundationDB runs tens of thousands of simulations a night and keeps the
 //! failing seeds. Antithesis and TigerBeetle's VOPR do the same continuously. These systems keep
@@ -71,7 +71,7 @@ pub use line::{
 pub use live::LiveSweep;
 pub use order::{Order, Ordered};
 pub use reader::Reader;
-pub use run::{Opener, Ran, Repeat, SeedResult, run, run_for_file};
+pub use run::{Opener, Ran, Repeat, SeedResult, Settings, run, run_for_file};
 pub use seedbed_report::replay_command;
 pub use seeds::{Seeds, Shard, Until};
 pub(crate) use signs::Signs;

@@ -3,6 +3,9 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use seedbed_checkers::checkers::CATALOG;
+use seedbed_model::catalog;
+use seedbed_model::file::Scenario;
+use seedbed_report::Report;
 use seedbed_session::Session;
 use seedbed_session::determinism::{self, Difference};
 
@@ -27,6 +30,38 @@ pub enum Repeat {
     Compare,
 }
 
+/// The settings of a run, which decide the expectations that apply to it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Settings {
+    /// The file's own settings. All its expectations apply.
+    AsWritten,
+    /// Changed settings, which may do better than the file expects.
+    Changed,
+    /// Changed settings of a catalog scenario, whose bounds only guard its own figures.
+    ChangedInCatalog,
+}
+
+impl Settings {
+    /// Classifies `scenario`, which is the file `name` after the `assignments`.
+    pub fn of(name: &str, scenario: &Scenario, assignments: &[String]) -> Self {
+        if assignments.is_empty() {
+            Self::AsWritten
+        } else if catalog::has_bounds_of(name, scenario) {
+            Self::ChangedInCatalog
+        } else {
+            Self::Changed
+        }
+    }
+
+    /// Sets aside the expectations of `report` that do not apply.
+    pub fn apply_to(self, report: &mut Report) {
+        report.is_changed = self != Self::AsWritten;
+        if self == Self::ChangedInCatalog {
+            report.set_bounds_aside();
+        }
+    }
+}
+
 /// The result of running one seed.
 #[derive(Clone, Debug)]
 pub struct Ran {
@@ -49,21 +84,26 @@ pub struct SeedResult {
 /// Runs one seed. A panic, whether in a simulated program or in Seedbed itself, is reported as a
 /// failure of that seed.
 pub fn run(seed: u64, open: &impl Opener, repeat: Repeat) -> Ran {
-    let SeedResult { line, difference } =
-        run_for_file(seed, open, repeat, &[], &EffectTally::default());
+    let SeedResult { line, difference } = run_for_file(
+        seed,
+        open,
+        repeat,
+        Settings::AsWritten,
+        &EffectTally::default(),
+    );
     Ran {
         line: line.line,
         difference,
     }
 }
 
-/// Like [`run`], but returns the line's optional members too. `settings` are those that were changed
-/// in the scenario's file. The parts of the scenario that had an effect are added to `effects`.
+/// Like [`run`], but returns the line's optional members too. The parts of the scenario that
+/// had an effect are added to `effects`.
 pub fn run_for_file(
     seed: u64,
     open: &impl Opener,
     repeat: Repeat,
-    settings: &[String],
+    settings: Settings,
     effects: &EffectTally,
 ) -> SeedResult {
     let ran = catch_unwind(AssertUnwindSafe(|| {
@@ -83,7 +123,7 @@ fn run_unguarded(
     seed: u64,
     open: &impl Opener,
     repeat: Repeat,
-    settings: &[String],
+    settings: Settings,
     effects: &EffectTally,
 ) -> SeedResult {
     let mut session = open(seed);
@@ -101,9 +141,7 @@ fn run_unguarded(
         }
     };
     effects.add(seed, session.as_ref());
-    if !settings.is_empty() {
-        report.expectations.retain(|it| !it.permits_change());
-    }
+    settings.apply_to(&mut report);
     let mut line = FileLine::new(&report, &session.history());
     if difference.is_some() {
         line.line.failing = true;

@@ -1,14 +1,17 @@
 //! The outcome of a sweep or a hunt, which is the worst of its runs, and its short summary.
 
 use seedbed_checkers::checkers::invariants::NO_PANIC;
+use seedbed_checkers::checkers::isolation::IsolationLevel;
 use seedbed_checkers::measures::grouped;
+use seedbed_model::families::checks::LOSS_CHECKS;
 use seedbed_report::expectations::Expected;
+use seedbed_report::status::{allowed_staleness, is_about_staleness};
 use seedbed_report::text::{line, paragraph, plural, short_label as label};
-use seedbed_report::{Conclusion, run_command, with_settings};
+use seedbed_report::{Conclusion, Status, run_command, with_settings};
 use seedbed_text::words::list;
 
 use super::tally::Remarks;
-use super::{Summary, VerdictRow, text};
+use super::{ExpectationRow, Summary, VerdictRow, text};
 
 /// The top line of a summary.
 pub(super) struct Answer<'a> {
@@ -107,6 +110,63 @@ pub(super) fn answer<'a>(summary: &'a Summary, remarks: &Remarks) -> Answer<'a> 
     }
 }
 
+/// Returns the worst status of any run.
+pub(super) fn status(summary: &Summary, remarks: &Remarks) -> Status {
+    let concern = remarks.concern.as_ref().map(|concern| concern.outcome);
+    let hunt = remarks.hunt.as_ref();
+    if summary.failing.count > 0
+        || concern == Some(Conclusion::Violated)
+        || has_unrecorded_failure(summary, remarks)
+    {
+        Status::Failed
+    } else if concern.is_some()
+        || hunt.is_some_and(|hunt| hunt.why_undecided(summary).is_some())
+        || answer(summary, remarks).outcome == Conclusion::Undecided
+    {
+        Status::Undecided
+    } else {
+        Status::Passed
+    }
+}
+
+/// Returns whether a run lost data although nothing in the file could excuse that. The lines that
+/// version 0.1 stored do not call such a run failing.
+fn has_unrecorded_failure(summary: &Summary, remarks: &Remarks) -> bool {
+    let could_excuse = |row: &ExpectationRow| match Expected::parse(&row.expect) {
+        Expected::Bound(measure, _) => measure == "acknowledged-writes-lost",
+        expected => matches!(expected, Expected::Violated(_)),
+    };
+    let hunt = remarks.hunt.as_ref();
+    // The header of a sweep with changed settings, or of a hunt, omits some expectations.
+    let is_complete =
+        remarks.settings.is_empty() && hunt.is_none_or(|hunt| hunt.ignored.is_empty());
+    let mut violated = summary.verdicts.iter().filter(|row| row.violated.count > 0);
+    is_complete
+        && !summary.expectations.iter().any(could_excuse)
+        && violated.any(|row| LOSS_CHECKS.contains(&&*row.check))
+}
+
+/// Returns the statement of the exception for stale reads, if the runs need it.
+pub(super) fn allowance(summary: &Summary, remarks: &Remarks) -> Option<String> {
+    let is_mentioned = |check: &str| {
+        let already = remarks.hunt.iter().flat_map(|hunt| &hunt.already_violated);
+        already.into_iter().any(|known| known == check)
+            || summary.expectations.iter().any(|row| {
+                matches!(Expected::parse(&row.expect),
+                    Expected::Holds(named) | Expected::Violated(named) if named == check)
+            })
+    };
+    let violated = summary.verdicts.iter().filter(|row| row.violated.count > 0);
+    let allowed = Vec::from_iter(violated.map(|row| &*row.check).filter(|check| {
+        (is_about_staleness(check) || IsolationLevel::find(check).is_some()) && !is_mentioned(check)
+    }));
+    // A stale read that accompanies an expected violation needs no exception.
+    let expects_violation = (summary.expectations.iter())
+        .any(|row| matches!(Expected::parse(&row.expect), Expected::Violated(_)));
+    (!allowed.is_empty() && !expects_violation && summary.failing.count == 0)
+        .then(|| allowed_staleness(&allowed))
+}
+
 /// Removes the example from a reason that begins with a count.
 fn brief(reason: &str) -> &str {
     let count = reason
@@ -188,12 +248,8 @@ pub(super) fn render(summary: &Summary, remarks: &Remarks, program: &str) -> Str
             ));
         }
         rows.push(("Expected", text::failing(summary)));
-    } else if answer.outcome != Conclusion::Ok {
-        rows.push((
-            "Expected",
-            "No [[expect]] table applies, so this sweep fails only with --strict.".to_owned(),
-        ));
     }
+    rows.extend(allowance(summary, remarks).map(|text| ("Allowed", text)));
     for (name, text) in rows.iter().filter(|it| !it.1.is_empty()) {
         paragraph(&mut out, &label(name), text);
     }

@@ -7,7 +7,7 @@ use seedbed_checkers::history::History;
 use seedbed_checkers::measures::{Access, Availability, availability_of};
 use seedbed_model::file::Scenario;
 use seedbed_model::file::model::ExpectedVerdict;
-use seedbed_report::{Conclusion, Report};
+use seedbed_report::{Conclusion, Report, Status};
 use serde::{Deserialize, Serialize};
 
 use super::counts::Counts;
@@ -84,7 +84,7 @@ pub struct FileLine {
     /// What the run covered, if it is part of a hunt.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hunt: Option<HuntCoverage>,
-    /// The run's outcome and its reason, if the run is not OK although no check is violated.
+    /// The run's outcome and its reason, if the run is undecided or misses a bound.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub concern: Option<(Conclusion, String)>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -185,9 +185,11 @@ impl FileLine {
         let verdicts = report.verdicts.iter();
         let outcome = (report.check_counts().violated == 0).then(|| report.conclusion());
         Self {
-            concern: outcome
-                .filter(|it| *it != Conclusion::Ok)
-                .map(|it| (it, report.headline())),
+            concern: match report.status() {
+                Status::Undecided => report.open_doubt().map(|why| (Conclusion::Undecided, why)),
+                _ => (outcome.filter(|outcome| *outcome != Conclusion::Ok))
+                    .map(|outcome| (outcome, report.headline())),
+            },
             line: Line::new(report),
             hunt: None,
             counts: None,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use seedbed_report::Conclusion;
+use seedbed_report::{Conclusion, Status};
 use serde::{Deserialize, Serialize};
 
 use super::hunt::HuntTally;
@@ -296,6 +296,11 @@ impl Tally {
         short::answer(&self.summary(), &self.remarks).outcome
     }
 
+    /// Returns the worst status of any run.
+    pub fn status(&self) -> Status {
+        short::status(&self.summary(), &self.remarks)
+    }
+
     /// Returns the seed of a run that shows the [`conclusion`](Self::conclusion), unless that is OK
     /// or is what the scenario expects.
     pub fn example_seed(&self) -> Option<u64> {
@@ -335,6 +340,7 @@ impl Tally {
             #[serde(skip_serializing_if = "Option::is_none")]
             undecided: Option<String>,
             outcome: Conclusion,
+            status: u8,
         }
         let (summary, remarks) = (self.summary(), &self.remarks);
         serde_json::to_string(&Whole {
@@ -342,6 +348,7 @@ impl Tally {
             remarks,
             undecided: self.why_undecided(),
             outcome: self.conclusion(),
+            status: self.status().code(),
         })
         .expect("a summary holds only numbers, strings and lists")
     }

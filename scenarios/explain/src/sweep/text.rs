@@ -31,6 +31,9 @@ pub(super) fn render(summary: &Summary, remarks: &Remarks, program: &str) -> Str
     verdicts(&mut out, summary);
     reasons(&mut out, summary, remarks);
     expectations(&mut out, summary);
+    if let Some(allowance) = short::allowance(summary, remarks) {
+        paragraph(&mut out, &pad("allowed", 14), &allowance);
+    }
     if !remarks.has_counts {
         spreads(&mut out, summary);
     }

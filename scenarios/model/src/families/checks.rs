@@ -113,6 +113,8 @@ pub enum Promise {
     Linearizable,
     /// Linearizability, provided that each key has only one writer.
     LinearizableWithOneWriter,
+    ReadYourWrites,
+    MonotonicReads,
     OneOwner,
     NoStaleIndex,
 }

@@ -150,6 +150,7 @@ impl Family for Settings {
         let has_strict_quorums = is_strict(self.read)
             && is_strict(self.write)
             && scenario.steps.iter().all(|it| it.level.is_none())
+            && scenario.loads.iter().all(|load| load.level.is_none())
             && self.hints != Hints::Sloppy
             && !self.cluster_per_site
             && extended::parts(&scenario.cluster.protocol)
@@ -157,10 +158,10 @@ impl Family for Settings {
         let orders_writes = self.read_repair == ReadRepair::Blocking
             && self.conflicts == Conflicts::LastWriteWins
             && self.coordination == Coordination::Client;
-        if has_strict_quorums && orders_writes {
-            &[Promise::LinearizableWithOneWriter]
-        } else {
-            &[]
+        match (has_strict_quorums, orders_writes) {
+            (true, true) => &[Promise::LinearizableWithOneWriter, Promise::ReadYourWrites],
+            (true, false) => &[Promise::ReadYourWrites],
+            (false, _) => &[],
         }
     }
 

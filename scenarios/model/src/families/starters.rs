@@ -209,7 +209,7 @@ node = "{victim}"
 at = "1s"
 until = "{}s"
 
-[[expect]] # the exit status is 1 if this is not met
+[[expect]] # the run fails if this is not met, or if it loses data
 check = "{check}"
 verdict = "holds""#,
         cluster.concat(),

@@ -3,6 +3,7 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
+use seedbed_scenarios::experiment::SavedAs;
 use seedbed_scenarios::experiment::{self, Change, Variant};
 use seedbed_scenarios::lesson::{Figures, People, Story, explain_symptom};
 use seedbed_scenarios::search::why;
@@ -182,9 +183,12 @@ impl Host {
             Effect::Search(panel, filter) => {
                 (Work::Command, search(lab, finished(), panel, filter))
             }
-            Effect::Save(branch, file) => {
+            Effect::Save(branch, file, form) => {
                 let finished = (branch == lab.branches.current).then(finished);
-                (Work::Command, save(lab, branch, opener, finished, file))
+                (
+                    Work::Command,
+                    save(lab, branch, opener, finished, file, form),
+                )
             }
             Effect::Explain(incident) => {
                 // Skip the reruns, because they would use the code without the planted bug and so
@@ -299,6 +303,7 @@ fn save(
     opener: Opener,
     finished: Option<Box<dyn Session>>,
     file: String,
+    form: SavedAs,
 ) -> Slices {
     let (variant, seed) = (lab.branches.all[branch].variant.clone(), lab.view.seed);
     let changes: Vec<String> = lab
@@ -313,7 +318,7 @@ fn save(
         }
         let finished =
             finished.map_or_else(|| opener.replay(&variant, seed, Goal::End, reporter), Ok)?;
-        let text = variant.to_file(&file, &*finished, &changes);
+        let text = variant.to_file(&file, &*finished, &changes, form)?;
         Ok(Message::Save {
             branch,
             file,

@@ -180,7 +180,7 @@ impl MenuKind {
             Self::Panels => matching(navigation::panels(model, lab), typed),
             Self::Search => vec![navigation::search(lab, typed)],
             Self::Rename(branch) => vec![navigation::rename(*branch, typed)],
-            Self::Save(branch) => vec![navigation::save(lab, *branch, typed)],
+            Self::Save(branch) => navigation::save(lab, *branch, typed),
             Self::Leave => matching(navigation::leave(lab), typed),
         }
     }

@@ -1,6 +1,7 @@
 //! The menus that do not change the run. They cover navigation, choosing panels, naming, saving and
 //! leaving.
 
+use seedbed_scenarios::experiment::SavedAs;
 use seedbed_sim::{EventId, Instant, Span};
 
 use super::{Item, MenuKind, matching, typed_span};
@@ -122,10 +123,10 @@ pub(super) fn rename(branch: usize, typed: &str) -> Item {
     }
 }
 
-pub(super) fn save(lab: &Lab, branch: usize, typed: &str) -> Item {
+pub(super) fn save(lab: &Lab, branch: usize, typed: &str) -> Vec<Item> {
     if let (Some(file), "") = (&lab.branches.all[branch].saved_as, typed) {
-        return Item::new(format!("Already saved as {file}"), Command::Cancel)
-            .detail("Type a name to save another copy.");
+        let saved = Item::new(format!("Already saved as {file}"), Command::Cancel);
+        return vec![saved.detail("Type a name to save another copy.")];
     }
     let file = match typed {
         "" => {
@@ -140,10 +141,18 @@ pub(super) fn save(lab: &Lab, branch: usize, typed: &str) -> Item {
         }
         _ => format!("{}.toml", typed.trim_end_matches(".toml")),
     };
-    Item::new(format!("Save as {file}"), Command::Save(branch, file)).detail(format!(
-        "A scenario file with all changes of this branch. At seed {}, it replays this run.",
-        lab.view.seed
-    ))
+    let command = |form| Command::Save(branch, file.clone(), form);
+    let pinned = Item::new(format!("Save as {file}"), command(SavedAs::Pinned));
+    let mut items = vec![pinned.detail(
+        "A scenario file that replays this run and expects what happened. It passes until that changes.",
+    )];
+    if lab.branches.all[branch].anomalies != Some(0) {
+        let failing = Item::new("Save as a failing test", command(SavedAs::Failing));
+        items.push(failing.detail(format!(
+            "{file} expects the violated checks to hold. It fails until the design is fixed."
+        )));
+    }
+    items
 }
 
 pub(super) fn leave(lab: &Lab) -> Vec<Item> {

@@ -33,7 +33,7 @@ pub enum Command {
     /// Renames the branch with the given index.
     Rename(usize, String),
     /// Saves the branch with the given index under the given file name.
-    Save(usize, String),
+    Save(usize, String, seedbed_scenarios::experiment::SavedAs),
     /// Filters the focused panel.
     Search(String),
     /// Leaves the run without further confirmation.

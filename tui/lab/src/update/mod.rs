@@ -89,7 +89,7 @@ pub enum Effect {
     /// Propose a fault of the given kind for a node. The number selects the variant.
     Propose(&'static Kind, NodeId, u64),
     /// Save the branch with this index under this name.
-    Save(usize, String),
+    Save(usize, String, seedbed_scenarios::experiment::SavedAs),
     /// Put this text on the clipboard.
     Copy(String),
     /// Save a picture of the open page or the focused panel.
@@ -304,7 +304,7 @@ fn run(model: &mut Model, command: Command) -> Reaction {
         Command::Switch(branch) => return changes::switch(lab(model)?, branch),
         Command::Seed(seed) => return time::reseed(lab(model)?, seed),
         Command::TogglePanel(panel) => return panels::toggle(model, panel),
-        Command::Save(branch, file) => return Ok(vec![Effect::Save(branch, file)]),
+        Command::Save(branch, file, form) => return Ok(vec![Effect::Save(branch, file, form)]),
         Command::Search(filter) => return lists::search(lab(model)?, filter),
         Command::Refuse(why) => return Err(why),
         Command::Discard if model.parent == Parent::Catalog && model.lab.is_some() => {

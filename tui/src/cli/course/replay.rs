@@ -84,10 +84,10 @@ pub(super) fn report(folder: &Folder<'_>, run: &Run, layout: ReportLayout) -> an
     // Without its bug, a system may refuse the very request that would test a guarantee.
     let is_harmless =
         run.variant() == Variant::WithoutBug && report.conclusion() != Conclusion::Violated;
-    Ok(if report.expectations_hold() || is_harmless {
+    Ok(if is_harmless {
         Exit::Done
     } else {
-        Exit::NotAsExpected
+        report.status().into()
     })
 }
 

@@ -15,6 +15,7 @@ use super::{advised, directory, note_unused_design};
 use crate::cli::console::Console;
 use crate::cli::draw;
 use crate::cli::exit::Exit;
+use crate::cli::output::unless_closed;
 
 pub(super) fn compare(arguments: &Arguments, console: &Console) -> anyhow::Result<Exit> {
     let index_sets = parse_all(None, "indexes", &arguments.indexes)?;
@@ -64,9 +65,11 @@ pub(super) fn compare(arguments: &Arguments, console: &Console) -> anyhow::Resul
         console.write_image(&image, svg.as_ref())?;
     }
     let format = arguments.format();
-    console.print(&comparison.render(format, console.width))?;
+    unless_closed(console.print(&comparison.render(format, console.width)))?;
     match format {
-        Format::Text if arguments.explain => console.print(&comparison.plans(console.width))?,
+        Format::Text if arguments.explain => {
+            unless_closed(console.print(&comparison.plans(console.width)))?
+        }
         _ if arguments.explain => console.tell(&comparison.plans(console.width)),
         _ => {}
     }

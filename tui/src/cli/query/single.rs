@@ -14,6 +14,7 @@ use crate::cli::console::Console;
 use crate::cli::draw;
 use crate::cli::exit::Exit;
 use crate::cli::output::OutputFile;
+use crate::cli::output::{is_closed_pipe, unless_closed};
 
 /// The only query of a command, and the file for its result or its picture.
 pub(super) struct Single<'a> {
@@ -94,7 +95,7 @@ impl<'a> Single<'a> {
                 file.as_ref(),
             )?;
         }
-        Runner {
+        let written = Runner {
             arguments,
             console,
             detail: Detail::Results,
@@ -110,10 +111,13 @@ impl<'a> Single<'a> {
             let mut report = Report::default();
             report.cost = database.cost() - before;
             Ok(report)
-        })?;
+        });
+        if !written.as_ref().is_err_and(is_closed_pipe) {
+            written?;
+        }
         let account = render::job(&job, language, console.width);
         match arguments.format() {
-            render::Format::Text => console.print(&format!("\n{account}"))?,
+            render::Format::Text => unless_closed(console.print(&format!("\n{account}")))?,
             _ => console.tell(&account),
         }
         Ok(if job.equals_one_machine {

@@ -5,7 +5,9 @@ use std::path::PathBuf;
 
 use anyhow::{Context, bail, ensure};
 use seedbed_scenarios::file::Scenario;
-use seedbed_scenarios::sweep::{Counter, FileHeader, Header, Reader, Repeat, Tally, Until, merge};
+use seedbed_scenarios::sweep::{
+    Counter, FileHeader, Header, Reader, Repeat, Settings, Tally, Until, merge,
+};
 
 use super::file::{self, Entry, Lines};
 use super::runner::Runner;
@@ -138,6 +140,7 @@ fn update(env: &Environment, parts: &mut [Shard]) -> anyhow::Result<()> {
         )
     })?;
     let current = Header::new(&first.scenario, &text, &scenario, first.seeds, first.until);
+    let settings = Settings::of(&first.scenario, &scenario, &first.settings);
     let runner = |part: &Shard| -> anyhow::Result<_> {
         let options = part.header.hunt.as_ref().map(|scope| HuntOptions {
             hazards: scope.options(),
@@ -148,6 +151,7 @@ fn update(env: &Environment, parts: &mut [Shard]) -> anyhow::Result<()> {
             scenario: &scenario,
             jobs: workers::count(None),
             repeat: Repeat::Once,
+            settings,
             hunt: options.map(|it| it.hunt(&scenario)).transpose()?,
         })
     };

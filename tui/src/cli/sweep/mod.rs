@@ -22,7 +22,8 @@ use seedbed_scenarios::file::Scenario;
 use seedbed_scenarios::programs::native;
 use seedbed_scenarios::session::determinism::Difference;
 use seedbed_scenarios::sweep::{
-    Counter, EffectTally, FileHeader, Gap, Header, Repeat, SeedResult, Seeds, Shard, Tally, Until,
+    Counter, EffectTally, FileHeader, Gap, Header, Repeat, SeedResult, Seeds, Settings, Shard,
+    Tally, Until,
 };
 
 pub(super) use self::search::{HuntOptions, SearchOptions};
@@ -151,6 +152,7 @@ pub(super) fn sweep(env: &Environment, request: &Request) -> anyhow::Result<Exit
         scenario: &scenario,
         jobs,
         repeat: request.repeat,
+        settings: Settings::of(&name, &scenario, &request.settings),
         effects: EffectTally::default(),
         hunt: hunt_options(request)?
             .map(|it| it.hunt(&scenario))
@@ -435,15 +437,5 @@ fn finish(env: &Environment, tally: &Tally, format: Format, example: &str) -> an
         answer += &format!("explain   {command}\n");
     }
     print_as(format, &answer)?;
-    Ok(exit_of(tally).strictly(env, tally.conclusion()))
-}
-
-pub(super) fn exit_of(tally: &Tally) -> Exit {
-    if tally.has_failed() {
-        Exit::NotAsExpected
-    } else {
-        tally
-            .why_undecided()
-            .map_or(Exit::Done, |_| Exit::Undecided)
-    }
+    Ok(Exit::from(tally.status()).strictly(env, tally.conclusion()))
 }

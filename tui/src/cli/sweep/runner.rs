@@ -27,6 +27,7 @@ pub(super) struct Runner<'a> {
     pub(super) scenario: &'a Scenario,
     pub(super) jobs: usize,
     pub(super) repeat: Repeat,
+    pub(super) settings: sweep::Settings,
     pub(super) effects: EffectTally,
     pub(super) hunt: Option<Hunt>,
 }
@@ -52,7 +53,7 @@ impl Runner<'_> {
                 Keep::Digest,
             )
         };
-        sweep::run_for_file(seed, &open, self.repeat, &header.settings, &self.effects)
+        sweep::run_for_file(seed, &open, self.repeat, self.settings, &self.effects)
     }
 
     /// Reruns `seeds`, whose lines come next in `recorded`. Returns a temporary file with `header`

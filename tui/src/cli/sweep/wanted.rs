@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use anyhow::{bail, ensure};
 use clap::{Arg, ArgMatches, value_parser};
-use seedbed_scenarios::sweep::{EffectTally, FileHeader, Header, Reader, Repeat};
+use seedbed_scenarios::sweep::{EffectTally, FileHeader, Header, Reader, Repeat, Settings};
 
 use super::file::{self, Entry, Lines};
 use super::runner::Runner;
@@ -74,6 +74,7 @@ impl Wanted {
                 scenario: &scenario,
                 jobs: 1,
                 repeat: Repeat::Once,
+                settings: Settings::of(&source.name(), &scenario, &request.settings),
                 effects: EffectTally::default(),
                 hunt: request
                     .search

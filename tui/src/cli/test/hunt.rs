@@ -74,7 +74,7 @@ pub(super) fn hunt(
     bar.finish_and_clear();
     hunted?;
 
-    let exit = sweep::exit_of(&tally);
+    let exit = Exit::from(tally.status());
     let summary = sweep::summary(env, &tally, Format::Text);
     let (outcome, rest) = split_outcome(&summary);
     let Some((finding, record)) = failure else {

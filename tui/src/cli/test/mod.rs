@@ -162,7 +162,7 @@ fn run(env: &Environment, scenario: &Scenario, seed: u64) -> (Box<dyn Session>, 
     // Otherwise the report would replay the run to get them.
     session.record_sections();
     program::beside_nodes(env.records(), || session.run_to_end());
-    let exit = exit_of(&session.outcome());
+    let exit = Exit::from(session.outcome().status());
     let files = if exit == Exit::Done {
         Vec::new()
     } else {
@@ -238,18 +238,6 @@ fn idle_nemeses(report: &Report) -> Option<String> {
     is_idle.then(|| advice.to_owned())
 }
 
-fn exit_of(report: &Report) -> Exit {
-    // A run that could not go on has no verdicts, and its measures mean nothing.
-    let is_checked = report.verdicts.iter().any(|it| it.holds.is_some());
-    if is_checked && report.expectations.iter().any(|it| it.met == Some(false)) {
-        Exit::NotAsExpected
-    } else if report.expectations_hold() {
-        Exit::Done
-    } else {
-        Exit::Undecided
-    }
-}
-
 /// Adds `valid` and `saved` to a JSON object, without reordering its keys.
 fn results_json(object: &str, exit: Exit, path: Option<&Path>) -> String {
     let valid = (exit != Exit::Undecided).then_some(exit == Exit::Done);
@@ -281,7 +269,7 @@ fn report_text(
         add("replay", &command("explore"));
     }
     add("saved in", &path.display().to_string());
-    if exit_of(report) == Exit::Undecided {
+    if Exit::from(report.status()) == Exit::Undecided {
         add("logs", &path.join(LOGS_FOLDER).display().to_string());
     }
     if report.operations.ok == 0
@@ -300,7 +288,7 @@ fn report_text(
         add("shrink", &(command("shrink") + " --out small.toml"));
     }
     add("draw", &(command("draw") + " --out run.svg"));
-    if !report.nemeses.is_empty() && exit_of(report) == Exit::Done {
+    if !report.nemeses.is_empty() && Exit::from(report.status()) == Exit::Done {
         add(
             "hint",
             "one seed can miss a bug; for other faults, add --hunt or --seeds 1..101",

@@ -11,6 +11,7 @@ use seedbed_session::{Keep, Session};
 use seedbed_sim::Seed;
 use seedbed_view::view::IncidentKind;
 
+use super::regression::with_time_for_steps;
 use super::trial::{Trial, advance};
 use super::{SEEDS_MEASURED, SeedShare, ShrinkError, Size, files, size, verdict_of};
 use crate::search::claims::skips_steps;
@@ -79,6 +80,8 @@ pub struct Lab<'a> {
     hands: &'a dyn Hands,
     watch: &'a dyn Watch,
     keeps_design: bool,
+    /// The cures that must make the result pass, if it is to be a regression test.
+    pub(super) cures: Option<&'a [Vec<String>]>,
     runs: Cell<u64>,
     /// The number of the first candidate that did not run because the search had been stopped.
     first_skipped: AtomicU64,
@@ -96,6 +99,7 @@ impl<'a> Lab<'a> {
             hands,
             watch: &NoWatch,
             keeps_design: true,
+            cures: None,
             runs: Cell::new(0),
             first_skipped: AtomicU64::new(u64::MAX),
             work: AtomicU64::new(0),
@@ -127,6 +131,16 @@ impl<'a> Lab<'a> {
     pub fn with_any_design(self) -> Self {
         Self {
             keeps_design: false,
+            ..self
+        }
+    }
+
+    /// Makes the result a regression test, which expects the check to hold. It fails as it is, and
+    /// passes with the assignments of each of the `cures`.
+    #[must_use]
+    pub fn for_regression_test(self, cures: &'a [Vec<String>]) -> Self {
+        Self {
+            cures: Some(cures),
             ..self
         }
     }
@@ -249,6 +263,7 @@ impl<'a> Goal<'a> {
     fn trial(&self) -> Trial<'a> {
         Trial {
             open: self.lab.open,
+            cures: self.lab.cures.unwrap_or_default(),
             watch: self.lab.watch,
             runs: self.lab.runs(),
             first_skipped: &self.lab.first_skipped,
@@ -301,7 +316,7 @@ impl<'a> Goal<'a> {
         let holds = |it: &Report| verdict_of(it, &self.asked.label()).holds == Some(true);
         let passing_run = |it| self.trial().outcome(it, self.seed).filter(holds);
         // A shrunk scenario has no time to spare, so a slower candidate may skip the decisive step.
-        let longer = with_time_for_all_steps(scenario);
+        let longer = with_time_for_steps(scenario, scenario.steps.len());
         passing_run(scenario)
             .is_some_and(|it| !skips_steps(scenario, &it) || passing_run(&longer).is_some())
     }
@@ -391,15 +406,4 @@ impl<'a> Goal<'a> {
         }
         None
     }
-}
-
-/// Extends a scenario until each step has had time to end. Its faults end when they did before.
-fn with_time_for_all_steps(original: &Scenario) -> Scenario {
-    let mut scenario = original.clone();
-    for fault in &mut scenario.faults {
-        fault.until.get_or_insert(original.duration);
-    }
-    let timeout = scenario.cluster.client_timeout;
-    scenario.duration += timeout.saturating_mul(scenario.steps.len() as u64);
-    scenario
 }

@@ -66,6 +66,7 @@ mod lab;
 mod messages;
 mod parts;
 mod reduce;
+mod regression;
 mod settings;
 mod tell;
 mod times;
@@ -75,7 +76,7 @@ use seedbed_checkers::checkers::{self, CatalogEntry, Terms};
 use seedbed_model::file::Protocols;
 use seedbed_model::file::model::{Expectation, ExpectedVerdict, Scenario};
 use seedbed_ordered::SortSlice;
-use seedbed_report::{Report, VerdictReport};
+use seedbed_report::{Report, VerdictReport, with_settings};
 use seedbed_session::Keep;
 use seedbed_session::evidence::Evidence;
 use seedbed_sim::Seed;
@@ -88,6 +89,7 @@ pub use tell::ShrunkJson;
 
 pub(super) use explain::delivered_at_once;
 use lab::{Goal, Requirements, TargetCheck};
+use regression::{Test, expecting_a_fix};
 pub(super) use tell::counted;
 
 /// The maximum length, in steps, of a run whose kind of incident is determined. The limit exists
@@ -111,7 +113,7 @@ pub struct Size {
 }
 
 /// The share of seeds at which a scenario violates a check, measured with the seeds 1 to 100.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize)]
 #[non_exhaustive]
 pub struct SeedShare {
     /// The number of seeds whose runs were completed. It is lower than 100 if the search was
@@ -125,7 +127,7 @@ pub struct SeedShare {
 #[derive(Clone, Debug)]
 pub struct Shrunk {
     /// The shrunk scenario. Its steps are explicit, and its only expectation is that the check is
-    /// violated or, in a [regression test](Self::into_regression_test), that it holds.
+    /// violated or, in a [regression test](Lab::for_regression_test), that it holds.
     pub scenario: Scenario,
     /// The name of the violated check.
     pub check: &'static str,
@@ -157,6 +159,10 @@ pub struct Shrunk {
     has_spent_budget: bool,
     /// The kind of incident in the original run, if the shrunk run has no incident of that kind.
     lost_kind: Option<IncidentKind>,
+    /// The cures that make it pass, if it is a regression test.
+    cures: Option<Vec<Vec<String>>>,
+    /// Whether it is the whole original scenario, because no explicit steps made a regression test.
+    is_whole: bool,
     name: String,
     seed: Seed,
 }
@@ -190,6 +196,14 @@ pub enum ShrinkError {
          by step; apply settings from the start, and use `[[message]]` for the fates of messages"
     )]
     NeedsTimedChange(String),
+    /// An advised cure does not make a regression test pass.
+    #[error("no regression file passes with {options}. With the whole scenario: {reason}")]
+    Uncured {
+        /// The `--set` options of the cure.
+        options: String,
+        /// The result of the unshrunk scenario with the cure.
+        reason: String,
+    },
 }
 
 fn names() -> String {
@@ -266,35 +280,52 @@ pub fn shrink(
         steps_max: lab::steps_max(steps),
         stops_at_first_finding: asked.is_online() && has_online_finding,
     };
-    let mut found = search(&scenario, &mut goal)?;
-    let mut verdict = goal.verdict(&found.scenario);
-    if verdict.holds != Some(false) && asked.is_online() {
-        // The checker withdrew the finding at which the candidate's run was stopped.
-        goal.stops_at_first_finding = false;
-        found = search(&scenario, &mut goal)?;
-        verdict = goal.verdict(&found.scenario);
-    }
-    if verdict.holds != Some(false) {
-        return Err(goal.failure(ShrinkError::NotWrittenDown(asked.label())));
-    }
+    let test = Test {
+        asked,
+        cures: lab.cures.unwrap_or_default(),
+        run: &|form| Some(lab.report(form, seed)),
+    };
     let Found {
         scenario: smallest,
         before,
         is_least,
-    } = found;
+        is_whole,
+    } = match (search_confirmed(&scenario, &mut goal), lab.cures) {
+        (Ok(found), Some(_)) => Found {
+            scenario: test
+                .loosen(&found.scenario)
+                .ok_or(ShrinkError::NotWrittenDown(asked.label()))?,
+            ..found
+        },
+        (Err(_), Some([_, ..])) => whole(&scenario, &report, &test)?,
+        (found, _) => found?,
+    };
+    let verdict = goal.verdict(&smallest);
     let lost_kind = kind.filter(|kind| {
         goal.requirements.kind.is_none() && {
             let run = lab.run(&smallest, seed, Keep::Everything);
             !asked.incident_kinds(run.as_ref()).contains(kind)
         }
     });
-    let is_sturdy = goal.is_sturdily_violated(&smallest);
-    let reasons = explain::explain(&smallest, &goal, &verdict);
-    let seeds = goal.share_of_seeds(&smallest);
+    // Each of these takes many runs, which only a small scenario can afford.
+    let (is_sturdy, reasons, seeds) = if is_whole {
+        Default::default()
+    } else {
+        (
+            goal.is_sturdily_violated(&smallest),
+            explain::explain(&smallest, &goal, &verdict),
+            goal.share_of_seeds(&smallest),
+        )
+    };
     Ok(Shrunk {
-        after: size(&smallest),
+        after: if is_whole { before } else { size(&smallest) },
         program: Protocols::of(&smallest).program(),
-        scenario: smallest,
+        scenario: match lab.cures {
+            Some(_) => expecting_a_fix(smallest),
+            None => smallest,
+        },
+        cures: lab.cures.map(<[_]>::to_vec),
+        is_whole,
         check: asked.check,
         terms: asked.terms,
         verdict,
@@ -318,6 +349,42 @@ struct Found {
     /// The size of the original run.
     before: Size,
     is_least: bool,
+    is_whole: bool,
+}
+
+/// Searches, and confirms that the result still violates the check at the end of its run.
+fn search_confirmed(scenario: &Scenario, goal: &mut Goal<'_>) -> Result<Found, ShrinkError> {
+    loop {
+        let found = search(scenario, goal)?;
+        if goal.verdict(&found.scenario).holds == Some(false) {
+            return Ok(found);
+        } else if !goal.stops_at_first_finding {
+            return Err(goal.failure(ShrinkError::NotWrittenDown(goal.asked.label())));
+        }
+        // The checker withdrew the finding at which the candidate's run was stopped.
+        goal.stops_at_first_finding = false;
+    }
+}
+
+/// Makes a regression test of the whole scenario, whose run has this `report`. A cure may need a
+/// load or a table that explicit steps do not have.
+fn whole(scenario: &Scenario, report: &Report, test: &Test<'_>) -> Result<Found, ShrinkError> {
+    if let Some((cure, reason)) = test.first_failing_cure(scenario) {
+        let options = with_settings(String::new(), cure).trim_start().to_owned();
+        return Err(ShrinkError::Uncured { options, reason });
+    } else if !test.works(scenario) {
+        return Err(ShrinkError::NotWrittenDown(test.asked.label()));
+    }
+    let counts = report.operations;
+    Ok(Found {
+        scenario: scenario.clone(),
+        before: Size {
+            operations: counts.ok + counts.fail + counts.info,
+            ..size(scenario)
+        },
+        is_least: false,
+        is_whole: true,
+    })
 }
 
 /// Writes a run down and reduces it, relaxing the goal's requirements if necessary.
@@ -347,6 +414,7 @@ fn search(scenario: &Scenario, goal: &mut Goal<'_>) -> Result<Found, ShrinkError
         scenario: smallest,
         before,
         is_least,
+        is_whole: false,
     })
 }
 
@@ -431,20 +499,5 @@ impl Shrunk {
     /// Returns the label that reports use for the violated check.
     pub fn label(&self) -> String {
         self.terms.label(self.check)
-    }
-
-    /// Makes the scenario expect the check to hold, so that it fails while the bug exists and passes
-    /// once the bug is fixed.
-    #[must_use]
-    pub fn into_regression_test(mut self) -> Self {
-        for expectation in &mut self.scenario.expectations {
-            expectation.verdict = ExpectedVerdict::Holds;
-        }
-        self
-    }
-
-    fn is_regression_test(&self) -> bool {
-        let mut expectations = self.scenario.expectations.iter();
-        expectations.any(|it| it.verdict == ExpectedVerdict::Holds)
     }
 }

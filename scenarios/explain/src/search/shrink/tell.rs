@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use seedbed_model::file::{Comments, write_with_seed};
+use seedbed_report::with_settings;
 use serde::Serialize;
 
 use super::{Reason, SeedShare, Shrunk, Size};
@@ -15,8 +16,9 @@ const NOT_LEAST: &str =
 const OUT_OF_BUDGET: &str = "This is the smallest so far, and may not be minimal: the search \
     reached its limit. With --seconds, it goes on for that long.";
 
-/// The notice added to a result that expects the check to hold.
-const REGRESSION_TEST: &str = "The file is a regression test: it fails while the violation occurs, and passes once the check holds.";
+/// The notice added to a regression test that is the original scenario.
+const WHOLE: &str =
+    "This is the whole scenario: no smaller one both failed and passed with the cures.";
 
 /// The version of the JSON format.
 const SCHEMA: u32 = 1;
@@ -66,7 +68,7 @@ impl Shrunk {
     /// Returns the scenario as a file. A header describes the violation and how to reproduce it,
     /// and a comment beside each element explains why that element is necessary.
     pub fn to_toml(&self) -> String {
-        let flag = if self.is_regression_test() {
+        let flag = if self.cures.is_some() {
             " --regression"
         } else {
             ""
@@ -91,9 +93,7 @@ impl Shrunk {
         head.extend(self.different_kind());
         head.extend(self.early_stop().map(str::to_owned));
         head.push(self.share_of_seeds());
-        if self.is_regression_test() {
-            head.push(REGRESSION_TEST.to_owned());
-        }
+        head.extend(self.as_a_test());
         let about_nodes = self.reasons.iter().filter(|it| it.part.is_none());
         head.extend(about_nodes.map(|it| it.text.clone()));
         let parts = self.reasons.iter();
@@ -135,9 +135,7 @@ impl Shrunk {
             line(notice);
         }
         line(&self.share_of_seeds());
-        if self.is_regression_test() {
-            line(REGRESSION_TEST);
-        }
+        self.as_a_test().iter().for_each(|text| line(text));
         out
     }
 
@@ -176,9 +174,22 @@ impl Shrunk {
         }
     }
 
+    /// Returns the lines that say when a regression test fails and passes.
+    fn as_a_test(&self) -> Vec<String> {
+        let Some(cures) = &self.cures else {
+            return Vec::new();
+        };
+        let rule = "The file is a regression test: it fails while the violation occurs, and passes once the check holds.";
+        let confirmed =
+            (cures.iter()).map(|cure| with_settings("In a rerun, it passes with".to_owned(), cure));
+        [rule.to_owned()].into_iter().chain(confirmed).collect()
+    }
+
     /// Returns the notice for a search that did not finish.
     fn early_stop(&self) -> Option<&'static str> {
-        (!self.is_least).then_some(if self.has_spent_budget {
+        (!self.is_least).then_some(if self.is_whole {
+            WHOLE
+        } else if self.has_spent_budget {
             OUT_OF_BUDGET
         } else {
             NOT_LEAST

@@ -11,6 +11,7 @@ use seedbed_sim::{NodeId, Seed, Span};
 use seedbed_view::view::{IncidentKind, Window};
 
 use super::lab::{Open, Requirements, TargetCheck, Watch};
+use super::regression::Test;
 use super::{files, verdict_of};
 
 /// The number of steps between opportunities for the observer to stop a run.
@@ -31,6 +32,8 @@ pub(super) struct Trial<'a> {
     pub(super) work: &'a AtomicU64,
     pub(super) has_spent_budget: bool,
     pub(super) open: Open<'a>,
+    /// The cures that must make a candidate pass as a regression test.
+    pub(super) cures: &'a [Vec<String>],
     pub(super) watch: &'a dyn Watch,
     pub(super) seed: Seed,
     pub(super) asked: TargetCheck,
@@ -54,6 +57,16 @@ impl Trial<'_> {
             && (!is_file
                 || files::reread(scenario).is_some_and(|it| it == *scenario || violates(&it)))
             && kind.is_none_or(|kind| self.has_incident(scenario, kind))
+            && (self.cures.is_empty() || self.is_curable(scenario))
+    }
+
+    fn is_curable(&self, scenario: &Scenario) -> bool {
+        let test = Test {
+            asked: self.asked,
+            cures: self.cures,
+            run: &|form| self.outcome(form, self.seed),
+        };
+        test.loosen(scenario).is_some()
     }
 
     fn has_incident(&self, scenario: &Scenario, kind: IncidentKind) -> bool {

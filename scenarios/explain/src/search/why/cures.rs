@@ -46,14 +46,12 @@ pub(super) struct Subject<'a> {
 impl<'a> Subject<'a> {
     /// Describes the file `name`, whose run has this `report`.
     pub(super) fn new(name: &str, scenario: &'a Scenario, text: &'a str, report: &Report) -> Self {
-        let has_catalog_bounds =
-            || catalog::load(name).is_ok_and(|it| it.bounds == scenario.bounds);
         Self {
             scenario,
             text,
             suggestions: designs::suggested(scenario),
             conclusion: report.conclusion(),
-            has_own_bounds: !scenario.bounds.is_empty() && !has_catalog_bounds(),
+            has_own_bounds: !scenario.bounds.is_empty() && !catalog::has_bounds_of(name, scenario),
         }
     }
 }

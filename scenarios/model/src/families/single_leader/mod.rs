@@ -103,9 +103,13 @@ impl Family for Settings {
 
     fn promises(&self, scenario: &Scenario) -> &'static [Promise] {
         if promises::is_linearizable(self, scenario) {
-            &[Promise::Linearizable]
+            &[
+                Promise::Linearizable,
+                Promise::ReadYourWrites,
+                Promise::MonotonicReads,
+            ]
         } else {
-            &[]
+            promises::to_sessions(self, scenario)
         }
     }
 

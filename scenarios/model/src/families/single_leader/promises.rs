@@ -3,11 +3,12 @@
 
 use seedbed_checkers::history::Function;
 use seedbed_protocols::replication::single_leader::{
-    Extensions, Keep, Reads, Routing, Settings, Wait,
+    Extensions, Guard, Keep, Level, Reads, Routing, Settings, Wait,
 };
 use seedbed_protocols::storage::EngineKind;
 use seedbed_sim::{Fault, NodeId, Span};
 
+use crate::families::checks::Promise;
 use crate::file::model::{Load, Replica, Scenario};
 
 /// Returns whether every read is answered by a leader that is certain to have all acknowledged
@@ -20,6 +21,31 @@ pub(super) fn is_linearizable(settings: &Settings, scenario: &Scenario) -> bool 
         !has_failover(settings, scenario)
     };
     is_leader_current && (scenario.reads_only_at_leader() || has(scenario, |it| it.forwarding))
+}
+
+/// Returns the session guarantees that every client's routing gives.
+pub(super) fn to_sessions(settings: &Settings, scenario: &Scenario) -> &'static [Promise] {
+    // A read that names its replica bypasses the routing.
+    let is_routed = first_direct_read(scenario).is_none() && first_direct_load(scenario).is_none();
+    let is_stable = !has_failover(settings, scenario) && scenario.switchovers.is_empty();
+    let all_route = |also: Option<Routing>| {
+        is_routed
+            && scenario.clients.iter().all(|client| match client.routing {
+                Routing::Guarded(guarded) => matches!(guarded.guard, Guard::Token { .. }),
+                routing => is_stable && (routing == Routing::Leader || Some(routing) == also),
+            })
+    };
+    let acknowledgement = &settings.acknowledgement;
+    let waits_for_all = acknowledgement.wait == Wait::All
+        && acknowledgement.level == Level::Applied
+        && acknowledgement.fall_back_after.is_none();
+    let sees_own_writes = all_route(None) || waits_for_all && is_stable;
+    match (sees_own_writes, all_route(Some(Routing::StickyFollower))) {
+        (true, true) => &[Promise::ReadYourWrites, Promise::MonotonicReads],
+        (true, false) => &[Promise::ReadYourWrites],
+        (false, true) => &[Promise::MonotonicReads],
+        (false, false) => &[],
+    }
 }
 
 pub(super) fn caveats(settings: &Settings, scenario: &Scenario) -> Vec<String> {

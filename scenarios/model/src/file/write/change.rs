@@ -1,9 +1,13 @@
 //! Writes `[[change]]` tables, and single tables to append to an existing file.
 
+use seedbed_checkers::bounds::Bound;
+
 use super::Writer;
 use super::text::Table;
+use crate::file::bound::bound_fields;
 use crate::file::change::change_fields;
-use crate::file::model::{Scenario, TimedChange, TimedFault};
+use crate::file::expect::check_fields;
+use crate::file::model::{Expectation, Scenario, TimedChange, TimedFault};
 
 /// Returns the table for a change to the nodes of `scenario`.
 pub fn change_table(scenario: &Scenario, change: &TimedChange) -> Table {
@@ -16,6 +20,17 @@ pub fn change_table(scenario: &Scenario, change: &TimedChange) -> Table {
             Writer::new(scenario, &[]).scope(),
         );
     })
+}
+
+/// Returns the table for an expected verdict.
+pub fn expectation_table(mut expectation: Expectation) -> Table {
+    Table::item("expect").with(|pass| check_fields(pass, &mut expectation, &[], &[]))
+}
+
+/// Returns the table for a bound on a measure of `scenario`.
+pub fn bound_table(scenario: &Scenario, mut bound: Bound) -> Table {
+    let writer = Writer::new(scenario, &[]);
+    Table::item("expect").with(|pass| bound_fields(pass, &mut bound, writer.scope(), &[]))
 }
 
 /// Returns one table for each fault in `timed`, using the node names of `scenario`.

@@ -27,7 +27,7 @@ use seedbed_sim::{NodeId, Seed};
 use super::fields::{Pass, Scope};
 use super::model::Scenario;
 use super::root::{Head, root_fields};
-use super::{bound, expect, message, nemesis, suggestions, switchover};
+use super::{message, nemesis, suggestions, switchover};
 pub use faults::kind_in_files;
 
 pub(super) use network::link_differences;
@@ -173,15 +173,11 @@ impl<'a> Writer<'a> {
         for timed in &scenario.changes {
             change::change_table(scenario, timed).push_to(out);
         }
-        for mut it in scenario.expectations.clone() {
-            item(out, "expect", &mut |pass| {
-                expect::check_fields(pass, &mut it, &[], &[]);
-            });
+        for expectation in &scenario.expectations {
+            change::expectation_table(*expectation).push_to(out);
         }
-        for mut it in scenario.bounds.clone() {
-            item(out, "expect", &mut |pass| {
-                bound::bound_fields(pass, &mut it, scope, &[]);
-            });
+        for bound in &scenario.bounds {
+            change::bound_table(scenario, bound.clone()).push_to(out);
         }
         for mut it in scenario.suggestions.clone() {
             item(out, "suggestion", &mut |pass| {

@@ -1,0 +1,220 @@
+//! Writes what a run did into its file's expectations, and keeps the file's comments.
+
+use seedbed_checkers::bounds::{self, Bound, Subject};
+use seedbed_checkers::checkers::{self, Judgement, Verdict};
+use seedbed_model::catalog;
+use seedbed_model::file::bound::limit;
+use seedbed_model::file::model::{Expectation, ExpectedVerdict};
+use seedbed_model::file::seed_of;
+use seedbed_model::file::write::change::{bound_table, expectation_table};
+use seedbed_model::file::write::text::Table;
+use seedbed_report::Report;
+use seedbed_session::{Keep, Session, accepting_measure};
+use seedbed_sim::Seed;
+use toml_edit::DocumentMut;
+
+use super::Variant;
+
+/// The most times that a file is edited. An expectation can start a check, whose result is then
+/// pinned too.
+const ROUNDS_MAX: usize = 4;
+
+impl Variant {
+    /// Returns the variant whose expectations say what the run `finished` did, so that the run
+    /// passes, and fails if a verdict changes.
+    ///
+    /// # Errors
+    /// Returns the reason if the run stays undecided, or if the file cannot be edited.
+    pub fn pinned(&self, finished: &dyn Session) -> Result<Self, String> {
+        let seed = Seed(finished.outcome().seed);
+        let mut pinned = self.with_seed(seed)?.expecting(finished)?;
+        let mut round = 1;
+        loop {
+            let mut rerun = pinned.open(seed, Keep::Digest);
+            rerun.run_to_end();
+            let report = rerun.outcome();
+            if report.expectations_hold() {
+                return Ok(pinned);
+            } else if round == ROUNDS_MAX {
+                let original = finished.outcome().open_doubt();
+                return Err(original.unwrap_or_else(|| report.headline()));
+            }
+            pinned = pinned.expecting(&*rerun)?;
+            round += 1;
+        }
+    }
+
+    /// Returns the variant that expects the checks which `finished` violates to hold, so that it
+    /// fails until they do.
+    ///
+    /// # Errors
+    /// Returns the reason if the run violates nothing, or if the file cannot be edited.
+    pub fn failing(&self, finished: &dyn Session) -> Result<Self, String> {
+        let report = finished.outcome();
+        let violated = verdicts(finished)
+            .iter()
+            .filter(|one| one.holds() == Some(false));
+        let violated = Vec::from_iter(violated);
+        if violated.is_empty() {
+            return Err("This run violates no check, so its file would not fail.".to_owned());
+        }
+        // A fix changes the figures that the catalog's bounds guard.
+        let drops_bounds = catalog::has_bounds_of(&self.name, &self.scenario);
+        let edits = self.expectation_edits(|entry| match entry {
+            Entry::Check(index) => (self.scenario.expectations[index].verdict
+                == ExpectedVerdict::Violated)
+                .then(|| ".verdict=holds".to_owned()),
+            Entry::Bound(_) => drops_bounds.then(|| REMOVE.to_owned()),
+        });
+        let unnamed = violated.into_iter().filter(|verdict| !self.names(verdict));
+        let tables = unnamed.map(|verdict| table_of(verdict, ExpectedVerdict::Holds));
+        (self.with_seed(Seed(report.seed))?.edit(&edits)?).append("expect", tables.collect())
+    }
+
+    fn with_seed(&self, seed: Seed) -> Result<Self, String> {
+        if seed_of(&self.text) == seed {
+            return Ok(self.clone());
+        }
+        self.edit(&[format!("seed=\"{}\"", seed.0)])
+    }
+
+    /// Corrects the expectations that `finished` does not meet, and adds those that it lacks.
+    fn expecting(&self, finished: &dyn Session) -> Result<Self, String> {
+        let report = finished.outcome();
+        // The report lists the checks first.
+        let (of_checks, of_bounds) =
+            (report.expectations).split_at(self.scenario.expectations.len());
+        let edits = self.expectation_edits(|entry| {
+            let correction = match entry {
+                Entry::Check(index) if of_checks[index].met == Some(true) => return None,
+                Entry::Bound(index) if of_bounds[index].met == Some(true) => return None,
+                Entry::Check(index) => {
+                    let Expectation { check, terms, .. } = self.scenario.expectations[index];
+                    outcome_of(&report, &terms.label(check)).map(|holds| {
+                        format!(".verdict={}", if holds { "holds" } else { "violated" })
+                    })
+                }
+                Entry::Bound(index) => widen(&self.scenario.bounds[index], finished),
+            };
+            Some(correction.unwrap_or_else(|| REMOVE.to_owned()))
+        });
+        let unnamed = verdicts(finished)
+            .iter()
+            .filter(|verdict| !self.names(verdict));
+        let tables = unnamed.filter_map(|verdict| self.new_table(verdict, &report, finished));
+        let mut tables = Vec::from_iter(tables);
+        // A run in which nothing succeeds is undecided, although no single check is.
+        if report.operations.ok == 0
+            && report.open_doubt().is_some()
+            && report.main_doubt().is_none()
+        {
+            tables.extend(self.bound_at_its_value("unserved-operations", finished));
+        }
+        self.edit(&edits)?.append("expect", tables)
+    }
+
+    /// Returns the table that records a verdict, or that accepts the harm which left it undecided.
+    fn new_table(&self, verdict: &Verdict, report: &Report, run: &dyn Session) -> Option<Table> {
+        let is_in_catalog = checkers::find(verdict.check).is_some();
+        match (&verdict.judgement, accepting_measure(verdict.check)) {
+            (Judgement::Violated { .. }, _) => Some(table_of(verdict, ExpectedVerdict::Violated)),
+            (Judgement::Holds, _) => (is_in_catalog
+                && outcome_of(report, &verdict.label()).is_some())
+            .then(|| table_of(verdict, ExpectedVerdict::Holds)),
+            (Judgement::Undecided(_), Some(measure)) => self.bound_at_its_value(measure, run),
+            // A check that is asked for reports the harm as a violation.
+            (Judgement::Undecided(_), None) => {
+                is_in_catalog.then(|| table_of(verdict, ExpectedVerdict::Violated))
+            }
+            (Judgement::NotJudged(_), _) => None,
+        }
+    }
+
+    fn bound_at_its_value(&self, measure: &'static str, run: &dyn Session) -> Option<Table> {
+        let entry = bounds::find(measure).expect("it is in the catalog");
+        let bound = Bound {
+            measure,
+            subject: Subject::Run,
+            times_that_of: None,
+            at_least: None,
+            at_most: Some(run.measure(&[(entry, Subject::Run)]).ok()?[0]?),
+        };
+        let is_new = self
+            .scenario
+            .bounds
+            .iter()
+            .all(|own| own.measure != measure);
+        is_new.then(|| bound_table(&self.scenario, bound))
+    }
+
+    fn names(&self, verdict: &Verdict) -> bool {
+        let mut expectations = self.scenario.expectations.iter();
+        expectations.any(|one| one.check == verdict.check && one.terms == verdict.terms)
+    }
+
+    /// Returns an assignment for each `[[expect]]` table for which `edit` gives the end of one. The
+    /// last table is edited first, so that a removal does not renumber the others.
+    fn expectation_edits(&self, edit: impl Fn(Entry) -> Option<String>) -> Vec<String> {
+        let document: DocumentMut = self.text.parse().unwrap_or_default();
+        let tables = (0..).map_while(|index: usize| document.get("expect")?.get(index));
+        let (mut checks, mut bounds, mut edits) = (0, 0, Vec::new());
+        for (index, table) in tables.enumerate() {
+            // The file mixes checks and bounds, whereas the scenario has a list of each.
+            let entry = if table.get("measure").is_some() {
+                bounds += 1;
+                Entry::Bound(bounds - 1)
+            } else {
+                checks += 1;
+                Entry::Check(checks - 1)
+            };
+            edits.extend(edit(entry).map(|end| format!("expect.{}{end}", index + 1)));
+        }
+        edits.reverse();
+        edits
+    }
+}
+
+/// An `[[expect]]` table, as an index into the scenario's expectations or bounds.
+#[derive(Clone, Copy)]
+enum Entry {
+    Check(usize),
+    Bound(usize),
+}
+
+/// The end of an assignment that removes a table.
+const REMOVE: &str = "=";
+
+fn verdicts(finished: &dyn Session) -> &[Verdict] {
+    finished
+        .evidence()
+        .map_or(&[], |evidence| evidence.verdicts())
+}
+
+/// Returns whether the check with this label held, or `None` if it was not checked.
+fn outcome_of(report: &Report, label: &str) -> Option<bool> {
+    let mut verdicts = report.verdicts.iter();
+    verdicts.find(|verdict| verdict.check == label)?.outcome()
+}
+
+fn table_of(verdict: &Verdict, expected: ExpectedVerdict) -> Table {
+    expectation_table(Expectation {
+        check: verdict.check,
+        terms: verdict.terms,
+        verdict: expected,
+    })
+}
+
+/// Returns the suffix of an assignment that changes a bound's violated limit to the measured value,
+/// or `None` if there is no measured value.
+fn widen(bound: &Bound, finished: &dyn Session) -> Option<String> {
+    let measure = |subject| finished.measure(&[(bound.entry(), subject)]).ok()?[0];
+    let mut value = measure(bound.subject.clone())?;
+    if let Some(other) = &bound.times_that_of {
+        let divisor = measure(Subject::Replica(other.clone()))?;
+        let thousandths = (u128::from(value) * 1_000).checked_div(divisor.into())?;
+        value = thousandths.try_into().ok()?;
+    }
+    let is_below = bound.at_least.is_some_and(|least| value < least);
+    let field = if is_below { "at_least" } else { "at_most" };
+    Some(format!(".{field}={}", limit(bound.unit()).write(&value)?))
+}
