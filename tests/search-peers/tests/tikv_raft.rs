@@ -128,6 +128,9 @@ fn hunt(sends_before_saving: bool) -> Hunt<Adapter<Replica>> {
         Ok(())
     });
     Replica::hunt([sends_before_saving; 3])
+        // The files have no checksums, so the disks must not damage them.
+        .without(Hazard::TornWrites)
+        .without(Hazard::DiskErrors)
         .requests(|_, number| number.to_string().into_bytes())
         .invariant(agreement)
 }

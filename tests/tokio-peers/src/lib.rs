@@ -17,6 +17,9 @@ fn hunt(confirms_early: bool) -> Hunt<Adapter<Tokio<Replica>>> {
         Ok(())
     });
     Replica::hunt([confirms_early; 3])
+        // The files have no checksums, so the disks must not damage them.
+        .without(Hazard::TornWrites)
+        .without(Hazard::DiskErrors)
         .requests(|_, number| number)
         .invariant(agreement)
 }

@@ -463,11 +463,11 @@ fn a_pass_of_another_version_is_rerun_before_it_joins_a_result() {
             of_earlier_version(&bench.get(name)).replace("\"failing\":true", "\"failing\":false")
         };
         bench.put("old.jsonl", &missed("1.jsonl"));
-        bench.says("merge old.jsonl 2.jsonl --out merged.jsonl --force", 1);
+        bench.ends("merge old.jsonl 2.jsonl --out merged.jsonl --force", 1);
         assert_eq!(bench.get("merged.jsonl"), bench.get("whole.jsonl"));
 
         bench.put("old.jsonl", &missed("whole.jsonl"));
-        bench.says(&format!("{sweep} --out old.jsonl --resume"), 1);
+        bench.ends(&format!("{sweep} --out old.jsonl --resume"), 1);
         assert_eq!(bench.get("old.jsonl"), bench.get("whole.jsonl"));
     }
 }

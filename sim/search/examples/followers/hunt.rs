@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use seedbed_search::invariant::Checked;
-use seedbed_search::{Adapter, Hunt, Invariant, Node};
+use seedbed_search::{Adapter, Hazard, Hunt, Invariant, Node};
 
 use super::protocol::{CLIENT, Comment, FOLLOWERS, LEADER, Mistake, Reply, Request, Role, User};
 
@@ -21,6 +21,9 @@ type ByUser = BTreeMap<User, Vec<Comment>>;
 
 pub(crate) fn hunt(mistake: Option<Mistake>) -> Hunt<Adapter<Role>> {
     Role::hunt([mistake; 4])
+        // The files have no checksums, so the disks must not damage them.
+        .without(Hazard::TornWrites)
+        .without(Hazard::DiskErrors)
         .clients([CLIENT])
         .requests(|random, number| {
             let user = [User::Alice, User::Bob][random.below(2) as usize];

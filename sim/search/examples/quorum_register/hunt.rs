@@ -2,7 +2,7 @@
 //! record no notes, so the hunt checks only their replies.
 
 use seedbed_search::invariant::Checked;
-use seedbed_search::{Adapter, Hunt, Invariant, Node};
+use seedbed_search::{Adapter, Hazard, Hunt, Invariant, Node};
 
 use super::protocol::{Mistake, REPLICAS, Replica, Request, Version};
 
@@ -16,6 +16,9 @@ pub(crate) const MISTAKES: [Mistake; 5] = [
 
 pub(crate) fn hunt(mistake: Option<Mistake>) -> Hunt<Adapter<Replica>> {
     Replica::hunt([mistake; REPLICAS as usize])
+        // The files have no checksums, so the disks must not damage them.
+        .without(Hazard::TornWrites)
+        .without(Hazard::DiskErrors)
         .requests(|random, number| match random.below(2) {
             0 => Request::Read,
             _ => Request::Write(number),

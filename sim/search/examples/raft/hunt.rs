@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use seedbed_search::invariant::Checked;
-use seedbed_search::{Datum, Hunt, Invariant, Kind, NodeId, Payload};
+use seedbed_search::{Datum, Hazard, Hunt, Invariant, Kind, NodeId, Payload};
 
 use super::log::{Entry, Index, Term};
 use super::protocol::{Body, Config, List, Message, Mistake, Raft, Request};
@@ -62,6 +62,9 @@ pub(crate) fn hunt_on(nodes: usize, mistake: Option<Mistake>, slowdown: u64) -> 
         mistake,
     };
     Hunt::<Raft>::new(vec![config; nodes])
+        // The files have no checksums, so the disks must not damage them.
+        .without(Hazard::TornWrites)
+        .without(Hazard::DiskErrors)
         .requests(|random, number| match random.below(2) {
             0 => Request::Read,
             _ => Request::Append(number as u32),

@@ -19,6 +19,9 @@ pub(crate) const MISTAKES: [Mistake; 5] = [
 
 pub(crate) fn hunt(mistake: Option<Mistake>) -> Hunt<Adapter<Role>> {
     Role::hunt([mistake; 3])
+        // The files have no checksums, so the disks must not damage them.
+        .without(Hazard::TornWrites)
+        .without(Hazard::DiskErrors)
         .clients([CLIENT])
         // A repeated `Write` would be a new write. Anti-entropy still repeats every `Replicate`.
         .without(Hazard::Duplicates)

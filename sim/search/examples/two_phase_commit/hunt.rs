@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use seedbed_search::invariant::Checked;
-use seedbed_search::{Datum, Exhaustive, Hunt, Invariant, Kind, NodeId, Payload, Span};
+use seedbed_search::{Datum, Exhaustive, Hazard, Hunt, Invariant, Kind, NodeId, Payload, Span};
 
 use super::protocol::{Config, Message, Mistake, Phase, Timer, TwoPhase};
 
@@ -27,6 +27,9 @@ pub(crate) fn search(mistake: Option<Mistake>) -> Exhaustive<TwoPhase> {
 /// Returns a hunt, whose runs can have many crashes, and lost and repeated messages.
 pub(crate) fn hunt(mistake: Option<Mistake>) -> Hunt<TwoPhase> {
     Hunt::new(configs(3, mistake))
+        // The files have no checksums, so the disks must not damage them.
+        .without(Hazard::TornWrites)
+        .without(Hazard::DiskErrors)
         // The transaction is decided early, and later faults would test little.
         .duration(Span::from_secs(3))
         .invariant(atomicity())

@@ -9,6 +9,9 @@ use crate::scripted::*;
 
 pub(crate) fn hunt<S: State>(script: Script<S>) -> Hunt<Scripted<S>> {
     Hunt::new([script])
+        // A script halts at a disk error, and would then restart even without `Hazard::Crashes`.
+        .without(Hazard::TornWrites)
+        .without(Hazard::DiskErrors)
         .requests(|_, _| ())
         .events(size::size(5_000, 30_000))
         .shrinking_events(size::size(15_000, 3_000_000))
@@ -231,6 +234,25 @@ fn a_missing_sync_shrinks_to_two_requests_and_the_faults_between_them() {
 }
 
 #[test]
+fn a_hunt_has_disk_errors_by_default() {
+    let hunt = Hunt::<Scripted<_>>::new([UNSAFE_COUNTERS[0]])
+        .requests(|_, _| ())
+        .without(Hazard::Crashes);
+    let failure = hunt
+        .invariant(unique_notes())
+        .shrinking_events(15_000)
+        .find()
+        .unwrap_err();
+    assert!(
+        failure
+            .inputs
+            .iter()
+            .any(|input| input.contains("-error on n0")),
+        "{failure}"
+    );
+}
+
+#[test]
 fn a_crash_says_what_it_loses() {
     let cases = [
         (
@@ -353,6 +375,9 @@ fn a_process_that_is_searched_exhaustively_can_be_hunted() {
     let hunt = || {
         let mistake = two_phase_commit::protocol::Mistake::DoesNotSavePromise;
         Hunt::new(two_phase_commit::configs(3, Some(mistake)))
+            // The files have no checksums, so the disks must not damage them.
+            .without(Hazard::TornWrites)
+            .without(Hazard::DiskErrors)
             .invariant(two_phase_commit::agreement())
             .events(size::size(50_000, 100_000))
             .shrinking_events(size::size(15_000, 3_000_000))

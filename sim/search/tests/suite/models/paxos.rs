@@ -581,6 +581,9 @@ fn safety_hunt(config: Config) -> Hunt<Adapter<Paxos>> {
         },
     );
     Paxos::hunt([config; 3])
+        // The files have no checksums, so the disks must not damage them.
+        .without(Hazard::TornWrites)
+        .without(Hazard::DiskErrors)
         .requests(|random, number| {
             if random.below(2) == 0 {
                 Request::Read
